@@ -2,7 +2,8 @@
  * Describes configurations for DescribeConfigs: the value, its source and all synonyms, strongest
  * first (KIP-226).
  *
- * As in Kafka, the list of synonyms is empty if the setting is set only by its other names.
+ * As in Kafka, the list of synonyms is empty if the setting is set only by its other names. Values
+ * are spelled as parsed, but those of brokers stay as typed in synonyms and in the cluster's defaults.
  */
 import { match } from 'ts-pattern'
 import type { ConfigSource, LayeredConfig } from './config.ts'
@@ -14,6 +15,7 @@ import {
   groupDefinitions,
   topicDefinitions,
 } from './definitions.ts'
+import { asParsed } from './spelling.ts'
 import { inheritedTopicConfig } from './topic-config.ts'
 import type { ConfigType, Definition } from './types.ts'
 
@@ -81,29 +83,37 @@ function synonymsOf(config: LayeredConfig, name: string, sensitive: boolean): Sy
   return own < 0 ? [] : ordered.slice(own)
 }
 
+const parsed = (type: ConfigType, text: string | null) =>
+  text === null ? null : asParsed(type, text)
+
 const described = ({ mode }: Definition) => mode !== 'internal'
 
 /**
  * Describes the configurations of topics. Internal ones are shown only if they are set.
  *
+ * @param spelling CreateTopics answers with the values as they were typed
  * @returns a function to call with the overrides of each topic, so that inherited values are looked
  * up once per request
  */
 export function topicConfigDescriber(
   config: LayeredConfig,
+  spelling: 'parsed' | 'typed' = 'parsed',
 ): (overrides: ReadonlyMap<string, string>) => DescribedConfig[] {
+  const spelled = (type: ConfigType, text: string | null) =>
+    spelling === 'parsed' ? parsed(type, text) : text
   const inherited = [...topicDefinitions.values()].map((definition) => {
     const { name, type, brokerSynonym } = definition
     const synonyms = brokerSynonym === null ? [] : synonymsOf(config, brokerSynonym, false)
-    const value = inheritedTopicConfig(config, name)
+    const value = spelled(type, inheritedTopicConfig(config, name))
     const known: DescribedConfig = { ...resourceConfig(name, type, synonyms), value }
-    return { known, isShownUnset: described(definition) }
+    return { known, type, isShownUnset: described(definition) }
   })
   return (overrides) =>
-    inherited.flatMap(({ known, isShownUnset }) => {
+    inherited.flatMap(({ known, type, isShownUnset }) => {
       const { name, synonyms } = known
-      const value = overrides.get(name)
-      if (value === undefined) return isShownUnset ? known : []
+      const own = overrides.get(name)
+      if (own === undefined) return isShownUnset ? known : []
+      const value = spelled(type, own)
       const source = configSources.dynamicTopic
       const all = [{ name, value, source }, ...synonyms]
       return { ...known, value, configSource: source, synonyms: all }
@@ -122,7 +132,7 @@ function describeBrokerConfig(config: LayeredConfig, definition: Definition): De
   const synonyms = synonymsOf(config, name, sensitive)
   return {
     name,
-    value: sensitive ? null : config.raw(name).value,
+    value: sensitive ? null : parsed(type, config.raw(name).value),
     readOnly: mode === 'read-only' || mode === 'internal',
     configSource: synonyms[0]?.source ?? configSources.default,
     isSensitive: sensitive,
@@ -191,7 +201,7 @@ export const describeGroupConfigs = (
     const synonyms =
       own === undefined
         ? inherited
-        : [{ name, value: own, source: configSources.group }, ...inherited]
+        : [{ name, value: asParsed(type, own), source: configSources.group }, ...inherited]
     return resourceConfig(name, type, synonyms)
   })
 
@@ -202,12 +212,14 @@ export const describeClientMetrics = (values: ReadonlyMap<string, string>): Desc
   [...clientMetricsDefinitions.values()].map(({ name, type, defaultValue }) => {
     const own = values.get(name)
     if (own === undefined) return { ...resourceConfig(name, type, []), value: defaultValue }
-    return resourceConfig(name, type, [{ name, value: own, source: configSources.clientMetrics }])
+    return resourceConfig(name, type, [
+      { name, value: asParsed(type, own), source: configSources.clientMetrics },
+    ])
   })
 
 const resourceConfig = (name: string, type: ConfigType, synonyms: Synonym[]): DescribedConfig => ({
   name,
-  value: synonyms[0]?.value ?? null,
+  value: parsed(type, synonyms[0]?.value ?? null),
   readOnly: false,
   configSource: synonyms[0]?.source ?? configSources.default,
   isSensitive: false,

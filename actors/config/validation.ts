@@ -62,12 +62,15 @@ function integer(type: 'short' | 'int' | 'long') {
   }
 }
 
+/** Java's decimal forms. `Number` would also take `0x1`, and would refuse `0.5d`. */
+export const isDouble = (text: string): boolean =>
+  /^[+-]?(Infinity|(\d+(\.\d*)?|\.\d+)([eE][+-]?\d+)?[dDfF]?)$/.test(text)
+
 function double(name: string, raw: string): number {
   const text = raw.trim()
-  const value = Number(text)
-  return text === '' || Number.isNaN(value)
-    ? invalid(name, text, 'Not a number of type DOUBLE')
-    : value
+  return isDouble(text)
+    ? Number.parseFloat(text)
+    : invalid(name, text, 'Not a number of type DOUBLE')
 }
 
 function boolean(name: string, raw: string): boolean {

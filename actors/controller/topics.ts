@@ -72,7 +72,7 @@ export function createTopics(
   }
   const records: MetadataRecord[] = []
   const { distinct, repeated } = byName(topics)
-  const describe = topicConfigDescriber(cluster.config)
+  const describe = topicConfigDescriber(cluster.config, 'typed')
   const answer = distinct.map((topic) =>
     attempt(
       () => {

@@ -57,6 +57,44 @@ export const configScenarios: Scenario[] = [
     await ask([])
   }),
 
+  scenario(
+    'Values that are typed in unusual ways',
+    DescribeConfigs,
+    async (peer, v, own) => {
+      const typed = {
+        'cleanup.policy': 'compact, delete ',
+        'min.cleanable.dirty.ratio': '0.00010d',
+        preallocate: 'TRUE',
+        'retention.ms': '+05000',
+        'compression.type': ' gzip',
+      }
+      const configs = Object.entries(typed).map(([name, value]) => ({ name, value }))
+      const topics = [{ name: own, numPartitions: 1, replicationFactor: 1, configs }]
+      await peer.ask(CreateTopics, 7, { topics, timeoutMs: 5_000 })
+      const show = async (of: Asked, value: string | null) => {
+        await shows(peer, of, value)
+        await peer.ask(DescribeConfigs, v, { resources: [of], includeSynonyms: true })
+      }
+      await show(resource(TOPIC, own, ['retention.ms']), '5000')
+      await peer.ask(DescribeConfigs, v, { resources: [resource(TOPIC, own)] })
+      const set = (resourceType: number, resourceName: string, name: string, value?: string) => {
+        const change = { name, configOperation: value ? SET : DELETE, value: value ?? null }
+        const resources = [{ resourceType, resourceName, configs: [change] }]
+        return peer.ask(IncrementalAlterConfigs, 1, { resources })
+      }
+      await set(GROUP, own, 'consumer.session.timeout.ms', '+50000')
+      await show(resource(GROUP, own, ['consumer.session.timeout.ms']), '50000')
+      await set(GROUP, own, 'consumer.session.timeout.ms')
+      const rate = 'log.cleaner.io.max.bytes.per.second'
+      await set(BROKER, '', rate, '120000000')
+      await show(resource(BROKER, '1', [rate]), '1.2E8')
+      await show(resource(BROKER, '', [rate]), '120000000')
+      await set(BROKER, '', rate)
+      await shows(peer, resource(BROKER, '', [rate]), null)
+    },
+    [4, 4],
+  ),
+
   scenario('DescribeConfigs of brokers', DescribeConfigs, async (peer, v) => {
     const ask = (resources: Asked[], includeSynonyms = false, includeDocumentation = false) =>
       peer.ask(DescribeConfigs, v, { resources, includeSynonyms, includeDocumentation })
