@@ -3,6 +3,8 @@
  * for work every `log.cleaner.backoff.ms`.
  *
  * Source: Kafka's LogCleaner. The rows are checked in slices, between which the event loop runs.
+ * Kafka chooses the dirtiest log anew after each cleaning. Here, every log that is due gets its turn
+ * in a round, so that a busy or stuck log cannot starve the others (L8).
  */
 import { KafkaError } from '../../transport/protocol/errors.ts'
 import type { Timer } from '../../transport/timers.ts'
@@ -43,25 +45,24 @@ export function createCleaning({ clock, config, log, rows, retain, halt }: Ports
     })
 
   async function round() {
-    for (;;) {
-      const row = await dirtiest()
-      if (stopped || row === undefined || !(await clean(row))) break
+    let isAnyCleaned = false
+    for (const row of await dueRows()) {
+      // Much may have changed while the logs before this one were cleaned.
+      if (dirtyRatio(row) >= 0 && (await clean(row))) isAnyCleaned = true
     }
-    after(config.int('log.cleaner.backoff.ms'), round)
+    after(isAnyCleaned ? 0 : config.int('log.cleaner.backoff.ms'), round)
   }
 
-  async function dirtiest(): Promise<Partition | undefined> {
-    let found: Partition | undefined
-    let ratio = -1
+  /** The dirtiest first. */
+  async function dueRows(): Promise<Partition[]> {
+    const due: { row: Partition; ratio: number }[] = []
     let seen = 0
     for (const row of [...rows()]) {
       if (++seen % SLICE === 0) await pause()
-      const dirty = dirtyRatio(row)
-      if (dirty <= ratio) continue
-      found = row
-      ratio = dirty
+      const ratio = dirtyRatio(row)
+      if (ratio >= 0) due.push({ row, ratio })
     }
-    return found
+    return due.sort((a, b) => b.ratio - a.ratio).map(({ row }) => row)
   }
 
   /** -1 if the log is not due. */
@@ -81,7 +82,7 @@ export function createCleaning({ clock, config, log, rows, retain, halt }: Ports
   /** @returns whether a log was cleaned */
   async function clean(row: Partition): Promise<boolean> {
     const { log: own, topic, partition } = row
-    if (own === undefined || !mayClean(row)) return false
+    if (own === undefined) return false
     try {
       // Apply retention now, since no segment may be deleted during the cleaning, and another
       // cleaning may follow at once.
@@ -92,7 +93,7 @@ export function createCleaning({ clock, config, log, rows, retain, halt }: Ports
       return true
     } catch (error) {
       failed(row, own, error)
-      return true
+      return false
     }
   }
 

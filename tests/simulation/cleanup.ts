@@ -1,13 +1,13 @@
 /**
- * How a topic loses records by itself, and the check of S9: the last value of each key stays. The
- * key is derived from the value, so a value determines its key.
+ * How a topic loses records by itself, and the checks of compaction: the last value of each key stays (S9), and the
+ * others go (L8). The key is derived from the value, so a value determines its key.
  */
 
 import { SWAP } from '../../runtime/storage/cleaner/swap.ts'
 import { batches } from '../../transport/records/batch.ts'
 import { records } from '../../transport/records/records.ts'
-import type { SimNode } from './cluster.ts'
-import type { LogView } from './logs.ts'
+import type { SimCluster, SimNode } from './cluster.ts'
+import { type Logs, type LogView, viewUsed } from './logs.ts'
 import type { TopicSpec } from './script.ts'
 import { must } from './violation.ts'
 
@@ -75,4 +75,36 @@ export function checkLastValues(
       }))
     }
   }
+}
+
+/**
+ * L8, for idle partitions: the replicas that hold two values of a key outside their last segment. It looks at topics
+ * whose `min.cleanable.dirty.ratio` is 0, since others may stay dirty.
+ */
+export function uncompacted(cluster: SimCluster, logs: Logs): object[] {
+  const found: object[] = []
+  for (const node of cluster.nodes) {
+    for (const row of node.parts?.broker?.host.replicas.rows() ?? []) {
+      const view = viewUsed(logs, node, row)
+      if (view === undefined || row.log?.config().minCleanableDirtyRatio !== 0) continue
+      const repeated = repeatedKey(node, view)
+      if (repeated !== undefined) found.push({ node: node.id, log: view.name, ...repeated })
+    }
+  }
+  return found
+}
+
+function repeatedKey({ disk }: SimNode, { entries }: LogView) {
+  const first = new Map<string, number>()
+  for (const { file, position, size, marker } of entries) {
+    if (file === entries.at(-1)?.file) break
+    if (marker !== undefined) continue
+    const bytes = disk.file(file)!.data.subarray(position, position + size)
+    for (const record of records(bytes, 0)) {
+      const key = String(record.key)
+      if (first.has(key)) return { key, offsets: [first.get(key), record.offset] }
+      first.set(key, record.offset)
+    }
+  }
+  return undefined
 }

@@ -7,6 +7,7 @@ import { round, times } from './draw-times.ts'
 import { type SeededRandom, someOf } from './random.ts'
 import {
   type Action,
+  BALANCES,
   type GroupSpec,
   type ProducerSpec,
   RECREATED,
@@ -119,8 +120,23 @@ export const drawCompacted = (random: SeededRandom): TopicSpec => ({
   configs: {
     ...soonOld(random),
     'cleanup.policy': 'compact',
-    'min.cleanable.dirty.ratio': '0.01',
+    'min.cleanable.dirty.ratio': '0',
     'delete.retention.ms': String(random.below(2_000)),
+  },
+})
+
+/**
+ * Its segments roll by size alone, so the marker of a transaction may stay in the active segment. Markers are kept
+ * for the default day: as in Kafka, a replica that is away for longer misses them.
+ */
+export const drawBalances = (random: SeededRandom): TopicSpec => ({
+  name: BALANCES,
+  partitions: 1 + random.below(2),
+  configs: {
+    'internal.segment.bytes': String(Math.round(random.between(9_000, 12_000))),
+    'file.delete.delay.ms': '1000',
+    'cleanup.policy': 'compact',
+    'min.cleanable.dirty.ratio': '0',
   },
 })
 

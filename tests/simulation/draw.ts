@@ -12,6 +12,7 @@ import {
   consumerGroups,
   consumerTimes,
   drawAdmin,
+  drawBalances,
   drawBounded,
   drawCompacted,
   drawDeletions,
@@ -90,6 +91,8 @@ export function drawScript(options: DrawOptions): Script {
   if (changesAcls) Object.assign(shape.config, withAuthorizer)
   if (parts.has('retention')) topics.push(drawBounded(random.fork('bounded')))
   if (parts.has('compaction')) topics.push(drawCompacted(random.fork('compacted')))
+  const balances = random.fork('balances')
+  if (parts.has('compaction') && balances.chance(0.5)) topics.push(drawBalances(balances))
   const transacting = random.fork('transactions')
   const transactors: TransactorSpec[] = []
   if (parts.has('transactions')) {

@@ -142,6 +142,9 @@ export const RECREATED = 'again-'
 /** The topic of transactional producers. Others write to it, too. */
 export const LEDGER = 'ledger'
 
+/** If a script has this compacted topic, a transactional producer writes to it. */
+export const BALANCES = 'balances'
+
 export type Action = Fault | Operation
 export type Timed<A> = A & { at: number }
 

@@ -3,6 +3,7 @@
  * no rule may be broken (safety). Then all faults end, and the cluster must recover in time
  * (liveness).
  */
+import { uncompacted } from './cleanup.ts'
 import { type DrawOptions, drawScript } from './draw.ts'
 import { areMoved } from './reassignment-checker.ts'
 import type { Action, Fault, Operation, Script } from './script.ts'
@@ -50,6 +51,7 @@ const bounds = {
   readMs: 60_000,
   lagMs: 2_000,
   restMs: 5_000,
+  compactionMs: 20_000,
   stopMs: 30_000,
 }
 
@@ -212,7 +214,10 @@ export async function comeRight(world: World, clients: Clients): Promise<void> {
 }
 
 /** Stops the clients. Then the partitions must become idle. */
-export async function comeToRest({ checker, until }: World, clients: Clients): Promise<void> {
+export async function comeToRest(
+  { checker, cluster, until }: World,
+  clients: Clients,
+): Promise<void> {
   clients.stop()
   await until(
     'L4',
@@ -220,6 +225,14 @@ export async function comeToRest({ checker, until }: World, clients: Clients): P
     bounds.restMs,
     () => checker.restless().length === 0,
     () => ({ restless: checker.restless() }),
+  )
+  const dirty = () => uncompacted(cluster, checker.logs)
+  await until(
+    'L8',
+    'compaction makes progress on every log',
+    bounds.compactionMs,
+    () => dirty().length === 0,
+    () => ({ dirty: dirty() }),
   )
 }
 

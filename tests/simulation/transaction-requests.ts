@@ -36,6 +36,7 @@ export function transactionRequests(
   client: Client,
   transactionalId: string,
   protocol: TransactionProtocol,
+  keyOf?: (value: string) => string,
 ) {
   const isClassic = protocol === 'classic'
   return {
@@ -71,7 +72,11 @@ export function transactionRequests(
         ...producer,
         baseSequence,
         isTransactional: true,
-        records: values.map((value) => ({ key: null, value: Buffer.from(value), timestamp })),
+        records: values.map((value) => ({
+          key: keyOf ? Buffer.from(keyOf(value)) : null,
+          value: Buffer.from(value),
+          timestamp,
+        })),
       })
       const topicData = [{ name: topic, topicId: NO_TOPIC_ID, partitionData: [{ index, records }] }]
       const message = { transactionalId, acks: -1, timeoutMs, topicData }

@@ -53,6 +53,8 @@ export type TransactionalOptions = {
   transactionalId: string
   protocol: TransactionProtocol
   transactionTimeoutMs: number
+  /** If absent, records have no key. */
+  keyOf?: (value: string) => string
 }
 
 const retryMs = 50
@@ -66,10 +68,10 @@ type Answer = { error: number }
 
 export function createTransactionalProducer(
   client: Client,
-  { transactionalId, protocol, transactionTimeoutMs }: TransactionalOptions,
+  { transactionalId, protocol, transactionTimeoutMs, keyOf }: TransactionalOptions,
 ): TransactionalProducer {
   const locator = createLocator(client)
-  const ask: TransactionRequests = transactionRequests(client, transactionalId, protocol)
+  const ask: TransactionRequests = transactionRequests(client, transactionalId, protocol, keyOf)
   const sequences = new Map<string, number>()
   let self: ProducerName = unnamed
   let coordinator: string | undefined

@@ -10,10 +10,12 @@ import { cleanupFor, keyOfValue } from './cleanup.ts'
 import { createTopic } from './client.ts'
 import { createConsumer } from './consumer.ts'
 import { createGroups } from './groups.ts'
+import { type KeyedTransactor, startKeyedTransactor } from './keyed-transactor.ts'
 import type { PartitionOf } from './logs.ts'
 import { type NearReader, readNear } from './near-reader.ts'
 import { createProducer, type Outcome, type Producer, type SendTo } from './producer.ts'
 import {
+  BALANCES,
   LEDGER,
   type Operation,
   type Produce,
@@ -73,6 +75,7 @@ export function createClients(world: World, workload: Workload): Clients {
   )
   const running = new Map<string, Producer>()
   const acksOf = new Map<string, number>()
+  let bookkeeper: KeyedTransactor | undefined
   let created = 0
   let sends = 0
   const acls = workload.changesAcls ? startAclClients(world) : undefined
@@ -193,6 +196,10 @@ export function createClients(world: World, workload: Workload): Clients {
         consumer.read({ ...partition, topicId: idOf(partition.topic) })
       const ledger = partitions.filter(({ topic }) => topic === LEDGER)
       transactions.begin(ledger.map((of) => ({ ...of, topicId: idOf(LEDGER) })))
+      const balances = partitions
+        .filter(({ topic }) => topic === BALANCES)
+        .map((of) => ({ ...of, topicId: idOf(BALANCES) }))
+      if (balances.length > 0) bookkeeper = startKeyedTransactor(balances, world)
       if (nearest === undefined) return
       // Cleaned batches differ between replicas.
       const kept = topics.filter((topic) => cleanupFor(topic) !== 'compacts')
@@ -223,6 +230,7 @@ export function createClients(world: World, workload: Workload): Clients {
       send(producer, { topic, partition, keyOf: keyed.get(topic) }, values),
     inFlight,
     probe(name) {
+      bookkeeper?.finish()
       startProducer({ name, acks: -1, inFlightMax: 1 })
       const missing = new Set(partitions.map(({ topic, partition }) => `${topic}-${partition}`))
       const transacted = transactions.probe()
@@ -245,7 +253,7 @@ export function createClients(world: World, workload: Workload): Clients {
         .ackedEnds()
         .map((partition) => ({ ...partition, position: consumer.position(partition) })),
     areSettled: () => groups.areSettled() && streams.areSettled(),
-    areOver: transactions.areOver,
+    areOver: () => transactions.areOver() && bookkeeper?.isOver() !== false,
     openTransactions: transactions.open,
     check() {
       acls?.check()
@@ -254,6 +262,7 @@ export function createClients(world: World, workload: Workload): Clients {
     },
     stop() {
       transactions.stop()
+      bookkeeper?.stop()
       groups.stop()
       streams.stop()
       consumer.stop()

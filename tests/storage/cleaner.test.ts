@@ -200,20 +200,42 @@ test('records from the start of an open transaction on are not cleaned', async (
   })
 })
 
-test('a value stays until the commit of the newer one is on disk, as a power cut may undo it', async () => {
+test('a transaction across a roll is cleaned once its marker in the active segment is on disk', async () => {
+  const results = {
+    commit: ['1 a=new', '2 b=new', '3 !'],
+    abort: ['0 a=old', '1-1', '2 b=new', '3 !'],
+  }
+  for (const end of ['commit', 'abort'] as const) {
+    await withLog(async (log, { clock }) => {
+      const producer = { producerId: 5, producerEpoch: 0, isTransactional: true }
+      put(log, { a: 'old' })
+      put(log, { a: 'new' }, { ...producer, baseSequence: 0 })
+      log.roll()
+      await log.flush()
+      put(log, { b: 'new' }, { ...producer, baseSequence: 1 })
+      mark(log, 5, end)
+      const stable = log.lastStableOffset(log.endOffset())
+      assert.is((await log.clean(stable, clock.now(), limits))?.cleanedTo, 2)
+      assert.equal(show(log), results[end])
+      assert.is(log.recoveryPoint(), 4, 'a power cut cannot undo the marker any more')
+      assert.is(log.abortedTransactions(0, 4).length, end === 'abort' ? 1 : 0)
+      assert.is(log.cleanable(stable, clock.now()), undefined)
+    })
+  }
+})
+
+test('a truncation of the marker ends the cleaning that relies on it', async () => {
   await withLog(async (log, { clock }) => {
     put(log, { a: 'old' })
-    put(log, { a: 'new' }, { ...{ producerId: 5, producerEpoch: 0 }, isTransactional: true })
+    put(log, { a: 'new' }, { producerId: 5, producerEpoch: 0, isTransactional: true })
     log.roll()
     await log.flush()
+    put(log, { b: 'other' })
     mark(log, 5, 'commit')
-    const clean = () => log.clean(log.lastStableOffset(log.endOffset()), clock.now(), limits)
-    await clean()
-    assert.equal(show(log), ['0 a=old', '1 a=new', '2 !'])
-    log.roll()
-    await log.flush()
-    await clean()
-    assert.equal(show(log), ['1 a=new', '2 !'])
+    const cleaning = log.clean(log.lastStableOffset(log.endOffset()), clock.now(), limits)
+    log.truncateTo(3)
+    assert.is(await cleaning, undefined)
+    assert.equal(show(log), ['0 a=old', '1 a=new', '2 b=other'])
   })
 })
 

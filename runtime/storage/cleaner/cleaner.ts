@@ -24,7 +24,7 @@ import {
   producerId,
 } from '../../../transport/records/batch.ts'
 import { entryCount } from '../files/entry-file.ts'
-import { syncIndexes, syncLogFile } from '../log/flush.ts'
+import { flush, syncIndexes, syncLogFile } from '../log/flush.ts'
 import { type Cleaning, type LogState, segmentAt } from '../log/state.ts'
 import { walkLog } from '../log/walk.ts'
 import { OFFSET_ENTRY_BYTES } from '../segment/offset-index.ts'
@@ -122,11 +122,9 @@ function throwIfStopped({ log, cleaning }: Run) {
 }
 
 /**
- * A transaction counts as open until its marker is in the range, and so on disk. The last stable offset and the
- * index of aborted transactions also know markers that a power cut may still take away. If a value of such a
- * transaction replaced an older one, both could be lost.
+ * Learns how each transaction of the range ended. If a marker is missing, the range ends before its transaction.
  *
- * @returns false if an open transaction leaves nothing to clean
+ * @returns false if that leaves nothing to clean
  */
 async function readTransactions(run: Run): Promise<boolean> {
   const { log, range, transactions } = run
@@ -136,10 +134,36 @@ async function readTransactions(run: Run): Promise<boolean> {
       return HEADER_COST
     })
   }
+  if (transactions.open.size > 0) await readLaterMarkers(run)
   const bound = firstUndecided(transactions) ?? range.endOffset
   while (range.segments > 0 && segmentAt(log, range.segments).baseOffset > bound) range.segments--
   range.endOffset = segmentAt(log, range.segments).baseOffset
   return range.segments > 0 && range.endOffset > range.firstDirtyOffset
+}
+
+/**
+ * The range is below the last stable offset, so the transactions that are open at its end have their markers behind
+ * it. These must be on disk first: if a power cut took a marker away, a value of its transaction could be lost
+ * together with the older value that it replaced.
+ */
+async function readLaterMarkers(run: Run) {
+  const { cleaning, log, range, transactions } = run
+  const { open } = transactions
+  // A truncation of the markers must end this cleaning, too.
+  const end = log.endOffset
+  cleaning.endOffset = end
+  if (log.recoveryPoint < end) await flush(log)
+  throwIfStopped(run)
+  const isDone = () => open.size === 0
+  for (const segment of log.segments.slice(range.segments)) {
+    if (isDone() || segment.baseOffset >= end) break
+    const note = (b: Buffer, at: number) => {
+      const isWanted = nextOffset(b, at) <= end && open.has(producerId(b, at))
+      if (isWanted) noteTransaction(transactions, b, at)
+      return HEADER_COST
+    }
+    await eachBatch(run, segment, 'headers', note, isDone)
+  }
 }
 
 /**
@@ -211,9 +235,11 @@ async function cleanGroup(run: Run, map: OffsetMap, group: SegmentGroup): Promis
   for (const segment of group) {
     let kept: Buffer[] = []
     const writeKept = () => {
-      if (kept.length === 0) return
-      appendToSegment(draft, files, Buffer.concat(kept), log.config.indexIntervalBytes)
+      if (kept.length > 0) {
+        appendToSegment(draft, files, Buffer.concat(kept), log.config.indexIntervalBytes)
+      }
       kept = []
+      return false
     }
     const copy = (b: Buffer, at: number) => {
       checkBatch(b, at)
@@ -279,13 +305,16 @@ function isLastOfProducer(log: LogState, b: Buffer, at: number): boolean {
   return isControl(b, at) && entry.epoch === producerEpoch(b, at)
 }
 
-/** @param visit returns the cost of the batch, in bytes */
+/**
+ * @param visit returns the cost of the batch, in bytes
+ * @param afterSlice returns true if the rest of the segment is not needed
+ */
 async function eachBatch(
   run: Run,
   segment: Segment,
   want: 'headers' | 'whole',
   visit: (b: Buffer, at: number) => number,
-  afterSlice: () => void = () => {},
+  afterSlice: () => boolean = () => false,
 ) {
   let position = 0
   for (;;) {
@@ -296,15 +325,17 @@ async function eachBatch(
       spent += visit(b, at)
       return true
     })
-    afterSlice()
-    if (spent < SLICE_BYTES && end < segment.sizeBytes) {
+    const isEnough = afterSlice()
+    // The active segment may grow during the pause.
+    const isAtEnd = end >= segment.sizeBytes
+    if (spent < SLICE_BYTES && !isAtEnd) {
       refuse(
         'CORRUPT_MESSAGE',
         `segment ${segment.baseOffset} has no whole batch at position ${end}`,
       )
     }
     await rest(run, beganMs, end - position)
-    if (end >= segment.sizeBytes) return
+    if (isEnough || isAtEnd) return
     position = end
   }
 }

@@ -7,6 +7,12 @@ const failovers: MutantRun = {
   mix: restless({ kill: 2_500, isolate: 4_000, oneWay: 5_000 }),
 }
 
+const blindToLaterMarkers = instead(
+  'runtime/storage/cleaner/cleaner.ts',
+  'readLaterMarkers',
+  '() => {}',
+)
+
 export const cleanupMutants: Mutant[] = [
   {
     name: 'a log belongs to the name of a topic, not to its id',
@@ -64,6 +70,25 @@ export const cleanupMutants: Mutant[] = [
       ),
     ],
     run: { ...settled, faultyMs: 12_000, mix: calm, workload: ['compaction'] },
+  },
+  {
+    name: 'the cleaner looks for markers only in the segments that it cleans',
+    rules: ['L8'],
+    patches: [blindToLaterMarkers],
+    run: { ...settled, faultyMs: 8_000, mix: calm, workload: ['compaction'] },
+  },
+  {
+    name: 'the cleaner tries only the dirtiest log, which it cannot clean',
+    rules: ['L8', 'scenario'],
+    patches: [
+      blindToLaterMarkers,
+      instead(
+        'actors/replica/cleaning.ts',
+        'dueRows',
+        'async () => (await original()).slice(0, 1)',
+      ),
+    ],
+    run: { scenario: 'transaction-across-a-roll' },
   },
   {
     name: 'the log start of deleted records is only in memory',

@@ -1,0 +1,64 @@
+import { errorCodes } from '../../../transport/protocol/errors.ts'
+import { uncompacted } from '../cleanup.ts'
+import { produceTo } from '../raw-produce.ts'
+import { quietScript, type Scenario } from '../stage.ts'
+import { createTransactionalProducer } from '../transactional-producer.ts'
+
+const compacted = (name: string) => ({
+  name,
+  partitions: 1,
+  configs: {
+    'cleanup.policy': 'compact',
+    'internal.segment.bytes': '1000',
+    'min.cleanable.dirty.ratio': '0',
+  },
+  replicas: [[1, 2, 3]],
+})
+const script = quietScript(61, { config: { 'log.cleaner.backoff.ms': '500' } })
+const topics = [...script.workload.topics, compacted('spanned'), compacted('plain')]
+const padded = (topic: string, number: number) => `${topic}-${number}-${'x'.repeat(100)}`
+
+export const scenario: Scenario = {
+  lesson:
+    'L8: a transaction begins in the first segment of a compacted topic, and its marker stays in the ' +
+    'active one. The cleaner chose this log again and again without cleaning it, so no other log got ' +
+    'its turn. Both logs must be compacted up to their last stable offsets.',
+  script: { ...script, workload: { ...script.workload, topics } },
+  async play(stage) {
+    const { cluster, checker } = stage
+    const client = stage.client('keyed')
+    const producer = createTransactionalProducer(client, {
+      transactionalId: 'long',
+      protocol: 'raising',
+      transactionTimeoutMs: 60_000,
+      keyOf: () => 'key',
+    })
+    await stage.within(30_000, 'the producer gets its epoch', producer.init())
+    const batches = Array.from({ length: 8 }, (_, number) => [padded('spanned', number)])
+    const parts = [{ topic: 'spanned', partition: 0, batches }]
+    const committed = producer.perform(
+      { parts, offset: undefined, end: 'commit', holdMs: 0 },
+      {
+        sending: () => () => {},
+        committingOffset() {},
+        ending() {},
+        refused() {},
+        ended: (outcome) => stage.require(outcome === 'committed', 'the transaction is committed'),
+      },
+    )
+    await stage.within(30_000, 'the transaction ends', committed)
+    for (let number = 0; number < 20; number++) {
+      const records = [{ key: 'key', value: padded('plain', number) }]
+      const sent = produceTo(client, cluster.node(1).address, {
+        topic: 'plain',
+        partition: 0,
+        records,
+      })
+      const { error } = await stage.within(9_000, 'the record is answered', sent)
+      stage.require(error === errorCodes.NONE, 'the record is stored', { error })
+    }
+    await stage.pass(3_000)
+    const dirty = uncompacted(cluster, checker.logs)
+    stage.require(dirty.length === 0, 'both topics are compacted', { dirty })
+  },
+}
