@@ -49,7 +49,10 @@ function checkOneMachine(node: NodeConfig, all: NodeConfig[]): void {
  * @throws UserError
  */
 export async function formatOnce(node: NodeConfig, files: string[]): Promise<void> {
-  const all = files.map((file) => nodeConfigOf(file))
+  // The node's own configuration may have overrides, such as of its folders.
+  const all = files
+    .map((file) => nodeConfigOf(file))
+    .map((each) => (each.nodeId === node.nodeId ? node : each))
   const first = all.sort((a, b) => a.nodeId - b.nodeId)[0]
   if (first === undefined || !all.some(({ nodeId }) => nodeId === node.nodeId)) {
     throw new UserError(`--format-with: node ${node.nodeId} is in none of the files; add its own`)
