@@ -2,13 +2,14 @@
 import { resolve } from 'node:path'
 import type { ClusterOptions } from '../cluster-options.ts'
 import type { SaslMechanism, SecurityProtocol } from '../config/listeners.ts'
+import { UserError } from '../config/user-error.ts'
 import type { LogLevel } from '../logging.ts'
 import { pairsOf } from './pairs.ts'
 
 export type ClusterArguments = {
   brokers: number
   controllers: number
-  port: number
+  port?: number
   racks?: string[]
   /** If absent, a temporary folder is used. */
   data?: string
@@ -32,10 +33,24 @@ async function releaseNamed(name: string): Promise<Pick<ClusterOptions, 'kafkaVe
   return { kafkaVersion: name }
 }
 
-export async function clusterOptions(given: ClusterArguments): Promise<ClusterOptions> {
+/** Options that do nothing but set a configuration, which `--config` would replace. */
+const replacedBy = [
+  ['port', 'listeners'],
+  ['racks', 'broker.rack'],
+] as const
+
+export async function clusterOptions(
+  given: ClusterArguments,
+  defaultPort = 0,
+): Promise<ClusterOptions> {
   const { brokers, controllers, port, racks, data, ephemeral, logLevel: level } = given
   const usage = { option: '--config', form: 'key=value, such as num.partitions=6' }
   const config = Object.fromEntries(pairsOf(given.config ?? [], usage))
+  for (const [option, name] of replacedBy) {
+    // Port 0 asks for no particular port, so any listener satisfies it.
+    if (!given[option] || !(name in config)) continue
+    throw new UserError(`--${option} and --config ${name} exclude each other; give one of them`)
+  }
   const release = given.kafkaVersion === undefined ? {} : await releaseNamed(given.kafkaVersion)
   const { streamLogger } = await import('../logging.ts')
   const inspect = given.inspect
@@ -44,7 +59,7 @@ export async function clusterOptions(given: ClusterArguments): Promise<ClusterOp
   return {
     brokers,
     controllers,
-    ports: port,
+    ...('listeners' in config ? {} : { ports: port ?? defaultPort }),
     ...(ephemeral || data === undefined ? { ephemeral: true } : { dataDir: resolve(data) }),
     ...(racks === undefined ? {} : { racks }),
     config,

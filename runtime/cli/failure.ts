@@ -3,6 +3,7 @@
  * if it is a bug of Samsa.
  */
 import pc from 'picocolors'
+import { printable } from '../printable.ts'
 import { failureLine } from '../system-errors.ts'
 
 /**
@@ -13,13 +14,13 @@ export function reportFailure(error: unknown, json = false): void {
   const line = failureLine(error)
   if (json) {
     const message = line ?? (error instanceof Error ? error.message : String(error))
-    console.log(JSON.stringify({ event: 'error', message }))
+    console.log(printable(JSON.stringify({ event: 'error', message })))
     return
   }
   if (line !== undefined) {
-    console.error(`${pc.red('samsa:')} ${line}`)
+    console.error(`${pc.red('samsa:')} ${printable(line)}`)
     return
   }
   const stack = error instanceof Error ? (error.stack ?? error.message) : String(error)
-  console.error(`${pc.red('samsa:')} this is a bug\n${stack}`)
+  console.error(`${pc.red('samsa:')} this is a bug\n${stack.split('\n').map(printable).join('\n')}`)
 }

@@ -34,6 +34,12 @@ export function natsConfig(
   const passwordFile = join(command.out, 'route-password')
   const routePassword = textOf(passwordFile)?.trim() || randomBytes(24).toString('hex')
   const servers = serverConfigs(nodes, { ...command, clusterId, routePassword })
+  if (command.routePort !== undefined && servers.length === 1) {
+    throw new UserError('--route-port: a single server has no routes; leave it out')
+  }
+  if (command.caFile !== undefined && servers.some(({ config }) => config['tls'] === undefined)) {
+    throw new UserError('--ca-file: the servers use no TLS; add --cert-file and --key-file')
+  }
   const files = servers.map(({ name, config }) => ({
     path: join(command.out, `${name}.conf`),
     config,

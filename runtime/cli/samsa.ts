@@ -1,24 +1,13 @@
 /** The `samsa` command. Each subcommand imports its modules when it runs, so `--help` is fast. */
 import { createRequire } from 'node:module'
-import { Command, InvalidArgumentError, Option } from 'commander'
+import { Command, Option } from 'commander'
 import { addDailyCommands } from './daily/commands.ts'
 import { reportFailure } from './failure.ts'
-
-function count(min: number, max: number) {
-  return (text: string): number => {
-    const value = Number(text)
-    if (!Number.isInteger(value) || value < min || value > max) {
-      throw new InvalidArgumentError(`Give a whole number from ${min} to ${max}.`)
-    }
-    return value
-  }
-}
+import { collect, count, refuseIgnoredOptions, repeatable } from './options.ts'
 
 // A closed terminal or a reader that has ended accepts no more output. Nodes must continue, or stop
 // cleanly.
 for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {})
-
-const collect = (text: string, before: string[] = []): string[] => [...before, text]
 
 /** Runs a command. A failure becomes one line and exit code 1. */
 async function running(json: boolean, work: () => Promise<void>): Promise<void> {
@@ -71,6 +60,8 @@ One process per node over NATS:
   $ samsa node 1.properties & samsa node 2.properties & samsa node 3.properties`,
   )
 
+const KAFKA_PORT = 9092
+
 /** The common options of `start` and `run`. */
 const clusterCommand = (command: Command, port: number): Command =>
   command
@@ -83,9 +74,8 @@ const clusterCommand = (command: Command, port: number): Command =>
     )
     .option(
       '-p, --port <port>',
-      'port of the first broker, the others follow; 0: any free ones',
+      `port of the first broker, the others follow; 0: any free ones; absent: ${port}`,
       count(0, 65_535),
-      port,
     )
     .option('--racks <names>', 'broker.rack of each broker in turn, such as a,b,c', (text) =>
       text.split(',').map((name) => name.trim()),
@@ -107,7 +97,7 @@ const clusterCommand = (command: Command, port: number): Command =>
     .option('--inspect', 'show the running statecharts in the Stately inspector')
     .addOption(logLevel().default('warn'))
 
-clusterCommand(program.command('start'), 9092)
+clusterCommand(program.command('start'), KAFKA_PORT)
   .description('start a whole cluster in this process')
   .addOption(
     new Option('-d, --data <dir>', 'keep everything here').default(
@@ -139,14 +129,16 @@ Examples:
   $ samsa start --config num.partitions=6 --config auto.create.topics.enable=false`,
   )
   .action((options) =>
-    running(options.json ?? false, async () => (await import('./start.ts')).start(options)),
+    running(options.json ?? false, async () =>
+      (await import('./start.ts')).start(options, KAFKA_PORT),
+    ),
   )
 
 clusterCommand(program.command('run'), 0)
   .description('start a cluster, run a command beside it, and end as the command ends')
   .argument('<command...>', 'what to run; put -- before it')
   .option('-d, --data <dir>', 'keep everything here; absent: a temporary folder')
-  .option('--ephemeral', 'use a temporary folder; the default')
+  .addOption(new Option('--ephemeral', 'use a temporary folder; the default').conflicts('data'))
   .passThroughOptions()
   .addHelpText(
     'after',
@@ -223,7 +215,7 @@ program
   .option(
     '--route-port <port>',
     'where servers dial each other; once, or once for each server; absent: its port + 2000',
-    (text, before: number[] = []) => [...before, count(1, 65_535)(text)],
+    repeatable(count(1, 65_535)),
   )
   .option('--cert-file <path>', "the path of each server's certificate, on its machine")
   .option('--key-file <path>', 'the path of its key')
@@ -255,7 +247,7 @@ To add a node, run it again in the same folder, which keeps the password of the 
     running(false, async () => (await import('./nats-config.ts')).natsConfig(options, console)),
   )
 
-addDailyCommands(program, { running: (work) => running(false, work), count, collect })
+addDailyCommands(program, { running: (work) => running(false, work) })
 
 program
   .command('raft-perf')
@@ -329,4 +321,5 @@ function hintAfterErrors(command: Command, path: string): void {
 }
 for (const command of program.commands) hintAfterErrors(command, `samsa ${command.name()}`)
 
+refuseIgnoredOptions(program)
 void program.parseAsync()

@@ -6,6 +6,7 @@ import { resolve } from 'node:path'
 import pc from 'picocolors'
 import { described } from '../cluster-folder.ts'
 import type { ControlServer } from '../kit/control/server.ts'
+import { printable } from '../printable.ts'
 import { type ClusterArguments, clusterOptions } from './cluster-arguments.ts'
 import { controlled } from './controlled.ts'
 import { letHeapGrow } from './heap.ts'
@@ -19,17 +20,20 @@ function teller(json: boolean) {
 }
 
 /** @throws UserError, or the error that ended a node */
-export async function start(options: ClusterArguments & { data: string }): Promise<void> {
+export async function start(
+  options: ClusterArguments & { data: string },
+  defaultPort: number,
+): Promise<void> {
   letHeapGrow()
   const tell = teller(options.json ?? false)
   const importing = import('../cluster.ts')
   // A wrong option is told before anything begins.
-  const given = await clusterOptions(options)
+  const given = await clusterOptions(options, defaultPort)
   const folder = options.ephemeral ? 'a temporary folder' : resolve(options.data)
   tell(
     'starting',
     { nodes: described(options), folder },
-    pc.dim(`starting ${described(options)} in ${folder}`),
+    pc.dim(`starting ${described(options)} in ${printable(folder)}`),
   )
   const { startCluster } = await importing
   const starting = startCluster(given)

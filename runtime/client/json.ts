@@ -68,14 +68,13 @@ export function fromJson(parsed: unknown): RecordToSend {
   if (typeof parsed !== 'object' || parsed === null || Array.isArray(parsed)) {
     throw new UserError(`${JSON.stringify(parsed)} is no record such as {"key":"a","value":"1"}`)
   }
-  const { keyBase64, valueBase64, headersBase64 = {}, ...record }: GivenRecord = parsed
-  const binary = Object.entries(headersBase64).map(([name, value]) => [name, bytesIn(value)])
+  const { keyBase64, valueBase64, headersBase64, headers, ...record }: GivenRecord = parsed
+  const binary = Object.entries(headersBase64 ?? {}).map(([name, value]) => [name, bytesIn(value)])
   return {
     ...record,
     ...(keyBase64 === undefined ? {} : { key: bytesOf(keyBase64) }),
     ...(valueBase64 === undefined ? {} : { value: bytesOf(valueBase64) }),
-    ...(binary.length === 0
-      ? {}
-      : { headers: { ...record.headers, ...Object.fromEntries(binary) } }),
+    ...(headers && { headers }),
+    ...(binary.length === 0 ? {} : { headers: { ...headers, ...Object.fromEntries(binary) } }),
   }
 }

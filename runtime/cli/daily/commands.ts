@@ -3,6 +3,7 @@
  * answers at once.
  */
 import { type Command, Option } from 'commander'
+import { collect, count, repeatable } from '../options.ts'
 import type { CommonOptions } from './connected.ts'
 import { places } from './places.ts'
 
@@ -10,8 +11,6 @@ import { places } from './places.ts'
 export type Shared = {
   /** Runs a command. A failure becomes one line on standard error, so that no script takes it for data. */
   running(work: () => Promise<void>): Promise<void>
-  count(min: number, max: number): (text: string) => number
-  collect(text: string, before?: string[]): string[]
 }
 
 const PARTITIONS_MAX = 1_000_000
@@ -32,16 +31,11 @@ function alsoByVerb(
   show: (names: string[], options: CommonOptions) => Promise<void>,
 ) {
   for (const verb of ['list', 'describe']) {
-    connecting(command.command(verb, { hidden: true }))
-      .argument('[names...]')
-      .action((names, _, self) => show(names, self.optsWithGlobals()))
+    const same = command.command(verb, { hidden: true }).argument('[names...]')
+    for (const { flags, description } of command.options) same.option(flags, description)
+    same.action((names, _, self) => show(names, self.optsWithGlobals()))
   }
 }
-
-/** For an option that may be given several times. */
-const numbers =
-  (parse: (text: string) => number) =>
-  (text: string, before: number[] = []): number[] => [...before, parse(text)]
 
 export function addDailyCommands(program: Command, shared: Shared): void {
   addTopics(program, shared)
@@ -53,11 +47,11 @@ export function addDailyCommands(program: Command, shared: Shared): void {
   addNodes(program, shared)
 }
 
-function addTopics(program: Command, { running, count, collect }: Shared): void {
+function addTopics(program: Command, { running }: Shared): void {
   const command = connecting(program.command('topics'))
     .description('list, describe, create, enlarge and delete topics')
     .argument('[names...]', 'topics to describe, also as patterns such as "order*"; none: a list')
-    .option('--internal', "list Kafka's internal topics, too")
+    .option('--internal', "let the list and patterns include Kafka's internal topics")
     .addHelpText(
       'after',
       `
@@ -110,20 +104,41 @@ Examples:
     })
 }
 
-function addProduce(program: Command, { running, count, collect }: Shared): void {
+function addProduce(program: Command, { running }: Shared): void {
   connecting(program.command('produce'))
     .description('write records to a topic')
     .argument('<topic>')
     .argument('[values...]', 'one record each; absent: the lines of standard input')
     .option('-k, --key <key>', 'the key of all records')
-    .option('-K, --key-separator <text>', 'each line is a key, this text, and a value')
+    .addOption(
+      new Option(
+        '-K, --key-separator <text>',
+        'each line is a key, this text, and a value; \\t is a tab',
+      ).conflicts(['key', 'fromJson']),
+    )
     .option('-H, --header <name=value>', 'a header of all records; repeatable', collect)
     .option('-p, --partition <n>', 'absent: chosen by key', count(0, PARTITIONS_MAX))
     .option('-f, --file <path>', 'read the lines of a file; repeatable', collect)
-    .option('--whole', 'each file, or all of standard input, is one record')
-    .option('--from-json', 'the lines are records as samsa consume --json prints them')
-    .option('--keep-partitions', 'write them to the partitions that the lines name')
-    .addOption(new Option('--tombstone', 'delete the key from a compacted topic').conflicts('file'))
+    .addOption(
+      new Option('--whole', 'each file, or all of standard input, is one record').conflicts([
+        'keySeparator',
+        'fromJson',
+      ]),
+    )
+    .option('--from-json', 'the lines are records as samsa consume --json or kcat -J prints them')
+    .addOption(
+      new Option('--keep-partitions', 'write them to the partitions that the lines name').conflicts(
+        'partition',
+      ),
+    )
+    .addOption(
+      new Option('--tombstone', 'delete the key from a compacted topic').conflicts([
+        'file',
+        'whole',
+        'keySeparator',
+        'fromJson',
+      ]),
+    )
     .addOption(
       new Option('--acks <n>', 'how many replicas must have the records')
         .choices(['all', '1', '0'])
@@ -135,10 +150,13 @@ function addProduce(program: Command, { running, count, collect }: Shared): void
     .addHelpText(
       'after',
       `
+A line of --from-json needs a value, and may have key, headers and timestamp. Only "value":null is a tombstone.
+
 Examples:
   $ samsa produce orders hello world                   two records
   $ samsa produce orders --key a --header source=test '{"total":5}'
   $ samsa produce orders --key-separator : < orders.txt
+  $ samsa produce orders --from-json '{"key":"a","value":{"total":5}}'
   $ samsa consume orders --json | samsa produce copy --from-json
   $ samsa produce images --whole --file a.png --file b.png`,
     )
@@ -147,17 +165,19 @@ Examples:
     )
 }
 
-function addConsume(program: Command, { running, count }: Shared): void {
+function addConsume(program: Command, { running }: Shared): void {
   connecting(program.command('consume'))
     .description('print the records of a topic')
     .argument('<topic>')
     .option('-f, --follow', 'wait for new records, until Ctrl-C')
-    .option('--from <place>', places, 'beginning')
-    .addOption(new Option('--from-beginning', "as Kafka's console consumer").hideHelp())
+    .option('--from <place>', `${places}; absent: beginning`)
+    .addOption(
+      new Option('--from-beginning', "as Kafka's console consumer").hideHelp().conflicts('from'),
+    )
     .option(
       '-p, --partition <n>',
       'read only this one; repeatable',
-      numbers(count(0, PARTITIONS_MAX)),
+      repeatable(count(0, PARTITIONS_MAX)),
     )
     .addOption(
       new Option(
@@ -166,8 +186,18 @@ function addConsume(program: Command, { running, count }: Shared): void {
       ).conflicts('partition'),
     )
     .option('-n, --max-messages <n>', 'end after so many records', count(1, 2 ** 53 - 1))
-    .option('-K, --key-separator <text>', 'print the key and this text before each value')
-    .option('--format <template>', 'as in kcat: %k key, %s value, %p partition, %o offset, ...')
+    .addOption(
+      new Option(
+        '-K, --key-separator <text>',
+        'print the key and this text before each value; \\t is a tab',
+      ).conflicts('json'),
+    )
+    .addOption(
+      new Option(
+        '--format <template>',
+        'as in kcat: %k key, %s value, %p partition, %o offset, ...',
+      ).conflicts(['json', 'keySeparator']),
+    )
     .addOption(
       new Option('--isolation-level <level>', 'read_committed hides aborted transactions').choices([
         'read_uncommitted',
@@ -178,7 +208,9 @@ function addConsume(program: Command, { running, count }: Shared): void {
       'after',
       `
 Letters of --format: %s value, %k key, %S and %K their sizes, %t topic, %p partition, %o offset,
-%T timestamp in ms, %h headers; \\n and \\t as usual.
+%T timestamp in ms, %h headers; \\n, \\t and \\x1f as usual.
+
+A terminal shows the control characters of records as escapes. Pipes and files get the exact bytes.
 
 Examples:
   $ samsa consume orders                           all records that there are
@@ -192,7 +224,7 @@ Examples:
     )
 }
 
-function addGroups(program: Command, { running, count, collect }: Shared): void {
+function addGroups(program: Command, { running }: Shared): void {
   const command = connecting(program.command('groups'))
     .description('list and describe consumer groups, reset their offsets, delete them')
     .argument('[names...]', 'groups to describe, also as patterns such as "bill*"; none: a list')
@@ -216,7 +248,7 @@ Examples:
     .argument('<group>')
     .requiredOption('--to <place>', places)
     .option('-t, --topic <name>', 'absent: all that it has read; repeatable', collect)
-    .option('-p, --partition <n>', 'absent: all; repeatable', numbers(count(0, PARTITIONS_MAX)))
+    .option('-p, --partition <n>', 'absent: all; repeatable', repeatable(count(0, PARTITIONS_MAX)))
     .option('--dry-run', 'only show the new offsets')
     .action((group, _, self) => {
       const options = self.optsWithGlobals()
@@ -238,7 +270,7 @@ function addLag(program: Command, { running }: Shared): void {
     .action((names, options) => running(async () => (await import('./lag.ts')).lag(names, options)))
 }
 
-function addConfigs(program: Command, { running, collect }: Shared): void {
+function addConfigs(program: Command, { running }: Shared): void {
   connecting(program.command('configs'))
     .description('show, set and delete configurations of topics, brokers and groups')
     .argument('<type>', 'topic, broker or group')

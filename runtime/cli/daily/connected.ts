@@ -2,6 +2,7 @@
 import { KafkaError } from '../../../transport/protocol/errors.ts'
 import { type Client, openClient } from '../../client/client.ts'
 import { UserError } from '../../config/user-error.ts'
+import { printable } from '../../printable.ts'
 
 export type CommonOptions = {
   bootstrapServer?: string
@@ -60,5 +61,8 @@ export async function connected(
 
 /** Prints a document for scripts, or a text for people. */
 export function show({ json }: CommonOptions, document: unknown, text: () => string): void {
-  console.log(json ? JSON.stringify(document) : text())
+  console.log(json ? printable(JSON.stringify(document)) : text())
 }
+
+/** For an option that has less effect than the user may expect. */
+export const warn = (text: string): void => console.error(`warning: ${printable(text)}`)

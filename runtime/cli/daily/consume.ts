@@ -1,17 +1,21 @@
 /** `samsa consume`: prints the records of a topic. */
 import { constants } from 'node:os'
 import type { Client } from '../../client/client.ts'
+import { committedOffsets } from '../../client/committed.ts'
 import { readAsMember } from '../../client/group-reading.ts'
+import { asJson } from '../../client/json.ts'
 import type { Isolation } from '../../client/offsets.ts'
 import { arrivals, type ReceivedRecord } from '../../client/records.ts'
-import { type CommonOptions, connected } from './connected.ts'
+import { printable } from '../../printable.ts'
+import { type CommonOptions, connected, warn } from './connected.ts'
+import { unescaped } from './escapes.ts'
 import { progress } from './progress.ts'
 import { formatter } from './record-format.ts'
-import { lineOf } from './record-lines.ts'
-import { fromOf } from './where.ts'
+import { checkReached, fromOf } from './where.ts'
 
 export type ConsumeCommand = CommonOptions & {
   from?: string
+  fromBeginning?: boolean
   partition?: number[]
   maxMessages?: number
   follow?: boolean
@@ -27,12 +31,22 @@ type Print = (topic: string, record: ReceivedRecord) => readonly Buffer[]
 const newline = Buffer.from('\n')
 const nothing = Buffer.alloc(0)
 
+const escaped = (bytes: Buffer): Buffer => Buffer.from(printable(bytes.toString()))
+const exact = (bytes: Buffer): Buffer => bytes
+
 function printerOf({ json, format, keySeparator }: ConsumeCommand): Print {
-  if (json) return (topic, record) => [Buffer.from(`${lineOf(topic, record)}\n`)]
-  if (format !== undefined) return formatter(format)
-  if (keySeparator === undefined) return (_, { value }) => [value ?? nothing, newline]
-  const separator = Buffer.from(keySeparator)
-  return (_, { key, value }) => [key ?? nothing, separator, value ?? nothing, newline]
+  // A terminal would obey the escape sequences in a record.
+  const shown = process.stdout.isTTY ? escaped : exact
+  if (json) {
+    return (topic, record) => [
+      shown(Buffer.from(JSON.stringify({ topic, ...asJson(record) }))),
+      newline,
+    ]
+  }
+  if (format !== undefined) return formatter(format, shown)
+  if (keySeparator === undefined) return (_, { value }) => [shown(value ?? nothing), newline]
+  const separator = unescaped(keySeparator)
+  return (_, { key, value }) => [shown(key ?? nothing), separator, shown(value ?? nothing), newline]
 }
 
 /** @returns false if nobody reads the output any more, as behind `| head` */
@@ -51,9 +65,20 @@ function stopping(): () => boolean {
   return () => isStopped
 }
 
-function arriving(client: Client, topic: string, command: ConsumeCommand) {
+/** As Kafka's `auto.offset.reset`, the place counts only where the group has no offset. */
+async function warnIfCommitted(client: Client, topic: string, command: ConsumeCommand) {
+  const { group, from = command.fromBeginning && 'beginning' } = command
+  if (group === undefined || !from) return
+  if (!(await committedOffsets(client, group)).has(topic)) return
+  const reset = `samsa groups reset ${group} --topic ${topic} --to ${from}`
+  warn(`group ${group} continues at its committed offsets, not at ${from}; ${reset} moves it`)
+}
+
+async function arriving(client: Client, topic: string, command: ConsumeCommand) {
   const { group, partition, maxMessages: max, follow } = command
   const from = fromOf(command.from ?? 'beginning', Date.now())
+  await checkReached(client, topic, { from, partition })
+  await warnIfCommitted(client, topic, command)
   const options = { from, isolation: command.isolationLevel, follow }
   if (group === undefined) return arrivals(client, topic, { ...options, partition })
   return readAsMember(client, topic, { ...options, group, max, isStopped: stopping() })
@@ -65,7 +90,7 @@ export const run = (topic: string, command: ConsumeCommand): Promise<void> =>
     const shown = progress('read')
     let left = command.maxMessages ?? Number.POSITIVE_INFINITY
     try {
-      for await (const records of arriving(client, topic, command)) {
+      for await (const records of await arriving(client, topic, command)) {
         const some = records.slice(0, left)
         left -= some.length
         shown.add(some.length)

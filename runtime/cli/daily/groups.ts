@@ -8,11 +8,12 @@ import { type GroupLag, groupLag } from '../../client/lag.ts'
 import { type ByPartition, setIn } from '../../client/offsets.ts'
 import { rangeOf } from '../../client/records.ts'
 import { UserError } from '../../config/user-error.ts'
+import { printable } from '../../printable.ts'
 import { type CommonOptions, connected, show } from './connected.ts'
 import { lagTable } from './lag-table.ts'
 import { chosen } from './names.ts'
-import { counted, table } from './table.ts'
-import { fromOf } from './where.ts'
+import { counted, lines, table } from './table.ts'
+import { checkReached, fromOf } from './where.ts'
 
 const kind = { what: 'group', verbs: ['reset', 'delete'] }
 
@@ -56,7 +57,9 @@ function detailed(description: GroupLag): string {
     host,
     assigned.map(({ topic, partitions: of }) => `${topic} ${of.join(',')}`).join('; ') || null,
   ])
-  const parts = [`${group}: ${type} group, ${state}, ${counted(members.length, 'member')}`]
+  const parts = [
+    printable(`${group}: ${type} group, ${state}, ${counted(members.length, 'member')}`),
+  ]
   if (rows.length > 0) parts.push(table(['MEMBER', 'CLIENT', 'HOST', 'PARTITIONS'], rows))
   if (partitions.length > 0) parts.push(lagTable([description]))
   return parts.join('\n')
@@ -92,12 +95,13 @@ async function movesOf(client: Client, lag: GroupLag, options: ResetOptions): Pr
       `group ${group}: offsets can only be reset if the group is inactive, but the current state is ${state}; stop its ${counted(members.length, 'member')} first`,
     )
   }
-  const topics = options.topic ?? [...new Set(partitions.map(({ topic }) => topic))]
+  const topics = [...new Set(options.topic ?? partitions.map(({ topic }) => topic))]
   if (topics.length === 0) throw new UserError(`group ${group} has read nothing; name a --topic`)
   const from = fromOf(options.to, Date.now())
   const moves = await Promise.all(
     topics.map(async (topic) => {
       const range = { from, partition: options.partition }
+      await checkReached(client, topic, range)
       const { positions } = await rangeOf(client, topic, range)
       return [...positions].map(([partition, to]) => {
         const known = partitions.find((one) => one.topic === topic && one.partition === partition)
@@ -139,5 +143,5 @@ export const remove = (names: string[], options: CommonOptions): Promise<void> =
   connected(options, async (client) => {
     const found = (await namedGroups(client, names)).map(({ group }) => group)
     for (const group of found) await deleteGroup(client, group)
-    show(options, found, () => found.map((group) => `deleted ${group}`).join('\n'))
+    show(options, found, () => lines(found.map((group) => `deleted ${group}`)))
   })

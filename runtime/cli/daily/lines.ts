@@ -1,25 +1,81 @@
-/** Cuts input into lines, as it arrives. */
-import type { Readable } from 'node:stream'
+/**
+ * Cuts input into lines, as it arrives. Text from Windows may have CRLF and a byte-order mark, and
+ * PowerShell writes UTF-16. All other bytes stay as they are.
+ */
+import { UserError } from '../../config/user-error.ts'
 
 const NEWLINE = 0x0a
 const RETURN = 0x0d
+/** Brokers accept no larger request, unless `socket.request.max.bytes` is raised. */
+const LINE_BYTES_MAX = 100 * 1024 * 1024
+
+const utf8Mark = Buffer.from('\ufeff')
+const utf16Marks: Record<string, string> = { fffe: 'utf-16le', feff: 'utf-16be' }
 
 const withoutReturn = (line: Buffer): Buffer =>
   line.at(-1) === RETURN ? line.subarray(0, -1) : line
 
-/** Yields the lines that each piece of input completes. A last line needs no newline. */
-export async function* linesOf(input: Readable): AsyncGenerator<Buffer[], void> {
+/** Reads as few bytes as tell whether there is a mark, so that a typed line is sent at once. */
+async function headOf(chunks: AsyncIterator<Buffer>): Promise<Buffer> {
+  let head: Buffer = Buffer.alloc(0)
+  while (head.length < utf8Mark.length && !head.includes(NEWLINE)) {
+    const next = await chunks.next()
+    if (next.done) break
+    head = Buffer.concat([head, next.value])
+  }
+  return head
+}
+
+/** @returns a function that converts each chunk to UTF-8; without a chunk, it checks the end */
+function converter(encoding: string): (chunk?: Buffer) => Buffer {
+  const decoder = new TextDecoder(encoding, { fatal: true })
+  return (chunk) => {
+    try {
+      return Buffer.from(decoder.decode(chunk, { stream: chunk !== undefined }))
+    } catch (cause) {
+      const problem = 'the input has the byte-order mark of UTF-16, but is no such text'
+      throw new UserError(`${problem}; --whole writes bytes as they are`, { cause })
+    }
+  }
+}
+
+async function* withoutMark(input: AsyncIterable<Buffer>): AsyncGenerator<Buffer, void> {
+  const chunks = input[Symbol.asyncIterator]()
+  const head = await headOf(chunks)
+  const rest = { [Symbol.asyncIterator]: () => chunks }
+  const encoding = utf16Marks[head.toString('hex', 0, 2)]
+  if (encoding === undefined) {
+    const hasMark = head.subarray(0, utf8Mark.length).equals(utf8Mark)
+    yield hasMark ? head.subarray(utf8Mark.length) : head
+    return yield* rest
+  }
+  const converted = converter(encoding)
+  yield converted(head)
+  for await (const chunk of rest) yield converted(chunk)
+  yield converted()
+}
+
+/**
+ * Yields the lines that each piece of input completes. A last line needs no newline.
+ *
+ * @throws UserError
+ */
+export async function* linesOf(input: AsyncIterable<Buffer>): AsyncGenerator<Buffer[], void> {
   const begun: Buffer[] = []
-  for await (const chunk of input as AsyncIterable<Buffer>) {
+  let begunBytes = 0
+  for await (const chunk of withoutMark(input)) {
     const lines: Buffer[] = []
     let from = 0
     for (let at = chunk.indexOf(NEWLINE); at >= 0; at = chunk.indexOf(NEWLINE, from)) {
       const end = chunk.subarray(from, at)
       lines.push(withoutReturn(begun.length === 0 ? end : Buffer.concat([...begun, end])))
       begun.length = 0
+      begunBytes = 0
       from = at + 1
     }
     if (from < chunk.length) begun.push(chunk.subarray(from))
+    begunBytes += chunk.length - from
+    if (begunBytes > LINE_BYTES_MAX) throw new UserError('a line is longer than 100 MiB')
     if (lines.length > 0) yield lines
   }
   if (begun.length > 0) yield [withoutReturn(Buffer.concat(begun))]

@@ -8,7 +8,7 @@ const SHORTEST = 3
 const isPattern = (name: string): boolean => name.includes('*')
 
 const matcher = (pattern: string): RegExp =>
-  new RegExp(`^${pattern.split('*').map(escaped).join('.*')}$`)
+  new RegExp(`^${pattern.split('*').map(escaped).join('.*')}$`, 's')
 const escaped = (text: string): string => text.replace(/[\\^$.|?+()[\]{}]/g, '\\$&')
 
 /** The name that was probably meant: one that begins the same, or with few other letters. */
@@ -23,6 +23,8 @@ export type Kind = {
   what: string
   /** The subcommands of `samsa topics` or `samsa groups`: a misspelt one looks like a name. */
   verbs: readonly string[]
+  /** Patterns do not match these names, unless they begin with the same character. */
+  hidden?: readonly string[]
 }
 
 /**
@@ -32,12 +34,15 @@ export type Kind = {
 export function chosen(asked: readonly string[], all: readonly string[], kind: Kind): string[] {
   const found = asked.flatMap((name) => {
     const matching = isPattern(name)
-      ? all.filter((each) => matcher(name).test(each))
+      ? all.filter((each) => matcher(name).test(each) && !isHidden(each, name, kind))
       : all.filter((each) => each === name)
     return matching.length > 0 ? matching : missing(name, all, kind)
   })
   return [...new Set(found)]
 }
+
+const isHidden = (name: string, pattern: string, { hidden = [] }: Kind): boolean =>
+  hidden.includes(name) && name[0] !== pattern[0]
 
 function missing(name: string, all: readonly string[], { what, verbs }: Kind): never {
   if (isPattern(name)) throw new UserError(`no ${what} matches ${name}`)

@@ -1,5 +1,6 @@
 /** `samsa nodes`: lists brokers and controllers. */
 import { describeCluster, type NodeDescription } from '../../client/nodes.ts'
+import { printable } from '../../printable.ts'
 import { type CommonOptions, connected, show } from './connected.ts'
 import { table } from './table.ts'
 
@@ -22,5 +23,6 @@ export const nodes = (options: CommonOptions): Promise<void> =>
       node.leads,
       node.replicas,
     ])
-    show(options, cluster, () => `cluster ${cluster.clusterId ?? '-'}\n${table(head, rows)}`)
+    const title = printable(`cluster ${cluster.clusterId ?? '-'}`)
+    show(options, cluster, () => `${title}\n${table(head, rows)}`)
   })

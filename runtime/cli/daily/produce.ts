@@ -1,16 +1,17 @@
 /** `samsa produce`: writes records from arguments, standard input or files. */
 import { createReadStream, readFileSync, statSync } from 'node:fs'
-import type { Readable } from 'node:stream'
 import type { Compression } from '../../../transport/records/batch.ts'
 import type { Client } from '../../client/client.ts'
+import { grouped } from '../../client/grouped.ts'
 import { type ProduceOptions, produce, type RecordToSend } from '../../client/produce.ts'
 import type { Written } from '../../client/sending.ts'
 import { UserError } from '../../config/user-error.ts'
-import { pairsOf } from '../pairs.ts'
+import { printable } from '../../printable.ts'
+import { pairOf } from '../pairs.ts'
 import { type CommonOptions, connected } from './connected.ts'
+import { unescaped } from './escapes.ts'
 import { linesOf } from './lines.ts'
 import { progress } from './progress.ts'
-import { recordOf } from './record-lines.ts'
 import { counted } from './table.ts'
 
 export type ProduceCommand = CommonOptions & {
@@ -32,26 +33,44 @@ const CALLS_MAX = 8
 
 type Sources = AsyncIterable<RecordToSend[]> | Iterable<RecordToSend[]>
 
-/** @throws UserError for a line without key, as Kafka's console producer */
-function recordOfText(line: Buffer, number: number, separator: string | undefined): RecordToSend {
-  if (separator === undefined) return { value: line }
-  const at = line.indexOf(separator)
-  if (at < 0) {
-    const text = line.toString().slice(0, 60)
-    throw new UserError(`No key separator found on line number ${number}: '${text}'`)
+/** @param number counts from 1 @returns undefined for a line that is no record */
+type Parse = (line: Buffer, number: number) => RecordToSend | undefined
+
+/** A line without key is refused in the words of Kafka's console producer. */
+const keyed =
+  (separator: Buffer): Parse =>
+  (line, number) => {
+    if (line.length === 0) return undefined
+    const at = line.indexOf(separator)
+    if (at < 0) {
+      const text = line.toString().slice(0, 60)
+      throw new UserError(`No key separator found on line number ${number}: '${text}'`)
+    }
+    return { key: line.subarray(0, at), value: line.subarray(at + separator.length) }
   }
-  return { key: line.subarray(0, at), value: line.subarray(at + Buffer.byteLength(separator)) }
+
+const prefixed = (place: string, why: unknown): unknown =>
+  why instanceof UserError ? new UserError(`${place}: ${why.message}`, { cause: why }) : why
+
+async function parserOf(topic: string, command: ProduceCommand): Promise<Parse> {
+  const { keySeparator, fromJson, keepPartitions = false, partition } = command
+  if (keySeparator !== undefined) return keyed(unescaped(keySeparator))
+  if (!fromJson) return (line) => ({ value: line })
+  const { recordOf } = await import('./record-lines.ts')
+  const target = { topic, isPartitionDecided: keepPartitions || partition !== undefined }
+  return (line, number) => {
+    try {
+      return recordOf(line, target)
+    } catch (why) {
+      throw prefixed(`line ${number}`, why)
+    }
+  }
 }
 
-async function* recordsIn(input: Readable, command: ProduceCommand) {
+async function* recordsIn(batches: AsyncIterable<Buffer[]> | Buffer[][], parse: Parse) {
   let number = 0
-  for await (const lines of linesOf(input)) {
-    yield lines.map((line) => {
-      number++
-      return command.fromJson
-        ? recordOf(line, number)
-        : recordOfText(line, number, command.keySeparator)
-    })
+  for await (const lines of batches) {
+    yield lines.map((line) => parse(line, ++number)).filter((record) => record !== undefined)
   }
 }
 
@@ -62,48 +81,66 @@ function checkFile(path: string): void {
   if (found.isDirectory()) throw new UserError(`${path} is a folder; name its files`)
 }
 
-async function* recordsOfFiles(files: readonly string[], command: ProduceCommand) {
+async function* recordsOfFiles(files: readonly string[], { whole }: ProduceCommand, parse: Parse) {
   for (const path of files) {
-    if (command.whole) yield [{ value: readFileSync(path) }]
-    else yield* recordsIn(createReadStream(path), command)
+    try {
+      if (whole) yield [{ value: readFileSync(path) }]
+      else yield* recordsIn(linesOf(createReadStream(path)), parse)
+    } catch (why) {
+      throw prefixed(path, why)
+    }
   }
 }
 
-async function* recordsOfInput(command: ProduceCommand) {
-  if (process.stdin.isTTY) console.error('one record a line; Ctrl-D ends')
-  if (!command.whole) return yield* recordsIn(process.stdin, command)
+async function* recordsOfInput({ whole }: ProduceCommand, parse: Parse) {
+  if (process.stdin.isTTY) console.error(`one record${whole ? '' : ' a line'}; Ctrl-D ends`)
+  if (!whole) return yield* recordsIn(linesOf(process.stdin), parse)
   const chunks: Buffer[] = []
   for await (const chunk of process.stdin) chunks.push(chunk)
   yield [{ value: Buffer.concat(chunks) }]
 }
 
-function sourcesOf(values: readonly string[], command: ProduceCommand): Sources {
-  const { file, tombstone, key } = command
-  if (tombstone) {
-    if (key === undefined) throw new UserError('a tombstone needs the --key that it deletes')
-    return [[{ value: null }]]
+/** @throws UserError for the mistakes that the declaration of the options cannot express */
+function checkCommand(values: readonly string[], command: ProduceCommand): void {
+  const { key, header = [], tombstone, keepPartitions, fromJson } = command
+  const other = (['file', 'whole', 'tombstone'] as const).find((name) => command[name])
+  if (values.length > 0 && other !== undefined) {
+    throw new UserError(`--${other} and values as arguments exclude each other; give one of them`)
   }
-  if (values.length > 0) {
-    const line = (value: string, index: number) =>
-      command.fromJson
-        ? recordOf(Buffer.from(value), index + 1)
-        : recordOfText(Buffer.from(value), index + 1, command.keySeparator)
-    return [values.map(line)]
+  if (tombstone && key === undefined) {
+    throw new UserError('a tombstone needs the --key that it deletes')
   }
-  if (file === undefined) return recordsOfInput(command)
+  if (keepPartitions && !fromJson) {
+    throw new UserError('--keep-partitions needs --from-json, whose lines name partitions')
+  }
+  // Node has already replaced the bytes of an argument that are not UTF-8.
+  const damaged = [...values, ...header, key].find((text) => text?.includes('\ufffd'))
+  if (damaged !== undefined) {
+    throw new UserError(`${damaged} is not UTF-8; give such bytes on standard input`)
+  }
+}
+
+function sourcesOf(values: readonly string[], command: ProduceCommand, parse: Parse): Sources {
+  const { file, tombstone } = command
+  if (tombstone) return [[{ value: null }]]
+  if (values.length > 0) return recordsIn([values.map((value) => Buffer.from(value))], parse)
+  if (file === undefined) return recordsOfInput(command, parse)
   for (const path of file) checkFile(path)
-  return recordsOfFiles(file, command)
+  return recordsOfFiles(file, command, parse)
 }
 
 /** Adds what the options say about all records. */
 function completed(command: ProduceCommand): (record: RecordToSend) => RecordToSend {
   const { key, partition, header, keepPartitions } = command
   const usage = { option: '--header', form: 'name=value, such as source=test' }
-  const headers = Object.fromEntries(pairsOf(header ?? [], usage))
+  const byName = grouped(header?.map((text) => pairOf(text, usage)) ?? [], ([name]) => name)
+  const headers = Object.fromEntries(
+    [...byName].map(([name, pairs]) => [name, pairs.map(([, value]) => value)]),
+  )
   return (record) => {
     if (key !== undefined) record.key = key
     if (header !== undefined) record.headers = { ...record.headers, ...headers }
-    if (!keepPartitions || partition !== undefined) record.partition = partition
+    if (!keepPartitions) record.partition = partition
     return record
   }
 }
@@ -116,26 +153,31 @@ async function sendAll(
 ): Promise<void> {
   const waiting = new Set<Promise<void>>()
   let failure: { why: unknown } | undefined
-  for await (const batch of sources) {
-    const sent: Promise<void> = produce(client, topic, batch, options)
-      .then(written)
-      .catch((why: unknown) => {
-        failure ??= { why }
-      })
-      .finally(() => waiting.delete(sent))
-    waiting.add(sent)
-    if (waiting.size >= CALLS_MAX) await Promise.race(waiting)
-    if (failure !== undefined) break
+  try {
+    for await (const batch of sources) {
+      const sent: Promise<void> = produce(client, topic, batch, options)
+        .then(written)
+        .catch((why: unknown) => {
+          failure ??= { why }
+        })
+        .finally(() => waiting.delete(sent))
+      waiting.add(sent)
+      if (waiting.size >= CALLS_MAX) await Promise.race(waiting)
+      if (failure !== undefined) break
+    }
+  } finally {
+    // Also after a wrong line, so that the user learns how many records are written.
+    await Promise.all(waiting)
   }
-  await Promise.all(waiting)
   if (failure !== undefined) throw failure.why
 }
 
 export const run = (topic: string, values: string[], command: ProduceCommand): Promise<void> =>
   connected(command, async (client) => {
     const { acks = 'all', compression } = command
+    checkCommand(values, command)
     const complete = completed(command)
-    const sources = sourcesOf(values, command)
+    const sources = sourcesOf(values, command, await parserOf(topic, command))
     async function* records() {
       for await (const batch of sources) yield batch.map(complete)
     }
@@ -146,12 +188,14 @@ export const run = (topic: string, values: string[], command: ProduceCommand): P
     try {
       await sendAll(client, topic, { sources: records(), options }, (places) => {
         count += places.length
-        last = places.at(-1)
+        last = places.at(-1) ?? last
         shown.add(places.length)
         if (command.json) {
           for (const place of places) console.log(JSON.stringify({ topic, ...place }))
         }
       })
+    } catch (why) {
+      throw count === 0 ? why : prefixed(`stopped after writing ${counted(count, 'record')}`, why)
     } finally {
       shown.end()
     }
@@ -160,5 +204,5 @@ export const run = (topic: string, values: string[], command: ProduceCommand): P
       count === 1 && last !== undefined && last.offset >= 0
         ? `, partition ${last.partition}, offset ${last.offset}`
         : ''
-    console.log(`wrote ${counted(count, 'record')} to ${topic}${place}`)
+    console.log(`wrote ${counted(count, 'record')} to ${printable(topic)}${place}`)
   })

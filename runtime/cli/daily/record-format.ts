@@ -1,48 +1,51 @@
 /** Prints a record by a template with the letters of kcat, such as `%p %o %k: %s\n`. */
 import type { ReceivedRecord } from '../../client/records.ts'
 import { UserError } from '../../config/user-error.ts'
+import { unescaped } from './escapes.ts'
 
-type Part = (topic: string, record: ReceivedRecord) => string | Buffer
+type Part = (topic: string, record: ReceivedRecord) => Buffer
 
-const headerText = ({ headers }: ReceivedRecord): string =>
-  Object.entries(headers)
-    .flatMap(([name, value]) => [value].flat().map((each) => `${name}=${each ?? 'NULL'}`))
-    .join(',')
+const NULL = Buffer.from('NULL')
+const digits = (number: number): Buffer => Buffer.from(String(number))
+
+const headerBytes = ({ headers }: ReceivedRecord): Buffer =>
+  Buffer.concat(
+    Object.entries(headers).flatMap(([name, value]) =>
+      [value].flat().flatMap((each) => [Buffer.from(`,${name}=`), each ?? NULL]),
+    ),
+  ).subarray(1)
 
 const letters: Record<string, Part> = {
-  s: (_, { value }) => value ?? 'NULL',
-  S: (_, { value }) => String(value?.length ?? -1),
-  k: (_, { key }) => key ?? 'NULL',
-  K: (_, { key }) => String(key?.length ?? -1),
-  t: (topic) => topic,
-  p: (_, { partition }) => String(partition),
-  o: (_, { offset }) => String(offset),
-  T: (_, { timestamp }) => String(timestamp),
-  h: (_, record) => headerText(record),
-  '%': () => '%',
+  s: (_, { value }) => value ?? NULL,
+  S: (_, { value }) => digits(value?.length ?? -1),
+  k: (_, { key }) => key ?? NULL,
+  K: (_, { key }) => digits(key?.length ?? -1),
+  t: (topic) => Buffer.from(topic),
+  p: (_, { partition }) => digits(partition),
+  o: (_, { offset }) => digits(offset),
+  T: (_, { timestamp }) => digits(timestamp),
+  h: (_, record) => headerBytes(record),
+  '%': () => Buffer.from('%'),
 }
 
-const escapes: Record<string, string> = { n: '\n', t: '\t', r: '\r', 0: '\0', '\\': '\\' }
-
-/** @throws UserError for an unknown letter */
+/**
+ * @param shown changes what comes from the record, but not the text of the template
+ * @throws UserError for an unknown letter
+ */
 export function formatter(
   template: string,
+  shown: (bytes: Buffer) => Buffer,
 ): (topic: string, record: ReceivedRecord) => readonly Buffer[] {
-  const parts = [...template.matchAll(/%(.?)|\\(.)|[^%\\]+|\\$/gs)].map((match): Part => {
-    const [text, letter, escaped] = match
-    if (letter !== undefined) {
-      const part = letters[letter]
-      if (part === undefined) {
-        throw new UserError(`%${letter}: there are %${Object.keys(letters).join(' %')}`)
-      }
-      return part
+  const parts = [...template.matchAll(/%(.?)|(?:\\.|[^%])+/gs)].map(([text, letter]): Part => {
+    if (letter === undefined) {
+      const plain = unescaped(text)
+      return () => plain
     }
-    const plain = escaped === undefined ? text : (escapes[escaped] ?? text)
-    return () => plain
+    const part = letters[letter]
+    if (part === undefined) {
+      throw new UserError(`%${letter}: there are %${Object.keys(letters).join(' %')}`)
+    }
+    return (topic, record) => shown(part(topic, record))
   })
-  return (topic, record) =>
-    parts.map((part) => {
-      const piece = part(topic, record)
-      return typeof piece === 'string' ? Buffer.from(piece) : piece
-    })
+  return (topic, record) => parts.map((part) => part(topic, record))
 }

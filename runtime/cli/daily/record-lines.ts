@@ -1,23 +1,115 @@
-/** One record as one line of JSON, for `consume --json` and `produce --from-json`. */
-import { asJson, fromJson } from '../../client/json.ts'
+/** One record as one line of JSON, for `produce --from-json`. It reads kcat's lines (`-J`), too. */
+import { isUtf8 } from 'node:buffer'
+import { fromJson } from '../../client/json.ts'
+import { checkJsonRecord } from '../../client/json-record.ts'
 import type { RecordToSend } from '../../client/produce.ts'
-import type { ReceivedRecord } from '../../client/records.ts'
 import { UserError } from '../../config/user-error.ts'
+import { inexactNumberIn, membersOf } from './json-members.ts'
 
-export const lineOf = (topic: string, record: ReceivedRecord): string =>
-  JSON.stringify({ topic, ...asJson(record) })
+type Fields = Record<string, unknown>
 
-/**
- * @param number counts from 1, for the error
- * @throws UserError
- */
-export function recordOf(line: Buffer, number: number): RecordToSend {
-  const text = line.toString()
+/** Where the command writes. */
+export type Target = {
+  topic: string
+  /** An option says what happens to the partitions that lines name. */
+  isPartitionDecided: boolean
+}
+
+const isObject = (value: unknown): value is Fields =>
+  typeof value === 'object' && value !== null && !Array.isArray(value)
+
+function fieldsOf(text: string): Fields {
   let parsed: unknown
   try {
     parsed = JSON.parse(text)
-  } catch (cause) {
-    throw new UserError(`line ${number} is no JSON: ${text.slice(0, 60)}`, { cause })
+  } catch {
+    // Told below.
   }
-  return fromJson(parsed)
+  if (isObject(parsed)) return parsed
+  if (text.includes('\0')) {
+    throw new UserError('it is not UTF-8; convert the input, as with iconv -f utf-16le -t utf-8')
+  }
+  throw new UserError(
+    `${text.slice(0, 60)} is no JSON object such as {"key":"a","value":"1"}; write one on each line`,
+  )
+}
+
+/** kcat lists names and values in turn. */
+function headersByName(list: unknown[]): Fields {
+  const headers = new Map<string, unknown[]>()
+  for (let at = 0; at < list.length; at += 2) {
+    const name = list[at]
+    if (typeof name !== 'string' || at + 1 === list.length) {
+      throw new UserError('headers: write an object, such as {"source":"test"}')
+    }
+    headers.set(name, [...(headers.get(name) ?? []), list[at + 1]])
+  }
+  return Object.fromEntries(headers)
+}
+
+function fromKcat({ payload, ts, tstype: _, broker: __, ...fields }: Fields): Fields {
+  if ('value' in fields) throw new UserError('give value or payload, not both')
+  if (ts !== undefined && 'timestamp' in fields) {
+    throw new UserError('give timestamp or ts, not both')
+  }
+  const { headers } = fields
+  return {
+    timestamp: ts,
+    ...fields,
+    value: payload,
+    headers: Array.isArray(headers) ? headersByName(headers) : headers,
+  }
+}
+
+/** A key or value with more digits than a `number` has is stored as it is written. */
+function keepDigits(fields: Fields, text: string): void {
+  const seen = new Set<string>()
+  for (const [name, written] of membersOf(text)) {
+    if (seen.has(name)) throw new UserError(`${name} is given twice`)
+    seen.add(name)
+    const inexact = inexactNumberIn(written)
+    if (inexact === undefined) continue
+    if (['key', 'value', 'payload'].includes(name)) fields[name] = written
+    else if (name === 'headers') throw new UserError(`headers: put ${inexact} in quotes`)
+  }
+}
+
+/** Most lines have only texts, and need no second look. A tombstone always gets one. */
+const hasOnlyTexts = ({ key = null, value, valueBase64, payload, headers }: Fields): boolean =>
+  typeof (value ?? valueBase64 ?? payload) === 'string' &&
+  (key === null || typeof key === 'string') &&
+  Object.values(headers ?? {}).every((header) => typeof header === 'string')
+
+/** In a line with an offset, topic and partition tell where the record was read. */
+function checkPlace({ topic, partition, offset }: Fields, target: Target): void {
+  if (offset !== undefined) return
+  if (topic !== undefined && topic !== target.topic) {
+    throw new UserError(`it names the topic ${topic}, not ${target.topic}; remove that field`)
+  }
+  if ((partition ?? null) !== null && !target.isPartitionDecided) {
+    throw new UserError('it names a partition; add --keep-partitions, or remove that field')
+  }
+}
+
+/**
+ * @returns undefined for a blank line
+ * @throws UserError
+ */
+export function recordOf(line: Buffer, target: Target): RecordToSend | undefined {
+  if (!isUtf8(line)) {
+    throw new UserError('it is not UTF-8; convert the input, as with iconv -f cp1252 -t utf-8')
+  }
+  // This also removes the byte-order marks of files that were joined.
+  const text = line.toString().trim()
+  if (text === '') return undefined
+  const fields = fieldsOf(text)
+  if (!hasOnlyTexts(fields)) keepDigits(fields, text)
+  const own = 'payload' in fields ? fromKcat(fields) : fields
+  checkJsonRecord(own)
+  const record = fromJson(own)
+  if (record.value === undefined) {
+    throw new UserError('value is missing; for a tombstone, write "value":null')
+  }
+  checkPlace(fields, target)
+  return record
 }

@@ -1,14 +1,15 @@
 /** Tables for people: columns with plain padding, numbers to the right. */
 import pc from 'picocolors'
+import { printable } from '../../printable.ts'
 
 export type Cell = string | number | null
 
-const textOf = (cell: Cell): string => (cell === null ? '-' : String(cell))
+const textOf = (cell: Cell): string => (cell === null ? '-' : printable(String(cell)))
 
 /** @param head the names of the columns, in capitals */
 export function table(head: readonly string[], rows: readonly (readonly Cell[])[]): string {
   const widths = head.map((name, column) =>
-    Math.max(name.length, ...rows.map((row) => textOf(row[column] ?? null).length)),
+    rows.reduce((most, row) => Math.max(most, textOf(row[column] ?? null).length), name.length),
   )
   const isNumeric = head.map((_, column) => rows.some((row) => typeof row[column] === 'number'))
   const line = (cells: readonly Cell[]) =>
@@ -22,6 +23,9 @@ export function table(head: readonly string[], rows: readonly (readonly Cell[])[
       .trimEnd()
   return [pc.dim(line(head)), ...rows.map(line)].join('\n')
 }
+
+/** Each text stays one line, whatever a user or a broker has put into it. */
+export const lines = (texts: readonly string[]): string => texts.map(printable).join('\n')
 
 /** `1 record`, `2 records`. */
 export const counted = (count: number, noun: string): string =>

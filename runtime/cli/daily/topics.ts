@@ -9,15 +9,21 @@ import {
   setPartitionCount,
   type TopicDescription,
 } from '../../client/topics.ts'
+import { printable } from '../../printable.ts'
 import { pairsOf } from '../pairs.ts'
 import { type CommonOptions, connected, show } from './connected.ts'
 import { chosen } from './names.ts'
-import { counted, table } from './table.ts'
+import { counted, lines, table } from './table.ts'
 
 const topicKind = { what: 'topic', verbs: ['create', 'alter', 'delete'] }
 
-const topicNames = async (client: Client): Promise<string[]> =>
-  (await client.metadata()).topics.flatMap(({ name }) => name ?? [])
+/** `delete "*"` must not take the offsets of all groups with it. */
+async function namedTopics(client: Client, names: string[], internal = false): Promise<string[]> {
+  const { topics } = await client.metadata()
+  const namesOf = (some: typeof topics) => some.flatMap(({ name }) => name ?? [])
+  const hidden = internal ? [] : namesOf(topics.filter(({ isInternal }) => isInternal))
+  return chosen(names, namesOf(topics), { ...topicKind, hidden })
+}
 
 function recordCount({ partitions }: TopicDescription): number | null {
   const counts = partitions.map(({ begin, end }) =>
@@ -52,7 +58,7 @@ export const topics = (names: string[], options: ListOptions): Promise<void> =>
   })
 
 async function describe(client: Client, names: string[], options: ListOptions): Promise<void> {
-  const found = await describeTopics(client, chosen(names, await topicNames(client), topicKind))
+  const found = await describeTopics(client, await namedTopics(client, names, options.internal))
   const described = await Promise.all(
     found.map(async (topic) => {
       const configs = await describeConfigs(client, { type: 'topic', name: topic.topic })
@@ -80,7 +86,7 @@ function detailed(topic: TopicDescription & { config: Record<string, string | nu
     end,
   ])
   const head = ['PARTITION', 'LEADER', 'REPLICAS', 'ISR', 'FIRST OFFSET', 'END OFFSET']
-  return `${topic.topic}: ${parts.join(', ')}\n${table(head, rows)}`
+  return `${printable(`${topic.topic}: ${parts.join(', ')}`)}\n${table(head, rows)}`
 }
 
 export type CreateOptions = CommonOptions & {
@@ -99,7 +105,7 @@ function tell<T extends { topic: string }>(
   const changed = outcomes.filter(({ failure }) => failure === undefined)
   const failed = outcomes.find(({ failure }) => failure !== undefined)
   if (changed.length > 0 || (options.json && failed === undefined)) {
-    show(options, changed, () => changed.map(text).join('\n'))
+    show(options, changed, () => lines(changed.map(text)))
   }
   if (failed?.failure !== undefined) throw failed.failure
 }
@@ -126,15 +132,15 @@ export type AlterOptions = CommonOptions & { partitions: number }
 export const alter = (names: string[], options: AlterOptions): Promise<void> =>
   connected(options, async (client) => {
     const { partitions } = options
-    const found = chosen(names, await topicNames(client), topicKind)
+    const found = await namedTopics(client, names)
     for (const topic of found) await setPartitionCount(client, topic, partitions)
     const changed = found.map((topic) => ({ topic, partitions }))
     const told = found.map((topic) => `${topic} has ${counted(partitions, 'partition')} now`)
-    show(options, changed, () => told.join('\n'))
+    show(options, changed, () => lines(told))
   })
 
 export const remove = (names: string[], options: CommonOptions): Promise<void> =>
   connected(options, async (client) => {
-    const found = chosen(names, await topicNames(client), topicKind)
+    const found = await namedTopics(client, names)
     tell(options, await deleteTopics(client, found), ({ topic }) => `deleted ${topic}`)
   })

@@ -1,21 +1,28 @@
 /** Places in a topic, as a user types them: an offset, a time, or one of its ends. */
-import type { From } from '../../client/records.ts'
+import type { Client } from '../../client/client.ts'
+import { type From, rangeOf } from '../../client/records.ts'
 import { UserError } from '../../config/user-error.ts'
+import { parseDuration } from '../../kit/duration.ts'
 import { places } from './places.ts'
 
-const unitsMs: Record<string, number> = {
-  s: 1_000,
-  m: 60_000,
-  h: 3_600_000,
-  d: 86_400_000,
-}
+const words = new Map<string, From>([
+  ['beginning', 'earliest'],
+  ['earliest', 'earliest'],
+  ['start', 'earliest'],
+  ['end', 'latest'],
+  ['latest', 'latest'],
+  ['-0', 'latest'],
+])
 
-const words: Record<string, From> = {
-  beginning: 'earliest',
-  earliest: 'earliest',
-  start: 'earliest',
-  end: 'latest',
-  latest: 'latest',
+/** From 2001 to 2286, times in milliseconds have 13 digits. */
+const isLikeTime = (offset: number): boolean => String(offset).length === 13
+
+/** `Date` alone would make March 2 of February 30. */
+function timeOf(text: string): number | undefined {
+  const [day] = /^\d{4}-\d\d(-\d\d)?(?=$|[T ])/i.exec(text) ?? []
+  if (day === undefined || !new Date(day).toJSON()?.startsWith(day)) return undefined
+  const time = Date.parse(text)
+  return Number.isNaN(time) ? undefined : time
 }
 
 /**
@@ -23,12 +30,39 @@ const words: Record<string, From> = {
  * @throws UserError
  */
 export function fromOf(text: string, now: number): From {
-  const word = words[text.toLowerCase()]
+  const word = words.get(text.toLowerCase())
   if (word !== undefined) return word
   if (/^-?\d+$/.test(text)) return Number(text)
-  const [, count, unit] = /^(\d+)([smhd])$/.exec(text) ?? []
-  if (count !== undefined) return new Date(now - Number(count) * (unitsMs[unit ?? ''] ?? 0))
-  const date = new Date(text)
-  if (/^\d{4}-/.test(text) && !Number.isNaN(date.getTime())) return date
-  throw new UserError(`${text} is not a place in a topic; write ${places}`)
+  const ago = parseDuration(text)
+  const time = ago === undefined ? timeOf(text) : now - ago
+  if (time === undefined) throw new UserError(`${text} is not a place in a topic; write ${places}`)
+  // Negative times have other meanings in ListOffsets.
+  return time < 0 ? 'earliest' : new Date(Math.floor(time))
+}
+
+/**
+ * Without this check, such a place would count as the end: a reader would print nothing, and a group
+ * would skip all its records.
+ *
+ * @throws UserError if the place is beyond the end of all chosen partitions
+ */
+export async function checkReached(
+  client: Client,
+  topic: string,
+  place: { from: From; partition: readonly number[] | undefined },
+): Promise<void> {
+  const { from } = place
+  const isOffset = typeof from === 'number' && from > 0
+  const isFuture = from instanceof Date && from.getTime() > client.clock.now()
+  if (!isOffset && !isFuture) return
+  const { positions, ends } = await rangeOf(client, topic, place)
+  if ([...positions].some(([partition, offset]) => offset < (ends.get(partition) ?? 0))) return
+  if (typeof from !== 'number') {
+    const time = new Date(from).toISOString()
+    throw new UserError(`${time} is in the future; write an earlier time, or end`)
+  }
+  const end = Math.max(...positions.values())
+  if (from <= end) return
+  const hint = isLikeTime(from) ? `for a time, write ${new Date(from).toISOString()}` : 'write end'
+  throw new UserError(`${topic} ends at offset ${end}, before ${from}; ${hint}`)
 }

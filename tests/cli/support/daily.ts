@@ -23,13 +23,13 @@ export const samsaOn =
 /** The columns of a table, without its padding. */
 const cells = (line = ''): string[] => line.trim().split(/\s+/)
 
-async function succeeded(ending: Promise<Ended>): Promise<string[]> {
+export async function succeeded(ending: Promise<Ended>): Promise<string[]> {
   const { code, lines, errors } = await ending
   assert.is(code, 0, errors.join('\n'))
   return lines
 }
 
-async function refused(ending: Promise<Ended>): Promise<string> {
+export async function refused(ending: Promise<Ended>): Promise<string> {
   const { code, lines, errors } = await ending
   assert.is(code, 1)
   assert.equal(lines, [])
