@@ -10,12 +10,12 @@ export type Entry = {
   readonly transactionalId: string
   transaction: Transaction
   partitions: Partitions
-  /** Created when the id is first used. Idle ids are rows without an actor. */
+  /** Exists only from a request until its step is durable, or until its transaction is over. */
   actor: ActorRefFrom<typeof chart> | undefined
   /** Answers the request whose record is being stored. */
   answer: ((error: ErrorName) => void) | undefined
   /** Requests that wait until the last step is durable and the last transaction is over. */
-  waiting: (() => void)[]
+  waiting: Set<() => void> | undefined
 }
 
 export type Shard = CoordinatedPartition & { readonly entries: Map<string, Entry> }
@@ -24,5 +24,12 @@ export type Place = { shard: Shard; entry: Entry }
 
 export const newEntry = (
   transactionalId: string,
-  of: Pick<Entry, 'transaction' | 'partitions'>,
-): Entry => ({ transactionalId, ...of, actor: undefined, answer: undefined, waiting: [] })
+  { transaction, partitions }: Pick<Entry, 'transaction' | 'partitions'>,
+): Entry => ({
+  transactionalId,
+  transaction,
+  partitions,
+  actor: undefined,
+  answer: undefined,
+  waiting: undefined,
+})

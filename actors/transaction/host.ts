@@ -3,6 +3,7 @@ import type { InspectionEvent } from 'xstate'
 import { transaction as chart, type TransactionEvent } from '../../machines/transaction.ts'
 import { completed, isDecided, type Transaction } from '../../machines/transaction-rules.ts'
 import { type ErrorName, KafkaError } from '../../transport/protocol/errors.ts'
+import type { Write } from '../coordinator/log.ts'
 import { invariant } from '../invariant.ts'
 import type { Logger } from '../log.ts'
 import type { Clock } from '../ports/clock.ts'
@@ -77,12 +78,32 @@ export function hostTransactions(ports: HostPorts) {
 
   function tell(place: Place, type: TransactionEvent['type']): void {
     if (!isHere(place)) return
-    place.entry.actor?.send({ type })
-    if (!isBusy(place.entry)) letGo(place.entry)
+    const { entry } = place
+    entry.actor?.send({ type })
+    dropIdleActor(entry)
+    if (!isBusy(entry)) letGo(entry)
+  }
+
+  /** An id stays for days after its last transaction, and an actor would take most of its memory. */
+  function dropIdleActor(entry: Entry): void {
+    if (isBusy(entry) || entry.transaction.state === 'Ongoing') return
+    entry.actor?.stop()
+    entry.actor = undefined
   }
 
   function letGo(entry: Entry): void {
-    for (const go of entry.waiting.splice(0)) go()
+    const { waiting } = entry
+    entry.waiting = undefined
+    for (const go of waiting ?? []) go()
+  }
+
+  function write({ shard, entry }: Place, step: Write): void {
+    try {
+      shard.log.write(step)
+    } catch (refusal) {
+      dropIdleActor(entry)
+      throw refusal
+    }
   }
 
   /**
@@ -92,11 +113,11 @@ export function hostTransactions(ports: HostPorts) {
    * @throws KafkaError if nothing was appended
    */
   function store(place: Place, step: Step, next: Transaction, partitions: Partitions) {
-    const { shard, entry } = place
+    const { entry } = place
     const { transactionalId } = entry
     const actor = entry.actor ?? wake(place)
     return new Promise<ErrorName>((resolve) => {
-      shard.log.write({
+      write(place, {
         records: [transactionRecord(transactionalId, next, partitions, ports.transactionVersion())],
         apply() {
           entry.transaction = next
@@ -153,10 +174,11 @@ export function hostTransactions(ports: HostPorts) {
           resolve()
         }
         const timer = clock.setTimeout(() => {
-          entry.waiting.splice(entry.waiting.indexOf(go), 1)
+          entry.waiting?.delete(go)
           resolve()
         }, patienceMs)
-        entry.waiting.push(go)
+        entry.waiting ??= new Set()
+        entry.waiting.add(go)
       })
     },
     /** Continues a decided transaction that was loaded from the log. */
@@ -168,8 +190,10 @@ export function hostTransactions(ports: HostPorts) {
       first.shard.log.write({
         records: places.map(({ entry }) => transactionTombstone(entry.transactionalId)),
         apply() {
-          for (const { shard, entry } of places) {
-            entry.actor?.send({ type: 'expired' })
+          for (const place of places) {
+            const { shard, entry } = place
+            const actor = entry.actor ?? wake(place)
+            actor.send({ type: 'expired' })
             shard.entries.delete(entry.transactionalId)
           }
         },

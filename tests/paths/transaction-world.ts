@@ -111,7 +111,6 @@ export async function world(state: TransactionState): Promise<TransactionWorld> 
   // A request wakes the id, though its record cannot be stored.
   on.log.refusal = 'NOT_ENOUGH_REPLICAS'
   if (state === 'Ongoing') self.extend()
-  else if (isOver) self.initialise()
   await on.clock.advance(0)
   on.log.refusal = null
   return self

@@ -26,9 +26,10 @@ function eventsIn(snapshot: AnyMachineSnapshot): TransactionEvent['type'][] {
   if (snapshot.hasTag('storing')) return ['stored', 'unloaded']
   if (snapshot.hasTag('Ongoing')) return ['extended', 'committing', 'aborting', 'unloaded']
   const isDecided = snapshot.hasTag('PrepareCommit') || snapshot.hasTag('PrepareAbort')
+  // An id whose transaction is over has no actor that could be unloaded.
   return isDecided
     ? ['marked', 'completed', 'unloaded']
-    : ['initialised', 'extended', 'aborting', 'expired', 'unloaded']
+    : ['initialised', 'extended', 'aborting', 'expired']
 }
 
 async function cause(on: TransactionWorld, { type }: TransactionEvent): Promise<void> {
@@ -63,6 +64,7 @@ const adapterOf = (state: TransactionState): Adapter<TransactionWorld> => ({
   name: `an id that is ${state}`,
   machine: transaction,
   input: { transactionalId: id, state },
+  isMadeAnew: true,
   open: () => world(state),
   differs: () => null,
   events: (snapshot) => eventsIn(snapshot).map((type) => ({ type })),
