@@ -20,45 +20,49 @@ export function startDeadline(clock: Clock, ms: number, expired: () => void): De
   return deadline
 }
 
-export type Deadlines<Key = string> = {
+/** A class, because each group has up to three of these, and closures would take 700 bytes for each. */
+export class Deadlines<Key = string> {
+  readonly #clock: Clock
+  #running: Map<Key, { deadline: Deadline; expired: () => void }> | undefined
+
+  constructor(clock: Clock) {
+    this.#clock = clock
+  }
+
   /** Starts the key's timer, or moves it. The newest `expired` counts. */
-  set(key: Key, ms: number, expired: () => void): void
-  has(key: Key): boolean
-  end(key: Key): void
-  endAll(): void
-}
-
-export function deadlines<Key = string>(clock: Clock): Deadlines<Key> {
-  const running = new Map<Key, { deadline: Deadline; expired: () => void }>()
-
-  function end(key: Key) {
-    const entry = running.get(key)
-    if (entry !== undefined) clock.clearTimeout(entry.deadline.timer)
-    running.delete(key)
+  set(key: Key, ms: number, expired: () => void): void {
+    const entry = this.#running?.get(key)
+    const deadlineMs = this.#clock.monotonic() + ms
+    if (entry !== undefined && entry.deadline.deadlineMs <= deadlineMs) {
+      entry.deadline.deadlineMs = deadlineMs
+      entry.expired = expired
+      return
+    }
+    this.end(key)
+    const deadline = startDeadline(this.#clock, ms, () => this.#take(key)?.expired())
+    this.#running ??= new Map()
+    this.#running.set(key, { deadline, expired })
   }
 
-  function expire(key: Key) {
-    const entry = running.get(key)
-    running.delete(key)
-    entry?.expired()
+  has(key: Key): boolean {
+    return this.#running?.has(key) === true
   }
 
-  return {
-    set(key, ms, expired) {
-      const entry = running.get(key)
-      const deadlineMs = clock.monotonic() + ms
-      if (entry !== undefined && entry.deadline.deadlineMs <= deadlineMs) {
-        entry.deadline.deadlineMs = deadlineMs
-        entry.expired = expired
-        return
-      }
-      end(key)
-      running.set(key, { deadline: startDeadline(clock, ms, () => expire(key)), expired })
-    },
-    has: (key) => running.has(key),
-    end,
-    endAll() {
-      for (const key of running.keys()) end(key)
-    },
+  end(key: Key): void {
+    const entry = this.#take(key)
+    if (entry !== undefined) this.#clock.clearTimeout(entry.deadline.timer)
+  }
+
+  endAll(): void {
+    for (const key of this.#running?.keys() ?? []) this.end(key)
+  }
+
+  #take(key: Key) {
+    const entry = this.#running?.get(key)
+    this.#running?.delete(key)
+    if (this.#running?.size === 0) this.#running = undefined
+    return entry
   }
 }
+
+export const deadlines = <Key = string>(clock: Clock): Deadlines<Key> => new Deadlines(clock)

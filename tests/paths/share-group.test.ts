@@ -47,8 +47,11 @@ const adapterOf = (hadMembers: boolean): Adapter<Stage> => ({
     }
   },
   differs: () => null,
+  // An empty group has no actor that could be stopped.
   events: ({ value }) =>
-    [...shareGroup.states[value]!.ownEvents, 'stopped'].map((type) => ({ type })),
+    [...shareGroup.states[value]!.ownEvents, ...(value === 'empty' ? [] : ['stopped'])].map(
+      (type) => ({ type }),
+    ),
   cause: async (s, { type }: ShareGroupEvent) => void (await causes[type](s)),
   effect: (_, { type }) =>
     type === 'initializeState' ? { later: { call: 'initialize 0 at -1' } } : {},

@@ -21,8 +21,14 @@ export function chartOf(place: Place) {
 }
 
 /** An operation may finish after the group has stopped. */
-export function tell({ chart }: Place['group'], type: ShareGroupEvent['type']): void {
-  if (chart?.getSnapshot().status === 'active') chart.send({ type })
+export function tell(group: Place['group'], type: ShareGroupEvent['type']): void {
+  const { chart } = group
+  if (chart?.getSnapshot().status !== 'active') return
+  chart.send({ type })
+  if (!chart.getSnapshot().matches('empty')) return
+  // An empty share group stays until it is deleted, and an actor would take most of its memory.
+  chart.stop()
+  group.chart = undefined
 }
 
 function initialize(place: Place): void {
