@@ -194,7 +194,7 @@ export function updateProducers(
   producers.set(id, entry)
   entry.lastTimestamp = maxTimestamp(b, at)
   if (isControl(b, at)) return applyMarker(entry, b, at)
-  remember(entry.batches, {
+  entry.batches = remember(entry.batches, {
     lastSequence: lastSequence(b, at),
     lastOffset: lastOffset(b, at),
     offsetDelta: lastOffsetDelta(b, at),
@@ -220,9 +220,9 @@ function applyMarker(
 }
 
 /** A producer has at most five requests in flight, and may send each of them again (I1). */
-function remember(batches: ProducerBatch[], batch: ProducerBatch) {
-  batches.push(batch)
-  if (batches.length > BATCHES_KEPT) batches.shift()
+function remember(batches: ProducerBatch[], batch: ProducerBatch): ProducerBatch[] {
+  // Unlike `push`, `concat` reserves no room for more, and it leaves the earlier entry as it was.
+  return batches.slice(1 - BATCHES_KEPT).concat([batch])
 }
 
 function nextEntry(before: ProducerEntry | undefined, id: number, epoch: number): ProducerEntry {
@@ -234,7 +234,7 @@ function nextEntry(before: ProducerEntry | undefined, id: number, epoch: number)
     lastTimestamp: NONE,
     currentTxnFirstOffset: before?.currentTxnFirstOffset,
     markerOffset: before?.markerOffset ?? NONE,
-    batches: isSameEpoch ? [...before.batches] : [],
+    batches: isSameEpoch ? before.batches : [],
   }
 }
 

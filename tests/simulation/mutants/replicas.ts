@@ -204,7 +204,7 @@ export const replicaMutants: Mutant[] = [
       instead(
         'runtime/storage/producers/state.ts',
         'remember',
-        '(batches, batch) => { original(batches, batch); if (batches.length > 4) batches.shift() }',
+        '(batches, batch) => original(batches, batch).slice(-4)',
       ),
     ],
     run: { scenario: 'retry-after-leader-kill' },
