@@ -148,4 +148,12 @@ test('an empty group changes its kind under any policy, and keeps its offsets', 
   assert.equal([on.listed(), await committed(on.broker)], ['classic Stable', { 0: 7 }])
 })
 
+test('a classic member cannot join a consumer group if migration is disabled', async () => {
+  const on = await consumerWorld(policy('DISABLED'))
+  await reconciled(on.member('z'))
+  on.written()
+  assert.is((await join(on.broker, {})).error, 'INCONSISTENT_GROUP_PROTOCOL')
+  assert.equal(on.written(), [])
+})
+
 test.run()

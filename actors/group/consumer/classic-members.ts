@@ -23,7 +23,7 @@ import {
 } from './embedded-protocol.ts'
 import { type ConsumerGroup, type Editing, everyMember, type Member, type Place } from './group.ts'
 import { admit, holderOf, memberFor, removeMembers, updateMember } from './membership.ts'
-import { mayDowngrade } from './migration.ts'
+import { checkClassicMayJoin, mayDowngrade } from './migration.ts'
 import { differenceOf } from './reconcile.ts'
 import { tellGroup, updateTarget } from './target.ts'
 import { renewSession, startRebalanceTimeout } from './timeouts.ts'
@@ -38,6 +38,7 @@ export function joinGroup(
   asker: Asker,
 ): JoinOutcome | Promise<JoinOutcome> {
   const { env, shard, group } = place
+  checkClassicMayJoin(place)
   checkProtocols(group, request)
   if (
     request.memberId === '' &&

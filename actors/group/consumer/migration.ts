@@ -33,9 +33,21 @@ import {
 import { listOf, ownedOf, targetOf } from './partitions.ts'
 import { groupRecords } from './records.ts'
 
+const POLICY = 'group.consumer.migration.policy'
+const policyOf = (config: Config) => config.text(POLICY)?.toLowerCase()
+
 function allows(config: Config, direction: 'upgrade' | 'downgrade'): boolean {
-  const policy = config.text('group.consumer.migration.policy')?.toLowerCase()
+  const policy = policyOf(config)
   return policy === 'bidirectional' || policy === direction
+}
+
+/** @throws KafkaError INCONSISTENT_GROUP_PROTOCOL */
+export function checkClassicMayJoin({ env, group }: Pick<Editing, 'env' | 'group'>): void {
+  if (policyOf(env.config) !== 'disabled') return
+  refuse(
+    'INCONSISTENT_GROUP_PROTOCOL',
+    `${group.groupId} is a consumer group; join with group.protocol=consumer, or change ${POLICY}`,
+  )
 }
 
 const refuseUpgrade = (groupId: string, why: string): never =>
