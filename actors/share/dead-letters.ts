@@ -76,7 +76,11 @@ function create(host: Host, name: string): never {
     refuse('INVALID_CONFIG', `DLQ topic does not exist and auto create is disabled: ${name}`)
   }
   const asByDefault = { numPartitions: -1, replicationFactor: -1, assignments: [] }
-  createInternalTopic(host, { name, ...asByDefault, configs: [{ name: ENABLE, value: 'true' }] })
+  const configs = [
+    { name: ENABLE, value: 'true' },
+    { name: 'message.timestamp.type', value: 'CreateTime' },
+  ]
+  createInternalTopic(host, { name, ...asByDefault, configs })
   return refuse('UNKNOWN_TOPIC_OR_PARTITION', `${name} has not been created`)
 }
 

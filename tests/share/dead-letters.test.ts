@@ -2,6 +2,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { ACCEPT, GAP, REJECT } from '../../actors/share/acknowledge.ts'
+import { describeConfigs } from '../../runtime/client/configs.ts'
 import type { Cluster } from '../../runtime/index.ts'
 import { untilDone } from '../real/differential/scenario.ts'
 import { range } from './member.ts'
@@ -48,14 +49,21 @@ test('a letter names its record and the reason, and reaches a topic on another b
 })
 
 test('the broker creates the topic if it may, and copies no content by default', () => {
-  const creating = { config: { 'errors.deadletterqueue.auto.create.topics.enable': 'true' } }
-  return withQueue({ cluster: creating, group: named }, async ({ add, member, cluster }) => {
+  const creating = {
+    config: {
+      'errors.deadletterqueue.auto.create.topics.enable': 'true',
+      'log.message.timestamp.type': 'LogAppendTime',
+    },
+  }
+  return withQueue({ cluster: creating, group: named }, async ({ add, admin, member, cluster }) => {
     const a = member('a')
     await add(1)
     await a.take()
     await a.close([range(0, 0, REJECT)])
     const [letter] = await letters(cluster, 1)
     assert.equal([letter?.key, letter?.value], [null, null])
+    const configs = await describeConfigs(admin, { type: 'topic', name: 'dlq.jobs' })
+    assert.is(configs.find(({ name }) => name === 'message.timestamp.type')?.value, 'CreateTime')
   })
 })
 
