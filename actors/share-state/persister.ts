@@ -36,6 +36,8 @@ const temporary: ReadonlySet<ErrorName> = new Set([
 const isTemporary = (why: unknown): why is Error =>
   why instanceof LinkError || (why instanceof KafkaError && temporary.has(why.code))
 
+const outdated = (): never => refuse('FENCED_STATE_EPOCH', 'the request is outdated')
+
 export type PersisterPorts = {
   nodeId: number
   config: Config
@@ -55,7 +57,8 @@ export function createPersister(
   const writing = new Map<Promise<void>, SharePartitionKey>()
 
   return {
-    initialize: (key, state) => call(key, (at) => at.initialize(key, state)),
+    initialize: (key, state, isWanted = () => true) =>
+      call(key, (at) => (isWanted() ? at.initialize(key, state) : outdated())),
     async read(key, leaderEpoch) {
       // A write of the same leader epoch is not fenced, so it could arrive after this read.
       const id = coordinatorKey(key)
@@ -71,9 +74,7 @@ export function createPersister(
       return written
     },
     delete: (key, isWanted = () => true) =>
-      call(key, (at) =>
-        isWanted() ? at.delete(key) : refuse('FENCED_STATE_EPOCH', 'the deletion is outdated'),
-      ),
+      call(key, (at) => (isWanted() ? at.delete(key) : outdated())),
     summary: (key) => call(key, (at) => at.summary(key)),
     stop,
   }

@@ -38,17 +38,16 @@ export const noState: StateSummary = {
 
 export const answering = (env: Environment): Persister => ({
   async initialize(key, initial) {
-    const { shard, entry } = locate(env, key)
+    const { shard, entry } = locate(env, key, { state: initial.stateEpoch })
     if (entry !== undefined) checkStateEpoch(entry.state, initial.stateEpoch)
     checkExists(env.image(), key)
-    const isRepeated = initial.stateEpoch === entry?.state.stateEpoch
-    if (!isRepeated || initial.stateEpoch === UNKNOWN) {
+    if (initial.stateEpoch !== entry?.state.stateEpoch) {
       store(shard, { type: 'snapshot', key, value: firstSnapshot(env, entry, initial) })
     }
     await committed(shard)
   },
   async read(key, leaderEpoch) {
-    const { shard, entry = uninitialized('Read') } = locate(env, key)
+    const { shard, entry = uninitialized('Read') } = locate(env, key, { leader: leaderEpoch })
     const { state } = entry
     checkLeaderEpoch(state, leaderEpoch)
     checkExists(env.image(), key)
@@ -60,7 +59,8 @@ export const answering = (env: Environment): Persister => ({
     return { stateEpoch, startOffset, stateBatches: stateBatches.map((batch) => ({ ...batch })) }
   },
   async write(key, write) {
-    const { shard, entry = uninitialized('Write') } = locate(env, key)
+    const epochs = { leader: write.leaderEpoch, state: write.stateEpoch }
+    const { shard, entry = uninitialized('Write') } = locate(env, key, epochs)
     checkLeaderEpoch(entry.state, write.leaderEpoch)
     checkStateEpoch(entry.state, write.stateEpoch)
     checkExists(env.image(), key)
@@ -82,12 +82,17 @@ export const answering = (env: Environment): Persister => ({
   },
 })
 
-function locate({ topic }: Environment, key: SharePartitionKey) {
+function locate({ topic }: Environment, key: SharePartitionKey, { leader = 0, state = 0 } = {}) {
   const id = coordinatorKey(key)
   const shard = topic.shardFor(id)
-  if (key.partition < 0) refuse('INVALID_REQUEST', 'the partition id cannot be a negative number')
+  if (key.partition < 0) negative('partition id')
+  if (leader < 0) negative('leader epoch')
+  if (state < 0) negative('state epoch')
   return { shard, entry: shard.entries.get(id) }
 }
+
+const negative = (what: string): never =>
+  refuse('INVALID_REQUEST', `the ${what} cannot be a negative number`)
 
 const uninitialized = (operation: string): never =>
   refuse('INVALID_REQUEST', `${operation} operation on uninitialized share partition not allowed`)
@@ -98,12 +103,12 @@ export function checkExists(image: MetadataImage, { topicId, partition }: ShareP
 }
 
 function checkLeaderEpoch({ leaderEpoch }: Snapshot, epoch: number): void {
-  if (epoch === UNKNOWN || epoch >= leaderEpoch) return
+  if (epoch >= leaderEpoch) return
   refuse('FENCED_LEADER_EPOCH', `leader epoch ${epoch} is older than ${leaderEpoch}`)
 }
 
 function checkStateEpoch({ stateEpoch }: Snapshot, epoch: number): void {
-  if (epoch === UNKNOWN || epoch >= stateEpoch) return
+  if (epoch >= stateEpoch) return
   refuse('FENCED_STATE_EPOCH', `state epoch ${epoch} is older than ${stateEpoch}`)
 }
 

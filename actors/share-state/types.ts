@@ -42,8 +42,8 @@ export type StateWrite = StateSummary & { stateBatches: StateBatch[] }
 
 /** Each method resolves once its result is committed, or rejects with a KafkaError. */
 export type Persister = {
-  /** Replaces the state. */
-  initialize(key: SharePartitionKey, state: InitialState): Promise<void>
+  /** Replaces the state. It is repeated only while `isWanted`, because members may use the old state. */
+  initialize(key: SharePartitionKey, state: InitialState, isWanted?: () => boolean): Promise<void>
   /** Also fences the leaders of earlier epochs. */
   read(key: SharePartitionKey, leaderEpoch: number): Promise<ReadState>
   /** Writes have the same result in any order, and if they are repeated. */

@@ -114,6 +114,29 @@ scenario('older leader epochs and state epochs stay fenced after a failover', as
   assert.is(await s.write({ stateEpoch: 2, leaderEpoch: 5 }), 'NONE')
 })
 
+scenario('negative epochs are refused, so that they cannot pass the fences', async (s) => {
+  await s.initialize(2)
+  await s.read(5)
+  const outcomes = [
+    await s.initialize(-1),
+    await s.read(-1),
+    await s.write({ stateEpoch: 2, leaderEpoch: -1 }),
+    await s.write({ stateEpoch: -1, leaderEpoch: 5 }),
+  ]
+  assert.equal(outcomes, Array(4).fill('INVALID_REQUEST'))
+})
+
+scenario('an initialization is not repeated once it is unwanted', async (s) => {
+  await s.initialize()
+  let isWanted = true
+  s.rig.node(1).kill()
+  const altering = s.persister.initialize(s.key, { stateEpoch: 2, startOffset: 7 }, () => isWanted)
+  isWanted = false
+  s.failOver()
+  assert.is(await s.outcome(altering), 'FENCED_STATE_EPOCH')
+  assert.equal(await s.read(), { stateEpoch: 1, startOffset: -1, stateBatches: [] })
+})
+
 scenario('late copies of requests undo no progress, but a new state epoch does', async (s) => {
   await s.initialize()
   const stateBatches = [batch([12, 12], ACKNOWLEDGED)]
