@@ -40,14 +40,18 @@ async function write(
 ): Promise<ErrorName> {
   const { producerId, transactionResult: isCommit, transactionVersion } = marker
   withdrawPermission(replicas.findByName(of), marker)
-  const { error } = await replicas.append(of, endMarker(marker, clock.now()), {
-    requiredAcks: -1,
-    timeoutMs: config.int('request.timeout.ms'),
-    origin: 'coordinator',
-    transactionVersion,
-  })
+  const { error, baseOffset: markerOffset } = await replicas.append(
+    of,
+    endMarker(marker, clock.now()),
+    {
+      requiredAcks: -1,
+      timeoutMs: config.int('request.timeout.ms'),
+      origin: 'coordinator',
+      transactionVersion,
+    },
+  )
   if (error === 'NONE' && of.topic === OFFSETS_TOPIC) {
-    await groups.endTransaction(of.partition, { producerId, isCommit })
+    await groups.endTransaction(of.partition, { producerId, isCommit, markerOffset })
   }
   return error
 }

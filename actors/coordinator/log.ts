@@ -28,7 +28,7 @@ export type Write = {
    * Applies the records to the state that requests are checked against. Called before anything
    * else.
    */
-  apply?: () => void
+  apply?: (lastOffset: number) => void
   /** Called when the records are committed, however late. */
   committed?: () => void
   /**
@@ -152,7 +152,7 @@ export function coordinatorLog(of: TopicPartition, ports: Ports): CoordinatorLog
       uncommitted++
       const lastOffset = appended.baseOffset + write.records.length - 1
       newestOffset = lastOffset
-      write.apply?.()
+      write.apply?.(lastOffset)
       awaitCommit(write, lastOffset)
     },
     whenAllCommitted(done) {

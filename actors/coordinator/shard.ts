@@ -18,7 +18,12 @@ export type Shard = {
 /** A task that yields where the event loop may run. */
 export type Slices = Generator<void, void>
 
-export type EndedTransaction = { producerId: number; isCommit: boolean }
+export type EndedTransaction = {
+  producerId: number
+  isCommit: boolean
+  /** The marker decides only about earlier records. Absent while loading, when there are no others. */
+  markerOffset?: number
+}
 
 /** The functions in which one kind of coordinator differs from the others. */
 export type Kind<S extends Shard> = {

@@ -6,7 +6,7 @@
  * consumers that assign their partitions by hand.
  */
 import { type ErrorName, refuse } from '../../transport/protocol/errors.ts'
-import { LONG_MAX } from '../../transport/protocol/schema.ts'
+import { LONG_MAX, ZERO_UUID } from '../../transport/protocol/schema.ts'
 import { newGroup } from './classic/members.ts'
 import type { Environment } from './environment.ts'
 import type { Fetcher, OffsetRules } from './group-kind.ts'
@@ -58,18 +58,24 @@ export function commitOffsets(
 }
 
 /**
- * The offsets that are stored, which are those with short enough metadata. `outcome` returns an error for each
- * offset of the request, in their order.
+ * The offsets that are stored: their metadata is short enough, and their topic was not deleted while
+ * the request waited. `outcome` returns an error for each offset of the request, in their order.
  */
 export function taken(env: Environment, request: CommitRequest) {
   const metadataMax = env.config.int('offset.metadata.max.bytes')
-  const fits = request.offsets.map(({ metadata }) => (metadata ?? '').length <= metadataMax)
+  const refusals = request.offsets.map(({ topicId, metadata }): ErrorName | undefined => {
+    if (isDeleted(env, topicId)) return 'UNKNOWN_TOPIC_OR_PARTITION'
+    return (metadata ?? '').length > metadataMax ? 'OFFSET_METADATA_TOO_LARGE' : undefined
+  })
   return {
-    offsets: request.offsets.filter((_, i) => fits[i]),
-    outcome: (error: ErrorName): ErrorName[] =>
-      fits.map((fit) => (fit ? error : 'OFFSET_METADATA_TOO_LARGE')),
+    offsets: request.offsets.filter((_, i) => refusals[i] === undefined),
+    outcome: (error: ErrorName): ErrorName[] => refusals.map((refusal) => refusal ?? error),
   }
 }
+
+/** Old brokers stored offsets without the id of their topic. */
+export const isDeleted = ({ image }: Environment, topicId: string): boolean =>
+  topicId !== ZERO_UUID && image().topicById(topicId) === undefined
 
 export const entriesOf = (
   { retentionTimeMs }: CommitRequest,

@@ -29,7 +29,7 @@ export const groupShards = (environment: () => Environment): Kind<Shard> => ({
     const read = readOffsetRecord(key, value)
     if (read === undefined || read.value === null) return
     const { groupId, key: at, value: offset } = read
-    addPending(environment(), shard, { producerId, groupId, key: at, value: offset })
+    addPending(environment(), shard, { producerId, groupId, key: at, value: offset, logOffset: -1 })
   },
   endTransaction,
   /** Every member gets a whole new session. */

@@ -23,6 +23,8 @@ type Cell = {
   waiting: number
   /** The place of the last value in the order of all commits. */
   order: number
+  /** The same for the committed value. */
+  committedOrder: number
 }
 export type OffsetKey = { topic: string; partition: number }
 
@@ -70,6 +72,7 @@ export function offsets(): Offsets {
       committed: null,
       waiting: 0,
       order: 0,
+      committedOrder: 0,
     }
     partitions.set(partition, cell)
     return cell
@@ -99,12 +102,14 @@ export function offsets(): Offsets {
     append(groupId, key, value) {
       const cell = cellFor(groupId, key)
       cell.appended = value
-      cell.order = ++lastOrder
+      const order = ++lastOrder
+      cell.order = order
       cell.waiting++
       return () => {
         invariant(cell.waiting > 0, 'an append is committed once', { groupId, ...key })
         cell.waiting--
         cell.committed = value
+        cell.committedOrder = order
         dropIfVoid(groupId, key, cell)
       }
     },
@@ -113,14 +118,18 @@ export function offsets(): Offsets {
       cell.appended = value
       cell.committed = value
       cell.order = ++lastOrder
+      cell.committedOrder = lastOrder
       dropIfVoid(groupId, key, cell)
     },
     takeOrder: () => ++lastOrder,
     settle(groupId, key, value, order) {
       const cell = cellFor(groupId, key)
+      if (cell.committedOrder > order) return
+      // Readers get this value until a later one is committed.
+      cell.committed = value
+      cell.committedOrder = order
       if (cell.order > order) return
       cell.appended = value
-      cell.committed = value
       cell.order = order
     },
     committed: (groupId, key) => find(groupId, key)?.committed ?? null,

@@ -13,6 +13,8 @@ export type PendingOffset = {
   value: CommittedOffset
   /** The place in the order of all commits of this shard. */
   order: number
+  /** Where its batch ends in the log; -1 if it was loaded. */
+  logOffset: number
 }
 
 export type PendingOffsets = ReturnType<typeof pendingOffsets>
@@ -60,9 +62,13 @@ export function pendingOffsets() {
     *of(groupId: string): Generator<PendingOffset> {
       for (const offsets of byGroup.get(groupId)?.values() ?? []) yield* offsets.values()
     },
-    /** Removes and returns the offsets of a transaction that has ended. */
-    end(producerId: number): PendingOffset[] {
-      const ended = [...(byProducer.get(producerId) ?? [])]
+    /**
+     * Removes and returns the offsets of a transaction that has ended. While a repeated marker waits
+     * for its commit, the next transaction may already add offsets.
+     */
+    end(producerId: number, markerOffset = Number.POSITIVE_INFINITY): PendingOffset[] {
+      const all = [...(byProducer.get(producerId) ?? [])]
+      const ended = all.filter(({ logOffset }) => logOffset < markerOffset)
       for (const offset of ended) drop(offset)
       return ended
     },

@@ -43,9 +43,10 @@ export function commitInTransaction(
     shard.log.write({
       records: entries.map(([key, value]) => offsetRecord(groupId, key, value)),
       transaction,
-      apply() {
+      apply(logOffset) {
+        const { producerId } = transaction
         for (const [key, value] of entries) {
-          addPending(env, shard, { producerId: transaction.producerId, groupId, key, value })
+          addPending(env, shard, { producerId, groupId, key, value, logOffset })
         }
       },
       done: (error) => resolve(outcome(error)),
@@ -64,8 +65,11 @@ export function addPending(
 }
 
 /** The marker of a transaction is committed in this partition. */
-export function endTransaction(shard: Shard, { producerId, isCommit }: EndedTransaction): void {
-  const ended = shard.pending.end(producerId)
+export function endTransaction(
+  shard: Shard,
+  { producerId, isCommit, markerOffset }: EndedTransaction,
+): void {
+  const ended = shard.pending.end(producerId, markerOffset)
   if (!isCommit) return
   for (const { groupId, key, value, order } of ended) {
     shard.offsets.settle(groupId, key, value, order)

@@ -1,12 +1,14 @@
 /**
  * The interface of a broker's group coordinator: one method for each group API, and its life cycle.
  */
+
 import type { Request } from '../../transport/protocol/api.ts'
 import type { ErrorName } from '../../transport/protocol/errors.ts'
 import type { JoinGroup } from '../../transport/schemas/11-join-group.ts'
 import type { Heartbeat } from '../../transport/schemas/12-heartbeat.ts'
 import type { SyncGroup } from '../../transport/schemas/14-sync-group.ts'
 import type { Asker } from '../apis/handler.ts'
+import type { EndedTransaction } from '../coordinator/shard.ts'
 import type { MetadataListener } from '../metadata/image.ts'
 import type { DescribedGroup } from './classic/describe-groups.ts'
 import type { Leaver, Left } from './classic/leave-group.ts'
@@ -52,7 +54,7 @@ export type GroupCoordinator = {
    * A transaction has ended, and its marker is committed in this partition of `__consumer_offsets`. Its offsets
    * count from then on, or are dropped. Resolves when that is so.
    */
-  endTransaction(partition: number, of: { producerId: number; isCommit: boolean }): Promise<void>
+  endTransaction(partition: number, of: EndedTransaction): Promise<void>
   /** Returns an error for each key, in their order. */
   deleteOffsets(groupId: string, keys: OffsetKey[]): ErrorName[] | Promise<ErrorName[]>
   deleteGroup(groupId: string): Promise<ErrorName>

@@ -51,13 +51,16 @@ async function pend(on: World, broker: Broker, offset: number, more: Commit = {}
   }
 }
 
-/** The marker is written, and the broker hears of it. */
-function end(on: World, broker: Broker | undefined, isCommit: boolean, producerId = P) {
+/** Appends a marker. @returns what the broker hears once the marker is committed */
+function mark(on: World, isCommit: boolean, producerId = P) {
   const transactionResult = isCommit
   const marker = { producerId, producerEpoch: 1, transactionResult, coordinatorEpoch: 0 }
-  on.logs[0]!.append(endMarker(marker, on.clock.now()))
-  return broker?.groups.endTransaction(0, { producerId, isCommit })
+  const markerOffset = on.logs[0]!.append(endMarker(marker, on.clock.now()))
+  return { producerId, isCommit, markerOffset }
 }
+
+const end = (on: World, broker: Broker, isCommit: boolean, producerId = P) =>
+  broker.groups.endTransaction(0, mark(on, isCommit, producerId))
 
 async function another(on: World): Promise<Broker> {
   on.logs[0]!.moveTo(2)
@@ -208,6 +211,40 @@ test('a consumer of an older generation commits nothing', async () => {
   await settle(broker, () => clock.advance(1), 1)
   assert.is(await pend(on, broker, 9, { generationId: 0 }), 'UNKNOWN_MEMBER_ID')
   assert.equal(await pend(on, broker, 9), ['NONE'], 'older producers name no consumer')
+})
+
+test('a repeated marker does not decide about offsets that follow it in the log', async () => {
+  for (const isCommit of [true, false]) {
+    const { broker, world: on } = await coordinated()
+    const repeated = mark(on, isCommit)
+    await pend(on, broker, 9)
+    await broker.groups.endTransaction(0, repeated)
+    assert.equal(await fetched(broker), ['UNSTABLE_OFFSET_COMMIT', -1])
+    await end(on, broker, !isCommit)
+    assert.equal(await fetched(broker), [isCommit ? -1 : 9, -1])
+  }
+})
+
+test('a committed transaction counts while a later commit is not replicated', async () => {
+  const { broker, world: on } = await coordinated()
+  const log = on.logs[0]!
+  await commit(broker, [{ partition: 0, offset: 5 }])
+  await pend(on, broker, 9)
+  const marked = mark(on, true)
+  log.prompt = false
+  const later = commit(broker, [{ partition: 0, offset: 12 }])
+  await broker.groups.endTransaction(0, marked)
+  assert.equal(await fetched(broker), [9, -1])
+  log.commit()
+  assert.equal([await later, await fetched(broker)], [['NONE'], [12, -1]])
+})
+
+test('an offset is refused if its topic was deleted during the verification', async () => {
+  const { broker, world: on } = await coordinated()
+  const topicId = on.topics.get('orders')!.id
+  on.topics.get('orders')!.id = 'created again'
+  assert.equal(await pend(on, broker, 9, { topicId }), ['UNKNOWN_TOPIC_OR_PARTITION'])
+  assert.is(on.logs[0]!.end, 0)
 })
 
 test.run()
