@@ -71,13 +71,18 @@ export function changeNow<T>(shard: Shard, groupId: string, operate: (c: Change)
   return result
 }
 
-function append({ log, uncommitted }: Shard, groupId: string, records: KeyValue[]): void {
-  const count = (by: number) => {
-    const batches = (uncommitted.get(groupId) ?? 0) + by
-    if (batches === 0) uncommitted.delete(groupId)
-    else uncommitted.set(groupId, batches)
-  }
-  log.write({ records, apply: () => count(1), committed: () => count(-1) })
+function append(shard: Shard, groupId: string, records: KeyValue[]): void {
+  shard.log.write({
+    records,
+    apply: () => countUncommitted(shard, groupId, 1),
+    committed: () => countUncommitted(shard, groupId, -1),
+  })
+}
+
+export function countUncommitted({ uncommitted }: Shard, groupId: string, by: 1 | -1): void {
+  const batches = (uncommitted.get(groupId) ?? 0) + by
+  if (batches === 0) uncommitted.delete(groupId)
+  else uncommitted.set(groupId, batches)
 }
 
 /** Holds an answer back until the group's changes are committed. Rejects with a KafkaError. */

@@ -28,8 +28,8 @@ export type GroupKind<G> = {
   isEmpty(group: G): boolean
   /** The records that delete the group, in Kafka's order. */
   tombstones(group: G): KeyValue[]
-  /** Deletes the group's state in other places. A KafkaError keeps the group. */
-  beforeDelete?(shard: Shard, group: G): Promise<void>
+  /** Deletes the group's state in other places, and then calls `remove`. A KafkaError keeps the group. */
+  deleteWithState?(shard: Shard, group: G, remove: () => void): Promise<void>
   onMetadata?: MetadataListener
   /** Absent if the groups commit no offsets. Such groups never expire. */
   offsets?: OffsetRules<G>

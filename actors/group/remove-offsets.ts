@@ -8,7 +8,8 @@ import { type ErrorName, KafkaError, refuse } from '../../transport/protocol/err
 import { ZERO_UUID } from '../../transport/protocol/schema.ts'
 import type { KeyValue } from '../coordinator/log.ts'
 import type { Slices } from '../coordinator/shard.ts'
-import { offsetRulesOf } from './commit-offsets.ts'
+import { countUncommitted, onceCommitted } from './change.ts'
+import { isDeleted, offsetRulesOf } from './commit-offsets.ts'
 import type { Environment } from './environment.ts'
 import type { OffsetRules } from './group-kind.ts'
 import type { Group } from './kinds.ts'
@@ -16,11 +17,10 @@ import { offsetTombstone } from './offset-records.ts'
 import type { CommittedOffset, OffsetKey } from './offsets.ts'
 import type { Shard } from './shard.ts'
 
-/**
- * Tombstones in one batch. Such a batch is smaller than any `max.message.bytes` that allows
- * commits.
- */
-const TOMBSTONES_MAX = 1_000
+/** The tombstones of one batch stay far below the default of `max.message.bytes`. */
+const BATCH_BYTES_MAX = 512 * 1024
+/** A tombstone has at most so many bytes beside its group id. */
+const TOMBSTONE_BYTES_MAX = 300
 /** How many groups, or offsets of them, a cleanup looks at before the event loop runs again. */
 const GROUPS_PER_SLICE = 200
 const OFFSETS_PER_SLICE = 5_000
@@ -39,9 +39,10 @@ function remove(
   andGroup: Group | null,
   done?: (error: ErrorName) => void,
 ): void {
-  for (let from = 0; from === 0 || from < keys.length; from += TOMBSTONES_MAX) {
-    const slice = keys.slice(from, from + TOMBSTONES_MAX)
-    const isLast = from + TOMBSTONES_MAX >= keys.length
+  const perBatch = Math.ceil(BATCH_BYTES_MAX / (Buffer.byteLength(groupId) + TOMBSTONE_BYTES_MAX))
+  for (let from = 0; from === 0 || from < keys.length; from += perBatch) {
+    const slice = keys.slice(from, from + perBatch)
+    const isLast = from + perBatch >= keys.length
     const group = isLast ? andGroup : null
     const records = tombstones(groupId, slice, group ? env.kindOf(group).tombstones(group) : [])
     if (records.length === 0) continue
@@ -49,6 +50,7 @@ function remove(
     shard.log.write({
       records,
       apply() {
+        countUncommitted(shard, groupId, 1)
         commits = slice.map((key) => {
           shard.pending.forget(groupId, key)
           return shard.offsets.append(groupId, key, null)
@@ -56,6 +58,7 @@ function remove(
         if (group !== null) bury(env, shard, group)
       },
       committed() {
+        countUncommitted(shard, groupId, -1)
         for (const commit of commits) commit()
       },
       ...(isLast && done !== undefined ? { done } : {}),
@@ -91,23 +94,25 @@ function allOffsets(
   return all
 }
 
-/** Resolves when the deletion is committed. @throws KafkaError */
+/** Resolves when the deletion is committed. Rejects with a KafkaError. */
 export async function deleteGroup(
   env: Environment,
   shard: Shard,
   groupId: string,
 ): Promise<ErrorName> {
-  let group = deletable(env, shard, groupId)
-  const kind = env.kindOf(group)
-  if (kind.beforeDelete !== undefined) {
-    await kind.beforeDelete(shard, group)
-    // A member may have joined in the meantime.
-    group = deletable(env, shard, groupId)
+  // An earlier attempt may have timed out. The group is gone only when that one is committed.
+  while (!shard.groups.has(groupId) && shard.uncommitted.has(groupId)) {
+    await onceCommitted(shard, groupId, undefined)
   }
-  const keys = allOffsets(shard, groupId).map(([key]) => key)
-  return new Promise((resolve) => {
-    remove(env, shard, groupId, keys, group, resolve)
-  })
+  const group = deletable(env, shard, groupId)
+  const removeGroup = () => {
+    const keys = allOffsets(shard, groupId).map(([key]) => key)
+    remove(env, shard, groupId, keys, group)
+  }
+  const { deleteWithState } = env.kindOf(group)
+  if (deleteWithState === undefined) removeGroup()
+  else await deleteWithState(shard, group, removeGroup)
+  return onceCommitted<ErrorName>(shard, groupId, 'NONE')
 }
 
 /** @returns an error for each offset, in their order. @throws KafkaError */
@@ -122,8 +127,11 @@ export function deleteOffsets(
   rules.checkDelete?.(group)
   const subscribed = rules.subscribedTopics(group)
   const kept = keys.map(({ topic }) => subscribed === undefined || subscribed.has(topic))
+  // An offset whose tombstone is not committed gets another one, whose commit the client awaits.
   const exists = (key: OffsetKey) =>
-    shard.offsets.appended(groupId, key) !== null || shard.pending.has(groupId, key)
+    shard.offsets.appended(groupId, key) !== null ||
+    shard.offsets.committed(groupId, key) !== null ||
+    shard.pending.has(groupId, key)
   const known = keys.filter((key, i) => !kept[i] && exists(key))
   const outcome = (error: ErrorName): ErrorName[] =>
     kept.map((keep) => (keep ? 'GROUP_SUBSCRIBED_TO_TOPIC' : error))
@@ -142,7 +150,10 @@ function deletable(env: Environment, shard: Shard, groupId: string): Group {
   return refuse('NON_EMPTY_GROUP', `group ${groupId} has members; stop them first`)
 }
 
-/** Removes offsets past their retention, and empty groups without offsets. */
+/**
+ * Removes offsets past their retention, and empty groups without offsets. It also removes the offsets
+ * of topics that were deleted while this partition had no coordinator, or took no writes.
+ */
 export function* removeExpired(env: Environment, shard: Shard): Slices {
   const now = env.clock.now()
   const retentionMs = env.config.int('offsets.retention.minutes') * 60_000
@@ -159,6 +170,7 @@ export function* removeExpired(env: Environment, shard: Shard): Slices {
     const all = [...shard.offsets.allAppended(group.groupId)]
     slice += 1 / GROUPS_PER_SLICE + all.length / OFFSETS_PER_SLICE
     const expired = all.filter(([key, value]) => {
+      if (isDeleted(env, value.topicId)) return true
       const ms = age(key, value)
       if (ms === undefined || shard.pending.has(group.groupId, key)) return false
       return value.expireTimestampMs === null ? ms >= retentionMs : now >= value.expireTimestampMs

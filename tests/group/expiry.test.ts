@@ -139,4 +139,42 @@ test('groups with thousands of offsets expire a few at a time', async () => {
   assert.ok(mostAtOnce < 10, `${mostAtOnce} groups went in one turn`)
 })
 
+test('the cleanup removes offsets of a topic that was deleted without a coordinator', async () => {
+  const { broker, clock, world } = await coordinated(settings)
+  await commit(broker, [{ partition: 0, offset: 1 }])
+  await commit(broker, [{ partition: 0, offset: 2 }], undefined, { topic: 'audit' })
+  world.topics.delete('orders')
+  await clock.advance(minute + 10)
+  const left = broker.groups.fetchOffsets('g', null).map(({ topic }) => topic)
+  assert.equal(left, ['audit'])
+})
+
+test('a group with a long id and many offsets expires in batches that the log accepts', async () => {
+  const { broker, clock, world } = await coordinated(settings)
+  const groupId = 'g'.repeat(2_000)
+  world.topics.get('orders')!.partitions = 600
+  for (let partition = 0; partition < 600; partition++) {
+    await commit(broker, [{ partition, offset: 1 }], undefined, { groupId })
+  }
+  await clock.advance(12 * minute)
+  assert.equal(broker.groups.listGroups([], []), [])
+  assert.ok(world.logs[0]!.batches.every(({ length }) => length < 1_000_000))
+})
+
+test('a repeated deletion is not confirmed while the first one may still be lost', async () => {
+  const keys = [{ topic: 'orders', partition: 0 }]
+  for (const what of ['group', 'offsets']) {
+    const { broker, clock, world } = await coordinated()
+    await commit(broker, [{ partition: 0, offset: 1 }])
+    world.logs[0]!.prompt = false
+    for (const attempt of [1, 2]) {
+      const { groups } = broker
+      const deleting = what === 'group' ? groups.deleteGroup('g') : groups.deleteOffsets('g', keys)
+      const answer = Promise.resolve(deleting).then(String, ({ code }) => code)
+      await clock.advance(6_000)
+      assert.is(await answer, 'COORDINATOR_NOT_AVAILABLE', `${what}, attempt ${attempt}`)
+    }
+  }
+})
+
 test.run()

@@ -98,18 +98,71 @@ test('a failed or interrupted initialization is repeated', async () => {
   assert.equal([(await s.beat('a')).partitions, s.calls.length], [[0, 1], 6])
 })
 
-test('only new partitions get new state, and a deleted topic is taken away', async () => {
+test('an added partition starts at offset 0, and a deleted topic is taken away', async () => {
   const s = await withOneMember({ 'group.share.assignment.interval.ms': 0 })
   const topic = s.on.topics.get('audit')!
-  topic.partitions = 3
-  await s.coordinator().hear({ changedPartitions: new Map([[topic.id, new Set([2])]]) })
+  await s.grow(3)
   await s.beat('a')
   await s.finish()
-  assert.equal(s.calls, ['initialize 2 at -1 in epoch 4'])
+  assert.equal(s.calls, ['initialize 2 at 0 in epoch 4'])
   assert.equal((await s.beat('a')).partitions, [0, 1, 2])
   s.on.topics.delete('audit')
   await s.coordinator().hear({ deletedTopics: new Map([[topic.id, { name: 'audit', ...topic }]]) })
   assert.equal((await s.beat('a')).partitions, [])
+})
+
+test('an added partition starts at 0 in every attempt, and the others never do', async () => {
+  const s = await shareGroupStage({ 'group.share.assignment.interval.ms': 0 })
+  await s.join('a')
+  await s.finish('COORDINATOR_NOT_AVAILABLE')
+  await s.grow(3)
+  await s.beat('a')
+  await s.failOver()
+  s.calls.length = 0
+  await s.beat('a')
+  assert.equal(
+    s.calls.map((call) => call.replace(/ in .*/, '')),
+    ['initialize 0 at -1', 'initialize 1 at -1', 'initialize 2 at 0'],
+  )
+  await s.finish('FENCED_STATE_EPOCH')
+  assert.equal((await s.beat('a')).partitions, [0, 1, 2], 'state that is left over will do')
+})
+
+test('a partition whose share coordinator is away does not hold up the others', async () => {
+  const s = await shareGroupStage({ 'group.share.assignment.interval.ms': 0 })
+  await s.join('a')
+  await s.finish('COORDINATOR_NOT_AVAILABLE', /^initialize 0/)
+  assert.equal((await s.beat('a')).partitions, [1])
+  await s.finish()
+  assert.equal(s.calls.slice(2), ['initialize 0 at -1 in epoch 3'])
+  assert.equal((await s.beat('a')).partitions, [0, 1])
+})
+
+test('a former coordinator stops altering offsets, because members may have joined since', async () => {
+  const s = await withOneMember()
+  await s.leave('a')
+  const altering = s.alter(7)
+  await s.on.clock.advance(0)
+  const isRepeated = s.wanted.at(-1)!
+  assert.ok(isRepeated())
+  await s.failOver()
+  assert.equal([(await s.join('b')).partitions, isRepeated()], [[0, 1], false])
+  await s.finish('FENCED_STATE_EPOCH')
+  assert.is(await altering, 'NOT_COORDINATOR')
+})
+
+test('offsets are not altered between the two steps of a deletion', async () => {
+  for (let turns = 0; turns < 30; turns++) {
+    const s = await shareGroupStage()
+    await s.join('a', ['missing'])
+    await s.leave('a')
+    const deleting = s.deleteGroup()
+    for (let turn = 0; turn < turns; turn++) await undefined
+    await Promise.all([deleting, s.alter(7), s.finish()])
+    const before = await s.describe()
+    await s.failOver()
+    assert.equal(await s.describe(), before, `after ${turns} turns`)
+  }
 })
 
 test('offsets change only in an empty group, and nobody joins meanwhile', async () => {

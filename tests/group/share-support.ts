@@ -17,15 +17,21 @@ export async function shareGroupStage(settings: Settings = {}) {
   const on = world()
   const log = on.logs[0]!
   const calls: string[] = []
-  const open: ((error?: ErrorName) => void)[] = []
+  const open: ((error: ErrorName | undefined, only: RegExp) => void)[] = []
+  /** Whether the persister may repeat each initialization. */
+  const wanted: (() => boolean)[] = []
   const call = (line: string) =>
     new Promise<void>((resolve, reject) => {
       calls.push(line)
-      open.push((error) => (error ? reject(new KafkaError(error, line)) : resolve()))
+      open.push((error, only) =>
+        error && only.test(line) ? reject(new KafkaError(error, line)) : resolve(),
+      )
     })
   on.persister = {
-    initialize: ({ partition }, { stateEpoch, startOffset }) =>
-      call(`initialize ${partition} at ${startOffset} in epoch ${stateEpoch}`),
+    initialize({ partition }, { stateEpoch, startOffset }, isWanted = () => true) {
+      wanted.push(isWanted)
+      return call(`initialize ${partition} at ${startOffset} in epoch ${stateEpoch}`)
+    },
     delete: ({ partition }) => call(`delete ${partition}`),
   }
   let it = broker(on, 1, settings)
@@ -46,15 +52,15 @@ export async function shareGroupStage(settings: Settings = {}) {
   }
 
   return {
-    ...{ on, log, calls, beat },
+    ...{ on, log, calls, wanted, beat },
     coordinator: () => it,
     join: (memberId: string, subscribedTopicNames = ['audit']) =>
       beat(memberId, { memberEpoch: 0, subscribedTopicNames }),
     leave: (memberId: string) => beat(memberId, { memberEpoch: -1 }),
-    /** The share coordinators answer all open calls. */
-    async finish(error?: ErrorName) {
+    /** The share coordinators answer all open calls. Those that match `only` get the error. */
+    async finish(error?: ErrorName, only = /./) {
       await on.clock.advance(0)
-      for (const answer of open.splice(0)) answer(error)
+      for (const answer of open.splice(0)) answer(error, only)
       await on.clock.advance(0)
     },
     async describe() {
@@ -72,6 +78,10 @@ export async function shareGroupStage(settings: Settings = {}) {
     async deleteGroup() {
       const { results } = await it.ask(deleteGroups, DeleteGroups, 2, { groupsNames: [groupId] })
       return errorName(results[0]!.errorCode)
+    },
+    async grow(partitions: number) {
+      const topic = Object.assign(on.topics.get('audit')!, { partitions })
+      await it.hear({ changedPartitions: new Map([[topic.id, new Set([partitions - 1])]]) })
     },
     /** Another broker loads the group. */
     async failOver() {

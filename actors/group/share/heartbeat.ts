@@ -18,7 +18,7 @@ import {
 } from './group.ts'
 import { chartOf, tell } from './host.ts'
 import { memberRecord, memberTombstones } from './records.ts'
-import { missingState, note } from './state.ts'
+import { missingState, noteNewTopics } from './state.ts'
 
 export const JOINING = 0
 export const LEAVING = -1
@@ -128,7 +128,7 @@ function checkState(place: Place, c: Change): void {
     stateMissingSince: starts.length > 0 ? since : undefined,
   })
   if (starts.length === 0 || chartOf(place).getSnapshot().hasTag('busy')) return
-  note(place, c, { starts, as: 'initializing' })
+  noteNewTopics(place, c, starts)
   c.afterwards(() => tell(group, 'stateMissing'))
 }
 

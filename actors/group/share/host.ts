@@ -33,7 +33,7 @@ export function tell(group: Place['group'], type: ShareGroupEvent['type']): void
 
 function initialize(place: Place): void {
   const { env, shard, group } = place
-  initializeState(place, missingState(place))
+  initializeState(place, missingState(place), { isAltering: false })
     .catch((why: unknown) => {
       if (!(why instanceof KafkaError)) throw why
       if (shard.phase !== 'active') return

@@ -13,7 +13,7 @@ import type { Shard } from '../shard.ts'
 import { type ShareGroup, stateOf } from './group.ts'
 import { type Heartbeat, heartbeat, renewSession } from './heartbeat.ts'
 import { chartOf, tell } from './host.ts'
-import { alterOffsets, deleteAllOffsets, deleteOffsets } from './offsets.ts'
+import { alterOffsets, deleteOffsets, deleteWithState } from './offsets.ts'
 import { groupTombstones, recordTypes, replay } from './records.ts'
 import { ASSIGNOR_NAME } from './simple-assignor.ts'
 import { forgetTopics, type Starts } from './state.ts'
@@ -34,7 +34,7 @@ export function shareGroups(env: Environment) {
     listed: (group) => ({ protocolType: 'share', groupState: stateOf(group) }),
     isEmpty: ({ members }) => members.size === 0,
     tombstones: groupTombstones,
-    beforeDelete: (shard, group) => deleteAllOffsets({ env, shard, group }),
+    deleteWithState: (shard, group, remove) => deleteWithState({ env, shard, group }, remove),
     onMetadata(_, { deletedTopics }) {
       if (deletedTopics.size > 0) env.inSlices((shard) => forgetDeletedTopics(env, shard))
     },

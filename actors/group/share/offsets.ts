@@ -22,7 +22,7 @@ export async function alterOffsets(env: Environment, groupId: string, starts: St
       else c.write(epochRecord(claimGroup({ env, shard, c }, place.group)))
       note(place, c, { starts, as: 'initializing' })
     })
-    return initializeState(place, starts)
+    return initializeState(place, starts, { isAltering: true })
   })
 }
 
@@ -35,8 +35,12 @@ export async function deleteOffsets(env: Environment, groupId: string, topicIds:
   return known
 }
 
-export const deleteAllOffsets = (place: Place): Promise<void> =>
-  changingOffsets(place, () => deleteState(place, [...place.group.topics.keys()]))
+/** Nobody can join or alter offsets until `removeGroup` has run. */
+export const deleteWithState = (place: Place, removeGroup: () => void) =>
+  changingOffsets(place, async () => {
+    await deleteState(place, [...place.group.topics.keys()])
+    removeGroup()
+  })
 
 async function changingOffsets(place: Place, operate: () => Promise<void>): Promise<void> {
   const { shard, group } = place
