@@ -10,10 +10,10 @@ import {
   baseOffset,
   batchSize,
   isControl,
+  isEmpty,
   isTransactional,
-  lastOffsetDelta,
+  lastOffset,
   producerId,
-  recordCount,
 } from '../../transport/records/batch.ts'
 import { InvariantError } from '../invariant.ts'
 import type { Log, Room } from '../ports/log.ts'
@@ -97,11 +97,11 @@ function offerBatches(
   let at = 0
   for (; at < bytes.length && acquisition.recordsLeft > 0; at += batchSize(bytes, at)) {
     const firstOffset = baseOffset(bytes, at)
-    const batch = { firstOffset, lastOffset: firstOffset + lastOffsetDelta(bytes, at) }
+    const batch = { firstOffset, lastOffset: lastOffset(bytes, at) }
     if (firstOffset > expected) {
       skip(acquisition, { firstOffset: expected, lastOffset: firstOffset - 1 })
     }
-    if (recordCount(bytes, at) === 0 || isAborted(bytes, at, aborted)) skip(acquisition, batch)
+    if (isEmpty(bytes, at) || isAborted(bytes, at, aborted)) skip(acquisition, batch)
     else if (offer(acquisition, batch)) {
       if (used.end === 0) used.start = at
       used.end = at + batchSize(bytes, at)

@@ -6,13 +6,16 @@
 import type { Partition } from '../../actors/replica/partition.ts'
 import { LOG_STARTS } from '../../runtime/storage/files/checkpoints.ts'
 import { PARTITION_METADATA } from '../../runtime/storage/files/partition-metadata.ts'
+import { isWhole } from '../../runtime/storage/segment/read-batches.ts'
 import {
-  BATCH_HEADER_BYTES,
   baseOffset,
   baseSequence,
   batchSize,
   crc,
+  headerBytes,
+  holdsHeader,
   isControl,
+  isLegacy,
   isTransactional,
   lastOffset,
   layout,
@@ -423,11 +426,14 @@ const keyOfEntry = ({ base, epoch, crc: sum, position }: Entry) =>
   `${base}@${epoch}/${sum}/${position}`
 
 function parse(content: Buffer, file: string, at: number): Entry | 'damaged' | undefined {
-  if (content.length - at < BATCH_HEADER_BYTES) return undefined
+  if (!holdsHeader(content, at)) return undefined
   const size = batchSize(content, at)
-  if (size < BATCH_HEADER_BYTES || at + size > content.length) return undefined
-  const sum = crc32c(content, at + layout.attributes, at + size)
-  if (sum !== crc(content, at)) return 'damaged'
+  if (size < headerBytes(content, at) || at + size > content.length) return undefined
+  const sum = crc(content, at)
+  const isIntact = isLegacy(content, at)
+    ? isWhole(content, at)
+    : sum === crc32c(content, at + layout.attributes, at + size)
+  if (!isIntact) return 'damaged'
   return {
     base: baseOffset(content, at),
     last: lastOffset(content, at),

@@ -201,7 +201,8 @@ function endOf(records: Buffer): number {
   let at = 0
   let next = 0
   while (at < records.length) {
-    next = Number(records.readBigInt64BE(at)) + records.readInt32BE(at + 23) + 1
+    const lastOffsetDelta = records[at + 16] === 2 ? records.readInt32BE(at + 23) : 0
+    next = Number(records.readBigInt64BE(at)) + lastOffsetDelta + 1
     at += 12 + records.readInt32BE(at + 8)
   }
   return next

@@ -5,9 +5,22 @@
  * Source: KIP-98 and Kafka's message format. A record set is a sequence of batches. Each function
  *         takes a record set and the position of one batch in it. The CRC covers everything from
  *         the attributes on, so base offset and leader epoch can change without it.
+ *
+ * A message of format 0 or 1 (`legacy.ts`) reads like a batch without producer and leader epoch. A
+ * compressed one has only its last offset in its header: for its base offset and its count, it must
+ * be complete, and it is unpacked.
  */
 import { refuse } from '../protocol/errors.ts'
 import { crc32c } from './crc32c.ts'
+import {
+  checkMessage,
+  legacyLayout,
+  MESSAGE_BYTES_MIN,
+  messageAttributes,
+  messageHeaderBytes,
+  messageRecords,
+  messageTimestamp,
+} from './legacy.ts'
 
 /** The positions of the header fields, in bytes from the start of the batch. */
 export const layout = {
@@ -92,31 +105,58 @@ function time(b: Buffer, p: number): number {
   return Math.max(Number.MIN_SAFE_INTEGER, Math.min(Number.MAX_SAFE_INTEGER, value))
 }
 
-export const baseOffset = (b: Buffer, at: number) => identifier(b, at, 'base offset')
+/** Whether this is a message of format 0 or 1. */
+export const isLegacy = (b: Buffer, at: number) => b[at + layout.magic]! < MAGIC
+/** Whether this is a compressed message of format 0 or 1, which holds other messages. */
+export const isWrapper = (b: Buffer, at: number) =>
+  isLegacy(b, at) && (messageAttributes(b, at) & COMPRESSION) !== 0
+/** The size of the header, which is also the smallest size in this format. */
+export const headerBytes = (b: Buffer, at: number) =>
+  isLegacy(b, at) ? messageHeaderBytes(b, at) : BATCH_HEADER_BYTES
+/** Whether a complete header lies between a position and `end`. */
+export const holdsHeader = (b: Buffer, at: number, end = b.length): boolean =>
+  end - at >= BATCH_HEADER_BYTES ||
+  (end - at >= MESSAGE_BYTES_MIN && end - at >= headerBytes(b, at))
+
+/** The offset in the header: the base offset of a batch, the last offset of a wrapper. */
+export const storedOffset = (b: Buffer, at: number) => identifier(b, at, 'base offset')
+export const baseOffset = (b: Buffer, at: number): number =>
+  isWrapper(b, at) ? messageRecords(b, at)[0]!.offset : storedOffset(b, at)
 /** The number of bytes after the length field. */
 export const batchLength = (b: Buffer, at: number) => int32(b, at + layout.batchLength)
 /** The size of the whole batch, including base offset and length. */
 export const batchSize = (b: Buffer, at: number) => LOG_OVERHEAD + batchLength(b, at)
 export const partitionLeaderEpoch = (b: Buffer, at: number) =>
-  int32(b, at + layout.partitionLeaderEpoch)
+  isLegacy(b, at) ? NONE : int32(b, at + layout.partitionLeaderEpoch)
 export const magic = (b: Buffer, at: number) => int8(b, at + layout.magic)
-export const crc = (b: Buffer, at: number) => int32(b, at + layout.crc) >>> 0
-export const attributes = (b: Buffer, at: number) => int16(b, at + layout.attributes)
-export const lastOffsetDelta = (b: Buffer, at: number) => int32(b, at + layout.lastOffsetDelta)
-export const lastOffset = (b: Buffer, at: number) => baseOffset(b, at) + lastOffsetDelta(b, at)
+export const crc = (b: Buffer, at: number) =>
+  int32(b, at + (isLegacy(b, at) ? legacyLayout.crc : layout.crc)) >>> 0
+export const attributes = (b: Buffer, at: number) =>
+  isLegacy(b, at) ? messageAttributes(b, at) : int16(b, at + layout.attributes)
+export const lastOffsetDelta = (b: Buffer, at: number) =>
+  isLegacy(b, at) ? storedOffset(b, at) - baseOffset(b, at) : int32(b, at + layout.lastOffsetDelta)
+export const lastOffset = (b: Buffer, at: number) =>
+  storedOffset(b, at) + (isLegacy(b, at) ? 0 : int32(b, at + layout.lastOffsetDelta))
 export const nextOffset = (b: Buffer, at: number) => lastOffset(b, at) + 1
-export const baseTimestamp = (b: Buffer, at: number) => time(b, at + layout.baseTimestamp)
-export const maxTimestamp = (b: Buffer, at: number) => time(b, at + layout.maxTimestamp)
+export const baseTimestamp = (b: Buffer, at: number) =>
+  isLegacy(b, at) ? messageTimestamp(b, at) : time(b, at + layout.baseTimestamp)
+export const maxTimestamp = (b: Buffer, at: number) =>
+  isLegacy(b, at) ? messageTimestamp(b, at) : time(b, at + layout.maxTimestamp)
 export const producerId = (b: Buffer, at: number) =>
-  identifier(b, at + layout.producerId, 'producer id')
-export const producerEpoch = (b: Buffer, at: number) => int16(b, at + layout.producerEpoch)
-export const baseSequence = (b: Buffer, at: number) => int32(b, at + layout.baseSequence)
+  isLegacy(b, at) ? NONE : identifier(b, at + layout.producerId, 'producer id')
+export const producerEpoch = (b: Buffer, at: number) =>
+  isLegacy(b, at) ? NONE : int16(b, at + layout.producerEpoch)
+export const baseSequence = (b: Buffer, at: number) =>
+  isLegacy(b, at) ? NONE : int32(b, at + layout.baseSequence)
 /** Sequences wrap around at 2^31. The result is -1 if the batch has none. */
 export function lastSequence(b: Buffer, at: number): number {
   const first = baseSequence(b, at)
   return first === NONE ? NONE : (first + lastOffsetDelta(b, at)) % 0x8000_0000
 }
-export const recordCount = (b: Buffer, at: number) => int32(b, at + layout.recordCount)
+export const recordCount = (b: Buffer, at: number) =>
+  isLegacy(b, at) ? messageRecords(b, at).length : int32(b, at + layout.recordCount)
+/** Whether compaction has left only the header. */
+export const isEmpty = (b: Buffer, at: number) => !isLegacy(b, at) && recordCount(b, at) === 0
 
 export const isControl = (b: Buffer, at: number) => (attributes(b, at) & CONTROL) !== 0
 export const isTransactional = (b: Buffer, at: number) => (attributes(b, at) & TRANSACTIONAL) !== 0
@@ -161,9 +201,9 @@ export function* batches(b: Buffer, from = 0): Generator<number, void> {
  * @throws KafkaError CORRUPT_MESSAGE if the length is impossible
  */
 export function wholeBatch(b: Buffer, at: number): number {
-  if (b.length - at < BATCH_HEADER_BYTES) return 0
+  if (!holdsHeader(b, at)) return 0
   const size = batchSize(b, at)
-  if (size < BATCH_HEADER_BYTES) {
+  if (size < BATCH_HEADER_BYTES && size < headerBytes(b, at)) {
     refuse('CORRUPT_MESSAGE', `a record batch of ${size} bytes is smaller than its header`)
   }
   return size <= b.length - at ? size : 0
@@ -198,11 +238,16 @@ export function checkBytes(b: Buffer, at: number): number {
 
 /**
  * Checks for every batch that is stored, whoever sent it: `checkBytes`, and consistent counts.
+ * Messages of formats 0 and 1 pass, too, since logs may hold them.
  *
  * @returns its size in bytes
  * @throws KafkaError as `checkBytes`
  */
 export function checkBatch(b: Buffer, at: number): number {
+  if (isLegacy(b, at) && wholeBatch(b, at) > 0) {
+    checkMessage(b, at)
+    return batchSize(b, at)
+  }
   const size = checkBytes(b, at)
   const delta = lastOffsetDelta(b, at)
   const count = recordCount(b, at)

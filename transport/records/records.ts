@@ -14,6 +14,7 @@ import {
   type Compression,
   compression,
   encodeAttributes,
+  isLegacy,
   maxTimestamp,
   NONE,
   recordCount,
@@ -22,6 +23,7 @@ import {
   writeHeader,
 } from './batch.ts'
 import { compress, decompress, UNPACKED_BYTES_MAX } from './compression.ts'
+import { messageRecords } from './legacy.ts'
 import {
   type Cursor,
   readByte,
@@ -52,6 +54,7 @@ export function* records(
   at: number,
   unpackedBytesMax = UNPACKED_BYTES_MAX,
 ): Generator<RecordEntry, void> {
+  if (isLegacy(b, at)) return yield* messageRecords(b, at, unpackedBytesMax)
   const packed = b.subarray(at + BATCH_HEADER_BYTES, at + batchSize(b, at))
   yield* recordsIn(b, at, decompress(compression(b, at), packed, unpackedBytesMax))
 }

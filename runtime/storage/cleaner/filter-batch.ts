@@ -7,6 +7,10 @@
  *
  * When a cleaning first finds a tombstone, or a marker whose data is gone, it gives the batch a
  * delete horizon. The horizon replaces the base timestamp.
+ *
+ * Messages of formats 0 and 1 become batches (KIP-724). Unlike in Kafka, such a batch keeps the
+ * first and last offset of its wrapper, so that batches begin at the same offsets on all replicas.
+ * And their tombstones get a horizon, too, where Kafka may go by the age of the file.
  */
 import { refuse } from '../../../transport/protocol/errors.ts'
 import {
@@ -15,11 +19,14 @@ import {
   baseSequence,
   baseTimestamp,
   batchSize,
+  type Compression,
   compression,
   deleteHorizon,
   encodeAttributes,
   isControl,
+  isLegacy,
   isTransactional,
+  isWrapper,
   lastOffsetDelta,
   maxTimestamp,
   NONE,
@@ -31,6 +38,8 @@ import {
   writeHeader,
 } from '../../../transport/records/batch.ts'
 import { compress, decompress, UNPACKED_BYTES_MAX } from '../../../transport/records/compression.ts'
+import { messageRecords } from '../../../transport/records/legacy.ts'
+import { encodeBatch } from '../../../transport/records/records.ts'
 import {
   type Cursor,
   readByte,
@@ -60,16 +69,35 @@ export type BatchRule = {
   isMarkerWithoutData: boolean
   /** The delete horizon for a batch that has none yet. */
   newHorizonMs: number
+  /** The segment has no room for a batch header around each plain message of format 0 or 1. */
+  isTight?: boolean
 }
 
-/** @throws KafkaError INVALID_RECORD, CORRUPT_MESSAGE */
+/** A message of format 0 or 1 as a batch. */
+function converted(b: Buffer, at: number, codec: Compression): Buffer {
+  const records = messageRecords(b, at)
+  return encodeBatch({
+    baseOffset: records[0]?.offset ?? NONE,
+    leaderEpoch: NONE,
+    records,
+    compression: codec,
+    timestampType: timestampType(b, at),
+  })
+}
+
+/**
+ * @returns the bytes for `rawRecords`; for a message of format 0 or 1 they are a whole batch
+ * @throws KafkaError INVALID_RECORD, CORRUPT_MESSAGE
+ */
 export function unpack(b: Buffer, at: number): Buffer {
+  if (isLegacy(b, at)) return converted(b, at, 'none')
   const packed = b.subarray(at + BATCH_HEADER_BYTES, at + batchSize(b, at))
   return decompress(compression(b, at), packed, UNPACKED_BYTES_MAX)
 }
 
 /** @throws KafkaError INVALID_RECORD. The records that were yielded before are valid. */
 export function* rawRecords(b: Buffer, at: number, plain: Buffer): Generator<RawRecord, void> {
+  if (isLegacy(b, at)) return yield* rawRecords(plain, 0, unpack(plain, 0))
   const base = baseOffset(b, at)
   const cursor: Cursor = { bytes: plain, at: 0, end: plain.length }
   for (let left = recordCount(b, at); left > 0; left--) {
@@ -102,6 +130,7 @@ export function* rawRecords(b: Buffer, at: number, plain: Buffer): Generator<Raw
  * @throws KafkaError INVALID_RECORD, CORRUPT_MESSAGE
  */
 export function filterBatch(b: Buffer, at: number, rule: BatchRule): Buffer | undefined {
+  if (isLegacy(b, at)) return filterMessage(b, at, rule)
   const plain = unpack(b, at)
   const kept = [...rawRecords(b, at, plain)].filter(rule.keeps)
   if (kept.length === 0) return rule.keepsHeader ? headerOnly(b, at) : undefined
@@ -110,6 +139,12 @@ export function filterBatch(b: Buffer, at: number, rule: BatchRule): Buffer | un
   const isChanged = kept.length < recordCount(b, at) || (expires && known === undefined)
   if (!isChanged) return b.subarray(at, at + batchSize(b, at))
   return rewritten(b, at, plain, kept, known ?? (expires ? rule.newHorizonMs : undefined))
+}
+
+function filterMessage(b: Buffer, at: number, rule: BatchRule): Buffer | undefined {
+  const batch = filterBatch(converted(b, at, compression(b, at)), 0, rule)
+  const staysAsItIs = rule.isTight && !isWrapper(b, at) && batch && recordCount(batch, 0) === 1
+  return staysAsItIs ? b.subarray(at, at + batchSize(b, at)) : batch
 }
 
 function rewritten(

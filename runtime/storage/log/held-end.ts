@@ -4,13 +4,16 @@
  * much the log held (S2).
  */
 import {
-  BATCH_HEADER_BYTES,
-  baseOffset,
   batchSize,
+  headerBytes,
+  holdsHeader,
+  isLegacy,
   MAGIC,
   magic,
   nextOffset,
+  storedOffset,
 } from '../../../transport/records/batch.ts'
+import { areLengthsRight, MESSAGE_BYTES_MIN } from '../../../transport/records/legacy.ts'
 import type { OpenFiles } from '../files/open-files.ts'
 import { isWhole } from '../segment/read-batches.ts'
 import type { Segment } from '../segment/segment.ts'
@@ -36,20 +39,23 @@ export function heldEndBehind(segment: Segment, files: OpenFiles, from: number):
 }
 
 const isOwn = ({ baseOffset: first }: Segment, bytes: Buffer, at: number): boolean =>
-  isWhole(bytes.subarray(at, at + batchSize(bytes, at)), 0) && baseOffset(bytes, at) >= first
+  isWhole(bytes.subarray(at, at + batchSize(bytes, at)), 0) && storedOffset(bytes, at) >= first
 
 /** If the length of a batch is damaged, search for the next bytes that look like a batch. */
 function nextBatch(segment: Segment, files: OpenFiles, from: number): number | undefined {
   const { log, sizeBytes } = segment
   const size = Math.min(sizeBytes - from, SEARCH_BYTES_MAX)
-  if (size < BATCH_HEADER_BYTES) return undefined
+  if (size < MESSAGE_BYTES_MIN) return undefined
   const bytes = Buffer.allocUnsafeSlow(size)
   const read = log.disk.read(files.fd(log), bytes, 0, size, from)
-  for (let at = 0; at + BATCH_HEADER_BYTES <= read; at++) {
+  for (let at = 0; holdsHeader(bytes, at, read); at++) {
     // The first two bytes of an offset are always zero.
-    if (magic(bytes, at) !== MAGIC || bytes[at] !== 0 || bytes[at + 1] !== 0) continue
+    if (bytes[at] !== 0 || bytes[at + 1] !== 0) continue
     const end = at + batchSize(bytes, at)
-    if (end <= at + BATCH_HEADER_BYTES || end > read) continue
+    if (end < at + headerBytes(bytes, at) || end > read) continue
+    // Many bytes look like the header of an old message. Its lengths are cheaper to check than its CRC.
+    if (isLegacy(bytes, at) ? !areLengthsRight(bytes, at, end) : magic(bytes, at) !== MAGIC)
+      continue
     if (isOwn(segment, bytes, at)) return from + at
   }
   return undefined

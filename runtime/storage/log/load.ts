@@ -2,7 +2,12 @@
 import { present } from '../../../actors/invariant.ts'
 import type { LogConfig, TopicPartition } from '../../../actors/ports/log.ts'
 import { KafkaError } from '../../../transport/protocol/errors.ts'
-import { baseOffset, partitionLeaderEpoch } from '../../../transport/records/batch.ts'
+import {
+  baseOffset,
+  NONE,
+  partitionLeaderEpoch,
+  storedOffset,
+} from '../../../transport/records/batch.ts'
 import { joinPath } from '../../disk/disk.ts'
 import { CLEANED, finishSwaps, SWAP } from '../cleaner/swap.ts'
 import { readEpochs } from '../files/checkpoints.ts'
@@ -57,6 +62,7 @@ import {
 import { emptyTail } from './tail-cache.ts'
 import { rebuildAborted, restoreTransactions } from './transactions.ts'
 import { cutOverlap, truncateFullyAndStartAt } from './truncate.ts'
+import { findPosition } from './walk.ts'
 
 export type LogOrigin = TopicPartition & {
   shared: Shared
@@ -357,9 +363,23 @@ function settle(log: LogState, recoveryPoint: number, heldEnd: number) {
 function completeEpochs(log: LogState) {
   const known = log.epochs.entries
   const knownFrom = known[0]?.startOffset ?? log.endOffset
-  if (knownFrom <= firstSegment(log).baseOffset) return
+  if (knownFrom <= firstSegment(log).baseOffset || isWithoutEpoch(log, knownFrom - 1)) return
   rebuildEpochs(log, knownFrom)
   for (const { epoch, startOffset } of known) assignEpoch(log.epochs, epoch, startOffset)
+}
+
+/**
+ * As in Kafka, the table begins after the last message of format 0 or 1. Without this check, each
+ * start would search all those messages for epochs.
+ */
+function isWithoutEpoch(log: LogState, offset: number): boolean {
+  const segment = segmentAt(log, segmentIndexAt(log, offset))
+  let epoch: number | undefined
+  walkBatches(segment, log.shared.files, findPosition(log, segment, offset), 'headers', (b, at) => {
+    epoch = partitionLeaderEpoch(b, at)
+    return false
+  })
+  return epoch === NONE
 }
 
 /** Reads the epochs from the batches below `upTo`. */
@@ -368,7 +388,7 @@ function rebuildEpochs(log: LogState, upTo = log.endOffset) {
   for (const segment of log.segments) {
     if (segment.baseOffset >= upTo) break
     walkBatches(segment, log.shared.files, 0, 'headers', (bytes, at) => {
-      if (baseOffset(bytes, at) >= upTo) return false
+      if (storedOffset(bytes, at) >= upTo) return false
       const epoch = partitionLeaderEpoch(bytes, at)
       if (epoch > (latestEpoch(epochs) ?? -1)) assignEpoch(epochs, epoch, baseOffset(bytes, at))
       return true

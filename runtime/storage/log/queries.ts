@@ -2,6 +2,7 @@
 import type { FileOffset } from '../../../actors/ports/log.ts'
 import {
   baseOffset,
+  isLegacy,
   lastOffset,
   lastOffsetDelta,
   maxTimestamp,
@@ -94,8 +95,8 @@ function findRecord(log: LogState, segment: Segment, timestamp: number): FileOff
  * the base timestamp need not be that of the first one.
  */
 function firstRecord(b: Buffer, at: number, from: number) {
-  const isWhole = recordCount(b, at) === lastOffsetDelta(b, at) + 1 // compaction has removed none
-  if (timestampType(b, at) !== 'LogAppendTime' || !isWhole) return undefined
+  if (timestampType(b, at) !== 'LogAppendTime' || isLegacy(b, at)) return undefined
+  if (recordCount(b, at) <= lastOffsetDelta(b, at)) return undefined // compaction has removed some
   const offset = baseOffset(b, at)
   if (offset < from) return undefined
   return { offset, timestamp: maxTimestamp(b, at), leaderEpoch: partitionLeaderEpoch(b, at) }

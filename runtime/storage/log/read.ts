@@ -14,6 +14,7 @@ import {
   BATCH_HEADER_BYTES,
   batchSize,
   checkBatch,
+  holdsHeader,
   nextOffset,
   wholeBatch,
 } from '../../../transport/records/batch.ts'
@@ -140,7 +141,7 @@ function readOne(
   { upTo, room }: ReadRequest,
 ): Buffer {
   const { bytes: header } = readSegment(log, segment, position, BATCH_HEADER_BYTES, room)
-  if (header.length < BATCH_HEADER_BYTES || nextOffset(header, 0) > upTo) return nothing
+  if (!holdsHeader(header, 0) || nextOffset(header, 0) > upTo) return nothing
   const { bytes, isSound } = readSegment(log, segment, position, batchSize(header, 0), room)
   if (!isSound) checkBatch(bytes, 0)
   remember(log, { offset: nextOffset(header, 0), segment, position: position + bytes.length })
@@ -194,7 +195,7 @@ const holdsBatch = (bytes: Buffer, at: number) => wholeBatch(bytes, at) > 0
 function skipBelow(bytes: Buffer, start: number, offset: number): number {
   let at = start
   while (at < bytes.length) {
-    if (bytes.length - at < BATCH_HEADER_BYTES) return -1
+    if (!holdsHeader(bytes, at)) return -1
     if (nextOffset(bytes, at) > offset) return at
     const size = wholeBatch(bytes, at)
     if (size === 0) return -1

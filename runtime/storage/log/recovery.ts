@@ -8,7 +8,12 @@
  * point, or if an intact batch follows a damaged one, more is lost than an unfinished last write.
  */
 
-import { baseOffset, nextOffset, partitionLeaderEpoch } from '../../../transport/records/batch.ts'
+import {
+  baseOffset,
+  NONE,
+  nextOffset,
+  partitionLeaderEpoch,
+} from '../../../transport/records/batch.ts'
 import { isWhole } from '../segment/read-batches.ts'
 import {
   clearIndexes,
@@ -117,5 +122,6 @@ function isNext(
 ): boolean {
   const offset = baseOffset(bytes, at)
   if (offset < expected || (offset > expected && !mayHaveGaps(log))) return false
-  return partitionLeaderEpoch(bytes, at) >= epoch
+  const own = partitionLeaderEpoch(bytes, at)
+  return own >= epoch || own === NONE
 }

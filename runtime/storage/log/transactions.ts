@@ -5,10 +5,10 @@
  * Source: KIP-98; Kafka's ProducerStateManager and TransactionIndex.
  */
 import {
-  baseOffset,
   isControl,
   isTransactional,
   producerId,
+  storedOffset,
 } from '../../../transport/records/batch.ts'
 import { clearEntries } from '../files/entry-file.ts'
 import { type CompletedTransaction, type Producers, updateProducers } from '../producers/state.ts'
@@ -63,7 +63,7 @@ export function rebuildAborted(
     const isRebuilt = at >= first
     if (isRebuilt && segment.aborted !== undefined) clearEntries(segment.aborted)
     walkBatches(segment, log.shared.files, 0, 'headers', (b, position) => {
-      if (baseOffset(b, position) >= from)
+      if (storedOffset(b, position) >= from)
         noteBatch(log, b, position, isRebuilt ? segment : undefined)
       return true
     })

@@ -5,7 +5,7 @@
  * As in Kafka, a missing snapshot at the start of a segment is written again. Once retention has
  * removed the batches before it, only the snapshot knows their producers.
  */
-import { baseOffset, nextOffset } from '../../../transport/records/batch.ts'
+import { nextOffset, storedOffset } from '../../../transport/records/batch.ts'
 import { joinPath } from '../../disk/disk.ts'
 import { MalformedFileError } from '../files/small-files.ts'
 import { firstSegment, type LogState, segmentIndexAt } from '../log/state.ts'
@@ -70,7 +70,7 @@ function replay(log: LogState, producers: Producers, from: number) {
     const position = from > segment.baseOffset ? findPosition(log, segment, from) : 0
     walkLog(log, segment, position, 'headers', (b, at) => {
       if (nextOffset(b, at) > log.endOffset) return false
-      if (baseOffset(b, at) >= from) updateProducers(producers, log.producerChanges, b, at)
+      if (storedOffset(b, at) >= from) updateProducers(producers, log.producerChanges, b, at)
       return true
     })
   }

@@ -10,11 +10,14 @@ import {
   BATCH_HEADER_BYTES,
   batchSize,
   checkBatch,
+  holdsHeader,
+  isLegacy,
   lastOffset,
   MAGIC,
   magic,
   recordCount,
 } from '../../../transport/records/batch.ts'
+import { areLengthsRight } from '../../../transport/records/legacy.ts'
 import type { OpenFile, OpenFiles } from '../files/open-files.ts'
 
 /**
@@ -42,9 +45,9 @@ export function readBatches(
 
 function areSound(bytes: Buffer, held: number, position: number, isOwn: IsOwn): boolean {
   let at = 0
-  while (held - at >= BATCH_HEADER_BYTES) {
+  while (holdsHeader(bytes, at, held)) {
     const size = batchSize(bytes, at)
-    if (size > held - at) return isHeader(bytes, at, size) && isOwn(bytes, at, position + at)
+    if (size > held - at) return isHeader(bytes, at, held) && isOwn(bytes, at, position + at)
     checkBatch(bytes, at)
     if (!isOwn(bytes, at, position + at)) return false
     at += size
@@ -69,5 +72,8 @@ function holds(check: () => boolean): boolean {
  * Checks the header of a batch that was read only in part. Only compaction leaves a batch without
  * records, and such a batch has nothing after its header.
  */
-const isHeader = (bytes: Buffer, at: number, size: number) =>
-  magic(bytes, at) === MAGIC && recordCount(bytes, at) > 0 && size > BATCH_HEADER_BYTES
+function isHeader(bytes: Buffer, at: number, held: number): boolean {
+  if (isLegacy(bytes, at)) return areLengthsRight(bytes, at, held)
+  const isLonger = batchSize(bytes, at) > BATCH_HEADER_BYTES
+  return magic(bytes, at) === MAGIC && recordCount(bytes, at) > 0 && isLonger
+}

@@ -10,11 +10,11 @@ import { invariant } from '../../../actors/invariant.ts'
 import {
   baseOffset,
   batchSize,
+  isEmpty,
   lastOffset,
   maxTimestamp,
   NONE,
   nextOffset,
-  recordCount,
 } from '../../../transport/records/batch.ts'
 import { type Disk, joinPath } from '../../disk/disk.ts'
 import {
@@ -191,8 +191,7 @@ export function indexBatch(
 }
 
 /** A batch that compaction emptied has no timestamp by which a record could be found. */
-export const latestTime = (b: Buffer, at: number) =>
-  recordCount(b, at) === 0 ? NONE : maxTimestamp(b, at)
+export const latestTime = (b: Buffer, at: number) => (isEmpty(b, at) ? NONE : maxTimestamp(b, at))
 
 export function noteTimestamp(segment: Segment, timestamp: number, offset: number) {
   if (timestamp > segment.maxTimestamp) {

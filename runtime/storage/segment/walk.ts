@@ -4,7 +4,14 @@
  * The walk ends at the end of the file, and also at bytes that cannot be a batch. To distinguish
  * the two, compare the returned position with the size.
  */
-import { BATCH_HEADER_BYTES, batchSize } from '../../../transport/records/batch.ts'
+import {
+  batchSize,
+  headerBytes,
+  isWrapper,
+  layout,
+  MAGIC,
+} from '../../../transport/records/batch.ts'
+import { MESSAGE_BYTES_MIN } from '../../../transport/records/legacy.ts'
 import type { OpenFile, OpenFiles } from '../files/open-files.ts'
 import { type IsOwn, readBatches } from './read-batches.ts'
 
@@ -17,7 +24,7 @@ export type Visit = (bytes: Buffer, at: number, position: number, isChecked: boo
 
 /**
  * @param want 'whole' batches, or only their 'headers'. Batches that fit into one read are always
- * complete.
+ * complete, and so are wrappers of formats 0 and 1, whose header lacks their base offset.
  * @param visit gets the bytes, the start of the batch in them, and its position in the file. They
  * are valid until it returns. If it returns false, the walk ends before that batch.
  * @returns the position where the walk ended
@@ -54,10 +61,13 @@ export function walkBatches(
     return held >= needed
   }
 
-  while (reach(BATCH_HEADER_BYTES)) {
-    const size = batchSize(bytes, position - start)
-    if (size < BATCH_HEADER_BYTES || position + size > sizeBytes) return position
-    if ((want === 'whole' || size <= readBytes) && !reach(size)) return position
+  while (reach(MESSAGE_BYTES_MIN) && reach(headerBytes(bytes, position - start))) {
+    const at = position - start
+    const size = batchSize(bytes, at)
+    if (bytes.readUInt8(at + layout.magic) > MAGIC) return position
+    if (size < headerBytes(bytes, at) || position + size > sizeBytes) return position
+    const isReadWhole = want === 'whole' || size <= readBytes || isWrapper(bytes, at)
+    if (isReadWhole && !reach(size)) return position
     if (!visit(bytes, position - start, position, isChecked)) return position
     position += size
   }

@@ -17,7 +17,6 @@ import { KafkaError, refuse } from '../../../transport/protocol/errors.ts'
 import {
   attributes,
   BATCH_HEADER_BYTES,
-  baseOffset,
   baseSequence,
   baseTimestamp,
   batchSize,
@@ -29,6 +28,7 @@ import {
   maxTimestamp,
   NONE,
   recordCount,
+  storedOffset,
   timestampType,
 } from '../../../transport/records/batch.ts'
 import { decompress, UNPACKED_BYTES_MAX } from '../../../transport/records/compression.ts'
@@ -179,7 +179,7 @@ export const isCompacted = (config: LogConfig) => config.cleanupPolicy.includes(
 
 /** Kafka checks the base offset before everything else in a batch. */
 export function checkBaseOffset(b: Buffer, at: number) {
-  const offset = baseOffset(b, at)
+  const offset = storedOffset(b, at)
   if (offset !== 0)
     refuse('INVALID_RECORD', `the base offset is ${offset}, but producers must send 0`)
 }

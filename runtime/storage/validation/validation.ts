@@ -13,7 +13,9 @@ import {
   checkBytes,
   LOG_OVERHEAD,
   lastOffset,
+  NONE,
   partitionLeaderEpoch,
+  storedOffset,
   wholeBatch,
 } from '../../../transport/records/batch.ts'
 import { GAP_MAX } from '../segment/segment.ts'
@@ -111,18 +113,19 @@ export function checkFollowerAppend(
   while (wholeBatch(records, at) > 0) {
     const size = checkBatch(records, at)
     const first = baseOffset(records, at)
-    if (at > 0 && lastOffset(records, at) - baseOffset(records, 0) > GAP_MAX) break
+    if (at > 0 && lastOffset(records, at) - storedOffset(records, 0) > GAP_MAX) break
     if (first < next || (first > next && !mayHaveGaps)) {
       refuse('CORRUPT_MESSAGE', `a batch begins at offset ${first}, but ${next} was expected`)
     }
     const batchEpoch = partitionLeaderEpoch(records, at)
-    if (!isEpochInOrder(batchEpoch, epoch, leaderEpoch)) {
+    // Messages of formats 0 and 1 have no epoch, also after compaction has converted them.
+    if (batchEpoch !== NONE && !isEpochInOrder(batchEpoch, epoch, leaderEpoch)) {
       refuse(
         'CORRUPT_MESSAGE',
         `a batch has leader epoch ${batchEpoch}, but it follows ${epoch} and was fetched in ${leaderEpoch}`,
       )
     }
-    epoch = batchEpoch
+    epoch = Math.max(epoch, batchEpoch)
     next = lastOffset(records, at) + 1
     at += size
   }
