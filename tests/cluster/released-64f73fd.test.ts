@@ -1,12 +1,4 @@
-/**
- * Data folders of released versions can still be opened, with all their data. Each archive in
- * `fixtures/` is the `dataDir` of three nodes, named after the commit that wrote it.
- */
-import { execFileSync } from 'node:child_process'
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
+/** A data folder of the release 64f73fd can still be opened, with all its data. */
 import kafkajs from 'kafkajs'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -16,14 +8,10 @@ import { ApiVersions } from '../../transport/schemas/18-api-versions.ts'
 import { UpdateFeatures } from '../../transport/schemas/57-update-features.ts'
 import { dialRaw } from '../real/support/raw.ts'
 import { createTopic, kafkaOf, withAdmin } from './support/clients.ts'
+import { releasedFolder } from './support/released.ts'
 
-const test = suite('data folders of released versions')
-const dataDir = mkdtempSync(join(tmpdir(), 'samsa-test-'))
-test.before(() => {
-  const archive = fileURLToPath(new URL('fixtures/64f73fd.tgz', import.meta.url))
-  execFileSync('tar', ['-xzf', archive, '-C', dataDir])
-})
-test.after(() => rmSync(dataDir, { recursive: true, force: true }))
+const test = suite('a data folder of 64f73fd')
+const dataDir = releasedFolder('64f73fd')
 
 type Read = {
   partition: number
