@@ -9,6 +9,7 @@ import { createRequire } from 'node:module'
 import type { DestinationStream } from 'pino'
 import type { Logger } from '../actors/log.ts'
 import { systemClock } from './clock.ts'
+import { printable } from './printable.ts'
 
 const require = createRequire(import.meta.url)
 
@@ -37,8 +38,16 @@ const shownLevels: Record<number, [name: string, colour: 'dim' | 'green' | 'yell
 }
 
 function shown(value: unknown): string {
-  return typeof value === 'string' && /^\S+$/.test(value) ? value : JSON.stringify(value)
+  const isWord = typeof value === 'string' && /^[^\s"]+$/.test(value) && printable(value) === value
+  return isWord ? value : printable(JSON.stringify(value))
 }
+
+/** Only the frames get lines of their own, since the message may contain text of a user. */
+const shownStack = (stack: string): string =>
+  stack
+    .split(/\n(?= {4}at )/)
+    .map(printable)
+    .join('\n')
 
 /** `12:30:01.123  info  broker fenced  brokerId=2 from=unfenced to=fenced` */
 export function humanLine(json: string): string {
@@ -48,16 +57,17 @@ export function humanLine(json: string): string {
   const [name, colour] = shownLevels[Number(entry['level'])] ?? [String(entry['level']), 'dim']
   const fields = Object.entries(entry)
     .filter(([name]) => !standard.has(name))
-    .map(([name, value]) => pc.dim(`${name}=`) + shown(value))
+    .map(([name, value]) => pc.dim(`${printable(name)}=`) + shown(value))
   const error = entry['err'] as { message?: string; stack?: string } | undefined
-  const why = error === undefined ? [] : [error.stack ?? error.message ?? '']
-  return `${[pc.dim(time), pc[colour](name), entry['msg'], ...fields, ...why].join('  ')}\n`
+  const why = error === undefined ? [] : [shownStack(error.stack ?? error.message ?? '')]
+  return `${[pc.dim(time), pc[colour](name), printable(String(entry['msg'] ?? '')), ...fields, ...why].join('  ')}\n`
 }
 
 export function createLogger({ level, json, write, fields = {} }: LogOptions): Logger {
   const { pino } = require('pino') as typeof import('pino')
   const stream: DestinationStream = {
-    write: (line) => write(json ? line : humanLine(line)),
+    // JSON leaves some control characters as they are.
+    write: (line) => write(json ? `${printable(line.trimEnd())}\n` : humanLine(line)),
   }
   const timestamp = () => `,"time":${systemClock.now()}`
   return pino({ level, base: null, timestamp }, stream).child(fields)

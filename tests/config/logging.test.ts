@@ -26,6 +26,20 @@ test('text output has the message, the fields and the stack of an error', () => 
   assert.match(lines[0]!, 'Error: disk full\n    at ')
 })
 
+test('text of users can neither steer a terminal nor fake a line', () => {
+  const id = 'a\x1b[2J\x9b2J\u202e\nfake'
+  for (const json of [false, true]) {
+    const lines: string[] = []
+    const log = createLogger({ level: 'info', json, write: (line) => lines.push(line) })
+    const err = new Error(`no group ${id}`)
+    log.warn({ groupId: id, word: '\x1b[2J', ids: [id], [id]: 1, err }, `member ${id} left`)
+    const [line = ''] = lines
+    for (const raw of ['\x1b[2J', '\x9b', '\u202e', '\nfake']) assert.not.match(line, raw)
+    assert.match(line, 'member a\\u001b[2J\\u009b2J\\u202e\\nfake left')
+    if (json) assert.is(JSON.parse(line).groupId, id)
+  }
+})
+
 test('UUIDs have 22 characters, do not begin like an option, and all differ', () => {
   const drawn = Array.from({ length: 2_000 }, () => systemRandom.uuid())
   assert.ok(drawn.every((uuid) => /^[A-Za-z0-9_][A-Za-z0-9_-]{21}$/.test(uuid)))
