@@ -42,6 +42,18 @@ test('certificates are valid for this machine, and each cluster has its own', as
   await Promise.all(clusters.map((cluster) => cluster.close()))
 })
 
+test('a client gets in with a new token after the clock was advanced', async () => {
+  const options = { brokers: 1, security: 'SASL_SSL', saslMechanism: 'OAUTHBEARER' } as const
+  const cluster = await startCluster(options)
+  await cluster.clock.advance('40 days')
+  const quick = { logLevel: logLevel.NOTHING, retry: { retries: 0 } }
+  const admin = new Kafka({ ...cluster.access().kafkajs, ...quick }).admin()
+  await admin.connect()
+  assert.is((await admin.describeCluster()).brokers.length, 1)
+  await admin.disconnect()
+  await cluster.close()
+})
+
 test('mistakes are told', async () => {
   const misspelt = { security: 'TLS' } as unknown as ClusterOptions
   const why = await startCluster(misspelt).then(String, String)

@@ -33,7 +33,7 @@ import {
 
 const BROKER = 4
 const LOGGERS = 8
-const authority = createAuthority(Date.now())
+const authority = createAuthority()
 const ofBroker = authority.issue('broker')
 const ann = { username: 'ann', password: 'password-of-ann' }
 const guess = 'nearly-the-password'

@@ -13,6 +13,7 @@ const tags = {
   bytes: 0x04,
   oid: 0x06,
   text: 0x0c,
+  shortTime: 0x17,
   time: 0x18,
   sequence: 0x30,
   set: 0x31,
@@ -38,9 +39,14 @@ function der(tag: number, ...parts: Buffer[]): Buffer {
 const sequence = (...parts: Buffer[]) => der(tags.sequence, ...parts)
 const oid = (name: keyof typeof oids) => der(tags.oid, Buffer.from(oids[name], 'hex'))
 const bits = (content: Buffer) => der(tags.bits, Buffer.from([0]), content)
-/** As `20261223080000Z`. */
-const time = (at: Date) =>
-  der(tags.time, Buffer.from(`${at.toISOString().replaceAll(/[-:T]|\..*/g, '')}Z`))
+/**
+ * From 1970, and without an end. Clients check certificates by the real time, while a test may fake
+ * `Date` or keep its cluster for months.
+ */
+const always = sequence(
+  der(tags.shortTime, Buffer.from('700101000000Z')),
+  der(tags.time, Buffer.from('99991231235959Z')),
+)
 const truth = der(tags.boolean, Buffer.from([0xff]))
 
 const extension = (name: keyof typeof oids, content: Buffer) =>
@@ -53,14 +59,12 @@ const pemOf = (content: Buffer): string =>
 
 export type OwnCertificate = { key: string; certificate: string }
 
-const dayMs = 24 * 3_600_000
-
 const newKeys = () => generateKeyPairSync('ec', { namedCurve: 'prime256v1' })
 const nameOf = (commonName: string) =>
   sequence(der(tags.set, sequence(oid('commonName'), der(tags.text, Buffer.from(commonName)))))
 
-/** Its certificates are valid for `localhost`, and for a month from now. */
-export function createAuthority(nowMs: number) {
+/** Its certificates are valid for `localhost`, and do not expire. */
+export function createAuthority() {
   const own = newKeys()
   const issuer = nameOf('Samsa test cluster')
   const algorithm = sequence(oid('ecdsaWithSha256'))
@@ -75,7 +79,7 @@ export function createAuthority(nowMs: number) {
       der(tags.integer, Buffer.from([1]), randomBytes(8)),
       algorithm,
       issuer,
-      sequence(time(new Date(nowMs - dayMs)), time(new Date(nowMs + 30 * dayMs))),
+      always,
       subject,
       publicKey.export({ type: 'spki', format: 'der' }),
       der(extensions, sequence(purpose)),

@@ -6,7 +6,6 @@ import { generateKeyPairSync, sign } from 'node:crypto'
 import { once } from 'node:events'
 import { createServer, type IncomingMessage } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { systemClock } from '../../clock.ts'
 import { type IdentityProvider, passwords } from './access.ts'
 
 const LIFETIME_SECONDS = 3_600
@@ -16,12 +15,13 @@ const fixedClaims = { iss: 'samsa', aud: 'kafka' }
 
 const encoded = (part: object): string => Buffer.from(JSON.stringify(part)).toString('base64url')
 
-export async function startIdentityProvider(): Promise<IdentityProvider> {
+/** @param now the date of the brokers, which a test may advance */
+export async function startIdentityProvider(now: () => number): Promise<IdentityProvider> {
   const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'prime256v1' })
   const keys = JSON.stringify({ keys: [{ ...publicKey.export({ format: 'jwk' }), ...header }] })
 
   function token(claims: object): string {
-    const iat = Math.floor(systemClock.now() / 1_000)
+    const iat = Math.floor(now() / 1_000)
     const all = { ...fixedClaims, iat, exp: iat + LIFETIME_SECONDS, ...claims }
     const signed = `${encoded(header)}.${encoded(all)}`
     const signature = sign('sha256', Buffer.from(signed), {

@@ -1,4 +1,5 @@
 /** The options `security` and `saslMechanism` of a test cluster: listeners with TLS and logins, and their users. */
+import type { Clock } from '../../../actors/ports/clock.ts'
 import { scramNamed } from '../../../actors/security/scram-keys.ts'
 import { systemClock } from '../../clock.ts'
 import type { ClusterOptions } from '../../cluster-options.ts'
@@ -40,11 +41,14 @@ export async function secured(
   options: ClusterOptions,
 ): Promise<Secured> {
   const tls = protocol.endsWith('SSL') ? tlsLayer(protocol, options) : undefined
-  const sasl = protocol.startsWith('SASL') ? await saslLayer(protocol, options) : undefined
+  let clock: Pick<Clock, 'now'> = systemClock
+  const now = () => clock.now()
+  const sasl = protocol.startsWith('SASL') ? await saslLayer(protocol, options, now) : undefined
   const scram = scramNamed(options.saslMechanism ?? '')
   return {
     config: { ...tls?.config, ...sasl?.config },
     async addUsers(kit) {
+      clock = kit.clock.steady
       if (scram === undefined) return
       const users = Object.entries(passwords).map(([name, password]) =>
         scramUserRecord(`${scram.name}=[name=${name},password=${password}]`),
@@ -69,7 +73,7 @@ export async function secured(
 
 /** Without SASL, certificates name the users, unless the test has a trust store of its own. */
 function tlsLayer(protocol: SecurityProtocol, { config = {} }: ClusterOptions): Layer {
-  const { certificate: ca, issue } = createAuthority(systemClock.now())
+  const { certificate: ca, issue } = createAuthority()
   const namesUsers =
     protocol === 'SSL' && !Object.keys(config).some((name) => name.includes('ssl.truststore.'))
   return {
@@ -90,6 +94,7 @@ function tlsLayer(protocol: SecurityProtocol, { config = {} }: ClusterOptions): 
 async function saslLayer(
   protocol: SecurityProtocol,
   { saslMechanism = 'PLAIN' }: ClusterOptions,
+  now: () => number,
 ): Promise<Layer> {
   const users = Object.entries(passwords).map(([user, password]) => `user_${user}="${password}"`)
   const config = {
@@ -98,7 +103,7 @@ async function saslLayer(
   }
   if (saslMechanism !== 'OAUTHBEARER')
     return { config, access: (user) => byPassword(saslMechanism, user) }
-  const provider = await (await import('./identity-provider.ts')).startIdentityProvider()
+  const provider = await (await import('./identity-provider.ts')).startIdentityProvider(now)
   return {
     config: { ...config, ...provider.config },
     access: (user) => byToken(provider, user),

@@ -3,7 +3,7 @@ import { keyStoreOf } from '../../../runtime/kit/security/access.ts'
 import { createAuthority } from '../../../runtime/kit/security/certificate.ts'
 
 const properties = {
-  ...keyStoreOf(createAuthority(Date.now()).issue('broker')),
+  ...keyStoreOf(createAuthority().issue('broker')),
   // Each would prefer another one.
   'ssl.cipher.suites': 'TLS_AES_128_GCM_SHA256',
 }
