@@ -314,7 +314,7 @@ export function configOf(part: Part, folder: string, options: ClusterOptions): N
     if (listeners === undefined) properties.delete(key)
     else properties.set(key, listeners)
   }
-  return nodeConfig(properties)
+  return nodeConfig(properties, 'memory')
 }
 
 function checkSecurity({ security, saslMechanism }: ClusterOptions): void {

@@ -70,7 +70,7 @@ function startQuorum(options: RaftPerfOptions, folder: string): Promise<PerfQuor
         ...(nats === undefined ? [] : [['nats.servers', nats] as const]),
       ]),
   )
-  const nodes = properties.map(nodeConfig)
+  const nodes = properties.map((each) => nodeConfig(each))
   const { clusterId } = formatNodes(nodes, {}, Date.now())
   if (nats === undefined) return startInProcess({ nodes, clusterId }, plan)
   const files = properties.map((of) => {

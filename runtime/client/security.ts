@@ -1,16 +1,26 @@
 /** TLS and SASL of a client, configured by Kafka's client properties. */
 import { readFileSync } from 'node:fs'
 import { isIP } from 'node:net'
-import { type ConnectionOptions, connect } from 'node:tls'
-import { jaasOptions } from '../config/jaas.ts'
-import { keyIn, type Store, trustedIn, withLineBreaks } from '../config/key-store.ts'
+import {
+  type ConnectionOptions,
+  connect,
+  createSecureContext,
+  type SecureContextOptions,
+} from 'node:tls'
+import { contextOf } from '../../transport/tcp/tls.ts'
+import { decodeText } from '../config/file-text.ts'
+import { loginModuleOf } from '../config/jaas.ts'
+import { isPem, keyIn, type Store, trustedIn } from '../config/key-store.ts'
+import { protocolsAndSuites } from '../config/listener-settings.ts'
+import { refuseKeyIn, withLineBreaks } from '../config/pem.ts'
+import { SEQUENCE } from '../config/pkcs12.ts'
 import { UserError } from '../config/user-error.ts'
 import type { ClientOptions } from './client.ts'
 import { dialBy } from './dial.ts'
 import { type Credentials, mechanisms } from './sasl.ts'
 
 type Properties = ReadonlyMap<string, string>
-type Security = Pick<ClientOptions, 'dial' | 'credentials'>
+export type Security = Pick<ClientOptions, 'dial' | 'credentials'>
 
 const protocols = ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL']
 
@@ -19,49 +29,83 @@ const setting = (properties: Properties, ...names: string[]): string | undefined
   names.map((name) => properties.get(name)).find((value) => value !== undefined && value !== '')
 
 function fileOf(path: string, name: string): Buffer {
+  refuseKeyIn(name, path)
   try {
     return readFileSync(path)
   } catch (cause) {
-    throw new UserError(`${name}: cannot read ${path}`, { cause })
+    throw new UserError(`${name}: cannot read ${path} (${(cause as NodeJS.ErrnoException).code})`, {
+      cause,
+    })
   }
 }
 
-/** Without a type, the name of the file tells it. */
+/** The text of a PEM file that a property of librdkafka names. */
+function pemAt(properties: Properties, name: string): string | undefined {
+  const path = setting(properties, name)
+  return path && decodeText(fileOf(path, name)).text
+}
+
+/** Without a type, the content of the file tells it. */
 function storeAt(path: string, properties: Properties, kind: 'truststore' | 'keystore'): Store {
-  const guessed = /\.(p12|pfx)$/i.test(path) ? 'PKCS12' : /\.jks$/i.test(path) ? 'JKS' : 'PEM'
+  const bytes = fileOf(path, `ssl.${kind}.location`)
+  const found = isPem(bytes) ? 'PEM' : bytes[0] === SEQUENCE ? 'PKCS12' : 'JKS'
   return {
     setting: `ssl.${kind}.type`,
-    type: setting(properties, `ssl.${kind}.type`)?.toUpperCase() ?? guessed,
+    type: setting(properties, `ssl.${kind}.type`)?.toUpperCase() ?? found,
     path,
-    bytes: fileOf(path, `ssl.${kind}.location`),
+    bytes,
     password: setting(properties, `ssl.${kind}.password`),
   }
 }
 
-function trusted(properties: Properties): ConnectionOptions {
+function trusted(properties: Properties): SecureContextOptions {
   const inline = setting(properties, 'ssl.truststore.certificates', 'ssl.ca.pem')
   if (inline !== undefined) return { ca: withLineBreaks(inline) }
   const path = setting(properties, 'ssl.truststore.location', 'ssl.ca.location')
   return path === undefined ? {} : { ca: trustedIn(storeAt(path, properties, 'truststore')) }
 }
 
-function own(properties: Properties): ConnectionOptions {
+function own(properties: Properties): SecureContextOptions {
   const passphrase = setting(properties, 'ssl.key.password', 'ssl.keystore.password')
-  const key = setting(properties, 'ssl.keystore.key', 'ssl.key.pem')
-  const cert = setting(properties, 'ssl.keystore.certificate.chain', 'ssl.certificate.pem')
+  const key =
+    setting(properties, 'ssl.keystore.key', 'ssl.key.pem') ?? pemAt(properties, 'ssl.key.location')
+  const cert =
+    setting(properties, 'ssl.keystore.certificate.chain', 'ssl.certificate.pem') ??
+    pemAt(properties, 'ssl.certificate.location')
   if (key && cert) return { key: withLineBreaks(key), cert: withLineBreaks(cert), passphrase }
   const path = setting(properties, 'ssl.keystore.location')
-  if (path === undefined) return {}
-  const store = storeAt(path, properties, 'keystore')
-  // Node reads some older ciphers, too.
-  return store.type === 'PKCS12' ? { pfx: store.bytes, passphrase } : keyIn(store, passphrase)
+  if (path !== undefined) return keyIn(storeAt(path, properties, 'keystore'), passphrase)
+  if (key || cert) {
+    throw new UserError(
+      'a key and its certificate belong together; set ssl.keystore.key and ssl.keystore.certificate.chain, or ssl.key.location and ssl.certificate.location',
+    )
+  }
+  return {}
+}
+
+function secureContextOf(properties: Properties) {
+  const crl = pemAt(properties, 'ssl.crl.location')
+  const options = contextOf({
+    ...trusted(properties),
+    ...own(properties),
+    ...protocolsAndSuites((name) => ({ name, value: setting(properties, name) ?? null })),
+  })
+  try {
+    return createSecureContext({ ...options, crl })
+  } catch (cause) {
+    const { code, message, reason = message } = cause as NodeJS.ErrnoException & { reason?: string }
+    const advice =
+      code === 'ERR_OSSL_BAD_DECRYPT'
+        ? 'ssl.key.password: set it to the password of the key'
+        : "check the client's key, its certificate, ssl.key.password and ssl.cipher.suites"
+    throw new UserError(`${advice} (${reason})`, { cause })
+  }
 }
 
 function tlsOf(properties: Properties): ConnectionOptions {
   const check = properties.get('ssl.endpoint.identification.algorithm')
   return {
-    ...trusted(properties),
-    ...own(properties),
+    secureContext: secureContextOf(properties),
     // Kafka's way to accept a certificate with another name.
     ...(check === '' || check === 'none' ? { checkServerIdentity: () => undefined } : {}),
   }
@@ -73,13 +117,14 @@ function credentialsOf(properties: Properties): Credentials {
     const given = mechanism ?? 'GSSAPI, the default,'
     throw new UserError(`sasl.mechanism: ${given} is not supported; use ${mechanisms.join(', ')}`)
   }
-  const options = jaasOptions(setting(properties, 'sasl.jaas.config') ?? '')
+  const jaas = setting(properties, 'sasl.jaas.config')
+  const options = jaas ? loginModuleOf('sasl.jaas.config', jaas).options : new Map<string, string>()
   const username = options.get('username') ?? setting(properties, 'sasl.username')
   const password = options.get('password') ?? setting(properties, 'sasl.password')
   if (username === undefined || password === undefined) {
     throw new UserError('sasl.jaas.config names no username="..." password="..."')
   }
-  const isToken = options.get('tokenauth') === 'true'
+  const isToken = options.get('tokenauth')?.toLowerCase() === 'true'
   return { mechanism, username, password, ...(isToken && { isToken }) }
 }
 

@@ -22,9 +22,11 @@ import { present } from '../../actors/invariant.ts'
 import { rackAware, replicaSelectors } from '../../actors/replica/nearest.ts'
 import { KafkaError } from '../../transport/protocol/errors.ts'
 import { authorizerSettings } from './authorizer.ts'
+import { checkBetweenNodes } from './between-nodes.ts'
 import { ConfigError, misconfigured, subjectOf } from './config-error.ts'
 import { type Listeners, listenersOf } from './listeners.ts'
 import { checkCordoned, folderOf, logDirsOf } from './log-dirs.ts'
+import { refuseKeyIn } from './pem.ts'
 import { resolveReferences } from './providers.ts'
 import { closestName, isRemoved } from './spelling.ts'
 
@@ -108,7 +110,9 @@ const ofOneListener = /^listener\.name\.[^.]+\.((plain|scram-sha-\d+|oauthbearer
 function checkValues(properties: Properties): void {
   for (const [name, text] of properties) {
     const definition = nodeConfigDefinition(name.replace(ofOneListener, ''))
-    if (definition !== undefined) orMisconfigured(() => checkedValue({ ...definition, name }, text))
+    if (definition === undefined) continue
+    if (definition.type !== 'password') refuseKeyIn(name, text)
+    orMisconfigured(() => checkedValue({ ...definition, name }, text))
   }
 }
 
@@ -206,27 +210,6 @@ function refuseUnbuilt(config: Config): void {
   }
 }
 
-/** Nodes talk over NATS, so that connection must keep the promise of Kafka's setting. */
-function checkBetweenNodes(config: Config, { servers, tls, ...login }: NatsSettings): void {
-  const name = 'security.inter.broker.protocol'
-  const protocol = config.text(name) ?? ''
-  const isEncrypted = tls.caFile || tls.certFile || servers.every((url) => url.startsWith('tls://'))
-  const logsIn =
-    login.user ||
-    login.token ||
-    login.credsFile ||
-    tls.certFile ||
-    servers.every((url) => url.includes('@'))
-  if (protocol.endsWith('SSL') && !isEncrypted) {
-    misconfigured(`${name}: nodes talk over NATS; set nats.tls.ca.file, or remove this line`)
-  }
-  if (protocol.startsWith('SASL') && !logsIn) {
-    misconfigured(
-      `${name}: nodes talk over NATS; set nats.user and nats.password, or remove this line`,
-    )
-  }
-}
-
 /**
  * In each pair, the first value must not exceed the second. Kafka starts all the same, and then
  * fences all brokers or refuses all group members.
@@ -267,13 +250,15 @@ function ofReplicaSelector(config: Config): string[] {
 
 /**
  * @param written the properties as in the file, with references to `config.providers`
+ * @param link how the node reaches the others
  * @throws ConfigError with one line that says what to do
  */
-export function nodeConfig(written: Properties): NodeConfig {
+export function nodeConfig(written: Properties, link: 'nats' | 'memory' = 'nats'): NodeConfig {
   const { properties, references, warnings } = resolveReferences(written)
   try {
     const node = assembled(properties)
-    return { ...node, warnings: [...warnings, ...node.warnings] }
+    const ofLink = link === 'nats' ? checkBetweenNodes(node) : []
+    return { ...node, warnings: [...warnings, ...node.warnings, ...ofLink] }
   } catch (error) {
     const reference = error instanceof ConfigError && references.get(subjectOf(error.message) ?? '')
     if (!reference) throw error
@@ -302,7 +287,6 @@ function assembled(properties: Properties): NodeConfig {
   const metadataLogDir = config.text('metadata.log.dir')
   refuseUnbuilt(config)
   const nats = natsOf(config)
-  checkBetweenNodes(config, nats)
   orMisconfigured(() => checkBrokerRules(config))
   warnings.push(...wrongOrder(config), ...ofReplicaSelector(config), ...withoutEffect(properties))
   return {

@@ -1,14 +1,81 @@
-/** JAAS, by which Kafka configures logins. */
+/**
+ * JAAS, by which Kafka configures logins: `module required name="value" ...;`
+ *
+ * Source: Kafka reads the line with Java's StreamTokenizer, and its rules decide who can log in.
+ * Errors repeat nothing of the line, because any part of it may be a password.
+ */
+import { misconfigured } from './config-error.ts'
 
-/** The options of a login module: `... required username="a" password="b";` */
-export function jaasOptions(text: string): Map<string, string> {
-  const options = text.matchAll(
-    /([\w.$-]+)\s*=\s*(?:"((?:[^"\\]|\\.)*)"|'((?:[^'\\]|\\.)*)'|([^\s;]+))/g,
+export type LoginModule = { name: string; options: ReadonlyMap<string, string> }
+
+/** Words and quoted strings have a text; numbers and signs have none. */
+type Token = { text?: string; sign?: string }
+
+const letter = 'A-Za-z_$\\u00a0-\\uffff'
+const tokenPattern = new RegExp(
+  [
+    // A single slash also begins a comment, and takes the next character in any case.
+    '(?<skipped>[\\0- ]+|/\\*[^]*?(?:\\*/|$)|/[^]?[^\\n\\r]*)',
+    `(?<word>[${letter}][${letter}\\d.-]*)`,
+    // A string without its closing quote ends with the line.
+    `(?<quote>["'])(?<quoted>(?:\\\\[^]|(?!\\k<quote>)[^\\\\\\n\\r])*)\\k<quote>?`,
+    '(?<sign>[^])',
+  ].join('|'),
+  'g',
+)
+
+const escapes: Partial<Record<string, string>> = {
+  a: '\x07',
+  b: '\b',
+  f: '\f',
+  n: '\n',
+  r: '\r',
+  t: '\t',
+  v: '\v',
+}
+
+const unescaped = (quoted: string): string =>
+  quoted.replace(/\\(?:([0-3][0-7]{2}|[0-7]{1,2})|(.))/gs, (_, octal?: string, char = '') =>
+    octal === undefined ? (escapes[char] ?? char) : String.fromCharCode(Number.parseInt(octal, 8)),
   )
-  return new Map(
-    [...options].map(([, name = '', double, single, plain]) => [
-      name,
-      plain ?? (double ?? single ?? '').replace(/\\(.)/g, '$1'),
-    ]),
-  )
+
+const tokensOf = (line: string): Token[] =>
+  [...line.matchAll(tokenPattern)].flatMap(({ groups = {} }): Token[] => {
+    const { word, quoted, sign } = groups
+    if (sign !== undefined) return [{ sign }]
+    const text = quoted === undefined ? word : unescaped(quoted)
+    return text === undefined ? [] : [{ text }]
+  })
+
+const flags = ['required', 'requisite', 'sufficient', 'optional']
+
+/**
+ * @param setting the name of the configuration, for errors
+ * @throws ConfigError
+ */
+export function loginModuleOf(setting: string, line: string): LoginModule {
+  const refuse = (why: string) => misconfigured(`${setting}: ${why}`)
+  const [module, flag, ...rest] = tokensOf(line)
+  if (module?.text === undefined || !flags.includes(flag?.text?.toLowerCase() ?? '')) {
+    return refuse('begin with the class of the login module and the word required')
+  }
+  const end = rest.findIndex(({ sign }) => sign === ';')
+  if (end < 0) {
+    refuse(
+      'end it with a semicolon, and each line before the last with a backslash; a slash outside quotes hides all that follows, so write comments as /* ... */',
+    )
+  }
+  const options = new Map<string, string>()
+  for (let at = 0; at < end; at += 3) {
+    const [name, equals, value] = rest.slice(at, at + 3)
+    if (name?.text === undefined || equals?.sign !== '=' || value?.text === undefined) {
+      return refuse(
+        `cannot read option ${at / 3 + 1} or the end of the one before; write name="value", and put a name with signs such as @ in quotes, too`,
+      )
+    }
+    options.set(name.text, value.text)
+  }
+  if (end < rest.length - 1)
+    refuse('only one login module is allowed; remove what follows the first semicolon')
+  return { name: module.text, options }
 }

@@ -1,7 +1,8 @@
 /** Turns key stores and trust stores into PEM for Node's TLS. Java's own format, JKS, must be converted first. */
-import { createPrivateKey, type X509Certificate } from 'node:crypto'
+import { createPrivateKey, type KeyObject, type X509Certificate } from 'node:crypto'
 import { misconfigured } from './config-error.ts'
-import { openPkcs12, type Pkcs12, SEQUENCE } from './pkcs12.ts'
+import { decodeText } from './file-text.ts'
+import { openPkcs12, type Pkcs12, SEQUENCE, UnknownAlgorithmError } from './pkcs12.ts'
 
 export type Store = {
   /** The configuration that names the type, for errors. */
@@ -12,23 +13,22 @@ export type Store = {
   password: string | undefined
 }
 
-/** A property file joins continued lines, but OpenSSL needs the line breaks of PEM. */
-export const withLineBreaks = (pem: string): string =>
-  pem.replace(
-    /\s*(-----BEGIN [^-]+-----)([^-]+)(-----END [^-]+-----)/g,
-    (_, begin: string, body: string, end: string) =>
-      ['', begin, ...(body.replace(/\s/g, '').match(/.{1,64}/g) ?? []), end].join('\n'),
-  )
+export const isPem = (bytes: Buffer): boolean => decodeText(bytes).text.includes('-----BEGIN ')
 
 /** @throws ConfigError with one line that says what to do */
 export function keyIn(store: Store, keyPassword: string | undefined) {
   const passphrase = keyPassword ?? store.password ?? ''
-  if (store.type === 'PEM') return { key: store.bytes, cert: store.bytes, passphrase }
+  if (store.type === 'PEM') {
+    const { text } = decodeText(store.bytes)
+    return { key: text, cert: text, passphrase }
+  }
   const { keys, certificates } = opened(store)
   for (const bytes of keys) {
-    const key = unlocked(store, () =>
-      createPrivateKey({ key: bytes, format: 'der', type: 'pkcs8', passphrase }),
-    )
+    const key =
+      unlocked(bytes, passphrase) ??
+      misconfigured(
+        `ssl.key.password: it does not open the key in ${store.path}; correct it, or remove it if the key has the password of the store`,
+      )
     const own = certificates.find((certificate) => certificate.checkPrivateKey(key))
     if (own === undefined) continue
     return {
@@ -39,40 +39,74 @@ export function keyIn(store: Store, keyPassword: string | undefined) {
   return misconfigured(`${sibling(store, 'location')}: ${store.path} has no key with a certificate`)
 }
 
-/** @throws ConfigError with one line that says what to do */
-export function trustedIn(store: Store): string {
-  const pem = store.type === 'PEM' ? store.bytes.toString() : opened(store).certificates.join('')
-  // Without certificates, Node would trust all public authorities.
-  if (pem.includes('CERTIFICATE-----')) return pem
-  return misconfigured(`${sibling(store, 'location')}: ${store.path} has no certificate`)
+/**
+ * @param mayBeEmpty only if no peer is checked: without certificates, Node trusts all public authorities
+ * @throws ConfigError with one line that says what to do
+ */
+export function trustedIn(store: Store, { mayBeEmpty = false } = {}): string {
+  const { setting, type, path, bytes, password = '' } = store
+  const location = sibling(store, 'location')
+  if (type === 'PEM') {
+    const { text } = decodeText(bytes)
+    if (text.includes('CERTIFICATE-----')) return text
+    return misconfigured(`${location}: ${path} has no certificate`)
+  }
+  const { trusted, keys, certificates } = opened(store)
+  // Java also trusts the certificate of a key, but not its issuers. OpenSSL can use it if it signed itself.
+  const ownKeys = keys.flatMap((key) => unlocked(key, password) ?? [])
+  const own = certificates.filter(
+    (each) => each.subject === each.issuer && ownKeys.some((key) => each.checkPrivateKey(key)),
+  )
+  if (mayBeEmpty || trusted.length + own.length > 0) return [...trusted, ...own].join('')
+  return misconfigured(
+    `${location}: ${path} has no trusted certificate entry; name the authority's PEM file here and set ${setting}=PEM, or add it: keytool -importcert -alias ca -file ca.pem -keystore ${path}`,
+  )
 }
 
+/** Listeners look at their files again and again, and the MAC takes a tenth of a second by design. */
+const recent: { bytes: Buffer; password: string | undefined; content: Pkcs12 }[] = []
+const RECENT_MAX = 16
+
 function opened(store: Store): Pkcs12 {
-  const { setting, type, path, bytes, password = '' } = store
+  const { bytes, password } = store
+  const known = recent.find((each) => each.password === password && each.bytes.equals(bytes))
+  if (known !== undefined) return known.content
+  const content = contentOf(store)
+  if (recent.push({ bytes, password, content }) > RECENT_MAX) recent.shift()
+  return content
+}
+
+function contentOf(store: Store): Pkcs12 {
+  const { setting, type, path, bytes, password } = store
   const convert = `convert the file: keytool -importkeystore -srckeystore ${path} -destkeystore ${path}.p12 -deststoretype PKCS12`
-  if (bytes.includes('-----BEGIN '))
-    misconfigured(`${setting}: set it to PEM, the format of ${path}`)
+  if (isPem(bytes)) misconfigured(`${setting}: set it to PEM, the format of ${path}`)
   // keytool writes PKCS12 unless it is told otherwise, and Java reads such a file also where its type is JKS.
   if (bytes[0] !== SEQUENCE) {
     misconfigured(
       `${setting}: ${type === 'PKCS12' ? path : type} cannot be read; set it to PKCS12 and ${convert}`,
     )
   }
-  return (
-    unlocked(store, () => openPkcs12(bytes, password)) ??
-    misconfigured(
-      `${sibling(store, 'location')}: its cipher is outdated; with Java 17 or later, ${convert}`,
-    )
-  )
+  try {
+    return openPkcs12(bytes, password)
+  } catch (why) {
+    if (why instanceof UnknownAlgorithmError) {
+      misconfigured(
+        `${sibling(store, 'location')}: its cipher or MAC is not supported; with Java 17 or later, ${convert}`,
+      )
+    }
+    const advice =
+      password === undefined
+        ? `set it to the password of ${path}`
+        : `the password was incorrect, or ${path} is damaged`
+    return misconfigured(`${sibling(store, 'password')}: ${advice}`)
+  }
 }
 
-function unlocked<T>(store: Store, open: () => T): T {
+function unlocked(key: Buffer, passphrase: string): KeyObject | undefined {
   try {
-    return open()
+    return createPrivateKey({ key, format: 'der', type: 'pkcs8', passphrase })
   } catch {
-    return misconfigured(
-      `${sibling(store, 'password')}: the password was incorrect, or ${store.path} is damaged`,
-    )
+    return undefined
   }
 }
 

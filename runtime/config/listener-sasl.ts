@@ -2,7 +2,7 @@
 
 import { type Scram, scramNamed } from '../../actors/security/scram-keys.ts'
 import { misconfigured } from './config-error.ts'
-import { jaasOptions } from './jaas.ts'
+import { loginModuleOf } from './jaas.ts'
 import { listOf, type Settings } from './listener-settings.ts'
 import { saslMechanisms } from './listeners.ts'
 
@@ -32,6 +32,7 @@ export type MechanismSettings = Proof & { name: string; sessionMsMax: number }
 
 const USER = 'user_'
 const KAFKA = 'org.apache.kafka.common.security.'
+const PLAIN_MODULE = `${KAFKA}plain.PlainLoginModule`
 
 /** @throws ConfigError with one line that says what to do */
 export function mechanismsOf(listener: Settings): MechanismSettings[] {
@@ -67,14 +68,14 @@ function kafkaClass({ of }: Settings, setting: string): string | null {
 }
 
 function usersOf({ own }: Settings): Map<string, string> {
-  const { name, value: module } = own('sasl.jaas.config')
-  if (module === null) {
-    return misconfigured(
-      `${name}: set it to ${KAFKA}plain.PlainLoginModule required user_NAME="PASSWORD";`,
-    )
+  const { name, value } = own('sasl.jaas.config')
+  const module = value ? loginModuleOf(name, value) : undefined
+  // Kafka takes users only from the options of this module.
+  if (module?.name !== PLAIN_MODULE) {
+    return misconfigured(`${name}: set it to ${PLAIN_MODULE} required user_NAME="PASSWORD";`)
   }
   return new Map(
-    [...jaasOptions(module)]
+    [...module.options]
       .filter(([name]) => name.startsWith(USER))
       .map(([name, password]) => [name.slice(USER.length), password]),
   )
@@ -90,7 +91,9 @@ function bearerOf(settings: Settings, handler: string | null): BearerSettings {
     return signed(settings, { setting: name, url: new URL(url) })
   }
   const jaas = settings.own('sasl.jaas.config')
-  const options = jaasOptions(jaas.value ?? '')
+  const options = jaas.value
+    ? loginModuleOf(jaas.name, jaas.value).options
+    : new Map<string, string>()
   const isAsked = handler
     ? handler.endsWith('.OAuthBearerUnsecuredValidatorCallbackHandler')
     : [...options.keys()].some((option) => option.startsWith('unsecured'))

@@ -6,10 +6,18 @@ import { readFileSync } from 'node:fs'
 import type { LayeredConfig } from '../../actors/config/config.ts'
 import type { NameOfSubject, TlsSettings } from '../../transport/tcp/tls.ts'
 import { misconfigured } from './config-error.ts'
-import { keyIn, type Store, trustedIn, withLineBreaks } from './key-store.ts'
+import { keyIn, type Store, trustedIn } from './key-store.ts'
 import { type MechanismSettings, mechanismsOf } from './listener-sasl.ts'
-import { listOf, type Setting, type Settings, settingsOf } from './listener-settings.ts'
+import {
+  clientAuthOf,
+  protocolsAndSuites,
+  type Setting,
+  type Settings,
+  settingsOf,
+} from './listener-settings.ts'
 import type { Listeners, SecurityProtocol } from './listeners.ts'
+import { withLineBreaks } from './pem.ts'
+import { refusePlugIns } from './plug-ins.ts'
 import { principalMapping } from './principal-mapping.ts'
 
 export type ListenerSecurity = {
@@ -38,50 +46,50 @@ const storeAt = (location: Setting, type: Setting, password: Setting): Store => 
   password: password.value ?? undefined,
 })
 
+/** Kafka refuses both together. Otherwise an administrator could replace a file that nothing reads. */
+function checkOnlyOne(inline: Setting, location: Setting): void {
+  if (!inline.value || !location.value) return
+  misconfigured(
+    `${location.name}: ${inline.name} is set, too; remove one of them, or make it empty`,
+  )
+}
+
 function ownCertificate({ of }: Settings): Partial<TlsSettings> {
   const passphrase = of('ssl.key.password').value ?? undefined
-  const key = of('ssl.keystore.key').value
-  const cert = of('ssl.keystore.certificate.chain').value
-  if (key && cert) return { key: withLineBreaks(key), cert: withLineBreaks(cert), passphrase }
+  const key = of('ssl.keystore.key')
+  const chain = of('ssl.keystore.certificate.chain')
   const location = of('ssl.keystore.location')
+  if (key.value && chain.value) {
+    checkOnlyOne(key, location)
+    return { key: withLineBreaks(key.value), cert: withLineBreaks(chain.value), passphrase }
+  }
+  if (key.value && !location.value) {
+    misconfigured(`${chain.name}: set it to the certificate that belongs to ${key.name}`)
+  }
+  checkOnlyOne(key, location)
   if (!location.value) {
     misconfigured(`${location.name}: set it to the file with the certificate of this listener`)
   }
   return keyIn(storeAt(location, of('ssl.keystore.type'), of('ssl.keystore.password')), passphrase)
 }
 
-function trusted({ of }: Settings): Partial<TlsSettings> {
-  const inline = of('ssl.truststore.certificates').value
-  if (inline) return { ca: withLineBreaks(inline) }
+function trusted({ of }: Settings, checksClients: boolean): Partial<TlsSettings> {
+  const inline = of('ssl.truststore.certificates')
   const location = of('ssl.truststore.location')
+  checkOnlyOne(inline, location)
+  if (inline.value) return { ca: withLineBreaks(inline.value) }
   if (!location.value) return {}
-  return {
-    ca: trustedIn(storeAt(location, of('ssl.truststore.type'), of('ssl.truststore.password'))),
-  }
-}
-
-/**
- * With a login, Kafka asks for certificates only if the listener itself is configured so. Otherwise a node could
- * not have clients with certificates on one listener, and clients with passwords on another.
- */
-function clientAuthOf(
-  { of, own }: Settings,
-  protocol: SecurityProtocol,
-): TlsSettings['clientAuth'] {
-  const { value } = (protocol === 'SASL_SSL' ? own : of)('ssl.client.auth')
-  return (value ?? 'none') as TlsSettings['clientAuth']
+  const store = storeAt(location, of('ssl.truststore.type'), of('ssl.truststore.password'))
+  return { ca: trustedIn(store, { mayBeEmpty: !checksClients }) }
 }
 
 function tlsOf(settings: Settings, protocol: SecurityProtocol): TlsSettings {
-  const protocols = listOf(settings.of('ssl.enabled.protocols')).toSorted()
-  const [lowest, highest] = [protocols.at(0), protocols.at(-1)]
+  const clientAuth = clientAuthOf(settings, protocol)
   return {
     ...ownCertificate(settings),
-    ...trusted(settings),
-    suites: listOf(settings.of('ssl.cipher.suites')),
-    ...(lowest && { minVersion: lowest as NonNullable<TlsSettings['minVersion']> }),
-    ...(highest && { maxVersion: highest as NonNullable<TlsSettings['maxVersion']> }),
-    clientAuth: clientAuthOf(settings, protocol),
+    ...trusted(settings, clientAuth !== 'none'),
+    ...protocolsAndSuites(settings.of),
+    clientAuth,
   }
 }
 
@@ -95,6 +103,10 @@ export function securityOf(
 ): ListenerSecurity {
   const protocol = listeners.protocols.get(listener) ?? 'PLAINTEXT'
   const settings = settingsOf(config, listener)
+  refusePlugIns(settings, {
+    hasAcls: Boolean(config.text('authorizer.class.name')),
+    checksCertificates: protocol.endsWith('SSL') && clientAuthOf(settings, protocol) !== 'none',
+  })
   return {
     protocol,
     ...(protocol.startsWith('SASL') && { mechanisms: mechanismsOf(settings) }),

@@ -1,5 +1,8 @@
 /** Finds a configuration of one listener. `listener.name.<name>.` before a configuration limits it to that listener. */
 import type { LayeredConfig } from '../../actors/config/config.ts'
+import type { TlsSettings } from '../../transport/tcp/tls.ts'
+import { misconfigured } from './config-error.ts'
+import type { SecurityProtocol } from './listeners.ts'
 
 /** A configuration of one listener, with the name by which a user finds it. */
 export type Setting = { name: string; value: string | null }
@@ -34,3 +37,36 @@ export const listOf = ({ value }: Setting): string[] =>
     .split(',')
     .map((entry) => entry.trim())
     .filter((entry) => entry !== '')
+
+/**
+ * With a login, Kafka asks for certificates only if the listener itself is configured so. Otherwise a node could
+ * not have clients with certificates on one listener, and clients with passwords on another.
+ */
+export function clientAuthOf(
+  { of, own }: Settings,
+  protocol: SecurityProtocol,
+): TlsSettings['clientAuth'] {
+  const { name, value } = (protocol === 'SASL_SSL' ? own : of)('ssl.client.auth')
+  if (value === null) return 'none'
+  if (value === 'none' || value === 'requested' || value === 'required') return value
+  return misconfigured(`${name}: write required, requested or none`)
+}
+
+const tlsVersions = ['TLSv1', 'TLSv1.1', 'TLSv1.2', 'TLSv1.3'] as const
+
+/** For listeners and clients. */
+export function protocolsAndSuites(
+  of: Settings['of'],
+): Pick<TlsSettings, 'maxVersion' | 'minVersion' | 'suites'> {
+  const enabled = of('ssl.enabled.protocols')
+  const names = listOf(enabled)
+  const versions = tlsVersions.filter((version) => names.includes(version))
+  const [minVersion, maxVersion] = [versions.at(0), versions.at(-1)]
+  if (names.length > 0 && minVersion === undefined) {
+    misconfigured(`${enabled.name}: write TLSv1.2, TLSv1.3 or both`)
+  }
+  return {
+    suites: listOf(of('ssl.cipher.suites')),
+    ...(minVersion && maxVersion && { minVersion, maxVersion }),
+  }
+}

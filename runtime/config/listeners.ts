@@ -65,6 +65,17 @@ function checkPorts(listeners: Listener[]): void {
   }
 }
 
+const MAP = 'listener.security.protocol.map'
+
+/** Protocols by the names of listeners, as they are written. */
+export const protocolMapOf = (config: Config): Map<string, string> =>
+  new Map(
+    (config.raw(MAP).value ?? '').split(',').map((pair) => {
+      const [name = '', protocol = ''] = pair.toUpperCase().split(':')
+      return [name.trim(), protocol.trim()]
+    }),
+  )
+
 function protocolsOf(
   config: Config,
   names: string[],
@@ -72,24 +83,28 @@ function protocolsOf(
 ): Map<string, SecurityProtocol> {
   const isController = config.list('process.roles').includes('controller')
   const misnamed = isController && !names.some((name) => controllerNames.includes(name))
-  const key = 'listener.security.protocol.map'
-  const { value, source } = config.raw(key)
-  const protocols = new Map(
-    (value ?? '').split(',').map((pair) => {
-      const [name = '', protocol = ''] = pair.trim().toUpperCase().split(':')
-      return [name, protocol]
-    }),
+  const protocols = protocolMapOf(config)
+  const hasMap = config.raw(MAP).source !== 'default'
+  const secured = [...names, ...controllerNames].find(
+    (name) => isProtocol(name) && name !== 'PLAINTEXT',
   )
   const found = new Map<string, SecurityProtocol>()
   for (const name of names) {
-    const implied = source === 'default' && controllerNames.includes(name) ? 'PLAINTEXT' : undefined
-    const protocol = protocols.get(name) ?? implied
+    const isImplied = !hasMap && !protocols.has(name) && controllerNames.includes(name)
+    // As in Kafka, a node with a secured listener opens no port to everybody unless it is told to.
+    if (isImplied && secured !== undefined) {
+      const map = names.map((each) => `${each}:${protocols.get(each) ?? secured}`)
+      misconfigured(
+        `${MAP}: ${name} has no protocol; take it out of listeners, or set the map to ${map.join()} (with ${name}:PLAINTEXT, everybody who reaches that port controls the cluster)`,
+      )
+    }
+    const protocol = isImplied ? 'PLAINTEXT' : protocols.get(name)
     if (protocol === undefined) {
       const or = misnamed ? "; if it is the controllers', set controller.listener.names to it" : ''
-      misconfigured(`${key}: add ${name}:PLAINTEXT for listener ${name}${or}`)
+      misconfigured(`${MAP}: add ${name}:PLAINTEXT for listener ${name}${or}`)
     }
     if (!isProtocol(protocol)) {
-      misconfigured(`${key}: ${protocol} is none of ${securityProtocols.join(', ')}`)
+      misconfigured(`${MAP}: ${protocol} is none of ${securityProtocols.join(', ')}`)
     }
     found.set(name, protocol)
   }

@@ -3,25 +3,13 @@
  * and the configuration. There is also a warning if Java's format reads a value differently than it
  * looks: quotes, and comments after a value, belong to the value.
  */
-import { nodeConfigDefinition } from '../../actors/config/definitions.ts'
+import { isKnown, nodeConfigDefinition } from '../../actors/config/definitions.ts'
 import { type NodeConfig, nodeConfig } from './config.ts'
-import { ConfigError, misconfigured, subjectOf } from './config-error.ts'
+import { ConfigError, misconfigured } from './config-error.ts'
+import { likelyMistake, lostBackslash, placesIn } from './places.ts'
 import { type Property, readPropertyLines, valuesOf } from './properties.ts'
 
 const folders = ['log.dirs', 'log.dir', 'metadata.log.dir']
-
-/** Describes a probable mistake in a value. */
-function likelyMistake({ value }: Property): string | undefined {
-  if (/^\s*(["']).*\1\s*$/s.test(value)) return 'the quotes are part of the value; remove them'
-  if (/\s#/.test(value)) return 'a comment needs a line of its own; this one is part of the value'
-  return undefined
-}
-
-/**
- * Java drops a backslash before most letters and reads `\t` as a tab, so a Windows path would name
- * another folder.
- */
-const lostBackslash = /(?<!\\)(?:\\\\)*\\[a-tv-z]/i
 
 /**
  * Without this check, a folder with a mistyped name would be created and filled without any
@@ -49,6 +37,10 @@ function likelyMistakes(property: Property, isLatin1: boolean): string[] {
   return found.flatMap((what) => (what === undefined ? [] : `${name}: ${what}`))
 }
 
+/** Such a line is often the rest of the value above it, and may be a password or a part of a key. */
+const isStray = ({ name, value }: Property): boolean =>
+  /^=*$/.test(value) && !isKnown(name) && !/^[a-z]+(\.[a-z\d]+)+$/.test(name)
+
 /** If a name is in several lines, the last one counts. */
 function repeated(properties: readonly Property[]): string[] {
   const last = new Map(properties.map((property) => [property.name, property]))
@@ -63,25 +55,22 @@ function repeated(properties: readonly Property[]): string[] {
  */
 export function nodeConfigOf(file: string, overrides: Record<string, string> = {}): NodeConfig {
   const { properties: all, isLatin1 } = readPropertyLines(file)
-  const properties = all.filter(({ name }) => !Object.hasOwn(overrides, name))
+  const properties = all.filter((each) => !Object.hasOwn(overrides, each.name) && !isStray(each))
+  const stray = all
+    .filter(isStray)
+    .map(
+      ({ line }) =>
+        `${file}:${line}: this line has no value and is ignored; if it continues the line above, end that one with a backslash`,
+    )
   const own = new Map(properties.map((property) => [property.name, property]))
-  const placed = (message: string): string => {
-    const property = own.get(subjectOf(message) ?? '')
-    return property === undefined ? `${file}: ${message}` : `${file}:${property.line}: ${message}`
-  }
-  /** Adds the probable cause, for example if a value is not a number or not a listener. */
-  const explained = (message: string): string => {
-    const property = own.get(subjectOf(message) ?? '')
-    const mistake = property && likelyMistake(property)
-    return mistake === undefined || message.includes(mistake) ? message : `${message}; ${mistake}`
-  }
+  const { placed, explained } = placesIn(file, properties)
   try {
     for (const property of own.values()) checkFolder(property)
     const node = nodeConfig(new Map([...valuesOf(properties), ...Object.entries(overrides)]))
     const mistake = [...own.values()].flatMap((property) => likelyMistakes(property, isLatin1))
     return {
       ...node,
-      warnings: [...repeated(properties), ...mistake, ...node.warnings].map(placed),
+      warnings: [...stray, ...[...repeated(properties), ...mistake, ...node.warnings].map(placed)],
     }
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error

@@ -6,6 +6,7 @@ import { readFileSync } from 'node:fs'
 import { type Pair, parseLines } from 'dot-properties'
 import { misconfigured } from './config-error.ts'
 import { decodeText, type FileText } from './file-text.ts'
+import { isCutPem, isRestOfPem } from './pem.ts'
 
 export type Property = {
   name: string
@@ -29,18 +30,26 @@ export function propertiesOf(text: string, file: string): Property[] {
   const unix = text.replace(/\r\n?/g, '\n')
   let line = 1
   let counted = 0
-  return parseLines(unix, true)
-    .filter(isPair)
-    .map(({ key: name, value, range }) => {
-      const [start, , valueStart = start, end = start] = range
-      for (; counted < start; counted++) if (unix[counted] === '\n') line++
-      if (brokenEscape.test(unix.slice(start, end))) {
-        misconfigured(
-          `${file}:${line}: ${name}: \\u needs four hexadecimal digits; write \\\\ for a backslash`,
-        )
-      }
-      return { name, value, line, written: unix.slice(valueStart, end) }
-    })
+  const pairs = parseLines(unix, true).filter(isPair)
+  return pairs.map(({ key: name, value, range }, at) => {
+    const [start, , valueStart = start, end = start] = range
+    for (; counted < start; counted++) if (unix[counted] === '\n') line++
+    // The lines of a key would become names, which messages show.
+    const isCut = isCutPem(value) || (value === '' && pairs[at + 1]?.key.startsWith('-----BEGIN'))
+    const isRest = name.includes('-----') || isRestOfPem(value)
+    if (isCut || isRest) {
+      const subject = isRest ? '' : `${name}: `
+      misconfigured(
+        `${file}:${line}: ${subject}a PEM text is cut into several properties; end each of its lines but the last with a backslash, and put no blank after it`,
+      )
+    }
+    if (brokenEscape.test(unix.slice(start, end))) {
+      misconfigured(
+        `${file}:${line}: ${name}: \\u needs four hexadecimal digits; write \\\\ for a backslash`,
+      )
+    }
+    return { name, value, line, written: unix.slice(valueStart, end) }
+  })
 }
 
 /** If a name has several values, the last one counts, as in Java. */

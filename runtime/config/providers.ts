@@ -8,6 +8,7 @@
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { isAbsolute, join, normalize, sep } from 'node:path'
 import { misconfigured } from './config-error.ts'
+import { decodeText } from './file-text.ts'
 import { parseProperties } from './properties.ts'
 
 type Properties = ReadonlyMap<string, string>
@@ -64,7 +65,7 @@ function files(parameters: Parameters): Provider {
   return (path) => {
     if (path === '' || !allows(path)) return nothing
     try {
-      return parseProperties(readFileSync(path, 'utf8'))
+      return parseProperties(decodeText(readFileSync(path)).text)
     } catch (error) {
       return misconfigured(`${parameters.name}: cannot read ${path}: ${(error as Error).message}`)
     }

@@ -25,7 +25,7 @@ const test = suite('effects of configurations')
 const root = fileURLToPath(new URL('../..', import.meta.url))
 /** These files describe configurations and do not act on them. */
 const descriptions =
-  /config\/(tables|documentation)\/|config\/(effects|broker-config|broker-rules|describe|group-config|spelling)\.ts$/
+  /config\/(tables|documentation)\/|config\/(effects|broker-config|broker-rules|describe|group-config|plug-ins|spelling)\.ts$/
 
 const sources = ['actors', 'runtime']
   .flatMap((room) =>

@@ -21,8 +21,9 @@ function security(protocol: string, lines: string[]) {
 const plainWith = (passwords: Record<string, string>) => [
   { name: 'PLAIN', sessionMsMax: 0, users: new Map(Object.entries(passwords)) },
 ]
+const plainModule = 'org.apache.kafka.common.security.plain.PlainLoginModule'
 const prefix = 'listener.name.sasl_ssl.'
-const users = `${prefix}plain.sasl.jaas.config=a.Module required user_a="1" user_b="2";`
+const users = `${prefix}plain.sasl.jaas.config=${plainModule} required user_a="1" user_b="2";`
 
 test('a configuration of the listener comes before that of the node', () => {
   const { mechanisms, tls } = security('SASL_SSL', [
@@ -126,20 +127,10 @@ test('the first mapping rule that matches the whole subject names the user', () 
   }
 })
 
-test('security.inter.broker.protocol is accepted if the connection to NATS is as safe', () => {
-  const node =
-    (...lines: string[]) =>
-    () =>
-      security('PLAINTEXT', ['security.inter.broker.protocol=SASL_SSL', ...lines])
-  assert.throws(node(), /set nats.tls.ca.file/)
-  assert.throws(node('nats.tls.ca.file=/ca.pem'), /set nats.user/)
-  assert.not.throws(node('nats.tls.ca.file=/ca.pem', 'nats.user=node1'))
-})
-
 test('names of users may contain dots and hyphens', () => {
   const { mechanisms } = security('SASL_SSL', [
     ...[...pem, 'sasl.enabled.mechanisms=PLAIN'],
-    `${prefix}plain.sasl.jaas.config=a.Module required user_my-app="1" user_a.b="2";`,
+    `${prefix}plain.sasl.jaas.config=${plainModule} required user_my-app="1" user_a.b="2";`,
   ])
   assert.equal(mechanisms, plainWith({ 'my-app': '1', 'a.b': '2' }))
 })
@@ -157,6 +148,49 @@ test('a misspelt value for one listener is refused like one for all', () => {
   assert.throws(
     () => security('SSL', [...pem, 'listener.name.ssl.ssl.client.auth=REQUIRED']),
     (error: Error) => why.test(error.message),
+  )
+})
+
+for (const [what, lines, why, advice] of [
+  [
+    'a principal builder with ACLs',
+    [
+      'authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+      'principal.builder.class=org.example.Names',
+    ],
+    /^principal.builder.class: .*remove it/,
+    'principal.builder.class=',
+  ],
+  [
+    'a TLS engine that checks clients',
+    ['ssl.client.auth=required', 'ssl.engine.factory.class=org.example.Engine'],
+    /^ssl.engine.factory.class: .*remove it/,
+    'ssl.engine.factory.class=',
+  ],
+  [
+    'a trust store that inline certificates would hide',
+    ['ssl.truststore.certificates=text', `listener.name.ssl.ssl.truststore.location=${file}`],
+    /truststore.location: ssl.truststore.certificates is set, too/,
+    'listener.name.ssl.ssl.truststore.location=',
+  ],
+  [
+    'a key store that an inline key would hide',
+    ['ssl.keystore.key=text', 'ssl.keystore.certificate.chain=text'],
+    /^ssl.keystore.location: ssl.keystore.key is set, too/,
+    'listener.name.ssl.ssl.keystore.key=',
+  ],
+] as const) {
+  test(`refused, until the advice is followed: ${what}`, () => {
+    assert.throws(() => security('SSL', [...pem, ...lines]), why)
+    assert.ok(security('SSL', [...pem, ...lines, advice]).tls)
+  })
+}
+
+test('only the module of PLAIN has users, as in Kafka', () => {
+  const other = `${prefix}plain.sasl.jaas.config=org.example.Ldap required user_a="1";`
+  assert.throws(
+    () => security('SASL_SSL', [...pem, ...plain, other]),
+    /set it to .*PlainLoginModule/,
   )
 })
 

@@ -121,4 +121,45 @@ test('a binary file is refused', () => {
   assert.match(refused(''), 'node.id')
 })
 
+const key = [
+  '-----BEGIN PRIVATE KEY-----',
+  'c2VjcmV0MQ',
+  'c2VjcmV0Mg==',
+  '-----END PRIVATE KEY-----',
+]
+for (const [what, text, place] of [
+  ['without backslashes', `ssl.keystore.key=${key.join('\n')}`, ':6: ssl.keystore.key: '],
+  ['below its name', `ssl.keystore.key=\n${key.join('\n')}`, ':6: ssl.keystore.key: '],
+  [
+    'with blanks after the backslashes',
+    `ssl.keystore.key=${key.join(' \\ \n')}`,
+    ':6: ssl.keystore.key: ',
+  ],
+  ['whose first line is a comment', `#ssl.keystore.key=${key.join('\\\n')}`, ':7: '],
+] as const) {
+  test(`a key ${what} causes one error, which shows nothing of it`, () => {
+    const message = refused(`${node}${text}\n`)
+    assert.match(message, `server.properties${place}a PEM text is cut`)
+    assert.match(message, 'with a backslash')
+    assert.not.match(message, 'c2Vj')
+  })
+}
+
+test('a key with backslashes is read, but not in place of the name of a file', () => {
+  assert.equal(warnings(`${node}ssl.keystore.key=${key.join(' \\\n')}\n`), [])
+  for (const name of ['ssl.keystore.location', 'nats.tls.key.file']) {
+    assert.is(
+      refused(`${node}${name}=${key.join(' \\\n')}\n`),
+      `server.properties:6: ${name}: the value is a private key; save it in a file, and name that file here`,
+    )
+  }
+})
+
+test('a warning does not show a password that stands in a line of its own', () => {
+  const [warning = '', ...others] = warnings(`${node}ssl.key.password=\nhunter2\n`)
+  assert.match(warning, 'server.properties:7: this line has no value')
+  assert.not.match(warning, 'hunter2')
+  assert.equal(others, [])
+})
+
 test.run()

@@ -1,5 +1,6 @@
 /** Encrypted connections: who gets in, and that the limits of the listener hold before the handshake, too. */
 
+import { X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
 import { setTimeout } from 'node:timers/promises'
 import { connect } from 'node:tls'
@@ -10,7 +11,7 @@ import { FindCoordinator } from '../../transport/schemas/10-find-coordinator.ts'
 import { Heartbeat } from '../../transport/schemas/12-heartbeat.ts'
 import { type Client, correlationOf, serve, until } from './support.ts'
 
-const authority = createAuthority(Date.now())
+const authority = createAuthority()
 const own = authority.issue('broker')
 const billing = authority.issue('billing')
 const tls = { key: own.key, cert: own.certificate }
@@ -33,11 +34,7 @@ test('requests are answered, small and large ones', async () => {
 for (const [what, certificate, outcome] of [
   ['the certificate of a client names it', billing, 'User:CN=billing'],
   ['a client without a certificate gets in if it is only requested', undefined, 'User:ANONYMOUS'],
-  [
-    'a certificate of another authority is refused',
-    createAuthority(Date.now()).issue('billing'),
-    undefined,
-  ],
+  ['a certificate of another authority is refused', createAuthority().issue('billing'), undefined],
 ] as const) {
   test(what, async () => {
     const settings = { ...tls, ca: authority.certificate, clientAuth: 'requested' } as const
@@ -67,6 +64,26 @@ test('cipher suites have their names of Java', async () => {
     socket.destroy()
   }
   await served.close()
+})
+
+test('with suites of TLS 1.2 alone, no suite of TLS 1.3 is offered', async () => {
+  const suites = ['TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384']
+  const served = await serve({}, { tls: { ...tls, suites, clientAuth: 'none' } })
+  const socket = connect({ port: served.port, ca: authority.certificate })
+  await once(socket, 'secureConnect')
+  assert.is(socket.getCipher().name, 'ECDHE-ECDSA-AES256-GCM-SHA384')
+  socket.destroy()
+  await served.close()
+})
+
+test('the certificates of a test cluster are valid whatever the date is', () => {
+  for (const pem of [authority.certificate, own.certificate]) {
+    const { validFrom, validTo } = new X509Certificate(pem)
+    assert.equal(
+      [validFrom, validTo].map((date) => new Date(date).getUTCFullYear()),
+      [1970, 9999],
+    )
+  }
 })
 
 test('a client without TLS is cut off, with a reason in the log', async () => {

@@ -2,16 +2,18 @@
 
 import { execFileSync } from 'node:child_process'
 import { X509Certificate } from 'node:crypto'
-import { copyFileSync, readFileSync } from 'node:fs'
+import { copyFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { openClient } from '../../runtime/client/client.ts'
 import { securityOf } from '../../runtime/client/security.ts'
+import { keyIn, trustedIn } from '../../runtime/config/key-store.ts'
 import { type Cluster, startCluster } from '../../runtime/index.ts'
 import { CreateDelegationToken } from '../../transport/schemas/38-create-delegation-token.ts'
 import { subjectOf } from '../../transport/tcp/subject.ts'
 import { eventually } from '../real/support/processes.ts'
 import { type Authority, createAuthority } from '../support/certificates.ts'
+import { type LogLine, loggedTo } from '../support/logger.ts'
 import { skipUnless } from '../support/peers.ts'
 
 const test = suite('key stores and trust stores')
@@ -67,15 +69,36 @@ if (skipUnless('openssl', 'java')) {
     'ssl.principal.mapping.rules': 'RULE:^CN=(.*),OU=Apps$/$1/L',
   }
   const withoutKey = exported('certificates.p12', '-nokeys')
+  const trust = (caFile: string, store: string) =>
+    tool(
+      'keytool',
+      ...['-importcert', '-noprompt', '-alias', 'ca', '-file', caFile],
+      ...['-keystore', store, '-storepass', password],
+    )
+  /** The key of the broker with its chain, and the authority of the clients as a trusted entry. */
+  const both = exported('both')
+  trust(ofClients.caFile, both)
+  const trustsBrokers = exported('trusts-brokers', '-nokeys')
+  trust(ofBrokers.caFile, trustsBrokers)
+  const wrongMac = `${trustStore}.changed`
+  const changed = readFileSync(trustStore)
+  // The salt of the MAC stands just before the number of its rounds, which ends the file.
+  changed.writeUInt8(changed.readUInt8(changed.length - 6) ^ 1, changed.length - 6)
+  writeFileSync(wrongMac, changed)
   /** As in a property file with continued lines. */
   const inOneLine = (file: string) => readFileSync(file, 'utf8').replaceAll('\n', ' ')
 
   /** Even a refusal of a token names the user who asked for it. */
-  async function userAt({ bootstrapServers }: Cluster, issuer: Authority, subject: string) {
-    const { keyFile, certFile } = issuer.issue('DNS:client', 2, subject)
+  async function userAt(
+    { bootstrapServers }: Cluster,
+    issuer: Authority,
+    subject: string,
+    days = 2,
+  ) {
+    const { keyFile, certFile } = issuer.issue('DNS:client', days, subject)
     const properties = {
       'security.protocol': 'SSL',
-      'ssl.truststore.location': withoutKey,
+      'ssl.truststore.location': trustsBrokers,
       'ssl.truststore.password': password,
       'ssl.keystore.key': inOneLine(keyFile),
       'ssl.keystore.certificate.chain': inOneLine(certFile),
@@ -101,6 +124,88 @@ if (skipUnless('openssl', 'java')) {
     await cluster.close()
   })
 
+  test('in a store with a key and trusted entries, the issuer of the key is not trusted', async () => {
+    const stores = { 'ssl.keystore.location': both, 'ssl.truststore.location': both }
+    const cluster = await startCluster({ brokers: 1, config: { ...config, ...stores } })
+    assert.is(await userAt(cluster, ofClients, '/OU=Apps/CN=admin'), 'admin')
+    assert.is(await userAt(cluster, ofBrokers, '/OU=Apps/CN=admin'), undefined)
+
+    const client = openClient({
+      bootstrapServers: cluster.bootstrapServers,
+      ...securityOf(
+        new Map([
+          ['security.protocol', 'SSL'],
+          ...Object.entries(stores),
+          ['ssl.keystore.password', password],
+          ['ssl.truststore.password', password],
+        ]),
+      ),
+    })
+    const outcome = await client.request(CreateDelegationToken, {}).then(() => 'trusted', String)
+    assert.match(outcome, 'self-signed certificate in certificate chain')
+    client.close()
+    await cluster.close()
+  })
+
+  for (const clientAuth of ['required', 'requested']) {
+    test(`the log names address and cause of a refused certificate that is ${clientAuth}`, async () => {
+      const lines: LogLine[] = []
+      const cluster = await startCluster({
+        brokers: 1,
+        log: loggedTo(lines),
+        config: { ...config, 'ssl.client.auth': clientAuth },
+      })
+      assert.is(await userAt(cluster, ofClients, '/OU=Apps/CN=a', -1), undefined)
+      assert.is(await userAt(cluster, ofBrokers, '/OU=Apps/CN=a'), undefined)
+      await cluster.close()
+      const logged = JSON.stringify(lines)
+      assert.match(logged, `"address":"127.0.0.1","why":"the client's certificate has expired`)
+      assert.match(logged, `"address":"127.0.0.1","why":"the client's certificate was not issued`)
+    })
+  }
+
+  const storeOf = (path: string, password: string) => ({
+    setting: 'ssl.keystore.type',
+    type: 'PKCS12',
+    path,
+    bytes: readFileSync(path),
+    password,
+  })
+  for (const [what, secret, ...options] of [
+    ['the ciphers of Java 8', password, '-legacy'],
+    ['a password beyond ASCII', 'schlüssel'],
+    ['an empty password', ''],
+    [
+      'SHA-512 and no encryption',
+      password,
+      '-macalg',
+      'sha512',
+      '-certpbe',
+      'NONE',
+      '-keypbe',
+      'NONE',
+    ],
+    ['no MAC', password, '-nomac'],
+  ] as const) {
+    test(`a key store with ${what} is read`, () => {
+      const path = exported('variant', '-passout', `pass:${secret}`, ...options)
+      const { cert } = keyIn(storeOf(path, secret), undefined)
+      assert.is(cert, `${readFileSync(broker.certFile)}${readFileSync(ofBrokers.caFile)}`)
+      assert.throws(() => keyIn(storeOf(path, 'a guess'), undefined), /password/)
+    })
+  }
+
+  test('as in Java, a store trusts the certificate of its key if that signed itself', () => {
+    const path = exported(
+      'own',
+      '-in',
+      ofClients.caFile,
+      '-inkey',
+      ofClients.caFile.replace(/pem$/, 'key'),
+    )
+    assert.is(trustedIn(storeOf(path, password)), readFileSync(ofClients.caFile, 'utf8'))
+  })
+
   test('a trust store is replaced while the node runs', async () => {
     const location = `${trustStore}.replaced`
     copyFileSync(trustStore, location)
@@ -108,7 +213,7 @@ if (skipUnless('openssl', 'java')) {
       brokers: 1,
       config: { ...config, 'ssl.truststore.location': location },
     })
-    copyFileSync(withoutKey, location)
+    copyFileSync(trustsBrokers, location)
     await eventually(
       'the other authority is trusted',
       () => userAt(cluster, ofBrokers, '/OU=Apps/CN=a'),
@@ -130,10 +235,21 @@ if (skipUnless('openssl', 'java')) {
       { 'ssl.truststore.location': ofClients.caFile },
       'ssl.truststore.type: set it to PEM',
     ],
+    ['a trust store whose MAC is wrong', { 'ssl.truststore.location': wrongMac }, 'is damaged'],
     [
-      'an old cipher',
-      { 'ssl.keystore.location': exported('old', '-certpbe', 'PBE-SHA1-3DES') },
-      'keytool -importkeystore',
+      'a wrong password of the key',
+      { 'ssl.key.password': 'a guess' },
+      'ssl.key.password: it does not open',
+    ],
+    [
+      'certificates that are no trusted entries',
+      { 'ssl.truststore.location': withoutKey },
+      'add it: keytool -importcert -alias ca',
+    ],
+    [
+      'a trust store that has only a key and its chain',
+      { 'ssl.truststore.location': config['ssl.keystore.location'] },
+      'has no trusted certificate entry',
     ],
   ] as const) {
     test(`a node does not start with ${what}`, async () => {

@@ -4,7 +4,7 @@
  */
 
 import type { Socket } from 'node:net'
-import { createServer, type TLSSocket, type TlsOptions } from 'node:tls'
+import { createServer, type SecureContextOptions, type TLSSocket, type TlsOptions } from 'node:tls'
 import { subjectOf } from './subject.ts'
 
 export type TlsSettings = Pick<
@@ -42,11 +42,45 @@ const opensslName = (suite: string): string =>
         .replaceAll('_', '-')
     : suite
 
-function contextOf({ suites = [], clientAuth: _, ...settings }: TlsSettings) {
-  return suites.length === 0
-    ? settings
-    : { ...settings, ciphers: suites.map(opensslName).join(':') }
+/** The options of Node's TLS, for servers and clients. */
+export function contextOf({
+  suites = [],
+  ...settings
+}: Omit<TlsSettings, 'clientAuth'>): SecureContextOptions {
+  if (suites.length === 0) return settings
+  const names = suites.map(opensslName)
+  // If the list has no suite of TLS 1.3, OpenSSL would offer all of them.
+  const hasNewest = names.some((name) => name.startsWith('TLS_'))
+  return { ...settings, ciphers: names.join(':'), ...(!hasNewest && { maxVersion: 'TLSv1.2' }) }
 }
+
+const clientAuthOf = ({ clientAuth }: TlsSettings) => ({
+  requestCert: clientAuth !== 'none',
+  rejectUnauthorized: clientAuth === 'required',
+})
+
+const untrusted = 'was not issued by an authority in the trust store'
+const refusals: Partial<Record<string, string>> = {
+  CERT_HAS_EXPIRED: 'has expired, or that of its issuer has',
+  CERT_NOT_YET_VALID: 'is not valid yet',
+  INVALID_PURPOSE: 'is not meant for clients: its extended key usage lacks clientAuth',
+  CERT_SIGNATURE_FAILURE: untrusted,
+  DEPTH_ZERO_SELF_SIGNED_CERT: untrusted,
+  SELF_SIGNED_CERT_IN_CHAIN: untrusted,
+  UNABLE_TO_GET_ISSUER_CERT_LOCALLY: untrusted,
+  UNABLE_TO_VERIFY_LEAF_SIGNATURE: untrusted,
+  UNABLE_TO_GET_ISSUER_CERT: 'has an issuer whose root authority is not in the trust store',
+}
+
+/** Node verifies a certificate after the handshake, so it cannot send the client an alert. */
+function refusalOf({ authorizationError }: TLSSocket): string {
+  const code = String(authorizationError)
+  return `the client's certificate ${refusals[code] ?? 'is refused'} (${code})`
+}
+
+/** A socket that Node has closed no longer knows its peer; the accepted one below it does. */
+const addressOf = (socket: TLSSocket & { _parent?: Socket }): string =>
+  (socket.remoteAddress ?? socket._parent?.remoteAddress ?? '').replace(/^::ffff:/, '')
 
 /** Two connections to one listener never come from the same port of the same address. */
 const nameOf = ({ remoteAddress, remotePort }: Socket): string => `${remoteAddress} ${remotePort}`
@@ -55,7 +89,7 @@ const nameOf = ({ remoteAddress, remotePort }: Socket): string => `${remoteAddre
 function certifiedNameOf(socket: TLSSocket, nameOfSubject: NameOfSubject): string | undefined {
   const certificate = socket.getPeerX509Certificate()
   if (certificate === undefined) return undefined
-  if (!socket.authorized) throw new Error(`the client's certificate: ${socket.authorizationError}`)
+  if (!socket.authorized) throw new Error(refusalOf(socket))
   const subject = subjectOf(certificate.raw)
   const name = nameOfSubject(subject)
   if (name === undefined)
@@ -70,11 +104,7 @@ export function tlsHandshakes(
   nameOfSubject: NameOfSubject = (subject) => subject,
 ): Handshakes {
   const waiting = new Map<string, Secured>()
-  const server = createServer({
-    ...contextOf(settings),
-    requestCert: settings.clientAuth !== 'none',
-    rejectUnauthorized: settings.clientAuth === 'required',
-  })
+  const server = createServer({ ...contextOf(settings), ...clientAuthOf(settings) })
   server.on('secureConnection', (socket) => {
     const name = nameOf(socket)
     const secured = waiting.get(name)
@@ -83,14 +113,15 @@ export function tlsHandshakes(
     try {
       certifiedName = certifiedNameOf(socket, nameOfSubject)
     } catch (error) {
-      failed(socket.remoteAddress ?? '', (error as Error).message)
+      failed(addressOf(socket), (error as Error).message)
       socket.destroy()
       return
     }
     secured?.(socket, certifiedName)
   })
-  server.on('tlsClientError', (error, socket) => {
-    failed(socket.remoteAddress ?? '', error.message)
+  server.on('tlsClientError', (error: Error & { reason?: string }, socket) => {
+    const why = socket.authorizationError ? refusalOf(socket) : (error.reason ?? error.message)
+    failed(addressOf(socket), why)
     socket.destroy()
   })
   return {
@@ -100,6 +131,10 @@ export function tlsHandshakes(
       accepted.once('close', () => waiting.delete(name))
       server.emit('connection', accepted)
     },
-    renew: (renewed) => server.setSecureContext(contextOf(renewed)),
+    renew(renewed) {
+      server.setSecureContext(contextOf(renewed))
+      // The server reads both for each connection.
+      Object.assign(server, clientAuthOf(renewed))
+    },
   }
 }

@@ -17,10 +17,11 @@ const PATIENCE_MS = 20_000
 
 type Properties = ReadonlyMap<string, string>
 
-async function propertiesIn({ commandConfig }: CommonOptions): Promise<Properties | undefined> {
+async function clientFileOf({ commandConfig }: CommonOptions) {
   if (commandConfig === undefined) return undefined
-  const { readPropertyLines, valuesOf } = await import('../../config/properties.ts')
-  return valuesOf(readPropertyLines(commandConfig).properties)
+  const file = (await import('../../client/client-file.ts')).readClientFile(commandConfig)
+  for (const warning of file.warnings) console.error(`samsa: ${warning}`)
+  return file
 }
 
 /** `samsa run` sets both variables for the command that it runs. */
@@ -43,10 +44,10 @@ export async function connected(
   options: CommonOptions,
   work: (client: Client) => Promise<void>,
 ): Promise<void> {
-  const properties = await propertiesIn(options)
+  const file = await clientFileOf(options)
   const client = openClient({
-    ...(properties && (await import('../../client/security.ts')).securityOf(properties)),
-    bootstrapServers: serversOf(options, properties),
+    ...file?.security,
+    bootstrapServers: serversOf(options, file?.properties),
     clientId: 'samsa-cli',
     apiTimeoutMs: PATIENCE_MS,
   })

@@ -1,0 +1,75 @@
+/**
+ * Kafka's nodes talk through the inter-broker listener and the first controller listener. Here they
+ * talk over NATS, so that connection must be as safe as the configuration says these listeners are.
+ */
+import type { NodeConfig } from './config.ts'
+import { misconfigured } from './config-error.ts'
+import { clientAuthOf, settingsOf } from './listener-settings.ts'
+import { protocolMapOf } from './listeners.ts'
+
+/** A configuration that names a listener for other nodes. `otherwise` tells how to do without TLS and login. */
+type Demand = { setting: string; listener: string; protocol: string; otherwise: string }
+
+function demandsOf({ config, roles }: NodeConfig): Demand[] {
+  const protocols = protocolMapOf(config)
+  const named = (setting: string, name: string | null | undefined): Demand[] => {
+    if (!name) return []
+    const listener = name.toUpperCase()
+    const otherwise = 'name a PLAINTEXT listener here'
+    return [{ setting, listener, protocol: protocols.get(listener) ?? '', otherwise }]
+  }
+  const byProtocol = 'security.inter.broker.protocol'
+  const byName = 'inter.broker.listener.name'
+  const ofControllers = 'controller.listener.names'
+  const protocol = config.text(byProtocol) ?? ''
+  return [
+    { setting: byProtocol, listener: protocol, protocol, otherwise: 'remove this line' },
+    ...(roles.broker ? named(byName, config.text(byName)) : []),
+    ...named(ofControllers, config.list(ofControllers)[0]),
+  ]
+}
+
+const loopback = /(^|\/\/|@)(localhost|127(\.\d+){3}|\[::1\])(:\d+)?$/
+
+/**
+ * @returns warnings
+ * @throws ConfigError
+ */
+export function checkBetweenNodes(node: NodeConfig): string[] {
+  const { servers, tls, user, token, credsFile } = node.nats
+  const isEncrypted =
+    tls.caFile ||
+    tls.certFile ||
+    tls.handshakeFirst ||
+    servers.some((url) => /^tls:\/\//i.test(url))
+  const logsIn =
+    user || token || credsFile || tls.certFile || servers.every((url) => url.includes('@'))
+  for (const { setting, listener, protocol, otherwise } of demandsOf(node)) {
+    const refuse = (asked: string, advice: string) =>
+      misconfigured(
+        `${setting}: ${listener} ${asked}, but nodes talk over NATS, which does not; set ${advice}, or ${otherwise}`,
+      )
+    if (protocol.endsWith('SSL') && !isEncrypted) refuse('uses TLS', 'nats.tls.ca.file')
+    const needsLogin =
+      protocol.startsWith('SASL') ||
+      (protocol === 'SSL' && clientAuthOf(settingsOf(node.config, listener), 'SSL') === 'required')
+    if (needsLogin && !logsIn) refuse('asks who connects', 'nats.user and nats.password')
+  }
+  // Kafka would not start without a listener for other nodes, so no configuration above covers this.
+  const protocols = [...node.listeners.protocols.values()]
+  const areAll = (pattern: RegExp) =>
+    protocols.length > 0 && protocols.every((p) => pattern.test(p))
+  if (servers.every((url) => loopback.test(url))) return []
+  return [
+    ...(areAll(/SSL$/) && !isEncrypted
+      ? [
+          'nats.servers: all listeners use TLS, but records cross NATS without it; set nats.tls.ca.file',
+        ]
+      : []),
+    ...(areAll(/^SASL/) && !logsIn
+      ? [
+          'nats.servers: all listeners ask for a login, but NATS does not; set nats.user and nats.password',
+        ]
+      : []),
+  ]
+}

@@ -1,0 +1,27 @@
+/** Keys and certificates as text (RFC 7468), as people paste them into property files. */
+import { misconfigured } from './config-error.ts'
+
+/** A property file joins continued lines, but OpenSSL needs the line breaks of PEM. */
+export const withLineBreaks = (pem: string): string =>
+  pem.replace(
+    /\s*(-----BEGIN [^-]+-----)([^-]+)(-----END [^-]+-----)/g,
+    (_, begin: string, body: string, end: string) =>
+      ['', begin, ...(body.replace(/\s/g, '').match(/.{1,64}/g) ?? []), end].join('\n'),
+  )
+
+/** The last block begins and does not end. */
+export const isCutPem = (text: string): boolean =>
+  text.lastIndexOf('-----BEGIN ') > text.lastIndexOf('-----END ')
+
+/** The first block ends and has not begun. */
+export const isRestOfPem = (text: string): boolean => /-----(BEGIN|END) /.exec(text)?.[1] === 'END'
+
+/**
+ * For a configuration that is no password, so that messages and DescribeConfigs show its value.
+ *
+ * @throws ConfigError
+ */
+export function refuseKeyIn(name: string, value: string): void {
+  if (!value.includes('PRIVATE KEY-----')) return
+  misconfigured(`${name}: the value is a private key; save it in a file, and name that file here`)
+}
