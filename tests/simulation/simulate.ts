@@ -51,7 +51,8 @@ const bounds = {
   readMs: 60_000,
   lagMs: 2_000,
   restMs: 5_000,
-  compactionMs: 20_000,
+  // A slow sync may outlast the faults.
+  compactionMs: 120_000,
   stopMs: 30_000,
 }
 

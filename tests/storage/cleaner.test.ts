@@ -224,6 +224,22 @@ test('a transaction across a roll is cleaned once its marker in the active segme
   }
 })
 
+test('after a crash, segments above the stored recovery point are cleaned without a further roll', async () => {
+  await withLog(async (log, bench) => {
+    put(log, { a: '1' })
+    put(log, { a: '2' })
+    log.roll()
+    await log.flush()
+    bench.crash()
+    const again = (await bench.start()).get(of)!
+    again.reconfigure(compacted)
+    assert.ok(again.cleanable(2, bench.clock.now())?.isDue)
+    await again.clean(2, bench.clock.now(), limits)
+    assert.equal(show(again), ['1 a=2'])
+    assert.is(again.recoveryPoint(), 2)
+  })
+})
+
 test('a truncation of the marker ends the cleaning that relies on it', async () => {
   await withLog(async (log, { clock }) => {
     put(log, { a: 'old' })

@@ -25,13 +25,11 @@ export type CleanRange = {
 export function cleanRange(log: LogState, upTo: number, nowMs: number): CleanRange | undefined {
   if (!isCompacted(log.config) || log.segments.length < 2) return undefined
   const firstDirtyOffset = firstDirty(log)
-  // Do not clean above the recovery point: a recovery expects those batches as they were appended.
-  const bound = Math.min(upTo, log.recoveryPoint)
   const lag = log.config.minCompactionLagMs
   let segments = 0
   for (const segment of log.segments) {
     const end = log.segments[segments + 1]?.baseOffset
-    if (end === undefined || end > bound) break
+    if (end === undefined || end > upTo) break
     if (lag > 0 && end > firstDirtyOffset && largestTimestamp(segment) > nowMs - lag) break
     segments++
   }

@@ -92,6 +92,10 @@ export async function clean(
 
 async function cleanAll(run: Run): Promise<Cleaned | undefined> {
   const { log } = run
+  // A recovery expects the batches above the recovery point as they were appended. After a crash, it
+  // may lie before closed segments, and an idle log has no roll that would raise it.
+  if (log.recoveryPoint < run.range.endOffset) await flush(log)
+  throwIfStopped(run)
   if (!(await readTransactions(run))) return undefined
   const map = await mapKeys(run)
   const cleanedTo = map.latestOffset + 1
