@@ -94,7 +94,7 @@ function alterAll<R extends Resource>(
       const of = resourceOf(asked)
       const before = cluster.image.configs(of)
       const { after, touched } = change(of, before, asked)
-      validate(cluster, of, after)
+      validate(cluster, of, withoutRemoved(of, after, touched))
       if (of.type === 'broker') checkCordonedLogDirs(cluster, { before, after, isForwarded })
       checkExists(cluster, of)
       if (!validateOnly) records.push(...changes(asked, of, before, after, touched))
@@ -107,6 +107,15 @@ function alterAll<R extends Resource>(
   })
   return { records, answer }
 }
+
+/**
+ * An older Kafka may have stored a configuration that 4.4 no longer has, such as
+ * `message.format.version`. It has no effect, and does not block other changes.
+ */
+const withoutRemoved = (of: ConfigResource, values: Values, touched: readonly string[]): Values =>
+  of.type === 'broker'
+    ? values
+    : new Map([...values].filter(([name]) => touched.includes(name) || definitionOf(of, name)))
 
 const keyOf = ({ resourceType, resourceName }: Resource): string =>
   `${resourceType} ${resourceName}`

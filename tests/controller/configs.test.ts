@@ -43,6 +43,21 @@ async function withTopic(): Promise<World> {
 const valuesOf = (it: World, type: 'topic' | 'broker', name: string) =>
   Object.fromEntries(it.committed().configs({ type, name }))
 
+test('a configuration that Kafka 4 has removed blocks no other change, and can only be deleted', async () => {
+  const it = await withTopic()
+  const name = 'message.format.version'
+  await it.controller.write(() => ({
+    records: [
+      { type: 'ConfigRecord', resourceType: topicType, resourceName: 't', name, value: '2.8' },
+    ],
+    answer: undefined,
+  }))
+  assert.is(await alter(it, topicType, 't', ['retention.ms', set, '5']), 'NONE')
+  assert.is(await alter(it, topicType, 't', [name, set, '2.8']), 'INVALID_CONFIG')
+  assert.is(await alter(it, topicType, 't', [name, remove, null]), 'NONE')
+  assert.equal(valuesOf(it, 'topic', 't'), { 'retention.ms': '5' })
+})
+
 test('single configurations are set, appended to, subtracted from and deleted', async () => {
   const it = await withTopic()
   assert.is(await alter(it, topicType, 't', ['retention.ms', set, '5']), 'NONE')
