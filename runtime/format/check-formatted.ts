@@ -1,15 +1,18 @@
 /**
  * Checks the log directories when a node starts. Directories of other nodes or clusters are
  * refused. A directory that cannot be read is skipped, and the node continues with the others,
- * unless its metadata is there.
+ * unless its metadata is there. A directory of an older Kafka gets its id here.
  */
 import { join } from 'node:path'
 import { present } from '../../actors/invariant.ts'
+import type { Random } from '../../actors/ports/random.ts'
 import type { NodeConfig } from '../config/config.ts'
 import { UserError } from '../config/user-error.ts'
 import type { Disk } from '../disk/disk.ts'
 import { nodeDisk } from '../disk/node-disk.ts'
+import { systemRandom } from '../random.ts'
 import {
+  addDirectoryId,
   checkOwner,
   type MetaProperties,
   readMetaProperties,
@@ -31,8 +34,12 @@ export type Formatting = {
 }
 
 /** @throws UserError with one line that says what to do */
-export function checkFormatted(node: NodeConfig, disk: Disk = nodeDisk): Formatting {
-  const directoryIds = new Map<string, string>()
+export function checkFormatted(
+  node: NodeConfig,
+  disk: Disk = nodeDisk,
+  random: Random = systemRandom,
+): Formatting {
+  const found = new Map<string, string | undefined>()
   let clusterId: string | undefined
   for (const path of new Set([...node.logDirs, node.metadataLogDir])) {
     const meta = readUnlessFailed(node, disk, path)
@@ -47,10 +54,16 @@ export function checkFormatted(node: NodeConfig, disk: Disk = nodeDisk): Formatt
         `${path} belongs to cluster ${meta.clusterId}, the folders before to ${clusterId}; correct log.dirs`,
       )
     }
-    if ([...directoryIds.values()].includes(meta.directoryId)) {
+    if (meta.directoryId !== undefined && [...found.values()].includes(meta.directoryId)) {
       throw new UserError(`${path} is a copy of another folder of log.dirs; remove it`)
     }
-    directoryIds.set(path, meta.directoryId)
+    found.set(path, meta.directoryId)
+  }
+  const directoryIds = new Map<string, string>()
+  for (const [path, known] of found) {
+    const id = known ?? random.uuid()
+    if (known === undefined) addDirectoryId(disk, path, id)
+    directoryIds.set(path, id)
   }
   return {
     clusterId: present(clusterId, 'the metadata directory was read'),

@@ -29,7 +29,7 @@ export async function openBase(options: BaseOptions) {
   const loggers = nodeLoggers(options.log)
   const log = loggers.of('root')
   const { random, openListener, nodesInProcess = 1, ...world } = options.world ?? systemWorld
-  const formatting = checkFormatted(node, world.disk)
+  const formatting = checkFormatted(node, world.disk, random)
   const life = beginNodeLife(log)
   const clock = mortalClock(world.clock, life)
   const dataClock = world.dataClock === undefined ? clock : mortalClock(world.dataClock, life)

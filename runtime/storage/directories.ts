@@ -124,7 +124,7 @@ function open(
   meta: MetaProperties,
   listeners: readonly FailureListener[],
 ): OpenDirectory {
-  const id = meta.directoryId
+  const id = present(meta.directoryId, 'the check of the format gave each directory an id')
   const guarded = guardDisk(disk, path, (why) => {
     for (const listener of listeners) listener({ id, path, online: false }, why)
   })

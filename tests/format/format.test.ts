@@ -320,6 +320,37 @@ test('a folder that was formatted only in part counts as not formatted', () => {
   )
 })
 
+test('a folder from the ZooKeeper years keeps version 0, and gets a directory id once', () => {
+  const broker = node(1, 'broker')
+  const files = broker.logDirs.map((path) => join(path, 'meta.properties'))
+  const before = [
+    `broker.id=1\ncluster.id=${clusterId}\n`,
+    `#\nversion=0\nbroker.id=1\ncluster.id=${clusterId}`,
+  ]
+  for (const path of broker.logDirs) mkdirSync(path, { recursive: true })
+  writeFileSync(files[0]!, before[0]!)
+  writeFileSync(files[1]!, before[1]!.replace('broker.id=1', 'broker.id=2'))
+  assert.match(
+    refused(() => checkFormatted(broker)),
+    'belongs to node 2',
+  )
+  assert.is(readFileSync(files[0]!, 'utf8'), before[0], 'a refused start changes nothing')
+  writeFileSync(files[1]!, 'version=0\nbroker.id=1\n')
+  assert.match(
+    refused(() => checkFormatted(broker)),
+    'cluster.id is missing',
+  )
+
+  writeFileSync(files[1]!, before[1]!)
+  const ids = [...checkFormatted(broker).directoryIds.values()]
+  assert.is(new Set(ids).size, 2)
+  assert.equal([...checkFormatted(broker).directoryIds.values()], ids)
+  assert.equal(
+    files.map((file) => readFileSync(file, 'utf8')),
+    before.map((text, at) => `${text.trimEnd()}\ndirectory.id=${ids[at]}\n`),
+  )
+})
+
 test('nodes of one machine are formatted together on the first start of any of them', async () => {
   const file = (id: number, host: string) => {
     const path = join(folder, `${id}.properties`)

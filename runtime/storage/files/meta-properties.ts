@@ -2,7 +2,8 @@
  * `meta.properties`: the node and the cluster that a log directory belongs to, and the directory's
  * own id (KIP-858). Unknown keys are ignored; order and comments do not matter.
  *
- * Source: Kafka's version 1 (KRaft).
+ * Source: Kafka's MetaProperties. Samsa formats with version 1. Brokers that came from ZooKeeper
+ * clusters have version 0, which calls the node id `broker.id`.
  */
 import { parse, stringify } from 'dot-properties'
 import { UserError } from '../../config/user-error.ts'
@@ -14,7 +15,12 @@ export const META_PROPERTIES = 'meta.properties'
 export const META_DRAFT = 'meta.properties.draft'
 const VERSION = '1'
 
-export type MetaProperties = { clusterId: string; nodeId: number; directoryId: string }
+export type MetaProperties = {
+  clusterId: string
+  nodeId: number
+  /** Kafka before 3.7 wrote none. The first start adds it. */
+  directoryId: string | undefined
+}
 
 /**
  * @returns undefined if the directory is not formatted
@@ -37,18 +43,32 @@ function parseMetaProperties(disk: Disk, path: string): MetaProperties | undefin
   const content = disk.readFile(path)
   if (content === undefined) return undefined
   const found = parse(content.toString('utf8')) as Record<string, string | undefined>
-  if (found['version'] !== VERSION) {
-    throw new MalformedFileError(path, `version '${found['version']}', not ${VERSION}`)
+  const version = found['version'] ?? '0'
+  if (version !== '0' && version !== VERSION) {
+    throw new MalformedFileError(path, `version '${version}', not 0 or ${VERSION}`)
   }
   const value = (name: string): string => {
     const text = found[name]
     if (!text) throw new MalformedFileError(path, `${name} is missing`)
     return text
   }
-  const nodeId = Number(value('node.id'))
+  const idName = version === VERSION ? 'node.id' : 'broker.id'
+  const nodeId = Number(value(idName))
   if (!Number.isInteger(nodeId) || nodeId < 0)
-    throw new MalformedFileError(path, `node.id ${nodeId}`)
-  return { clusterId: value('cluster.id'), nodeId, directoryId: value('directory.id') }
+    throw new MalformedFileError(path, `${idName} ${nodeId}`)
+  const directoryId = 'directory.id' in found ? value('directory.id') : undefined
+  return { clusterId: value('cluster.id'), nodeId, directoryId }
+}
+
+/** Keeps the other lines and the version, so that the Kafka that wrote the file still reads it. */
+export function addDirectoryId(disk: Disk, directory: string, directoryId: string) {
+  const before = disk.readFile(joinPath(directory, META_PROPERTIES))?.toString('utf8') ?? ''
+  replaceFile(
+    disk,
+    directory,
+    META_PROPERTIES,
+    `${before.trimEnd()}\ndirectory.id=${directoryId}\n`,
+  )
 }
 
 /** @throws UserError if the directory belongs to another node */
@@ -62,7 +82,7 @@ export function checkOwner(directory: string, { nodeId: owner }: MetaProperties,
 export function writeMetaProperties(
   disk: Disk,
   directory: string,
-  of: MetaProperties,
+  of: MetaProperties & { directoryId: string },
   name = META_PROPERTIES,
 ) {
   const lines = {
