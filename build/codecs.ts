@@ -44,7 +44,8 @@ const ofStart = {
 
 const recordVersions = [
   [cluster.BeginTransactionRecord, 0],
-  [cluster.BrokerRegistrationChangeRecord, 3],
+  [cluster.BrokerRegistrationChangeRecord, 0],
+  [cluster.BrokerRegistrationChangeRecord, 1],
   [cluster.EndTransactionRecord, 0],
   [cluster.FeatureLevelRecord, 0],
   [cluster.NoOpRecord, 0],

@@ -19,6 +19,7 @@ import type {
   MetadataImage,
   MetadataListener,
 } from '../metadata/image.ts'
+import { STORES_DIRECTORIES } from '../metadata/metadata-version.ts'
 import type { Clock } from '../ports/clock.ts'
 import { allDirectoriesFailed, type LogStore } from '../ports/log.ts'
 import type { Random } from '../ports/random.ts'
@@ -134,7 +135,10 @@ export function hostBroker(ports: BrokerPorts): Broker {
     directoryFailed: (directory, why) => {
       log.error({ directory: directory.path, why: why.message }, 'log directory is offline')
       const all = store.directories()
-      if (all.some(({ online }) => online)) return lifecycle.directoryFailed(directory)
+      if (all.some(({ online }) => online)) {
+        if (isCaughtUp && endsWithoutDirectory()) return
+        return lifecycle.directoryFailed(directory)
+      }
       const paths = all.map(({ path }) => path)
       halt(allDirectoriesFailed(paths, why))
     },
@@ -185,6 +189,19 @@ export function hostBroker(ports: BrokerPorts): Broker {
   let isCaughtUp = false
   let end: 'running' | 'ended' = 'running'
 
+  /**
+   * A broker that registered before metadata.version 17 cannot tell the controller of a failed
+   * directory. It ends, so that its partitions get other leaders.
+   */
+  function endsWithoutDirectory(): boolean {
+    const hasRegisteredNone = image().brokers().get(nodeId)?.logDirs.length === 0
+    if (!hasRegisteredNone || !store.hasOfflineDirectory()) return false
+    ports.giveUp(
+      `a log directory is offline; repair it. A broker goes on without one only if it started at metadata.version ${STORES_DIRECTORIES} or later`,
+    )
+    return true
+  }
+
   const others = () => [...image().brokers().values()].filter(({ id }) => id !== nodeId)
   const hasSuccessors = () => others().some((other) => !other.fenced && !other.inControlledShutdown)
   /** A stopping broker waits until the controller knows that all others have replayed its hand-over. */
@@ -199,7 +216,7 @@ export function hostBroker(ports: BrokerPorts): Broker {
         // topics are missing. Once it holds this incarnation's registration, it also holds all that
         // came before.
         const self = now.brokers().get(nodeId)
-        if (self?.incarnationId !== link.self.incarnationId) return
+        if (self?.incarnationId !== link.self.incarnationId || endsWithoutDirectory()) return
       }
       const told = isCaughtUp ? delta : { ...delta, fromSnapshot: true }
       const isFirst = !isCaughtUp

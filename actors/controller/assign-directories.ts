@@ -4,20 +4,27 @@
  * and no longer leads (S2).
  */
 import type { Request, Response } from '../../transport/protocol/api.ts'
-import { type ErrorName, errorCodes } from '../../transport/protocol/errors.ts'
+import { type ErrorName, errorCodes, refuse } from '../../transport/protocol/errors.ts'
 import type { MetadataRecord } from '../../transport/records/metadata.ts'
 import type { AssignReplicasToDirs } from '../../transport/schemas/73-assign-replicas-to-dirs.ts'
+import { STORES_DIRECTORIES, tracksDirectories } from '../metadata/metadata-version.ts'
 import { type Cluster, checkBrokerEpoch, type Decision, isOnline, ownRules } from './cluster.ts'
 import { partitionChange } from './partition-change.ts'
 
 type Asked = Request<typeof AssignReplicasToDirs>
 type Answer = Response<typeof AssignReplicasToDirs>['directories']
 
-/** @throws KafkaError STALE_BROKER_EPOCH */
+/** @throws KafkaError STALE_BROKER_EPOCH, UNSUPPORTED_VERSION */
 export function assignToDirectories(
   cluster: Cluster,
   { brokerId, brokerEpoch, directories }: Asked,
 ): Decision<Answer> {
+  if (!tracksDirectories(cluster.image, brokerId)) {
+    refuse(
+      'UNSUPPORTED_VERSION',
+      `log directories need metadata.version ${STORES_DIRECTORIES}; upgrade it`,
+    )
+  }
   checkBrokerEpoch(cluster, brokerId, brokerEpoch)
   const records: MetadataRecord[] = []
 

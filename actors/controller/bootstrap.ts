@@ -5,6 +5,7 @@
  */
 import type { MetadataRecord } from '../../transport/records/metadata.ts'
 import type { MetadataImage } from '../metadata/image.ts'
+import { STORES_TRANSACTIONS } from '../metadata/metadata-version.ts'
 
 /**
  * @param openTransaction a transaction without an end in the log. None of its records are in the
@@ -20,6 +21,13 @@ export function activationRecords(
     : []
   const isEmpty = !image.features().has('metadata.version')
   if (!isEmpty || bootstrapRecords.length === 0) return abort
+  const isBeforeTransactions = bootstrapRecords.some(
+    (record) =>
+      record.type === 'FeatureLevelRecord' &&
+      record.name === 'metadata.version' &&
+      record.featureLevel < STORES_TRANSACTIONS,
+  )
+  if (isBeforeTransactions) return [...abort, ...bootstrapRecords]
   return [
     ...abort,
     { type: 'BeginTransactionRecord', name: 'Bootstrap records' },

@@ -13,7 +13,12 @@ import type { BrokerHeartbeat } from '../../transport/schemas/63-broker-heartbea
 import type { ControllerRegistration } from '../../transport/schemas/70-controller-registration.ts'
 import { isReservedDirectory } from '../metadata/directory-ids.ts'
 import type { BrokerState } from '../metadata/image.ts'
-import { metadataVersion, UNREGISTERS_CONTROLLERS } from '../metadata/metadata-version.ts'
+import {
+  metadataVersion,
+  REGISTERS_CONTROLLERS,
+  tracksDirectories,
+  UNREGISTERS_CONTROLLERS,
+} from '../metadata/metadata-version.ts'
 import { brokerRecord, controllerRecord } from '../metadata/snapshot.ts'
 import { type Cluster, checkBrokerEpoch, type Decision } from './cluster.ts'
 import type { Controller } from './controller.ts'
@@ -48,7 +53,8 @@ export function registerBroker(
   if (request.isMigratingZkBroker) {
     refuse('BROKER_ID_NOT_REGISTERED', 'brokers of ZooKeeper clusters cannot register')
   }
-  checkDirectories(cluster, request)
+  const storesDirectories = tracksDirectories(cluster.image, brokerId)
+  if (storesDirectories) checkDirectories(cluster, request)
   checkFeatures(cluster, request)
   const cleanup =
     known === undefined || sameIncarnation ? [] : reincarnationRecords(cluster, brokerId)
@@ -62,7 +68,7 @@ export function registerBroker(
     rack: request.rack,
     fenced: sameIncarnation ? known.fenced : true,
     inControlledShutdown: sameIncarnation && known.inControlledShutdown,
-    logDirs: [...request.logDirs].sort(),
+    logDirs: storesDirectories ? [...request.logDirs].sort() : [],
     isMigratingZkBroker: false,
     // Kafka forgets the cordoned directories until the broker's next heartbeats, and may place
     // replicas there meanwhile.
@@ -171,6 +177,12 @@ export function registerController(
     refuse('INVALID_REGISTRATION', 'controllers of ZooKeeper migrations cannot register')
   }
   const level = metadataVersion(image)
+  if (level < REGISTERS_CONTROLLERS) {
+    refuse(
+      'UNSUPPORTED_VERSION',
+      `metadata.version ${level} cannot register controllers; upgrade it to ${REGISTERS_CONTROLLERS}`,
+    )
+  }
   const range = request.features.find(({ name }) => name === 'metadata.version')
   if (range !== undefined && level > range.maxSupportedVersion) {
     refuse(

@@ -8,6 +8,7 @@ import { ControllerRegistration } from '../../transport/schemas/70-controller-re
 import type { Timer } from '../../transport/timers.ts'
 import type { Logger } from '../log.ts'
 import type { MetadataListener } from '../metadata/image.ts'
+import { metadataVersion, REGISTERS_CONTROLLERS } from '../metadata/metadata-version.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { ControllerChannel } from '../ports/controller-channel.ts'
 
@@ -76,8 +77,8 @@ export function registerSelf(of: {
         if (state === 'idle') state = 'done'
       }
       if (isUpToDate(now)) return
-      // Before the bootstrap records, there are no feature levels to check ours against.
-      if (!image.features().has('metadata.version')) return
+      // Wait for the bootstrap records, or for an upgrade of an old cluster.
+      if (metadataVersion(image) < REGISTERS_CONTROLLERS) return
       shown = now
       if (state === 'idle') void ask()
       else {

@@ -6,6 +6,7 @@ import { KafkaError } from '../../transport/protocol/errors.ts'
 import type { MetadataRecord } from '../../transport/records/metadata.ts'
 import { invariant } from '../invariant.ts'
 import { createImage, type MutableImage } from '../metadata/create-image.ts'
+import { metadataVersion } from '../metadata/metadata-version.ts'
 import { createReplay, type Replay, replaySnapshot } from '../metadata/replay.ts'
 import type { Clock } from '../ports/clock.ts'
 import {
@@ -62,7 +63,7 @@ export function createWriter(quorum: Quorum, clock: Clock): Writer {
     try {
       // Apply first, so that a record that cannot be applied never reaches the log.
       replay.apply({ lastOffset, epoch: term, appendTimestampMs, records })
-      const appended = quorum.append(term, [...records])
+      const appended = quorum.append(term, [...records], metadataVersion(image))
       invariant(appended === lastOffset, 'a record takes the offset that was foreseen', {
         appended,
         lastOffset,

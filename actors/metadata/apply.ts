@@ -11,7 +11,7 @@ import type { MetadataRecord } from '../../transport/records/metadata.ts'
 import { addAcl, removeAcl } from './acls.ts'
 import { scramKey, withOwnBytes } from './credentials.ts'
 import type { Changes } from './delta.ts'
-import { migratingDirectory } from './directory-ids.ts'
+import { directoryOn, migratingDirectory } from './directory-ids.ts'
 import type { BrokerState, ConfigResource, PartitionState } from './image.ts'
 import { applyQuota } from './quotas.ts'
 import {
@@ -275,6 +275,10 @@ function directoriesOf(named: string[], replicas: number, record: MetadataRecord
   return named
 }
 
+/** Before metadata.version 17, records change the replicas without naming directories. */
+const keptDirectories = (before: PartitionState, replicas: readonly number[] | null): string[] =>
+  replicas?.map((id) => directoryOn(before, id) ?? migratingDirectory) ?? before.directories
+
 const noLeaderChange = -2
 
 /** The partition after this record. Fields that the record lacks stay as they were. */
@@ -285,7 +289,7 @@ export function changedPartition(
   const replicas = record.replicas ?? before.replicas
   const directories =
     record.directories === null
-      ? before.directories
+      ? keptDirectories(before, record.replicas)
       : directoriesOf(record.directories, replicas.length, record)
   const sameLeader = record.leader === noLeaderChange
   return {

@@ -11,9 +11,14 @@ export const lostDirectory = 'AAAAAAAAAAAAAAAAAAAAAg'
 /** Kafka reserves the ids below 100; no directory of a broker has one. */
 export const isReservedDirectory = (id: string): boolean => id.startsWith('AAAAAAAAAAAAAAAAAAAAA')
 
-/** True if the directory is one of those that the broker registered, or not known. */
+/**
+ * True if the directory is one of those that the broker registered, or not known. A broker that
+ * registered before metadata.version 17 has registered none.
+ */
 export const isOnlineDirectory = (id: string, registered: readonly string[]): boolean =>
-  id === migratingDirectory || id === unassignedDirectory || registered.includes(id)
+  id === migratingDirectory ||
+  id === unassignedDirectory ||
+  (registered.length === 0 ? id !== lostDirectory : registered.includes(id))
 
 /** The log directory of this broker's replica; undefined if the partition has no replica there. */
 export const directoryOn = (

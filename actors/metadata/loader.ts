@@ -16,6 +16,7 @@ import type { CommittedBatch, LoadedSnapshot, Quorum, QuorumListener } from '../
 import { createImage, type MutableImage } from './create-image.ts'
 import { type Changes, collectChanges } from './delta.ts'
 import type { MetadataDelta, MetadataImage, MetadataListener } from './image.ts'
+import { metadataVersion } from './metadata-version.ts'
 import { createReplay, guardedSteps, type Replay, replaySnapshot } from './replay.ts'
 import { imageHash, toRecords } from './snapshot.ts'
 
@@ -88,7 +89,7 @@ export function createLoader({ quorum, config, log, fault }: LoaderPorts): Metad
     const slices = toRecords(image)
     writing = true
     quorum
-      .writeSnapshot(offset, epoch, timestampMs, slices)
+      .writeSnapshot(offset, epoch, timestampMs, slices, metadataVersion(image))
       .catch((why: unknown) => {
         log.error({ err: why, offset, epoch }, 'the metadata snapshot could not be written')
         // Any other failure is harmless: the log stays longer until the next snapshot succeeds.

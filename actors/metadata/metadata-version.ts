@@ -22,7 +22,7 @@ export const metadataVersionNames: ReadonlyMap<string, number> = new Map([
 ])
 
 /** From here on brokers may tell which of their log directories are cordoned. */
-const CORDONS_LOG_DIRS = 30
+export const CORDONS_LOG_DIRS = 30
 
 type WithFeatures = Pick<MetadataImage, 'features'>
 
@@ -39,6 +39,16 @@ const ADDRESS_RANGES = 32
 export const knowsAddressRanges = (image: WithFeatures): boolean =>
   metadataVersion(image) >= ADDRESS_RANGES
 
+/** From here on a registration tells whether the broker comes from a ZooKeeper cluster. */
+export const MIGRATES_FROM_ZOOKEEPER = 8
+/** From here on the log may hold metadata transactions (KIP-868). */
+export const STORES_TRANSACTIONS = 13
+/** From here on controllers register (KIP-919). */
+export const REGISTERS_CONTROLLERS = 15
+/** From here on registrations and partitions name their log directories (KIP-858). */
+export const STORES_DIRECTORIES = 17
+/** From here on partitions have fields for eligible leader replicas (KIP-966). */
+export const STORES_ELR = 23
 /** From these levels on the log may hold SCRAM credentials and delegation tokens. */
 export const STORES_SCRAM = 11
 export const STORES_TOKENS = 14
@@ -51,3 +61,11 @@ const changedMetadata = [7, 8, 11, 13, 14, 15, 17, 23, 30, 32, 33]
 /** Whether metadata.version may be lowered: no level above the new one changed the metadata. */
 export const isSafeDowngrade = (from: number, to: number): boolean =>
   !changedMetadata.some((level) => level > to && level <= from)
+
+/**
+ * Whether the controller keeps track of this broker's log directories. Earlier releases of Samsa did
+ * so at every level, and their brokers go on with it.
+ */
+export const tracksDirectories = (image: MetadataImage, brokerId: number): boolean =>
+  metadataVersion(image) >= STORES_DIRECTORIES ||
+  (image.brokers().get(brokerId)?.logDirs.length ?? 0) > 0

@@ -30,7 +30,8 @@ export type SnapshotReader = {
 
 export type QuorumStore = {
   readState(): QuorumState | undefined
-  writeState(state: QuorumState): void
+  /** @param staticVoters their ids at kraft.version 0, which has an older format of the file */
+  writeState(state: QuorumState, staticVoters?: readonly number[]): void
   /** Complete snapshots, oldest first. */
   snapshots(): SnapshotId[]
   openSnapshot(id: SnapshotId): SnapshotReader | undefined

@@ -1,24 +1,24 @@
 /** Encodes and decodes batches of metadata records, as the log and the snapshots hold them. */
-import {
-  decodeMetadataRecord,
-  encodeMetadataRecord,
-  type MetadataRecord,
-} from '../../transport/records/metadata.ts'
+import { decodeMetadataRecord, type MetadataRecord } from '../../transport/records/metadata.ts'
 import { encodeBatch, records } from '../../transport/records/records.ts'
 import { invariant } from '../invariant.ts'
+import { METADATA_VERSION } from '../metadata/metadata-version.ts'
+import { encodeForLevel } from '../metadata/record-versions.ts'
 
 export const encodeDataBatch = (of: {
   baseOffset: number
   leaderEpoch: number
   timestampMs: number
   records: MetadataRecord[]
+  /** It decides the versions of the records. If absent, the newest level. */
+  metadataVersion?: number | undefined
 }): Buffer =>
   encodeBatch({
     baseOffset: of.baseOffset,
     leaderEpoch: of.leaderEpoch,
     records: of.records.map((record) => ({
       key: null,
-      value: encodeMetadataRecord(record),
+      value: encodeForLevel(record, of.metadataVersion ?? METADATA_VERSION),
       timestamp: of.timestampMs,
     })),
   })

@@ -170,7 +170,7 @@ export function hostQuorum(options: QuorumOptions): HostedQuorum {
     halt,
   })
   const leader = createLeaderRole(replica)
-  const persisted = createPersistedState(store)
+  const persisted = createPersistedState(store, replica.voterSets)
   const elections = createElections(replica)
   const fetcher = createFetcher(replica, ({ nodeId, incarnationId }, epoch) =>
     watch?.note(nodeId, epoch, incarnationId),

@@ -19,7 +19,7 @@ export type LeaderRole = {
   /** Returns who should lead next, and forgets it. */
   takeSuccessors(): ReplicaKey[]
   /** @throws NotLeaderError if this replica does not lead `epoch` */
-  append(epoch: number, records: MetadataRecord[]): number
+  append(epoch: number, records: MetadataRecord[], metadataVersion?: number): number
   /** Resolves when `offset` is committed; rejects with NotLeaderError if that is not known. */
   committed(offset: number): Promise<void>
   /** Resolves the callers that wait for an offset below `highWatermark`. */
@@ -48,11 +48,11 @@ export function createLeaderRole(replica: Replica): LeaderRole {
       successors = []
       return taken
     },
-    append(epoch, records) {
+    append(epoch, records, metadataVersion) {
       if (leadership?.epoch !== epoch) {
         throw new NotLeaderError(`this replica does not lead epoch ${epoch} of the metadata quorum`)
       }
-      return leadership.append(records)
+      return leadership.append(records, metadataVersion)
     },
     committed(offset) {
       if (offset < replica.highWatermark()) return Promise.resolve()

@@ -28,7 +28,7 @@ export type Leadership = {
   readonly parked: ParkedFetches
   /** -1 until the first entry of this epoch is committed. */
   highWatermark(): number
-  append(records: MetadataRecord[]): number
+  append(records: MetadataRecord[], metadataVersion?: number): number
   /**
    * Notes a fetch in this epoch. Even one at an invalid position shows that its sender is in
    * contact.
@@ -150,7 +150,8 @@ export function startLeadership(
     progress,
     parked,
     highWatermark,
-    append: (records) => append(encodeDataBatch({ ...place(), records })),
+    append: (records, metadataVersion) =>
+      append(encodeDataBatch({ ...place(), records, metadataVersion })),
     contact(seen) {
       const acknowledged = progress.fetched({ ...seen, leaderEndOffset: log.endOffset() })
       if (acknowledged !== undefined) {

@@ -7,6 +7,7 @@ import { unknownDirectory } from '../../machines/quorum/votes.ts'
 import { invariant } from '../invariant.ts'
 import type { QuorumState, QuorumStore } from '../ports/quorum-store.ts'
 import type { ReplicaKey } from './types.ts'
+import type { VoterSets } from './voter-sets.ts'
 
 /** Without a leader, leaderId is -1; without a vote, voted is null. */
 export type EpochState = { epoch: number; leaderId: number; voted: ReplicaKey | null }
@@ -36,7 +37,7 @@ function checkConsistent(before: QuorumState, next: QuorumState): void {
 const isSameState = (a: QuorumState, b: QuorumState): boolean =>
   a.leaderEpoch === b.leaderEpoch && a.votedId === b.votedId && a.leaderId === b.leaderId
 
-export function createPersistedState(store: QuorumStore): PersistedState {
+export function createPersistedState(store: QuorumStore, voterSets: VoterSets): PersistedState {
   let persisted: QuorumState | undefined
 
   function restore(lastEpoch: number): EpochState {
@@ -63,7 +64,8 @@ export function createPersistedState(store: QuorumStore): PersistedState {
       checkConsistent(persisted, next)
       if (isSameState(persisted, next)) return
     }
-    store.writeState(next)
+    const isStatic = voterSets.kraftVersion() === 0
+    store.writeState(next, isStatic ? voterSets.inForce().voters.map(({ id }) => id) : undefined)
     persisted = next
   }
 

@@ -28,7 +28,7 @@ export type SnapshotHead = {
 
 export type SnapshotBatches = {
   head(of: SnapshotHead): Buffer
-  data(records: MetadataRecord[]): Buffer
+  data(records: MetadataRecord[], metadataVersion?: number): Buffer
   foot(): Buffer
 }
 
@@ -51,10 +51,16 @@ export function snapshotBatches(id: SnapshotId, nowMs: number): SnapshotBatches 
         kraftVersion > 0 ? [kraftVersionRecord(kraftVersion), votersRecord(voters)] : []
       return control([header, ...quorum], nowMs)
     },
-    data(records) {
+    data(records, metadataVersion) {
       const baseOffset = next
       next += records.length
-      return encodeDataBatch({ baseOffset, leaderEpoch: id.epoch, timestampMs: nowMs, records })
+      return encodeDataBatch({
+        baseOffset,
+        leaderEpoch: id.epoch,
+        timestampMs: nowMs,
+        records,
+        metadataVersion,
+      })
     },
     foot: () => control([{ type: 'snapshotFooter', version: 0 }], nowMs),
   }

@@ -74,10 +74,11 @@ export type Quorum = {
    * Appends one atomic batch in `epoch`. The records get their offsets now. They are committed when
    * `handleCommit` delivers them.
    * @returns the offset of the last record
+   * @param metadataVersion decides the versions of the records; if absent, the newest level
    * @throws NotLeaderError if this replica no longer leads `epoch`
    * @throws RecordBatchTooLargeError
    */
-  append(epoch: number, records: MetadataRecord[]): number
+  append(epoch: number, records: MetadataRecord[], metadataVersion?: number): number
   /**
    * Resolves when `offset` is committed; rejects with NotLeaderError if the leadership ends first.
    */
@@ -96,6 +97,7 @@ export type Quorum = {
     lastEpoch: number,
     lastTimestampMs: number,
     slices: Iterable<MetadataRecord[]>,
+    metadataVersion?: number,
   ): Promise<number | undefined>
   /**
    * Bytes of log since the newest snapshot, and the snapshot's age: they decide when to write the

@@ -14,9 +14,9 @@ export function snapshotsOf(replica: Replica): Pick<Quorum, 'writeSnapshot' | 's
   const { log, clock } = replica
   let writtenAt = clock.monotonic()
   return {
-    async writeSnapshot(lastOffset, lastEpoch, lastTimestampMs, slices) {
+    async writeSnapshot(lastOffset, lastEpoch, lastTimestampMs, slices, metadataVersion) {
       const id = { offset: lastOffset + 1, epoch: lastEpoch }
-      const sizeBytes = await writeSnapshot(replica, id, lastTimestampMs, slices)
+      const sizeBytes = await writeSnapshot(replica, id, lastTimestampMs, slices, metadataVersion)
       if (sizeBytes !== undefined) writtenAt = clock.monotonic()
       return sizeBytes
     },
@@ -35,6 +35,7 @@ async function writeSnapshot(
   id: SnapshotId,
   lastContainedTimestampMs: number,
   slices: Iterable<MetadataRecord[]>,
+  metadataVersion: number | undefined,
 ): Promise<number | undefined> {
   const { log, snapshots, voterSets, clock, config, logger } = replica
   const latest = log.latestSnapshot()
@@ -49,7 +50,7 @@ async function writeSnapshot(
   try {
     writer.append(bytes.head({ lastContainedTimestampMs, ...voterSets.before(id.offset) }))
     for (const records of slices) {
-      if (records.length > 0) writer.append(bytes.data(records))
+      if (records.length > 0) writer.append(bytes.data(records, metadataVersion))
       await replica.sleep(0)
       if (!replica.running()) {
         writer.abandon()

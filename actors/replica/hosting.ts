@@ -6,6 +6,7 @@ import type { Config } from '../config/config.ts'
 import type { Logger } from '../log.ts'
 import { lostDirectory } from '../metadata/directory-ids.ts'
 import type { MetadataDelta, MetadataImage } from '../metadata/image.ts'
+import { tracksDirectories } from '../metadata/metadata-version.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { LogStore } from '../ports/log.ts'
 import { type Assigned, localChanges, orOffline, type Removed } from './assignments.ts'
@@ -43,6 +44,10 @@ export function createHosting(ports: Ports) {
   let isFirstImage = true
   let stopped = false
 
+  function tellDirectory(row: Partition, directoryId: string) {
+    if (tracksDirectories(image(), nodeId)) directoryNews.tell(row, directoryId)
+  }
+
   function createReplica(assigned: Assigned): Partition {
     const { topic, topicId, partition, directoryId } = assigned
     const of = { topic, partition }
@@ -51,7 +56,7 @@ export function createHosting(ports: Ports) {
     row.isWithheld = opened?.isWithheld ?? false
     table.add(row)
     if (row.log === undefined) charts.send(row, { type: 'goOffline' })
-    if (opened?.isDamaged && directoryId !== lostDirectory) directoryNews.tell(row, lostDirectory)
+    if (opened?.isDamaged && directoryId !== lostDirectory) tellDirectory(row, lostDirectory)
     return row
   }
 
@@ -68,7 +73,7 @@ export function createHosting(ports: Ports) {
     row.replicas = state.replicas
     const { log: own } = row
     if (own !== undefined && own.directoryId !== assigned.directoryId) {
-      directoryNews.tell(row, own.directoryId)
+      tellDirectory(row, own.directoryId)
     }
     if (own?.isSuspect() && known !== undefined && state.isr.includes(nodeId)) own.trust()
     leading.setMinIsr(row, settingsOf(row.topic).minIsr)

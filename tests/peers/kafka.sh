@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Apache Kafka 4.4.0's jars, from Maven Central, for the tests that compare with it.
 #
-#   kafka.sh             fetches them once and prints their folder; its folder `mirror` holds MirrorMaker 2
+#   kafka.sh             fetches them once and prints their folder; its folder `mirror` holds MirrorMaker 2,
+#                        and `older` the broker of Kafka 3.9.1
 #   kafka.sh CLASS ARGS  runs one of Kafka's tools, such as
 #                        org.apache.kafka.tools.TopicCommand --bootstrap-server 127.0.0.1:9092 --list
 #
@@ -24,6 +25,7 @@ if [ ! -e "$libs/kafka_2.13-4.4.0.jar" ]; then fetch pom.xml "$libs"; fi
 
 if [ $# -eq 0 ]; then
   if [ ! -e "$libs/mirror" ]; then fetch mirror-maker.xml "$libs/mirror"; fi
+  if [ ! -e "$libs/older" ]; then fetch older-kafka.xml "$libs/older"; fi
   echo "$libs"
 else
   exec java -Xmx512m -cp "$libs/*" "$@"

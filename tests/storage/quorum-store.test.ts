@@ -38,6 +38,15 @@ test('a vote survives a crash, and is written in Kafka’s format', async () => 
     await start()
     const again = await openQuorumStore({ directories: directories(), clock })
     assert.equal(again.readState(), vote)
+    again.writeState(vote, [1, 2])
+    const ofStatic = JSON.parse(
+      readFileSync(join(folder, '__cluster_metadata-0/quorum-state'), 'utf8'),
+    )
+    assert.equal(
+      [ofStatic.data_version, ofStatic.currentVoters],
+      [0, [{ voterId: 1 }, { voterId: 2 }]],
+    )
+    assert.equal(again.readState(), vote)
     again.writeState({ ...vote, votedId: -1, votedDirectoryId: null })
     assert.is(again.readState()?.votedDirectoryId, null)
     writeFileSync(join(folder, '__cluster_metadata-0/quorum-state'), '')

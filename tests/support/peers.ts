@@ -25,6 +25,8 @@ export const kafkaLibs =
   join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), `kafka-${kafkaVersion}`)
 
 export const mirrorMakerLibs = join(kafkaLibs, 'mirror')
+/** The broker of Kafka 3.9. */
+export const olderKafkaLibs = join(kafkaLibs, 'older')
 
 /**
  * Node 24 and @platformatic/kafka. They are outside `node_modules`, where they would hide our own
@@ -69,6 +71,7 @@ const found = {
   go: () => inPath('go'),
   'kafka-jars': () => existsSync(join(kafkaLibs, `kafka_2.13-${kafkaVersion}.jar`)),
   'mirror-maker': () => existsSync(mirrorMakerLibs),
+  'older-kafka': () => existsSync(olderKafkaLibs),
   'python-librdkafka': () =>
     spawnSync('/usr/bin/python3', ['-c', 'import confluent_kafka']).status === 0,
   foreman: () => inPath('foreman'),

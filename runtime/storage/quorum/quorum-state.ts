@@ -1,6 +1,7 @@
 /**
  * `quorum-state`: the vote and the leader of the newest epoch (KIP-595, KIP-853), in Kafka's JSON
- * format. Version 0 (static voters) can be read, too; it has no directory ids.
+ * format. Static voters (kraft.version 0) have version 0, which Kafka before 3.8 needs. It has no
+ * directory ids, but readers tolerate the one of the vote.
  */
 import type { QuorumState } from '../../../actors/ports/quorum-store.ts'
 import { type Disk, joinPath } from '../../disk/disk.ts'
@@ -42,14 +43,24 @@ function parseJson(path: string, content: Buffer): Record<string, unknown> {
   throw new MalformedFileError(path, 'it is not a JSON object')
 }
 
-export function writeQuorumState(disk: Disk, directory: string, state: QuorumState) {
+export function writeQuorumState(
+  disk: Disk,
+  directory: string,
+  state: QuorumState,
+  staticVoters?: readonly number[],
+) {
   const { leaderId, leaderEpoch, votedId, votedDirectoryId } = state
   const fields = {
     leaderId,
     leaderEpoch,
     votedId,
     votedDirectoryId: votedDirectoryId ?? NO_DIRECTORY,
-    data_version: VERSION,
+    ...(staticVoters && {
+      clusterId: '',
+      appliedOffset: 0,
+      currentVoters: staticVoters.map((voterId) => ({ voterId })),
+    }),
+    data_version: staticVoters === undefined ? VERSION : 0,
   }
   replaceFile(disk, directory, QUORUM_STATE, JSON.stringify(fields))
 }

@@ -161,7 +161,7 @@ export async function openQuorumStore(options: QuorumStoreOptions): Promise<Open
     directoryId: id,
     log,
     readState,
-    writeState: (quorumState) => writeQuorumState(disk, path, quorumState),
+    writeState: (quorumState, voters) => writeQuorumState(disk, path, quorumState, voters),
     snapshots: () => listSnapshots(disk, path),
     openSnapshot: (snapshot) => openSnapshot(shared.files, disk, path, snapshot),
     createSnapshot(snapshot) {

@@ -1,0 +1,53 @@
+/**
+ * The version in which a metadata record is written. It follows metadata.version, so that every
+ * release of Kafka that supports the cluster's level can read the log and the snapshots (KIP-778).
+ *
+ * Source: Kafka's MetadataVersion and ReplicationControlManager.
+ *
+ * No field is ever dropped. The controller sets none that the level lacks, but earlier releases of
+ * Samsa did. A record that carries such a field gets the first version that has it.
+ */
+import { encodeMetadataRecord, type MetadataRecord } from '../../transport/records/metadata.ts'
+import { migratingDirectory } from './directory-ids.ts'
+import {
+  CORDONS_LOG_DIRS,
+  MIGRATES_FROM_ZOOKEEPER,
+  STORES_DIRECTORIES,
+  STORES_ELR,
+} from './metadata-version.ts'
+
+export function encodeForLevel(record: MetadataRecord, level: number): Buffer {
+  const version = recordVersion(record, level)
+  // Version 0 has no directories. Readers take them as migrating.
+  if (version === 0 && record.type === 'PartitionRecord') {
+    return encodeMetadataRecord({ ...record, directories: [] }, version)
+  }
+  if (version === 0 && record.type === 'PartitionChangeRecord') {
+    return encodeMetadataRecord({ ...record, directories: null }, version)
+  }
+  return encodeMetadataRecord(record, version)
+}
+
+function recordVersion(record: MetadataRecord, level: number): number {
+  switch (record.type) {
+    case 'RegisterBrokerRecord':
+      if (level >= CORDONS_LOG_DIRS || record.cordonedLogDirs !== null) return 4
+      if (level >= STORES_DIRECTORIES || record.logDirs.length > 0) return 3
+      return level >= MIGRATES_FROM_ZOOKEEPER || record.isMigratingZkBroker ? 2 : 1
+    case 'BrokerRegistrationChangeRecord':
+      // At every level, Kafka takes the first version that can hold the change.
+      if (record.cordonedLogDirs !== null) return 3
+      if (record.logDirs.length > 0) return 2
+      return record.inControlledShutdown === 0 ? 0 : 1
+    case 'PartitionRecord':
+    case 'PartitionChangeRecord': {
+      const { directories, eligibleLeaderReplicas, lastKnownElr } = record
+      if (level >= STORES_ELR || eligibleLeaderReplicas !== null || lastKnownElr !== null) return 2
+      return level >= STORES_DIRECTORIES || directories?.some(isAssigned) ? 1 : 0
+    }
+    default:
+      return 0
+  }
+}
+
+const isAssigned = (directoryId: string): boolean => directoryId !== migratingDirectory
