@@ -222,7 +222,8 @@ const resealed = (change: (b: Buffer) => void): Buffer => {
 
 test('old formats, wrong counts and unknown codecs are refused with Kafka’s error codes', () => {
   const magic = (value: number) => resealed((b) => b.writeInt8(value, batch.layout.magic))
-  assert.throws(() => batch.checkBatch(magic(1), 0), refusal('INVALID_RECORD'))
+  assert.throws(() => batch.checkBytes(magic(1), 0), refusal('INVALID_RECORD'))
+  assert.throws(() => batch.checkBatch(magic(1), 0), refusal('CORRUPT_MESSAGE'))
   assert.throws(() => batch.checkBatch(magic(3), 0), refusal('CORRUPT_MESSAGE'))
   const count = (value: number) => resealed((b) => b.writeInt32BE(value, batch.layout.recordCount))
   assert.throws(() => batch.checkBatch(count(5), 0), refusal('CORRUPT_MESSAGE'))

@@ -48,6 +48,8 @@ import { createDraft, replaceSegments, type SegmentGroup } from './swap.ts'
 const SLICE_BYTES = 128 * 1024
 /** The cost of looking at one header, as a number of copied bytes. */
 const HEADER_COST = 512
+/** Old messages grow when they become batches, and an index holds positions as int32. */
+const DRAFT_BYTES_MAX = 2 ** 31 - 2 ** 24
 
 type Run = {
   log: LogState
@@ -236,6 +238,7 @@ async function cleanGroup(run: Run, map: OffsetMap, group: SegmentGroup): Promis
   const draft = createDraft(log, group[0])
   cleaning.draft = draft
   let isChanged = group.length > 1
+  const growthBytesMax = DRAFT_BYTES_MAX - sizeOf(group)
   for (const segment of group) {
     let kept: Buffer[] = []
     const writeKept = () => {
@@ -247,7 +250,7 @@ async function cleanGroup(run: Run, map: OffsetMap, group: SegmentGroup): Promis
     }
     const copy = (b: Buffer, at: number) => {
       checkBatch(b, at)
-      const batch = filtered(run, map, b, at)
+      const batch = filtered(run, map, b, at, draft.sizeBytes > growthBytesMax)
       isChanged ||= batch?.buffer !== b.buffer
       if (batch !== undefined) kept.push(batch.buffer === b.buffer ? Buffer.from(batch) : batch)
       return batchSize(b, at)
@@ -279,7 +282,13 @@ function keepAge({ directory }: LogState, draft: Segment, { createdMs, modifiedM
 
 const sizeOf = (segments: Segment[]) => segments.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0)
 
-function filtered(run: Run, map: OffsetMap, b: Buffer, at: number): Buffer | undefined {
+function filtered(
+  run: Run,
+  map: OffsetMap,
+  b: Buffer,
+  at: number,
+  isTight: boolean,
+): Buffer | undefined {
   const { log, nowMs, range, transactions } = run
   const isMarker = isMarkerWithoutData(transactions, b, at)
   const isPast = (deleteHorizon(b, at) ?? Number.POSITIVE_INFINITY) <= nowMs
@@ -293,6 +302,7 @@ function filtered(run: Run, map: OffsetMap, b: Buffer, at: number): Buffer | und
     keepsHeader: nextOffset(b, at) === range.endOffset || isLastOfProducer(log, b, at),
     isMarkerWithoutData: isMarker,
     newHorizonMs: deleteHorizonFrom(run),
+    isTight,
   })
 }
 

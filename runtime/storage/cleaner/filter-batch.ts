@@ -70,7 +70,7 @@ export type BatchRule = {
   /** The delete horizon for a batch that has none yet. */
   newHorizonMs: number
   /** The segment has no room for a batch header around each plain message of format 0 or 1. */
-  isTight?: boolean
+  isTight: boolean
 }
 
 /** A message of format 0 or 1 as a batch. */
