@@ -130,9 +130,16 @@ export function createFollowed({ clock, backoffMsMax, partitionBytesMax, joined 
       remove(partition)
     },
 
-    /** The next fetch names the partition, with its new log end. */
+    /**
+     * The next fetch names the partition, with its new log end. A full fetch names it last: the
+     * leader fills its answer in that order, so busy partitions would starve the others.
+     */
     nameNext(following: Following): void {
-      if (followed.get(following.partition) === following) changed.add(following)
+      const { partition } = following
+      if (followed.get(partition) !== following) return
+      changed.add(following)
+      followed.delete(partition)
+      followed.set(partition, following)
     },
 
     /** The log start moved, so the next fetch names the partition. */

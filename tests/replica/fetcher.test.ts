@@ -292,4 +292,16 @@ test('a broken invariant ends the node, and does not count as a failed fetch', a
   assert.is(sent.length, 2)
 })
 
+test('without a session, a partition that got records is named after those that got none', async () => {
+  const replicas = [replicaOf('busy'), replicaOf('starved')]
+  const { fetcher, sent, settled, verdict } = fetcherOf(...replicas)
+  verdict.of = ({ topic }) => (topic === 'busy' ? 'progressed' : 'nothingNew')
+  for (const replica of replicas) fetcher.add(replica)
+  await settled()
+  sent[0]!.answer(answerOf({ busy: 0, starved: 0 }, { sessionId: 0 }))
+  await settled()
+  const named = sent.map(({ request }) => request.topics.map(({ topicId }) => topicId).join())
+  assert.equal(named, ['busy,starved', 'starved,busy'])
+})
+
 test.run()
