@@ -241,7 +241,7 @@ export type Log = TopicPartition & {
   /**
    * Compacts the log in slices: removes records whose keys have later values. It leaves the active
    * segment and records from `lastStableOffset` on as they are (S9). It stops if the log is
-   * truncated or removed.
+   * truncated, removed or no longer compacted.
    *
    * @returns undefined if there was nothing to do, or if it was stopped
    * @throws KafkaError CORRUPT_MESSAGE, INVALID_RECORD if a batch cannot be read

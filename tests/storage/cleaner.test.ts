@@ -240,6 +240,19 @@ test('after a crash, segments above the stored recovery point are cleaned withou
   })
 })
 
+test('a running cleaning ends when the topic is no longer compacted', async () => {
+  await withLog(async (log, { clock }) => {
+    put(log, { a: '1' })
+    put(log, { a: '2' })
+    log.roll()
+    await log.flush()
+    const cleaning = log.clean(2, clock.now(), limits)
+    log.reconfigure({ ...compacted, cleanupPolicy: ['delete'] })
+    assert.is(await cleaning, undefined)
+    assert.equal(show(log), ['0 a=1', '1 a=2'])
+  })
+})
+
 test('a truncation of the marker ends the cleaning that relies on it', async () => {
   await withLog(async (log, { clock }) => {
     put(log, { a: 'old' })

@@ -9,6 +9,7 @@ import { invariant } from '../../../actors/invariant.ts'
 import type { Log } from '../../../actors/ports/log.ts'
 import { cleanable } from '../cleaner/cleanable.ts'
 import { clean } from '../cleaner/cleaner.ts'
+import { abortCleaning } from '../cleaner/cleaning.ts'
 import { syncProducerSnapshot } from '../producers/snapshot.ts'
 import { expireProducers, type ProducerEntry } from '../producers/state.ts'
 import { appendAsFollower, appendAsLeader, flushIfDue } from './append.ts'
@@ -58,6 +59,8 @@ const methods: Omit<Log, 'topic' | 'partition' | 'topicId' | 'directoryId'> & Th
   },
   reconfigure(config) {
     this.state.config = config
+    // A topic that is no longer compacted must keep the records that it still has.
+    if (!config.cleanupPolicy.includes('compact')) abortCleaning(this.state)
   },
   appendAsLeader(records, how) {
     return appendAsLeader(here(this), records, how)
