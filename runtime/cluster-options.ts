@@ -1,111 +1,11 @@
-/**
- * The options of an embedded cluster, and the configuration of each of its nodes. Plain JavaScript has
- * no types that would find a mistake, so every option is checked here.
- */
+/** Turns the options of an embedded cluster into the configuration of each of its nodes. */
 import { join } from 'node:path'
-import type { InspectionEvent } from 'xstate'
-import type { Logger } from '../actors/log.ts'
 import { STANDARD_AUTHORIZER } from './config/authorizer.ts'
 import { type NodeConfig, nodeConfig } from './config/config.ts'
-import { nearest } from './config/edit-distance.ts'
-import {
-  type SaslMechanism,
-  type SecurityProtocol,
-  saslMechanisms,
-  securityProtocols,
-} from './config/listeners.ts'
 import { UserError } from './config/user-error.ts'
-import type { ApiLimits } from './kit/releases/offering.ts'
-import type { KafkaVersion } from './kit/releases/table.ts'
-import type { AclRule } from './kit/security/acl-rules.ts'
-import type { TopicsToCreate } from './kit/topics.ts'
+import type { ClusterOptions } from './kit/start-options.ts'
 
-export type ClusterOptions = {
-  /**
-   * How many brokers, with the ids 1, 2, 3 and so on. Without `controllers`, each is a controller, too.
-   * @default 3
-   */
-  brokers?: number
-  /**
-   * How many nodes are only controllers. Their ids follow those of the brokers.
-   * @default 0
-   */
-  controllers?: number
-  /**
-   * The port of the first broker; the others take the next ones. 0: the system chooses free ports.
-   * @default 0
-   */
-  ports?: number
-  /** Keeps topics, records and offsets in this folder, where the next start finds them again. */
-  dataDir?: string
-  /**
-   * Uses a temporary folder, which `close()` removes.
-   * @default true without `dataDir`
-   */
-  ephemeral?: boolean
-  /**
-   * The `broker.rack` of each broker in turn. A shorter list begins again.
-   * @example ['a', 'b', 'c']
-   */
-  racks?: string[]
-  /**
-   * Kafka's configurations, for all nodes.
-   * @example { 'num.partitions': 6, 'auto.create.topics.enable': false }
-   */
-  config?: Record<string, string | number | boolean>
-  /**
-   * A uuid in Kafka's notation, such as 'MkU3OEVBNTcwNTJENDM2Qg'.
-   * @default a random one
-   */
-  clusterId?: string
-  /**
-   * Lets clients in only with TLS, or with a password, or both. `access()` of the cluster has what they need.
-   * @default 'PLAINTEXT'
-   */
-  security?: SecurityProtocol
-  /**
-   * Turns authorization on: clients may do only what ACLs allow. The user `admin` may do everything.
-   * @example [{ user: 'client', allow: ['Read', 'Write'], topic: 'orders', group: 'billing' }]
-   */
-  acls?: readonly AclRule[]
-  /**
-   * How clients log in if `security` is SASL_SSL or SASL_PLAINTEXT.
-   * @default 'PLAIN'
-   */
-  saslMechanism?: SaslMechanism
-  /**
-   * Topics that exist from the beginning, with their records.
-   * @example { orders: { partitions: 6, records: [{ key: 'a', value: '1' }] }, audit: {} }
-   */
-  topics?: TopicsToCreate
-  /**
-   * Decides which requests meet a fault with a `chance`, and which messages are lost or late.
-   * @default 1
-   */
-  seed?: number
-  /**
-   * Offers clients only the apis and versions that brokers of this Kafka release have, as far as Samsa
-   * has them.
-   * @default those of Kafka 4.4
-   */
-  kafkaVersion?: KafkaVersion
-  /**
-   * Offers clients fewer versions of single apis: up to a version, from one to another, or none.
-   * @example { Fetch: 11, Metadata: [4, 8], DescribeTopicPartitions: false }
-   */
-  apiVersions?: ApiLimits
-  /**
-   * A pino logger, or `streamLogger(process.stderr, { level: 'info' })`. Without it, nothing is logged.
-   */
-  log?: Logger
-  /** Gets the events of all statecharts, as `inspect` of XState's `createActor` does. */
-  inspect?: (event: InspectionEvent) => void
-  /**
-   * Whether the process stays up until the cluster is closed.
-   * @default true, but false in a test framework
-   */
-  keepAlive?: boolean
-}
+export type { ClusterOptions }
 
 const host = '127.0.0.1'
 export const anyPort = ({ security = 'PLAINTEXT' }: ClusterOptions): string =>
@@ -147,84 +47,6 @@ const quickRebalances = (config: object, kind: string): Record<string, string> =
 const folders = ['log.dirs', 'log.dir', 'metadata.log.dir']
 /** Properties that differ for each node, so `config` must not set them. */
 const ofOneNode = ['node.id', 'broker.id', ...folders]
-
-type Kind = 'number' | 'text' | 'boolean' | 'object' | 'array' | 'function'
-
-const kinds: Record<keyof ClusterOptions, Kind> = {
-  brokers: 'number',
-  controllers: 'number',
-  ports: 'number',
-  dataDir: 'text',
-  ephemeral: 'boolean',
-  racks: 'array',
-  config: 'object',
-  clusterId: 'text',
-  kafkaVersion: 'text',
-  apiVersions: 'object',
-  security: 'text',
-  acls: 'array',
-  saslMechanism: 'text',
-  topics: 'object',
-  seed: 'number',
-  log: 'object',
-  inspect: 'function',
-  keepAlive: 'boolean',
-}
-
-function kindOf(value: unknown): string {
-  if (typeof value === 'string') return 'text'
-  if (Array.isArray(value)) return 'array'
-  return value === null ? 'null' : typeof value
-}
-
-function unknownOption(name: string): never {
-  const names = Object.keys(kinds)
-  const closest = nearest(name, names, 2)
-  if (closest !== undefined) {
-    throw new UserError(`${name}: there is no such option; did you mean ${closest}?`)
-  }
-  const isKafkas = name.includes('.')
-  const hint = isKafkas ? `write config: { '${name}': ... }` : `there are ${names.join(', ')}`
-  throw new UserError(`${name}: there is no such option; ${hint}`)
-}
-
-/** @throws UserError that names the option */
-export function checkOptions(options: ClusterOptions): void {
-  if (kindOf(options) !== 'object') {
-    throw new UserError(`startCluster(${options}): give an object, such as { brokers: 3 }`)
-  }
-  for (const [name, value] of Object.entries(options)) {
-    const kind = kinds[name as keyof ClusterOptions] ?? unknownOption(name)
-    // Loggers may be functions with methods.
-    const isFitting = kindOf(value) === kind || (name === 'log' && typeof value === 'function')
-    if (value !== undefined && !isFitting) {
-      throw new UserError(`${name}: ${JSON.stringify(value)} is not of type ${kind}`)
-    }
-  }
-  const { brokers = 3, controllers = 0, ports = 0, racks = [], log } = options
-  checkSecurity(options)
-  const isWithin = (count: number, min: number, max: number) =>
-    Number.isInteger(count) && count >= min && count <= max
-  if (!isWithin(brokers, 1, 100)) throw new UserError(`${brokers} brokers: choose 1 to 100`)
-  if (!isWithin(controllers, 0, 100)) {
-    throw new UserError(`${controllers} controllers: choose 0 to 100`)
-  }
-  const portMax = 65_536 - brokers
-  if (!isWithin(ports, 0, portMax)) {
-    throw new UserError(`ports: ${ports} is not a port; choose 1 to ${portMax}, or 0 for free ones`)
-  }
-  const strange = racks.find((rack) => typeof rack !== 'string' || rack === '')
-  if (strange !== undefined) {
-    throw new UserError(
-      `racks: ${JSON.stringify(strange)} is not a rack; write names, such as ['a', 'b']`,
-    )
-  }
-  if (log !== undefined && typeof log.child !== 'function') {
-    throw new UserError(
-      `log: give a pino logger, or streamLogger(process.stderr, { level: 'info' })`,
-    )
-  }
-}
 
 type Part = { id: number; roles: string; listeners: string | undefined }
 
@@ -314,18 +136,17 @@ export function configOf(part: Part, folder: string, options: ClusterOptions): N
     if (listeners === undefined) properties.delete(key)
     else properties.set(key, listeners)
   }
-  return nodeConfig(properties, 'memory')
+  const node = nodeConfig(properties, 'memory')
+  checkSecurity(node, options)
+  return node
 }
 
-function checkSecurity({ security, saslMechanism }: ClusterOptions): void {
-  if (security !== undefined && !securityProtocols.includes(security)) {
-    throw new UserError(`security: ${security} is none of ${securityProtocols.join(', ')}`)
-  }
-  if (saslMechanism === undefined) return
-  if (!saslMechanisms.includes(saslMechanism)) {
-    throw new UserError(`SASL mechanism ${saslMechanism} is none of ${saslMechanisms.join(', ')}`)
-  }
-  if (!security?.startsWith('SASL')) {
-    throw new UserError(`${saslMechanism} needs the security SASL_SSL or SASL_PLAINTEXT`)
-  }
+/** Listeners in `config` replace the one that `security` would open. */
+function checkSecurity({ listeners }: NodeConfig, { security }: ClusterOptions): void {
+  const { broker, protocols } = listeners
+  if (security === undefined || broker.length === 0) return
+  if (broker.some(({ name }) => protocols.get(name) === security)) return
+  throw new UserError(
+    `security: none of the listeners in config uses ${security}; write ${security}://host:port there, or leave security out`,
+  )
 }

@@ -2,19 +2,13 @@
  * A whole cluster in this process: the nodes are connected by the link in memory, with real
  * listeners and real disks. `samsa start` runs it, and tests start it.
  */
+
 import type { Link } from '../transport/links/link.ts'
 import { memoryNetwork } from '../transport/links/memory.ts'
 import { backgroundClock, isFaked, systemClock } from './clock.ts'
 import { claimFolder } from './cluster-folder.ts'
 import { hostMember, type Member } from './cluster-member.ts'
-import {
-  anyPort,
-  type ClusterOptions,
-  checkOptions,
-  configOf,
-  layout,
-  namesFolders,
-} from './cluster-options.ts'
+import { anyPort, type ClusterOptions, configOf, layout, namesFolders } from './cluster-options.ts'
 import type { Cluster } from './cluster-type.ts'
 import type { NodeConfig } from './config/config.ts'
 import { UserError } from './config/user-error.ts'
@@ -24,6 +18,7 @@ import { clusterClosed } from './first-close.ts'
 import { formatNodes } from './format/format.ts'
 import { holdingProcess, isWithinTest } from './hold.ts'
 import { brokersOf } from './kit/brokers.ts'
+import { checkedCluster } from './kit/checked.ts'
 import { controlsOf } from './kit/controls.ts'
 import { createKit, type Kit } from './kit/kit.ts'
 import { resetCluster } from './kit/reset.ts'
@@ -32,6 +27,7 @@ import type { OwnLogin } from './kit/security/own-login.ts'
 import { addAcls, securityStateOf } from './kit/security/restore.ts'
 import type { Secured } from './kit/security/secured.ts'
 import { splitmix32 } from './kit/splitmix.ts'
+import { checkOptions } from './kit/start-options.ts'
 import { createTopics, type TopicsToCreate, withReplicas } from './kit/topics.ts'
 import { silentLogger } from './logging.ts'
 import { explained } from './system-errors.ts'
@@ -163,8 +159,8 @@ const isSecured = ({ listeners }: NodeConfig): boolean =>
 type Folder = { folder: string; temporary: TemporaryFolder | undefined }
 
 /** @param beforeExit synchronously ends everything that uses a temporary folder */
-function folderFor({ dataDir, ephemeral }: ClusterOptions, beforeExit: () => void): Folder {
-  if (dataDir !== undefined && !ephemeral) return { folder: dataDir, temporary: undefined }
+function folderFor({ dataDir }: ClusterOptions, beforeExit: () => void): Folder {
+  if (dataDir !== undefined) return { folder: dataDir, temporary: undefined }
   const temporary = temporaryFolder(beforeExit)
   return { folder: temporary.path, temporary }
 }
@@ -202,7 +198,7 @@ function clusterOf(assembled: Assembled): Cluster {
   }
   let resetting = Promise.resolve()
   let isAwaited = false
-  return {
+  const cluster: Cluster = {
     clusterId,
     get bootstrapServers() {
       return addressesOf(members).join(',')
@@ -234,6 +230,7 @@ function clusterOf(assembled: Assembled): Cluster {
     close,
     [Symbol.asyncDispose]: close,
   }
+  return checkedCluster(cluster, growth.checkKnown)
 }
 
 const addressesOf = (members: readonly Member[]): string[] =>

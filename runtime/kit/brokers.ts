@@ -1,9 +1,12 @@
 /** Lets a cluster grow and shrink while clients use it. */
+
 import { UnregisterBroker } from '../../transport/schemas/64-unregister-broker.ts'
 import type { ClusterNode, Member } from '../cluster-member.ts'
 import { UserError } from '../config/user-error.ts'
 import { holdingProcess } from '../hold.ts'
+import { checkedNode } from './checked.ts'
 import type { Kit } from './kit.ts'
+import { nodesMax } from './start-options.ts'
 
 type Ports = {
   /** Changed in place, since other parts of the cluster share them. */
@@ -19,6 +22,17 @@ export function brokersOf({ members, nodes, create, kit }: Ports) {
   const removed = new Set<Member>()
   let lastId = Math.max(...nodes.map(({ id }) => id))
 
+  for (const node of nodes) checkedNode(node)
+
+  /** A test may name a broker that it has removed, or the one that it is about to add. */
+  function checkKnown(id: number): void {
+    const isController = members.some(
+      (member) => member.node.id === id && member.address() === undefined && member.isController,
+    )
+    if (isController) throw new UserError(`node ${id} is only a controller; name a broker`)
+    if (id < 1 || id > lastId + 1) find(id)
+  }
+
   function find(id: number): ClusterNode {
     const found = nodes.find((node) => node.id === id)
     const ids = nodes.map((node) => node.id).join(', ')
@@ -32,7 +46,11 @@ export function brokersOf({ members, nodes, create, kit }: Ports) {
   }
 
   async function add(): Promise<ClusterNode> {
+    if (members.filter((each) => !first.has(each)).length >= nodesMax) {
+      throw new UserError(`${nodesMax} brokers were added already; remove one first`)
+    }
     const member = create(++lastId)
+    checkedNode(member.node)
     enter(member)
     await member.node.start()
     await kit.until.ready()
@@ -57,6 +75,7 @@ export function brokersOf({ members, nodes, create, kit }: Ports) {
 
   return {
     find,
+    checkKnown,
     add: () => holdingProcess(add()),
     remove: (id: number) => holdingProcess(remove(id)),
     /** Has exactly the nodes again with which the cluster began. */

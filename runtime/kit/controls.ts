@@ -9,9 +9,9 @@ import { records } from '../client/records.ts'
 import type { Cluster } from '../cluster-type.ts'
 import { UserError } from '../config/user-error.ts'
 import { holdingProcess } from '../hold.ts'
-import { checkRecords, checkText } from './check.ts'
 import { millisecondsOf } from './duration.ts'
 import type { Kit } from './kit.ts'
+import { readingOf } from './record-options.ts'
 import { aclsOf } from './security/acl-rules.ts'
 import { replaceAcls } from './security/restore.ts'
 import { createTopics, deleteRecords, deleteTopics, moveLeader } from './topics.ts'
@@ -52,24 +52,19 @@ export function controlsOf(kit: Kit): Controls {
   }
   return {
     async createTopic(name, options = {}) {
-      checkText(name, 'topic')
       await holdingProcess(createTopics(client(), { [name]: options }, until))
     },
     async deleteTopic(name) {
-      checkText(name, 'topic')
       await holdingProcess(deleteTopics(client(), [name]))
     },
     async produce(topic, all, options) {
-      checkText(topic, 'topic')
-      checkRecords(all)
       return holdingProcess(produce(client(), topic, all, options))
     },
-    async records(topic, options) {
-      checkText(topic, 'topic')
-      return holdingProcess(records(client(), topic, options))
+    async records(topic, options = {}) {
+      return holdingProcess(records(client(), topic, readingOf(options)))
     },
     deleteRecords: (topic, partition, before) =>
-      holdingProcess(deleteRecords(client(), { topic, partition, before })),
+      holdingProcess(deleteRecords(client(), { topic, partition, before: Number(before) })),
     moveLeader: move,
     async moveCoordinator(group, node) {
       const topic = offsetsTopic() ?? (await holdingProcess(createOffsetsTopic(group)))

@@ -1,12 +1,16 @@
 /** A disk that can become full or fail. The node sees the same errors as from the operating system. */
 import { constants } from 'node:os'
 import type { Clock } from '../../actors/ports/clock.ts'
-import { UserError } from '../config/user-error.ts'
 import type { Disk } from '../disk/disk.ts'
-import { checkName, checkOptionsOf } from './check.ts'
+import { milliseconds, type OptionsOf } from './shape.ts'
 
-const operations = ['read', 'write', 'sync'] as const
-export type DiskOperation = (typeof operations)[number]
+export const diskOperations = ['read', 'write', 'sync'] as const
+export type DiskOperation = (typeof diskOperations)[number]
+
+export const slowFields = () => ({
+  /** How much longer each sync takes, in milliseconds. */
+  ms: milliseconds(),
+})
 
 /** The disk of one node. */
 export type DiskFaults = {
@@ -18,7 +22,7 @@ export type DiskFaults = {
    * Each sync takes longer. The controllers wait for it before they answer, for example to a client that
    * creates a topic. Produced records do not, as in Kafka: they are safe because they are replicated.
    */
-  slow(by: { ms: number }): void
+  slow(by: OptionsOf<typeof slowFields>): void
   /** The disk works again. Kafka's brokers do not use a failed log directory again before they are restarted. */
   heal(): void
 }
@@ -93,13 +97,10 @@ export function faultyDisk(disk: Disk, clock: Clock): { disk: Disk; faults: Disk
         isHealthy = false
       },
       fail(operation) {
-        checkName(operation, 'operation', operations)
         failing.add(operation)
         isHealthy = false
       },
       slow(by) {
-        checkOptionsOf(by, { ms: 'number' })
-        if (!(by.ms >= 0)) throw new UserError(`slow: ${by.ms} ms: give 0 or more`)
         slowMs = by.ms
       },
       heal() {

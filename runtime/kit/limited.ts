@@ -1,16 +1,19 @@
 /** Sends the bytes of a node to a client slowly, in small pieces, or only in part. */
+import * as v from 'valibot'
 import type { Socket } from '../../transport/tcp/socket.ts'
 import type { Lane } from './lane.ts'
+import { amount, type OptionsOf, whole } from './shape.ts'
 
-/** How clients get what a node sends them. */
-export type Limit = {
+export const limitFields = () => ({
   /** Each connection carries no more than this. */
-  bytesPerSecond?: number
+  bytesPerSecond: v.optional(amount(1)),
   /** Answers arrive in pieces of at most this size. */
-  pieceBytes?: number
+  pieceBytes: v.optional(whole(1)),
   /** Each connection ends after this many more bytes, perhaps in the middle of an answer. */
-  closeAfterBytes?: number
-}
+  closeAfterBytes: v.optional(amount(1)),
+})
+/** How clients get what a node sends them. */
+export type Limit = OptionsOf<typeof limitFields>
 
 /** Without a size of their own, this many pieces are sent in a second. */
 const piecesPerSecond = 50

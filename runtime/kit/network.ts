@@ -1,13 +1,29 @@
 /** The network faults of a test: between nodes, and between clients and nodes. */
-import type { Delay } from '../../transport/links/conditions.ts'
+import * as v from 'valibot'
 import type { MemoryNetwork } from '../../transport/links/memory.ts'
 import { UserError } from '../config/user-error.ts'
-import { checkOptionsOf } from './check.ts'
 import type { Limit } from './limited.ts'
+import { either, list, milliseconds, type OptionsOf, type Shape, whole } from './shape.ts'
 import type { ClientSockets } from './sockets.ts'
 
 /** The id of a node, or all clients together. */
 export type Peer = number | 'clients'
+
+export const peerList = (expected = 'a list of nodes, such as [1, 2]'): Shape<readonly Peer[]> =>
+  list(either("the id of a node, or 'clients'", whole(), v.literal('clients')), expected)
+
+export const peerGroups = (): Shape<readonly (readonly Peer[])[]> =>
+  list(
+    peerList('a group of nodes; write partition([[1], [2, 3]])'),
+    'a list of groups, such as [[1], [2, 3]]',
+  )
+
+export const delayFields = () => ({
+  /** How much longer each message takes, in milliseconds. */
+  ms: milliseconds(),
+  /** Up to this many more milliseconds, by chance. Messages between nodes may then overtake each other. */
+  jitterMs: v.optional(milliseconds()),
+})
 
 export type NetworkFaults = {
   /**
@@ -28,7 +44,7 @@ export type NetworkFaults = {
    * @example cluster.network.delay([1, 2], { ms: 200 })
    * @example cluster.network.delay(['clients', 1], { ms: 50, jitterMs: 20 })
    */
-  delay(peers: readonly Peer[], delay: Delay): void
+  delay(peers: readonly Peer[], delay: OptionsOf<typeof delayFields>): void
   /**
    * This part of the messages between any two of these nodes is lost, from 0 to 1.
    * @example cluster.network.lose([1, 2], 0.1)
@@ -46,8 +62,7 @@ export type NetworkFaults = {
 type Ports = { network: MemoryNetwork; sockets: ReadonlyMap<number, ClientSockets> }
 
 export function networkFaults({ network, sockets }: Ports): NetworkFaults {
-  function check(peers: unknown, call: string): asserts peers is readonly Peer[] {
-    if (!Array.isArray(peers)) throw new UserError(`${call}: give a list of nodes, such as [1, 2]`)
+  function check(peers: readonly Peer[], call: string): void {
     const ids = [...sockets.keys()]
     const stray = peers.find((peer) => peer !== 'clients' && !ids.includes(peer))
     if (stray !== undefined) {
@@ -58,13 +73,17 @@ export function networkFaults({ network, sockets }: Ports): NetworkFaults {
     const twice = peers.find((peer, at) => peers.indexOf(peer) !== at)
     if (twice !== undefined) throw new UserError(`${call}: node ${twice} is named twice`)
   }
+  function checkPair(peers: readonly Peer[], call: string): void {
+    check(peers, call)
+    if (peers.length >= 2) return
+    throw new UserError(
+      `${call}: it applies between the peers that you name, so name two at least, such as [1, 2]`,
+    )
+  }
   const nodesOf = (peers: readonly Peer[]) => peers.filter((peer) => peer !== 'clients')
 
   return {
     partition(groups) {
-      if (!Array.isArray(groups) || !groups.every(Array.isArray)) {
-        throw new UserError('partition: give a list of groups, such as partition([[1], [2, 3]])')
-      }
       check(groups.flat(), 'partition')
       // Nodes that no group names stay together.
       network.partition(groups.map(nodesOf).filter((group) => group.length > 0))
@@ -74,40 +93,29 @@ export function networkFaults({ network, sockets }: Ports): NetworkFaults {
       }
     },
     cut(peers) {
-      check(peers, 'cut')
+      checkPair(peers, 'cut')
       const nodes = nodesOf(peers)
       network.lose(nodes, 1)
       if (peers.includes('clients')) for (const id of nodes) sockets.get(id)?.cut()
     },
     delay(peers, delay) {
-      check(peers, 'delay')
-      checkOptionsOf(delay, { ms: 'number', jitterMs: 'number' })
-      if (!(delay.ms >= 0)) throw new UserError(`delay: ${delay.ms} ms: give 0 or more`)
+      checkPair(peers, 'delay')
       const nodes = nodesOf(peers)
       network.delay(nodes, delay)
       if (peers.includes('clients')) for (const id of nodes) sockets.get(id)?.delay(delay)
     },
     lose(nodes, rate) {
-      check(nodes, 'lose')
+      checkPair(nodes, 'lose')
       if (nodes.some((node) => typeof node !== 'number')) {
         throw new UserError('lose: clients use TCP, which loses nothing; use delay or partition')
       }
-      if (!(rate >= 0 && rate <= 1)) throw new UserError(`lose: ${rate}: give 0 to 1`)
       network.lose(nodes, rate)
     },
     limit(peers, limit) {
       check(peers, 'limit')
-      if (!peers.includes('clients')) {
+      if (!peers.includes('clients') || peers.length < 2) {
         throw new UserError("limit: it is for connections of clients; write ['clients', 1]")
       }
-      checkOptionsOf(limit, {
-        bytesPerSecond: 'number',
-        pieceBytes: 'number',
-        closeAfterBytes: 'number',
-      })
-      const given = Object.entries(limit).filter(([, value]) => value !== undefined)
-      const wrong = given.find(([, value]) => !(value >= 1))
-      if (wrong) throw new UserError(`limit: ${wrong[0]}: ${wrong[1]}: give 1 or more`)
       for (const id of nodesOf(peers)) sockets.get(id)?.limit(limit)
     },
     heal() {

@@ -1,16 +1,19 @@
 /** Waits for something that a test expects, and tells what happened instead if it does not come. */
+import * as v from 'valibot'
 import { systemClock } from '../clock.ts'
 import { UserError } from '../config/user-error.ts'
 import { holdingProcess } from '../hold.ts'
+import { milliseconds, numeral, type OptionsOf } from './shape.ts'
 
-export type Patience = {
+export const patienceFields = () => ({
   /**
    * How long to wait, in milliseconds, before the promise rejects with what was seen instead. Test runners
    * have limits of their own, 5 s in Jest and Vitest, so a warning tells it after 4 s.
    * @default 10000
    */
-  timeoutMs?: number
-}
+  timeoutMs: v.optional(numeral(milliseconds())),
+})
+export type Patience = OptionsOf<typeof patienceFields>
 
 const defaultMs = 10_000
 /** Jest and Vitest end a test after 5 s, and would hide why. Tell it before. */
@@ -31,7 +34,7 @@ export function patiently<T>(
   const timers: ReturnType<typeof systemClock.setTimeout>[] = []
   const after = (ms: number, then: () => void) => timers.push(systemClock.setTimeout(then, ms))
   const late = new Promise<never>((_, reject) => {
-    const limitMs = timeoutMs ?? defaultMs
+    const limitMs = Number(timeoutMs ?? defaultMs)
     const fail = (why: string) => reject(new UserError(`${why}: ${expected()}`))
     after(limitMs, () => fail(`waited ${limitMs / 1_000} s`))
     closed?.then(() => fail('the cluster was closed meanwhile'))

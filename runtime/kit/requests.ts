@@ -1,11 +1,23 @@
 /** Keeps what clients have asked lately, so that a test can look at it. */
+
+import { types } from 'node:util'
+import * as v from 'valibot'
 import type { Intercepted } from '../../actors/connection/intercept.ts'
 import type { Request } from '../../transport/protocol/api.ts'
 import { Produce } from '../../transport/schemas/00-produce.ts'
 import { Fetch } from '../../transport/schemas/01-fetch.ts'
 import { type ApiName, apiNames } from './api-name.ts'
-import { checkName } from './check.ts'
 import { type Fields, fieldsOf, groupsOf, type NameOf, topicsOf } from './faults/fields.ts'
+import {
+  either,
+  name,
+  type OptionsOf,
+  oneOf,
+  type Shape,
+  satisfying,
+  text,
+  whole,
+} from './shape.ts'
 
 export type ClientRequest = {
   readonly api: ApiName
@@ -25,13 +37,24 @@ export type ClientRequest = {
   readonly fields: Fields
 }
 
-export type RequestFilter = {
-  api?: ApiName
-  topic?: string
-  group?: string
-  clientId?: string | RegExp
-  node?: number
-}
+export const apiName = (): Shape<ApiName> => oneOf('api', apiNames)
+
+export const clientPattern = (): Shape<string | RegExp> =>
+  either('a text or a pattern', text(), satisfying<RegExp>('a pattern', types.isRegExp))
+
+export const filterFields = () => ({
+  /** @example 'Fetch' */
+  api: v.optional(apiName()),
+  /** The request names this topic, perhaps among others. */
+  topic: v.optional(name('topic')),
+  /** The request is about this consumer group. */
+  group: v.optional(name('group')),
+  /** The `client.id`, or a pattern for it. */
+  clientId: v.optional(clientPattern()),
+  /** The broker that got the request. */
+  node: v.optional(whole()),
+})
+export type RequestFilter = OptionsOf<typeof filterFields>
 
 type Kept = {
   api: string
@@ -149,7 +172,6 @@ export function recordRequests(now: () => number, nameOf: NameOf) {
     /** A request as tests see it. */
     describe: (asked: Intercepted, node: number): ClientRequest => shown(keptOf(asked, node)),
     find({ api, topic, group, clientId, node }: RequestFilter = {}): ClientRequest[] {
-      if (api !== undefined) checkName(api, 'api', apiNames)
       return blocks
         .flatMap(({ requests }) => requests)
         .slice(-limits.requests)

@@ -1,4 +1,5 @@
 /** Lets a test manage topics without a client of its own. */
+import * as v from 'valibot'
 import type { MetadataImage } from '../../actors/metadata/image.ts'
 import { errorCodes, errorName, KafkaError, refuse } from '../../transport/protocol/errors.ts'
 import { CreateTopics } from '../../transport/schemas/19-create-topics.ts'
@@ -7,35 +8,57 @@ import { DeleteRecords } from '../../transport/schemas/21-delete-records.ts'
 import { ElectLeaders } from '../../transport/schemas/43-elect-leaders.ts'
 import { AlterPartitionReassignments } from '../../transport/schemas/45-alter-partition-reassignments.ts'
 import type { Client } from '../client/client.ts'
-import { produce, type RecordToSend } from '../client/produce.ts'
-import { checkOptionsOf, checkRecords, type Kind } from './check.ts'
+import { produce } from '../client/produce.ts'
+import { recordList } from './record-options.ts'
+import {
+  either,
+  flag,
+  list,
+  named,
+  type OptionsOf,
+  oneOrList,
+  ruled,
+  type Shape,
+  satisfying,
+  text,
+  tolerating,
+  whole,
+} from './shape.ts'
 import { partitionsOf, type Until } from './until.ts'
 
-export type TopicOptions = {
+/** Kafka's configurations. A list becomes a text with commas. */
+export function configuration(): Shape<Record<string, string | number | boolean>> {
+  const value = either('a text, a number or a boolean', text(), v.number(), flag())
+  const written = satisfying('a text', (given) => typeof given === 'bigint' || given instanceof URL)
+  return named(
+    tolerating(value, oneOrList(tolerating(value, written))),
+    "an object such as { 'retention.ms': 1000 }",
+  )
+}
+
+export const topicFields = () => ({
   /** Absent: `num.partitions`. */
-  partitions?: number
+  partitions: v.optional(whole(-1)),
   /** Absent: `default.replication.factor`, which is 3 if there are so many brokers. */
-  replicationFactor?: number
+  replicationFactor: v.optional(whole(-1, 32_767)),
   /**
    * The brokers that have each partition, its leader first, in place of the two numbers.
    * @example [[1, 2], [2, 3]]
    */
-  replicas?: readonly (readonly number[])[]
+  replicas: v.optional(
+    ruled(
+      list(list(whole(), 'a list of brokers'), 'a list for each partition, such as [[1, 2]]'),
+      (all) => (all.length === 0 ? 'name the brokers of one partition at least' : undefined),
+    ),
+  ),
   /** @example { 'cleanup.policy': 'compact' } */
-  config?: Record<string, string | number | boolean>
+  config: v.optional(configuration()),
   /** The records that the topic contains from the beginning. */
-  records?: readonly RecordToSend[]
-}
+  records: v.optional(recordList()),
+})
+export type TopicOptions = OptionsOf<typeof topicFields>
 
 export type TopicsToCreate = Readonly<Record<string, TopicOptions>>
-
-const optionKinds: Record<keyof TopicOptions, Kind> = {
-  partitions: 'number',
-  replicationFactor: 'number',
-  replicas: 'object',
-  config: 'object',
-  records: 'object',
-}
 
 const DEFAULT = -1
 const PREFERRED = 0
@@ -84,10 +107,6 @@ export async function createTopics(
 ): Promise<void> {
   const all = Object.entries(topics)
   if (all.length === 0) return
-  for (const [, options] of all) {
-    checkOptionsOf(options, optionKinds)
-    checkRecords(options.records ?? [])
-  }
   const body = {
     topics: all.map(([name, { config = {}, ...options }]) => ({
       name,

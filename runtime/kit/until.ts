@@ -1,13 +1,23 @@
 /** Waits for states of the cluster that clients cause or notice, in place of pauses in tests. */
+
+import * as v from 'valibot'
 import type { MetadataImage, PartitionState, TopicView } from '../../actors/metadata/image.ts'
 import { TRANSACTION_TOPIC } from '../../actors/transaction/types.ts'
 import type { Client } from '../client/client.ts'
 import { describeGroup } from '../client/group-members.ts'
 import { groupLag } from '../client/lag.ts'
 import { backgroundClock } from '../clock.ts'
-import { checkName, checkOptionsOf } from './check.ts'
 import { hasNoOffsets, whyLagging } from './lag.ts'
-import { type Patience, patiently } from './patience.ts'
+import { type Patience, patienceFields, patiently } from './patience.ts'
+import { type OptionsOf, whole } from './shape.ts'
+
+export const leaderFields = () => ({
+  /** This node must be the leader. */
+  is: v.optional(whole()),
+  /** Another node than this one must be the leader. */
+  not: v.optional(whole()),
+  ...patienceFields(),
+})
 
 export type Until = {
   /** Clients can use all running brokers: the controller has unfenced them. */
@@ -21,11 +31,7 @@ export type Until = {
    * @returns its node id
    * @example const leader = await cluster.until.leader('orders', 0, { not: 2 })
    */
-  leader(
-    topic: string,
-    partition: number,
-    wanted?: { is?: number; not?: number } & Patience,
-  ): Promise<number>
+  leader(topic: string, partition: number, wanted?: OptionsOf<typeof leaderFields>): Promise<number>
   /**
    * The group is in this state. 'Stable': all members have their partitions. 'Empty': it has no members. 'Dead':
    * there is no such group. A share group is 'Stable' once it has fetched from all its partitions.
@@ -45,7 +51,7 @@ export type Until = {
   lag(group: string, records: number, patience?: Patience): Promise<void>
 }
 
-const groupStates = [
+export const groupStates = [
   'PreparingRebalance',
   'CompletingRebalance',
   'Assigning',
@@ -132,7 +138,6 @@ export function createUntil({ client, image, running, closed }: Ports): Until {
         patience,
       ).then(() => {}),
     async leader(topic, partition, wanted = {}) {
-      checkOptionsOf(wanted, { is: 'number', not: 'number', timeoutMs: 'number' })
       const { is, not, ...patience } = wanted
       return wait(
         () => {
@@ -155,7 +160,6 @@ export function createUntil({ client, image, running, closed }: Ports): Until {
       return wait(look, why, patience).then(() => {})
     },
     async group(group, wanted, patience) {
-      checkName(wanted, 'state of groups', groupStates)
       let last = 'unknown'
       const look = async () => {
         last = await stateOf(client(), group)

@@ -129,7 +129,7 @@ test('an invalid configuration is refused in one line', async () => {
   const before = temporaryFolders()
   const line = await refusal(() => startCluster({ config: { 'num.partitions': 'many' } }))
   assert.match(line, 'num.partitions')
-  assert.match(await refusal(() => startCluster({ brokers: 0 })), 'choose 1 to 100')
+  assert.match(await refusal(() => startCluster({ brokers: 0 })), 'from 1 to 100')
   const shared = { 'log.dirs': join(scratch, 'shared') }
   assert.match(await refusal(() => startCluster({ config: shared })), 'log.dirs: each node')
   assert.equal(temporaryFolders(), before)

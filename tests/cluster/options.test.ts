@@ -29,13 +29,16 @@ test('an unknown option is refused, and the error suggests the right name', asyn
 })
 
 test('a value of the wrong type is refused', async () => {
-  assert.match(await refusal({ brokers: '3' }), 'brokers: "3" is not of type number')
-  assert.match(await refusal({ ports: 70_000 }), 'ports: 70000 is not a port')
-  assert.match(await refusal({ config: ['num.partitions=3'] }), 'is not of type object')
-  assert.match(await refusal({ racks: 'a,b' }), 'is not of type array')
-  assert.match(await refusal({ racks: ['a', ''] }), "write names, such as ['a', 'b']")
-  assert.match(await refusal({ log: console }), 'give a pino logger')
-  assert.match(await refusal(3), 'give an object')
+  assert.match(await refusal({ brokers: '3' }), 'brokers: "3" is not a whole number from 1 to 100')
+  assert.match(
+    await refusal({ ports: 70_000 }),
+    'ports: 70000 is not a whole number from 0 to 65535',
+  )
+  assert.match(await refusal({ config: ['num.partitions=3'] }), 'is not an object such as')
+  assert.match(await refusal({ racks: 'a,b' }), "is not a list of names, such as ['a', 'b']")
+  assert.match(await refusal({ racks: ['a', ''] }), 'racks[1]: "" is no rack; give its name')
+  assert.match(await refusal({ log: console }), 'is not a pino logger')
+  assert.match(await refusal(3), '3 is not an object of options')
 })
 
 test('a partition must have groups of existing nodes, each node once', async () => {

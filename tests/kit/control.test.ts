@@ -133,7 +133,7 @@ test('mistakes are explained', async () => {
   const slow = { fault: 'slow' }
   assert.equal(await wrong('POST', '/nodes/1/disk', slow, /ms is missing/), 400)
   const texts = { peers: ['1', '2'], ms: 1 }
-  assert.equal(await wrong('POST', '/network/delay', texts, /there is no node "1", only 1, 2/), 400)
+  assert.equal(await wrong('POST', '/network/delay', texts, /"1" is not the id of a node/), 400)
   const never = { by: true }
   assert.equal(await wrong('POST', '/clock/advance', never, /true is no string or number/), 400)
   assert.equal(await wrong('DELETE', '/topics/nothing', undefined, /UNKNOWN|not exist|host/i), 400)

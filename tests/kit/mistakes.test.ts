@@ -18,8 +18,8 @@ type Any = Record<string, (...args: unknown[]) => Promise<unknown>>
 
 test('records are refused that are none, and nothing is written', async () => {
   const produce = (records: unknown) => (kit: Any) => kit['produce']!('orders', records)
-  await refused(produce({ value: '1' }), /"value":"1".*give records, such as \[/)
-  await refused(produce(['a book']), /"a book": give records/)
+  await refused(produce({ value: '1' }), /value: '1'.*give records, such as \[/)
+  await refused(produce(['a book']), /records\[0\]: "a book" is not a record, such as/)
   await refused(produce([{ valeu: '1' }]), /valeu: there is no such field.*did you mean value/)
   assert.deepEqual(await cluster.records('orders'), [])
 })

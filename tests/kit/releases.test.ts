@@ -123,7 +123,10 @@ test('single apis have fewer versions, or none', async () => {
 test('versions that Samsa lacks, and unknown apis, are refused', async () => {
   const refusal = (apiVersions: object) => failure(startCluster({ brokers: 1, apiVersions }))
   assert.match(await refusal({ Fetch: 3 }), 'apiVersions: Fetch: choose from versions 4 to 18')
-  assert.match(await refusal({ Fetch: '11' }), 'give a version, [lowest, highest] or false')
+  assert.match(
+    await refusal({ Fetch: '11' }),
+    'apiVersions.Fetch: "11" is not a version, [lowest, highest] or false',
+  )
   assert.match(await refusal({ Fetsh: 11 }), 'did you mean Fetch?')
 })
 
@@ -141,7 +144,7 @@ test('a release that does not exist is refused, with those that do', async () =>
     failure(startCluster({ kafkaVersion } as ClusterOptions))
   assert.match(await refusal('3.10'), "kafkaVersion: there is no '3.10'; choose 2.8, 3.0, 3.1")
   assert.match(await refusal(''), "there is no ''")
-  assert.match(await refusal(3.9), 'kafkaVersion: 3.9 is not of type text')
+  assert.match(await refusal(3.9), "kafkaVersion: 3.9 is not a text, such as '3.9'")
 })
 
 test.run()

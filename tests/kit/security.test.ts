@@ -57,7 +57,10 @@ test('a client gets in with a new token after the clock was advanced', async () 
 test('mistakes are told', async () => {
   const misspelt = { security: 'TLS' } as unknown as ClusterOptions
   const why = await startCluster(misspelt).then(String, String)
-  assert.match(why, 'security: TLS is none of PLAINTEXT, SSL, SASL_PLAINTEXT, SASL_SSL')
+  assert.match(
+    why,
+    'TLS: there is no such security protocol; there are PLAINTEXT, SSL, SASL_PLAINTEXT, SASL_SSL',
+  )
   const withoutSasl = await startCluster({ saslMechanism: 'OAUTHBEARER' }).then(String, String)
   assert.match(withoutSasl, 'OAUTHBEARER needs the security SASL_SSL')
   const cluster = await startCluster({ brokers: 1 })

@@ -11,12 +11,13 @@ import {
 import type { Logger } from '../../../actors/log.ts'
 import type { Clock } from '../../../actors/ports/clock.ts'
 import type { Api } from '../../../transport/protocol/api.ts'
+import { completed } from '../../client/message.ts'
 import { occurrences } from '../occurrences.ts'
 import { type Patience, patiently } from '../patience.ts'
 import { fitsClient, type Requests } from '../requests.ts'
-import { checkFault } from './check.ts'
 import { fetchedPartitions, isFetch } from './fetched.ts'
 import {
+  type Fields,
   fieldsOf,
   groupsOf,
   type NameOf,
@@ -46,6 +47,12 @@ type Active = {
   met: ReturnType<typeof occurrences>
   released: Promise<void>
   release(): void
+}
+
+/** Within the fields that a test replaces, those that it leaves out get Kafka's defaults. */
+function withDefaults(change: Fields = {}, { response }: Api): Fields {
+  const all = Object.entries(completed(response.struct, change) as Fields)
+  return Object.fromEntries(all.filter(([name]) => change[name] !== undefined))
 }
 
 export type Faults = ReturnType<typeof createFaults>
@@ -110,7 +117,9 @@ export function createFaults({ clock, log, chance, nameOf, requests, closed }: P
     if (given === undefined) return undefined
     const change = effect.answer
     const changed =
-      typeof change === 'function' && seen ? change(given, seen) : { ...given, ...change }
+      typeof change === 'function'
+        ? change(given, seen ?? requests.describe(asked, node))
+        : { ...given, ...withDefaults(change, handler.api) }
     return throttleMs === undefined ? changed : { ...changed, throttleTimeMs: throttleMs }
   }
 
@@ -133,7 +142,6 @@ export function createFaults({ clock, log, chance, nameOf, requests, closed }: P
         return fault === undefined ? asked.handle(asked.request) : meet(fault, asked, node)
       },
     add(match: FaultMatch, effect: FaultEffect): Fault {
-      checkFault(match, effect)
       let release = () => {}
       const released = new Promise<void>((resolve) => {
         release = resolve

@@ -127,17 +127,23 @@ const coordinatorKeys = ({ key, coordinatorKeys, keyType }: Fields, wanted: numb
     ? texts(key, coordinatorKeys)
     : []
 
+const groupFields = ['groupId', 'groups', 'groupsNames', 'groupIds']
+const transactionFields = ['transactionalId', 'transactionalIds', 'v3AndBelowTransactionalId']
+
+/** Requests of an api can name a topic, group or transaction only if they have one of these fields. */
+export const fieldsThatName = {
+  topic: [...topicLists, 'groups'],
+  group: [...groupFields, 'coordinatorKeys'],
+  transactionalId: [...transactionFields, 'coordinatorKeys'],
+}
+
 export const groupsOf = (request: Fields): string[] => [
-  ...texts(request['groupId'], request['groups'], request['groupsNames'], request['groupIds']),
+  ...texts(...groupFields.map((name) => request[name])),
   ...coordinatorKeys(request, GROUP_KEY),
 ]
 
 export const transactionsOf = (request: Fields): string[] => [
-  ...texts(
-    request['transactionalId'],
-    request['transactionalIds'],
-    request['v3AndBelowTransactionalId'],
-  ),
+  ...texts(...transactionFields.map((name) => request[name])),
   ...coordinatorKeys(request, TRANSACTION_KEY),
 ]
 

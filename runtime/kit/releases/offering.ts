@@ -9,8 +9,7 @@ import { type HandlerTable, handlerTable } from '../../../actors/connection/disp
 import type { Api, Response } from '../../../transport/protocol/api.ts'
 import { ApiVersions } from '../../../transport/schemas/18-api-versions.ts'
 import { UserError } from '../../config/user-error.ts'
-import { type ApiName, apiNames } from '../api-name.ts'
-import { checkName } from '../check.ts'
+import type { ApiName } from '../api-name.ts'
 import { common, type Release, releaseOf } from './release.ts'
 import type { KafkaVersion } from './table.ts'
 
@@ -21,20 +20,10 @@ type Offer = { kafkaVersion?: KafkaVersion | undefined; apiVersions?: ApiLimits 
 
 /**
  * @returns a function that narrows the table of a listener
- * @throws UserError if there is no such release or api
+ * @throws UserError if there is no such release
  */
 export function offering({ kafkaVersion = '4.4', apiVersions = {} }: Offer) {
   const release = releaseOf(kafkaVersion)
-  for (const [name, limit] of Object.entries(apiVersions)) {
-    checkName(name, 'api', apiNames)
-    if (limit === undefined || limit === false) continue
-    const ends = typeof limit === 'object' ? limit : [limit]
-    if (ends.every((version) => Number.isInteger(version) && version >= 0)) continue
-    const given = JSON.stringify(limit)
-    throw new UserError(
-      `apiVersions: ${name}: ${given}: give a version, [lowest, highest] or false`,
-    )
-  }
   return <Host extends Features>(table: HandlerTable<Host>) => narrowed(table, release, apiVersions)
 }
 

@@ -1,4 +1,6 @@
 /** The short form in which a test writes ACLs, and its translation into Kafka's. */
+
+import * as v from 'valibot'
 import {
   CLUSTER_NAME,
   type Operation,
@@ -8,42 +10,46 @@ import {
 import { aclFault } from '../../../actors/controller/acls.ts'
 import { type Acl, patternTypes, permissionTypes, WILDCARD } from '../../../actors/metadata/acls.ts'
 import { UserError } from '../../config/user-error.ts'
-import { checkName, checkOptionsOf } from '../check.ts'
+import {
+  flag,
+  list,
+  name,
+  type OptionsOf,
+  oneOf,
+  oneOrList,
+  options,
+  type Shape,
+} from '../shape.ts'
 
+const operations = (): Shape<Operation | readonly Operation[]> =>
+  oneOrList(oneOf('operation', Object.keys(operationCodes) as Operation[]))
+
+export const ruleFields = () => ({
+  /** Clients without a login are `ANONYMOUS`. @default everybody */
+  user: v.optional(name('user')),
+  /** An IP address, or a range such as `10.0.0.0/8`. @default all hosts */
+  host: v.optional(name('host')),
+  allow: v.optional(operations()),
+  deny: v.optional(operations()),
+  topic: v.optional(name('topic')),
+  group: v.optional(name('group')),
+  transactionalId: v.optional(name('transactional id')),
+  cluster: v.optional(flag()),
+})
 /**
  * Allows or denies operations on each resource that it names. A name that ends with `*` is a prefix.
  * @example { user: 'client', allow: 'Read', topic: 'orders-*', group: 'billing' }
  */
-export type AclRule = {
-  /** Clients without a login are `ANONYMOUS`. @default everybody */
-  user?: string
-  /** An IP address, or a range such as `10.0.0.0/8`. @default all hosts */
-  host?: string
-  allow?: Operation | readonly Operation[]
-  deny?: Operation | readonly Operation[]
-  topic?: string
-  group?: string
-  transactionalId?: string
-  cluster?: boolean
-}
+export type AclRule = OptionsOf<typeof ruleFields>
 
-const kinds = {
-  user: 'string',
-  host: 'string',
-  allow: ['string', 'object'],
-  deny: ['string', 'object'],
-  topic: 'string',
-  group: 'string',
-  transactionalId: 'string',
-  cluster: 'boolean',
-} as const
 const example = "{ user: 'client', allow: 'Read', topic: 'orders' }"
+
+export const ruleList = (): Shape<readonly AclRule[]> =>
+  list(options(ruleFields()), `a list, such as [${example}]`)
 
 /** @throws UserError that says what is wrong with a rule */
 export function aclsOf(rules: readonly AclRule[]): Acl[] {
-  if (!Array.isArray(rules)) throw new UserError(`acls: give a list, such as [${example}]`)
-  return rules.flatMap((rule: AclRule) => {
-    checkOptionsOf(rule, kinds)
+  return rules.flatMap((rule) => {
     const { user = WILDCARD, host = WILDCARD } = rule
     const principal = user.startsWith('User:') ? user : `User:${user}`
     const acls = patternsOf(rule).flatMap((pattern) =>
@@ -74,8 +80,8 @@ function patternOf(resourceType: number, name: string | undefined) {
 
 const permissionsOf = (rule: AclRule) =>
   (['allow', 'deny'] as const).flatMap((permission) =>
-    [rule[permission] ?? []].flat().map((operation) => {
-      checkName(String(operation), 'operation', Object.keys(operationCodes))
-      return { operation: operationCodes[operation], permissionType: permissionTypes[permission] }
-    }),
+    Array.from(new Set([rule[permission] ?? []].flat()), (operation) => ({
+      operation: operationCodes[operation],
+      permissionType: permissionTypes[permission],
+    })),
   )

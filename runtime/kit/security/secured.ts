@@ -4,7 +4,6 @@ import { scramNamed } from '../../../actors/security/scram-keys.ts'
 import { systemClock } from '../../clock.ts'
 import type { ClusterOptions } from '../../cluster-options.ts'
 import type { SecurityProtocol } from '../../config/listeners.ts'
-import { UserError } from '../../config/user-error.ts'
 import { scramUserRecord } from '../../format/scram-users.ts'
 import type { Kit } from '../kit.ts'
 import {
@@ -56,8 +55,6 @@ export async function secured(
       await kit.writeMetadata(() => users)
     },
     access(brokers, user) {
-      if (!Object.hasOwn(passwords, user))
-        throw new UserError(`access: ${user} is neither admin nor client`)
       const [ofTls, ofSasl] = [tls?.access(user), sasl?.access(user)]
       const shared = { 'bootstrap.servers': brokers.join(), 'security.protocol': protocol }
       return {
