@@ -1,9 +1,11 @@
 /**
  * One node of an embedded cluster. It can be killed, stopped and started again on the same port.
  */
+
 import type { InspectionEvent } from 'xstate'
 import type { Logger } from '../actors/log.ts'
 import type { Link } from '../transport/links/link.ts'
+import type { Address } from '../transport/tcp/socket.ts'
 import { type NodeConfig, withListeners } from './config/config.ts'
 import { UserError } from './config/user-error.ts'
 import { holdingProcess } from './hold.ts'
@@ -39,6 +41,8 @@ export type Member = {
   /** Resolves when no start is in progress. */
   launched(): Promise<void>
   address(): string | undefined
+  /** Where this process reaches the listener of `address`. */
+  boundAddress(): Address | undefined
 }
 
 type MemberPorts = {
@@ -131,6 +135,8 @@ export function hostMember(
       const told = latest?.listeners.find(({ name }) => name === listener?.name)
       return told === undefined ? undefined : `${told.host}:${told.port}`
     },
+    boundAddress: () =>
+      latest?.bound.find(({ name }) => name === config.listeners.advertisedBroker[0]?.name),
     node: {
       id,
       isRunning: () => running !== undefined,
@@ -152,10 +158,10 @@ export function hostMember(
 }
 
 /** Keep the ports that the operating system chose, since clients know the node by them. */
-function withPorts(config: NodeConfig, { listeners }: RunningNode): NodeConfig {
+function withPorts(config: NodeConfig, { bound }: RunningNode): NodeConfig {
   const { broker, controller } = config.listeners
   if (broker.every(({ port }) => port !== 0)) return config
-  const chosen = new Map(listeners.map(({ name, port }) => [name, port]))
+  const chosen = new Map(bound.map(({ name, port }) => [name, port]))
   // A node may listen on more listeners than it advertises.
   const text = [...broker, ...controller]
     .map(({ name, host: at, port }) => `${name}://${at}:${port || chosen.get(name)}`)

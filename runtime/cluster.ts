@@ -5,6 +5,7 @@
 
 import type { Link } from '../transport/links/link.ts'
 import { memoryNetwork } from '../transport/links/memory.ts'
+import { dialTcp } from './client/dial.ts'
 import { backgroundClock, isFaked, systemClock } from './clock.ts'
 import { claimFolder } from './cluster-folder.ts'
 import { hostMember, type Member } from './cluster-member.ts'
@@ -21,11 +22,13 @@ import { brokersOf } from './kit/brokers.ts'
 import { checkedCluster } from './kit/checked.ts'
 import { controlsOf } from './kit/controls.ts'
 import { createKit, type Kit } from './kit/kit.ts'
+import { ownDial } from './kit/own-dial.ts'
 import { resetCluster } from './kit/reset.ts'
 import { aclsOf } from './kit/security/acl-rules.ts'
 import type { OwnLogin } from './kit/security/own-login.ts'
 import { addAcls, securityStateOf } from './kit/security/restore.ts'
 import type { Secured } from './kit/security/secured.ts'
+import { withSeededPlacement } from './kit/seeded-placement.ts'
 import { splitmix32 } from './kit/splitmix.ts'
 import { checkOptions } from './kit/start-options.ts'
 import { createTopics, type TopicsToCreate, withReplicas } from './kit/topics.ts'
@@ -76,18 +79,20 @@ async function start(given: ClusterOptions): Promise<Cluster> {
   const { folder, temporary } = folderFor(options, killMembers)
   const isKept = temporary === undefined || namesFolders(options)
   const disk = isKept ? nodeDisk : temporaryDisk
+  const { seed = 1 } = options
   const world = {
     ...((options.keepAlive ?? !isWithinTest()) ? systemWorld : backgroundWorld),
     disk,
+    random: withSeededPlacement(systemWorld.random, seed),
     nodesInProcess: parts.length,
   }
-  const draw = splitmix32(options.seed ?? 1)
+  const draw = splitmix32(seed)
   const chance = () => draw() / 2 ** 32
   const network = memoryNetwork({ clock: backgroundClock, chance })
   let login: OwnLogin = {}
   const kit = createKit({
     ...{ world, network, log, chance },
-    login: () => login,
+    login: () => ({ ...login, dial: ownDial(members, login.dial ?? dialTcp) }),
     bootstrapServers: () => addressesOf(members).join(','),
     running: () =>
       members

@@ -31,6 +31,8 @@ export type BoundListener = {
   protocol: SecurityProtocol
   isController: boolean
   advertised: Address
+  /** Where the socket listens, with the port that the operating system chose. */
+  bound: Address
   /** Serves waiting and future clients. */
   open(): void
   /** Lets clients learn that this broker no longer leads anything, for at most `ms`. */
@@ -162,6 +164,7 @@ async function bind<Host>(
       host: await toldHost(told.host, nameOfMachine),
       port: told.port === 0 ? at.port : told.port,
     },
+    bound: { host, port: at.port },
     open: door.open,
     farewell: connections.farewell,
     async drain(ms) {

@@ -39,8 +39,10 @@ export type NodeParts = {
 
 export type RunningNode = {
   readonly nodeId: number
-  /** With the ports that the operating system chose. */
+  /** The advertised addresses, with the ports that the operating system chose. */
   readonly listeners: { name: string; host: string; port: number }[]
+  /** Where they listen. Behind a port mapping, that is not what they advertise. */
+  readonly bound: { name: string; host: string; port: number }[]
   /**
    * Resolves when clients can use the node: a broker is unfenced and knows of this many unfenced
    * brokers, including itself; a controller knows the leader. Rejects if the node ends before.
@@ -146,6 +148,7 @@ function serve(base: NodeBase, parts: Parts): RunningNode {
   return {
     nodeId,
     listeners: listeners.map(({ name, advertised: { host, port } }) => ({ name, host, port })),
+    bound: listeners.map(({ name, bound }) => ({ name, ...bound })),
     ready: async (brokers = 1) => {
       await life.untilOver(Promise.all([serving, knowsLeader]))
       if (broker !== undefined) await life.untilOver(imageShows(metadata.loader, brokers))

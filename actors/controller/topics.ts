@@ -205,7 +205,7 @@ function automaticAssignment(cluster: Cluster, topic: CreatableTopic): number[][
     topic.replicationFactor === -1
       ? config.int('default.replication.factor')
       : topic.replicationFactor
-  return place(cluster, partitions, replicationFactor)
+  return place(cluster, topic.name, partitions, replicationFactor)
 }
 
 /**
@@ -213,13 +213,19 @@ function automaticAssignment(cluster: Cluster, topic: CreatableTopic): number[][
  * broker in controlled shutdown. Kafka refuses such a broker until it is fenced, so that a request
  * at that moment fails.
  */
-function place(cluster: Cluster, partitions: number, replicationFactor: number): number[][] {
+function place(
+  cluster: Cluster,
+  topicName: string,
+  partitions: number,
+  replicationFactor: number,
+): number[][] {
   const usable = uncordonedBrokers(cluster, replicationFactor).map((broker) => ({
     id: broker.id,
     rack: broker.rack,
     fenced: !mayLead(broker),
   }))
-  return placeReplicas(usable, partitions, replicationFactor, cluster.random)
+  const random = cluster.random.forTopic?.(topicName) ?? cluster.random
+  return placeReplicas(usable, partitions, replicationFactor, random)
 }
 
 /** @throws KafkaError INVALID_REQUEST, INVALID_REPLICA_ASSIGNMENT */
@@ -417,6 +423,6 @@ function addedPartitions(
       checkAssignment(cluster, brokerIds, replicationFactor)
       checkSomeoneLeads(cluster, brokerIds, present + i)
       return brokerIds
-    }) ?? place(cluster, added, replicationFactor)
+    }) ?? place(cluster, topic.name, added, replicationFactor)
   return lists.map((replicas, i) => newPartition(cluster, topic.id, present + i, replicas))
 }

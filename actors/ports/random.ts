@@ -10,4 +10,9 @@ export type Random = {
   below(bound: number): number
   /** A random uuid in Kafka's form: 22 characters of base64url, never one of the reserved ids. */
   uuid(): string
+  /**
+   * Numbers for the placement of this topic that do not depend on what was drawn before. Only a test
+   * cluster has it, so that a seed repeats its leaders.
+   */
+  forTopic?(name: string): Random
 }

@@ -25,16 +25,17 @@ const typeOf = (groupType: string): GroupType => {
 
 /** Each broker lists the groups that it coordinates. */
 export async function listGroups(client: Client): Promise<GroupListing[]> {
-  const { brokers } = await client.metadata([])
-  const lists = await Promise.all(
-    brokers.map(({ nodeId: node }) =>
-      client.retrying(async () => {
+  // A broker may die meanwhile, so each attempt asks again which brokers there are.
+  const lists = await client.retrying(async () => {
+    const { brokers } = await client.metadata([])
+    return Promise.all(
+      brokers.map(async ({ nodeId: node }) => {
         const answer = await client.request(ListGroups, {}, { node })
         check(answer.errorCode, `groups of broker ${node}`)
         return answer.groups
       }),
-    ),
-  )
+    )
+  })
   return lists
     .flat()
     .map(({ groupId, groupType, groupState, protocolType }) => ({

@@ -106,7 +106,8 @@ export function createKit({ world, network, log, chance, ...cluster }: Ports): K
     opened ??= openClient({
       bootstrapServers: cluster.bootstrapServers(),
       clientId: ownClientId,
-      clock: backgroundClock,
+      // Records get the date of the cluster, since retention would delete older ones at once.
+      clock: { ...backgroundClock, now: clock.steady.now },
       ...cluster.login(),
     })
     return opened
@@ -125,6 +126,12 @@ export function createKit({ world, network, log, chance, ...cluster }: Ports): K
       blockLater(asked)
       return pause.then(() => intercept(asked))
     }
+  }
+
+  function troubleOf(id: number): string | undefined {
+    if (!cluster.running().includes(id)) return 'is dead'
+    if (nodes.get(id)?.gate.isFrozen()) return 'is frozen'
+    return sockets.get(id)?.isCutOff() ? 'is cut off from clients' : undefined
   }
 
   function create(id: number): NodeKit {
@@ -185,7 +192,7 @@ export function createKit({ world, network, log, chance, ...cluster }: Ports): K
         broker?.host.config.text('authorizer.class.name'),
       ),
     writeMetadata: metadataWriter({ nodes: observed, running: cluster.running, closed }),
-    until: createUntil({ client, image, running: cluster.running, closed }),
+    until: createUntil({ client, image, running: cluster.running, troubleOf, closed }),
     closed,
     checkOpen,
     close() {

@@ -4,7 +4,7 @@ import { groupLag, type PartitionLag } from '../client/lag.ts'
 import { offsetsOf } from '../client/offsets.ts'
 import { read } from '../client/reading.ts'
 
-export const hasNoOffsets = 'has committed no offsets'
+const hasNoOffsets = 'has committed no offsets'
 
 type Wanted = {
   group: string

@@ -95,7 +95,7 @@ const TIMES_FROM = 1e12
 const from = (): Shape<End | number | Date> =>
   ruled(
     either(
-      "'earliest', 'latest', an offset or a time",
+      "'earliest', 'beginning', 'latest', an offset or a time",
       oneOf('place', Object.keys(ends) as End[]),
       whole(Number.MIN_SAFE_INTEGER, Number.MAX_SAFE_INTEGER),
       date(),

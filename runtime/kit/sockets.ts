@@ -16,6 +16,7 @@ export type ClientSockets = {
   cut(): void
   /** The same for as long as the current partition keeps clients away from this node. */
   separate(isSeparated: boolean): void
+  isCutOff(): boolean
   delay(delay: Delay): void
   /** Replaces the one before. */
   limit(limit: Limit): void
@@ -104,6 +105,7 @@ export function clientSockets({ openListener, gate, clock, chance }: Ports): Cli
       isSeparated = wanted
       if (isSeparated) hangUp()
     },
+    isCutOff: () => isCut || isSeparated,
     delay: (delay) => void delays.push(delay),
     limit(wanted) {
       limit = wanted

@@ -3,11 +3,13 @@
 import * as v from 'valibot'
 import type { MetadataImage, PartitionState, TopicView } from '../../actors/metadata/image.ts'
 import { TRANSACTION_TOPIC } from '../../actors/transaction/types.ts'
+import { KafkaError } from '../../transport/protocol/errors.ts'
 import type { Client } from '../client/client.ts'
 import { describeGroup } from '../client/group-members.ts'
 import { groupLag } from '../client/lag.ts'
 import { backgroundClock } from '../clock.ts'
-import { hasNoOffsets, whyLagging } from './lag.ts'
+import { coordinatorOf } from './group-coordinator.ts'
+import { whyLagging } from './lag.ts'
 import { type Patience, patienceFields, patiently } from './patience.ts'
 import { type OptionsOf, whole } from './shape.ts'
 
@@ -69,16 +71,19 @@ type Ports = {
   image(): MetadataImage | undefined
   /** The brokers that run. */
   running(): readonly number[]
+  /** Why clients cannot use this broker, such as 'is dead'. */
+  troubleOf(broker: number): string | undefined
   /** Settles when the cluster is closed. */
   closed: Promise<void>
 }
 
 const lookEveryMs = 5
+const UNKNOWN = 'in an unknown state'
 
 export const partitionsOf = (topic: TopicView): PartitionState[] =>
   Array.from({ length: topic.partitionCount() }, (_, at) => topic.partition(at) ?? []).flat()
 
-export function createUntil({ client, image, running, closed }: Ports): Until {
+export function createUntil({ client, image, running, troubleOf, closed }: Ports): Until {
   /** @param look returns undefined while it is too early; asking may fail meanwhile */
   function wait<T>(
     look: () => T | undefined | Promise<T | undefined>,
@@ -112,6 +117,8 @@ export function createUntil({ client, image, running, closed }: Ports): Until {
         .map(({ partition, isr }) => `${each.name}-${partition} has only ${isr.join(', ')} in sync`)
     })
   }
+
+  const coordinator = (group: string) => coordinatorOf(group, image(), troubleOf)
 
   const fenced = () => running().filter((id) => image()?.brokers().get(id)?.fenced !== false)
 
@@ -160,30 +167,36 @@ export function createUntil({ client, image, running, closed }: Ports): Until {
       return wait(look, why, patience).then(() => {})
     },
     async group(group, wanted, patience) {
-      let last = 'unknown'
+      let last = UNKNOWN
       const look = async () => {
-        last = await stateOf(client(), group)
+        const state = await stateOf(client(), group)
+        // No broker lists the groups of a dead coordinator, but they still exist.
+        last = state === 'Dead' && !coordinator(group).isThere ? UNKNOWN : state
         return last === wanted ? null : undefined
       }
-      const why = () => `group ${group} is ${last}, not ${wanted}`
+      const why = () => `group ${group} is ${last}, not ${wanted}${coordinator(group).note}`
       await wait(look, why, patience)
     },
     lag(group, records, patience) {
-      let last: string | undefined = hasNoOffsets
+      let last: string | undefined = 'has an unknown lag'
       const look = async () => {
         const hasTransactions = topicNamed(TRANSACTION_TOPIC) !== undefined
-        last = await whyLagging(client(), { group, recordsMax: records, hasTransactions })
+        const found = await whyLagging(client(), { group, recordsMax: records, hasTransactions })
+        last = found && !coordinator(group).isThere ? 'has an unknown lag' : found
         return last === undefined ? null : undefined
       }
-      const why = () => `group ${group} ${last}`
+      const why = () => `group ${group} ${last}${coordinator(group).note}`
       return wait(look, why, patience).then(() => {})
     },
   }
 }
 
 async function stateOf(client: Client, group: string): Promise<string> {
-  const found = await describeGroup(client, group).catch(() => undefined)
-  if (found?.type !== 'share' || found.state !== 'Stable') return found?.state ?? 'Dead'
+  const found = await describeGroup(client, group).catch((why: unknown) =>
+    why instanceof KafkaError && why.code === 'GROUP_ID_NOT_FOUND' ? 'Dead' : UNKNOWN,
+  )
+  if (typeof found === 'string') return found
+  if (found.type !== 'share' || found.state !== 'Stable') return found.state
   // Kafka calls it stable from its first heartbeat on, but it skips records until its first fetch.
   const lag = await groupLag(client, found).catch(() => undefined)
   const hasStarted =

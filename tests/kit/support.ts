@@ -52,3 +52,21 @@ export async function consuming(
   })
   return { values, consumer, stop: () => consumer.disconnect() }
 }
+
+/** Writes the value 'aborted' in a transaction that is aborted, and 'committed' in the next one. */
+export async function writeTransactions(cluster: Cluster, topic: string): Promise<void> {
+  const retry = { initialRetryTime: 10, retries: 20 }
+  const producer = kafkaOf(cluster, { retry }).producer({ transactionalId: 'shop', retry })
+  await producer.connect()
+  for (const value of ['aborted', 'committed']) {
+    const transaction = await producer.transaction()
+    await transaction.send({ topic, messages: [{ value }] })
+    await (value === 'aborted' ? transaction.abort() : transaction.commit())
+  }
+  // The next transaction begins only when the markers of the last one are written.
+  await producer.disconnect()
+  const next = kafkaOf(cluster, { retry }).producer({ transactionalId: 'shop', retry })
+  await next.connect()
+  await (await next.transaction()).abort()
+  await next.disconnect()
+}
