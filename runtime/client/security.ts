@@ -1,12 +1,6 @@
 /** TLS and SASL of a client, configured by Kafka's client properties. */
 import { readFileSync } from 'node:fs'
-import { isIP } from 'node:net'
-import {
-  type ConnectionOptions,
-  connect,
-  createSecureContext,
-  type SecureContextOptions,
-} from 'node:tls'
+import { type ConnectionOptions, createSecureContext, type SecureContextOptions } from 'node:tls'
 import { contextOf } from '../../transport/tcp/tls.ts'
 import { decodeText } from '../config/file-text.ts'
 import { loginModuleOf } from '../config/jaas.ts'
@@ -16,8 +10,8 @@ import { refuseKeyIn, withLineBreaks } from '../config/pem.ts'
 import { SEQUENCE } from '../config/pkcs12.ts'
 import { UserError } from '../config/user-error.ts'
 import type { ClientOptions } from './client.ts'
-import { dialBy } from './dial.ts'
 import { type Credentials, mechanisms } from './sasl.ts'
+import { dialTls } from './tls-dial.ts'
 
 type Properties = ReadonlyMap<string, string>
 export type Security = Pick<ClientOptions, 'dial' | 'credentials'>
@@ -139,10 +133,8 @@ export function securityOf(properties: Properties): Security {
     throw new UserError(`security.protocol is ${protocol}; with sasl.mechanism, write SASL_SSL`)
   }
   const tls = protocol.endsWith('SSL') ? tlsOf(properties) : undefined
-  const open = ({ host, port }: { host: string; port: number }) =>
-    connect({ ...tls, host, port, ...(isIP(host) === 0 ? { servername: host } : {}) })
   return {
-    ...(tls === undefined ? {} : { dial: dialBy(open) }),
+    ...(tls === undefined ? {} : { dial: dialTls(tls) }),
     ...(protocol.startsWith('SASL') ? { credentials: credentialsOf(properties) } : {}),
   }
 }

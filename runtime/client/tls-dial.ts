@@ -1,0 +1,44 @@
+/** The sockets of a client with TLS. Their errors say which property to look at. */
+import { isIP } from 'node:net'
+import { type ConnectionOptions, connect } from 'node:tls'
+import { type Dial, dialBy } from './dial.ts'
+
+const untrusted = /SELF_SIGNED_CERT|UNABLE_TO_(GET_ISSUER|VERIFY_LEAF)|CERT_SIGNATURE_FAILURE/
+
+function wordsOf({ code = '', message, reason }: Error & { code?: string; reason?: string }) {
+  if (untrusted.test(code)) {
+    return `the broker's certificate is not trusted (${message}); name its authority in ssl.truststore.location`
+  }
+  if (code.startsWith('CERT_')) return `the broker's certificate is refused (${message})`
+  if (code.endsWith('ALERT_CERTIFICATE_REQUIRED')) {
+    return "the broker asks for the client's certificate; set ssl.keystore.location"
+  }
+  // The message of OpenSSL has the names of its source files.
+  return code.includes('_ALERT_') ? `the broker refuses TLS (${reason ?? code})` : undefined
+}
+
+export const dialTls =
+  (options: ConnectionOptions): Dial =>
+  (address, events) => {
+    let state: 'connecting' | 'encrypted' | 'answered' = 'connecting'
+    const dial = dialBy(({ host, port }) =>
+      connect({ ...options, host, port, ...(isIP(host) === 0 && { servername: host }) }, () => {
+        state = 'encrypted'
+      }),
+    )
+    // A broker may verify the client's certificate after the handshake, and close without an alert.
+    const silent = () =>
+      state === 'encrypted'
+        ? "the broker closed the connection after the TLS handshake; it may refuse the client's certificate, and its log tells why"
+        : undefined
+    return dial(address, {
+      bytes(chunk) {
+        state = 'answered'
+        events.bytes(chunk)
+      },
+      closed(why) {
+        const words = (why && wordsOf(why)) ?? silent()
+        events.closed(words === undefined ? why : new Error(words, { cause: why }))
+      },
+    })
+  }
