@@ -15,6 +15,9 @@ import { checkedValue } from './validation.ts'
 /** Nodes read these only when they start. Kafka can change them at run time, except the logins of a listener. */
 const boundAtStart =
   /^(listeners|listener\.security\.protocol\.map|config\.providers|listener\.name\.[^.]+\.(.+\.)?sasl\..+)$/
+/** Kafka refuses these, too: they decide who gets in at a listener, and under which name. */
+const ofLogins =
+  /^listener\.name\..+\.(ssl\.client\.auth|ssl\.principal\.mapping\.rules|principal\.builder\.class|connections\.max\.reauth\.ms)$/
 
 function asInvalidRequest(check: () => void): void {
   try {
@@ -61,7 +64,7 @@ export function validateBrokerConfigs(
   if (single.length > 0) {
     refuse('INVALID_REQUEST', `[${single.join(', ')}] can be set for one broker only; name its id`)
   }
-  const bound = [...values.keys()].filter((name) => boundAtStart.test(name))
+  const bound = [...values.keys()].filter((name) => boundAtStart.test(name) || ofLogins.test(name))
   if (bound.length > 0) {
     refuse(
       'INVALID_REQUEST',

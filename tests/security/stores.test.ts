@@ -10,6 +10,7 @@ import { securityOf } from '../../runtime/client/security.ts'
 import { keyIn, trustedIn } from '../../runtime/config/key-store.ts'
 import { type Cluster, startCluster } from '../../runtime/index.ts'
 import { CreateDelegationToken } from '../../transport/schemas/38-create-delegation-token.ts'
+import { IncrementalAlterConfigs } from '../../transport/schemas/44-incremental-alter-configs.ts'
 import { subjectOf } from '../../transport/tcp/subject.ts'
 import { eventually } from '../real/support/processes.ts'
 import { type Authority, createAuthority } from '../support/certificates.ts'
@@ -142,7 +143,7 @@ if (skipUnless('openssl', 'java')) {
       ),
     })
     const outcome = await client.request(CreateDelegationToken, {}).then(() => 'trusted', String)
-    assert.match(outcome, 'self-signed certificate in certificate chain')
+    assert.match(outcome, /certificate is not trusted.*ssl.truststore.location/)
     client.close()
     await cluster.close()
   })
@@ -204,6 +205,63 @@ if (skipUnless('openssl', 'java')) {
       ofClients.caFile.replace(/pem$/, 'key'),
     )
     assert.is(trustedIn(storeOf(path, password)), readFileSync(ofClients.caFile, 'utf8'))
+  })
+
+  test('a client that is not let in is told to look at its certificate', async () => {
+    const cluster = await startCluster({ brokers: 1, config })
+    const outcomeWith = async (own: Record<string, string>) => {
+      const trusting = { 'security.protocol': 'SSL', 'ssl.ca.location': ofBrokers.caFile }
+      const security = securityOf(new Map(Object.entries({ ...trusting, ...own })))
+      const client = openClient({ bootstrapServers: cluster.bootstrapServers, ...security })
+      return client.request(CreateDelegationToken, {}).then(String, String).finally(client.close)
+    }
+    assert.match(
+      await outcomeWith({}),
+      "asks for the client's certificate; set ssl.keystore.location",
+    )
+    const { keyFile, certFile } = ofClients.issue('DNS:client', -1)
+    const expired = { 'ssl.key.location': keyFile, 'ssl.certificate.location': certFile }
+    assert.match(await outcomeWith(expired), "it may refuse the client's certificate")
+    await cluster.close()
+  })
+
+  test('ssl.client.auth changes for a running broker, and is refused for one of its listeners', async () => {
+    const cluster = await startCluster({ brokers: 1, security: 'SSL' })
+    const { java, kafkajs } = cluster.access()
+    const open = (properties: Record<string, string>) =>
+      openClient({
+        bootstrapServers: cluster.bootstrapServers,
+        ...securityOf(new Map(Object.entries(properties))),
+      })
+    const admin = open(java)
+    const set = async (name: string, value: string) => {
+      const configs = [{ name, configOperation: 0, value }]
+      const resources = [{ resourceType: 4, resourceName: '1', configs }]
+      return (
+        (await admin.request(IncrementalAlterConfigs, { resources })).responses[0]?.errorMessage ??
+        ''
+      )
+    }
+    const isAnonymousLetIn = () => {
+      const client = open({ 'security.protocol': 'SSL', 'ssl.ca.pem': String(kafkajs.ssl?.ca) })
+      return client
+        .request(CreateDelegationToken, {})
+        .then(
+          () => true,
+          () => false,
+        )
+        .finally(client.close)
+    }
+    assert.match(await set('listener.name.ssl.ssl.client.auth', 'required'), 'restart it')
+    assert.match(
+      await set('listener.name.ssl.ssl.principal.mapping.rules', 'DEFAULT'),
+      'restart it',
+    )
+    assert.ok(await isAnonymousLetIn())
+    assert.is(await set('ssl.client.auth', 'required'), '')
+    await eventually('a certificate is required', isAnonymousLetIn, (isLetIn) => !isLetIn)
+    admin.close()
+    await cluster.close()
   })
 
   test('a trust store is replaced while the node runs', async () => {
