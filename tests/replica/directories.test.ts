@@ -6,6 +6,7 @@ import { readdirSync, truncateSync } from 'node:fs'
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { brokerRecord } from '../../actors/metadata/snapshot.ts'
 import { change, directoryOf } from './changes.ts'
 import { fetchedPartition, fetchFrom, producedError, produceTo } from './clients.ts'
 import { batchOf, type Rig, withBrokers } from './rig.ts'
@@ -190,6 +191,21 @@ test('if the metadata name neither of two copies, the longer one stays', async (
     await rig.clock.advance(2_000)
     assert.is(rig.partition('orders').directories[1], directoryOf('directory-2'))
     assert.equal(rig.partition('orders').isr, [1, 2])
+  })
+})
+
+test('a broker that registered no directories ends if one fails, since it cannot report that', async () => {
+  await withBrokers([], async (rig) => {
+    const node = await rig.start(1, {}, 'both')
+    await rig.clock.advance(500)
+    rig.apply(brokerRecord({ ...node.image().brokers().get(1)!, logDirs: [] }))
+    rig.createTopic('orders', { replicas: [[1]] })
+    await rig.clock.advance(50)
+    node.failDisk()
+    const produced = produceTo(rig, 1, 'orders', batchOf(['a']))
+    await rig.clock.advance(50)
+    assert.is.not(await producedError(produced), 'NONE')
+    assert.match(String(node.halted.splice(0)), /^a log directory is offline; repair it/)
   })
 })
 

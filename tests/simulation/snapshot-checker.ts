@@ -3,6 +3,8 @@
  * disk, and compares it with a replay of the committed records up to it.
  */
 import { createImage, type MutableImage } from '../../actors/metadata/create-image.ts'
+import { metadataVersion } from '../../actors/metadata/metadata-version.ts'
+import { encodeForLevel } from '../../actors/metadata/record-versions.ts'
 import { createReplay, type Replay } from '../../actors/metadata/replay.ts'
 import { toRecords } from '../../actors/metadata/snapshot.ts'
 import { loadSnapshot } from '../../actors/quorum/snapshot-file.ts'
@@ -72,8 +74,11 @@ export function checkSnapshots(cluster: SimCluster, committedEnd: () => number):
       () => ({ node, name, told: result, timestampMs: snapshot.lastContainedTimestampMs }),
     )
     const again = [...toRecords(loaded)].flat()
+    // Compare bytes, since old versions of records lack fields that the image fills in.
+    const bytesOf = (all: typeof records) =>
+      Buffer.concat(all.map((record) => encodeForLevel(record, metadataVersion(loaded))))
     must(
-      JSON.stringify(again) === JSON.stringify(records),
+      bytesOf(again).equals(bytesOf(records)),
       'M2',
       'an image from a snapshot is written as the same snapshot',
       () => ({ node, name, records: records.length, again: again.length }),

@@ -1,0 +1,86 @@
+import {
+  METADATA_VERSION,
+  METADATA_VERSION_MIN,
+} from '../../../actors/metadata/metadata-version.ts'
+import { BOOTSTRAP_CHECKPOINT, encodeBootstrap } from '../../../runtime/format/checkpoints.ts'
+import { replaceFile } from '../../../runtime/storage/files/small-files.ts'
+import { UpdateFeatures } from '../../../transport/schemas/57-update-features.ts'
+import { cutMetadata, quietScript, type Scenario, type Stage } from '../stage.ts'
+import { isHealthy, isReady } from '../world.ts'
+
+const feature = 'metadata.version'
+
+async function moveTo(stage: Stage, replicas: number[]): Promise<void> {
+  stage.act({ do: 'reassign', topic: 'first', partition: 0, replicas })
+  const isMoved = () => stage.partition().replicas.join() === replicas.join()
+  await stage.until('scenario', 'the partition is moved', 30_000, isMoved)
+}
+
+async function restartEach(stage: Stage, label: string): Promise<void> {
+  const { cluster } = stage
+  for (const node of cluster.nodes) {
+    cluster.kill(node)
+    const { acked } = await stage.within(
+      40_000,
+      'the record is answered',
+      stage.send([`${label} ${node.id}`]),
+    )
+    stage.require(acked, 'the record is stored')
+    stage.start(node)
+    await stage.until(
+      'scenario',
+      'the node is back',
+      60_000,
+      () => isReady(cluster) && isHealthy(cluster),
+    )
+  }
+}
+
+export const scenario: Scenario = {
+  lesson:
+    'KIP-778: a cluster that Kafka 3.3 formatted has no log directories and no controllers in its ' +
+    'metadata. It must reassign partitions and restart from its snapshots without them, and get them ' +
+    'after an upgrade of metadata.version.',
+  script: quietScript(67, { brokers: 4, replicas: [1, 2, 3], config: cutMetadata }),
+  prepare({ cluster }) {
+    const level = {
+      type: 'FeatureLevelRecord',
+      name: feature,
+      featureLevel: METADATA_VERSION_MIN,
+    } as const
+    for (const { disk, directories } of cluster.nodes) {
+      replaceFile(disk, directories[0]!.path, BOOTSTRAP_CHECKPOINT, encodeBootstrap([level], 0))
+    }
+  },
+  async play(stage) {
+    const { cluster } = stage
+    function registered(): string {
+      const image = cluster.newestImage()!
+      const directories = [...image.brokers().values()].flatMap(({ logDirs }) => logDirs)
+      return `${image.controllers().size} controllers, ${directories.length} directories`
+    }
+    await moveTo(stage, [4, 2, 3])
+    await restartEach(stage, 'old')
+    stage.require(registered() === '0 controllers, 0 directories', 'the old level stores neither', {
+      registered: registered(),
+    })
+
+    const update = {
+      feature,
+      maxVersionLevel: METADATA_VERSION,
+      allowDowngrade: false,
+      upgradeType: 1,
+    }
+    const request = { timeoutMs: 5_000, featureUpdates: [update], validateOnly: false }
+    const asked = stage
+      .client('admin of features')
+      .request(cluster.node(1).address, UpdateFeatures, 1, request)
+    const { errorCode } = await stage.within(10_000, 'the upgrade is answered', asked)
+    stage.require(errorCode === 0, 'the level is raised', { errorCode })
+    await moveTo(stage, [1, 2, 4])
+    await restartEach(stage, 'new')
+    stage.require(registered() === '3 controllers, 4 directories', 'the new level stores both', {
+      registered: registered(),
+    })
+  },
+}
