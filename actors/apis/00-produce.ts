@@ -8,7 +8,8 @@
  * - If a batch with acks=0 is refused, the broker closes the connection, so that the client
  *   refreshes its metadata.
  * - The first batch of a transaction waits until its coordinator agrees. Up to v11, the producer has added
- *   the partition itself; from v12 on, this broker adds it (KIP-890).
+ *   the partition itself; from v12 on, this broker adds it (KIP-890). If the transaction ends during that
+ *   wait, the log refuses all its batches.
  * - Transactional batches without a transactional id: the whole request gets
  *   TRANSACTIONAL_ID_AUTHORIZATION_FAILED, as in Kafka.
  * - If an incomplete batch follows the first one, its bytes are ignored.
@@ -88,9 +89,18 @@ export const produce = handler<typeof Produce, BrokerHost>(
     // Otherwise a later batch of the same transaction could be appended first.
     if (asker.turn !== undefined) asker.turn.isBlocking = true
     return asked.then((refused) => {
-      for (const [at, { code, message }] of refused) {
-        refusals.set(at, refusalOf(knownError(code, asker.apiVersion), message))
+      const withhold = (at: number, refusal: AppendResult) => {
+        refusals.set(at, refusal)
         appending[at] = { partition: undefined, records: noRecords }
+      }
+      for (const [at, { code, message }] of refused) {
+        withhold(at, refusalOf(knownError(code, asker.apiVersion), message))
+      }
+      // The wait may have been long, and the producer may have lost a right since.
+      checkTransactionalId(request, asker)
+      for (const [at, { partition }] of appending.entries()) {
+        if (partition === undefined || may(asker, 'Topic:Write', partition.topic)) continue
+        withhold(at, refusalOf('TOPIC_AUTHORIZATION_FAILED'))
       }
       return append()
     })

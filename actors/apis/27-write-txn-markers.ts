@@ -12,7 +12,6 @@ import { demand, maySee } from '../authorizer/rights.ts'
 import type { BrokerHost } from '../broker/types.ts'
 import { OFFSETS_TOPIC } from '../group/types.ts'
 import { endMarker } from '../transaction/end-marker.ts'
-import { withdrawPermission } from '../transaction/first-batch.ts'
 import { handler } from './handler.ts'
 
 type Marker = Request<typeof WriteTxnMarkers>['markers'][number]
@@ -39,7 +38,6 @@ async function write(
   of: { topic: string; partition: number },
 ): Promise<ErrorName> {
   const { producerId, transactionResult: isCommit, transactionVersion } = marker
-  withdrawPermission(replicas.findByName(of), marker)
   const { error, baseOffset: markerOffset } = await replicas.append(
     of,
     endMarker(marker, clock.now()),

@@ -9,6 +9,7 @@
  */
 import { type ErrorName, KafkaError, refuse } from '../../transport/protocol/errors.ts'
 import { TxnOffsetCommit } from '../../transport/schemas/28-txn-offset-commit.ts'
+import { demand } from '../authorizer/rights.ts'
 import type { BrokerHost } from '../broker/types.ts'
 import { coordinatorError } from '../coordinator/log.ts'
 import { OFFSETS_TOPIC } from '../group/types.ts'
@@ -43,20 +44,25 @@ export const txnOffsetCommit = handler<typeof TxnOffsetCommit, BrokerHost>(
     const { apiVersion } = asker
     const byId = apiVersion >= TOPIC_IDS_SINCE
     const { transactionalId, groupId, producerId, producerEpoch, topics } = request
-    const checked = offsetsIn(host.image(), topics, { asker, byId })
-    const offsets = checked.filter((one) => typeof one !== 'string')
     const producer = { producerId, producerEpoch }
+    const check = () => offsetsIn(host.image(), topics, { asker, byId })
+    let checked = check()
     const commit = async (): Promise<ErrorName[]> => {
-      if (offsets.length === 0) return []
+      if (checked.every((one) => typeof one === 'string')) return []
       if (groupId === '') refuse('INVALID_GROUP_ID', 'a group has a name')
       const of = { topic: OFFSETS_TOPIC, partition: host.groups.partitionFor(groupId) }
       const partition = host.replicas.findByName(of)
-      const verifyOnly = apiVersion < ADDS_PARTITIONS_SINCE
-      if (partition !== undefined) {
-        await askForOne(host, { transactionalId, verifyOnly }, { partition, producer })
+      const permission = { transactionalId, verifyOnly: apiVersion < ADDS_PARTITIONS_SINCE }
+      const guard = partition && (await askForOne(host, permission, { partition, producer }))
+      if (guard?.mustAsk === true) {
+        // During the wait, the producer may have lost a right, and a topic may have been deleted.
+        demand(asker, 'TransactionalId:Write', transactionalId)
+        demand(asker, 'Group:Read', groupId)
+        checked = check()
       }
       return host.groups.commitInTransaction({
-        ...{ groupId, offsets, apiVersion, transaction: producer, retentionTimeMs: -1 },
+        ...{ groupId, apiVersion, transaction: producer, guard, retentionTimeMs: -1 },
+        offsets: checked.filter((one) => typeof one !== 'string'),
         memberId: request.memberId,
         groupInstanceId: request.groupInstanceId,
         generationId: request.generationIdOrMemberEpoch,
@@ -66,9 +72,10 @@ export const txnOffsetCommit = handler<typeof TxnOffsetCommit, BrokerHost>(
     const refused = (error: unknown): ErrorName[] => {
       if (!(error instanceof KafkaError)) throw error
       const known = knownError(error.code, apiVersion)
-      return offsets.map(() => known)
+      return checked.map(() => known)
     }
-    return offsetsAnswer(topics, errorsInOrder(checked, await commit().catch(refused)))
+    const errors = await commit().catch(refused)
+    return offsetsAnswer(topics, errorsInOrder(checked, errors))
   },
   ({ topics }, error) => offsetsAnswer(topics, () => error),
 )

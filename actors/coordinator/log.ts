@@ -12,7 +12,7 @@ import type { Compression } from '../../transport/records/batch.ts'
 import { encodeBatch } from '../../transport/records/records.ts'
 import { invariant } from '../invariant.ts'
 import type { Clock } from '../ports/clock.ts'
-import type { TopicPartition } from '../ports/log.ts'
+import type { TopicPartition, VerificationGuard } from '../ports/log.ts'
 import type { ReplicaManager } from '../replica/types.ts'
 
 /** How many writes may wait for the high watermark. Above this, clients are told to retry. */
@@ -24,6 +24,8 @@ export type Write = {
   records: KeyValue[]
   /** The transaction that the records belong to; absent: they count at once. */
   transaction?: { producerId: number; producerEpoch: number }
+  /** The log refuses the records if their transaction has ended since this was given. */
+  guard?: VerificationGuard | undefined
   /**
    * Applies the records to the state that requests are checked against. Called before anything
    * else.
@@ -143,6 +145,7 @@ export function coordinatorLog(of: TopicPartition, ports: Ports): CoordinatorLog
         requiredAcks: 1,
         timeoutMs: ports.timeoutMs(),
         origin: 'coordinator',
+        guard: write.guard,
       })
       invariant(!(appended instanceof Promise), 'an append with acks=1 is answered at once')
       if (appended.error !== 'NONE') {

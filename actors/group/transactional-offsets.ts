@@ -4,6 +4,7 @@
  */
 import { type ErrorName, refuse } from '../../transport/protocol/errors.ts'
 import type { EndedTransaction } from '../coordinator/shard.ts'
+import type { VerificationGuard } from '../ports/log.ts'
 import {
   type CommitRequest,
   ensureGroup,
@@ -20,6 +21,7 @@ import type { Shard } from './shard.ts'
 export type TransactionalCommit = CommitRequest & {
   apiVersion: number
   transaction: { producerId: number; producerEpoch: number }
+  guard?: VerificationGuard | undefined
 }
 
 /** @returns an error for each offset, in their order. @throws KafkaError if nothing was stored */
@@ -43,6 +45,7 @@ export function commitInTransaction(
     shard.log.write({
       records: entries.map(([key, value]) => offsetRecord(groupId, key, value)),
       transaction,
+      guard: request.guard,
       apply(logOffset) {
         const { producerId } = transaction
         for (const [key, value] of entries) {

@@ -92,6 +92,23 @@ export type LeaderAppend = {
   origin: 'client' | 'coordinator' | 'raft'
   /** For batches and markers of transactions: the transaction.version that the producer uses. */
   transactionVersion?: number | undefined
+  /** For a batch of a transaction: what `startVerification` gave. Absent if transactions are not verified. */
+  guard?: VerificationGuard | undefined
+}
+
+/** A batch that is about to be written in a transaction. */
+export type Verifying = {
+  producerId: number
+  producerEpoch: number
+  baseSequence: number
+  /** The producer uses transaction.version 2. */
+  raisesEpoch: boolean
+}
+
+/** Permits an append until a marker ends the transaction. The log knows it by its identity. */
+export type VerificationGuard = {
+  /** The log has no records of the transaction yet, so its coordinator must agree before the append. */
+  readonly mustAsk: boolean
 }
 
 export type FileOffset = { offset: number; timestamp: number; leaderEpoch: number }
@@ -257,8 +274,8 @@ export type Log = TopicPartition & {
    * or to one whose marker is not committed yet (T3).
    */
   lastStableOffset(highWatermark: number): number
-  /** Whether this producer has an open transaction with records here, which began in this epoch. */
-  isInTransaction(producerId: number, producerEpoch: number): boolean
+  /** Call it before the coordinator is asked, and hand the guard to `appendAsLeader` (KIP-890). */
+  startVerification(of: Verifying): VerificationGuard
   /** The aborted transactions with records in this range, by their first offsets (T2). */
   abortedTransactions(
     from: number,

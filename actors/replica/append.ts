@@ -6,7 +6,12 @@
  */
 import { type ErrorName, KafkaError } from '../../transport/protocol/errors.ts'
 import type { Clock } from '../ports/clock.ts'
-import { type Log, RecordValidationError, StorageError } from '../ports/log.ts'
+import {
+  type Log,
+  RecordValidationError,
+  StorageError,
+  type VerificationGuard,
+} from '../ports/log.ts'
 import type { Leading } from './leader.ts'
 import {
   type CommitWaiter,
@@ -19,7 +24,12 @@ import {
 import { pokeFollowers } from './poke.ts'
 import type { AppendOptions, AppendResult } from './types.ts'
 
-export type Appending = { partition: Partition | undefined; records: Buffer }
+export type Appending = {
+  partition: Partition | undefined
+  records: Buffer
+  /** For a batch of a transaction. */
+  guard?: VerificationGuard | undefined
+}
 
 type Ports = { clock: Clock; leading: Leading }
 
@@ -57,7 +67,7 @@ type Written = {
 const notWritten = (result: AppendResult): Written => ({ result, partition: undefined, end: -1 })
 
 export function createAppends({ clock, leading }: Ports) {
-  function write({ partition, records }: Appending, options: AppendOptions): Written {
+  function write({ partition, records, guard }: Appending, options: AppendOptions): Written {
     if (partition === undefined) return notWritten(refused('UNKNOWN_TOPIC_OR_PARTITION'))
     const { log, context, minIsr } = partition
     if (partition.role === 'offline' || log === undefined) {
@@ -77,6 +87,7 @@ export function createAppends({ clock, leading }: Ports) {
         nowMs: clock.now(),
         origin: options.origin,
         transactionVersion: options.transactionVersion,
+        guard: guard ?? options.guard,
       })
       const logStartOffset = log.startOffset()
       return {

@@ -1,7 +1,7 @@
 /** The partitions of a broker, as handlers and coordinators use them. */
 import type { ErrorName } from '../../transport/protocol/errors.ts'
 import type { Departure } from '../connection/departure.ts'
-import type { RecordError, TopicPartition } from '../ports/log.ts'
+import type { RecordError, TopicPartition, VerificationGuard } from '../ports/log.ts'
 
 /** The result of one partition's append. If acks=all timed out, the outcome is unknown. */
 export type AppendResult = {
@@ -20,6 +20,8 @@ export type AppendOptions = {
   origin: 'client' | 'coordinator'
   /** For batches and markers of transactions: the transaction.version that the producer uses. */
   transactionVersion?: number
+  /** For a single batch of a transaction. */
+  guard?: VerificationGuard | undefined
   /** The connection of the client that waits. */
   departure?: Departure | undefined
 }

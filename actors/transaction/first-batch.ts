@@ -1,57 +1,21 @@
 /**
  * Lets a producer write the first batch of a transaction to a partition only after the coordinator has agreed
  * (KIP-890). Later batches need no permission, because the log knows the transaction.
+ *
+ * Every batch takes a guard from its log before the wait. The log refuses the batch if a marker came meanwhile.
  */
-import { type Producer, raisesEpoch } from '../../machines/transaction-rules.ts'
+import type { Producer } from '../../machines/transaction-rules.ts'
 import { type ErrorName, KafkaError, refuse } from '../../transport/protocol/errors.ts'
-import { isTransactional, producerEpoch, producerId } from '../../transport/records/batch.ts'
+import {
+  baseSequence,
+  isTransactional,
+  producerEpoch,
+  producerId,
+} from '../../transport/records/batch.ts'
+import type { VerificationGuard } from '../ports/log.ts'
 import type { Appending } from '../replica/append.ts'
 import type { Partition } from '../replica/partition.ts'
 import { type Joiner, joinTransaction } from './join.ts'
-
-/**
- * Exists while a producer waits for its permission. A marker that is written meanwhile ends the transaction, so
- * the permission comes too late.
- */
-type Guard = { producerEpoch: number; isWithdrawn: boolean }
-/** By producer id. */
-const waiting = new WeakMap<Partition, Map<number, Set<Guard>>>()
-
-export type Ended = Producer & {
-  /** The transaction.version of the producer. */
-  transactionVersion: number
-}
-
-/**
- * A marker of this producer is being written. From version 2 on, the marker has the epoch in which the next
- * transaction begins, and the first batch of that transaction may be waiting already.
- */
-export function withdrawPermission(partition: Partition | undefined, ended: Ended): void {
-  const { producerId: id, producerEpoch, transactionVersion } = ended
-  const last = raisesEpoch(transactionVersion) ? producerEpoch - 1 : producerEpoch
-  for (const guard of (partition && waiting.get(partition)?.get(id)) ?? []) {
-    if (guard.producerEpoch <= last) guard.isWithdrawn = true
-  }
-}
-
-/** @returns a function that ends the wait and tells whether a marker came meanwhile */
-function beginWaiting(partition: Partition, { producerId: id, producerEpoch }: Producer) {
-  const producers = waiting.get(partition) ?? new Map<number, Set<Guard>>()
-  waiting.set(partition, producers)
-  const guards = producers.get(id) ?? new Set()
-  producers.set(id, guards)
-  const guard = { producerEpoch, isWithdrawn: false }
-  guards.add(guard)
-  return (): boolean => {
-    guards.delete(guard)
-    if (guards.size === 0) producers.delete(id)
-    return guard.isWithdrawn
-  }
-}
-
-/** A transaction of an older epoch is over, but its marker may not be here yet. The next one has to wait for it. */
-const isOpen = ({ log }: Partition, { producerId: id, producerEpoch: epoch }: Producer): boolean =>
-  log?.isInTransaction(id, epoch) === true
 
 const producerOf = (records: Buffer): Producer => ({
   producerId: producerId(records, 0),
@@ -65,35 +29,23 @@ export type Permission = {
 }
 
 /** Up to Produce v11 and TxnOffsetCommit v4, a broker can be configured not to ask. */
-const mustAsk = ({ config }: Joiner, { verifyOnly }: Permission): boolean =>
+const isVerified = ({ config }: Joiner, { verifyOnly }: Permission): boolean =>
   !verifyOnly || config.bool('transaction.partition.verification.enable')
 
-type Asked = { index: number; partition: Partition }
+/** A follower takes a guard, too: it may lead when the next batch comes, and must know of this one then. */
+const guardOf = (
+  { log }: Partition,
+  { verifyOnly }: Permission,
+  producer: Producer,
+  baseSequence: number,
+) => log?.startVerification({ ...producer, baseSequence, raisesEpoch: !verifyOnly })
 
-/** Asks for all partitions together. */
-async function ask(
-  host: Joiner,
-  permission: Permission,
-  { producer, asked }: { producer: Producer; asked: Asked[] },
-): Promise<[number, KafkaError][]> {
-  const partitions = asked.map(({ partition }) => partition)
-  const ends = partitions.map((partition) => beginWaiting(partition, producer))
-  let refusals: (KafkaError | undefined)[] = []
-  let isLate: boolean[] = []
-  try {
-    refusals = await joinTransaction(host, { ...permission, producer, partitions })
-  } finally {
-    isLate = ends.map((end) => end())
-  }
-  return asked.flatMap(({ index, partition }, at): [number, KafkaError][] => {
-    const refusal = refusals[at]
-    if (refusal !== undefined) return [[index, refusal]]
-    return isLate[at] && !isOpen(partition, producer) ? [[index, tooLate()]] : []
-  })
-}
-
-const tooLate = () =>
-  new KafkaError('INVALID_TXN_STATE', 'the transaction ended before its first batch came')
+/** The partition must be refused even if this broker leads it after the wait, since nobody has asked for it. */
+const notLed = ({ role, topic, partition }: Partition): KafkaError =>
+  new KafkaError(
+    role === 'offline' ? 'KAFKA_STORAGE_ERROR' : 'NOT_LEADER_OR_FOLLOWER',
+    `this broker does not lead ${topic}-${partition}`,
+  )
 
 /** Older producers give up after these errors, but repeat their batch after NOT_ENOUGH_REPLICAS. */
 const ofCoordinator: ReadonlySet<ErrorName> = new Set([
@@ -105,8 +57,25 @@ const ofCoordinator: ReadonlySet<ErrorName> = new Set([
 const toProducer = (refusal: KafkaError): KafkaError =>
   ofCoordinator.has(refusal.code) ? new KafkaError('NOT_ENOUGH_REPLICAS', refusal.message) : refusal
 
+/** The transactional batches, by their index. @throws KafkaError if they are those of several producers */
+function transactionalIn(appending: readonly Appending[]) {
+  let producer: Producer | undefined
+  const batches: { index: number; batch: Appending; partition: Partition }[] = []
+  for (const [index, batch] of appending.entries()) {
+    const { partition, records } = batch
+    if (partition === undefined || records.length === 0 || !isTransactional(records, 0)) continue
+    const own = producerOf(records)
+    producer ??= own
+    if (own.producerId !== producer.producerId || own.producerEpoch !== producer.producerEpoch) {
+      refuse('INVALID_PRODUCER_ID_MAPPING', 'a transaction has the batches of one producer')
+    }
+    batches.push({ index, batch, partition })
+  }
+  return { producer, batches }
+}
+
 /**
- * Asks for all batches that begin a transaction in their partition.
+ * Gives each transactional batch its guard, and asks for those that begin a transaction in their partition.
  *
  * @returns undefined if there is none; otherwise why batches are refused, by their index
  * @throws KafkaError if the batches are those of several producers
@@ -116,36 +85,48 @@ export function permissions(
   permission: Permission,
   appending: readonly Appending[],
 ): Promise<Map<number, KafkaError>> | undefined {
-  let producer: Producer | undefined
-  const asked: Asked[] = []
-  for (const [index, { partition, records }] of appending.entries()) {
-    if (partition === undefined || records.length === 0 || !isTransactional(records, 0)) continue
-    const own = producerOf(records)
-    producer ??= own
-    if (own.producerId !== producer.producerId || own.producerEpoch !== producer.producerEpoch) {
-      refuse('INVALID_PRODUCER_ID_MAPPING', 'a transaction has the batches of one producer')
-    }
-    if (!isOpen(partition, own)) asked.push({ index, partition })
+  const { producer, batches } = transactionalIn(appending)
+  if (producer === undefined || !isVerified(host, permission)) return undefined
+  for (const { batch, partition } of batches) {
+    batch.guard = guardOf(partition, permission, producer, baseSequence(batch.records, 0))
   }
-  if (producer === undefined || asked.length === 0 || !mustAsk(host, permission)) return undefined
-  return ask(host, permission, { producer, asked }).then(
-    (refusals) => new Map(refusals.map(([index, refusal]) => [index, toProducer(refusal)])),
-  )
+  const isLed = ({ partition }: (typeof batches)[number]) => partition.role === 'leader'
+  const asked = batches.filter((each) => isLed(each) && each.batch.guard?.mustAsk === true)
+  if (asked.length === 0) return undefined
+  const refused = new Map<number, KafkaError>()
+  for (const each of batches) if (!isLed(each)) refused.set(each.index, notLed(each.partition))
+  const partitions = asked.map(({ partition }) => partition)
+  return joinTransaction(host, { ...permission, producer, partitions }).then((refusals) => {
+    for (const [at, { index }] of asked.entries()) {
+      const refusal = refusals[at]
+      if (refusal !== undefined) refused.set(index, toProducer(refusal))
+    }
+    return refused
+  })
 }
 
 /**
  * Asks for records that are not in a batch yet, such as the offsets of a group.
  *
+ * @returns the guard for their append
  * @throws KafkaError if the producer must not write to the partition
  */
 export async function askForOne(
   host: Joiner,
   permission: Permission,
   { partition, producer }: { partition: Partition; producer: Producer },
-): Promise<void> {
-  if (isOpen(partition, producer) || !mustAsk(host, permission)) return
-  const asked = [{ index: 0, partition }]
-  for (const [, refusal] of await ask(host, permission, { producer, asked })) throw refusal
+): Promise<VerificationGuard | undefined> {
+  if (partition.role !== 'leader') throw notLed(partition)
+  if (!isVerified(host, permission)) return undefined
+  const guard = guardOf(partition, permission, producer, 0)
+  if (guard?.mustAsk !== true) return guard
+  const [refusal] = await joinTransaction(host, {
+    ...permission,
+    producer,
+    partitions: [partition],
+  })
+  if (refusal !== undefined) throw refusal
+  return guard
 }
 
 /** Produce and TxnOffsetCommit know some errors by other names. */

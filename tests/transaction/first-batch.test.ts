@@ -3,7 +3,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { layeredConfig } from '../../actors/config/layered-config.ts'
 import type { Partition } from '../../actors/replica/partition.ts'
-import { permissions, withdrawPermission } from '../../actors/transaction/first-batch.ts'
+import { permissions } from '../../actors/transaction/first-batch.ts'
 import type { Joiner } from '../../actors/transaction/join.ts'
 import type { Request } from '../../transport/protocol/api.ts'
 import { type ErrorName, errorCodes } from '../../transport/protocol/errors.ts'
@@ -13,8 +13,13 @@ import { fakeClock } from '../support/clock.ts'
 
 const producer = { producerId: 7, producerEpoch: 4 }
 const records = batchOf(['a'], { ...producer, baseSequence: 0, isTransactional: true })
-const partitionOf = (partition: number) =>
-  ({ topic: 'orders', partition, log: { isInTransaction: () => false } }) as unknown as Partition
+const partitionOf = (partition: number, role = 'leader') =>
+  ({
+    topic: 'orders',
+    partition,
+    role,
+    log: { startVerification: () => ({ mustAsk: true }) },
+  }) as unknown as Partition
 
 type Asked = Request<typeof AddPartitionsToTxn>
 
@@ -99,34 +104,15 @@ test('without a coordinator, producers get an error that they retry', async () =
   }
 })
 
-test('a marker that comes before the permission ends the transaction, unless it is that of the last one', async () => {
-  // The epoch of the marker, and the transaction.version of the producer.
-  const cases: [number, number, ErrorName[]][] = [
-    [4, 2, []],
-    [5, 2, ['INVALID_TXN_STATE']],
-    [4, 0, ['INVALID_TXN_STATE']],
-  ]
-  for (const [producerEpoch, transactionVersion, expected] of cases) {
-    let agree = (_: ErrorName) => {}
-    const { host, clock } = leader(
-      () =>
-        new Promise((resolve) => {
-          agree = resolve
-        }),
-    )
-    const partition = partitionOf(0)
-    const appending = [{ partition, records }]
-    const permission = { transactionalId: 't', verifyOnly: transactionVersion < 2 }
-    const asking = permissions(host, permission, appending)
-    await clock.advance(1)
-    withdrawPermission(partition, { ...producer, producerEpoch, transactionVersion })
-    agree('NONE')
-    assert.equal(
-      (await errorsOf(asking)).map(([, code]) => code),
-      expected,
-      `epoch ${producerEpoch}, version ${transactionVersion}`,
-    )
-  }
+test('a partition that was not led during the verification is refused', async () => {
+  const { host, asked } = leader(() => 'NONE')
+  const appending = [partitionOf(0), partitionOf(1, 'follower')].map((partition) => ({
+    partition,
+    records,
+  }))
+  const asking = permissions(host, { transactionalId: 't', verifyOnly: true }, appending)
+  assert.equal(await errorsOf(asking), [[1, 'NOT_LEADER_OR_FOLLOWER']])
+  assert.equal(asked[0]!.transactions[0]!.topics, [{ name: 'orders', partitions: [0] }])
 })
 
 test.run()

@@ -20,6 +20,7 @@ import {
   timestampType,
 } from '../../../transport/records/batch.ts'
 import { checkMarker, checkProducer, findDuplicate } from '../producers/state.ts'
+import { checkGuard, checkLowestSequence } from '../producers/verification.ts'
 import { appendToSegment } from '../segment/segment.ts'
 import { recompress } from '../validation/recompress.ts'
 import {
@@ -70,7 +71,11 @@ function checkProducers(log: LogState, records: Buffer, how: LeaderAppend): Appe
       }
     }
     if (isControl(records, at)) checkMarker(log.producers, records, at, how.transactionVersion ?? 0)
-    else checkProducer(log.producers, records, at, how)
+    else {
+      if (how.guard !== undefined) checkGuard(log, records, at, how.guard)
+      checkProducer(log.producers, records, at, how)
+      if (how.guard !== undefined && how.origin === 'client') checkLowestSequence(log, records, at)
+    }
   }
   return undefined
 }

@@ -219,6 +219,7 @@ function blankLog(origin: LogOrigin): LogState {
     producers: new Map(),
     producerChanges: [],
     transactions: undefined,
+    verifications: undefined,
     tail: emptyTail(),
     cursors: [],
     namesChanged: false,

@@ -12,6 +12,7 @@ import { clean } from '../cleaner/cleaner.ts'
 import { abortCleaning } from '../cleaner/cleaning.ts'
 import { syncProducerSnapshot } from '../producers/snapshot.ts'
 import { expireProducers, type ProducerEntry } from '../producers/state.ts'
+import { expireVerifications, startVerification } from '../producers/verification.ts'
 import { appendAsFollower, appendAsLeader, flushIfDue } from './append.ts'
 import { flush } from './flush.ts'
 import { assignEpoch, endOffsetFor, epochAt, latestEpoch } from './leader-epochs.ts'
@@ -116,6 +117,7 @@ const methods: Omit<Log, 'topic' | 'partition' | 'topicId' | 'directoryId'> & Th
   expireProducers(nowMs) {
     const { producers, config } = here(this)
     expireProducers(producers, nowMs, config.producerIdExpirationMs)
+    expireVerifications(this.state, nowMs, config.producerIdExpirationMs)
   },
   roll() {
     roll(here(this), this.state.shared.clock.now())
@@ -129,10 +131,8 @@ const methods: Omit<Log, 'topic' | 'partition' | 'topicId' | 'directoryId'> & Th
   lastStableOffset(highWatermark) {
     return lastStableOffset(this.state, highWatermark)
   },
-  isInTransaction(producerId, producerEpoch) {
-    const { transactions, producers } = this.state
-    if (transactions?.open.has(producerId) !== true) return false
-    return producers.get(producerId)?.epoch === producerEpoch
+  startVerification(of) {
+    return startVerification(here(this), of, this.state.shared.clock.now())
   },
   abortedTransactions(from, to) {
     return abortedTransactions(here(this), from, to)

@@ -12,6 +12,7 @@ import type { Deletions } from '../files/deletions.ts'
 import type { OpenFiles } from '../files/open-files.ts'
 import type { SyncQueue } from '../files/sync-queue.ts'
 import type { ProducerChange, Producers } from '../producers/state.ts'
+import type { Verifications } from '../producers/verification.ts'
 import type { Segment } from '../segment/segment.ts'
 import type { LeaderEpochs } from './leader-epochs.ts'
 import type { LogTail, TailCache } from './tail-cache.ts'
@@ -90,6 +91,8 @@ export type LogState = TopicPartition & {
   producerChanges: ProducerChange[]
   /** Undefined if no transaction is open, and none has ended lately. */
   transactions: Transactions | undefined
+  /** Undefined if no first batch of a transaction is awaited. */
+  verifications: Verifications | undefined
   tail: LogTail
   cursors: Cursor[]
   /** Names in the log's folder, or the name of the folder, may not be durable yet. */

@@ -12,6 +12,7 @@ import {
 } from '../../../transport/records/batch.ts'
 import { clearEntries } from '../files/entry-file.ts'
 import { type CompletedTransaction, type Producers, updateProducers } from '../producers/state.ts'
+import { endVerifications } from '../producers/verification.ts'
 import { type AbortedTransaction, abortedFrom } from '../segment/aborted-index.ts'
 import { noteAborted, type Segment } from '../segment/segment.ts'
 import { walkBatches } from '../segment/walk.ts'
@@ -78,6 +79,7 @@ export function rebuildAborted(
 export function noteBatch(log: LogState, b: Buffer, at: number, segment: Segment | undefined) {
   const completed = updateProducers(log.producers, log.producerChanges, b, at)
   if (!isTransactional(b, at)) return
+  endVerifications(log, b, at)
   const id = producerId(b, at)
   log.transactions ??= { open: new Map(), ended: [] }
   const { open, ended } = log.transactions

@@ -98,6 +98,7 @@ function restartAt(log: LogState, endOffset: number, startOffset: number) {
   log.producers = new Map()
   log.producerChanges = []
   log.transactions = undefined
+  log.verifications = undefined
   dropProducerSnapshots(log, () => true)
   log.startOffset = startOffset
   log.endOffset = endOffset

@@ -188,7 +188,7 @@ export function fakeDisk(clock: FakeClock, directoryId: string): FakeDisk {
     cleanable: () => undefined,
     clean: async () => undefined,
     lastStableOffset: (highWatermark) => highWatermark,
-    isInTransaction: () => false,
+    startVerification: () => ({ mustAsk: true }),
     abortedTransactions: () => [],
     producers: () => [],
   }
