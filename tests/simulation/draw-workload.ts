@@ -13,7 +13,6 @@ import {
   RECREATED,
   type Timed,
   type TopicSpec,
-  type TransactorSpec,
 } from './script.ts'
 
 /** The optional parts. Every seed also has idempotent producers with acks=all, and a consumer. */
@@ -219,39 +218,5 @@ export function drawMembers({ groups, faultyMs, random }: MemberDraw): Timed<Act
       return { at, do: what, group, member: `${group}-${random.below(4)}` }
     })
     return [start, ...rest]
-  })
-}
-
-type TransactionDraw = {
-  transactors: readonly TransactorSpec[]
-  partitions: number
-  faultyMs: number
-  random: SeededRandom
-}
-
-/** Now and then, a process is replaced or dies, or is so slow that its transaction times out. */
-export function drawTransactions({
-  transactors,
-  partitions,
-  faultyMs,
-  random,
-}: TransactionDraw): Timed<Action>[] {
-  const all = Array.from({ length: partitions }, (_, partition) => partition)
-  return transactors.flatMap(({ name: producer }) => {
-    const meanMs = random.between(100, 600)
-    return [...times({ faultyMs, meanMs, random })].map((at): Timed<Action> => {
-      if (random.chance(0.03)) return { at, do: 'replaceTransactor', producer }
-      if (random.chance(0.03)) return { at, do: 'killTransactor', producer }
-      return {
-        at,
-        do: 'transact',
-        producer,
-        partitions: someOf(all, 1 + random.below(partitions), random),
-        batches: Array.from({ length: 1 + random.below(2) }, () => 1 + random.below(3)),
-        hasOffset: random.chance(0.4),
-        end: random.pick(['commit', 'commit', 'commit', 'commit', 'abort', 'abort', 'none']),
-        holdMs: random.chance(0.05) ? round(random.between(3_000, 8_000)) : 0,
-      }
-    })
   })
 }

@@ -8,6 +8,7 @@ import { withAuthorizer } from './acls.ts'
 import { cleanupFor } from './cleanup.ts'
 import { drawFaults, type FaultName, faultNames } from './draw-faults.ts'
 import { drawNats, drawShape, type ShapeOptions } from './draw-shape.ts'
+import { drawTransactions } from './draw-transactions.ts'
 import {
   consumerGroups,
   consumerTimes,
@@ -21,21 +22,11 @@ import {
   drawParts,
   drawRecreated,
   drawSends,
-  drawTransactions,
   type Parts,
   RECREATOR,
 } from './draw-workload.ts'
 import { type SeededRandom, seededRandom } from './random.ts'
-import {
-  type Action,
-  type GroupSpec,
-  LEDGER,
-  type ProducerSpec,
-  type Script,
-  type Timed,
-  type TopicSpec,
-  type TransactorSpec,
-} from './script.ts'
+import type { Action, GroupSpec, ProducerSpec, Script, Timed, TopicSpec } from './script.ts'
 import { shareConfig, workers } from './share-group.ts'
 import { streamsConfig } from './streams-groups.ts'
 import type { MessageFault } from './ways.ts'
@@ -94,15 +85,15 @@ export function drawScript(options: DrawOptions): Script {
   const balances = random.fork('balances')
   if (parts.has('compaction') && balances.chance(0.5)) topics.push(drawBalances(balances))
   const transacting = random.fork('transactions')
-  const transactors: TransactorSpec[] = []
-  if (parts.has('transactions')) {
-    topics.push({ name: LEDGER, partitions: 1 + transacting.below(3), configs: {} })
-    const level = random.fork('transaction.version').pick([2, 2, 2, 1, 0])
-    if (level < 2) shape.features = [`transaction.version=${level}`]
-    // Brokers refuse the new protocol at level 0.
-    transactors.push({ name: 'teller-0', protocol: level === 0 ? 'classic' : 'raising' })
-    transactors.push({ name: 'teller-1', protocol: 'classic' })
-  }
+  const ledger = parts.has('transactions')
+    ? drawTransactions({
+        shape,
+        faultyMs,
+        isMixGiven: options.mix !== undefined,
+        random: transacting,
+      })
+    : undefined
+  if (ledger !== undefined) topics.push(ledger.topic)
   if (parts.has('loose')) {
     producers.push({ name: 'loose-1', acks: 1, inFlightMax: 1 + workload.below(5) })
     producers.push({ name: 'loose-0', acks: 0, inFlightMax: 1 })
@@ -152,12 +143,7 @@ export function drawScript(options: DrawOptions): Script {
           random: random.fork('deletions'),
         })
       : []),
-    ...drawTransactions({
-      transactors,
-      partitions: topics.find(({ name }) => name === LEDGER)?.partitions ?? 0,
-      faultyMs,
-      random: transacting,
-    }),
+    ...(ledger?.actions ?? []),
     ...drawMembers({ groups, faultyMs, random: random.fork('groups') }),
     ...drawMembers({ groups: hasShares ? [workers] : [], faultyMs, random: random.fork('shares') }),
     ...faultNames.flatMap((name) =>
@@ -165,7 +151,7 @@ export function drawScript(options: DrawOptions): Script {
         shape,
         topics,
         faultyMs,
-        meanMs: meanMs[name],
+        meanMs: ledger?.without.includes(name) ? undefined : meanMs[name],
         random: faults.fork(name),
       }),
     ),
@@ -184,7 +170,7 @@ export function drawScript(options: DrawOptions): Script {
       topics,
       producers,
       groups,
-      ...(transactors.length > 0 && { transactors }),
+      ...(ledger && { transactors: ledger.transactors }),
       ...(hasShares && { shareGroup: workers }),
       ...nearest,
       ...(hasStreams && { streamsGroups }),

@@ -5,7 +5,8 @@
 import { keyOfValue } from './cleanup.ts'
 import type { PartitionOf } from './logs.ts'
 import type { Send } from './partition-checker.ts'
-import { createTransactionalProducer, type Part } from './transactional-producer.ts'
+import { BALANCES } from './script.ts'
+import { createTransactionalProducer } from './transactional-producer.ts'
 import type { World } from './world.ts'
 
 export type KeyedTransactor = {
@@ -16,7 +17,7 @@ export type KeyedTransactor = {
 }
 
 const transactionalId = 'bookkeeper'
-const padding = 'x'.repeat(400)
+const padding = `-${'x'.repeat(400)}`
 
 export function startKeyedTransactor(
   partitions: readonly PartitionOf[],
@@ -28,6 +29,7 @@ export function startKeyedTransactor(
     transactionalId,
     protocol: 'classic',
     transactionTimeoutMs: 5_000,
+    topic: BALANCES,
     keyOf: keyOfValue,
   } as const
   let producer = createTransactionalProducer(client, options)
@@ -38,23 +40,23 @@ export function startKeyedTransactor(
   async function transact(number: number): Promise<void> {
     const place = random.pick(partitions)
     const name = `${transactionalId}.${number}`
-    const batches = Array.from({ length: 1 + random.below(6) }, (_, batch) =>
-      Array.from(
-        { length: 1 + random.below(3) },
-        (_, index) => `${name}-${batch}.${index}-${padding}`,
-      ),
-    )
-    const parts: Part[] = [{ topic: place.topic, partition: place.partition, batches }]
+    const rounds = Array.from({ length: 1 + random.below(6) }, () => ({
+      partitions: [place.partition],
+      batches: [1 + random.below(3)],
+      offsets: [],
+    }))
     const stored: [Send, number][] = []
     const end = random.chance(0.7) ? 'commit' : 'abort'
+    const holdMs = random.between(0, 500)
     await producer.perform(
-      { parts, offset: undefined, end, holdMs: random.between(0, 500) },
+      { name, padding, topic: place, group: '', firstOffset: 0, rounds, end, holdMs },
       {
         sending: (_, values) => (baseOffset) => {
           const send = { ...place, producer: name, order: order++, values: [...values] }
           if (baseOffset !== undefined) stored.push([send, baseOffset])
         },
-        committingOffset() {},
+        flown() {},
+        committingOffset: () => () => {},
         ending() {},
         refused() {},
         ended(outcome) {

@@ -1,6 +1,7 @@
 /** A transactional producer that scenarios lead by the hand. Each request is repeated until it is answered for good. */
 import { errorCodes, errorName, isRetriable } from '../../transport/protocol/errors.ts'
 import { type Client, NoAnswerError } from './client.ts'
+import type { SimNode } from './cluster.ts'
 import { findCoordinatorOf } from './locator.ts'
 import type { Stage } from './stage.ts'
 import {
@@ -78,7 +79,7 @@ export async function startTransactor(
       sequences.set(partition, baseSequence + 1)
       if (protocol === 'classic') {
         const { error } = await insist(async () => ({
-          error: await ask.addPartition(await coordinator(), producer, topic, partition),
+          error: await ask.addPartitions(await coordinator(), producer, topic, [partition]),
         }))
         if (error !== errorCodes.NONE) return error
       }
@@ -101,4 +102,32 @@ export async function startTransactor(
       return error
     },
   }
+}
+
+/**
+ * Creates a topic whose partitions have one leader, and adds them to the transaction. The leader is not the
+ * coordinator, so its verifications cross the network.
+ */
+export async function ledByAnother(
+  stage: Stage,
+  { ask, self, coordinator }: LoneTransactor,
+  name: string,
+  count: number,
+): Promise<SimNode> {
+  const at = await stage.within(patienceMs, 'there is a coordinator', coordinator())
+  const { nodes } = stage.cluster
+  const leader = nodes.find(({ address }) => address !== at)!
+  const replicas = [leader, ...nodes.filter((node) => node !== leader)].map(({ id }) => id)
+  const partitions = Array.from({ length: count }, (_, index) => index)
+  const created = stage.createTopic(
+    name,
+    count,
+    partitions.map(() => replicas),
+  )
+  await stage.within(patienceMs, 'the topic exists', created)
+  await stage.pass(1_000)
+  const adding = ask.addPartitions(at, self(), name, partitions)
+  const error = await stage.within(patienceMs, 'the partitions are added', adding)
+  stage.require(error === errorCodes.NONE, 'the partitions are added', { error })
+  return leader
 }

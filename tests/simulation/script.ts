@@ -116,12 +116,25 @@ export type GroupOperation = {
   group: string
   member: string
 }
-export type TransactionPlan = {
+/** Requests of a transaction that are in flight together. */
+export type TransactionRound = {
   partitions: number[]
   /** The number of records in each batch, for each of the partitions. */
   batches: number[]
-  /** The transaction also commits an offset. */
-  hasOffset: boolean
+  /** The round also commits an offset for these partitions. */
+  offsets: number[]
+}
+export type TransactionPlan = {
+  /** Each round begins when the one before is acknowledged. */
+  rounds: TransactionRound[]
+  /** EndTxn is sent this long after the last of several rounds has begun; if negative, before it. */
+  overtakeMs?: number
+  /** The first batches of an epoch are sent this long after AddPartitionsToTxn, without its answer. */
+  eagerMs?: number
+  /** A copy of EndTxn arrives this long after the end. */
+  repeatMs?: number
+  /** Before its end, the transaction also adds this topic, and an offset for it. */
+  touches?: string
   /** `none`: the producer dies before it ends the transaction. */
   end: 'commit' | 'abort' | 'none'
   /** The producer waits for this time before it ends the transaction. */
@@ -162,8 +175,13 @@ export type ProducerSpec = {
   /** The producer raises its epoch after this many records. If absent, never. */
   epochEvery?: number
 }
-/** `name` is the transactional id. */
-export type TransactorSpec = { name: string; protocol: TransactionProtocol }
+export type TransactorSpec = {
+  /** The transactional id, and the group whose offsets it commits. */
+  name: string
+  protocol: TransactionProtocol
+  /** Each process takes a new transactional id, so no partition knows its producer. */
+  changesId?: boolean
+}
 export type GroupSpec = {
   id: string
   topic: string

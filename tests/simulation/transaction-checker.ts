@@ -1,14 +1,15 @@
 /**
  * Compares what transactional producers were told with what `read_committed` consumers and groups see, and at the
- * end with the logs: T1, T2, T4, T6, T8.
+ * end with the logs: T1, T2, T4, T6, T8, T10.
  */
 import { partitionOf } from '../../actors/coordinator/partition.ts'
 import { OFFSETS_TOPIC } from '../../actors/group/types.ts'
+import { errorCodes } from '../../transport/protocol/errors.ts'
 import { records } from '../../transport/records/records.ts'
 import type { SimCluster } from './cluster.ts'
 import type { Entry, Logs, PartitionOf } from './logs.ts'
 import type { ProducerName } from './transaction-requests.ts'
-import type { TransactionOutcome } from './transactional-producer.ts'
+import type { TransactionEvents, TransactionOutcome } from './transactional-producer.ts'
 import { must } from './violation.ts'
 
 type Known = {
@@ -18,15 +19,18 @@ type Known = {
   /** The producer has asked for the commit, so it may happen at any time. */
   isCommitAsked: boolean
   outcome: TransactionOutcome
-  /** The number that it commits as the offset of its group. */
-  offset: number | undefined
+  /** What it has sent as the offsets of its group, in order. */
+  offsets: { partitions: number[]; offset: number }[]
+  /** By partition: after the commit, the group has this offset or a higher one. */
+  least: Map<number, number>
   /** The address of that group's coordinator when the producer learned the outcome. */
   coordinator?: string | undefined
 }
 
 /** One transaction, as its producer knows it. */
 export type Tracked = {
-  committingOffset(offset: number): void
+  flown: TransactionEvents['flown']
+  committingOffset: TransactionEvents['committingOffset']
   ending(isCommit: boolean): void
   ended(outcome: TransactionOutcome): void
 }
@@ -38,8 +42,8 @@ export type TransactionChecker = {
   took(transactionalId: string, producer: ProducerName): void
   /** A `read_committed` consumer got this record. */
   read(partition: PartitionOf, offset: number, value: string): void
-  /** A client asks at this address for the offset that this id committed. @returns a function for the answer */
-  fetchingOffset(transactionalId: string, at: string): (offset: number) => void
+  /** A client asks at this address for the offsets that this id committed. @returns a function for the answer */
+  fetchingOffsets(transactionalId: string, at: string): (partition: number, offset: number) => void
   /** The transactions that have no marker in the log of a leader. */
   open(): object[]
   /** All transactions are over, and everything was read. */
@@ -50,6 +54,25 @@ type Read = { offset: number; value: string }
 
 const keyOf = ({ topicId, partition }: PartitionOf) => `${topicId}-${partition}`
 const nameIn = (value: string) => value.slice(0, value.lastIndexOf('-'))
+
+/** A leader gives these errors before the append, after it has seen the sequence number of the batch. */
+const unverified: ReadonlySet<number | undefined> = new Set([
+  errorCodes.NOT_ENOUGH_REPLICAS,
+  errorCodes.CONCURRENT_TRANSACTIONS,
+  errorCodes.INVALID_TXN_STATE,
+  errorCodes.TRANSACTION_ABORTABLE,
+])
+
+/** A retry of the refused batch would be out of order for ever. */
+function checkFlight(name: string, partition: number, errors: (number | undefined)[]): void {
+  const refused = errors.findIndex((error) => unverified.has(error))
+  must(
+    refused < 0 || !errors.includes(errorCodes.NONE, refused),
+    'T10',
+    'no batch is stored ahead of an earlier one that its leader has refused',
+    () => ({ name, partition, errors }),
+  )
+}
 
 export function checkTransactions(cluster: SimCluster, logs: Logs): TransactionChecker {
   const transactions = new Map<string, Known>()
@@ -138,13 +161,20 @@ export function checkTransactions(cluster: SimCluster, logs: Logs): TransactionC
         producer,
         isCommitAsked: false,
         outcome: 'unknown',
-        offset: undefined,
+        offsets: [],
+        least: new Map(),
       }
       transactions.set(name, known)
       if (isFenced(known)) known.outcome = 'aborted'
       return {
-        committingOffset(offset) {
-          known.offset = offset
+        flown: (partition, errors) => checkFlight(name, partition, errors),
+        committingOffset(partitions, offset) {
+          known.offsets.push({ partitions, offset })
+          return (hasStray) => {
+            // A late copy of an earlier request may replace this offset.
+            const least = hasStray ? known.offsets[0]!.offset : offset
+            for (const partition of partitions) known.least.set(partition, least)
+          }
         },
         ending(isCommit) {
           known.isCommitAsked = isCommit
@@ -184,15 +214,18 @@ export function checkTransactions(cluster: SimCluster, logs: Logs): TransactionC
         () => ({ partition, offset, value, known }),
       )
     },
-    fetchingOffset(transactionalId, at) {
+    fetchingOffsets(transactionalId, at) {
       // As in Kafka, a former coordinator answers until it learns of its successor. It misses later commits.
       const isCurrent = coordinatorOf(transactionalId) === at
       const committed = of(transactionalId).filter(
         ({ outcome, coordinator }) => outcome === 'committed' && (isCurrent || coordinator === at),
       )
-      const least = committed.reduce((most, { offset = -1 }) => Math.max(most, offset), -1)
-      return (offset) => {
-        const known = of(transactionalId).find((each) => each.offset === offset)
+      const leasts = committed.map(({ least }) => new Map(least))
+      return (partition, offset) => {
+        const least = Math.max(-1, ...leasts.map((each) => each.get(partition) ?? -1))
+        const known = of(transactionalId).find(({ offsets }) =>
+          offsets.some((each) => each.offset === offset && each.partitions.includes(partition)),
+        )
         const isVisible =
           offset === -1 || (known?.isCommitAsked === true && known.outcome !== 'aborted')
         must(
@@ -200,6 +233,7 @@ export function checkTransactions(cluster: SimCluster, logs: Logs): TransactionC
           'T8',
           'the offsets of a transaction count from its commit on',
           () => ({
+            partition,
             offset,
             least,
             known,

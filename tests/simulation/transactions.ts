@@ -2,8 +2,9 @@
  * The transactional producers of a simulated cluster, and the consumers that read only what they committed. Each
  * transactional id has one process at a time, or several if one replaces another that still runs.
  */
-import { NoAnswerError } from './client.ts'
+import { type Client, NoAnswerError } from './client.ts'
 import { createConsumer } from './consumer.ts'
+import { roundsMax } from './draw-transactions.ts'
 import { groupRequests } from './group-requests.ts'
 import type { PartitionOf } from './logs.ts'
 import type { TransactionPlan as Plan, TransactionOperation, TransactorSpec } from './script.ts'
@@ -19,7 +20,7 @@ import type { World } from './world.ts'
 export type Transactions = {
   begin(partitions: readonly PartitionOf[]): void
   perform(operation: TransactionOperation): void
-  /** Commits one more transaction with each id. */
+  /** Commits one more transaction with each id, and waits until its offsets are stable. */
   probe(): { missing(): string[] }
   /** Every transaction is over, and all records are read. */
   areOver(): boolean
@@ -28,7 +29,12 @@ export type Transactions = {
   stop(): void
 }
 
-type Process = { producer: TransactionalProducer; ready: Promise<void>; isBusy: boolean }
+type Process = {
+  id: string
+  producer: TransactionalProducer
+  ready: Promise<void>
+  isBusy: boolean
+}
 
 type Transactor = TransactorSpec & {
   processes: Process[]
@@ -38,6 +44,7 @@ type Transactor = TransactorSpec & {
 const transactionTimeoutMs = 5_000
 const offsetsEveryMs = 700
 const retryMs = 200
+const lossRate = 0.05
 
 export function createTransactions(
   specs: readonly TransactorSpec[],
@@ -76,27 +83,30 @@ export function createTransactions(
   /** Starts a process, which fences the others with the same transactional id. */
   function start(transactor: Transactor): Process {
     const { name, protocol, processes } = transactor
+    const id = transactor.changesId === true ? `${name}/${processes.length}` : name
     const producer = createTransactionalProducer(client(`${name}/${processes.length}`), {
-      transactionalId: name,
+      transactionalId: id,
       protocol,
       transactionTimeoutMs,
+      topic,
+      lossRate,
     })
     const ready = producer.init().then((isReady) => {
       if (!isReady) return
-      trace.note('transactional producer ready', { transactionalId: name, ...producer.name() })
-      guarded(() => transactions.took(name, producer.name()))
+      trace.note('transactional producer ready', { transactionalId: id, ...producer.name() })
+      guarded(() => transactions.took(id, producer.name()))
     })
-    const process: Process = { producer, ready, isBusy: false }
+    const process: Process = { id, producer, ready, isBusy: false }
     processes.push(process)
     return process
   }
 
-  function eventsOf(transactor: Transactor, name: string, producer: TransactionalProducer) {
+  function eventsOf({ id, producer }: Process, name: string) {
     const self = producer.name()
-    const tracked = transactions.began(name, transactor.name, self)
+    const tracked = transactions.began(name, id, self)
     let result: TransactionOutcome = 'unknown'
     const events: TransactionEvents = {
-      sending({ partition }, values) {
+      sending(partition, values) {
         const { topicId } = partitions[partition]!
         const send = {
           producer: name,
@@ -111,7 +121,8 @@ export function createTransactions(
           else guarded(() => checker.partitions.acked(send, baseOffset))
         }
       },
-      committingOffset: ({ offset }) => tracked.committingOffset(offset),
+      flown: (partition, errors) => guarded(() => tracked.flown(partition, errors)),
+      committingOffset: tracked.committingOffset,
       ending: tracked.ending,
       refused: (request, error) => trace.note('transaction refused', { name, request, error }),
       ended(outcome) {
@@ -132,47 +143,38 @@ export function createTransactions(
     const { producer } = process
     const number = transactor.transactions++
     const name = `${transactor.name}.${number}`
-    const { events, outcome } = eventsOf(transactor, name, producer)
-    if (producer.isUsable()) await producer.perform(planned(transactor, number, operation), events)
+    const { events, outcome } = eventsOf(process, name)
+    const planned: PlannedTransaction = {
+      ...{ ...operation, name, group: transactor.name, firstOffset: number * roundsMax },
+      topic: { topic, topicId: partitions[0]!.topicId },
+    }
+    if (producer.isUsable()) await producer.perform(planned, events)
     process.isBusy = false
     return outcome()
   }
 
-  function planned(
-    { name: id }: Transactor,
-    number: number,
-    { partitions: wanted, batches, hasOffset, end, holdMs }: Plan,
-  ): PlannedTransaction {
-    const valuesOf = (partition: number) =>
-      batches.map((count, batch) =>
-        Array.from(
-          { length: count },
-          (_, index) => `${id}.${number}-${partition}.${batch}.${index}`,
-        ),
-      )
-    return {
-      parts: wanted.map((partition) => ({ topic, partition, batches: valuesOf(partition) })),
-      offset: hasOffset ? { group: id, topic, partition: 0, offset: number } : undefined,
-      end,
-      holdMs,
+  /** Asks for the offsets that the transactions of an id have committed. @returns whether all are stable */
+  async function look(own: Client, { name }: Transactor): Promise<boolean> {
+    const ask = groupRequests(own)
+    const all = partitions.map(({ partition }) => partition)
+    try {
+      const at = await ask.find(name)
+      if (at === undefined) return false
+      const answered = transactions.fetchingOffsets(name, at)
+      const { offsets } = await ask.offsets(at, name, topic, all)
+      for (const [partition, offset] of offsets) guarded(() => answered(partition, offset))
+      return offsets.size === all.length
+    } catch (why) {
+      if (!(why instanceof NoAnswerError)) throw why
+      return false
     }
   }
 
-  /** Asks for the offsets that the transactions of an id have committed. */
-  async function watchOffsets({ name }: Transactor): Promise<void> {
-    const own = client(`offsets of ${name}`)
-    const ask = groupRequests(own)
+  async function watchOffsets(transactor: Transactor): Promise<void> {
+    const own = client(`offsets of ${transactor.name}`)
     while (!isStopped) {
       await own.sleep(offsetsEveryMs)
-      try {
-        const at = await ask.find(name)
-        if (at === undefined) continue
-        const answered = transactions.fetchingOffset(name, at)
-        const offset = (await ask.offsets(at, name, topic, [0])).offsets.get(0)
-        if (offset !== undefined) guarded(() => answered(offset))
-      } catch (why) {
-        if (!(why instanceof NoAnswerError)) throw why
-      }
+      await look(own, transactor)
     }
   }
 
@@ -181,7 +183,9 @@ export function createTransactions(
       partitions = all
       if (transactors.length === 0) return
       for (const partition of partitions) consumer.read(partition)
-      for (const transactor of transactors) watchOffsets(transactor).catch(fail)
+      for (const transactor of transactors) {
+        if (transactor.changesId !== true) watchOffsets(transactor).catch(fail)
+      }
     },
     perform(operation) {
       const transactor = transactors.find(({ name }) => name === operation.producer)
@@ -193,17 +197,16 @@ export function createTransactions(
     probe() {
       const missing = new Set(transactors.map(({ name }) => name))
       const all = partitions.map(({ partition }) => partition)
-      const plan: Plan = {
-        partitions: all,
-        batches: [1],
-        hasOffset: true,
-        end: 'commit',
-        holdMs: 0,
-      }
       for (const transactor of transactors) {
+        const offsets = transactor.changesId === true ? [] : all
+        const rounds = [{ partitions: all, batches: [1], offsets }]
+        const plan: Plan = { rounds, end: 'commit', holdMs: 0 }
         const own = client(`probe of ${transactor.name}`)
         const insist = async () => {
           while (!isStopped && (await transact(transactor, plan)) !== 'committed') {
+            await own.sleep(retryMs)
+          }
+          while (!isStopped && offsets.length > 0 && !(await look(own, transactor))) {
             await own.sleep(retryMs)
           }
           missing.delete(transactor.name)
@@ -213,6 +216,7 @@ export function createTransactions(
       return { missing: () => [...missing] }
     },
     areOver: () =>
+      transactors.every(({ processes }) => processes.every(({ isBusy }) => !isBusy)) &&
       transactions.open().length === 0 &&
       partitions.every((partition) => {
         const leader = cluster

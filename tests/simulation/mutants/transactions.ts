@@ -1,10 +1,52 @@
 /** Mutants of transactions: in the coordinator, in the logs of partitions, and in the offsets of groups. */
 import { calm, instead, type Mutant, type MutantRun, settled } from './mutant.ts'
 
-/** Two transactional producers, whose processes die or are replaced now and then. */
+/** Transactional producers, whose processes die or are replaced now and then. */
 const tellers: MutantRun = { ...settled, faultyMs: 20_000, mix: calm, workload: ['transactions'] }
 
+const verification = 'runtime/storage/producers/verification.ts'
+
+/** A mutant that seeds must find, and that its scenario must find, too. */
+const inBoth = (mutant: Omit<Mutant, 'run'>, scenario: string): Mutant[] => [
+  { ...mutant, run: tellers },
+  { ...mutant, name: `${mutant.name} (scenario)`, rules: ['scenario'], run: { scenario } },
+]
+
 export const transactionMutants: Mutant[] = [
+  ...inBoth(
+    {
+      name: 'a transaction that was open before a wait counts as open after it',
+      rules: ['T1', 'T2', 'T6'],
+      patches: [
+        instead(
+          verification,
+          'checkGuard',
+          '(log, b, at, guard) => guard.mustAsk && original(log, b, at, guard)',
+        ),
+      ],
+    },
+    'produce-races-with-abort',
+  ),
+  ...inBoth(
+    {
+      name: 'a batch overtakes an earlier one that could not be verified',
+      rules: ['T10'],
+      patches: [instead(verification, 'checkLowestSequence', '() => {}')],
+    },
+    'first-batch-not-verified',
+  ),
+  {
+    name: 'a repeated marker ends the offsets that follow it',
+    rules: ['scenario'],
+    patches: [
+      instead(
+        'actors/group/transactional-offsets.ts',
+        'endTransaction',
+        '(shard, of) => original(shard, { ...of, markerOffset: undefined })',
+      ),
+    ],
+    run: { scenario: 'repeated-marker-before-offsets' },
+  },
   {
     name: 'a partition accepts the marker of an old coordinator',
     rules: ['T5', 'scenario'],
@@ -112,12 +154,9 @@ export const transactionMutants: Mutant[] = [
     rules: ['T1', 'scenario'],
     patches: [
       instead(
-        'actors/transaction/first-batch.ts',
+        verification,
         'isOpen',
-        `({ log }, { producerId }) =>
-          log?.producers().some(
-            (each) => each.producerId === producerId && each.currentTxnFirstOffset !== undefined,
-          ) === true`,
+        '(producers, id) => producers.get(id)?.currentTxnFirstOffset !== undefined',
       ),
     ],
     run: { scenario: 'next-transaction-before-the-marker' },

@@ -21,9 +21,9 @@ export const scenario: Scenario = {
 
     async function commit(offset: number) {
       const tracked = transactions.began(`${id}.${offset}`, id, transactor.self())
-      const of = { group: id, topic: 'first', partition: 0, offset }
-      const send = () => transactor.ask.commitOffset(coordinator().address, transactor.self(), of)
-      tracked.committingOffset(offset)
+      const of = { group: id, topic: 'first', partitions: [0], offset }
+      const send = () => transactor.ask.commitOffsets(coordinator().address, transactor.self(), of)
+      tracked.committingOffset([0], offset)(false)
       while ((await send().catch(unanswered)) !== 0) await client.sleep(100)
       tracked.ending(true)
       stage.require((await transactor.end(true)) === 0, 'the transaction commits')
@@ -33,11 +33,11 @@ export const scenario: Scenario = {
     }
 
     async function offsetAt(address: string) {
-      const answered = transactions.fetchingOffset(id, address)
+      const answered = transactions.fetchingOffsets(id, address)
       const asking = ask.offsets(address, id, 'first', [0])
       const offset =
         (await stage.within(10_000, 'offsets are fetched', asking)).offsets.get(0) ?? -1
-      answered(offset)
+      answered(0, offset)
       return offset
     }
 

@@ -31,16 +31,19 @@ export const scenario: Scenario = {
       transactionalId: 'long',
       protocol: 'raising',
       transactionTimeoutMs: 60_000,
+      topic: 'spanned',
       keyOf: () => 'key',
     })
     await stage.within(30_000, 'the producer gets its epoch', producer.init())
-    const batches = Array.from({ length: 8 }, (_, number) => [padded('spanned', number)])
-    const parts = [{ topic: 'spanned', partition: 0, batches }]
+    const rounds = Array.from({ length: 8 }, () => ({ partitions: [0], batches: [1], offsets: [] }))
+    const topic = { topic: 'spanned', topicId: cluster.newestImage()!.topicByName('spanned')!.id }
+    const values = { name: 'long', padding: padded('spanned', 0), topic }
     const committed = producer.perform(
-      { parts, offset: undefined, end: 'commit', holdMs: 0 },
+      { ...values, group: '', firstOffset: 0, rounds, end: 'commit', holdMs: 0 },
       {
         sending: () => () => {},
-        committingOffset() {},
+        flown() {},
+        committingOffset: () => () => {},
         ending() {},
         refused() {},
         ended: (outcome) => stage.require(outcome === 'committed', 'the transaction is committed'),
