@@ -7,7 +7,7 @@ import type { Link } from '../transport/links/link.ts'
 import { memoryNetwork } from '../transport/links/memory.ts'
 import { dialTcp } from './client/dial.ts'
 import { backgroundClock, isFaked, systemClock } from './clock.ts'
-import { claimFolder } from './cluster-folder.ts'
+import { claimFolder, electSurvivors } from './cluster-folder.ts'
 import { hostMember, type Member } from './cluster-member.ts'
 import { anyPort, type ClusterOptions, configOf, layout, namesFolders } from './cluster-options.ts'
 import type { Cluster } from './cluster-type.ts'
@@ -101,16 +101,16 @@ async function start(given: ClusterOptions): Promise<Cluster> {
   })
   try {
     const configs = parts.map((part) => configOf(part, folder, options))
-    for (const warning of new Set(configs.flatMap(({ warnings }) => warnings))) {
-      // Without a log, the user would not learn that a configuration is misspelt.
-      if (options.log === undefined) process.emitWarning(warning)
-      else log.warn({}, warning)
-    }
+    // Without a log, the user would not learn that a configuration is misspelt.
+    const warn = (text: string) =>
+      options.log === undefined ? process.emitWarning(text) : log.warn({}, text)
+    for (const warning of new Set(configs.flatMap(({ warnings }) => warnings))) warn(warning)
     const [first] = configs
     if (first !== undefined && isSecured(first)) {
       login = (await import('./kit/security/own-login.ts')).ownLoginTo(first)
     }
-    claimFolder(folder, { brokers: options.brokers ?? 3, controllers: options.controllers ?? 0 })
+    const { brokers = 3, controllers = 0 } = options
+    const hasLostFolder = claimFolder(folder, { brokers, controllers }, warn)
     const format = () =>
       formatNodes(
         configs,
@@ -136,6 +136,7 @@ async function start(given: ClusterOptions): Promise<Cluster> {
       Promise.all(members.map((member) => member.ready(options.brokers ?? 3))),
       failed,
     )
+    if (hasLostFolder) await electSurvivors(kit.client())
     if (acls.length > 0) await addAcls(kit, acls)
     await secured?.addUsers(kit)
     await createTopics(kit.client(), options.topics ?? {}, kit.until)
@@ -266,7 +267,11 @@ async function within(ms: number, done: Promise<unknown>, failed: Promise<Error>
   const late = new Promise<never>((_, reject) => {
     timer = systemClock.setTimeout(() => {
       const why = `the cluster was not ready within ${ms / 1_000} s`
-      reject(new UserError(`${why}; if the machine was busy, start the cluster again`))
+      reject(
+        new UserError(
+          `${why}; its log tells why (the option log, or --log-level info). If the machine was busy, start it again`,
+        ),
+      )
     }, ms)
   })
   const broken = failed.then((why) => {

@@ -33,7 +33,7 @@ export async function linkOf(
     const { nodeId } = self
     halt(
       new UserError(
-        `another process of cluster ${clusterId} runs as node ${nodeId}: give this one a node.id of its own`,
+        `another process of cluster ${clusterId} runs as node ${nodeId}: end that one, or give this one a node.id and newly formatted log.dirs of its own`,
       ),
     )
   }

@@ -78,8 +78,8 @@ const preVoteRetryMs = 10
 
 const damagedLog =
   'the metadata log lost records that were synced: this node does not vote until it has fetched ' +
-  'them from a leader (to accept the loss, remove recovery-point-offset-checkpoint from the folder ' +
-  'of the log)'
+  'them from a leader (only if no other controller has them, accept their loss: stop the node and ' +
+  'remove recovery-point-offset-checkpoint from __cluster_metadata-0)'
 
 const timingOf = (config: QuorumConfig): QuorumTiming => {
   const { electionTimeoutMs, fetchTimeoutMs, electionBackoffMaxMs } = config

@@ -24,7 +24,7 @@ function checkVotersNamed([node, ...others]: NodeConfig[], options: FormatComman
   if (node === undefined || others.length > 0 || named) return
   if (!node.roles.controller || node.staticVoters.length > 0) return
   throw new UserError(
-    'who votes? Give all property files at once, --standalone, --initial-controllers or --no-initial-controllers',
+    'who votes? For a new cluster, give all property files at once, --standalone or --initial-controllers. For one that has run, also after a lost disk, give --no-initial-controllers',
   )
 }
 
@@ -32,7 +32,7 @@ function checkVotersNamed([node, ...others]: NodeConfig[], options: FormatComman
 export async function format(options: FormatCommand): Promise<void> {
   if (options.clusterId === undefined && options.config.length === 1 && !options.standalone) {
     throw new UserError(
-      '--cluster-id is missing. All nodes need the same one; samsa random-uuid prints a new one',
+      '--cluster-id is missing. All nodes need the same one: take that in meta.properties of another node, or for a new cluster one from samsa random-uuid',
     )
   }
   const nodes = options.config.map((file) => nodeConfigOf(file))

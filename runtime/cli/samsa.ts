@@ -202,7 +202,11 @@ All nodes of a cluster at once, so that the voters need not be typed:
   $ samsa format -t "$(samsa random-uuid)" -c 1.properties -c 2.properties -c 3.properties
 
 One node after the other, as with Kafka's tool:
-  $ samsa format -t ID -c 1.properties -I 1@a:9093:DIR1,2@b:9093:DIR2,3@c:9093:DIR3`,
+  $ samsa format -t ID -c 1.properties -I 1@a:9093:DIR1,2@b:9093:DIR2,3@c:9093:DIR3
+
+A new disk or a further node, in a cluster that has run. Never repeat -I or -s there: the node could
+vote twice.
+  $ samsa format -t ID -c 1.properties --no-initial-controllers --ignore-formatted`,
   )
   .action((options) => running(false, async () => (await import('./format.ts')).format(options)))
 

@@ -47,10 +47,15 @@ async function quorumOf(client: Client): Promise<Quorum> {
             },
           ] as const
       const observers = log.observers.filter(({ replicaId }) => replicaId >= 0)
-      return new Map([
-        ...observers.map(entry('observer')),
-        ...log.currentVoters.map(entry('voter')),
-      ])
+      // A controller with a new disk observes, while its lost directory is still listed as a voter.
+      const voters = log.currentVoters.filter(
+        (voter) =>
+          !observers.some(
+            ({ replicaId, lastFetchTimestamp }) =>
+              replicaId === voter.replicaId && lastFetchTimestamp > voter.lastFetchTimestamp,
+          ),
+      )
+      return new Map([...observers.map(entry('observer')), ...voters.map(entry('voter'))])
     })
   } catch (why) {
     const isMissing =

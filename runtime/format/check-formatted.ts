@@ -15,10 +15,10 @@ import {
   addDirectoryId,
   checkOwner,
   type MetaProperties,
-  readMetaProperties,
 } from '../storage/files/meta-properties.ts'
 import { BOOTSTRAP_CHECKPOINT } from './checkpoints.ts'
 import { METADATA_PARTITION } from './format.ts'
+import { metaOf } from './lost-meta.ts'
 
 export type Formatting = {
   clusterId: string
@@ -33,6 +33,11 @@ export type Formatting = {
   bootstrapPath: string
 }
 
+/** With the options of a new cluster, a replaced disk would vote again or found a second cluster. */
+const FORMAT =
+  'mount its disk, or run samsa format --config FILE --cluster-id ID --ignore-formatted ' +
+  '--no-initial-controllers to join a cluster that has run. samsa format --help shows how to begin a new one'
+
 /** @throws UserError with one line that says what to do */
 export function checkFormatted(
   node: NodeConfig,
@@ -45,7 +50,7 @@ export function checkFormatted(
     const meta = readUnlessFailed(node, disk, path)
     if (meta === 'failed') continue
     if (meta === undefined) {
-      throw new UserError(`${path} is not formatted; run samsa format with this node's file first`)
+      throw new UserError(`${path} is not formatted; ${FORMAT}`)
     }
     checkOwner(path, meta, node.nodeId)
     clusterId ??= meta.clusterId
@@ -55,7 +60,9 @@ export function checkFormatted(
       )
     }
     if (meta.directoryId !== undefined && [...found.values()].includes(meta.directoryId)) {
-      throw new UserError(`${path} is a copy of another folder of log.dirs; remove it`)
+      throw new UserError(
+        `${path} is a copy of another folder of log.dirs; name only the one there that the node used last`,
+      )
     }
     found.set(path, meta.directoryId)
   }
@@ -78,14 +85,14 @@ export function checkFormatted(
 }
 
 function readUnlessFailed(
-  { metadataLogDir }: NodeConfig,
+  node: NodeConfig,
   disk: Disk,
   path: string,
 ): MetaProperties | 'failed' | undefined {
   try {
-    return readMetaProperties(disk, path)
+    return metaOf(disk, path, node)
   } catch (error) {
-    if (error instanceof UserError || path === metadataLogDir) throw error
+    if (error instanceof UserError || path === node.metadataLogDir) throw error
     return 'failed'
   }
 }

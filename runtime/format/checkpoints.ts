@@ -73,14 +73,22 @@ export function bootstrapOf(
   return isLogEmpty && !isInSnapshot ? readBootstrap(bootstrapPath, disk) : []
 }
 
-/** @throws KafkaError CORRUPT_MESSAGE or DecodeError if the file is damaged */
+const REPLACE_BOOTSTRAP =
+  'copy it from another node, or from an empty folder that samsa format has prepared with the same options'
+
+/** @throws UserError if the file is missing or damaged */
 export function readBootstrap(path: string, disk: Disk = nodeDisk): MetadataRecord[] {
   const bytes = disk.readFile(path)
-  if (bytes === undefined) throw new UserError(`${path} is missing; restore it or format anew`)
+  if (bytes === undefined) throw new UserError(`${path} is missing; ${REPLACE_BOOTSTRAP}`)
   const found: MetadataRecord[] = []
-  for (const at of batches(bytes)) {
-    if (isControl(bytes, at)) continue
-    for (const { value } of records(bytes, at)) if (value) found.push(decodeMetadataRecord(value))
+  try {
+    for (const at of batches(bytes)) {
+      if (isControl(bytes, at)) continue
+      for (const { value } of records(bytes, at)) if (value) found.push(decodeMetadataRecord(value))
+    }
+  } catch (cause) {
+    const why = cause instanceof Error ? cause.message : cause
+    throw new UserError(`${path} cannot be read (${why}); ${REPLACE_BOOTSTRAP}`, { cause })
   }
   return found
 }

@@ -13,15 +13,15 @@ import type { NodeConfig } from '../config/config.ts'
 import { nodeConfigOf } from '../config/node-file.ts'
 import { UserError } from '../config/user-error.ts'
 import { nodeDisk } from '../disk/node-disk.ts'
-import { readMetaProperties } from '../storage/files/meta-properties.ts'
 import { formatNodes } from './format.ts'
+import { metaOf } from './lost-meta.ts'
 
 const LOCK = '.samsa-format.lock'
 const retryMs = 50
 const retriesMax = 400
 
-const isFormatted = ({ logDirs, metadataLogDir }: NodeConfig): boolean =>
-  [...logDirs, metadataLogDir].every((path) => readMetaProperties(nodeDisk, path) !== undefined)
+const isFormatted = (node: NodeConfig): boolean =>
+  [...node.logDirs, node.metadataLogDir].every((path) => metaOf(nodeDisk, path, node) !== undefined)
 
 const unnamed = /^(|0\.0\.0\.0|::|localhost|127\..*|::1)$/i
 

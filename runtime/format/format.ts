@@ -146,16 +146,21 @@ function choiceOf(targets: Target[], options: FormatOptions): VoterChoice {
 }
 
 /**
- * The voters that one of these nodes knows, from its newest snapshot. Formatting also wrote a
- * snapshot, but the first retention removes that one.
+ * The voters in the newest snapshot of a metadata directory. Formatting also wrote a snapshot, but
+ * the first retention removes that one.
  */
+export function votersKnownIn(metadataLogDir: string): Voter[] {
+  const path = join(metadataLogDir, METADATA_PARTITION)
+  const newest = existsSync(path) ? listSnapshots(nodeDisk, path).at(-1) : undefined
+  return newest === undefined ? [] : readVoters(readFileSync(join(path, snapshotFileName(newest))))
+}
+
+/** The voters that one of these nodes knows. */
 function votersInForce(targets: Target[]): Voter[] {
-  for (const { node, directories, metadataDirectory } of targets) {
+  for (const { node, directories } of targets) {
     const formatted = directories.some(({ path, meta }) => path === node.metadataLogDir && meta)
-    if (!formatted || !existsSync(metadataDirectory)) continue
-    const newest = listSnapshots(nodeDisk, metadataDirectory).at(-1)
-    if (newest === undefined) continue
-    return readVoters(readFileSync(join(metadataDirectory, snapshotFileName(newest))))
+    const voters = formatted ? votersKnownIn(node.metadataLogDir) : []
+    if (voters.length > 0) return voters
   }
   return []
 }
@@ -177,7 +182,7 @@ function allControllers(targets: Target[], ids: DirectoryIds): Voter[] {
     )
   if (controllers.some(({ directories }) => directories.some(({ meta }) => meta))) {
     throw new UserError(
-      'some controllers are already formatted, without voters; format the others with --initial-controllers',
+      'some controllers are already formatted, without voters; format each of the others alone, with --no-initial-controllers if the cluster has run, otherwise with --initial-controllers',
     )
   }
   return controllers.map(({ node }) => voterOf(node, idOf(ids, node.metadataLogDir)))

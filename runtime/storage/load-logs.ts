@@ -78,7 +78,7 @@ function setUnnamedAside({ logger, random }: StoredLogs, place: Place, of: Topic
   const keptAs = renameFolder(place, of, asideName(of, random.uuid(), 'stray'))
   logger.warn(
     { directory: place.directory.path, log: partitionName(of), keptAs },
-    `folder of a partition set aside: its ${PARTITION_METADATA} names no topic id; to take it back, stop the node, copy that file from another partition of the topic and rename the folder`,
+    `folder of a partition set aside: its ${PARTITION_METADATA} names no topic id; other replicas restore the partition. To read the records of this folder, create a topic with one replica on this node, stop the node, and copy the .log files into the folder of that topic`,
   )
 }
 

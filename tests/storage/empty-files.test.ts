@@ -43,7 +43,7 @@ for (const name of checkpoints) {
   })
 }
 
-test('with an empty partition.metadata, a log is set aside, and a warning says how to take it back', async () => {
+test('with an empty partition.metadata, a log is set aside, and a warning says how to read it', async () => {
   const { logger, warnings } = listener()
   await withStorage(
     async ({ start, stop, folder }) => {
@@ -55,7 +55,7 @@ test('with an empty partition.metadata, a log is set aside, and a warning says h
     { logger },
   )
   assert.is(warnings.length, 1)
-  assert.match(warnings[0]!, 'copy that file from another partition')
+  assert.match(warnings[0]!, 'copy the .log files')
 })
 
 test.run()

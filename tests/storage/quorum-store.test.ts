@@ -53,7 +53,7 @@ test('a vote survives a crash, and is written in Kafka’s format', async () => 
     assert.throws(
       () => again.readState(),
       (error: unknown) =>
-        error instanceof UserError && /quorum-state is damaged.*restore it/.test(error.message),
+        error instanceof UserError && /quorum-state is damaged.*do not restore/.test(error.message),
     )
     again.abandon()
   })

@@ -15,6 +15,10 @@ export const META_PROPERTIES = 'meta.properties'
 export const META_DRAFT = 'meta.properties.draft'
 const VERSION = '1'
 
+/** The file never changes, so a copy of any age is right. */
+export const RESTORE_META =
+  'restore it from a backup, or write it anew with the lines version=1, cluster.id, node.id and directory.id'
+
 export type MetaProperties = {
   clusterId: string
   nodeId: number
@@ -35,7 +39,7 @@ export function readMetaProperties(
     return parseMetaProperties(disk, joinPath(directory, name))
   } catch (error) {
     if (!(error instanceof MalformedFileError)) throw error
-    throw new UserError(`${error.message}; restore it, or remove the folder and format it again`)
+    throw new UserError(`${error.message}; ${RESTORE_META}`)
   }
 }
 

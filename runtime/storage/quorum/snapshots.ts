@@ -16,8 +16,9 @@ import { closedFile, type OpenFiles } from '../files/open-files.ts'
 import { isWhole } from '../segment/read-batches.ts'
 import { walkBatches } from '../segment/walk.ts'
 
-/** The advice in errors about a missing or damaged file of the metadata log. */
-export const RESTORE_OR_FORMAT = 'restore it, or remove the folder and format it again'
+/** A snapshot holds only committed records, so that of any node will do. */
+const otherSnapshot = (offset: number): string =>
+  `the oldest .checkpoint file of offset ${offset} or later from the same folder of another node or of a backup, under its own name`
 
 const COMPLETE = /^(\d{20})-(\d{10})\.checkpoint$/
 const PART = '.part'
@@ -80,11 +81,11 @@ export function setDamagedAside(
   const needed = damaged.find(isNeeded)
   if (needed !== undefined) {
     const file = joinPath(directory, snapshotFileName(needed))
-    throw new UserError(`${file} is damaged; ${RESTORE_OR_FORMAT}`)
+    throw new UserError(`${file} is damaged; replace it with ${otherSnapshot(logStartOffset)}`)
   }
   if (logStartOffset > 0 && all.every(({ offset }) => offset < logStartOffset)) {
     throw new UserError(
-      `${directory} begins at offset ${logStartOffset}, and no snapshot contains the records before it; ${RESTORE_OR_FORMAT}`,
+      `${directory} begins at offset ${logStartOffset}, and no snapshot contains the records before it; add ${otherSnapshot(logStartOffset)}`,
     )
   }
   for (const id of damaged) {

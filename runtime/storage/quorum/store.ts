@@ -32,13 +32,13 @@ import { advanceStartOffset } from '../log/retention.ts'
 import { firstSegment, promisedOffset } from '../log/state.ts'
 import { truncateFullyAndStartAt } from '../log/truncate.ts'
 import { closeShared, createShared } from '../shared.ts'
+import { REWRITE_VOTE } from './lost-votes.ts'
 import { QUORUM_STATE, readQuorumState, writeQuorumState } from './quorum-state.ts'
 import {
   createSnapshot,
   dropParts,
   listSnapshots,
   openSnapshot,
-  RESTORE_OR_FORMAT,
   setDamagedAside,
   snapshotFileName,
 } from './snapshots.ts'
@@ -150,11 +150,9 @@ export async function openQuorumStore(options: QuorumStoreOptions): Promise<Open
       if (found !== undefined || state.endOffset === 0) return found
     } catch (error) {
       if (!(error instanceof MalformedFileError)) throw error
-      throw new UserError(`${error.message}; ${RESTORE_OR_FORMAT}`)
+      throw new UserError(`${error.message}; ${REWRITE_VOTE}`)
     }
-    throw new UserError(
-      `${joinPath(path, QUORUM_STATE)} is missing beside a log; ${RESTORE_OR_FORMAT}`,
-    )
+    throw new UserError(`${joinPath(path, QUORUM_STATE)} is missing beside a log; ${REWRITE_VOTE}`)
   }
 
   return {

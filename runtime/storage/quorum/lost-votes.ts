@@ -1,0 +1,83 @@
+/**
+ * The safe way back for a node whose `quorum-state` is lost. It keeps its log and its directory id, and
+ * continues in an epoch in which it cannot have voted (R2).
+ *
+ * A candidate stores its epoch before it asks for votes, and a voter before it answers. So every vote
+ * that counted has left its epoch on another node. The node may also have stood for the next epoch
+ * without being heard. It is therefore safe two epochs above the highest one of all other nodes.
+ */
+import { type Disk, joinPath } from '../../disk/disk.ts'
+import { readEpochs } from '../files/checkpoints.ts'
+import { MalformedFileError } from '../files/small-files.ts'
+import { QUORUM_STATE, readQuorumState, writeQuorumState } from './quorum-state.ts'
+
+const EPOCHS_AHEAD = 2
+const METADATA_FOLDER = '__cluster_metadata-0'
+
+/** An old copy of the file would let the node vote again in the epochs since. */
+export const REWRITE_VOTE = `do not restore an old copy, but write {"leaderEpoch":N,"leaderId":-1,"votedId":-1,"data_version":1} into it, where N is ${EPOCHS_AHEAD} above the highest leaderEpoch in this file of all other controllers`
+
+/** Whether the metadata log in this log directory has records. */
+export function hasMetadataLog(disk: Disk, directory: string): boolean {
+  const path = joinPath(directory, METADATA_FOLDER)
+  if (disk.stat(path) === undefined) return false
+  return disk
+    .readdir(path)
+    .some((name) => name.endsWith('.log') && (disk.stat(joinPath(path, name))?.sizeBytes ?? 0) > 0)
+}
+
+function unlessDamaged<T>(read: () => T): T | 'damaged' {
+  try {
+    return read()
+  } catch (error) {
+    if (error instanceof MalformedFileError) return 'damaged'
+    throw error
+  }
+}
+
+/** @returns undefined if the node has lost its state; 0 if it has never had one */
+function storedEpoch(disk: Disk, directory: string): number | undefined {
+  const state = unlessDamaged(() => readQuorumState(disk, joinPath(directory, METADATA_FOLDER)))
+  if (state === 'damaged') return undefined
+  return state?.leaderEpoch ?? (hasMetadataLog(disk, directory) ? undefined : 0)
+}
+
+/** If several nodes have lost their state, the logs still show each leader that has written. */
+function loggedEpoch(disk: Disk, directory: string): number | undefined {
+  const epochs = unlessDamaged(() => readEpochs(disk, joinPath(directory, METADATA_FOLDER)))
+  return epochs === 'damaged' ? undefined : epochs?.at(-1)?.epoch
+}
+
+/**
+ * Does nothing if a node runs, or if the highest epoch is not known. The start of the node then tells
+ * what to do.
+ *
+ * @param directories the metadata directories of all nodes of the cluster
+ * @returns the files that were written
+ */
+export function rewriteLostVotes(disk: Disk, directories: readonly string[]): string[] {
+  const isLost = (directory: string) => storedEpoch(disk, directory) === undefined
+  if (!directories.some(isLost)) return []
+  const locks = directories.map((directory) => disk.lock(joinPath(directory, '.lock')))
+  try {
+    if (locks.some((lock) => typeof lock === 'string')) return []
+    const lost = directories.filter(isLost)
+    const epochs = directories.map(
+      (directory) => storedEpoch(disk, directory) ?? loggedEpoch(disk, directory),
+    )
+    if (lost.length > 1 && epochs.includes(undefined)) return []
+    const leaderEpoch = Math.max(...epochs.map((epoch) => epoch ?? 0)) + EPOCHS_AHEAD
+    return lost.map((directory) => {
+      const path = joinPath(directory, METADATA_FOLDER)
+      writeQuorumState(disk, path, {
+        leaderEpoch,
+        leaderId: -1,
+        votedId: -1,
+        votedDirectoryId: null,
+      })
+      return joinPath(path, QUORUM_STATE)
+    })
+  } finally {
+    for (const lock of locks) if (typeof lock !== 'string') lock.release()
+  }
+}

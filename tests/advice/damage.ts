@@ -1,0 +1,76 @@
+/** Damage to the folder of a node, and the repair that its message advises. */
+import {
+  copyFileSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs'
+import { join } from 'node:path'
+import * as assert from 'uvu/assert'
+
+export const metadataOf = (folder: string, name = ''): string =>
+  join(folder, '__cluster_metadata-0', name)
+
+export const voteIn = (folder: string): { leaderEpoch: number } =>
+  JSON.parse(readFileSync(metadataOf(folder, 'quorum-state'), 'utf8'))
+
+const snapshotsIn = (folder: string): string[] =>
+  readdirSync(metadataOf(folder))
+    .filter((name) => name.endsWith('.checkpoint'))
+    .sort()
+
+function partsOf(message: string, advice: RegExp): string[] {
+  assert.match(message, advice)
+  return advice.exec(message) ?? []
+}
+
+export type Damage = {
+  cause(folder: string): void
+  /** Checks that the message advises the repair, and does it. */
+  follow(message: string, folder: string, others: string[]): void
+}
+
+export const lostVote: Damage = {
+  cause: (folder) => writeFileSync(metadataOf(folder, 'quorum-state'), '{"leaderId":'),
+  follow(message, folder, others) {
+    const advice = /write (\{.*\}) into it, where N is (\d) above the highest leaderEpoch/
+    const [, text, ahead] = partsOf(message, advice)
+    const epoch = Math.max(...others.map((other) => voteIn(other).leaderEpoch)) + Number(ahead)
+    writeFileSync(metadataOf(folder, 'quorum-state'), text!.replace('N', String(epoch)))
+  },
+}
+
+export const damagedSnapshot: Damage = {
+  cause: (folder) => truncateSync(metadataOf(folder, snapshotsIn(folder)[0]), 70),
+  follow(message, folder, [other = '']) {
+    const advice = /(\S+) is damaged; replace it with the oldest .checkpoint file of offset (\d+)/
+    const [, file, offset] = partsOf(message, advice)
+    rmSync(file!)
+    const name = snapshotsIn(other).find((each) => Number.parseInt(each, 10) >= Number(offset))
+    copyFileSync(metadataOf(other, name), metadataOf(folder, name))
+  },
+}
+
+export const damagedBootstrap: Damage = {
+  cause(folder) {
+    const path = join(folder, 'bootstrap.checkpoint')
+    const bytes = readFileSync(path)
+    writeFileSync(path, bytes.fill(0xff, 150, 200))
+  },
+  follow(message, folder, [other = '']) {
+    assert.match(message, /bootstrap.checkpoint cannot be read .*; copy it from another node/)
+    copyFileSync(join(other, 'bootstrap.checkpoint'), join(folder, 'bootstrap.checkpoint'))
+  },
+}
+
+export const lostMeta = (clusterId: string, nodeId: number): Damage => ({
+  cause: (folder) => rmSync(join(folder, 'meta.properties')),
+  follow(message, folder) {
+    assert.match(message, 'write it anew with the lines version=1, cluster.id, node.id and')
+    const [, id] = partsOf(message, /has registered its log.dirs with directory.id=(\S+)$/)
+    const text = `version=1\ncluster.id=${clusterId}\nnode.id=${nodeId}\ndirectory.id=${id}\n`
+    writeFileSync(join(folder, 'meta.properties'), text)
+  },
+})
