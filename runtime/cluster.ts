@@ -20,7 +20,7 @@ import { formatNodes } from './format/format.ts'
 import { holdingProcess, isWithinTest } from './hold.ts'
 import { brokersOf } from './kit/brokers.ts'
 import { checkedCluster } from './kit/checked.ts'
-import { controlsOf } from './kit/controls.ts'
+import { controlsOf, registerClient } from './kit/controls.ts'
 import { createKit, type Kit } from './kit/kit.ts'
 import { ownDial } from './kit/own-dial.ts'
 import { resetCluster } from './kit/reset.ts'
@@ -236,6 +236,7 @@ function clusterOf(assembled: Assembled): Cluster {
     close,
     [Symbol.asyncDispose]: close,
   }
+  registerClient(cluster, kit)
   return checkedCluster(cluster, growth.checkKnown)
 }
 

@@ -22,6 +22,8 @@ export type Reading = {
   isolation: Isolation
   /** As far as they are known already. */
   leaders?: Leaders
+  /** How much one fetch gets of a partition, but one batch at least. @default 1 MiB */
+  partitionBytes?: number
   /** Asked at least twice a second. */
   isStopped?: (() => boolean) | undefined
 }
@@ -43,12 +45,12 @@ async function fetchFrom(
   client: Client,
   node: number,
   asked: Asked[],
-  { topic, isolation }: Reading,
+  { topic, isolation, partitionBytes = PARTITION_BYTES }: Reading,
 ): Promise<Fetched> {
   const partitions = asked.map(({ partition, offset }) => ({
     partition,
     fetchOffset: offset,
-    partitionMaxBytes: PARTITION_BYTES,
+    partitionMaxBytes: partitionBytes,
   }))
   const body = {
     replicaId: -1,

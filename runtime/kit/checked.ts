@@ -12,7 +12,7 @@ import { type DiskFaults, diskOperations, slowFields } from './faulty-disk.ts'
 import { limitFields } from './limited.ts'
 import { delayFields, type NetworkFaults, peerGroups, peerList } from './network.ts'
 import { patienceFields } from './patience.ts'
-import { offset, produceFields, recordList, recordsFields } from './record-options.ts'
+import { firstOffset, offset, produceFields, recordList, recordsFields } from './record-options.ts'
 import { filterFields } from './requests.ts'
 import { ruleList } from './security/acl-rules.ts'
 import {
@@ -158,8 +158,7 @@ const ofCluster: Signatures<Omit<Cluster, 'close'>> = {
   deleteRecords: async(() => ({
     topic: topic(),
     partition: whole(),
-    // As in Kafka, -1 stands for the high watermark.
-    before: numeral(whole(-1, Number.MAX_SAFE_INTEGER)),
+    before: firstOffset(),
   })),
   moveLeader: async(() => ({ topic: topic(), partition: whole(), node: whole() })),
   moveCoordinator: async(() => ({ group: group(), node: whole() })),

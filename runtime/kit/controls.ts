@@ -1,9 +1,12 @@
 /** The methods of a cluster that use the test kit. */
+
 import { partitionOf } from '../../actors/coordinator/partition.ts'
 import { OFFSETS_TOPIC } from '../../actors/group/types.ts'
+import { present } from '../../actors/invariant.ts'
 import type { TopicView } from '../../actors/metadata/image.ts'
 import { refuse } from '../../transport/protocol/errors.ts'
 import { FindCoordinator } from '../../transport/schemas/10-find-coordinator.ts'
+import type { Client } from '../client/client.ts'
 import { produce } from '../client/produce.ts'
 import { records } from '../client/records.ts'
 import type { Cluster } from '../cluster-type.ts'
@@ -18,6 +21,7 @@ import { createTopics, deleteRecords, deleteTopics, moveLeader } from './topics.
 
 /** Later versions of FindCoordinator take a list of keys. */
 const SINGLE_KEY_UP_TO = 3
+const LAST_DATE_MS = Date.UTC(9999, 11, 31)
 
 type Controls = Pick<
   Cluster,
@@ -38,6 +42,16 @@ type Controls = Pick<
   | 'partition'
   | 'heal'
 >
+
+/** The control port reads records in pieces, which `records` does not offer. */
+const clients = new WeakMap<Cluster, () => Client>()
+
+export function clientOfCluster(cluster: Cluster): Client {
+  return present(clients.get(cluster), 'a cluster comes from startCluster')()
+}
+
+export const registerClient = (cluster: Cluster, kit: Kit): void =>
+  void clients.set(cluster, kit.client)
 
 export function controlsOf(kit: Kit): Controls {
   const { client, image, until, faults, requests, network, clock } = kit
@@ -82,7 +96,13 @@ export function controlsOf(kit: Kit): Controls {
     network,
     clock: {
       now: () => new Date(clock.steady.now()),
-      advance: async (by) => holdingProcess(clock.advance(millisecondsOf(by))),
+      async advance(by) {
+        const ms = millisecondsOf(by)
+        if (clock.steady.now() + ms > LAST_DATE_MS) {
+          throw new UserError(`clock.advance: ${by} leads beyond the year 9999; give less`)
+        }
+        await holdingProcess(clock.advance(ms))
+      },
     },
     partition: network.partition,
     heal: network.heal,

@@ -4,6 +4,7 @@ import * as v from 'valibot'
 import type { Content } from '../client/content.ts'
 import {
   date,
+  type Entries,
   either,
   list,
   named,
@@ -37,6 +38,9 @@ const content = (): Shape<Content> =>
 
 export const offset = (): Shape<number> => numeral(whole(0, Number.MAX_SAFE_INTEGER))
 
+/** Of the records that `deleteRecords` leaves. As in Kafka, -1 stands for the high watermark. */
+export const firstOffset = (): Shape<number> => numeral(whole(-1, Number.MAX_SAFE_INTEGER))
+
 /** KafkaJS takes null for "any partition". */
 const partition = (): Shape<number> => tolerating(whole(), v.null())
 
@@ -60,9 +64,9 @@ export const recordFields = () => ({
 })
 export type RecordToSend = OptionsOf<typeof recordFields>
 
-export const recordList = (): Shape<readonly RecordToSend[]> =>
+export const recordList = (fields: Entries = recordFields()): Shape<readonly RecordToSend[]> =>
   list(
-    options(recordFields(), {
+    options(fields, {
       what: 'field of records',
       expected: "a record, such as { key: 'a', value: '1' }",
     }),

@@ -2,18 +2,25 @@
  * `docs/control.md` lists all requests of the HTTP interface. After a change there, `REWRITE=1 npx tsx
  * tests/docs/control.test.ts` writes its tables.
  */
+
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import type { JsonSchema } from '@valibot/to-json-schema'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { Field, Route } from '../../runtime/kit/control/route.ts'
+import { schemaOf } from '../../runtime/kit/control/openapi.ts'
+import type { Route } from '../../runtime/kit/control/route.ts'
 import { routes } from '../../runtime/kit/control/routes.ts'
 
 const file = join(fileURLToPath(new URL('../..', import.meta.url)), 'docs/control.md')
 
+const fieldsOf = ({ properties = {} }: JsonSchema) =>
+  Object.entries(properties as Record<string, JsonSchema>)
+
 /** @example '**`by: "8 days"`**' */
-function shown([name, { example, isRequired }]: [string, Field]): string {
+function shown(name: string, { examples }: JsonSchema, isRequired = false): string {
+  const [example] = Array.isArray(examples) ? examples : []
   const code = example === undefined ? name : `${name}: ${spaced(JSON.stringify(example))}`
   return isRequired ? `**\`${code}\`**` : `\`${code}\``
 }
@@ -21,14 +28,17 @@ function shown([name, { example, isRequired }]: [string, Field]): string {
 const spaced = (json: string): string => json.replace(/(?<=[\]}"\d])([,:])(?=[[{"\d])/g, '$1 ')
 
 /** The page explains `timeoutMs` once for all. */
-function rowOf({ method, path, summary, query, body }: Route): string {
-  const fields = Object.entries({ ...query, ...body }).filter(([name]) => name !== 'timeoutMs')
-  return `| \`${method} ${path}\` | ${fields.map(shown).join(', ')} | ${summary} |`
+function rowOf({ method, path, summary, fields: { query, body } }: Route): string {
+  const schema = schemaOf({ ...query, ...body })
+  const fields = fieldsOf(schema)
+    .filter(([name]) => name !== 'timeoutMs')
+    .map(([name, field]) => shown(name, field, schema.required?.includes(name)))
+  return `| \`${method} ${path}\` | ${fields.join(', ')} | ${summary} |`
 }
 
 function fieldsOfFault(part: 'match' | 'effect'): string[] {
   const fault = routes.find(({ method, path }) => method === 'POST' && path === '/faults')
-  const fields = Object.entries(fault?.body?.[part]?.fields ?? {})
+  const fields = fieldsOf(Object(schemaOf(fault?.fields.body ?? {}).properties?.[part]))
   return fields.map(([name, { description }]) => `| \`${name}\` | ${description} |`)
 }
 

@@ -5,7 +5,7 @@ import type { Cluster } from '../../runtime/index.ts'
 import { startCluster } from '../../runtime/index.ts'
 import { routes } from '../../runtime/kit/control/routes.ts'
 import { type ControlServer, serveControl } from '../../runtime/kit/control/server.ts'
-import { kafkaOf, sendOne } from './support.ts'
+import { kafkaOf, sendOne, writeTransactions } from './support.ts'
 
 const test = suite('the test kit over HTTP')
 let cluster: Cluster
@@ -62,6 +62,34 @@ test('records are written and read, also those that are no text', async () => {
   assert.equal(found[0]?.['value'], '1')
   assert.deepEqual(found[0]?.['headers'], { source: 'test' })
   assert.equal(found[1]?.['valueBase64'], value)
+})
+
+test('a test asks for committed records, or for a part of them', async () => {
+  await writeTransactions(cluster, 'orders')
+  const values = async (query: string) => {
+    const { records } = await ok('GET', `/topics/orders/records?${query}`)
+    return (records as Answer[]).map(({ value }) => value)
+  }
+  assert.deepEqual(await values('from=beginning'), ['aborted', 'committed'])
+  assert.deepEqual(await values('isolation=read_committed'), ['committed'])
+  assert.deepEqual(await values('limit=1'), ['aborted'])
+  assert.deepEqual(await values('from=1'), ['committed'])
+  assert.deepEqual(await values('from=2000-01-01T00:00:00Z'), ['aborted', 'committed'])
+  assert.deepEqual(await values('from=2999-01-01T00:00:00Z'), [])
+})
+
+test('bytes that would be stored as other bytes are refused', async () => {
+  const { body } = await call('POST', '/topics/orders/records', {
+    records: [{}, { valueBase64: '%' }],
+  })
+  assert.match(String(body['message']), /records\[1\]: valueBase64: .*base64/)
+  const latin1 = Buffer.from('{"records":[{"value":"é"}]}', 'latin1')
+  const answer = await fetch(`${control.url}/topics/orders/records`, {
+    method: 'POST',
+    body: latin1,
+  })
+  assert.match(answer.statusText, /not UTF-8/)
+  assert.deepEqual(await cluster.records('orders'), [])
 })
 
 test('requests are found by client and node', async () => {
@@ -135,7 +163,7 @@ test('mistakes are explained', async () => {
   const texts = { peers: ['1', '2'], ms: 1 }
   assert.equal(await wrong('POST', '/network/delay', texts, /"1" is not the id of a node/), 400)
   const never = { by: true }
-  assert.equal(await wrong('POST', '/clock/advance', never, /true is no string or number/), 400)
+  assert.equal(await wrong('POST', '/clock/advance', never, /true is not a duration/), 400)
   assert.equal(await wrong('DELETE', '/topics/nothing', undefined, /UNKNOWN|not exist|host/i), 400)
 })
 

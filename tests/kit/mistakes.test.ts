@@ -1,7 +1,13 @@
 /** The errors that a test in plain JavaScript gets when it calls the kit in a wrong way. */
 import assert from 'node:assert/strict'
 import { suite } from 'uvu'
-import { type Cluster, type ClusterOptions, startCluster } from '../../runtime/index.ts'
+import {
+  type Cluster,
+  type ClusterOptions,
+  type FaultEffect,
+  type FaultMatch,
+  startCluster,
+} from '../../runtime/index.ts'
 
 const test = suite('mistakes of tests')
 let cluster: Cluster
@@ -59,6 +65,54 @@ test('the compiler finds mistakes, and so does the call', async () => {
   // @ts-expect-error not a number of weeks
   await assert.rejects(cluster.clock.advance('a week'), /a week is no duration/)
   await cluster.clock.advance('1 week')
+})
+
+test('options that would have no effect are refused', async () => {
+  const start = (options: ClusterOptions, why: RegExp) =>
+    assert.rejects(startCluster({ brokers: 1, ...options }), why)
+  const listeners = 'PLAINTEXT://127.0.0.1:0'
+  await start({ dataDir: 'never-made', ephemeral: true }, /nothing is kept there/)
+  await start({ ephemeral: false }, /name it as dataDir/)
+  await start({ ports: 19_092, config: { listeners } }, /leave one of them out/)
+  await start({ racks: ['a'], config: { 'broker.rack': 'b' } }, /leave one of them out/)
+  await start(
+    { security: 'SSL', config: { listeners } },
+    /none of the listeners in config uses SSL/,
+  )
+  await start({ seed: 0.5 }, /not a whole number/)
+  assert.throws(() => cluster.network.cut([1]), /name two at least/)
+  assert.throws(() => cluster.requests({ node: 9 }), /there is no node 9/)
+  await assert.rejects(cluster.until.leader('orders', 0, { not: 9 }), /there is no node 9/)
+  await assert.rejects(cluster.produce('orders', [{ value: new Map() }]), /JSON can hold/)
+  await assert.rejects(cluster.clock.advance('500000 weeks'), /beyond the year 9999/)
+})
+
+test('faults are refused that no request can meet, or that nobody would see', () => {
+  const refuses = (match: FaultMatch, effect: FaultEffect, why: RegExp) =>
+    assert.throws(() => cluster.fault(match, effect), why)
+  const hold = { hold: true }
+  refuses({ api: 'Produce', group: 'billing' }, hold, /requests of Produce by group/)
+  refuses({ api: [] }, hold, /name one at least/)
+  refuses({ node: 9 }, hold, /there is no node 9/)
+  refuses({ when: (async () => false) as never }, hold, /leave out `async`/)
+  refuses({}, { after: true }, /does nothing/)
+  refuses({}, { disconnect: 'before', error: 'CORRUPT_MESSAGE' }, /error has no effect/)
+  refuses({ api: 'SaslHandshake' }, { throttleMs: 1 }, /use delayMs/)
+  refuses({ api: 'Metadata' }, { answer: { controlerId: 1 } }, /did you mean controllerId\?/)
+  refuses({ api: 'Metadata' }, { answer: { brokers: [{ port: '1' }] } }, /brokers\[0\].port: "1"/)
+})
+
+test('values that other clients hand over keep working', async () => {
+  const kit = cluster as unknown as Any
+  const config = { 'cleanup.policy': ['compact', 'delete'], 'retention.ms': -1n }
+  const record = { key: 'a', timestamp: '1000', partition: null, offset: undefined }
+  await kit['createTopic']!('copied', { config, records: [record, record] })
+  await kit['deleteRecords']!('copied', 0, '1')
+  const found = await cluster.records('copied')
+  assert.deepEqual(
+    found.map(({ offset, timestamp }) => [offset, timestamp]),
+    [[1, 1_000]],
+  )
 })
 
 test.run()

@@ -1,136 +1,151 @@
 /** Topics, records and groups over HTTP. */
-import { asJson, fromJson } from '../../client/json.ts'
-import type { ProduceOptions, RecordToSend } from '../../client/produce.ts'
-import type { ApiName } from '../api-name.ts'
-import type { RequestFilter } from '../requests.ts'
-import type { TopicOptions } from '../topics.ts'
-import { clientOf, type Route, wholeOf } from './route.ts'
+import * as v from 'valibot'
+import { clientOfCluster } from '../controls.ts'
+import { firstOffset, produceFields, recordsFields } from '../record-options.ts'
+import { filterFields } from '../requests.ts'
+import { check, tolerating, whole } from '../shape.ts'
+import { topicFields } from '../topics.ts'
+import { limits, recordsBody } from './budget.ts'
+import { type Listing, slicesOf } from './listing.ts'
+import { askForLess, fromJsonRecords, jsonRecords, jsonRecordsOf } from './records.ts'
+import { about, aboutAll, atMost, clientIdField, clientOf, type Route, route } from './route.ts'
 
-const records = {
-  type: 'array',
-  description: 'What to write: key, value, headers, timestamp and partition, all of them optional',
-  example: [{ key: 'a', value: '1' }],
-} as const
+const node = about(whole(), 'The id of the node', 2)
 
-const sent = (given: unknown): RecordToSend[] => (Array.isArray(given) ? given : []).map(fromJson)
+const { records: _, replicas, ...ofTopic } = topicFields()
+const { from, ...ofReading } = recordsFields()
+
+const ISO_DATE = /^\d{4}-/
 
 export const dataRoutes: Route[] = [
-  {
+  route({
     method: 'POST',
     path: '/topics/{topic}',
     summary: 'Creates a topic, with the records that it begins with',
-    body: {
-      partitions: { type: 'integer', description: 'num.partitions if absent', example: 6 },
-      replicationFactor: { type: 'integer', description: 'default.replication.factor if absent' },
-      replicas: {
-        type: 'array',
-        description: 'In place of the two numbers: the brokers of each partition, its leader first',
-        example: [[1, 2]],
+    budget: recordsBody,
+    body: aboutAll(
+      {
+        ...ofTopic,
+        partitions: v.optional(whole(-1, limits.partitions)),
+        replicas: v.optional(atMost(limits.partitions, 'partitions', replicas.wrapped)),
+        records: v.optional(jsonRecords),
       },
-      config: {
-        type: 'object',
-        description: "Kafka's configurations of topics",
-        example: { 'retention.ms': 3_600_000 },
+      {
+        partitions: ['num.partitions if absent', 6],
+        replicationFactor: 'default.replication.factor if absent',
+        replicas: [
+          'In place of the two numbers: the brokers of each partition, its leader first',
+          [[1, 2]],
+        ],
+        config: ["Kafka's configurations of topics", { 'retention.ms': 3_600_000 }],
+        records: 'The records that it begins with',
       },
-      records,
-    },
-    run: ({ cluster }, { path: { topic = '' }, body }) =>
-      cluster.createTopic(topic, { ...body, records: sent(body['records']) } as TopicOptions),
-  },
-  {
+    ),
+    run: async ({ cluster }, { topic, records = [], ...options }) =>
+      cluster.createTopic(topic, { ...options, records: await fromJsonRecords(records) }),
+  }),
+  route({
     method: 'DELETE',
     path: '/topics/{topic}',
     summary: 'Deletes a topic',
-    run: ({ cluster }, { path: { topic = '' } }) => cluster.deleteTopic(topic),
-  },
-  {
+    run: ({ cluster }, { topic }) => cluster.deleteTopic(topic),
+  }),
+  route({
     method: 'POST',
     path: '/topics/{topic}/records',
     summary: 'Writes records, and tells where each of them is stored',
+    budget: recordsBody,
     body: {
-      records: { ...records, isRequired: true },
-      compression: {
-        type: 'string',
-        description: 'none, gzip, snappy, lz4 or zstd',
-        example: 'zstd',
-      },
+      records: jsonRecords,
+      ...aboutAll(produceFields(), {
+        partition: 'For all records that name no partition themselves',
+        acks: 'How many replicas must have the records; "all" if absent',
+        compression: ['"none" if absent', 'zstd'],
+      }),
     },
     returns: { stored: [{ partition: 0, offset: 0, timestamp: 1_790_000_000_000 }] },
-    run: async ({ cluster }, { path: { topic = '' }, body: { records: all, ...options } }) => ({
-      stored: await cluster.produce(topic, sent(all), options as ProduceOptions),
-    }),
-  },
-  {
+    async run({ cluster }, { topic, records, ...options }): Promise<Listing> {
+      const stored = await cluster.produce(topic, await fromJsonRecords(records), options)
+      return { field: 'stored', pieces: slicesOf(stored), advice: 'send fewer records' }
+    },
+  }),
+  route({
     method: 'GET',
     path: '/topics/{topic}/records',
     summary:
       'All records of a topic. Bytes that are no text are in `keyBase64`, `valueBase64` and `headersBase64`',
-    query: { partition: { type: 'integer', description: 'Only this partition' } },
-    returns: { records: [{ partition: 0, offset: 0, key: 'a', value: '1', headers: {} }] },
-    async run({ cluster }, { path: { topic = '' }, query: { partition } }) {
-      const only = partition === undefined ? {} : { partition: wholeOf(partition, 'partition') }
-      return { records: (await cluster.records(topic, only)).map(asJson) }
+    query: {
+      ...aboutAll(ofReading, {
+        partition: 'Only this partition; it may be given several times',
+        isolation: [
+          'read_committed hides records of transactions that are open or aborted',
+          'read_committed',
+        ],
+      }),
+      from: about(
+        v.optional(
+          tolerating<string | number | Date>(from.wrapped, v.pipe(v.string(), v.isoTimestamp())),
+        ),
+        'Where to begin in each partition: earliest, latest, an offset, so many records before the end (negative), or a time such as 2026-12-31T12:00:00Z',
+      ),
+      limit: about(v.optional(whole(1)), 'At most so many records'),
     },
-  },
-  {
+    returns: { records: [{ partition: 0, offset: 0, key: 'a', value: '1', headers: {} }] },
+    run({ cluster }, { topic, from: given, ...options }): Listing {
+      const isTime = typeof given === 'string' && ISO_DATE.test(given)
+      const place = isTime ? new Date(given) : given
+      check(from, place, 'from')
+      const pieces = jsonRecordsOf(clientOfCluster(cluster), topic, { ...options, from: place })
+      return { field: 'records', pieces, advice: askForLess }
+    },
+  }),
+  route({
     method: 'DELETE',
     path: '/topics/{topic}/partitions/{partition}/records',
     summary: 'Deletes the records of a partition before an offset',
-    query: {
-      before: { type: 'integer', description: 'The first offset that stays', isRequired: true },
-    },
-    run: ({ cluster }, { path: { topic = '', partition }, query: { before } }) =>
-      cluster.deleteRecords(topic, wholeOf(partition, 'partition'), wholeOf(before, 'before')),
-  },
-  {
+    query: { before: about(firstOffset(), 'The first offset that stays') },
+    run: ({ cluster }, { topic, partition, before }) =>
+      cluster.deleteRecords(topic, partition, before),
+  }),
+  route({
     method: 'POST',
     path: '/topics/{topic}/partitions/{partition}/leader',
     summary: 'Makes a node the leader of a partition',
-    body: {
-      node: { type: 'integer', description: 'The id of the node', isRequired: true, example: 2 },
-    },
-    run: ({ cluster }, { path: { topic = '', partition }, body: { node } }) =>
-      cluster.moveLeader(topic, wholeOf(partition, 'partition'), Number(node)),
-  },
-  {
+    body: { node },
+    run: ({ cluster }, { topic, partition, node: id }) => cluster.moveLeader(topic, partition, id),
+  }),
+  route({
     method: 'POST',
     path: '/groups/{group}/coordinator',
     summary: 'Makes a node the coordinator of a group',
-    body: {
-      node: { type: 'integer', description: 'The id of the node', isRequired: true, example: 2 },
-    },
-    run: ({ cluster }, { path: { group = '' }, body: { node } }) =>
-      cluster.moveCoordinator(group, Number(node)),
-  },
-  {
+    body: { node },
+    run: ({ cluster }, { group, node: id }) => cluster.moveCoordinator(group, id),
+  }),
+  route({
     method: 'GET',
     path: '/requests',
     summary: 'What clients have asked lately',
-    query: {
-      api: { type: 'string', description: 'Only this api', example: 'Fetch' },
-      topic: { type: 'string', description: 'Only requests that name this topic' },
-      group: { type: 'string', description: 'Only requests about this group' },
-      clientId: {
-        type: 'string',
-        description: 'Only requests of this client; a pattern between slashes fits several',
+    query: aboutAll(
+      { ...filterFields(), clientId: clientIdField },
+      {
+        api: ['Only this api', 'Fetch'],
+        topic: 'Only requests that name this topic',
+        group: 'Only requests about this group',
+        clientId: 'Only requests of this client; a pattern between slashes fits several',
+        node: 'Only requests to this broker',
       },
-      node: { type: 'integer', description: 'Only requests to this broker' },
-    },
+    ),
     returns: { requests: [{ api: 'Fetch', clientId: 'billing', node: 1, topics: ['orders'] }] },
-    run({ cluster }, { query: { api, clientId, node, ...rest } }) {
-      const filter: RequestFilter = {
-        ...rest,
-        ...(api === undefined ? {} : { api: api as ApiName }),
-        ...(clientId === undefined ? {} : { clientId: clientOf(clientId) }),
-        ...(node === undefined ? {} : { node: wholeOf(node, 'node') }),
-      }
-      return { requests: cluster.requests(filter) }
-    },
-  },
-  {
+    run: ({ cluster }, filter): Listing => ({
+      field: 'requests',
+      pieces: slicesOf(cluster.requests({ ...filter, clientId: clientOf(filter.clientId) })),
+      advice: 'ask for those of one api, topic, group or client',
+    }),
+  }),
+  route({
     method: 'DELETE',
     path: '/requests',
     summary: 'Forgets the recorded requests',
     run: ({ cluster }) => cluster.requests.clear(),
-  },
+  }),
 ]

@@ -1,22 +1,33 @@
 /** Describes the HTTP interface for people and for generators of clients. */
-import type { Field, Fields, Route } from './route.ts'
+import { type JsonSchema, type OverrideSchemaContext, toJsonSchema } from '@valibot/to-json-schema'
+import * as v from 'valibot'
+import type { Entries } from '../shape.ts'
+import type { Route } from './route.ts'
 
-const schemaOf = ({ type, description, example, fields }: Field): object => ({
-  type,
-  description,
-  ...([type].flat().includes('array') ? { items: {} } : {}),
-  ...(fields === undefined ? {} : { properties: schemasOf(fields) }),
-  ...(example === undefined ? {} : { example }),
-})
+/** Alternatives that only JavaScript has, such as a Date, would read as "any value". */
+function adjusted({ valibotSchema, jsonSchema }: OverrideSchemaContext): JsonSchema {
+  if (valibotSchema.type === 'object') return { ...jsonSchema, additionalProperties: false }
+  const { anyOf, ...rest } = jsonSchema
+  const inJson = anyOf?.filter(
+    (each) =>
+      typeof each === 'object' &&
+      Object.keys(each).length > 0 &&
+      each.const !== Number.POSITIVE_INFINITY,
+  )
+  if (inJson === undefined) return jsonSchema
+  const [only, other] = inJson
+  return other === undefined ? { ...rest, ...Object(only) } : { ...rest, anyOf: inJson }
+}
 
-const schemasOf = (fields: Fields) =>
-  Object.fromEntries(Object.entries(fields).map(([name, field]) => [name, schemaOf(field)]))
-
-const requiredOf = (fields: Fields): string[] =>
-  Object.keys(fields).filter((name) => fields[name]?.isRequired)
-
-const pathNames = (path: string): string[] =>
-  Array.from(path.matchAll(/{(\w+)}/g), ([, name = '']) => name)
+export function schemaOf(fields: Entries) {
+  const { $schema: _, ...schema } = toJsonSchema(v.object(fields), {
+    target: 'draft-2020-12',
+    typeMode: 'output',
+    errorMode: 'ignore',
+    overrideSchema: adjusted,
+  })
+  return schema
+}
 
 /** @example getUntilGroupsLag */
 function operationId({ method, path }: Route): string {
@@ -28,44 +39,35 @@ function operationId({ method, path }: Route): string {
     .join('')
 }
 
+function parametersOf({ fields, path }: Route, place: 'path' | 'query') {
+  const { properties = {}, required = [] } = schemaOf(fields[place])
+  const all = Object.entries(properties).map(([name, field]) => {
+    const { description, ...schema }: JsonSchema = Object(field)
+    return { name, in: place, required: required.includes(name), description, schema }
+  })
+  // Generators make arguments of them, in this order.
+  return all.sort((a, b) => path.indexOf(`{${a.name}}`) - path.indexOf(`{${b.name}}`))
+}
+
 function operationOf(route: Route) {
-  const { path, summary, query = {}, body, returns = {} } = route
-  const required = body && requiredOf(body)
-  const properties = body && schemasOf(body)
+  const { summary, fields, returns = {} } = route
+  const schema = schemaOf(fields.body)
+  const requestBody = {
+    required: Boolean(schema.required?.length),
+    content: { 'application/json': { schema } },
+  }
   return {
     operationId: operationId(route),
     summary,
-    parameters: [
-      ...pathNames(path).map((name) => ({
-        name,
-        in: 'path',
-        required: true,
-        schema: { type: 'string' },
-      })),
-      ...Object.entries(query).map(([name, field]) => ({
-        name,
-        in: 'query',
-        required: field.isRequired ?? false,
-        description: field.description,
-        schema: { type: field.type },
-      })),
-    ],
-    ...(body && {
-      requestBody: {
-        required: required !== undefined && required.length > 0,
-        content: {
-          'application/json': {
-            schema: { type: 'object', properties, ...(required?.length ? { required } : {}) },
-          },
-        },
-      },
-    }),
+    parameters: [...parametersOf(route, 'path'), ...parametersOf(route, 'query')],
+    ...(Object.keys(fields.body).length > 0 && { requestBody }),
     responses: {
       200: {
         description: 'Done',
         content: { 'application/json': { schema: { type: 'object' }, example: returns } },
       },
       400: { description: 'The request is wrong, or what it waits for did not come' },
+      413: { description: 'The request or its answer is too large' },
     },
   }
 }

@@ -1,71 +1,115 @@
 /** One operation of the HTTP interface: what OpenAPI says of it, and what it does. */
-
+import * as v from 'valibot'
 import type { Cluster } from '../../cluster-type.ts'
 import { UserError } from '../../config/user-error.ts'
 import type { Fault } from '../faults/types.ts'
-import type { Patience } from '../patience.ts'
-
-export type FieldType = 'string' | 'integer' | 'number' | 'boolean' | 'array' | 'object'
-
-export type Field = {
-  type: FieldType | readonly FieldType[]
-  description: string
-  example?: unknown
-  isRequired?: boolean
-  /** The fields that an object may contain. The cluster checks them. */
-  fields?: Fields
-}
-
-export type Fields = Readonly<Record<string, Field>>
-
-export type Input = {
-  /** The parts of the path in braces. */
-  path: Readonly<Record<string, string>>
-  query: Readonly<Record<string, string>>
-  body: Readonly<Record<string, unknown>>
-}
+import { patienceFields } from '../patience.ts'
+import { offset } from '../record-options.ts'
+import { type Entries, name, oneOf, type Shape, text, type ValuesOf, whole } from '../shape.ts'
+import { groupStates } from '../until.ts'
+import { type BodyBudget, smallBody } from './budget.ts'
 
 export type Context = {
   cluster: Cluster
-  faults: Map<number, Fault>
+  /** A test may still ask a removed fault for its count. */
+  faults: Map<number, { fault: Fault; bytes: number; isRemoved: boolean }>
   /** Ids are not used again, so that a test cannot meet the fault of another one. */
   faultsMade: number
 }
 
-export type Route = {
+/** The parts of paths that stand in braces. */
+const pathFields = {
+  topic: name('topic'),
+  partition: whole(),
+  group: name('group'),
+  state: oneOf('state of groups', groupStates),
+  records: offset(),
+  node: whole(),
+  fault: whole(),
+}
+
+type NamesIn<Path> = Path extends `${string}{${infer Name}}${infer Rest}`
+  ? Name | NamesIn<Rest>
+  : never
+
+type Declaration<Path extends string, Query extends Entries, Body extends Entries> = {
   method: 'GET' | 'POST' | 'DELETE'
   /** @example '/topics/{topic}/records' */
-  path: string
+  path: Path
   summary: string
-  query?: Fields
-  body?: Fields
+  query?: Query
+  body?: Body
+  /** Absent: enough for options, but not for records. */
+  budget?: BodyBudget
   /** An example of the answer; absent: `{}`. */
   returns?: object
-  /** Returns the answer, or a promise of it. Nothing becomes `{}`. */
-  run(context: Context, input: Input): unknown
+  /**
+   * Gets the checked fields of path, query and body together.
+   *
+   * @returns the answer or a `Listing`, or a promise of them. Nothing becomes `{}`.
+   */
+  run(
+    context: Context,
+    input: ValuesOf<Pick<typeof pathFields, NamesIn<Path> & keyof typeof pathFields>> &
+      ValuesOf<Query> &
+      ValuesOf<Body>,
+  ): unknown
 }
 
-/** @throws UserError unless it is a whole number */
-export function wholeOf(text: string | undefined, name: string): number {
-  const value = Number(text)
-  if (text === undefined || text === '' || !Number.isSafeInteger(value)) {
-    throw new UserError(`${name}: ${text ?? 'nothing'} is no whole number`)
-  }
-  return value
+export type Route = Pick<
+  Declaration<string, Entries, Entries>,
+  'method' | 'path' | 'summary' | 'returns'
+> & {
+  fields: Record<'path' | 'query' | 'body', Entries>
+  budget: BodyBudget
+  run(context: Context, input: Record<string, unknown>): unknown
 }
 
+type None = Record<never, never>
+
+export function route<
+  Path extends string,
+  Query extends Entries = None,
+  Body extends Entries = None,
+>(declared: Declaration<Path, Query, Body>): Route {
+  const { query = {}, body = {}, budget = smallBody, run, ...rest } = declared
+  const inPath = Object.entries(pathFields).filter(([each]) => rest.path.includes(`{${each}}`))
+  const path = Object.fromEntries(inPath)
+  return { ...rest, budget, fields: { path, query, body }, run: run as Route['run'] }
+}
+
+/** Adds to a field what OpenAPI and the manual say of it. */
+export function about<Of extends Shape>(shape: Of, description: string, example?: unknown): Of {
+  const described = v.pipe<Shape, v.DescriptionAction<unknown, string>>(
+    shape,
+    v.description(description),
+  )
+  const all: Shape = example === undefined ? described : v.pipe(described, v.examples([example]))
+  return all as Of
+}
+
+/** The same for all fields of the kit's options, so that none of them is forgotten here. */
+export const aboutAll = <Of extends Entries>(
+  fields: Of,
+  texts: Record<keyof Of, string | [description: string, example: unknown]>,
+): Of =>
+  Object.fromEntries(
+    Object.entries(fields).map(([key, shape]) => {
+      const told = texts[key] ?? ''
+      return [key, typeof told === 'string' ? about(shape, told) : about(shape, ...told)]
+    }),
+  ) as Of
+
+export const waitText = { timeoutMs: 'How long to wait; 10000 if absent' }
 /** The part of a query that says how long to wait. */
-export const timeoutMs = {
-  timeoutMs: { type: 'integer', description: 'How long to wait; 10000 if absent', example: 10_000 },
-} satisfies Fields
+export const patience = aboutAll(patienceFields(), waitText)
 
-export const patienceOf = ({ query }: Input): Patience =>
-  query['timeoutMs'] === undefined ? {} : { timeoutMs: wholeOf(query['timeoutMs'], 'timeoutMs') }
+export const clientIdField = v.optional(text())
 
 /** JSON has no patterns, so a text between slashes stands for one. */
-export function clientOf(text: string): string | RegExp {
-  const [, pattern] = /^\/(.+)\/$/.exec(text) ?? []
-  if (pattern === undefined) return text
+export function clientOf(given: string | undefined): string | RegExp | undefined {
+  const [, pattern] = /^\/(.+)\/$/.exec(given ?? '') ?? []
+  if (pattern === undefined) return given
   try {
     return new RegExp(pattern)
   } catch (why) {
@@ -73,29 +117,11 @@ export function clientOf(text: string): string | RegExp {
   }
 }
 
-const typeOf = (value: unknown): string => (Array.isArray(value) ? 'array' : typeof value)
-const jsTypes: Record<FieldType, string> = {
-  string: 'string',
-  integer: 'number',
-  number: 'number',
-  boolean: 'boolean',
-  array: 'array',
-  object: 'object',
-}
-
-/** @throws UserError if a field is unknown, missing or of another type */
-export function checkFields(given: Readonly<Record<string, unknown>>, fields: Fields): void {
-  for (const [name, value] of Object.entries(given)) {
-    const field = fields[name]
-    const all = Object.keys(fields).join(', ') || 'none'
-    if (field === undefined)
-      throw new UserError(`${name}: there is no such field; there are ${all}`)
-    const types = [field.type].flat()
-    if (value !== null && !types.some((type) => typeOf(value) === jsTypes[type])) {
-      throw new UserError(`${name}: ${JSON.stringify(value)} is no ${types.join(' or ')}`)
-    }
-  }
-  for (const [name, { isRequired }] of Object.entries(fields)) {
-    if (isRequired && given[name] === undefined) throw new UserError(`${name} is missing`)
-  }
+/** Counts a list before its entries are checked. */
+export function atMost<T>(most: number, what: string, list: Shape<T>): Shape<T> {
+  const counted = v.custom<T>(
+    (given) => !Array.isArray(given) || given.length <= most,
+    `one request takes ${most} ${what} at most`,
+  )
+  return v.pipe(counted, list)
 }

@@ -1,13 +1,14 @@
-import type { AclRule } from '../security/acl-rules.ts'
+import { ruleList } from '../security/acl-rules.ts'
+import { limits } from './budget.ts'
 import { dataRoutes } from './data-routes.ts'
 import { faultRoutes } from './fault-routes.ts'
 import { nodeRoutes } from './node-routes.ts'
-import type { Route } from './route.ts'
+import { about, atMost, type Route, route } from './route.ts'
 import { untilRoutes } from './until-routes.ts'
 
 /** All operations that the HTTP interface offers. */
 export const routes: readonly Route[] = [
-  {
+  route({
     method: 'GET',
     path: '/cluster',
     summary: 'The cluster and its nodes',
@@ -21,32 +22,29 @@ export const routes: readonly Route[] = [
       bootstrapServers,
       nodes: nodes.map((node) => ({ id: node.id, running: node.isRunning() })),
     }),
-  },
-  {
+  }),
+  route({
     method: 'POST',
     path: '/acls',
     summary: 'Replaces all ACLs of a cluster that was started with `--acls`',
     body: {
-      rules: {
-        type: 'array',
-        description:
-          'Each has user, host, allow or deny, and topic, group, transactionalId or cluster',
-        isRequired: true,
-        example: [{ allow: 'All', topic: '*' }],
-      },
+      rules: about(
+        atMost(limits.rules, 'rules', ruleList()),
+        'Each has user, host, allow or deny, and topic, group, transactionalId or cluster',
+        [{ allow: 'All', topic: '*' }],
+      ),
     },
-    run: ({ cluster }, { body: { rules } }) => cluster.setAcls(rules as AclRule[]),
-  },
-  {
+    run: ({ cluster }, { rules }) => cluster.setAcls(rules),
+  }),
+  route({
     method: 'POST',
     path: '/reset',
     summary: 'Makes the cluster as it was at its start, for the next test',
     async run({ cluster, faults }) {
       await cluster.reset()
       faults.clear()
-      return undefined
     },
-  },
+  }),
   ...dataRoutes,
   ...untilRoutes,
   ...faultRoutes,

@@ -7,25 +7,17 @@ import type { AddressInfo } from 'node:net'
 import { KafkaError } from '../../../transport/protocol/errors.ts'
 import type { Cluster } from '../../cluster-type.ts'
 import { UserError } from '../../config/user-error.ts'
-import { openApi } from './openapi.ts'
-import { type Context, checkFields, type Input, type Route } from './route.ts'
+import { parseBody, readBody } from './body.ts'
+import { HttpError, limits, type Share, sharedBudget } from './budget.ts'
+import { inputOf } from './input.ts'
+import { bytesOf, isListing } from './listing.ts'
+import type { Context, Route } from './route.ts'
 import { routes } from './routes.ts'
 
 export type ControlServer = {
   /** @example 'http://127.0.0.1:9080' */
   url: string
   close(): Promise<void>
-}
-
-/** Records come in one request, so this is far above a test's needs. */
-const bodyBytesMax = 64 * 1024 * 1024
-
-class HttpError extends Error {
-  readonly status: number
-  constructor(status: number, message: string) {
-    super(message)
-    this.status = status
-  }
 }
 
 const patternOf = (path: string): RegExp =>
@@ -42,26 +34,6 @@ function refuseWebPages({ headers: { host = '', origin } }: IncomingMessage): vo
   }
 }
 
-async function bodyOf(request: IncomingMessage): Promise<Record<string, unknown>> {
-  const chunks: Buffer[] = []
-  let bytes = 0
-  for await (const chunk of request) {
-    bytes += (chunk as Buffer).length
-    if (bytes > bodyBytesMax) throw new HttpError(413, `the body exceeds ${bodyBytesMax} bytes`)
-    chunks.push(chunk as Buffer)
-  }
-  if (bytes === 0) return {}
-  try {
-    const body: unknown = JSON.parse(Buffer.concat(chunks).toString())
-    if (typeof body === 'object' && body !== null && !Array.isArray(body)) {
-      return body as Record<string, unknown>
-    }
-  } catch {
-    // Told below.
-  }
-  throw new HttpError(400, 'the body is no JSON object')
-}
-
 const decoded = (text: string): string => {
   try {
     return decodeURIComponent(text)
@@ -70,7 +42,10 @@ const decoded = (text: string): string => {
   }
 }
 
-function routeFor(method: string | undefined, path: string): { route: Route; path: Input['path'] } {
+function routeFor(
+  method: string | undefined,
+  path: string,
+): { route: Route; path: [string, string][] } {
   const fitting = compiled.flatMap(({ route, pattern }) => {
     const found = pattern.exec(path)
     return found === null ? [] : [{ route, groups: found.groups ?? {} }]
@@ -81,30 +56,33 @@ function routeFor(method: string | undefined, path: string): { route: Route; pat
     if (methods !== '') throw new HttpError(405, `${path} takes ${methods}`)
     throw new HttpError(404, `there is no ${path}; GET /openapi.json describes all operations`)
   }
-  const entries = Object.entries(here.groups).map(([name, text = '']) => [name, decoded(text)])
-  return { route: here.route, path: Object.fromEntries(entries) }
+  const parts = Object.entries(here.groups)
+  return { route: here.route, path: parts.map(([name, text = '']) => [name, decoded(text)]) }
 }
 
-async function answer(request: IncomingMessage, context: Context) {
+const jsonOf = (answer: object): Buffer[] => [Buffer.from(`${JSON.stringify(answer)}\n`)]
+
+async function answer(request: IncomingMessage, context: Context, share: Share): Promise<Buffer[]> {
   refuseWebPages(request)
-  const { pathname, searchParams } = new URL(request.url ?? '/', 'http://localhost')
-  if (request.method === 'GET' && pathname === '/openapi.json') return openApi(routes)
+  const { pathname, searchParams: query } = new URL(request.url ?? '/', 'http://localhost')
+  if (request.method === 'GET' && pathname === '/openapi.json') {
+    return jsonOf((await import('./openapi.ts')).openApi(routes))
+  }
   const { route, path } = routeFor(request.method, pathname)
-  const query = Object.fromEntries(searchParams)
-  const texts = Object.entries(route.query ?? {}).map(([name, field]) => [
-    name,
-    { ...field, type: 'string' } as const,
-  ])
-  checkFields(query, Object.fromEntries(texts))
-  const body = await bodyOf(request)
-  checkFields(body, route.body ?? {})
-  return (await route.run(context, { path, query, body })) ?? {}
+  const raw = await readBody(request, route.budget, share)
+  return share.inTurn(raw, async () => {
+    const input = inputOf(route, { path, query, body: parseBody(raw) })
+    const result: object = (await route.run(context, input)) ?? {}
+    return isListing(result) ? bytesOf(result, share) : jsonOf(result)
+  })
 }
 
 function statusOf(why: unknown): number {
   if (why instanceof HttpError) return why.status
   return why instanceof UserError || why instanceof KafkaError ? 400 : 500
 }
+
+const messageMax = 10_000
 
 /** Many HTTP clients show the status line of an error, but not its body. */
 const reasonOf = (message: string): string => message.slice(0, 500).replace(/[^ -~]/g, '?')
@@ -113,18 +91,30 @@ async function serve(
   request: IncomingMessage,
   response: ServerResponse,
   context: Context,
+  share: Share,
 ): Promise<void> {
-  const send = (status: number, body: object, reason = 'OK') => {
-    response.writeHead(status, reason, { 'content-type': 'application/json' })
-    response.end(`${JSON.stringify(body)}\n`)
+  const closed = new Promise((resolve) => response.once('close', resolve))
+  const send = (status: number, chunks: Buffer[], reason = 'OK') => {
+    const length = chunks.reduce((sum, chunk) => sum + chunk.length, 0)
+    response.writeHead(status, reason, {
+      'content-type': 'application/json',
+      'content-length': length,
+    })
+    for (const chunk of chunks) response.write(chunk)
+    response.end()
   }
   try {
-    send(200, await answer(request, context))
+    send(200, await answer(request, context, share))
   } catch (why) {
+    share.release()
+    // Many clients read the answer only when they have sent their whole body.
+    request.resume()
     const error = why instanceof KafkaError ? { code: why.code } : {}
-    const message = why instanceof Error ? why.message : String(why)
-    send(statusOf(why), { ...error, message }, reasonOf(message))
+    const message = (why instanceof Error ? why.message : String(why)).slice(0, messageMax)
+    send(statusOf(why), jsonOf({ ...error, message }), reasonOf(message))
   }
+  await closed
+  share.release()
 }
 
 const listening = (server: Server, port: number, host: string): Promise<void> =>
@@ -141,9 +131,11 @@ export async function serveControl(cluster: Cluster, at: string): Promise<Contro
   }
   const host = (given ?? '127.0.0.1').replace(/^\[(.*)\]$/, '$1')
   const context: Context = { cluster, faults: new Map(), faultsMade: 0 }
+  const shareOf = sharedBudget()
   const server = createServer((request, response) => {
-    void serve(request, response, context)
+    void serve(request, response, context, shareOf())
   })
+  server.maxConnections = limits.connections
   // A client that sends again just when the server closes an idle connection would get an error.
   server.keepAliveTimeout = 0
   await listening(server, Number(port), host)

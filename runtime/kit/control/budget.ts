@@ -1,0 +1,84 @@
+/**
+ * What a request to the control port may cost. The brokers share its heap and its event loop, and
+ * two bytes of JSON can become an object of sixty.
+ */
+const MiB = 1024 * 1024
+
+export type BodyBudget = {
+  bytes: number
+  /** Objects, lists, texts and numbers, at any depth. */
+  values: number
+}
+
+export const smallBody: BodyBudget = { bytes: MiB / 4, values: 20_000 }
+export const recordsBody: BodyBudget = { bytes: 32 * MiB, values: 500_000 }
+
+export const limits = {
+  depth: 100,
+  records: 100_000,
+  partitions: 1_000,
+  rules: 1_000,
+  answerBytes: 64 * MiB,
+  /** Bodies and answers of all requests together. They lie outside the heap. */
+  heldBytes: 256 * MiB,
+  /** The JSON of all faults that are set. */
+  faultBytes: MiB,
+  connections: 1_000,
+} as const
+
+export class HttpError extends Error {
+  readonly status: number
+  constructor(status: number, message: string) {
+    super(message)
+    this.status = status
+  }
+}
+
+/** Requests such as `kill` or `heal` never wait, since a large one may wait for their effect. */
+const negligible = 1 / 5_000
+
+/** One request's part of what all requests may use together. */
+export type Share = {
+  /** @throws HttpError 503 */
+  hold(bytes: number): void
+  /** Waits until the bodies that are being worked on leave room for this one, then works. */
+  inTurn<T>(body: BodyBudget, work: () => Promise<T>): Promise<T>
+  /** Call it when the answer is sent, or the client has gone. */
+  release(): void
+}
+
+export function sharedBudget(): () => Share {
+  let heldBytes = 0
+  /** In parts of one largest body. */
+  const working = new Map<Promise<unknown>, number>()
+  const load = () => [...working.values()].reduce((sum, each) => sum + each, 0)
+
+  async function inTurn<T>({ bytes, values }: BodyBudget, work: () => Promise<T>): Promise<T> {
+    const cost = Math.max(bytes / recordsBody.bytes, values / recordsBody.values)
+    if (cost <= negligible) return work()
+    while (working.size > 0 && load() + cost > 1) await Promise.race(working.keys())
+    const result = work()
+    const forget = () => void working.delete(done)
+    const done: Promise<void> = result.then(forget, forget)
+    working.set(done, cost)
+    return result
+  }
+
+  return () => {
+    let own = 0
+    return {
+      hold(bytes) {
+        if (heldBytes + bytes > limits.heldBytes && bytes + own > smallBody.bytes) {
+          throw new HttpError(503, 'too many large requests are under way; send them in turn')
+        }
+        own += bytes
+        heldBytes += bytes
+      },
+      inTurn,
+      release() {
+        heldBytes -= own
+        own = 0
+      },
+    }
+  }
+}

@@ -1,0 +1,87 @@
+/** Records between JSON and the cluster, in slices, so that the brokers go on meanwhile. */
+import * as v from 'valibot'
+import type { Client } from '../../client/client.ts'
+import { asJson, fromJson, type JsonRecord } from '../../client/json.ts'
+import { checkJsonRecord } from '../../client/json-record.ts'
+import { read } from '../../client/reading.ts'
+import { type ReceivedRecord, rangeOf, received } from '../../client/records.ts'
+import { UserError } from '../../config/user-error.ts'
+import {
+  type RecordsOptions,
+  type RecordToSend,
+  readingOf,
+  recordFields,
+  recordList,
+} from '../record-options.ts'
+import { named, oneOrList, text, tolerating } from '../shape.ts'
+import { limits, recordsBody } from './budget.ts'
+import { answerTooLarge, slicesOf } from './listing.ts'
+import { about, atMost } from './route.ts'
+
+const base64 = tolerating(text(), v.null())
+
+export const jsonRecords = about(
+  atMost(
+    limits.records,
+    'records',
+    recordList({
+      ...recordFields(),
+      keyBase64: v.optional(base64),
+      valueBase64: v.optional(base64),
+      headersBase64: v.optional(named(oneOrList(base64), 'an object')),
+    }),
+  ),
+  'What to write: key, value, headers, timestamp and partition, all of them optional',
+  [{ key: 'a', value: '1' }],
+)
+
+/** @throws UserError that names the record */
+export async function fromJsonRecords(given: readonly object[]): Promise<RecordToSend[]> {
+  const records: RecordToSend[] = []
+  for await (const slice of slicesOf(given)) {
+    for (const record of slice) {
+      try {
+        checkJsonRecord(record)
+      } catch (why) {
+        if (!(why instanceof UserError)) throw why
+        throw new UserError(`records[${records.length}]: ${why.message}`)
+      }
+      records.push(fromJson(record))
+    }
+  }
+  return records
+}
+
+export const askForLess = 'ask for a part, with partition, from and limit'
+
+/** A fetch becomes objects all at once, so keep it small. */
+const partitionBytes = 64 * 1024
+
+/** As text, one byte may become six characters, and those lie in the heap. */
+function jsonOf(record: ReceivedRecord): JsonRecord {
+  const parts = [record.key, record.value, ...Object.values(record.headers).flat()]
+  const bytes = parts.reduce((sum, part) => sum + (part?.length ?? 0), 0)
+  if (bytes > recordsBody.bytes / 2) throw answerTooLarge('read this record with a Kafka client')
+  return asJson(record)
+}
+
+/** The records that the topic has now, in the order of their partitions and offsets. */
+export async function* jsonRecordsOf(
+  client: Client,
+  topic: string,
+  { limit = Number.POSITIVE_INFINITY, ...options }: RecordsOptions & { limit?: number },
+): AsyncGenerator<JsonRecord[]> {
+  const { isolation = 'read_uncommitted' } = options
+  const { positions, ends, leaders } = await rangeOf(client, topic, readingOf(options))
+  let left = limit
+  for (const position of positions) {
+    const reading = { topic, positions: new Map([position]), ends, leaders, isolation }
+    for await (const { partition, entries } of read(client, { ...reading, partitionBytes })) {
+      for await (const slice of slicesOf(entries.slice(0, left))) {
+        yield slice.map((entry) => jsonOf(received(partition, entry)))
+      }
+      left -= entries.length
+      if (left <= 0) return
+    }
+  }
+}
