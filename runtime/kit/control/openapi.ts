@@ -19,7 +19,7 @@ function adjusted({ valibotSchema, jsonSchema }: OverrideSchemaContext): JsonSch
   return other === undefined ? { ...rest, ...Object(only) } : { ...rest, anyOf: inJson }
 }
 
-export function schemaOf(fields: Entries) {
+export function schemaOf(fields: Entries): JsonSchema {
   const { $schema: _, ...schema } = toJsonSchema(v.object(fields), {
     target: 'draft-2020-12',
     typeMode: 'output',
