@@ -24,7 +24,12 @@ export async function openMetadata(base: NodeBase) {
   const { node, life, clock, halt } = base
   const { nodeId } = node
   const store = await life.unlessHalted(
-    openQuorumStore({ directories: base.directories, clock, config: metadataLogConfig(node) }),
+    openQuorumStore({
+      directories: base.directories,
+      clock,
+      logger: base.log,
+      config: metadataLogConfig(node),
+    }),
   )
   const prober = createProber({
     ...{ link: base.link, clock, random: base.random, halt, ...base.inspect },

@@ -22,8 +22,9 @@ export function listFolders({ disk, path }: StorageDirectory): Folder[] {
 }
 
 function folderOf(name: string): Folder {
-  if (name.endsWith('-delete')) return { kind: 'deleted', name }
-  const [, topic, partition] = /^(.+)-(\d+)$/.exec(name) ?? []
+  // Only with a unique id: a person's `do-not-delete` is no deleted partition (S16).
+  if (/\.[0-9a-f]{32}-delete$/.test(name)) return { kind: 'deleted', name }
+  const [, topic, partition] = /^(.+)-(0|[1-9]\d{0,9})$/.exec(name) ?? []
   if (topic === undefined) return { kind: 'other', name }
   return { kind: 'log', name, of: { topic, partition: Number(partition) } }
 }

@@ -136,6 +136,7 @@ function emptyStore(options: LogStoreOptions): StoredLogs {
   const { clock, directories, logger, random } = options
   const shared = createShared({
     clock,
+    logger,
     openFilesMax: options.openFilesMax ?? openFilesMax(options),
     tailBytesMax: options.tailBytesMax ?? TAIL_BYTES_MAX,
     keepsFollowed: false,

@@ -1,4 +1,5 @@
 /** The parts that all logs of one store share. */
+import type { Logger } from '../../actors/log.ts'
 import type { Clock } from '../../actors/ports/clock.ts'
 import { createDeletions } from './files/deletions.ts'
 import { createOpenFiles } from './files/open-files.ts'
@@ -8,6 +9,7 @@ import { createTailCache } from './log/tail-cache.ts'
 
 export type SharedOptions = {
   clock: Clock
+  logger: Logger
   /** How many files may be open at a time. */
   openFilesMax: number
   /** How many bytes of the newest records stay in memory. */
@@ -26,6 +28,7 @@ export type SharedOptions = {
 
 export const createShared = (options: SharedOptions): Shared => ({
   clock: options.clock,
+  logger: options.logger,
   files: createOpenFiles(options.openFilesMax),
   syncs: createSyncQueue(options.syncsMax),
   tail: createTailCache(options.tailBytesMax),

@@ -23,24 +23,37 @@ import {
   readOffsets,
 } from './files/checkpoints.ts'
 import { groupCommit } from './files/group-commit.ts'
-import { MalformedFileError, replaceFile, replaceFileLater } from './files/small-files.ts'
+import {
+  keepUnreadable,
+  MalformedFileError,
+  replaceFile,
+  replaceFileLater,
+} from './files/small-files.ts'
 import { firstSegment, type LogState, promisedOffset, type StorageDirectory } from './log/state.ts'
 import { isSnapshotDurable } from './producers/snapshot.ts'
 
 /** A damaged checkpoint counts as an empty one: everything is read from the logs again. */
 export function readCheckpoints(directory: StorageDirectory, logger: Logger): DirectoryCheckpoints {
-  const read = (name: string) => {
+  const readIntact = (name: string) => {
     try {
-      return readOffsets(directory.disk, directory.path, name) ?? new Map<string, number>()
+      return readOffsets(directory.disk, directory.path, name)
     } catch (error) {
-      // No log will be loaded from a directory that fails.
-      if (error instanceof StorageError) return new Map<string, number>()
       if (!(error instanceof MalformedFileError)) throw error
       logger.warn(
         { directory: directory.path, why: error.message },
         'damaged checkpoint ignored; the logs are read instead',
       )
-      return new Map<string, number>()
+      keepUnreadable(directory.disk, error, logger)
+      return undefined
+    }
+  }
+  const read = (name: string) => {
+    try {
+      return readIntact(name) ?? new Map<string, number>()
+    } catch (error) {
+      // No log will be loaded from a directory that fails.
+      if (error instanceof StorageError) return new Map<string, number>()
+      throw error
     }
   }
   return {

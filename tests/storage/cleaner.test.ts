@@ -137,7 +137,7 @@ test('of the last batch of each producer, at least the header stays', async () =
 })
 
 test('a batch without records is not copied again', () => {
-  const rule = { keepsHeader: true, isMarkerWithoutData: false, newHorizonMs: 0 }
+  const rule = { keepsHeader: true, isMarkerWithoutData: false, newHorizonMs: 0, isTight: false }
   const header = filterBatch(batchOf(['old']), 0, { ...rule, keeps: () => false })!
   const again = filterBatch(header, 0, { ...rule, keeps: () => true })!
   assert.is(again.buffer, header.buffer)

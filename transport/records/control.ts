@@ -5,7 +5,7 @@
  * Source: KIP-98, KIP-595, KIP-630, KIP-853. A key is two int16s: version 0 and the type. A value
  *         begins with its version as an int16.
  */
-import { DecodeError } from '../protocol/errors.ts'
+import { DecodeError, KafkaError } from '../protocol/errors.ts'
 import { type Content, decodeRecord, encodeRecord, type RecordType } from '../protocol/record.ts'
 import {
   ControlRecordTypeSchema,
@@ -16,6 +16,8 @@ import {
   SnapshotHeaderRecord,
   VotersRecord,
 } from '../schemas/records/control.ts'
+import { isControl } from './batch.ts'
+import { records } from './records.ts'
 
 /** `version` is the version in which the record is written. */
 export type ControlRecord =
@@ -84,7 +86,25 @@ export function decodeControlRecord(
   if (type === undefined) return undefined
   if (type === 'abort' || type === 'commit') {
     version(value)
-    return { type, ...decodeRecord(EndTxnMarker, 0, value, INT16_BYTES) }
+    // Later versions of a marker may have further fields, too. An abort must stay an abort.
+    return { type, ...decodeRecord(EndTxnMarker, 0, value.subarray(0, 6), INT16_BYTES) }
   }
   return { type, ...decodeRecord(contents[type], version(value), value) } as ControlRecord
+}
+
+/**
+ * Whether this is a control batch with another record than a marker, for example of a newer Kafka.
+ * It ends no transaction, and compaction keeps it (S16).
+ */
+export function isOtherControl(b: Buffer, at: number): boolean {
+  if (!isControl(b, at)) return false
+  try {
+    const [first] = records(b, at)
+    if (first === undefined) return false // a marker that compaction has emptied
+    const type = decodeControlRecord(first.key, first.value)?.type
+    return type !== 'abort' && type !== 'commit'
+  } catch (error) {
+    if (error instanceof KafkaError) return true
+    throw error
+  }
 }

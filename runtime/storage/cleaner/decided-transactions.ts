@@ -14,7 +14,7 @@ import {
   producerId,
   recordCount,
 } from '../../../transport/records/batch.ts'
-import { decodeControlRecord } from '../../../transport/records/control.ts'
+import { decodeControlRecord, isOtherControl } from '../../../transport/records/control.ts'
 import { records } from '../../../transport/records/records.ts'
 
 type Range = { first: number; last: number }
@@ -36,7 +36,7 @@ export const noTransactions = (): Transactions => ({
 
 /** First pass: call it for every batch of the log, in order. */
 export function noteTransaction({ open, aborted }: Transactions, b: Buffer, at: number) {
-  if (!isTransactional(b, at)) return
+  if (!isTransactional(b, at) || isOtherControl(b, at)) return
   const id = producerId(b, at)
   const first = open.get(id)
   if (!isControl(b, at)) {
@@ -78,7 +78,7 @@ export function isAborted({ aborted }: Transactions, b: Buffer, at: number): boo
  * @returns whether this batch is a marker without data
  */
 export function isMarkerWithoutData({ withData }: Transactions, b: Buffer, at: number): boolean {
-  if (!isTransactional(b, at)) return false
+  if (!isTransactional(b, at) || isOtherControl(b, at)) return false
   if (isControl(b, at)) return !withData.delete(producerId(b, at))
   withData.add(producerId(b, at))
   return false

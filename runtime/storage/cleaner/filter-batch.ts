@@ -38,6 +38,7 @@ import {
   writeHeader,
 } from '../../../transport/records/batch.ts'
 import { compress, decompress, UNPACKED_BYTES_MAX } from '../../../transport/records/compression.ts'
+import { isOtherControl } from '../../../transport/records/control.ts'
 import { messageRecords } from '../../../transport/records/legacy.ts'
 import { encodeBatch } from '../../../transport/records/records.ts'
 import {
@@ -131,6 +132,7 @@ export function* rawRecords(b: Buffer, at: number, plain: Buffer): Generator<Raw
  */
 export function filterBatch(b: Buffer, at: number, rule: BatchRule): Buffer | undefined {
   if (isLegacy(b, at)) return filterMessage(b, at, rule)
+  if (isOtherControl(b, at)) return b.subarray(at, at + batchSize(b, at))
   const plain = unpack(b, at)
   const kept = [...rawRecords(b, at, plain)].filter(rule.keeps)
   if (kept.length === 0) return rule.keepsHeader ? headerOnly(b, at) : undefined

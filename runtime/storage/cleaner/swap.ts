@@ -9,14 +9,16 @@
  * Source: Kafka's LocalLog.replaceSegments and LogLoader.
  */
 import { invariant, present } from '../../../actors/invariant.ts'
-import { nextOffset } from '../../../transport/records/batch.ts'
+import { nextOffset, storedOffset } from '../../../transport/records/batch.ts'
 import { joinPath } from '../../disk/disk.ts'
 import { DELETED_SUFFIX } from '../files/deletions.ts'
 import { closedFile } from '../files/open-files.ts'
 import { hideSegments } from '../log/drop-segments.ts'
+import { setFileAside } from '../log/set-aside.ts'
 import { type Cleaning, type LogState, segmentAt } from '../log/state.ts'
 import { dropTail } from '../log/tail-cache.ts'
 import { dropProducerSnapshots } from '../producers/reload.ts'
+import { isWhole } from '../segment/read-batches.ts'
 import { createSegment, LOG_SUFFIX, type Segment, segmentFiles } from '../segment/segment.ts'
 import { walkBatches } from '../segment/walk.ts'
 import { isStopped } from './cleaning.ts'
@@ -82,13 +84,24 @@ async function syncNames(log: LogState) {
 /**
  * At the start: finishes replacements that a crash interrupted. Missing indexes are rebuilt later.
  */
-export function finishSwaps({ directory: { disk }, path, shared }: LogState) {
+export function finishSwaps(log: LogState) {
+  const { directory, path } = log
+  const { disk } = directory
   const names = disk.readdir(path)
-  const swaps = names.filter((name) => name.endsWith(LOG_SUFFIX + SWAP))
+  const named = (suffix: string) =>
+    names.filter((name) => /^\d{20}\./.test(name) && name.slice(20) === LOG_SUFFIX + suffix)
+  // Kafka may replace segments by several. It renames the last one first, and needs all of them.
+  const [unfinished] = named(CLEANED)
+  const swaps = named(SWAP).filter((name) => unfinished === undefined || name < unfinished)
   if (swaps.length === 0) return
   for (const swap of swaps) {
     const base = Number(swap.slice(0, 20))
-    const end = Math.max(base + 1, endOf(swap))
+    const { end, isIntact } = readSwap(log, joinPath(path, swap), base)
+    if (!isIntact && names.includes(swap.slice(0, -SWAP.length))) {
+      const why = `${swap} is damaged, so the segments that it was to replace stay`
+      setFileAside(log, why, { path: joinPath(path, swap), offset: base })
+      continue
+    }
     for (const name of names) {
       const offset = Number(SEGMENT_FILE.exec(name)?.[1] ?? -1)
       if (offset < base || offset >= end) continue
@@ -98,16 +111,24 @@ export function finishSwaps({ directory: { disk }, path, shared }: LogState) {
     disk.rename(joinPath(path, swap), joinPath(path, swap.slice(0, -SWAP.length)))
   }
   disk.syncDirectory(path)
+}
 
-  function endOf(name: string): number {
-    const log = closedFile(disk, joinPath(path, name))
-    const sizeBytes = present(disk.stat(log.path), 'a listed file exists').sizeBytes
-    let end = 0
-    walkBatches({ log, sizeBytes }, shared.files, 0, 'headers', (b, at) => {
+/** @returns where the intact batches of a swap file end */
+function readSwap({ directory: { disk }, shared }: LogState, path: string, base: number) {
+  const log = closedFile(disk, path)
+  const sizeBytes = present(disk.stat(path), 'a listed file exists').sizeBytes
+  let end = base
+  const stopped = walkBatches(
+    { log, sizeBytes },
+    shared.files,
+    0,
+    'whole',
+    (b, at, _, isChecked) => {
+      if (!isWhole(b, at, isChecked) || storedOffset(b, at) < end) return false
       end = nextOffset(b, at)
       return true
-    })
-    shared.files.close(log)
-    return end
-  }
+    },
+  )
+  shared.files.close(log)
+  return { end: Math.max(end, base + 1), isIntact: stopped === sizeBytes }
 }

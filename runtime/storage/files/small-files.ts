@@ -3,6 +3,7 @@
  * directory (S5). So a reader finds the old or the new content, never a mixture. A temporary file
  * that is left after a crash can be deleted.
  */
+import type { Logger } from '../../../actors/log.ts'
 import { type Disk, joinPath } from '../../disk/disk.ts'
 import { naming } from '../../disk/naming.ts'
 
@@ -56,8 +57,22 @@ function writeDraft(disk: Disk, directory: string, name: string, content: string
 
 /** The content of a file does not have the expected format. */
 export class MalformedFileError extends Error {
+  readonly path: string
   constructor(path: string, why: string) {
     super(`${path} is damaged: ${why}`)
     this.name = 'MalformedFileError'
+    this.path = path
   }
+}
+
+/**
+ * Copies a file that cannot be read and will be written anew (S16). The copy replaces the previous
+ * one of its kind. A power cut leaves files with nothing but zeros, which are not worth a copy.
+ */
+export function keepUnreadable(disk: Disk, { path, message }: MalformedFileError, logger: Logger) {
+  const content = disk.readFile(path)
+  if (content === undefined || content.every((byte) => byte === 0)) return
+  const keptAs = `${path.replace(/\d{20}(?=\.\w+$)/, 'producers')}.damaged`
+  disk.writeFile(keptAs, content)
+  logger.warn({ why: message, keptAs }, 'unreadable file set aside')
 }

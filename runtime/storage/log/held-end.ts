@@ -6,7 +6,6 @@
 import {
   batchSize,
   headerBytes,
-  holdsHeader,
   isLegacy,
   MAGIC,
   magic,
@@ -20,7 +19,7 @@ import type { Segment } from '../segment/segment.ts'
 import { walkBatches } from '../segment/walk.ts'
 
 /** How far to search for the next batch if the length of a batch is wrong. */
-const SEARCH_BYTES_MAX = 16 * 1024 * 1024
+export const SEARCH_BYTES_MAX = 16 * 1024 * 1024
 
 /**
  * @returns the end of the last intact batch of this segment from position `from` on; 0 if there is
@@ -48,7 +47,7 @@ function nextBatch(segment: Segment, files: OpenFiles, from: number): number | u
   if (size < MESSAGE_BYTES_MIN) return undefined
   const bytes = Buffer.allocUnsafeSlow(size)
   const read = log.disk.read(files.fd(log), bytes, 0, size, from)
-  for (let at = 0; holdsHeader(bytes, at, read); at++) {
+  for (let at = 0; at + MESSAGE_BYTES_MIN <= read; at++) {
     // The first two bytes of an offset are always zero.
     if (bytes[at] !== 0 || bytes[at + 1] !== 0) continue
     const end = at + batchSize(bytes, at)

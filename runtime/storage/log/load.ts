@@ -1,7 +1,7 @@
 /** Creates a log, or loads one from its folder. */
 import { present } from '../../../actors/invariant.ts'
 import type { LogConfig, TopicPartition } from '../../../actors/ports/log.ts'
-import { KafkaError } from '../../../transport/protocol/errors.ts'
+import { KafkaError, refuse } from '../../../transport/protocol/errors.ts'
 import {
   baseOffset,
   NONE,
@@ -14,13 +14,14 @@ import { readEpochs } from '../files/checkpoints.ts'
 import { DELETED_SUFFIX } from '../files/deletions.ts'
 import { entryCount } from '../files/entry-file.ts'
 import { writePartitionMetadata } from '../files/partition-metadata.ts'
-import { MalformedFileError, TEMPORARY } from '../files/small-files.ts'
+import { keepUnreadable, MalformedFileError, TEMPORARY } from '../files/small-files.ts'
 import {
   dropProducerSnapshots,
   loadProducers,
   newestSnapshot,
   producerSnapshotOffsets,
 } from '../producers/reload.ts'
+import { isAbortedIndexSound } from '../segment/aborted-index.ts'
 import { lastIndexedOffset } from '../segment/offset-index.ts'
 import {
   ABORTED_INDEX_SUFFIX,
@@ -81,6 +82,8 @@ export type LogAsLeft = {
   cleanedTo: number | undefined
   /** The node stopped cleanly, so the files can be trusted. */
   isClean: boolean
+  /** The log is never compacted. */
+  isDense?: boolean
 }
 
 /** Creates the folder of a partition with an empty log that begins at 0. */
@@ -155,12 +158,13 @@ async function verifyFrom(
   for (const segment of log.segments.slice(0, unsure)) trust(log, segment)
   const before = log.segments[unsure - 1]
   if (before !== undefined) {
-    cutOverlap(log, before, segmentAt(log, unsure))
+    await cutOverlap(log, before, segmentAt(log, unsure), pause)
     // A truncation of this segment may not be durable either.
     before.dirty = true
     before.indexesDirty = true
   }
-  const heldEnd = await recover(log, pause)
+  const { recoveryPoint, isDense = false } = left
+  const heldEnd = await recover(log, { recoveryPoint, isDense, pause })
   dropUnsureSnapshots(log)
   log.unsyncedSnapshots = new Set(producerSnapshotOffsets(log))
   // An index may be newer than its segment, and name transactions whose records got lost.
@@ -247,14 +251,19 @@ function restoreEpochs(log: LogState): boolean {
     return entries !== undefined
   } catch (error) {
     if (!(error instanceof MalformedFileError)) throw error
+    keepUnreadable(log.directory.disk, error, log.shared.logger)
     return false
   }
 }
+
+/** How the names begin that Samsa or Kafka give to files. All other files are left alone (S16). */
+const OWN_FILE = /^(\d{20}[.-]|set-aside-|([a-z-]+-checkpoint|quorum-state|partition\.metadata)\.)/
 
 function findSegments(log: LogState) {
   const { disk } = log.directory
   const leftovers: string[] = []
   for (const name of disk.readdir(log.path)) {
+    if (!OWN_FILE.test(name)) continue
     if (/^\d{20}\.log$/.test(name)) log.segments.push(segmentOf(log, name))
     const path = joinPath(log.path, name)
     // Remove the names at once: this run writes files of the same names.
@@ -296,9 +305,16 @@ const unsureFrom = (log: LogState) =>
     log.segments.findLastIndex(({ baseOffset }) => baseOffset <= log.recoveryPoint),
   )
 
-/** Uses the indexes of a segment as they are, unless they cannot belong to it. */
+/**
+ * Uses the indexes of a segment as they are, unless they cannot belong to it.
+ *
+ * @throws KafkaError if only a recovery of the whole log can rebuild them
+ */
 function trust(log: LogState, segment: Segment) {
   const { files } = log.shared
+  if (segment.aborted !== undefined && !isAbortedIndexSound(segment.aborted, files)) {
+    refuse('CORRUPT_MESSAGE', `${segment.aborted.file.path} has an unknown format`)
+  }
   if (!areIndexesSound(log, segment)) rebuildIndexes(log, segment)
   const indexed = lastIndexedTime(segment.times, files)
   segment.maxTimestamp = indexed?.timestamp ?? -1

@@ -6,26 +6,34 @@
  *
  * Only records that were never known to be durable may be missing. If a log ends below its recovery
  * point, or if an intact batch follows a damaged one, more is lost than an unfinished last write.
+ * Only such a write is thrown away. All other bytes that leave the log are set aside (S16).
  */
-
+import { KafkaError } from '../../../transport/protocol/errors.ts'
 import {
   baseOffset,
+  batchSize,
+  isWrapper,
+  lastOffset,
   NONE,
   nextOffset,
   partitionLeaderEpoch,
+  storedOffset,
 } from '../../../transport/records/batch.ts'
 import { isWhole } from '../segment/read-batches.ts'
 import {
   clearIndexes,
   closeIndexes,
+  fitsSegment,
   GAP_MAX,
   indexBatch,
   type Segment,
+  segmentFiles,
 } from '../segment/segment.ts'
 import { walkBatches } from '../segment/walk.ts'
 import { dropSegments } from './drop-segments.ts'
-import { heldEndBehind } from './held-end.ts'
+import { heldEndBehind, SEARCH_BYTES_MAX } from './held-end.ts'
 import { assignEpoch, epochAt, latestEpoch, truncateEpochsFromEnd } from './leader-epochs.ts'
+import { isUnfinishedBatch, type Rest, setAside, usedBytes } from './set-aside.ts'
 import { type LogState, mayHaveGaps, segmentAt, segmentIndexAt } from './state.ts'
 import { noteTransactional } from './transactions.ts'
 
@@ -34,11 +42,19 @@ const SLICE_BYTES = 4 * 1024 * 1024
 
 export type Pause = () => Promise<void>
 
+export type Recovery = {
+  /** The records below this offset were durable. */
+  recoveryPoint: number
+  /** The log is never compacted, so a gap between its offsets is damage. */
+  isDense: boolean
+  pause: Pause
+}
+
 /**
  * Sets the log's end and epochs. @returns where the log once ended, as far as its bytes still show
  * it
  */
-export async function recover(log: LogState, pause: Pause): Promise<number> {
+export async function recover(log: LogState, how: Recovery): Promise<number> {
   const first = Math.max(0, segmentIndexAt(log, log.recoveryPoint))
   let end = segmentAt(log, first).baseOffset
   let epoch = epochAt(log.epochs, end - 1) ?? -1
@@ -46,15 +62,14 @@ export async function recover(log: LogState, pause: Pause): Promise<number> {
   for (let index = first; index < log.segments.length; index++) {
     const segment = segmentAt(log, index)
     if (segment.baseOffset < end || (segment.baseOffset > end && !mayBeGap(log, end, segment))) {
-      return cutSegments(log, index, end, 0)
+      const before = segmentAt(log, index - 1)
+      return cut(log, { segment: before, position: before.sizeBytes, offset: end }, how)
     }
-    const found = await recoverSegment(log, segment, epoch, pause)
+    const found = await recoverSegment(log, segment, epoch, how)
     end = found.end
     epoch = found.epoch
     if (found.position < segment.sizeBytes) {
-      const heldEnd = heldEndBehind(segment, log.shared.files, found.position)
-      cutFile(log, segment, found.position)
-      return cutSegments(log, index + 1, end, heldEnd)
+      return cut(log, { segment, position: found.position, offset: end }, how)
     }
     if (index < log.segments.length - 1) closeIndexes(segment, log.shared.files)
   }
@@ -71,13 +86,48 @@ const mayBeGap = (log: LogState, end: number, { baseOffset: next }: Segment): bo
   mayHaveGaps(log) &&
   (next <= Math.max(log.recoveryPoint, log.cleanedTo ?? 0) || next - end > GAP_MAX)
 
-function cutSegments(log: LogState, from: number, end: number, heldEnd: number): number {
-  const dropped = log.segments.splice(from)
-  const last = dropped.findLast(({ sizeBytes }) => sizeBytes > 0)
-  const heldThere = last === undefined ? 0 : heldEndBehind(last, log.shared.files, 0)
-  dropSegments(log, dropped, 0)
-  log.endOffset = end
-  return Math.max(end, heldEnd, last?.baseOffset ?? 0, heldThere)
+/** Ends the log before `rest`. @returns where it once ended */
+async function cut(log: LogState, rest: Rest, { recoveryPoint, pause }: Recovery): Promise<number> {
+  const { files } = log.shared
+  const { segment, position, offset } = rest
+  const later = log.segments.splice(log.segments.indexOf(segment) + 1)
+  const last = later.findLast(({ sizeBytes }) => sizeBytes > 0)
+  const heldHere = heldEndBehind(segment, files, position)
+  const heldThere = last === undefined ? 0 : heldEndBehind(last, files, 0)
+
+  const kept: Segment[] = []
+  for (const each of later) if ((await usedBytes(log, each, 0, pause)) > 0) kept.push(each)
+  const used = await usedBytes(log, segment, position, pause)
+  const isLast = heldHere === 0 && used <= SEARCH_BYTES_MAX && kept.length === 0
+  const isTorn = isLast && offset >= recoveryPoint && isUnfinishedBatch(log, rest, used)
+  const copied = used === 0 || isTorn ? undefined : rest
+  if (copied !== undefined || kept.length > 0) await keep(log, rest, copied, kept, pause)
+
+  if (position < segment.sizeBytes) cutFile(log, segment, position)
+  dropSegments(
+    log,
+    later.filter((each) => !kept.includes(each)),
+    0,
+  )
+  log.endOffset = offset
+  return Math.max(offset, heldHere, last?.baseOffset ?? 0, heldThere)
+}
+
+/** Sets the rest of a segment and the segments after it aside. Their indexes can be rebuilt. */
+async function keep(
+  log: LogState,
+  { segment, position, offset }: Rest,
+  rest: Rest | undefined,
+  later: Segment[],
+  pause: Pause,
+) {
+  const why = `${segment.log.path} has no intact batch with offset ${offset} at position ${position}`
+  const files = later.map(({ log: { path }, baseOffset: offset }) => ({ path, offset }))
+  for (const file of later.flatMap(segmentFiles)) log.shared.files.close(file)
+  for (const { path } of later.flatMap((each) => segmentFiles(each).slice(1))) {
+    log.directory.disk.unlink(path)
+  }
+  await setAside(log, why, { rest, files }, pause)
 }
 
 function cutFile(log: LogState, segment: Segment, sizeBytes: number) {
@@ -86,7 +136,7 @@ function cutFile(log: LogState, segment: Segment, sizeBytes: number) {
   segment.modifiedMs = log.shared.clock.now()
 }
 
-async function recoverSegment(log: LogState, segment: Segment, epochBefore: number, pause: Pause) {
+async function recoverSegment(log: LogState, segment: Segment, epochBefore: number, how: Recovery) {
   const { files } = log.shared
   clearIndexes(segment)
   segment.dirty = true // the bytes that were read may only be in the page cache
@@ -99,29 +149,54 @@ async function recoverSegment(log: LogState, segment: Segment, epochBefore: numb
     position = walkBatches(segment, files, position, 'whole', (bytes, at, where, isChecked) => {
       isSliceDone = where >= sliceEnd
       if (isSliceDone || !isWhole(bytes, at, isChecked)) return false
-      if (!isNext(log, bytes, at, end, epoch)) return false
-      epoch = Math.max(epoch, partitionLeaderEpoch(bytes, at))
+      const first = firstOffset(bytes, at, end)
+      const own = partitionLeaderEpoch(bytes, at)
+      if (first < end || !fitsSegment(segment, lastOffset(bytes, at))) return false
+      if (own < epoch && own !== NONE) return false
+      if (first > end && !mayHaveGaps(log)) {
+        const next = {
+          segment,
+          position: where + batchSize(bytes, at),
+          offset: nextOffset(bytes, at),
+        }
+        if (how.isDense || !goesOn(log, next)) return false
+        log.cleanedTo = log.startOffset
+      }
+      epoch = Math.max(epoch, own)
       noteTransactional(log, bytes, at)
-      if (epoch > (latestEpoch(log.epochs) ?? -1))
-        assignEpoch(log.epochs, epoch, baseOffset(bytes, at))
+      if (epoch > (latestEpoch(log.epochs) ?? -1)) assignEpoch(log.epochs, epoch, first)
       indexBatch(segment, files, bytes, at, where, log.config.indexIntervalBytes)
       end = nextOffset(bytes, at)
       return true
     })
     if (!isSliceDone) return { end, epoch, position }
-    await pause()
+    await how.pause()
   }
 }
 
-function isNext(
-  log: LogState,
-  bytes: Buffer,
-  at: number,
-  expected: number,
-  epoch: number,
-): boolean {
-  const offset = baseOffset(bytes, at)
-  if (offset < expected || (offset > expected && !mayHaveGaps(log))) return false
-  const own = partitionLeaderEpoch(bytes, at)
-  return own >= epoch || own === NONE
+/** A wrapper with the right CRC stays in the log even if it cannot be unpacked, as in Kafka. */
+function firstOffset(bytes: Buffer, at: number, expected: number): number {
+  try {
+    return baseOffset(bytes, at)
+  } catch (error) {
+    if (!(error instanceof KafkaError) || !isWrapper(bytes, at)) throw error
+    return Math.min(expected, storedOffset(bytes, at))
+  }
+}
+
+/**
+ * Whether the log continues in order after a batch that follows a gap. Then compaction has made the
+ * gap, although no checkpoint says so: Kafka forgets that once a topic is no longer compacted.
+ * Otherwise the offset of that batch may be damaged, since no CRC covers it.
+ */
+function goesOn(log: LogState, { segment, position, offset }: Rest): boolean {
+  if (position === segment.sizeBytes) {
+    return log.segments[log.segments.indexOf(segment) + 1]?.baseOffset === offset
+  }
+  let isInOrder = false
+  walkBatches(segment, log.shared.files, position, 'whole', (bytes, at, _, isChecked) => {
+    isInOrder = isWhole(bytes, at, isChecked) && firstOffset(bytes, at, offset) >= offset
+    return false
+  })
+  return isInOrder
 }

@@ -4,6 +4,7 @@
  */
 
 import { InvariantError, invariant } from '../../../actors/invariant.ts'
+import type { Logger } from '../../../actors/log.ts'
 import type { Clock } from '../../../actors/ports/clock.ts'
 import type { LogConfig, TopicPartition } from '../../../actors/ports/log.ts'
 import type { GuardedDisk } from '../../disk/guarded-disk.ts'
@@ -21,6 +22,7 @@ import type { Transactions } from './transactions.ts'
 /** The parts that all logs of a store share. */
 export type Shared = {
   clock: Clock
+  logger: Logger
   files: OpenFiles
   syncs: SyncQueue
   tail: TailCache

@@ -10,6 +10,7 @@ import {
   producerId,
   storedOffset,
 } from '../../../transport/records/batch.ts'
+import { isOtherControl } from '../../../transport/records/control.ts'
 import { clearEntries } from '../files/entry-file.ts'
 import { type CompletedTransaction, type Producers, updateProducers } from '../producers/state.ts'
 import { endVerifications } from '../producers/verification.ts'
@@ -78,7 +79,7 @@ export function rebuildAborted(
  */
 export function noteBatch(log: LogState, b: Buffer, at: number, segment: Segment | undefined) {
   const completed = updateProducers(log.producers, log.producerChanges, b, at)
-  if (!isTransactional(b, at)) return
+  if (!isTransactional(b, at) || isOtherControl(b, at)) return
   endVerifications(log, b, at)
   const id = producerId(b, at)
   log.transactions ??= { open: new Map(), ended: [] }

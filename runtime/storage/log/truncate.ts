@@ -8,6 +8,8 @@ import { takeBack } from '../producers/state.ts'
 import { createSegment, type Segment, truncateSegment } from '../segment/segment.ts'
 import { dropSegments } from './drop-segments.ts'
 import { truncateEpochsFromEnd } from './leader-epochs.ts'
+import type { Pause } from './recovery.ts'
+import { setAside } from './set-aside.ts'
 import {
   checkEpochs,
   checkOrder,
@@ -57,11 +59,18 @@ function restoreProducers(log: LogState, offset: number) {
  * undone although the next segment was created after it. The old records would then be read instead
  * of the newer ones.
  */
-export function cutOverlap(log: LogState, segment: Segment, nextSegment: Segment) {
+export async function cutOverlap(
+  log: LogState,
+  segment: Segment,
+  nextSegment: Segment,
+  pause: Pause,
+) {
   const end = nextSegment.baseOffset
   const position = findPosition(log, segment, end)
   const offset = offsetAt(log, segment, position)
   if (offset < end || offset === NOTHING) return
+  const why = `${segment.log.path} has offset ${offset}, where the next segment has begun`
+  await setAside(log, why, { rest: { segment, position, offset }, files: [] }, pause)
   cutSegment(log, segment, position, end)
 }
 

@@ -7,7 +7,7 @@
  */
 import { nextOffset, storedOffset } from '../../../transport/records/batch.ts'
 import { joinPath } from '../../disk/disk.ts'
-import { MalformedFileError } from '../files/small-files.ts'
+import { keepUnreadable, MalformedFileError } from '../files/small-files.ts'
 import { firstSegment, type LogState, segmentIndexAt } from '../log/state.ts'
 import { findPosition, walkLog } from '../log/walk.ts'
 import {
@@ -56,6 +56,7 @@ export function newestSnapshot(
       return { offset, producers: readProducerSnapshot(log.directory.disk, log.path, offset) }
     } catch (error) {
       if (!(error instanceof MalformedFileError)) throw error
+      keepUnreadable(log.directory.disk, error, log.shared.logger)
     }
   }
   return { offset: begin, producers: new Map() }

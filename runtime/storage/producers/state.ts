@@ -21,7 +21,7 @@ import {
   producerEpoch,
   producerId,
 } from '../../../transport/records/batch.ts'
-import { decodeControlRecord } from '../../../transport/records/control.ts'
+import { decodeControlRecord, isOtherControl } from '../../../transport/records/control.ts'
 import { records } from '../../../transport/records/records.ts'
 
 const BATCHES_KEPT = 5
@@ -186,7 +186,7 @@ export function updateProducers(
   at: number,
 ): CompletedTransaction | undefined {
   const id = producerId(b, at)
-  if (id === NONE) return undefined
+  if (id === NONE || isOtherControl(b, at)) return undefined
   const before = producers.get(id)
   changes.push({ producerId: id, lastOffset: lastOffset(b, at), before })
   if (changes.length > CHANGES_KEPT) changes.shift()

@@ -9,11 +9,13 @@
  * the earlier ones.
  */
 import { invariant } from '../../../actors/invariant.ts'
+import type { Logger } from '../../../actors/log.ts'
 import type { Clock } from '../../../actors/ports/clock.ts'
 import type { Log, LogConfig } from '../../../actors/ports/log.ts'
 import type { QuorumStore, SnapshotWriter } from '../../../actors/ports/quorum-store.ts'
 import { UserError } from '../../config/user-error.ts'
 import { type Disk, joinPath } from '../../disk/disk.ts'
+import { silentLogger } from '../../logging.ts'
 import type { Directories } from '../directories.ts'
 import {
   formatOffsets,
@@ -53,6 +55,7 @@ const SYNCS_MAX = 1
 export type QuorumStoreOptions = {
   directories: Directories
   clock: Clock
+  logger?: Logger
   /** `metadata.log.segment.bytes` and similar ones. If absent: Kafka's defaults. */
   config?: Partial<LogConfig>
 }
@@ -71,6 +74,7 @@ export async function openQuorumStore(options: QuorumStoreOptions): Promise<Open
   const path = joinPath(directory.path, partitionName(METADATA_PARTITION))
   const shared = createShared({
     clock,
+    logger: options.logger ?? silentLogger,
     openFilesMax: OPEN_FILES_MAX,
     tailBytesMax: TAIL_BYTES_MAX,
     // Each node applies committed records right after they arrive, so keep them in memory.
@@ -94,7 +98,13 @@ export async function openQuorumStore(options: QuorumStoreOptions): Promise<Open
     checkpoints: { recoveryPoints: promise, logStarts, cleanerOffsets: notKept },
   }
   const startOffset = readOffset(disk, path, LOG_STARTS)
-  const asLeft = { startOffset, recoveryPoint: 0, cleanedTo: undefined, isClean: false }
+  const asLeft = {
+    startOffset,
+    recoveryPoint: 0,
+    cleanedTo: undefined,
+    isClean: false,
+    isDense: true,
+  }
   // Formatting leaves a folder that holds the first voters and no log.
   const isNew = readTopicId(disk, path) === undefined
   if (isNew) disk.mkdir(path)

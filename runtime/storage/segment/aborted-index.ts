@@ -36,6 +36,11 @@ const decode = (bytes: Buffer, begin: number): AbortedTransaction => ({
   lastStableOffset: offsetAt(bytes, begin + at.lastStableOffset),
 })
 
+/** Whether the file has whole entries of the known version. */
+export const isAbortedIndexSound = (index: EntryFile, files: OpenFiles): boolean =>
+  index.fileEntries === index.written &&
+  (index.written === 0 || readEntry(index, files, 0, (b, p) => b.readInt16BE(p)) === VERSION)
+
 /** Transactions are added in the order of their markers. */
 export function indexAborted(index: EntryFile, files: OpenFiles, of: AbortedTransaction) {
   const begin = nextEntry(index, files)

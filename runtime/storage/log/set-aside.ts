@@ -1,0 +1,135 @@
+/**
+ * Keeps the bytes that a recovery takes out of a log (S16). They may be damaged, of a newer format,
+ * or intact but behind a hole, and this replica may be the only one that has them.
+ *
+ * They stay in the log's folder, as `set-aside-<number>-<offset>.batches`, with the base offset
+ * of their segment. The files of one find share a number. Kafka ignores such names.
+ */
+import { batchSize, layout, MAGIC } from '../../../transport/records/batch.ts'
+import { UNPACKED_BYTES_MAX } from '../../../transport/records/compression.ts'
+import { joinPath } from '../../disk/disk.ts'
+import { partitionName } from '../files/checkpoints.ts'
+import { closedFile } from '../files/open-files.ts'
+import { TEMPORARY } from '../files/small-files.ts'
+import { offsetName, type Segment } from '../segment/segment.ts'
+import type { Pause } from './recovery.ts'
+import type { LogState } from './state.ts'
+
+/** A disk that damages a log again and again must not fill up. The oldest find goes first. */
+export const FINDS_MAX = 8
+
+const SET_ASIDE = /^set-aside-(\d+)-\d{20}\.batches$/
+const SLICE_BYTES = 4 * 1024 * 1024
+
+/** The part of a segment from a position on. `offset` is where the log ends without it. */
+export type Rest = { segment: Segment; position: number; offset: number }
+/** A whole file, which is renamed. */
+export type WholeFile = { path: string; offset: number }
+
+/** Makes a durable copy of `rest`, which the caller may then cut off, and renames the files. */
+export async function setAside(
+  log: LogState,
+  why: string,
+  { rest, files }: { rest: Rest | undefined; files: WholeFile[] },
+  pause: Pause,
+) {
+  const number = nextNumber(log)
+  const kept: string[] = []
+  if (rest !== undefined) {
+    const path = pathOf(log, number, rest.segment.baseOffset)
+    await copy(log, rest, path, pause)
+    kept.push(path)
+  }
+  finish(log, why, [...kept, ...files.map((file) => move(log, number, file))])
+}
+
+export function setFileAside(log: LogState, why: string, file: WholeFile) {
+  finish(log, why, [move(log, nextNumber(log), file)])
+}
+
+const pathOf = (log: LogState, number: number, offset: number) =>
+  joinPath(log.path, `set-aside-${number}-${offsetName(offset)}.batches`)
+
+const findsIn = ({ directory, path }: LogState) =>
+  directory.disk.readdir(path).flatMap((name) => {
+    const number = SET_ASIDE.exec(name)?.[1]
+    return number === undefined ? [] : [{ number: Number(number), path: joinPath(path, name) }]
+  })
+
+const nextNumber = (log: LogState) =>
+  findsIn(log).reduce((last, { number }) => Math.max(last, number), 0) + 1
+
+function move(log: LogState, number: number, { path, offset }: WholeFile): string {
+  const to = pathOf(log, number, offset)
+  log.directory.disk.rename(path, to)
+  return to
+}
+
+function finish(log: LogState, why: string, keptAs: string[]) {
+  const { disk } = log.directory
+  const { logger, deletions } = log.shared
+  disk.syncDirectory(log.path)
+  const name = partitionName(log)
+  logger.warn(
+    { log: name, why, keptAs },
+    'bytes taken out of a log and set aside; delete these files if their records are not needed',
+  )
+  const finds = findsIn(log)
+  const numbers = [...new Set(finds.map(({ number }) => number))].sort((a, b) => b - a)
+  const old = finds.filter(({ number }) => numbers.indexOf(number) >= FINDS_MAX)
+  if (old.length === 0) return
+  const paths = old.map(({ path }) => path)
+  logger.warn({ log: name, paths }, `files deleted that were set aside ${FINDS_MAX} finds ago`)
+  deletions.later(disk, paths, 0)
+}
+
+/** The next start removes a copy that a crash or a full disk has interrupted. */
+async function copy(log: LogState, { segment, position }: Rest, path: string, pause: Pause) {
+  const { disk } = log.directory
+  const { files } = log.shared
+  const target = closedFile(disk, path + TEMPORARY)
+  files.make(target)
+  const bytes = Buffer.allocUnsafeSlow(Math.min(SLICE_BYTES, segment.sizeBytes - position))
+  for (let from = position; from < segment.sizeBytes; from += SLICE_BYTES) {
+    if (from > position) await pause()
+    const read = disk.read(files.fd(segment.log), bytes, 0, bytes.length, from)
+    disk.write(files.fd(target), bytes.subarray(0, read), from - position)
+    disk.sync(files.fd(target))
+  }
+  files.close(target)
+  disk.rename(target.path, path)
+}
+
+/**
+ * The number of bytes from a position on, without the zeros at the end. A power cut leaves such
+ * zeros, and so does Kafka's `log.preallocate`.
+ */
+export async function usedBytes(log: LogState, segment: Segment, from: number, pause: Pause) {
+  const bytes = Buffer.allocUnsafeSlow(Math.min(SLICE_BYTES, segment.sizeBytes - from))
+  const zeros = Buffer.alloc(bytes.length)
+  for (let end = segment.sizeBytes; end > from; end -= SLICE_BYTES) {
+    if (end < segment.sizeBytes) await pause()
+    const start = Math.max(from, end - SLICE_BYTES)
+    const fd = log.shared.files.fd(segment.log)
+    const part = bytes.subarray(0, segment.log.disk.read(fd, bytes, 0, end - start, start))
+    if (part.equals(zeros.subarray(0, part.length))) continue
+    return start + part.findLastIndex((byte) => byte !== 0) + 1 - from
+  }
+  return 0
+}
+
+/**
+ * Whether the `used` bytes of a rest can be one batch whose write was interrupted: it has a known
+ * format and the next offset, and nothing follows it.
+ */
+export function isUnfinishedBatch(log: LogState, rest: Rest, used: number): boolean {
+  if (used <= layout.magic) return true
+  const header = Buffer.alloc(layout.magic + 1)
+  const { log: file } = rest.segment
+  file.disk.read(log.shared.files.fd(file), header, 0, header.length, rest.position)
+  const format = header.readUInt8(layout.magic)
+  if (format > MAGIC || used > batchSize(header, 0)) return false
+  // A wrapper has the offset of its last record, and it has fewer records than bytes when unpacked.
+  const ahead = Number(header.readBigInt64BE(0)) - rest.offset
+  return ahead === 0 || (format < MAGIC && ahead > 0 && ahead < UNPACKED_BYTES_MAX)
+}
