@@ -7,6 +7,8 @@
 
 /** Up to this many bytes, a loop is faster than a native copy. */
 const LOOP_MAX = 32
+/** The same for a copy that overlaps itself. */
+const FILL_FROM = 256
 
 /** Reads two bytes, the lower one first. `Buffer.readUInt16LE` takes longer. */
 export const uint16 = (packed: Buffer, at: number): number => packed[at]! | (packed[at + 1]! << 8)
@@ -28,5 +30,6 @@ export function takeLiterals(
 export function takeEarlier(out: Buffer, to: number, distance: number, length: number): void {
   const from = to - distance
   if (length > LOOP_MAX && length <= distance) out.copyWithin(to, from, from + length)
+  else if (length > FILL_FROM) out.fill(out.subarray(from, to), to, to + length)
   else for (let i = 0; i < length; i++) out[to + i] = out[from + i]!
 }

@@ -52,6 +52,8 @@ const LEVEL_PARAMETER = 100
 /** ZSTD_error_dstSize_tooSmall. The library returns it as a negative number. */
 const ROOM_TOO_SMALL = -70
 const FIRST_ROOM_BYTES = 64 * 1024
+/** Node makes a new context for each frame. Clients send one frame, but a batch has room for 100,000. */
+const FRAMES_MAX = 16
 
 /** Node's own implementation, or undefined. */
 export function nodeZstd(): Zstd | undefined {
@@ -64,6 +66,7 @@ export function nodeZstd(): Zstd | undefined {
       const parts: Buffer[] = []
       let left = maxBytes
       for (let at = 0, end = 0; at < packed.length; at = end) {
+        if (parts.length === FRAMES_MAX) return wasmZstd().decompress(packed, maxBytes)
         end = frameEnd(packed, at)
         const frame = packed.subarray(at, end)
         const plain = zstdDecompressSync(frame, { maxOutputLength: Math.max(1, left) })

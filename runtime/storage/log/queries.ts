@@ -11,9 +11,10 @@ import {
   recordCount,
   timestampType,
 } from '../../../transport/records/batch.ts'
-import { records } from '../../../transport/records/records.ts'
+import { unpack } from '../cleaner/filter-batch.ts'
 import { latestTime, type Segment } from '../segment/segment.ts'
 import { type IndexedTime, timeBefore, timeUpTo } from '../segment/time-index.ts'
+import { findHead } from '../validation/record-heads.ts'
 import { knownPosition, remember } from './read.ts'
 import { type LogState, segmentAt, segmentIndexAt } from './state.ts'
 import { findPosition, walkLog } from './walk.ts'
@@ -104,13 +105,18 @@ function firstRecord(b: Buffer, at: number, from: number) {
 
 function recordIn(b: Buffer, at: number, from: number, timestamp: number): FileOffset | undefined {
   if (maxTimestamp(b, at) < timestamp) return undefined
-  for (const record of records(b, at)) {
-    if (record.offset >= from && record.timestamp >= timestamp) {
-      const { offset, timestamp: time } = record
-      return { offset, timestamp: time, leaderEpoch: partitionLeaderEpoch(b, at) }
-    }
+  const found = findHead(
+    b,
+    at,
+    unpack(b, at),
+    (one) => one.offset >= from && one.timestamp >= timestamp,
+  )
+  if (found === undefined) return undefined
+  return {
+    offset: found.offset,
+    timestamp: found.timestamp,
+    leaderEpoch: partitionLeaderEpoch(b, at),
   }
-  return undefined
 }
 
 /** Bytes from the batch that holds `from` to the one that holds `to`. */

@@ -32,10 +32,13 @@ import {
   timestampType,
 } from '../../../transport/records/batch.ts'
 import { decompress, UNPACKED_BYTES_MAX } from '../../../transport/records/compression.ts'
-import { recordsIn } from '../../../transport/records/records.ts'
 import { type Scanned, scanRecords } from '../../../transport/records/scan.ts'
 import { type Cursor, readVarint } from '../../../transport/records/varint.ts'
 import { storedCodec } from './recompress.ts'
+import { findHead } from './record-heads.ts'
+
+/** Kafka lists all refused records, but a small compressed batch can have millions. */
+const RECORD_ERRORS_MAX = 20_000
 
 /**
  * @returns the largest timestamp of the records, since the one in the header may be wrong
@@ -149,27 +152,26 @@ function isTimeTaken(time: number, batch: Batch, config: LogConfig): boolean {
   )
 }
 
-/** If records are refused, throws an error that lists each of them. */
+/** If records are refused, throws an error that lists them. */
 function refuseRecords(batch: Batch, config: LogConfig) {
   const { b, at, plain } = batch
   const keysCount = isCompacted(config)
   const errors: RecordError[] = []
   let isOfTime = false
-  let batchIndex = 0
-  for (const { key, timestamp } of recordsIn(b, at, plain)) {
-    if (keysCount && key === null) {
+  const stopped = findHead(b, at, plain, ({ index: batchIndex, hasKey, timestamp }) => {
+    if (keysCount && !hasKey) {
       errors.push({ batchIndex, message: 'Compacted topic cannot accept message without key' })
     } else if (!isTimeTaken(timestamp, batch, config)) {
       errors.push({ batchIndex, message: `timestamp ${timestamp} is out of range` })
       isOfTime = true
     }
-    batchIndex++
-  }
+    return errors.length === RECORD_ERRORS_MAX
+  })
   const [first] = errors
   if (first === undefined) return
   throw new RecordValidationError(
     isOfTime ? 'INVALID_TIMESTAMP' : 'INVALID_RECORD',
-    `${errors.length} records of ${recordCount(b, at)} are refused, the first: ` +
+    `${stopped ? 'at least ' : ''}${errors.length} records of ${recordCount(b, at)} are refused, the first: ` +
       `record ${first.batchIndex}, ${first.message}`,
     errors,
   )

@@ -24,8 +24,14 @@ import {
 } from '../../../transport/records/batch.ts'
 import { compress, decompress, UNPACKED_BYTES_MAX } from '../../../transport/records/compression.ts'
 import { scanRecords } from '../../../transport/records/scan.ts'
-import { readVarint, varintSize, writeVarint } from '../../../transport/records/varint.ts'
-import { type RawRecord, rawRecords } from '../cleaner/filter-batch.ts'
+import { takeLiterals } from '../../../transport/records/unpacking.ts'
+import {
+  type Cursor,
+  readVarint,
+  readVarlong,
+  varintSize,
+  writeVarint,
+} from '../../../transport/records/varint.ts'
 
 const COMPRESSION_MASK = 0x07
 const codes: readonly Compression[] = ['none', 'gzip', 'snappy', 'lz4', 'zstd']
@@ -82,20 +88,23 @@ function pack(records: Buffer, at: number, codec: Compression, level?: number): 
 /** Clients may leave gaps between the offsets of their records, which no consumer expects. */
 function numbered(b: Buffer, at: number, plain: Buffer): Buffer {
   if (scanRecords(plain, 0, plain.length, recordCount(b, at)).isDense) return plain
-  return Buffer.concat([...rawRecords(b, at, plain)].map((r, index) => withDelta(plain, r, index)))
-}
-
-function withDelta(plain: Buffer, { start, rest, end }: RawRecord, delta: number): Buffer {
-  const length = { bytes: plain, at: start, end }
-  readVarint(length)
-  const offset = { bytes: plain, at: rest, end }
-  readVarint(offset)
-  const front = plain.subarray(length.at, rest)
-  const back = plain.subarray(offset.at, end)
-  const bytes = front.length + varintSize(delta) + back.length
-  const out = Buffer.allocUnsafe(varintSize(bytes) + bytes)
-  const p = writeVarint(out, 0, bytes) + front.length
-  front.copy(out, p - front.length)
-  back.copy(out, writeVarint(out, p, delta))
-  return out
+  const count = recordCount(b, at)
+  // A new delta is longer by at most four bytes, and the length of its record by one.
+  const out = Buffer.allocUnsafeSlow(plain.length + 5 * count)
+  const cursor: Cursor = { bytes: plain, at: 0, end: plain.length }
+  let to = 0
+  for (let delta = 0; delta < count; delta++) {
+    const end = readVarint(cursor) + cursor.at
+    const front = cursor.at++ // attributes and timestamp
+    readVarlong(cursor)
+    const frontEnd = cursor.at
+    readVarint(cursor)
+    to = writeVarint(out, to, frontEnd - front + varintSize(delta) + end - cursor.at)
+    takeLiterals(plain, front, out, to, frontEnd - front)
+    to = writeVarint(out, to + frontEnd - front, delta)
+    takeLiterals(plain, cursor.at, out, to, end - cursor.at)
+    to += end - cursor.at
+    cursor.at = end
+  }
+  return out.subarray(0, to)
 }
