@@ -7,7 +7,7 @@ import { refuse } from '../../transport/protocol/errors.ts'
 import type { CreateAcls } from '../../transport/schemas/30-create-acls.ts'
 import type { DeleteAcls } from '../../transport/schemas/31-delete-acls.ts'
 import { rangeBits } from '../addresses.ts'
-import { type AclFilter, ANY, selectAcls } from '../authorizer/filter.ts'
+import { type AclFilter, ANY, aclSelector } from '../authorizer/filter.ts'
 import { CLUSTER_NAME, operationCodes, resources } from '../authorizer/rights.ts'
 import {
   type Acl,
@@ -85,11 +85,12 @@ function filterFault(filter: AclFilter): string | undefined {
  */
 export function deleteAcls({ image }: Cluster, filters: readonly AclFilter[]): Decision<Deleted[]> {
   const ids = new Set<string>()
+  const select = aclSelector(image.acls())
   let listed = 0
   const answer = filters.map((filter) => {
     const fault = filterFault(filter)
     if (fault !== undefined) return { ...errorOf('INVALID_REQUEST', fault), matchingAcls: [] }
-    const selected = selectAcls(image.acls(), filter)
+    const selected = select(filter)
     for (const { id } of selected) ids.add(id)
     listed += selected.length
     if (ids.size > recordsMax || listed > listedMax) {
