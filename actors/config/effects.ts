@@ -34,7 +34,6 @@ const fixed: Entry[] = [
       'num.recovery.threads.per.data.dir',
       'num.replica.alter.log.dirs.threads',
       'num.replica.fetchers',
-      'queued.max.request.bytes',
       'queued.max.requests',
       'share.assignor.offload.enable',
       'share.coordinator.threads',

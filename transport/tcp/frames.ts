@@ -36,6 +36,7 @@ export function frameReader(limit: number | (() => number)) {
   const prefix = Buffer.allocUnsafe(lengthBytes)
   let declared = 0
   let arrived = 0
+  let completed = 0
   let refusal: FrameError | undefined
 
   function checked(length: number): number {
@@ -60,6 +61,7 @@ export function frameReader(limit: number | (() => number)) {
     arrived += bytes
     if (frame === undefined || arrived < declared) return
     whole.push(frame)
+    completed++
     frame = undefined
     arrived = 0
   }
@@ -140,6 +142,10 @@ export function frameReader(limit: number | (() => number)) {
       if (next === undefined && refusal !== undefined) throw refusal
       return next
     },
+    /** The length of the frame that is being received, and how much of it is there. */
+    progress: () => (frame === undefined ? undefined : { declared, arrived }),
+    /** The number of frames that arrived in several parts and are complete. */
+    completed: (): number => completed,
     /** A frame has started and is not complete. */
     isWithinFrame: (): boolean => frame !== undefined || arrived > 0,
   }

@@ -14,6 +14,7 @@ import { fileDescriptorOf } from './file-descriptor.ts'
 import { FrameError, frameReader } from './frames.ts'
 import { idleSweep } from './idle-sweep.ts'
 import { decryptInto, readingInto } from './reading-into.ts'
+import type { Receiving, Sender } from './receiving.ts'
 import type { Accept, Address, Admission, Listener, Socket, SocketEvents } from './socket.ts'
 import type { Handshakes } from './tls.ts'
 import { unsentBytes } from './unsent.ts'
@@ -36,6 +37,8 @@ export type ListenerOptions = Address & {
   isBackground?: boolean
   /** Absent: connections are accepted at any rate. */
   admission?: Admission
+  /** Shared by all listeners of the node. Absent: no limit for requests that have arrived in part. */
+  receiving?: Receiving | undefined
   /** Absent: connections are not encrypted. */
   handshakes?: Handshakes | undefined
   /** How many files this process may have open, and what to log where they are too few for a client. */
@@ -97,7 +100,7 @@ export function tcpListener(options: ListenerOptions, accept: Accept): Listener 
     refusing = false
     const local = `${plainAddress(accepted.localAddress)}:${accepted.localPort}`
     const id = `${local}-${address}:${accepted.remotePort}-${admitted++}`
-    const of = { address, id, requestBytesMax, clock }
+    const of = { address, id, requestBytesMax, clock, receiving: options.receiving }
     if (handshakes === undefined) {
       keep(connect(accepted, of, accept))
       return
@@ -158,6 +161,7 @@ type Admitted = {
   address: string
   requestBytesMax: number
   clock: LinkClock
+  receiving: Receiving | undefined
   isEncrypted?: boolean
   certifiedName?: string | undefined
 }
@@ -167,9 +171,11 @@ type Admitted = {
  * together.
  */
 function connect(accepted: NetSocket, of: Admitted, accept: Accept): Row {
-  const { id, address, requestBytesMax, clock, isEncrypted } = of
+  const { id, address, requestBytesMax, clock, isEncrypted, receiving } = of
   const reader = frameReader(() => events.frameBytesMax?.() ?? requestBytesMax)
   let paused = false
+  /** The node has no memory for the rest of the current frame. */
+  let held = false
   let corked = false
   let over = false
   let activeAt = clock.monotonic()
@@ -178,9 +184,27 @@ function connect(accepted: NetSocket, of: Admitted, accept: Accept): Row {
   function received(take: () => void): true {
     activeAt = clock.monotonic()
     if (over) return true
+    const completed = reader.completed()
     take()
+    if (receiving !== undefined) report(receiving, reader.completed() > completed)
     handOn()
     return true
+  }
+
+  function report(to: Receiving, hasCompleted: boolean): void {
+    if (hasCompleted) to.end(sender)
+    const part = reader.progress()
+    if (part !== undefined) to.progress(sender, part.declared, part.arrived)
+  }
+
+  const sender: Sender = {
+    id,
+    hold(isHeld) {
+      held = isHeld
+      if (held) net.pause()
+      else if (!paused) net.resume()
+    },
+    destroy: () => socket.destroy(),
   }
 
   const onread = {
@@ -248,7 +272,7 @@ function connect(accepted: NetSocket, of: Admitted, accept: Accept): Row {
       paused = false
       endOfTurn.then(() => {
         handOn()
-        if (!paused) net.resume()
+        if (!paused && !held) net.resume()
       })
     },
     end() {
@@ -272,6 +296,7 @@ function connect(accepted: NetSocket, of: Admitted, accept: Accept): Row {
   net.on('error', () => {}) // a 'close' event follows
   net.on('close', () => {
     over = true
+    receiving?.end(sender)
     events.closed()
   })
   return row

@@ -142,7 +142,7 @@ process.roles: What the node is: a broker, a controller or both.
 producer.id.expiration.check.interval.ms: How often the broker looks for idempotent producers that it can forget.
 producer.id.expiration.ms: How long a partition remembers an idempotent producer that no longer writes.
 producer.purgatory.purge.interval.requests: After how many finished Produce requests they are removed from the list of waiting ones.
-queued.max.request.bytes: How many bytes of requests may wait before the broker stops reading from its connections; -1 sets no limit.
+queued.max.request.bytes: How many bytes of incomplete requests a node holds before it stops reading large requests; -1 sets no limit.
 queued.max.requests: How many requests may wait before the broker stops reading from its connections.
 quota.window.num: Over how many samples the rates of clients with quotas are averaged.
 quota.window.size.seconds: How long one sample of a client's rate lasts.

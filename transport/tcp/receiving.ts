@@ -1,0 +1,135 @@
+/**
+ * Limits the bytes of requests that have arrived in part, over all connections of a node
+ * (`queued.max.request.bytes`, W5). Above the limit, connections in the middle of a large request are
+ * not read. Small requests always pass.
+ *
+ * - One connection is always read, so that some request ends and frees its memory. As in Kafka, the
+ *   limit can therefore be passed by one request.
+ * - Bytes count when they arrive, not when they are announced, so a length alone holds nothing.
+ * - While others wait, a client that sends too slowly loses its connection.
+ */
+import type { Timer, Timers } from '../timers.ts'
+
+export type Sender = {
+  readonly id: string
+  /** Stops or continues reading. */
+  hold(isHeld: boolean): void
+  destroy(): void
+}
+
+type Part = {
+  declared: number
+  arrived: number
+  /** It is not held before this many bytes have arrived, so a slow sender cannot hide among those held. */
+  freeUpTo: number
+  isHeld: boolean
+  /** The arrived bytes at the last check; undefined if it was not read all the time since then. */
+  checked: number | undefined
+}
+
+type Ports = {
+  clock: Timers
+  log: { warn(fields: object, message: string): void }
+  bytesMax: number
+}
+
+const FREE_BYTES = 64 * 1024
+/** While others wait, a client must send this share of its request within this time. */
+const PATIENCE_MS = 2_000
+const SENT_AT_LEAST = 1 / 8
+
+export type Receiving = ReturnType<typeof createReceiving>
+
+export function createReceiving({ clock, log, bytesMax }: Ports) {
+  const parts = new Map<Sender, Part>()
+  const held = new Map<Sender, Part>()
+  let bytes = 0
+  /** It is read although the limit is reached. */
+  let favoured: Sender | undefined
+  let timer: Timer | undefined
+
+  function release(sender: Sender, part: Part): void {
+    held.delete(sender)
+    part.isHeld = false
+    part.freeUpTo = part.arrived + FREE_BYTES
+    sender.hold(false)
+  }
+
+  /** The request that lacks the fewest bytes goes first, since it frees its memory soonest. */
+  function releaseNext(): void {
+    let next: [Sender, Part] | undefined
+    for (const one of held) if (next === undefined || lacking(one[1]) < lacking(next[1])) next = one
+    if (next === undefined) return
+    favoured = next[0]
+    release(...next)
+  }
+
+  /** The sender's request is complete, or its connection has ended. */
+  function end(sender: Sender): void {
+    const part = parts.get(sender)
+    if (part === undefined) return
+    parts.delete(sender)
+    // Bytes that were read before the pause may have completed the request.
+    if (part.isHeld) release(sender, part)
+    bytes -= part.arrived
+    if (favoured === sender) favoured = undefined
+    if (bytes <= bytesMax) for (const one of [...held]) release(...one)
+    else if (favoured === undefined) releaseNext()
+    if (held.size > 0 || timer === undefined) return
+    clock.clearTimeout(timer)
+    timer = undefined
+  }
+
+  function watch(): void {
+    for (const part of parts.values()) part.checked = part.isHeld ? undefined : part.arrived
+    timer = clock.setTimeout(closeSlow, PATIENCE_MS)
+  }
+
+  function closeSlow(): void {
+    timer = undefined
+    const slow = [...parts].filter(([, part]) => isSlow(part))
+    for (const [sender, { arrived }] of slow.sort((a, b) => b[1].arrived - a[1].arrived)) {
+      if (held.size === 0) break
+      log.warn(
+        { connectionId: sender.id, receivedBytes: arrived },
+        'connection closed: the client does not finish its request, and other clients need the memory (queued.max.request.bytes)',
+      )
+      end(sender)
+      sender.destroy()
+    }
+    if (held.size > 0) watch()
+  }
+
+  return {
+    end,
+    /** Reports how much of the sender's current request has arrived. */
+    progress(sender: Sender, declared: number, arrived: number): void {
+      const part = parts.get(sender) ?? newPart(declared)
+      parts.set(sender, part)
+      bytes += arrived - part.arrived
+      part.arrived = arrived
+      if (bytes <= bytesMax || arrived < part.freeUpTo || part.isHeld) return
+      favoured ??= sender
+      if (favoured === sender) return
+      part.isHeld = true
+      part.checked = undefined
+      held.set(sender, part)
+      sender.hold(true)
+      if (timer === undefined) watch()
+    },
+    bytes: (): number => bytes,
+  }
+}
+
+const newPart = (declared: number): Part => ({
+  declared,
+  arrived: 0,
+  freeUpTo: FREE_BYTES,
+  isHeld: false,
+  checked: undefined,
+})
+
+const lacking = ({ declared, arrived }: Part): number => declared - arrived
+
+const isSlow = ({ declared, arrived, checked }: Part): boolean =>
+  checked !== undefined && arrived - checked < declared * SENT_AT_LEAST
