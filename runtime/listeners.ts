@@ -6,6 +6,7 @@
 import type { InspectionEvent } from 'xstate'
 import type { Authorizer } from '../actors/authorizer/rights.ts'
 import type { LayeredConfig } from '../actors/config/config.ts'
+import { type Budgets, type ClusterSize, createBudgets } from '../actors/connection/budget.ts'
 import { hostConnections } from '../actors/connection/connection.ts'
 import type { HandlerTable } from '../actors/connection/dispatch.ts'
 import type { Intercept } from '../actors/connection/intercept.ts'
@@ -14,6 +15,7 @@ import { present } from '../actors/invariant.ts'
 import type { Logger } from '../actors/log.ts'
 import type { QuotaPorts } from '../actors/quota/meter.ts'
 import type { ScramPorts } from '../actors/security/scram.ts'
+import { createReceiving, type Receiving } from '../transport/tcp/receiving.ts'
 import type { Accept, Address, Socket, SocketEvents } from '../transport/tcp/socket.ts'
 import type { NodeConfig } from './config/config.ts'
 import { securityOf } from './config/listener-security.ts'
@@ -47,6 +49,8 @@ export type ListenerPorts<BrokerHost, ControllerHost> = ScramPorts & {
   openListener: World['openListener']
   config: LayeredConfig
   quotas: QuotaPorts['quotas']
+  /** Absent: requests have the budgets of an empty cluster. */
+  clusterSize?: () => ClusterSize
   log: Logger
   /** Logs each request, if this is wanted. */
   requests?: Logger
@@ -70,7 +74,10 @@ export async function openListeners<B, C>(
   const { clock, log, config } = ports
   const bytesMax = () => unreadBytesMax(config.int('fetch.max.bytes'))
   const unread = createUnread({ clock, log, bytesMax })
-  const shared = { ...ports, unread, nameOfMachine }
+  const budgets = createBudgets(clock, ports.clusterSize)
+  const queuedMax = config.int('queued.max.request.bytes')
+  const receiving = queuedMax > 0 ? createReceiving({ clock, log, bytesMax: queuedMax }) : undefined
+  const shared = { ...ports, unread, budgets, receiving, nameOfMachine }
   const ofBroker = { ...shared, quotasOf: listenerQuotas(ports, broker) }
   const ofController = { ...shared, quotasOf: listenerQuotas(ports, controller) }
   try {
@@ -106,7 +113,13 @@ async function bind<Host>(
     | 'openListener'
     | 'random'
     | 'requests'
-  > & { unread: Unread; quotasOf: ListenerQuotas; nameOfMachine: () => Promise<string> },
+  > & {
+    unread: Unread
+    budgets: Budgets
+    receiving: Receiving | undefined
+    quotasOf: ListenerQuotas
+    nameOfMachine: () => Promise<string>
+  },
   { name, host, port }: Named,
   told: Named,
   { table, authorizer, host: served }: Served<Host>,
@@ -127,6 +140,7 @@ async function bind<Host>(
     log,
     halt,
     unread,
+    budgets: ports.budgets,
     meters,
     ...(requests && { requests }),
     ...(inspect && { inspect }),
@@ -139,6 +153,7 @@ async function bind<Host>(
       host,
       port,
       admission,
+      receiving: ports.receiving,
       backlog: config.int('socket.listen.backlog.size'),
       clock,
       log,

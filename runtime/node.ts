@@ -103,6 +103,7 @@ async function startParts(
     ...{ node, clock, config, halt, openListener: base.openListener, ...base.inspect },
     ...(intercept && { intercept }),
     quotas: () => loader.image().quotas(),
+    clusterSize: () => loader.image(),
     random: base.random,
     credentials: () => loader.image().credentials(),
     log: loggers.of('network'),

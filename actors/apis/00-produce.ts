@@ -112,9 +112,10 @@ export const produce = handler<typeof Produce, BrokerHost>(
         origin: 'client',
         transactionVersion: asker.apiVersion >= ADDS_PARTITIONS_SINCE ? 2 : 1,
         departure: asker.departure,
+        budget: asker.budget,
       })
-      if (results instanceof Promise) return results.then(answer)
-      return acks === 0 ? unanswered(results) : answer(results)
+      const tell: (all: AppendResult[]) => Answer | undefined = acks === 0 ? unanswered : answer
+      return results instanceof Promise ? results.then(tell) : tell(results)
     }
 
     function unanswered(appended: AppendResult[]): undefined {

@@ -15,6 +15,7 @@ import { ZERO_UUID } from '../../transport/protocol/schema.ts'
 import { ListOffsets } from '../../transport/schemas/02-list-offsets.ts'
 import { may } from '../authorizer/rights.ts'
 import type { BrokerHost } from '../broker/types.ts'
+import { andThen, answerEach } from '../connection/budget.ts'
 import { StorageError } from '../ports/log.ts'
 import type { Partition } from '../replica/partition.ts'
 import { checkLeaderEpoch } from '../replica/read.ts'
@@ -57,17 +58,19 @@ export const listOffsets = handler<typeof ListOffsets, BrokerHost>(
     const { apiVersion } = asker
     const level = levelOf(isolationLevel)
     const reader = replicaId === CONSUMER ? level : 'replica'
-    return { throttleTimeMs: 0, topics: topics.filter(namesPartitions).map(topicAnswer) }
+    const answers = answerEach(asker, topics.filter(namesPartitions), topicAnswer)
+    return andThen(answers, (topics) => ({ throttleTimeMs: 0, topics }))
 
     function topicAnswer({ name, partitions }: Topic) {
       if (!may(asker, 'Topic:Describe', name))
         return refusedTopic({ name, partitions }, 'TOPIC_AUTHORIZATION_FAILED')
       const repeated = repeatedIn(partitions)
-      const found = partitions
-        .filter(({ partitionIndex }) => !repeated.has(partitionIndex))
-        .map((wanted) => answerOf(name, wanted))
+      const single = partitions.filter(({ partitionIndex }) => !repeated.has(partitionIndex))
       const refusals = Array.from(repeated, (index) => refusal(index, 'INVALID_REQUEST'))
-      return { name, partitions: [...refusals, ...found] }
+      return andThen(
+        answerEach(asker, single, (wanted) => answerOf(name, wanted)),
+        (found) => ({ name, partitions: [...refusals, ...found] }),
+      )
     }
 
     function answerOf(name: string, wanted: Wanted): PartitionAnswer {

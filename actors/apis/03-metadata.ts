@@ -105,7 +105,7 @@ function* leadersOf({ topics }: MetadataRequest, host: BrokerHost): Generator<nu
     yield* image.brokers().keys()
     return
   }
-  for (const { name, topicId } of topics) {
+  for (const { name, topicId } of requested(topics)) {
     const topic = topicId === ZERO_UUID ? image.topicByName(name ?? '') : image.topicById(topicId)
     const count = topic?.partitionCount() ?? 0
     for (let index = 0; index < count; index++) yield topic?.partition(index)?.leader ?? -1
@@ -236,6 +236,9 @@ const forbidden = (name: string | null, topicId: string): TopicAnswer => ({
 const configured = (config: LayeredConfig, name: string): number =>
   config.raw(name).source === 'default' ? -1 : config.int(name)
 
+/** Further topics are created when the client asks again, which it does for each missing one. */
+const CREATIONS_MAX = 1_000
+
 /** Topics whose creation is under way, by broker. They need no second request. */
 const beingCreated = new WeakMap<BrokerHost['controller'], Set<string>>()
 
@@ -244,7 +247,9 @@ function createAll(names: string[], asker: Asker, host: BrokerHost): void {
   if (names.includes(OFFSETS_TOPIC)) createOffsetsTopic(host)
   const underway = beingCreated.get(controller) ?? new Set()
   beingCreated.set(controller, underway)
-  const fresh = names.filter((name) => !underway.has(name) && !isInternal(name))
+  const fresh = names
+    .filter((name) => !underway.has(name) && !isInternal(name))
+    .slice(0, CREATIONS_MAX - underway.size)
   if (fresh.length === 0) return
   for (const name of fresh) underway.add(name)
   const timeoutMs = config.int('request.timeout.ms')

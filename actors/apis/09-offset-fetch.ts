@@ -14,6 +14,7 @@ import { ZERO_UUID } from '../../transport/protocol/schema.ts'
 import { OffsetFetch } from '../../transport/schemas/09-offset-fetch.ts'
 import { demand, may, maySee, type Requester } from '../authorizer/rights.ts'
 import type { BrokerHost } from '../broker/types.ts'
+import { andThen, answerEach } from '../connection/budget.ts'
 import type { FetchedOffset } from '../group/commit-offsets.ts'
 import { isOfTopic } from '../group/offsets.ts'
 import { handler } from './handler.ts'
@@ -38,7 +39,10 @@ export const offsetFetch = handler<typeof OffsetFetch, BrokerHost>(
     if (apiVersion < SEVERAL_GROUPS_SINCE) {
       return answerOfOne(fetch(host, onlyGroup(request), how), apiVersion)
     }
-    return answer(request.groups.map((group) => fetch(host, group, how)))
+    return andThen(
+      answerEach(asker, request.groups, (group) => fetch(host, group, how)),
+      answer,
+    )
   },
   (request, error) => {
     if (request.groups.length === 0) {

@@ -8,6 +8,7 @@ import { errorCodes, KafkaError } from '../../transport/protocol/errors.ts'
 import { DescribeGroups } from '../../transport/schemas/15-describe-groups.ts'
 import { authorizedOperations, may } from '../authorizer/rights.ts'
 import type { BrokerHost } from '../broker/types.ts'
+import { andThen, answerEach } from '../connection/budget.ts'
 import { undescribed } from '../group/classic/describe-groups.ts'
 import type { GroupCoordinator } from '../group/types.ts'
 import { handler } from './handler.ts'
@@ -15,9 +16,8 @@ import { handler } from './handler.ts'
 export const describeGroups = handler<typeof DescribeGroups, BrokerHost>(
   DescribeGroups,
   { versions: [0, 6], needs: { 'Group:Describe': 'inHandler' } },
-  (request, asker, { groups }) => ({
-    throttleTimeMs: 0,
-    groups: request.groups.map((groupId) => {
+  (request, asker, { groups }) => {
+    const described = answerEach(asker, request.groups, (groupId) => {
       if (!may(asker, 'Group:Describe', groupId)) {
         return undescribed(groupId, 'GROUP_AUTHORIZATION_FAILED')
       }
@@ -27,8 +27,9 @@ export const describeGroups = handler<typeof DescribeGroups, BrokerHost>(
       return includesOperations
         ? { ...group, authorizedOperations: authorizedOperations(asker, 'Group', groupId) }
         : group
-    }),
-  }),
+    })
+    return andThen(described, (groups) => ({ throttleTimeMs: 0, groups }))
+  },
   (request, error) => ({
     throttleTimeMs: 0,
     groups: request.groups.map((groupId) => undescribed(groupId, error)),

@@ -10,6 +10,7 @@ import { type ErrorName, errorCodes, KafkaError } from '../../transport/protocol
 import { AddPartitionsToTxn } from '../../transport/schemas/24-add-partitions-to-txn.ts'
 import { demand, may } from '../authorizer/rights.ts'
 import type { BrokerHost } from '../broker/types.ts'
+import { checkEntries } from '../connection/budget.ts'
 import type { TopicPartition } from '../ports/log.ts'
 import { errorsInOrder } from './errors-in-order.ts'
 import { type Asker, handler } from './handler.ts'
@@ -108,6 +109,7 @@ export const addPartitionsToTxn = handler<typeof AddPartitionsToTxn, BrokerHost>
       })
     }
     demand(asker, 'Cluster:ClusterAction')
+    if (asker.budget !== undefined) checkEntries(asker.budget, true)
     const results = request.transactions.map(async (of) => ({
       transactionalId: of.transactionalId,
       topicResults: resultsOf(of.topics, errorsInOrder(await decide(host, of, asker), [])),

@@ -9,7 +9,7 @@
 import type { Request, Response } from '../../transport/protocol/api.ts'
 import { errorCodes, KafkaError, refuse } from '../../transport/protocol/errors.ts'
 import { DescribeConfigs } from '../../transport/schemas/32-describe-configs.ts'
-import { demand, type Requester } from '../authorizer/rights.ts'
+import { demand } from '../authorizer/rights.ts'
 import type { LayeredConfig } from '../config/config.ts'
 import {
   type DescribedConfig,
@@ -19,13 +19,14 @@ import {
   describeGroupConfigs,
   topicConfigDescriber,
 } from '../config/describe.ts'
+import { andThen, answerEach } from '../connection/budget.ts'
 import { noSuchTopic } from '../controller/cluster.ts'
 import { resourceTypes } from '../metadata/apply.ts'
 import type { ConfigResource, MetadataImage } from '../metadata/image.ts'
 import { isValidTopicName } from '../metadata/topic-names.ts'
 import { BROKER_LOGGER, describeLoggers, type LoggersHost } from './broker-loggers.ts'
 import { configRight } from './config-rights.ts'
-import { type Handler, handler } from './handler.ts'
+import { type Asker, type Handler, handler } from './handler.ts'
 
 type Host = LoggersHost & {
   readonly config: LayeredConfig
@@ -52,21 +53,23 @@ export const describeConfigs = handler<typeof DescribeConfigs, Host>(
       answer(request, { asker, host, documentation }),
     )
   },
-  ({ resources }, error, message) => ({
+  ({ resources }, code, message) => ({
     throttleTimeMs: 0,
-    results: resources.map((resource) => failure(resource, new KafkaError(error, message ?? ''))),
+    results: resources.map((resource) => failure(resource, { code, message: message ?? '' })),
   }),
 ) satisfies Handler<Host>
 
 /** The documentation by type of resource. Empty if the client did not ask for it. */
 type Documentation = Partial<Record<ConfigResource['type'], ReadonlyMap<string, string>>>
-type Asking = { asker: Requester; host: Host; documentation: Documentation }
+type Asking = { asker: Asker; host: Host; documentation: Documentation }
 type DescribeContext = Asking & { ofTopic: TopicDescriber }
 
 function answer(request: Asked, asking: Asking) {
   const context = { ...asking, ofTopic: topicConfigDescriber(asking.host.config) }
-  const results = request.resources.map((resource) => described(request, resource, context))
-  return { throttleTimeMs: 0, results }
+  return andThen(
+    answerEach(asking.asker, request.resources, (one) => described(request, one, context)),
+    (results) => ({ throttleTimeMs: 0, results }),
+  )
 }
 
 function described(
@@ -78,10 +81,17 @@ function described(
   try {
     demand(asker, ...configRight('DescribeConfigs', resource))
     const texts = documentation[resourceTypes.get(resourceType) ?? 'topic']
+    const wanted = new Set(keys)
     const configs = configsOf(host, resource, ofTopic)
-      .filter(({ name }) => keys === null || keys.length === 0 || keys.includes(name))
+      .filter(({ name }) => wanted.size === 0 || wanted.has(name))
+      // After a spread, V8 gives each of these objects a hidden class of its own: five times the memory.
       .map((config) => ({
-        ...config,
+        name: config.name,
+        value: config.value,
+        readOnly: config.readOnly,
+        configSource: config.configSource,
+        isSensitive: config.isSensitive,
+        configType: config.configType,
         synonyms: includeSynonyms ? config.synonyms : [],
         documentation: texts?.get(config.name) ?? null,
       }))
@@ -92,7 +102,10 @@ function described(
   }
 }
 
-const failure = ({ resourceType, resourceName }: Resource, error: KafkaError): Result => ({
+const failure = (
+  { resourceType, resourceName }: Resource,
+  error: Pick<KafkaError, 'code' | 'message'>,
+): Result => ({
   errorCode: errorCodes[error.code],
   errorMessage: error.message,
   resourceType,

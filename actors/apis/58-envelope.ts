@@ -19,6 +19,7 @@ import { errorCodes, KafkaError, refuse } from '../../transport/protocol/errors.
 import { decodeRecord } from '../../transport/protocol/record.ts'
 import { Envelope } from '../../transport/schemas/58-envelope.ts'
 import { DefaultPrincipalData } from '../../transport/schemas/records/principal.ts'
+import { answerBytesMax } from '../connection/budget.ts'
 import type { Controller } from '../controller/controller.ts'
 import type { ControllerHost } from '../controller/types.ts'
 import { isNode } from './asker.ts'
@@ -77,7 +78,7 @@ async function decided(
   asker: Asker,
   host: ControllerHost,
 ): Promise<Buffer> {
-  const request = decodeRequest(inner.api, header, requestData)
+  const request = decodeRequest(inner.api, header, requestData, asker.budget)
   const watched = watching(host.controller)
   const answer = await inner.answer(
     request,
@@ -92,7 +93,9 @@ async function decided(
     refuse('NOT_CONTROLLER', 'the active controller changed; ask again')
   const { api } = inner
   const response = answer as Response<Api>
-  return Buffer.concat(encodeResponse(api, header.apiVersion, header.correlationId, response))
+  const { apiVersion, correlationId } = header
+  const bytesMax = answerBytesMax(host.image())
+  return Buffer.concat(encodeResponse(api, apiVersion, correlationId, response, bytesMax))
 }
 
 /** Notices NOT_CONTROLLER, which the inner api can only report inside its own answer. */

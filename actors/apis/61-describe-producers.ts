@@ -9,6 +9,7 @@ import { ZERO_UUID } from '../../transport/protocol/schema.ts'
 import { DescribeProducers } from '../../transport/schemas/61-describe-producers.ts'
 import { may } from '../authorizer/rights.ts'
 import type { BrokerHost } from '../broker/types.ts'
+import { andThen, answerEach } from '../connection/budget.ts'
 import { isValidTopicName } from '../metadata/topic-names.ts'
 import { checkLeaderEpoch } from '../replica/read.ts'
 import { handler } from './handler.ts'
@@ -19,16 +20,16 @@ type PartitionAnswer = Response<typeof DescribeProducers>['topics'][number]['par
 export const describeProducers = handler<typeof DescribeProducers, BrokerHost>(
   DescribeProducers,
   { versions: [0, 0], needs: { 'Topic:Read': 'inHandler' } },
-  ({ topics }, asker, host) => ({
-    throttleTimeMs: 0,
-    topics: topics.map(({ name, partitionIndexes }) => ({
-      name,
-      partitions:
-        isValidTopicName(name) && !may(asker, 'Topic:Read', name)
-          ? partitionIndexes.map((index) => refusal(index, 'TOPIC_AUTHORIZATION_FAILED'))
-          : partitionIndexes.map((index) => producersOf(host, name, index)),
-    })),
-  }),
+  ({ topics }, asker, host) => {
+    const answers = answerEach(asker, topics, ({ name, partitionIndexes }) => {
+      const isDenied = isValidTopicName(name) && !may(asker, 'Topic:Read', name)
+      const found = answerEach(asker, partitionIndexes, (index) =>
+        isDenied ? refusal(index, 'TOPIC_AUTHORIZATION_FAILED') : producersOf(host, name, index),
+      )
+      return andThen(found, (partitions) => ({ name, partitions }))
+    })
+    return andThen(answers, (topics) => ({ throttleTimeMs: 0, topics }))
+  },
   ({ topics }, error, message) => ({
     throttleTimeMs: 0,
     topics: topics.map(({ name, partitionIndexes }) => ({

@@ -10,6 +10,7 @@ import { DescribeTransactions } from '../../transport/schemas/65-describe-transa
 import { ListTransactions } from '../../transport/schemas/66-list-transactions.ts'
 import { demand, maySee, type Requester } from '../authorizer/rights.ts'
 import type { BrokerHost } from '../broker/types.ts'
+import { andThen, answerEach } from '../connection/budget.ts'
 import { compileRegex, type Regex } from '../regex.ts'
 import type { DescribedTransaction } from '../transaction/types.ts'
 import { handler } from './handler.ts'
@@ -58,9 +59,8 @@ export const describeTransactions = handler<typeof DescribeTransactions, BrokerH
     versions: [0, 0],
     needs: { 'TransactionalId:Describe': 'inHandler', 'Topic:Describe': 'inHandler' },
   },
-  ({ transactionalIds }, asker, { transactions }) => ({
-    throttleTimeMs: 0,
-    transactionStates: transactionalIds.map((id) => {
+  ({ transactionalIds }, asker, { transactions }) => {
+    const described = answerEach(asker, transactionalIds, (id) => {
       try {
         demand(asker, 'TransactionalId:Describe', id)
         const found = transactions.describe(id)
@@ -69,8 +69,9 @@ export const describeTransactions = handler<typeof DescribeTransactions, BrokerH
         if (error instanceof KafkaError) return unknown(id, error.code)
         throw error
       }
-    }),
-  }),
+    })
+    return andThen(described, (transactionStates) => ({ throttleTimeMs: 0, transactionStates }))
+  },
   ({ transactionalIds }, error) => ({
     throttleTimeMs: 0,
     transactionStates: transactionalIds.map((id) => unknown(id, error)),
@@ -78,8 +79,8 @@ export const describeTransactions = handler<typeof DescribeTransactions, BrokerH
 )
 
 type Filters = {
-  stateFilters: string[]
-  producerIdFilters: number[]
+  stateFilters: Set<string>
+  producerIdFilters: Set<number>
   durationFilter: number
   pattern: Regex | null
 }
@@ -93,8 +94,8 @@ function fits(
   const { stateFilters, producerIdFilters, durationFilter, pattern } = filters
   const isOpenFor = transaction.startMs < 0 ? -1 : nowMs - transaction.startMs
   return (
-    (stateFilters.length === 0 || stateFilters.includes(transaction.state)) &&
-    (producerIdFilters.length === 0 || producerIdFilters.includes(transaction.producerId)) &&
+    (stateFilters.size === 0 || stateFilters.has(transaction.state)) &&
+    (producerIdFilters.size === 0 || producerIdFilters.has(transaction.producerId)) &&
     (durationFilter < 0 || isOpenFor > durationFilter) &&
     (pattern === null || pattern.matches(transactionalId))
   )
@@ -110,25 +111,32 @@ export const listTransactions = handler<typeof ListTransactions, BrokerHost>(
   (request, asker, { transactions, clock }) => {
     const known = {
       ...request,
-      stateFilters: request.stateFilters.filter((name) => states.has(name)),
+      stateFilters: new Set(request.stateFilters.filter((name) => states.has(name))),
+      producerIdFilters: new Set(request.producerIdFilters),
       pattern: patternOf(request.transactionalIdPattern),
     }
     const unknownStateFilters = request.stateFilters.filter((name) => !states.has(name))
-    const isNoneMeant = request.stateFilters.length > 0 && known.stateFilters.length === 0
+    const isNoneMeant = request.stateFilters.length > 0 && known.stateFilters.size === 0
     const all = isNoneMeant ? [] : transactions.list()
-    return {
+    const fitting = answerEach(
+      asker,
+      all,
+      (one) =>
+        maySee(asker, 'TransactionalId:Describe', one.transactionalId) &&
+        fits(one, known, clock.now()),
+    )
+    return andThen(fitting, (isListed) => ({
       throttleTimeMs: 0,
       errorCode: errorCodes.NONE,
       unknownStateFilters,
       transactionStates: all
-        .filter(({ transactionalId }) => maySee(asker, 'TransactionalId:Describe', transactionalId))
-        .filter((one) => fits(one, known, clock.now()))
+        .filter((_, at) => isListed[at])
         .map(({ transactionalId, transaction }) => ({
           transactionalId,
           producerId: transaction.producerId,
           transactionState: transaction.state,
         })),
-    }
+    }))
   },
   ({ stateFilters }, error) => ({
     throttleTimeMs: 0,

@@ -7,11 +7,12 @@
  */
 import { ConsumerGroupDescribe } from '../../transport/schemas/69-consumer-group-describe.ts'
 import type { BrokerHost } from '../broker/types.ts'
+import { answerEach } from '../connection/budget.ts'
 import { type Listed, listOf, listOfTarget, NOTHING, union } from '../group/consumer/partitions.ts'
 import { assignorOf } from '../group/consumer/target.ts'
 import { existingGroup } from '../group/namespace.ts'
 import { checkConsumerGroupsEnabled } from './68-consumer-group-heartbeat.ts'
-import { describedGroup, undescribedGroup } from './described-groups.ts'
+import { describedGroup, refusedGroups } from './described-groups.ts'
 import { handler } from './handler.ts'
 
 const memberTypes = { classic: 0, consumer: 1 }
@@ -21,7 +22,7 @@ export const consumerGroupDescribe = handler<typeof ConsumerGroupDescribe, Broke
   { versions: [0, 1], needs: { 'Group:Describe': 'inHandler', 'Topic:Describe': 'inHandler' } },
   async ({ groupIds, includeAuthorizedOperations }, asker, host) => {
     checkConsumerGroupsEnabled(host)
-    const groups = groupIds.map(async (groupId) => ({
+    const groups = answerEach(asker, groupIds, async (groupId) => ({
       assignorName: '',
       ...(await describedGroup(
         { asker, groupId, includeAuthorizedOperations },
@@ -29,12 +30,9 @@ export const consumerGroupDescribe = handler<typeof ConsumerGroupDescribe, Broke
         topicsIn,
       )),
     }))
-    return { throttleTimeMs: 0, groups: await Promise.all(groups) }
+    return { throttleTimeMs: 0, groups: await groups }
   },
-  ({ groupIds }, error, message) => ({
-    throttleTimeMs: 0,
-    groups: groupIds.map((id) => ({ ...undescribedGroup(id, error, message), assignorName: '' })),
-  }),
+  ({ groupIds }, error, message) => refusedGroups(groupIds, error, message, { assignorName: '' }),
 )
 
 const topicsIn = ({ members }: ReturnType<typeof describe>): string[] =>

@@ -1,8 +1,9 @@
 /** ShareGroupDescribe v1 (KIP-932): the state, epochs, members and assignments of share groups. */
 import { ShareGroupDescribe } from '../../transport/schemas/77-share-group-describe.ts'
 import type { BrokerHost } from '../broker/types.ts'
+import { answerEach } from '../connection/budget.ts'
 import { checkShareGroupsEnabled } from '../metadata/share-version.ts'
-import { describedGroup, undescribedGroup } from './described-groups.ts'
+import { describedGroup, refusedGroups } from './described-groups.ts'
 import { handler } from './handler.ts'
 
 const own = { assignorName: '' }
@@ -12,7 +13,7 @@ export const shareGroupDescribe = handler<typeof ShareGroupDescribe, BrokerHost>
   { versions: [1, 1], needs: { 'Group:Describe': 'inHandler', 'Topic:Describe': 'inHandler' } },
   async ({ groupIds, includeAuthorizedOperations }, asker, { groups, image }) => {
     checkShareGroupsEnabled(image())
-    const described = groupIds.map(async (groupId) => ({
+    const described = answerEach(asker, groupIds, async (groupId) => ({
       ...own,
       ...(await describedGroup(
         { asker, groupId, includeAuthorizedOperations },
@@ -21,10 +22,7 @@ export const shareGroupDescribe = handler<typeof ShareGroupDescribe, BrokerHost>
           members.flatMap(({ assignment }) => assignment.topicPartitions.map((of) => of.topicName)),
       )),
     }))
-    return { throttleTimeMs: 0, groups: await Promise.all(described) }
+    return { throttleTimeMs: 0, groups: await described }
   },
-  ({ groupIds }, error, message) => ({
-    throttleTimeMs: 0,
-    groups: groupIds.map((id) => ({ ...undescribedGroup(id, error, message), ...own })),
-  }),
+  ({ groupIds }, error, message) => refusedGroups(groupIds, error, message, own),
 )

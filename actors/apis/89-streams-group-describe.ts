@@ -6,9 +6,10 @@
  */
 import { StreamsGroupDescribe } from '../../transport/schemas/89-streams-group-describe.ts'
 import type { BrokerHost } from '../broker/types.ts'
+import { answerEach } from '../connection/budget.ts'
 import { allTopics } from '../group/streams/topology.ts'
 import { checkStreamsEnabled } from '../metadata/streams-version.ts'
-import { describedGroup, undescribedGroup } from './described-groups.ts'
+import { describedGroup, refusedGroups } from './described-groups.ts'
 import { handler } from './handler.ts'
 
 const absent = {
@@ -23,18 +24,15 @@ export const streamsGroupDescribe = handler<typeof StreamsGroupDescribe, BrokerH
   { versions: [0, 1], needs: { 'Group:Describe': 'inHandler', 'Topic:Describe': 'inHandler' } },
   async ({ groupIds, includeAuthorizedOperations, includeTopologyDescription }, asker, host) => {
     checkStreamsEnabled(host)
-    const described = groupIds.map((groupId) =>
-      describedGroup(
+    const described = answerEach(asker, groupIds, async (groupId) => ({
+      ...absent,
+      ...(await describedGroup(
         { asker, groupId, includeAuthorizedOperations },
         () => host.groups.kinds.streams.describe(groupId, includeTopologyDescription),
         ({ topology }) => allTopics(topology?.subtopologies ?? []),
-      ),
-    )
-    const groups = (await Promise.all(described)).map((group) => ({ ...absent, ...group }))
-    return { throttleTimeMs: 0, groups }
+      )),
+    }))
+    return { throttleTimeMs: 0, groups: await described }
   },
-  ({ groupIds }, error, message) => ({
-    throttleTimeMs: 0,
-    groups: groupIds.map((id) => ({ ...absent, ...undescribedGroup(id, error, message) })),
-  }),
+  ({ groupIds }, error, message) => refusedGroups(groupIds, error, message, absent),
 )

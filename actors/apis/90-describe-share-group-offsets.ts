@@ -13,6 +13,7 @@ import { ListOffsets } from '../../transport/schemas/02-list-offsets.ts'
 import { DescribeShareGroupOffsets } from '../../transport/schemas/90-describe-share-group-offsets.ts'
 import { demand, denialOf, may, maySee } from '../authorizer/rights.ts'
 import type { BrokerHost } from '../broker/types.ts'
+import { answerEach } from '../connection/budget.ts'
 import { errorOf, noError } from '../controller/cluster.ts'
 import { checkShareGroupsEnabled } from '../metadata/share-version.ts'
 import { noState } from '../share-state/requests.ts'
@@ -32,10 +33,9 @@ export const describeShareGroupOffsets = handler<typeof DescribeShareGroupOffset
   { versions: [0, 1], needs: { 'Group:Describe': 'inHandler', 'Topic:Describe': 'inHandler' } },
   async (request, asker, host) => {
     checkShareGroupsEnabled(host.image())
-    const groups = []
-    for (const { groupId, topics } of request.groups) {
-      groups.push(await ofGroup({ host, asker, groupId }, topics))
-    }
+    const groups = await answerEach(asker, request.groups, ({ groupId, topics }) =>
+      ofGroup({ host, asker, groupId }, topics),
+    )
     return { throttleTimeMs: 0, groups }
   },
   ({ groups }, error, message) => ({
@@ -52,10 +52,14 @@ async function ofGroup(asked: Asked, wanted: Wanted['topics']) {
       .filter(({ topicName }) => maySee(asker, 'Topic:Describe', topicName))
   try {
     demand(asker, 'Group:Describe', groupId)
-    const topics = []
-    for (const { topicName, partitions } of wanted ?? visible()) {
-      topics.push({ topicName, ...(await ofTopic(asked, topicName, partitions)) })
-    }
+    const topics = await answerEach(
+      asker,
+      wanted ?? visible(),
+      async ({ topicName, partitions }) => ({
+        topicName,
+        ...(await ofTopic(asked, topicName, partitions)),
+      }),
+    )
     return { groupId, topics, ...noError }
   } catch (why) {
     if (why instanceof KafkaError) return { groupId, topics: [], ...errorOf(why.code, why.message) }
@@ -71,15 +75,15 @@ async function ofTopic({ host, asker, groupId }: Asked, name: string, indexes: n
     return { topicId: ZERO_UUID, partitions }
   }
   const topicId = host.image().topicByName(name)?.id ?? ZERO_UUID
-  const partitions = []
-  for (let from = 0; from < indexes.length; from += CALLS_MAX) {
+  const starts = indexes.map((_, at) => at).filter((at) => at % CALLS_MAX === 0)
+  const answers = await answerEach(asker, starts, (from) => {
     const some = indexes.slice(from, from + CALLS_MAX).map(async (partition) => ({
       partitionIndex: partition,
       ...(await ofPartition(host, { groupId, topicId, partition })),
     }))
-    partitions.push(...(await Promise.all(some)))
-  }
-  return { topicId, partitions }
+    return Promise.all(some)
+  })
+  return { topicId, partitions: answers.flat() }
 }
 
 async function ofPartition(host: BrokerHost, key: SharePartitionKey) {

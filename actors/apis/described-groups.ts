@@ -22,6 +22,22 @@ export const undescribedGroup = (
 })
 
 /**
+ * The answer if no group is described. Copies of one object are quick, while merging two for each
+ * group is slow.
+ *
+ * @param own the fields that only this api has
+ */
+export function refusedGroups<Own>(
+  groupIds: string[],
+  error: ErrorName,
+  message: string | null,
+  own: Own,
+) {
+  const refused = { ...own, ...undescribedGroup('', error, message) }
+  return { throttleTimeMs: 0, groups: groupIds.map((groupId) => ({ ...refused, groupId })) }
+}
+
+/**
  * Describes one group, if the asker may describe it and all its topics.
  *
  * @param describe throws a KafkaError, or rejects with one

@@ -10,6 +10,7 @@
 import type { Api, Request, Response } from '../../transport/protocol/api.ts'
 import { type ErrorName, KafkaError } from '../../transport/protocol/errors.ts'
 import { CLUSTER_NAME, demand, type Requester, type Right } from '../authorizer/rights.ts'
+import { type Budget, checkEntries } from '../connection/budget.ts'
 import type { Departure } from '../connection/departure.ts'
 import { InvariantError } from '../invariant.ts'
 import type { Logger } from '../log.ts'
@@ -33,6 +34,8 @@ export type Asker = Requester & {
    * until this one is answered. Absent if the request did not come over a client's connection.
    */
   turn?: { isBlocking: boolean }
+  /** Limits the cost of the request. Absent if it did not come over a client's connection. */
+  budget?: Budget | undefined
   /** On a listener with SASL. */
   login?: Login | undefined
   /** Reports the end of the client's connection. Absent if the request did not come over one. */
@@ -124,6 +127,7 @@ export function handler<A extends Api, Host>(
     return failed(request, code, message, asker)
   }
   const rights = Object.keys(needs) as Right[]
+  const isOfNodes = needs['Cluster:ClusterAction'] === true
   function demandRights(request: Request<A>, asker: Asker): void {
     for (const right of rights) {
       const need = needs[right]
@@ -140,6 +144,7 @@ export function handler<A extends Api, Host>(
       const request = ofAnyApi as Request<A>
       try {
         if (asker.authorizer !== undefined) demandRights(request, asker)
+        if (asker.budget !== undefined) checkEntries(asker.budget, isOfNodes)
         const answer = handle(request, asker, host, log)
         if (!(answer instanceof Promise)) return answer
         return answer.catch((error: unknown) => fail(request, asker, error, log))

@@ -87,6 +87,8 @@ export type Requester = {
   clientAddress: string
   /** Absent if the node has none, and for the nodes of the cluster, which have every right. */
   authorizer?: Authorizer | undefined
+  /** How many more denials of this request are logged. Absent: all. */
+  budget?: { denialsLeft: number } | undefined
 }
 
 export type Authorizer = {
@@ -110,7 +112,9 @@ export const maySee = (who: Requester, right: Right, name = CLUSTER_NAME): boole
 /** Logs a denial. Use it for the resources that a request names. */
 export function may(who: Requester, right: Right, name = CLUSTER_NAME): boolean {
   if (maySee(who, right, name)) return true
-  who.authorizer?.logDenial(who, right, name)
+  if (who.budget === undefined || who.budget.denialsLeft-- > 0) {
+    who.authorizer?.logDenial(who, right, name)
+  }
   return false
 }
 

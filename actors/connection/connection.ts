@@ -62,6 +62,7 @@ export function hostConnections<Host>(of: ConnectionsOf<Host>) {
       isCongested: false,
       throttles: 0,
       isDraining: false,
+      workedMs: 0,
       rhythm: newRhythm(clock.monotonic()),
       departure: createDeparture(),
       hangUp: (why) => close(row, 'failed', why),

@@ -7,6 +7,8 @@
  * while the first waits for replication. A frame that cannot be decoded, and an api or version that
  * is not offered, close the connection with one log line. (An ApiVersions request of an unknown
  * version is answered.) Bytes after the last field are ignored, as in Kafka.
+ *
+ * Each request has a budget, and a connection that has worked for a slice lets the others go first (W9).
  */
 import type { ActorRefFrom } from 'xstate'
 import type { connection } from '../../machines/connection.ts'
@@ -31,6 +33,7 @@ import type { Logger } from '../log.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Meter, Meters } from '../quota/meter.ts'
 import type { Login, SaslListener } from '../security/login.ts'
+import { type Budget, type Budgets, createBudgets, openBudget, SLICE_MS } from './budget.ts'
 import type { createDeparture } from './departure.ts'
 import { type HandlerTable, offers } from './dispatch.ts'
 import { noteRequest, type Rhythm } from './farewell.ts'
@@ -49,6 +52,8 @@ export type Service<Host> = {
   requests?: Logger
   /** Shared by all listeners of the node. */
   unread: Unread
+  /** Shared by all listeners of the node. Absent: the budgets of an empty cluster. */
+  budgets?: Budgets
   /** Absent: no quotas apply. */
   meters?: Meters
   /** Called after a broken invariant, to end the node. */
@@ -73,6 +78,7 @@ const bounds = {
 const produceKey = 0
 const fetchKey = 1
 const shareFetchKey = 78
+const hasRecords = (key: number): boolean => key === fetchKey || key === shareFetchKey
 
 type Asked = { header: PeekedHeader; frame: Buffer }
 
@@ -98,6 +104,8 @@ export type Row = Throttled & {
   isLive: boolean
   isCongested: boolean
   isDraining: boolean
+  /** The time in handlers since the last break. From a slice on, no request starts. */
+  workedMs: number
   readonly rhythm: Rhythm
   readonly departure: ReturnType<typeof createDeparture>
   readonly hangUp: (why: string) => void
@@ -120,6 +128,7 @@ export type Requests = {
 export function serveRequests<Host>(service: Service<Host>): Requests {
   const { table, host, listenerName, clock, log, requests, halt, unread, meters, intercept } =
     service
+  const { budgets = createBudgets(clock) } = service
   const encodeMetered = meteredAnswers(clock, proceed)
 
   function receive(row: Row, frame: Buffer): void {
@@ -141,11 +150,25 @@ export function serveRequests<Host>(service: Service<Host>): Requests {
   }
 
   function proceed(row: Row): void {
-    for (let next = takeNext(row); next !== undefined; next = takeNext(row)) begin(row, next)
+    for (let next = takeNext(row); next !== undefined; next = takeNext(row)) {
+      const now = clock.monotonic()
+      begin(row, next, now)
+      row.workedMs += clock.monotonic() - now
+      if (row.workedMs >= SLICE_MS) takeBreak(row)
+    }
     weigh(row)
   }
 
-  function begin(row: Row, { header, frame }: Asked): void {
+  /** Otherwise many requests that arrive together could take as long as their sender likes. */
+  function takeBreak(row: Row): void {
+    clock.setTimeout(() => {
+      row.workedMs = 0
+      proceed(row)
+    }, 0)
+  }
+
+  function begin(row: Row, asked: Asked, now: number): void {
+    const { header, frame } = asked
     const { apiKey, apiVersion } = header
     const open: Open = {
       key: apiKey,
@@ -158,7 +181,7 @@ export function serveRequests<Host>(service: Service<Host>): Requests {
     const handler = table.get(apiKey)
     if (handler === undefined) close(row, 'malformed', `api ${apiKey} is not offered`)
     else if (row.login !== undefined && !admits(row, row.login, handler.api)) return
-    else if (offers(handler, apiVersion)) ask(row, open, handler, { header, frame })
+    else if (offers(handler, apiVersion)) ask(row, open, handler, asked, now)
     else if (handler.api !== ApiVersions) {
       close(row, 'malformed', `${handler.api.name} v${apiVersion} is not offered`)
     } else {
@@ -168,14 +191,23 @@ export function serveRequests<Host>(service: Service<Host>): Requests {
     }
   }
 
-  function ask(row: Row, open: Open, handler: Handler<Host>, { header, frame }: Asked): void {
+  function ask(
+    row: Row,
+    open: Open,
+    handler: Handler<Host>,
+    { header, frame }: Asked,
+    now: number,
+  ): void {
     const { api } = handler
     const { apiVersion, correlationId } = header
-    const begunAt = meters?.isActive() && !row.isLoggingIn ? clock.monotonic() : undefined
+    const begunAt = meters?.isActive() && !row.isLoggingIn ? now : undefined
+    const budget = openBudget(budgets, open, now)
+    // Records have limits of their own, such as fetch.max.bytes.
+    const bytesMax = hasRecords(api.key) ? Number.POSITIVE_INFINITY : budget.answerBytesMax
     let meter: Meter | undefined
     let request: Request<typeof api>
     try {
-      request = decodeRequest(api, header, frame)
+      request = decodeRequest(api, header, frame, budget)
     } catch (error) {
       close(row, 'malformed', `${api.name} v${apiVersion}: ${wordsOf(error)}`)
       return
@@ -188,15 +220,16 @@ export function serveRequests<Host>(service: Service<Host>): Requests {
     const give = (answer: Response<typeof api> | undefined): void => {
       if (!row.isLive) return
       told?.()
-      if (meter !== undefined) open.answer = encodeMetered(row, meter, { api, header, answer })
+      if (meter !== undefined)
+        open.answer = encodeMetered(row, meter, { api, header, answer, bytesMax })
       else if (answer !== undefined)
-        open.answer = encodeResponse(api, apiVersion, correlationId, answer)
+        open.answer = encodeResponse(api, apiVersion, correlationId, answer, bytesMax)
       if (api === ApiVersions && answer !== undefined) noteSoftware(row, request, answer)
       if (row.login !== undefined) noteLogin(row, row.login, () => finish(row, open))
       else finish(row, open)
     }
     try {
-      const asker = askerOf(row, header, open)
+      const asker = askerOf(row, header, budget)
       if (begunAt !== undefined) meter = meters?.begin(asker, { api, request, bytes: frame.length })
       if (meter !== undefined) limitByQuotas(asker, meter)
       const answer =
@@ -245,7 +278,7 @@ export function serveRequests<Host>(service: Service<Host>): Requests {
       row.requestBytes -= frame.length
       // Other requests may be partly kept in memory, such as the metadata of group members.
       if (key === produceKey) giveBack(frame)
-      if (answer !== undefined) send(row, framed(answer), key === fetchKey || key === shareFetchKey)
+      if (answer !== undefined) send(row, framed(answer), hasRecords(key))
     }
     if (row.isDraining && row.open.length === 0) row.actor.send({ type: 'settled' })
   }
@@ -256,8 +289,9 @@ export function serveRequests<Host>(service: Service<Host>): Requests {
     row.socket.write(chunks, isLent ? () => chunks.forEach(giveBack) : undefined)
   }
 
-  const askerOf = (row: Row, header: PeekedHeader, turn: Open): Asker => ({
-    turn,
+  const askerOf = (row: Row, header: PeekedHeader, budget: Budget): Asker => ({
+    turn: budget.turn,
+    budget,
     apiVersion: header.apiVersion,
     correlationId: header.correlationId,
     clientId: header.clientId,
@@ -293,7 +327,7 @@ function takeNext(row: Row): Asked | undefined {
   const next = row.waiting[0]
   const mayStart =
     next !== undefined && row.isLive && isReading(row) && mayBegin(row, next) && !isBlocked(row)
-  return mayStart ? row.waiting.shift() : undefined
+  return mayStart && row.workedMs < SLICE_MS ? row.waiting.shift() : undefined
 }
 
 /**

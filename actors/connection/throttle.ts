@@ -14,7 +14,7 @@ export type Throttled = {
   readonly departure: Departure
 }
 
-type Answered = { api: Api; header: PeekedHeader; answer: Answer<Api> }
+type Answered = { api: Api; header: PeekedHeader; answer: Answer<Api>; bytesMax: number }
 
 /** Tells the handler how much it may read, and holds back later requests if this one is too large. */
 export function limitByQuotas(asker: Asker, meter: Meter): void {
@@ -39,9 +39,13 @@ export function meteredAnswers<Row extends Throttled>(clock: Clock, proceed: (ro
     const stopWatching = row.departure.whenOver(() => clock.clearTimeout(timer))
   }
 
-  return (row: Row, meter: Meter, { api, header, answer }: Answered): Buffer[] | undefined => {
+  return (
+    row: Row,
+    meter: Meter,
+    { api, header, answer, bytesMax }: Answered,
+  ): Buffer[] | undefined => {
     const encode = (given: Answer<Api>) =>
-      given && encodeResponse(api, header.apiVersion, header.correlationId, given)
+      given && encodeResponse(api, header.apiVersion, header.correlationId, given, bytesMax)
     const begunAt = clock.monotonic()
     const chunks = encode(answer)
     meter.worked(clock.monotonic() - begunAt)

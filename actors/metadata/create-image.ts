@@ -42,7 +42,6 @@ export type MutableImage = MetadataImage & {
   partitionsNotPreferred(): Iterable<PartitionRef>
   partitionsInReassignment(): PartitionRef[]
   leaderships(brokerId: number): number
-  partitionCount(): number
   /** Topics whose names collide with this one in metric names. */
   topicsLike(name: string): readonly string[]
 }

@@ -84,6 +84,7 @@ export type MetadataImage = {
   topicById(id: string): TopicView | undefined
   topics(): Iterable<TopicView>
   topicCount(): number
+  partitionCount(): number
   acls(): Acls
   quotas(): QuotaTables
   /** The overrides of this resource. Broker '' holds the cluster-wide defaults. */

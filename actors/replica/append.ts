@@ -12,6 +12,7 @@ import {
   StorageError,
   type VerificationGuard,
 } from '../ports/log.ts'
+import { appendInSlices } from './append-in-slices.ts'
 import type { Leading } from './leader.ts'
 import {
   type CommitWaiter,
@@ -159,23 +160,39 @@ export function createAppends({ clock, leading }: Ports) {
     return syncs.length === 0 ? results : Promise.all(syncs).then(() => results)
   }
 
+  /** Tells the followers, and waits for what `acks` asks for. */
+  function settle(written: readonly Written[], options: AppendOptions) {
+    const grown: Partition[] = []
+    for (const { partition } of written) if (partition !== undefined) grown.push(partition)
+    for (const partition of grown) leading.advance(partition)
+    pokeFollowers(grown)
+    if (options.requiredAcks === -1) return whenAllCommitted(written, options)
+    // A coordinator waits for the commit itself.
+    const isAwaited = options.requiredAcks === 1 && options.origin === 'client'
+    return isAwaited ? whenSynced(written) : written.map(({ result }) => result)
+  }
+
   return {
     /**
-     * Returns one result for each append, in their order. It waits only for acks=all or for a sync.
+     * Returns one result for each append, in their order. It waits only for acks=all, for a sync, or
+     * for its next slice.
      */
     appendAll(
       all: readonly Appending[],
       options: AppendOptions,
     ): AppendResult[] | Promise<AppendResult[]> {
-      const written = all.map((each) => write(each, options))
-      const grown: Partition[] = []
-      for (const { partition } of written) if (partition !== undefined) grown.push(partition)
-      for (const partition of grown) leading.advance(partition)
-      pokeFollowers(grown)
-      if (options.requiredAcks === -1) return whenAllCommitted(written, options)
-      // A coordinator waits for the commit itself.
-      const isAwaited = options.requiredAcks === 1 && options.origin === 'client'
-      return isAwaited ? whenSynced(written) : written.map(({ result }) => result)
+      const { budget } = options
+      if (budget === undefined || all.length <= 1) {
+        return settle(
+          all.map((each) => write(each, options)),
+          options,
+        )
+      }
+      return appendInSlices(all, budget, {
+        write: (each) => write(each, options),
+        settle: (written) => settle(written, options),
+        refused: ({ code, message }) => refused(code, message),
+      })
     },
   }
 }

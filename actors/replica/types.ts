@@ -1,5 +1,6 @@
 /** The partitions of a broker, as handlers and coordinators use them. */
 import type { ErrorName } from '../../transport/protocol/errors.ts'
+import type { Budget } from '../connection/budget.ts'
 import type { Departure } from '../connection/departure.ts'
 import type { RecordError, TopicPartition, VerificationGuard } from '../ports/log.ts'
 
@@ -24,6 +25,8 @@ export type AppendOptions = {
   guard?: VerificationGuard | undefined
   /** The connection of the client that waits. */
   departure?: Departure | undefined
+  /** The budget of the client's request. If absent, all batches are appended at once. */
+  budget?: Budget | undefined
 }
 
 /** A partition that this broker leads or follows, as other modules see it. */

@@ -9,8 +9,10 @@ import { encodeRequest } from '../../transport/protocol/api.ts'
 import { ZERO_UUID } from '../../transport/protocol/schema.ts'
 import { Fetch } from '../../transport/schemas/01-fetch.ts'
 import type { Socket } from '../../transport/tcp/socket.ts'
+import { fakeClock } from '../support/clock.ts'
 import { loggedTo } from '../support/logger.ts'
-import { clock } from './support.ts'
+
+const clock = fakeClock()
 
 const answerBytes = 1_000_000
 

@@ -200,6 +200,7 @@ function imageOf({ topics, logs, brokers }: World): MetadataImage {
     topics: () => Array.from(topics.keys(), (name) => view(name)!),
     quotas: () => ({ clients: new Map(), ips: new Map() }),
     topicCount: () => topics.size,
+    partitionCount: () => 0,
     configs: () => nothing,
     configResources: () => [],
     nextProducerId: () => 0,

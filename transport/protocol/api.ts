@@ -9,6 +9,7 @@
  */
 import { type Codec, codec, decoder, encoder, isFlexible, type Versions } from './codec.ts'
 import { DecodeError, refuse } from './errors.ts'
+import type { Entries } from './reader.ts'
 import type { Struct, Value } from './schema.ts'
 import { readUvarint } from './uvarint.ts'
 
@@ -54,6 +55,8 @@ export type PeekedHeader = RequestHeader & { end: number }
 
 const FIXED_HEADER_BYTES = 8
 const RESPONSE_HEADER_BYTES = 4
+/** No client sends any. */
+const HEADER_TAGS_MAX = 10_000
 /** ApiVersions. */
 const HEADER_NEVER_FLEXIBLE = 18
 
@@ -82,16 +85,20 @@ export function peekRequestHeader(frame: Buffer): PeekedHeader {
 }
 
 /**
- * librdkafka 2.16 sends three bytes after the last field when it lists all topics. Kafka ignores
- * such bytes.
+ * Bytes after the last field are ignored, as in Kafka: librdkafka 2.16 sends three when it lists all
+ * topics.
+ *
+ * @throws DecodeError, or KafkaError UNSUPPORTED_VERSION
  */
-const fromClient = { isLenient: true }
-
-/** @throws DecodeError, or KafkaError UNSUPPORTED_VERSION */
-export function decodeRequest<A extends Api>(of: A, header: PeekedHeader, frame: Buffer) {
+export function decodeRequest<A extends Api>(
+  of: A,
+  header: PeekedHeader,
+  frame: Buffer,
+  budget?: Entries,
+) {
   const decode = decoder(of.request, header.apiVersion)
   const at = isFlexible(of, header.apiVersion) ? skipTags(frame, header.end) : header.end
-  return decode(frame, at, fromClient) as Request<A>
+  return decode(frame, at, { isLenient: true, budget }) as Request<A>
 }
 
 /** @throws KafkaError UNSUPPORTED_VERSION if a field is set that does not exist in the version */
@@ -126,13 +133,14 @@ export function encodeResponse<A extends Api>(
   version: number,
   correlationId: number,
   message: Response<A>,
+  bytesMax?: number,
 ): Buffer[] {
   const encode = encoder(of.response, version)
   const tags = hasFlexibleAnswer(of, version) ? 1 : 0
   const head = Buffer.allocUnsafe(RESPONSE_HEADER_BYTES + tags)
   head.writeInt32BE(correlationId, 0)
   if (tags > 0) head[RESPONSE_HEADER_BYTES] = 0
-  return encode(message, head)
+  return encode(message, head, bytesMax)
 }
 
 /** The correlation id of a response. @throws DecodeError */
@@ -163,7 +171,9 @@ function int32At(frame: Buffer, at: number): number {
 /** Skips the tagged fields of a header, of which we know none. @returns where the body begins */
 function skipTags(frame: Buffer, from: number): number {
   const position = { at: from }
-  for (let left = readUvarint(frame, position); left > 0; left--) {
+  const count = readUvarint(frame, position)
+  if (count > HEADER_TAGS_MAX) throw new DecodeError(`the header has ${count} tagged fields`)
+  for (let left = count; left > 0; left--) {
     readUvarint(frame, position)
     const size = readUvarint(frame, position)
     if (size > frame.length - position.at) {

@@ -6,6 +6,8 @@
  * Consecutive fixed-size fields are read through one `DataView` and advance the cursor once. The
  * view refuses to read past its end, and lengths and counts are checked against the remaining
  * bytes.
+ *
+ * Each function gets `t`, the length of the names in the structs around it (see `reader.count`).
  */
 import { DecodeError, KafkaError } from './errors.ts'
 import { precompiled } from './precompiled.ts'
@@ -35,6 +37,8 @@ export type DecoderOptions = {
    * refused.
    */
   isLenient?: boolean
+  /** The entries of the message are subtracted from it. A message with more is refused. */
+  budget?: reader.Entries | undefined
 }
 
 /**
@@ -68,15 +72,16 @@ export function decoderSource({ struct, version, flexible }: Layout): string {
 export function compileDecoder(layout: Layout): Decoder {
   const title = `${layout.name} v${layout.version}`
   const link = precompiled[`decode ${title}`] ?? new Function('r', decoderSource(layout))
-  const decode = link(reads) as () => unknown
+  const decode = link(reads) as (names: number) => unknown
   return (bytes, at, options) => {
     reader.open(bytes, at, options)
     try {
-      const message = decode()
+      const message = decode(0)
       const left = bytes.length - reader.cursor.at
       if (left !== 0 && !reader.cursor.isLenient) reader.fail(`${left} bytes follow the last field`)
       if (reader.cursor.taken < reader.cursor.apart.length)
         reader.fail('a byte field that was passed separately is not part of the message')
+      if (options?.budget !== undefined) options.budget.entriesLeft = reader.cursor.entriesLeft
       return message
     } catch (error) {
       throw refused(error, title)
@@ -118,6 +123,7 @@ function structFunction(struct: StructNode, made: Compilation): string {
     variable: `f${index}`,
   }))
   const lines = ['const v = c.view']
+  let names = 't'
   let run: FixedField[] = []
   const endRun = () => {
     if (run.length > 0) lines.push(...fixedRun(run))
@@ -129,7 +135,8 @@ function structFunction(struct: StructNode, made: Compilation): string {
     else if (isFixed(of.type)) run.push({ variable, type: of.type })
     else {
       endRun()
-      lines.push(`let ${variable}`, ...valueLines(of, variable, made))
+      lines.push(`let ${variable}`, ...valueLines(of, variable, made, names))
+      if (of.type === 'string' && !isNullable(of, made.version)) names += ` + ${variable}.length`
     }
   }
   endRun()
@@ -139,7 +146,7 @@ function structFunction(struct: StructNode, made: Compilation): string {
   }
   const literal = fields.map(({ key, variable }) => `${JSON.stringify(key)}: ${variable}`)
   lines.push(`return { ${literal.join(', ')} }`)
-  made.functions.push(`function ${name}() {\n${lines.join('\n')}\n}`)
+  made.functions.push(`function ${name}(t) {\n${lines.join('\n')}\n}`)
   return name
 }
 
@@ -158,15 +165,15 @@ function fixedRun(run: FixedField[]): string[] {
 const shortNames = { string: 'String', bytes: 'Bytes', records: 'Bytes' }
 
 /** Generates code that reads an ordinary or tagged value into a declared variable. */
-function valueLines(of: Node, variable: string, made: Compilation): string[] {
+function valueLines(of: Node, variable: string, made: Compilation, names = 't'): string[] {
   const { version, flexible } = made
   const orNull = isNullable(of, version)
   if (isFixed(of.type)) {
     return [`${variable} = ${fixedReads[of.type]('c.at')}`, `c.at += ${fixedSize(of.type)}`]
   }
-  if (of.type === 'array') return arrayLines(of.of, variable, orNull, made)
+  if (of.type === 'array') return arrayLines(of.of, variable, orNull, made, names)
   if (of.type === 'struct') {
-    const call = `${structFunction(of, made)}()`
+    const call = `${structFunction(of, made)}(${names})`
     return [
       `${variable} = ${orNull ? `v.getInt8(c.at++) === ${nullStruct(of)} ? null : ${call}` : call}`,
     ]
@@ -175,11 +182,17 @@ function valueLines(of: Node, variable: string, made: Compilation): string[] {
   return [`${variable} = r.${name.charAt(0).toLowerCase()}${name.slice(1)}()`]
 }
 
-function arrayLines(of: Node, variable: string, orNull: boolean, made: Compilation): string[] {
+function arrayLines(
+  of: Node,
+  variable: string,
+  orNull: boolean,
+  made: Compilation,
+  names: string,
+): string[] {
   const least = Math.max(1, leastBytes(of, made.version, made.flexible))
   const n = `n${variable}`
   const lines = [
-    `const ${n} = r.${made.flexible ? 'compactCount' : 'count'}(${least})`,
+    `const ${n} = r.${made.flexible ? 'compactCount' : 'count'}(${least}, ${names})`,
     orNull
       ? `${variable} = ${n} < 0 ? null : []`
       : `if (${n} < 0) r.fail('an array must not be null'); ${variable} = []`,
@@ -188,7 +201,7 @@ function arrayLines(of: Node, variable: string, orNull: boolean, made: Compilati
     ? [`${variable}.push(${fixedReads[of.type]('c.at')})`, `c.at += ${fixedSize(of.type)}`]
     : [
         `let e${variable}`,
-        ...valueLines(of, `e${variable}`, made),
+        ...valueLines(of, `e${variable}`, made, names),
         `${variable}.push(e${variable})`,
       ]
   return [...lines, `for (let i = 0; i < ${n}; i++) {`, ...element, '}']
@@ -204,7 +217,7 @@ function taggedSection(tagged: { of: Node; variable: string }[], made: Compilati
     'break }',
   ])
   return [
-    'for (let left = r.uvarint(); left > 0; left--) {',
+    'for (let left = r.tagCount(); left > 0; left--) {',
     'const tag = r.uvarint(), size = r.uvarint()',
     ...(cases.length > 0
       ? ['switch (tag) {', ...cases, 'default: r.skip(size)', '}']

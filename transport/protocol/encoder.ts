@@ -26,9 +26,10 @@ import * as out from './writer.ts'
 
 /**
  * @param head bytes to put in front of the message
+ * @param bytesMax refuse a message that takes more memory; checked each time that a slab is full
  * @returns the message in chunks; large byte fields are referenced, not copied
  */
-export type Encoder = (message: unknown, head?: Buffer) => Buffer[]
+export type Encoder = (message: unknown, head?: Buffer, bytesMax?: number) => Buffer[]
 
 /** A plain object, because V8 finds its members faster than those of a module. */
 const writes = { ...out }
@@ -53,8 +54,8 @@ export function compileEncoder(layout: Layout): Encoder {
     precompiled[`encode ${layout.name} v${layout.version}`] ??
     new Function('w', encoderSource(layout))
   const write = link(writes) as (message: unknown, at: number) => number
-  return (message, head) => {
-    const at = out.open()
+  return (message, head, bytesMax) => {
+    const at = out.open(bytesMax)
     return out.shut(write(message, head === undefined ? at : out.raw(at, head)))
   }
 }

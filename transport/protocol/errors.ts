@@ -216,7 +216,14 @@ export class DecodeError extends KafkaError {
   }
 }
 
-/** Ends the current request with one of Kafka's error codes. */
+/**
+ * Ends the current request with one of Kafka's error codes. The error has no stack: a refusal is no
+ * bug, one request can cause very many, and the stack would be most of their cost.
+ */
 export function refuse(code: ErrorName, message: string): never {
-  throw new KafkaError(code, message)
+  const { stackTraceLimit } = Error
+  Reflect.set(Error, 'stackTraceLimit', 0)
+  const error = new KafkaError(code, message)
+  Reflect.set(Error, 'stackTraceLimit', stackTraceLimit)
+  throw error
 }

@@ -16,6 +16,14 @@ export const STRING_BYTES_MAX = 0x7fff
 /** For strings shorter than this, a loop is faster than a call into native code. */
 const SHORT_STRING = 9
 const HIGH = 0x1_0000_0000
+/** Each 2^7 bytes of a string count as one more entry, since they take as much memory. */
+const TEXT_ENTRY_BITS = 7
+/** The same for each 2^9 characters of the names that an element belongs to. */
+const NAMES_ENTRY_BITS = 9
+/** For bytes from clients that come without a budget, such as the subscription of a member. */
+const LENIENT_ENTRIES = 1_000_000
+/** More than any message has, and still a small integer for V8. */
+const ANY_ENTRIES = 0x3fff_ffff
 
 /** Methods of Node's buffers that do the same as `toString`, without checking their arguments. */
 type Slices = Buffer & {
@@ -39,6 +47,7 @@ export const cursor = {
   /** How many of these fields were read. */
   taken: 0,
   isLenient: false,
+  entriesLeft: 0,
 }
 export type Cursor = typeof cursor
 
@@ -46,11 +55,19 @@ export const fail = (message: string): never => {
   throw new DecodeError(message)
 }
 
+/** How many more elements of arrays and tagged fields may be read. */
+export type Entries = { entriesLeft: number }
+
+function spend(entries: number): void {
+  cursor.entriesLeft -= entries
+  if (cursor.entriesLeft < 0) fail('the message has too many entries; split it')
+}
+
 /** Starts reading a message. `shut` releases it. */
 export function open(
   bytes: Buffer,
   at: number,
-  options?: { apart?: readonly Apart[]; isLenient?: boolean },
+  options?: { apart?: readonly Apart[]; isLenient?: boolean; budget?: Entries | undefined },
 ) {
   cursor.bytes = bytes as Slices
   cursor.view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
@@ -59,6 +76,8 @@ export function open(
   cursor.apart = options?.apart ?? noneApart
   cursor.taken = 0
   cursor.isLenient = options?.isLenient === true
+  cursor.entriesLeft =
+    options?.budget?.entriesLeft ?? (cursor.isLenient ? LENIENT_ENTRIES : ANY_ENTRIES)
 }
 export function shut() {
   cursor.bytes = nothing
@@ -142,6 +161,7 @@ function text(length: number): string {
     }
     return out
   }
+  spend(length >> TEXT_ENTRY_BITS)
   return bytes.utf8Slice(at, at + length)
 }
 
@@ -194,15 +214,29 @@ export function compactNullableBytes(): Buffer | null {
   return length < 0 ? null : slice(length)
 }
 
-function bounded(count: number, leastBytes: number): number {
+function bounded(count: number, leastBytes: number, names: number): number {
   if (count * leastBytes > cursor.end - cursor.at) {
     fail(`an array has ${count} elements, but only ${cursor.end - cursor.at} bytes are left`)
   }
+  if (count > 0) spend(count * (1 + (names >> NAMES_ENTRY_BITS)))
   return count
 }
-/** The length of an array whose elements have at least `leastBytes` bytes; below 0 for null. */
-export const count = (leastBytes: number): number => bounded(int32Length(), leastBytes)
-export const compactCount = (leastBytes: number): number => bounded(uvarint() - 1, leastBytes)
+/**
+ * The length of an array whose elements have at least `leastBytes` bytes; below 0 for null.
+ *
+ * @param names the length of the strings before it, such as group and topic before partitions. They
+ * are sent once, but keys, records and error messages repeat them for each element.
+ */
+export const count = (leastBytes: number, names: number): number =>
+  bounded(int32Length(), leastBytes, names)
+export const compactCount = (leastBytes: number, names: number): number =>
+  bounded(uvarint() - 1, leastBytes, names)
+
+/** The number of fields in a tagged section. Each has at least a tag and a size. */
+export function tagCount(): number {
+  const count = uvarint()
+  return count === 0 ? 0 : bounded(count, 2, 0)
+}
 
 /** Skips a tagged field that is not declared. */
 export function skip(size: number): void {

@@ -39,6 +39,8 @@ export const writer = {
   /** The position at which the next message may start. */
   free: 0,
   chunks: [] as Buffer[],
+  /** How much more memory the message may take. Referenced bytes take none. */
+  bytesLeft: 0,
 }
 export type Writer = typeof writer
 
@@ -51,7 +53,8 @@ export const unsupported = (field: string, version: number): never => {
   throw new KafkaError('UNSUPPORTED_VERSION', `${field} is set, but version ${version} lacks it`)
 }
 
-export function open(): number {
+export function open(bytesMax = Number.POSITIVE_INFINITY): number {
+  writer.bytesLeft = bytesMax
   writer.chunks = []
   writer.start = writer.free
   return writer.free
@@ -70,8 +73,13 @@ function flush(at: number) {
   writer.start = at
 }
 
-/** Makes space for `size` more bytes. */
+/** Makes space for `size` more bytes. @throws KafkaError if the message is too large */
 export function grow(at: number, size: number): number {
+  writer.bytesLeft -= at
+  if (writer.bytesLeft < 0) {
+    writer.chunks = []
+    throw new KafkaError('INVALID_REQUEST', 'the answer is too large; ask for less')
+  }
   flush(at)
   const bytes = Buffer.allocUnsafeSlow(Math.max(SLAB_BYTES, size)) as Writes
   own.add(bytes.buffer)

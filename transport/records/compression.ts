@@ -42,8 +42,25 @@ export const compress = (codec: Compression, plain: Buffer, level?: number): Buf
  * bytes
  * @throws KafkaError CORRUPT_MESSAGE if the bytes do not fit the codec, or exceed the limit
  */
-export const decompress = (codec: Compression, packed: Buffer, maxBytes: number): Buffer =>
-  codecs[codec].decompress(packed, maxBytes)
+export function decompress(codec: Compression, packed: Buffer, maxBytes: number): Buffer {
+  if (codec === 'none') return packed
+  try {
+    const plain = codecs[codec].decompress(packed, maxBytes)
+    inflated += plain.length
+    return plain
+  } catch (error) {
+    // It is unknown how far the codec came.
+    inflated += Math.min(maxBytes, packed.length * EXPANSION_MAX)
+    throw error
+  }
+}
+
+/** In zstd, four bytes can stand for a block of 128 KiB. The other codecs expand less. */
+const EXPANSION_MAX = 32 * 1024
+
+let inflated = 0
+/** All bytes that this process has decompressed. The difference around a call tells its cost. */
+export const inflatedBytes = (): number => inflated
 
 function decompressGzip(packed: Buffer, maxBytes: number): Buffer {
   try {

@@ -17,6 +17,18 @@ export const edgeMutants: Mutant[] = [
     run: { scenario: 'tiny-frame-huge-array' },
   },
   {
+    name: 'a request may have any number of entries',
+    rules: ['scenario'],
+    patches: [instead('actors/connection/budget.ts', 'checkEntries', '() => {}')],
+    run: { scenario: 'costly-requests' },
+  },
+  {
+    name: 'a costly request is done in one piece',
+    rules: ['scenario'],
+    patches: [instead('actors/connection/budget.ts', 'isSliceOver', '() => false')],
+    run: { scenario: 'costly-requests' },
+  },
+  {
     name: 'an unexpected error ends the connection',
     rules: ['X4', 'scenario'],
     patches: [

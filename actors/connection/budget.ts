@@ -1,0 +1,224 @@
+/**
+ * The budget of a client's request: entries, answer bytes, inflated bytes and time (W9). Kafka has
+ * no such limits, but it has many threads, and a node here has one.
+ *
+ * The decoder counts the entries, and the encoder stops an answer that is too large. If one entry can
+ * cost much, the handler goes through them with `answerEach`, which lets other work run in between.
+ * Requests of nodes have no budget. `docs/limits.md` states the numbers.
+ */
+import { refuse } from '../../transport/protocol/errors.ts'
+import type { Clock } from '../ports/clock.ts'
+
+/** Real clients name things that exist, so the budgets grow with the cluster. */
+export type ClusterSize = { topicCount(): number; partitionCount(): number }
+
+const MIB = 1024 * 1024
+
+export const budgets = {
+  entries: 100_000,
+  entriesPerPartition: 4,
+  entriesOfNodeApis: 10_000,
+  answerBytes: 64 * MIB,
+  answerBytesPerTopic: 8 * 1024,
+  answerBytesPerPartition: 512,
+  inflatedBytes: 256 * MIB,
+  /** The default of `request.timeout.ms`. After it, the client no longer waits. */
+  ms: 30_000,
+  loggedDenials: 100,
+} as const
+
+/** Other work gets its turn after this time, or after this many bytes were answered or inflated. */
+export const SLICE_MS = 20
+const SLICE_BYTES = 8 * MIB
+/** About the memory of one entry, without its text. */
+const ENTRY_BYTES = 64
+/** A request that holds less is never refused because of other requests. */
+const SMALL_BYTES = MIB
+
+/** Shared by all requests of a node. */
+export type Budgets = {
+  readonly clock: Clock
+  size(): ClusterSize
+  /** The memory of the requests that wait for their next slice. */
+  pausedBytes: number
+}
+
+const empty: ClusterSize = { topicCount: () => 0, partitionCount: () => 0 }
+
+export const createBudgets = (clock: Clock, size = () => empty): Budgets => ({
+  clock,
+  size,
+  pausedBytes: 0,
+})
+
+export type Budget = {
+  readonly node: Budgets
+  readonly turn: { isBlocking: boolean }
+  readonly begunAt: number
+  readonly entriesMax: number
+  /**
+   * The decoder counts this down from twice `entriesMax`. It reads more than is allowed because
+   * most apis can report an error only in each entry of the request.
+   */
+  entriesLeft: number
+  readonly answerBytesMax: number
+  answerBytes: number
+  inflatedBytes: number
+  denialsLeft: number
+  /** The time and the spent bytes when the current slice began. */
+  sliceAt: number
+  sliceFromBytes: number
+}
+
+export const answerBytesMax = (size: ClusterSize): number =>
+  budgets.answerBytes +
+  budgets.answerBytesPerTopic * size.topicCount() +
+  budgets.answerBytesPerPartition * size.partitionCount()
+
+export function openBudget(node: Budgets, turn: Budget['turn'], now: number): Budget {
+  const size = node.size()
+  const entriesMax = budgets.entries + budgets.entriesPerPartition * size.partitionCount()
+  return {
+    node,
+    turn,
+    begunAt: now,
+    entriesMax,
+    entriesLeft: 2 * entriesMax,
+    answerBytesMax: answerBytesMax(size),
+    answerBytes: 0,
+    inflatedBytes: 0,
+    denialsLeft: budgets.loggedDenials,
+    sliceAt: now,
+    sliceFromBytes: 0,
+  }
+}
+
+const entriesOf = ({ entriesMax, entriesLeft }: Budget): number => 2 * entriesMax - entriesLeft
+
+/**
+ * @param isOfNodes the api is meant for nodes, which use the link. Each entry may write to a log, and
+ * a tool sends only a few.
+ * @throws KafkaError INVALID_REQUEST
+ */
+export function checkEntries(budget: Budget, isOfNodes = false): void {
+  const max = isOfNodes ? budgets.entriesOfNodeApis : budget.entriesMax
+  if (entriesOf(budget) <= max) return
+  refuse('INVALID_REQUEST', `The request has more than ${max} entries. Split it.`)
+}
+
+/** Estimates the memory of a part of an answer. It is more than the part takes on the wire. */
+export function bytesOf(value: unknown): number {
+  if (typeof value === 'string') return value.length
+  if (typeof value !== 'object' || value === null) return 0
+  if (value instanceof Uint8Array) return value.length
+  let bytes = 0
+  if (Array.isArray(value)) {
+    for (const one of value) bytes += 8 + bytesOf(one)
+    return bytes
+  }
+  for (const name in value) bytes += bytesOf((value as Record<string, unknown>)[name])
+  return ENTRY_BYTES + bytes
+}
+
+const spentBytes = (budget: Budget): number => budget.answerBytes + budget.inflatedBytes
+
+export function beginSlice(budget: Budget): void {
+  budget.sliceAt = budget.node.clock.monotonic()
+  budget.sliceFromBytes = spentBytes(budget)
+}
+
+/** Bytes count, too, because the clock of a simulation stands still while a node works. */
+export function isSliceOver(budget: Budget): boolean {
+  return (
+    spentBytes(budget) - budget.sliceFromBytes >= SLICE_BYTES ||
+    budget.node.clock.monotonic() - budget.sliceAt >= SLICE_MS
+  )
+}
+
+/** @throws KafkaError if the request must not continue. Clients repeat it after REQUEST_TIMED_OUT. */
+function checkSpent(budget: Budget, heldBytes: number): void {
+  const { node, answerBytesMax: bytesMax } = budget
+  if (budget.answerBytes > bytesMax) {
+    refuse('INVALID_REQUEST', `The answer needs more than ${bytesMax} bytes. Ask for less.`)
+  }
+  if (budget.inflatedBytes >= budgets.inflatedBytes) {
+    refuse(
+      'REQUEST_TIMED_OUT',
+      `Earlier batches of the request inflate to ${budgets.inflatedBytes} bytes. Send this one again.`,
+    )
+  }
+  if (node.clock.monotonic() - budget.begunAt > budgets.ms) {
+    refuse('REQUEST_TIMED_OUT', `The request takes more than ${budgets.ms} ms. Split it.`)
+  }
+  if (heldBytes > SMALL_BYTES && node.pausedBytes > 0) {
+    if (node.pausedBytes + heldBytes <= bytesMax) return
+    refuse('REQUEST_TIMED_OUT', 'Other large requests hold the memory for answers. Try again.')
+  }
+}
+
+/**
+ * Lets other work run. Later requests of the same connection wait. Anything may have changed
+ * afterwards, so look it up again.
+ *
+ * @throws KafkaError, as a rejection, if the budget is used up
+ */
+export async function nextSlice(budget: Budget): Promise<void> {
+  const { node } = budget
+  const heldBytes = budget.answerBytes + ENTRY_BYTES * entriesOf(budget)
+  budget.turn.isBlocking = true
+  checkSpent(budget, heldBytes)
+  node.pausedBytes += heldBytes
+  await new Promise<void>((resolve) => node.clock.setTimeout(resolve, 0))
+  node.pausedBytes -= heldBytes
+  beginSlice(budget)
+}
+
+export type Later<T> = T | Promise<T>
+
+/** Continues at once if the value is there, to keep promises off the path of small requests. */
+export const andThen = <T, R>(value: Later<T>, then: (value: T) => R): Later<R> =>
+  value instanceof Promise ? value.then(then) : then(value)
+
+/**
+ * Answers the entries of a request one after the other, in slices. Calls may be nested.
+ *
+ * @param answer must change nothing, since the whole request may still be refused
+ * @throws KafkaError if the budget is used up; a promise rejects with it
+ */
+export function answerEach<Entry, Answer>(
+  { budget }: { budget?: Budget | undefined },
+  entries: readonly Entry[],
+  answer: (entry: Entry) => Later<Answer>,
+): Later<Answer[]> {
+  const answers: Answer[] = []
+  /** Nested calls count parts of an answer, which must not count twice. */
+  let counted = budget?.answerBytes ?? 0
+
+  function keep(given: Answer): void {
+    answers.push(given)
+    if (budget === undefined || entries.length === 1) return
+    counted += bytesOf(given)
+    budget.answerBytes = counted
+  }
+
+  /** @returns undefined after the last entry; otherwise what to wait for */
+  function slice(): Promise<void> | undefined {
+    while (answers.length < entries.length) {
+      if (budget !== undefined && answers.length > 0 && isSliceOver(budget)) {
+        return nextSlice(budget)
+      }
+      const given = answer(entries[answers.length] as Entry)
+      if (given instanceof Promise) return given.then(keep)
+      keep(given)
+    }
+    return undefined
+  }
+
+  async function rest(first: Promise<void>): Promise<Answer[]> {
+    for (let wait: typeof first | undefined = first; wait !== undefined; wait = slice()) await wait
+    return answers
+  }
+
+  const wait = slice()
+  return wait === undefined ? answers : rest(wait)
+}

@@ -1,0 +1,134 @@
+/** The budget of a request, and the limits of patterns (W9). */
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import {
+  answerEach,
+  type Budgets,
+  checkEntries,
+  createBudgets,
+  type Later,
+  openBudget,
+} from '../../actors/connection/budget.ts'
+import { compileRegex } from '../../actors/regex.ts'
+import { estimatedSize } from '../../actors/regex-size.ts'
+import {
+  decodeRequest,
+  encodeRequest,
+  encodeResponse,
+  peekRequestHeader,
+} from '../../transport/protocol/api.ts'
+import { KafkaError } from '../../transport/protocol/errors.ts'
+import { Fetch } from '../../transport/schemas/01-fetch.ts'
+import { Metadata } from '../../transport/schemas/03-metadata.ts'
+import { OffsetFetch } from '../../transport/schemas/09-offset-fetch.ts'
+import { DeleteGroups } from '../../transport/schemas/42-delete-groups.ts'
+import { naming } from '../acls/requests.ts'
+import { flood, type List } from '../real/support/floods.ts'
+import { type FakeClock, fakeClock } from '../support/clock.ts'
+
+const MIB = 1024 * 1024
+const askerOf = (node: Budgets) => ({
+  budget: openBudget(node, { isBlocking: false }, node.clock.monotonic()),
+})
+const codeOf = (error: unknown) => (error instanceof KafkaError ? error.code : error)
+
+async function outcomes(clock: FakeClock, ...all: Later<unknown[]>[]) {
+  const ended = Promise.all(all.map((one) => Promise.resolve(one).then((a) => a.length, codeOf)))
+  do await clock.settled()
+  while (await clock.step())
+  return ended
+}
+
+test('a cluster of 100,000 topics accepts requests that name them all, and an empty one does not', () => {
+  const large = { topicCount: () => 100_000, partitionCount: () => 100_000 }
+  const lists: (List & { entries: number })[] = [
+    { api: Fetch, version: 12, path: ['topics'], entries: 200_000 },
+    { api: Metadata, version: 12, path: ['topics'], entries: 100_000 },
+    { api: OffsetFetch, version: 7, path: ['topics'], entries: 200_000 },
+  ]
+  for (const { entries, ...list } of lists) {
+    const request = flood(list, 'repeated', entries, naming('t'.repeat(130), undefined, 'group'))
+    const header = { correlationId: 1, clientId: null }
+    const frame = Buffer.concat(encodeRequest(list.api, list.version, header, request))
+    const accept = (node: Budgets) => {
+      const { budget } = askerOf(node)
+      decodeRequest(list.api, peekRequestHeader(frame), frame, budget)
+      checkEntries(budget)
+    }
+    accept(createBudgets(fakeClock(), () => large))
+    assert.throws(() => accept(createBudgets(fakeClock())), /entries/)
+  }
+})
+
+test('the encoder stops an answer that is too large, and the next one is whole', () => {
+  const answer = (count: number) => ({
+    throttleTimeMs: 0,
+    results: Array(count).fill({ groupId: 'g'.repeat(30_000), errorCode: 0 }),
+  })
+  const small = () => Buffer.concat(encodeResponse(DeleteGroups, 0, 1, answer(3), MIB))
+  const before = small()
+  assert.throws(() => encodeResponse(DeleteGroups, 0, 1, answer(100_000), MIB), /too large/)
+  assert.ok(small().equals(before))
+})
+
+test('a small request is answered at once, and a large one in slices that block its connection', async () => {
+  const clock = fakeClock()
+  const [small, large] = [askerOf(createBudgets(clock)), askerOf(createBudgets(clock))]
+  assert.equal(
+    answerEach(small, [1, 2], (one) => 2 * one),
+    [2, 4],
+  )
+  const part = Buffer.alloc(MIB)
+  let parts = 0
+  const counted = () => {
+    parts++
+    return part
+  }
+  const nested = answerEach(large, Array(6).fill(0), () =>
+    answerEach(large, Array(10).fill(0), counted),
+  )
+  assert.equal(
+    [parts, small.budget.turn.isBlocking, large.budget.turn.isBlocking],
+    [8, false, true],
+  )
+  assert.equal(await outcomes(clock, nested), [6], '60 MiB count once')
+})
+
+test('large answers share one budget, and a request ends when its time is over', async () => {
+  const clock = fakeClock()
+  const node = createBudgets(clock)
+  const part = Buffer.alloc(MIB)
+  const ask = (count: number) => answerEach(askerOf(node), Array(count).fill(0), () => part)
+  assert.equal(await outcomes(clock, ask(100)), ['INVALID_REQUEST'])
+  assert.equal((await outcomes(clock, ask(60), ask(60))).sort(), [60, 'REQUEST_TIMED_OUT'])
+  const late = outcomes(clock, ask(60))
+  await clock.stall(31_000)
+  assert.equal([await late, node.pausedBytes], [['REQUEST_TIMED_OUT'], 0])
+})
+
+test('a costly pattern is refused by its text, before it is compiled', () => {
+  const costly = [
+    'a{1000}'.repeat(1_100),
+    `(?:${'ab'.repeat(500)}){1,999}`,
+    `(${'a'.repeat(900)})(?i){1000}`,
+    `(${'a'.repeat(900)})\\Q\\E{1000}`,
+    `(?P<x>[)]\\)\\Q)\\E${'a'.repeat(900)}){1000,}`,
+    `[${'\\pL'.repeat(10_000)}]`,
+    `(?i)${'[B-\\x{1e942}]'.repeat(2_000)}`,
+  ]
+  for (const pattern of costly) {
+    assert.ok(estimatedSize(pattern) > 40_000, pattern.slice(0, 30))
+    assert.throws(() => compileRegex(pattern, 'pattern'), /more than 40000 instructions/)
+  }
+  const { matches } = compileRegex('(?:a?){1000}', 'pattern')
+  assert.throws(() => matches('a'.repeat(30_000)), /too large for a name/)
+})
+
+test('the patterns of real clients pass', () => {
+  const names = Array.from({ length: 2_500 }, (_, index) => `orders\\.${index}`)
+  for (const pattern of [names.join('|'), '(?i)[\\pL\\d._-]{1,249}', '[{1000}]{2}|.*\\.\\d{1,4}']) {
+    assert.ok(compileRegex(pattern, 'pattern').matches('orders.77'))
+  }
+})
+
+test.run()

@@ -1,0 +1,75 @@
+import { budgets } from '../../../actors/connection/budget.ts'
+import { errorName } from '../../../transport/protocol/errors.ts'
+import { encodeBatch } from '../../../transport/records/records.ts'
+import { Produce } from '../../../transport/schemas/00-produce.ts'
+import { DescribeGroups } from '../../../transport/schemas/15-describe-groups.ts'
+import { DescribeConfigs } from '../../../transport/schemas/32-describe-configs.ts'
+import { NO_TOPIC_ID } from '../client.ts'
+import { quietScript, type Scenario, type Stage } from '../stage.ts'
+
+const MIB = 1024 * 1024
+const errorsOf = (answers: { errorCode: number }[]) =>
+  [...new Set(answers.map(({ errorCode }) => errorName(errorCode)))].join()
+
+async function describesTooMuch(stage: Stage): Promise<void> {
+  const { address, id } = stage.node('leader of first-0')
+  const client = stage.client('greedy')
+  const groups = Array(budgets.entries + 10_000).fill('')
+  const many = await stage.within(
+    9_000,
+    'too many entries are answered',
+    client.request(address, DescribeGroups, 5, { groups, includeAuthorizedOperations: false }),
+  )
+  stage.require(errorsOf(many.groups) === 'INVALID_REQUEST', 'W9: too many entries are refused')
+  const broker = { resourceType: 4, resourceName: `${id}`, configurationKeys: null }
+  const resources = Array(2_000).fill(broker)
+  const request = { resources, includeSynonyms: true, includeDocumentation: false }
+  const { results } = await stage.within(
+    9_000,
+    'a request for a huge answer is answered',
+    client.request(address, DescribeConfigs, 4, request),
+  )
+  stage.require(errorsOf(results) === 'INVALID_REQUEST', 'W9: a huge answer is refused')
+}
+
+/** The record is above max.decompressed.message.bytes, so each batch is inflated, and none is stored. */
+async function inflatesTooMuch(stage: Stage): Promise<void> {
+  const leader = stage.node('leader of first-0')
+  const client = stage.client('inflating')
+  const record = { key: null, value: Buffer.alloc(16 * MIB), timestamp: client.machine.now() }
+  const records = encodeBatch({
+    baseOffset: 0,
+    leaderEpoch: -1,
+    compression: 'gzip',
+    records: [record],
+  })
+  const partitionData = Array(20).fill({ index: 0, records })
+  const topicData = [{ name: 'first', topicId: NO_TOPIC_ID, partitionData }]
+  const request = { transactionalId: null, acks: 1, timeoutMs: 3_000, topicData }
+  const { responses } = await stage.within(
+    9_000,
+    'batches that inflate are answered',
+    client.request(leader.address, Produce, 11, request),
+  )
+  const answers = responses[0]!.partitionResponses
+  const errors = [errorsOf(answers.slice(0, 16)), errorsOf(answers.slice(16))].join(' ')
+  stage.require(errors === 'INVALID_RECORD REQUEST_TIMED_OUT', 'W9: only 256 MiB are inflated', {
+    errors,
+  })
+}
+
+export const scenario: Scenario = {
+  lesson:
+    'W9: small requests name very many groups, ask two thousand times for the configuration of a ' +
+    'broker, or hold batches that inflate a thousand times. Each is refused when its budget is ' +
+    'used up, and the broker keeps running.',
+  script: quietScript(45, { config: { 'max.decompressed.message.bytes': `${MIB}` } }),
+  async play(stage) {
+    const { end } = stage.node('leader of first-0')
+    await describesTooMuch(stage)
+    await inflatesTooMuch(stage)
+    const small = await stage.within(9_000, 'a record is answered', stage.send(['small']))
+    stage.require(small.acked, 'an ordinary batch is accepted')
+    stage.require(stage.node('leader of first-0').end === end, 'the broker did not restart')
+  },
+}
