@@ -4,6 +4,7 @@ import {
   baseOffset,
   isLegacy,
   lastOffset,
+  isLegacy,
   lastOffsetDelta,
   maxTimestamp,
   nextOffset,
@@ -11,6 +12,7 @@ import {
   recordCount,
   timestampType,
 } from '../../../transport/records/batch.ts'
+import { records } from '../../../transport/records/records.ts'
 import { unpack } from '../cleaner/filter-batch.ts'
 import { latestTime, type Segment } from '../segment/segment.ts'
 import { type IndexedTime, timeBefore, timeUpTo } from '../segment/time-index.ts'
@@ -105,12 +107,9 @@ function firstRecord(b: Buffer, at: number, from: number) {
 
 function recordIn(b: Buffer, at: number, from: number, timestamp: number): FileOffset | undefined {
   if (maxTimestamp(b, at) < timestamp) return undefined
-  const found = findHead(
-    b,
-    at,
-    unpack(b, at),
-    (one) => one.offset >= from && one.timestamp >= timestamp,
-  )
+  const fits = (one: { offset: number; timestamp: number }) =>
+    one.offset >= from && one.timestamp >= timestamp
+  const found = isLegacy(b, at) ? [...records(b, at)].find(fits) : findHead(b, at, unpack(b, at), fits)
   if (found === undefined) return undefined
   return {
     offset: found.offset,
