@@ -4,7 +4,6 @@ import {
   baseOffset,
   isLegacy,
   lastOffset,
-  isLegacy,
   lastOffsetDelta,
   maxTimestamp,
   nextOffset,
@@ -109,7 +108,9 @@ function recordIn(b: Buffer, at: number, from: number, timestamp: number): FileO
   if (maxTimestamp(b, at) < timestamp) return undefined
   const fits = (one: { offset: number; timestamp: number }) =>
     one.offset >= from && one.timestamp >= timestamp
-  const found = isLegacy(b, at) ? [...records(b, at)].find(fits) : findHead(b, at, unpack(b, at), fits)
+  const found = isLegacy(b, at)
+    ? [...records(b, at)].find(fits)
+    : findHead(b, at, unpack(b, at), fits)
   if (found === undefined) return undefined
   return {
     offset: found.offset,
