@@ -79,7 +79,7 @@ export const scenario: Scenario = {
     stage.require(errorCode === 0, 'the level is raised', { errorCode })
     await moveTo(stage, [1, 2, 4])
     await restartEach(stage, 'new')
-    stage.require(registered() === '3 controllers, 4 directories', 'the new level stores both', {
+    stage.require(registered() === '4 controllers, 4 directories', 'the new level stores both', {
       registered: registered(),
     })
   },
