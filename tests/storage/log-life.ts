@@ -133,7 +133,7 @@ export const steps = {
     const { log, storage } = life
     const nowMs = storage.clock.now()
     if (log.cleanable(log.endOffset(), nowMs) === undefined) return
-    life.cleanedTo = Math.max(life.cleanedTo, log.recoveryPoint())
+    life.cleanedTo = Math.max(life.cleanedTo, storage.activeSegmentOffset())
     await mayWaitFor(life, log.clean(log.endOffset(), nowMs, limits))
   },
 

@@ -45,6 +45,11 @@ export function simulatedStorage(chance: SeededRandom, config: LogConfig) {
   }
 
   return {
+    /** The base offset of the log's last segment. */
+    activeSegmentOffset: () =>
+      Math.max(
+        ...[...disk.files()].map((path) => Number(/-\d+\/(\d{20})\.log$/.exec(path)?.[1] ?? 0)),
+      ),
     clock: machine,
     until,
     pass: (ms: number) => scheduler.run(() => false, ms),
