@@ -53,7 +53,7 @@ export const createBudgets = (clock: Clock, size = () => empty): Budgets => ({
 
 export type Budget = {
   readonly node: Budgets
-  readonly turn: { isBlocking: boolean }
+  readonly turn: { isBlocking: boolean; isSliced?: boolean }
   readonly begunAt: number
   readonly entriesMax: number
   /**
@@ -166,6 +166,7 @@ export async function nextSlice(budget: Budget): Promise<void> {
   const { node } = budget
   const heldBytes = budget.answerBytes + ENTRY_BYTES * entriesOf(budget)
   budget.turn.isBlocking = true
+  budget.turn.isSliced = true
   checkSpent(budget, heldBytes)
   node.pausedBytes += heldBytes
   await new Promise<void>((resolve) => node.clock.setTimeout(resolve, 0))

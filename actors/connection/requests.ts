@@ -90,6 +90,8 @@ type Open = {
   isDone: boolean
   /** No later request starts before this one is answered. */
   isBlocking: boolean
+  /** It has needed more than one slice. */
+  isSliced: boolean
 }
 
 export type Row = Throttled & {
@@ -176,6 +178,7 @@ export function serveRequests<Host>(service: Service<Host>): Requests {
       answer: undefined,
       isDone: false,
       isBlocking: false,
+      isSliced: false,
     }
     row.open.push(open)
     const handler = table.get(apiKey)
@@ -345,12 +348,20 @@ const takeDone = ({ open }: Row): Open | undefined => (open[0]?.isDone ? open.sh
 const isReading = ({ socket, throttles }: Row): boolean =>
   throttles === 0 && socket.pendingBytes() < bounds.answerBytes
 
+/**
+ * Requests wait only so that others go first. Stop reading meanwhile: a producer with acks=0 may have
+ * closed its connection already, and noticing that would drop its requests.
+ */
+const isPutOff = ({ waiting, open, workedMs, isLoggingIn }: Row): boolean =>
+  waiting.length > 0 && !isLoggingIn && (workedMs >= SLICE_MS || open.at(-1)?.isSliced === true)
+
 /** Sends the chart an event when a limit is reached, and when there is room again. */
 function weigh(row: Row): void {
   const isCongested =
     row.open.length + row.waiting.length >= bounds.requests ||
     row.requestBytes >= bounds.requestBytes ||
-    !isReading(row)
+    !isReading(row) ||
+    isPutOff(row)
   if (isCongested === row.isCongested || !row.isLive) return
   // A refused client is not read any more, and must wait for the whole delay.
   if (row.login?.refusal !== undefined) return

@@ -8,7 +8,9 @@ import {
   createBudgets,
   type Later,
   openBudget,
+  SLICE_MS,
 } from '../../actors/connection/budget.ts'
+import type { Intercept } from '../../actors/connection/intercept.ts'
 import { compileRegex } from '../../actors/regex.ts'
 import { estimatedSize } from '../../actors/regex-size.ts'
 import {
@@ -18,6 +20,7 @@ import {
   peekRequestHeader,
 } from '../../transport/protocol/api.ts'
 import { KafkaError } from '../../transport/protocol/errors.ts'
+import { Produce } from '../../transport/schemas/00-produce.ts'
 import { Fetch } from '../../transport/schemas/01-fetch.ts'
 import { Metadata } from '../../transport/schemas/03-metadata.ts'
 import { OffsetFetch } from '../../transport/schemas/09-offset-fetch.ts'
@@ -25,6 +28,7 @@ import { DeleteGroups } from '../../transport/schemas/42-delete-groups.ts'
 import { naming } from '../acls/requests.ts'
 import { flood, type List } from '../real/support/floods.ts'
 import { type FakeClock, fakeClock } from '../support/clock.ts'
+import { serve, until } from './support.ts'
 
 const MIB = 1024 * 1024
 const askerOf = (node: Budgets) => ({
@@ -104,6 +108,30 @@ test('large answers share one budget, and a request ends when its time is over',
   const late = outcomes(clock, ask(60))
   await clock.stall(31_000)
   assert.equal([await late, node.pausedBytes], [['REQUEST_TIMED_OUT'], 0])
+})
+
+test('requests that wait for a break or a slice are done although their client has closed', async () => {
+  const part = Buffer.alloc(8 * MIB)
+  const costs: Intercept[] = [
+    ({ request, handle }) => {
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, SLICE_MS + 1)
+      return handle(request)
+    },
+    ({ request, asker, handle }) =>
+      Promise.resolve(answerEach(asker, [1, 2, 3], () => part)).then(() => handle(request)),
+  ]
+  for (const intercept of costs) {
+    const server = await serve({}, { intercept })
+    const producer = await server.client()
+    for (let timeoutMs = 0; timeoutMs < 8; timeoutMs++) {
+      producer.ask(Produce, 9, 1, { transactionalId: null, acks: 0, timeoutMs, topicData: [] })
+    }
+    producer.socket.end()
+    await until(() => server.host.begun.length > 0 && server.connections.count() === 0)
+    await server.close()
+    assert.ok(server.host.begun.length >= 7, `only ${server.host.begun}`)
+    await until(() => server.host.begun.length === 8)
+  }
 })
 
 test('a costly pattern is refused by its text, before it is compiled', () => {
