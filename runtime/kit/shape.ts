@@ -16,6 +16,12 @@ export type ValuesOf<Of extends Entries> = v.InferInput<v.ObjectSchema<Of, undef
 /** The type of an object with the fields that this function declares. It keeps their comments. */
 export type OptionsOf<Declare extends () => Entries> = ValuesOf<ReturnType<Declare>>
 
+/**
+ * For `as` behind a field whose type has commented fields of its own. Without it, the published
+ * declarations would spell that type out, and lose the comments.
+ */
+export type Optional<T> = v.OptionalSchema<Shape<T>, undefined>
+
 type Issue = v.BaseIssue<unknown>
 
 export const INT32_MAX = 2 ** 31 - 1

@@ -6,7 +6,7 @@ import { saslMechanisms, securityProtocols } from '../config/listeners.ts'
 import type { ApiLimits } from './releases/offering.ts'
 import type { KafkaVersion } from './releases/table.ts'
 import { apiName } from './requests.ts'
-import { ruleList } from './security/acl-rules.ts'
+import { type AclRule, ruleList } from './security/acl-rules.ts'
 import {
   callback,
   check,
@@ -15,6 +15,7 @@ import {
   list,
   name,
   named,
+  type Optional,
   type OptionsOf,
   oneOf,
   options,
@@ -24,7 +25,7 @@ import {
   text,
   whole,
 } from './shape.ts'
-import { configuration, topicFields } from './topics.ts'
+import { configuration, type TopicsToCreate, topicFields } from './topics.ts'
 
 export const nodesMax = 100
 
@@ -79,7 +80,9 @@ export const clusterFields = () => ({
    * The `broker.rack` of each broker in turn. A shorter list begins again.
    * @example ['a', 'b', 'c']
    */
-  racks: v.optional(list(name('rack'), "a list of names, such as ['a', 'b']")),
+  racks: v.optional(list(name('rack'), "a list of names, such as ['a', 'b']")) as Optional<
+    string[]
+  >,
   /**
    * Kafka's configurations, for all nodes.
    * @example { 'num.partitions': 6, 'auto.create.topics.enable': false }
@@ -99,7 +102,7 @@ export const clusterFields = () => ({
    * Turns authorization on: clients may do only what ACLs allow. The user `admin` may do everything.
    * @example [{ user: 'client', allow: ['Read', 'Write'], topic: 'orders', group: 'billing' }]
    */
-  acls: v.optional(ruleList()),
+  acls: v.optional(ruleList()) as Optional<readonly AclRule[]>,
   /**
    * How clients log in if `security` is SASL_SSL or SASL_PLAINTEXT.
    * @default 'PLAIN'
@@ -109,7 +112,9 @@ export const clusterFields = () => ({
    * Topics that exist from the beginning, with their records.
    * @example { orders: { partitions: 6, records: [{ key: 'a', value: '1' }] }, audit: {} }
    */
-  topics: v.optional(named(options(topicFields()), 'an object such as { orders: {} }')),
+  topics: v.optional(
+    named(options(topicFields()), 'an object such as { orders: {} }'),
+  ) as Optional<TopicsToCreate>,
   /**
    * Decides which brokers get the replicas of a topic, and so its leaders and the coordinators of groups.
    * It also decides which requests meet a fault with a `chance`, and which messages are lost or late.

@@ -9,12 +9,13 @@ import { ElectLeaders } from '../../transport/schemas/43-elect-leaders.ts'
 import { AlterPartitionReassignments } from '../../transport/schemas/45-alter-partition-reassignments.ts'
 import type { Client } from '../client/client.ts'
 import { produce } from '../client/produce.ts'
-import { recordList } from './record-options.ts'
+import { type RecordToSend, recordList } from './record-options.ts'
 import {
   either,
   flag,
   list,
   named,
+  type Optional,
   type OptionsOf,
   oneOrList,
   ruled,
@@ -54,7 +55,7 @@ export const topicFields = () => ({
   /** @example { 'cleanup.policy': 'compact' } */
   config: v.optional(configuration()),
   /** The records that the topic contains from the beginning. */
-  records: v.optional(recordList()),
+  records: v.optional(recordList()) as Optional<readonly RecordToSend[]>,
 })
 export type TopicOptions = OptionsOf<typeof topicFields>
 
