@@ -285,7 +285,13 @@ export function checkReplicas(ports: ReplicaPorts): ReplicaChecker {
         continue
       }
       const details = () => ({ node: node.id, log: view.name, epoch, base, at: log.epochAt(base) })
-      must(log.epochAt(base) === epoch, 'P14', 'the epoch table matches the batches', details)
+      // Messages of formats 0 and 1 have no epoch.
+      must(
+        (log.epochAt(base) ?? -1) === epoch,
+        'P14',
+        'the epoch table matches the batches',
+        details,
+      )
       if (before >= 0 && base > 0) {
         const end = log.endOffsetFor(before)
         must(

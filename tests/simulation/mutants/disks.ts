@@ -97,4 +97,22 @@ export const diskMutants: Mutant[] = [
     patches: [instead('runtime/storage/quorum/snapshots.ts', 'isSnapshotSound', '() => true')],
     run: { scenario: 'damaged-metadata-snapshot' },
   },
+  {
+    name: 'messages of formats 0 and 1 count as damage',
+    rules: ['scenario'],
+    patches: [instead('transport/records/batch.ts', 'checkBatch', 'checkBytes')],
+    run: { scenario: 'log-of-old-formats' },
+  },
+  {
+    name: 'a wrapper begins at the offset in its header',
+    rules: ['scenario', 'P15', 'L2'],
+    patches: [instead('transport/records/batch.ts', 'baseOffset', 'storedOffset')],
+    run: { scenario: 'log-of-old-formats' },
+  },
+  {
+    name: 'a recovery throws away what it cuts off',
+    rules: ['S16'],
+    patches: [instead('runtime/storage/log/set-aside.ts', 'setAside', 'async () => {}')],
+    run: { scenario: 'damage-is-set-aside' },
+  },
 ]

@@ -1,0 +1,72 @@
+import { LEADER_EPOCHS } from '../../../runtime/storage/files/checkpoints.ts'
+import { offsetName } from '../../../runtime/storage/segment/segment.ts'
+import { oldCodecs, oldMessages } from '../../support/old-messages.ts'
+import type { SimNode } from '../cluster.ts'
+import { startLateReader } from '../late-reader.ts'
+import { quietScript, type Scenario } from '../stage.ts'
+
+const formats = ([0, 1] as const).flatMap((magic) => oldCodecs.map((codec) => ({ magic, codec })))
+const values = Array.from({ length: formats.length * 3 }, (_, offset) => `old-${offset}`)
+
+const oldLog = (timestamp: number) =>
+  Buffer.concat(
+    formats.map((format, index) => {
+      const offsets = [0, 1, 2].map((n) => index * 3 + n)
+      const record = (offset: number) => ({
+        offset,
+        key: null,
+        value: Buffer.from(values[offset]!),
+        timestamp,
+      })
+      return oldMessages(format, offsets.map(record))
+    }),
+  )
+
+const folderOf = ({ directory }: SimNode) => `${directory}/first-0`
+const segmentOf = (node: SimNode) => `${folderOf(node)}/${offsetName(0)}.log`
+
+export const scenario: Scenario = {
+  lesson:
+    'KIP-724, S16: the only replica of a partition holds messages of formats 0 and 1, and starts after a crash. It must ' +
+    'not take them for a torn tail. Two new replicas copy them, all lose their power, and each of them serves all records.',
+  script: quietScript(131, { replicas: [1], config: { 'min.insync.replicas': '1' } }),
+  async play(stage) {
+    const { cluster } = stage
+    const first = cluster.node(1)
+    const bytes = oldLog(stage.scheduler.now())
+    cluster.kill(first)
+    first.disk.writeFile(segmentOf(first), bytes)
+    first.disk.writeFile(`${folderOf(first)}/${LEADER_EPOCHS}`, Buffer.alloc(0))
+    first.disk.syncAll()
+    stage.checker.lost(first.id)
+    stage.start(first)
+    await stage.until('L2', 'the broker is back', 30_000, () => stage.isUnfenced(first))
+    const holdsAll = (node: SimNode) =>
+      node.disk.file(segmentOf(node))?.data.subarray(0, bytes.length).equals(bytes) === true
+    stage.require(holdsAll(first), 'the recovery keeps the old messages')
+    await stage.within(10_000, 'a new record is written', stage.send(['new']))
+
+    stage.act({ do: 'reassign', topic: 'first', partition: 0, replicas: [1, 2, 3] })
+    await stage.until(
+      'L2',
+      'three replicas are in sync',
+      30_000,
+      () => stage.partition().isr.length === 3,
+    )
+    stage.require(cluster.nodes.every(holdsAll), 'the followers have the same bytes')
+
+    for (const node of cluster.nodes) stage.cutPower(node, 'kept')
+    for (const node of cluster.nodes) stage.start(node)
+    for (const node of cluster.nodes) {
+      const areIn = () =>
+        cluster.nodes.every(stage.isUnfenced) && stage.partition().isr.length === 3
+      await stage.until('L2', 'all replicas are back', 60_000, areIn)
+      cluster.kill(node)
+      const { read, stop } = startLateReader(stage)
+      await stage.until('scenario', 'the new record is read', 30_000, () => read.includes('new'))
+      stop()
+      stage.require(read.join() === [...values, 'new'].join(), 'all records are read', { read })
+      stage.start(node)
+    }
+  },
+}
