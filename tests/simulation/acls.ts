@@ -148,7 +148,7 @@ async function tryToCreate(client: Client, { topic: name }: Denial): Promise<voi
 }
 
 /** @returns whether it was acknowledged */
-async function deny(client: Client, topic: string): Promise<boolean> {
+export async function deny(client: Client, topic: string): Promise<boolean> {
   const acls = aclsOf([
     { allow: 'All', topic: 'guarded-*', cluster: true },
     { deny: 'Create', cluster: true },

@@ -63,8 +63,13 @@ export function drawTransactions(draw: Draw): Drawn {
   const isThin = !isMixGiven && random.chance(0.25)
   const replicas = drawReplicas(draw, isThin)
   const actions = transactors.flatMap((each) => drawWork(each, replicas.length, draw))
+  if (!isMixGiven && random.chance(0.5)) actions.push(...drawDelays(draw))
   if (!isMixGiven && random.chance(0.25)) {
-    for (const action of actions) if (action.do === 'transact') action.touches = fleeting.name
+    for (const action of actions) {
+      if (action.do !== 'transact') continue
+      action.touches = fleeting.name
+      action.holdMs += round(random.exponential(500))
+    }
     actions.push(...drawLives({ ...draw, topic: fleeting }))
   }
   if (!isMixGiven && (isThin || random.chance(0.5))) actions.push(...drawAimed(replicas, draw))
@@ -140,4 +145,20 @@ function drawAimed(replicas: number[][], { faultyMs, random }: Draw): Timed<Acti
     node: `leader of ${random.pick(partitions)}`,
     forMs: round(random.between(50, 5_000)),
   }))
+}
+
+/**
+ * The markers or the verifications of a coordinator are late. If it dies meanwhile, its markers follow those of
+ * its successor.
+ */
+function drawDelays({ faultyMs, random }: Draw): Timed<Action>[] {
+  const meanMs = random.between(1_500, 4_000)
+  return [...times({ faultyMs, meanMs, random })].flatMap((at): Timed<Action>[] => {
+    const node = `leader of ${TRANSACTION_TOPIC}-${random.below(2)}`
+    const what = random.pick(['WriteTxnMarkers', 'AddPartitionsToTxn answer'])
+    const forMs = round(random.between(100, 4_000))
+    const delay: Timed<Action> = { at, do: 'delay', node, what, forMs }
+    if (what !== 'WriteTxnMarkers' || random.chance(0.6)) return [delay]
+    return [delay, { at: round(at + forMs / 4), do: 'kill', node, forMs }]
+  })
 }

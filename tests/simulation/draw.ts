@@ -89,7 +89,7 @@ export function drawScript(options: DrawOptions): Script {
     ? drawTransactions({
         shape,
         faultyMs,
-        isMixGiven: options.mix !== undefined,
+        isMixGiven: options.mix !== undefined || options.rates !== undefined,
         random: transacting,
       })
     : undefined

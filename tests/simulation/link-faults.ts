@@ -1,11 +1,12 @@
 /**
- * Faults between nodes: links that are cut or slow, permissions that are revoked, and NATS servers
+ * Faults between nodes: links that are cut or slow, late messages, permissions that are revoked, and NATS servers
  * that stop, lose their route, close a connection or learn of a subscription late. Both kinds of
  * simulated links support all of them. Over the production link a node has two connections, which
  * may be at different servers.
  */
 import type { SimNode } from './cluster.ts'
 import type { FaultPorts, Performed } from './faults.ts'
+import type { Message } from './network.ts'
 import type { Target } from './script.ts'
 
 export type LinkFaultPorts = Pick<FaultPorts, 'cluster'> & {
@@ -23,6 +24,7 @@ type LinkFaultName =
   | 'slowConsumer'
   | 'revoked'
   | 'slowLink'
+  | 'delay'
 
 type Way = readonly [from: number, to: number]
 
@@ -44,7 +46,29 @@ export function createLinkFaults(ports: LinkFaultPorts): Pick<Performed, LinkFau
     })
   }
 
+  const delays = new Set<{ from: number; what: string; held: Message[] }>()
+
+  function isDelayed(message: Message): boolean {
+    const found = [...delays].find(
+      ({ from, what }) => from === message.from && what === message.what,
+    )
+    found?.held.push(message)
+    return found !== undefined
+  }
+
   return {
+    delay({ node: target, what, forMs }) {
+      const node = find(target)
+      if (node === undefined) return false
+      const delay = { from: node.id, what, held: [] as Message[] }
+      delays.add(delay)
+      network.intercept = isDelayed
+      return lasting(forMs, () => {
+        delays.delete(delay)
+        if (delays.size === 0) network.intercept = undefined
+        for (const { deliver } of delay.held) deliver()
+      })
+    },
     isolate({ node: target, forMs }) {
       const node = find(target)
       return node !== undefined && cut(both(waysOf([node], nodes)), forMs)

@@ -25,6 +25,8 @@ export type Fault = { as?: string } & (
     }
   /** No message gets from the nodes in `from` to those in `to`. */
   | { do: 'oneWay'; from: Target[]; to: Target[]; forMs: number }
+  /** Messages of this kind from this node arrive only when the time is over. */
+  | { do: 'delay'; node: Target; what: string; forMs: number }
   /** Separates these nodes from all others. */
   | { do: 'halves'; nodes: Target[]; forMs: number }
   /**

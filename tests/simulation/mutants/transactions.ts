@@ -4,6 +4,9 @@ import { calm, instead, type Mutant, type MutantRun, settled } from './mutant.ts
 /** Transactional producers, whose processes die or are replaced now and then. */
 const tellers: MutantRun = { ...settled, faultyMs: 20_000, mix: calm, workload: ['transactions'] }
 
+/** The seed draws the faults, among them those that aim at transactions. */
+const troubled: MutantRun = { ...settled, faultyMs: 20_000, workload: ['transactions'] }
+
 const verification = 'runtime/storage/producers/verification.ts'
 
 /** A mutant that seeds must find, and that its scenario must find, too. */
@@ -35,6 +38,42 @@ export const transactionMutants: Mutant[] = [
     },
     'first-batch-not-verified',
   ),
+  {
+    name: 'a partition without a leader gets no marker',
+    rules: ['T6', 'T1', 'T2', 'T8', 'L3', 'L4'],
+    patches: [
+      instead(
+        'actors/transaction/markers.ts',
+        'leaderOf',
+        '(of) => (original(of) < 0 ? undefined : original(of))',
+      ),
+    ],
+    run: troubled,
+  },
+  {
+    name: 'a verification outlasts the marker of its transaction',
+    rules: ['T1', 'T2', 'T6'],
+    patches: [
+      instead(
+        verification,
+        'endVerifications',
+        '(log, b, at) => isControl(b, at) || original(log, b, at)',
+      ),
+    ],
+    run: troubled,
+  },
+  {
+    name: 'only the first offset of a partition counts in a transaction',
+    rules: ['T8'],
+    patches: [
+      instead(
+        'actors/group/transactional-offsets.ts',
+        'addPending',
+        '(env, shard, of) => shard.pending.has(of.groupId, of.key) || original(env, shard, of)',
+      ),
+    ],
+    run: tellers,
+  },
   {
     name: 'a repeated marker ends the offsets that follow it',
     rules: ['scenario'],
