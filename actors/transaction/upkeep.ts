@@ -47,7 +47,10 @@ export function createUpkeep(env: Environment, halt: (why: unknown) => void) {
   function* removeExpired(shard: Shard): Slices {
     const expirationMs = config.int('transactional.id.expiration.ms')
     const isUnused = (entry: Entry) =>
-      isExpired(entry.transaction, clock.now(), expirationMs) && !host.isStoring(entry)
+      isExpired(entry.transaction, clock.now(), expirationMs) &&
+      !host.isStoring(entry) &&
+      // A round that overlaps with this one may have removed the id, and a producer may have created it again.
+      shard.entries.get(entry.transactionalId) === entry
     const expired = [...shard.entries.values()].filter(isUnused)
     while (expired.length > 0) {
       // A producer may have begun to use its id again since the last batch.
