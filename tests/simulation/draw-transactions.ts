@@ -63,16 +63,19 @@ export function drawTransactions(draw: Draw): Drawn {
   const isThin = !isMixGiven && random.chance(0.25)
   const replicas = drawReplicas(draw, isThin)
   const actions = transactors.flatMap((each) => drawWork(each, replicas.length, draw))
+  const plans = actions.filter((action) => action.do === 'transact')
   if (!isMixGiven && random.chance(0.5)) actions.push(...drawDelays(draw))
   if (!isMixGiven && random.chance(0.25)) {
-    for (const action of actions) {
-      if (action.do !== 'transact') continue
-      action.touches = fleeting.name
-      action.holdMs += round(random.exponential(500))
+    for (const plan of plans) {
+      plan.touches = fleeting.name
+      plan.holdMs += round(random.exponential(500))
     }
     actions.push(...drawLives({ ...draw, topic: fleeting }))
   }
-  if (!isMixGiven && (isThin || random.chance(0.5))) actions.push(...drawAimed(replicas, draw))
+  if (isThin) {
+    for (const plan of plans) plan.holdMs += round(random.exponential(500))
+    actions.push(...drawOutages(replicas, draw))
+  } else if (!isMixGiven && random.chance(0.5)) actions.push(...drawAimed(draw))
   const topic = { name: LEDGER, partitions: replicas.length, configs: {}, replicas }
   return { topic, transactors, actions, without: isThin ? losingData : [] }
 }
@@ -132,12 +135,24 @@ function drawPlan(all: number[], hasGroup: boolean, random: SeededRandom): Trans
   return plan
 }
 
+/** The only replica of a partition is away for so long that open transactions end meanwhile. */
+function drawOutages(replicas: number[][], { faultyMs, random }: Draw): Timed<Action>[] {
+  const [node] = random.pick(replicas) as [number]
+  const outages: Timed<Action>[] = []
+  for (let at = random.between(2_000, 5_000); at < faultyMs; at += random.between(2_000, 5_000)) {
+    const forMs = round(random.between(2_000, 7_000))
+    outages.push({ at: round(at), do: 'kill', node, forMs })
+    at += forMs
+  }
+  return outages
+}
+
 /** Leaders and coordinators of the transactions die, stand still or are cut off. */
-function drawAimed(replicas: number[][], { faultyMs, random }: Draw): Timed<Action>[] {
+function drawAimed({ faultyMs, random }: Draw): Timed<Action>[] {
   const meanMs = random.between(3_000, 8_000)
   const partitions = [
     ...upTo(2).flatMap((index) => [`${TRANSACTION_TOPIC}-${index}`, `${OFFSETS_TOPIC}-${index}`]),
-    ...[0, replicas.length - 1, replicas.length - 1].map((index) => `${LEDGER}-${index}`),
+    `${LEDGER}-0`,
   ]
   return [...times({ faultyMs, meanMs, random })].map((at) => ({
     at,
