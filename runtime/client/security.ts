@@ -85,7 +85,9 @@ function secureContextOf(properties: Properties) {
     ...protocolsAndSuites((name) => ({ name, value: setting(properties, name) ?? null })),
   })
   try {
-    return createSecureContext({ ...options, crl })
+    // Java also trusts certificates that are no roots. Lists of revoked ones need the whole chain.
+    const allowPartialTrustChain = options.ca !== undefined && crl === undefined
+    return createSecureContext({ ...options, crl, allowPartialTrustChain })
   } catch (cause) {
     const { code, message, reason = message } = cause as NodeJS.ErrnoException & { reason?: string }
     const advice =

@@ -44,20 +44,15 @@ export function keyIn(store: Store, keyPassword: string | undefined) {
  * @throws ConfigError with one line that says what to do
  */
 export function trustedIn(store: Store, { mayBeEmpty = false } = {}): string {
-  const { setting, type, path, bytes, password = '' } = store
+  const { setting, type, path, bytes } = store
   const location = sibling(store, 'location')
   if (type === 'PEM') {
     const { text } = decodeText(bytes)
     if (text.includes('CERTIFICATE-----')) return text
     return misconfigured(`${location}: ${path} has no certificate`)
   }
-  const { trusted, keys, certificates } = opened(store)
-  // Java also trusts the certificate of a key, but not its issuers. OpenSSL can use it if it signed itself.
-  const ownKeys = keys.flatMap((key) => unlocked(key, password) ?? [])
-  const own = certificates.filter(
-    (each) => each.subject === each.issuer && ownKeys.some((key) => each.checkPrivateKey(key)),
-  )
-  if (mayBeEmpty || trusted.length + own.length > 0) return [...trusted, ...own].join('')
+  const { trusted } = opened(store)
+  if (mayBeEmpty || trusted.length > 0) return trusted.join('')
   return misconfigured(
     `${location}: ${path} has no trusted certificate entry; name the authority's PEM file here and set ${setting}=PEM, or add it: keytool -importcert -alias ca -file ca.pem -keystore ${path}`,
   )

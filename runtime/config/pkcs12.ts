@@ -40,6 +40,8 @@ const types = {
   key: '1.2.840.113549.1.12.10.1.1',
   encryptedKey: '1.2.840.113549.1.12.10.1.2',
   certificate: '1.2.840.113549.1.12.10.1.3',
+  /** The attribute that a key and its certificate have in common. */
+  keyId: '1.2.840.113549.1.9.21',
   /** The attribute by which Java marks a trusted certificate. */
   trusted: '2.16.840.1.113894.746875.1.1',
 }
@@ -66,7 +68,7 @@ export const SEQUENCE = 0x30
 
 export type Pkcs12 = {
   certificates: X509Certificate[]
-  /** The certificates that `keytool -list` shows as `trustedCertEntry`. */
+  /** As in Java: each `trustedCertEntry` of `keytool -list`, and the certificates of keys without their issuers. */
   trusted: X509Certificate[]
   /** In PKCS8, and maybe still encrypted. */
   keys: Buffer[]
@@ -96,16 +98,21 @@ export function openPkcs12(file: Buffer, password: string | undefined): Pkcs12 {
   })
   const ofType = (...wanted: string[]) => bags.filter((bag) => wanted.includes(typeOf(bag)))
   const certificateOf = (bag: Element) => new X509Certificate(descend(bag, 1, 0, 1, 0).content)
+  const keys = ofType(types.key, types.encryptedKey)
+  const keyIds = keys.flatMap((bag) => attributeOf(bag, types.keyId) ?? [])
+  const isTrusted = (bag: Element) =>
+    attributeOf(bag, types.trusted) !== undefined ||
+    keyIds.some((id) => attributeOf(bag, types.keyId)?.equals(id))
   return {
     certificates: ofType(types.certificate).map(certificateOf),
     trusted: ofType(types.certificate).filter(isTrusted).map(certificateOf),
-    keys: ofType(types.key, types.encryptedKey).map((bag) => descend(bag, 1, 0).whole),
+    keys: keys.map((bag) => descend(bag, 1, 0).whole),
   }
 }
 
-function isTrusted(bag: Element): boolean {
+function attributeOf(bag: Element, type: string): Buffer | undefined {
   const attributes = childrenOf(bag)[2]
-  return attributes !== undefined && childrenOf(attributes).map(typeOf).includes(types.trusted)
+  return attributes && childrenOf(attributes).find((each) => typeOf(each) === type)?.whole
 }
 
 const numberOf = ({ content }: Element): number => content.readUIntBE(0, content.length)

@@ -7,7 +7,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { openClient } from '../../runtime/client/client.ts'
 import { securityOf } from '../../runtime/client/security.ts'
-import { keyIn, trustedIn } from '../../runtime/config/key-store.ts'
+import { keyIn } from '../../runtime/config/key-store.ts'
 import { type Cluster, startCluster } from '../../runtime/index.ts'
 import { CreateDelegationToken } from '../../transport/schemas/38-create-delegation-token.ts'
 import { IncrementalAlterConfigs } from '../../transport/schemas/44-incremental-alter-configs.ts'
@@ -99,6 +99,7 @@ if (skipUnless('openssl', 'java')) {
     const { keyFile, certFile } = issuer.issue('DNS:client', days, subject)
     const properties = {
       'security.protocol': 'SSL',
+      'ssl.truststore.type': 'PKCS12',
       'ssl.truststore.location': trustsBrokers,
       'ssl.truststore.password': password,
       'ssl.keystore.key': inOneLine(keyFile),
@@ -196,15 +197,53 @@ if (skipUnless('openssl', 'java')) {
     })
   }
 
-  test('as in Java, a store trusts the certificate of its key if that signed itself', () => {
-    const path = exported(
-      'own',
-      '-in',
-      ofClients.caFile,
-      '-inkey',
-      ofClients.caFile.replace(/pem$/, 'key'),
+  test('as in Java, brokers and clients that share one store trust each other, and nobody else', async () => {
+    const shared = {
+      'ssl.keystore.type': 'PKCS12',
+      'ssl.keystore.location': config['ssl.keystore.location'],
+      'ssl.keystore.password': password,
+      'ssl.truststore.type': 'PKCS12',
+      'ssl.truststore.location': config['ssl.keystore.location'],
+      'ssl.truststore.password': password,
+    }
+    const cluster = await startCluster({
+      brokers: 1,
+      config: { ...config, ...shared, 'ssl.principal.mapping.rules': 'DEFAULT' },
+    })
+    const client = openClient({
+      bootstrapServers: cluster.bootstrapServers,
+      ...securityOf(new Map(Object.entries({ 'security.protocol': 'SSL', ...shared }))),
+    })
+    assert.is((await client.request(CreateDelegationToken, {})).principalName, 'CN=1')
+    client.close()
+    assert.is(await userAt(cluster, ofBrokers, '/CN=1'), undefined, 'the issuer is not trusted')
+    const byBroker = createAuthority(broker)
+    assert.is(await userAt(cluster, byBroker, '/CN=admin'), undefined, 'a broker is no authority')
+    byBroker.remove()
+    await cluster.close()
+  })
+
+  test('as in Java, an intermediate authority is trusted without its root', async () => {
+    const ofApps = createAuthority(ofClients.issueAuthority())
+    const location = `${ofApps.caFile}.trusted`
+    copyFileSync(ofApps.caFile, location)
+    const cluster = await startCluster({
+      brokers: 1,
+      config: { ...config, 'ssl.truststore.type': 'PEM', 'ssl.truststore.location': location },
+    })
+    assert.is(await userAt(cluster, ofApps, '/OU=Apps/CN=a'), 'a')
+    assert.is(await userAt(cluster, ofClients, '/OU=Apps/CN=a'), undefined)
+
+    const next = createAuthority(ofClients.issueAuthority())
+    copyFileSync(next.caFile, location)
+    await eventually(
+      'the next authority is trusted',
+      () => userAt(cluster, next, '/OU=Apps/CN=a'),
+      (user) => user === 'a',
     )
-    assert.is(trustedIn(storeOf(path, password)), readFileSync(ofClients.caFile, 'utf8'))
+    await cluster.close()
+    ofApps.remove()
+    next.remove()
   })
 
   test('a client that is not let in is told to look at its certificate', async () => {
@@ -303,11 +342,6 @@ if (skipUnless('openssl', 'java')) {
       'certificates that are no trusted entries',
       { 'ssl.truststore.location': withoutKey },
       'add it: keytool -importcert -alias ca',
-    ],
-    [
-      'a trust store that has only a key and its chain',
-      { 'ssl.truststore.location': config['ssl.keystore.location'] },
-      'has no trusted certificate entry',
     ],
   ] as const) {
     test(`a node does not start with ${what}`, async () => {

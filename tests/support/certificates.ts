@@ -14,43 +14,46 @@ export type Authority = {
    * @param subject in the form of openssl: `/O=Acme/CN=billing`
    */
   issue(names: string, days?: number, subject?: string): Certificate
+  /** The certificate of an intermediate authority. */
+  issueAuthority(): Certificate
   remove(): void
 }
 
 const newKey = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes']
 
-export function createAuthority(): Authority {
+/** @param own the certificate with which it signs; by default a new one that signs itself */
+export function createAuthority(own?: Certificate): Authority {
   const folder = mkdtempSync(join(tmpdir(), 'samsa-ca-'))
   const at = (name: string) => join(folder, name)
   const openssl = (...args: string[]) => void execFileSync('openssl', args, { stdio: 'pipe' })
-  const [caFile, caKey] = [at('ca.pem'), at('ca.key')]
-  openssl(
-    ...['req', '-x509', ...newKey, '-subj', '/CN=authority of a test', '-days', '2'],
-    ...['-keyout', caKey, '-out', caFile],
-  )
+  const { certFile: caFile, keyFile: caKey } = own ?? {
+    certFile: at('ca.pem'),
+    keyFile: at('ca.key'),
+  }
+  if (own === undefined) {
+    openssl(
+      ...['req', '-x509', ...newKey, '-subj', '/CN=authority of a test', '-days', '2'],
+      ...['-keyout', caKey, '-out', caFile],
+    )
+  }
   let issued = 0
+  function sign(extension: string, days = 2, subject?: string): Certificate {
+    const name = `${++issued}`
+    const [certFile, keyFile, request] = [at(`${name}.pem`), at(`${name}.key`), at(`${name}.csr`)]
+    openssl(
+      ...['req', ...newKey, '-subj', subject ?? `/CN=${name}`, '-addext', extension],
+      ...['-keyout', keyFile, '-out', request],
+    )
+    openssl(
+      ...['x509', '-req', '-in', request, '-CA', caFile, '-CAkey', caKey, '-CAcreateserial'],
+      ...['-copy_extensions', 'copy', '-days', `${days}`, '-out', certFile],
+    )
+    return { certFile, keyFile }
+  }
   return {
     caFile,
-    issue(names, days = 2, subject) {
-      const name = `${++issued}`
-      const [certFile, keyFile, request] = [at(`${name}.pem`), at(`${name}.key`), at(`${name}.csr`)]
-      openssl(
-        ...[
-          'req',
-          ...newKey,
-          '-subj',
-          subject ?? `/CN=${name}`,
-          '-addext',
-          `subjectAltName=${names}`,
-        ],
-        ...['-keyout', keyFile, '-out', request],
-      )
-      openssl(
-        ...['x509', '-req', '-in', request, '-CA', caFile, '-CAkey', caKey, '-CAcreateserial'],
-        ...['-copy_extensions', 'copy', '-days', `${days}`, '-out', certFile],
-      )
-      return { certFile, keyFile }
-    },
+    issue: (names, days, subject) => sign(`subjectAltName=${names}`, days, subject),
+    issueAuthority: () => sign('basicConstraints=critical,CA:TRUE'),
     remove: () => rmSync(folder, { recursive: true }),
   }
 }

@@ -4,7 +4,13 @@
  */
 
 import type { Socket } from 'node:net'
-import { createServer, type SecureContextOptions, type TLSSocket, type TlsOptions } from 'node:tls'
+import {
+  createServer,
+  type SecureContextOptions,
+  type Server,
+  type TLSSocket,
+  type TlsOptions,
+} from 'node:tls'
 import { subjectOf } from './subject.ts'
 
 export type TlsSettings = Pick<
@@ -59,6 +65,17 @@ const clientAuthOf = ({ clientAuth }: TlsSettings) => ({
   rejectUnauthorized: clientAuth === 'required',
 })
 
+/**
+ * Java trusts each certificate of a trust store, but OpenSSL by default only those that signed themselves.
+ * Node has `allowPartialTrustChain` since 20.18, and its servers do not pass that option on.
+ */
+function trustWithoutRoots(
+  server: Server & { _sharedCreds?: { context: { setAllowPartialTrustChain?(): void } } },
+  { ca }: TlsSettings,
+): void {
+  if (ca) server._sharedCreds?.context.setAllowPartialTrustChain?.()
+}
+
 const untrusted = 'was not issued by an authority in the trust store'
 const refusals: Partial<Record<string, string>> = {
   CERT_HAS_EXPIRED: 'has expired, or that of its issuer has',
@@ -105,6 +122,7 @@ export function tlsHandshakes(
 ): Handshakes {
   const waiting = new Map<string, Secured>()
   const server = createServer({ ...contextOf(settings), ...clientAuthOf(settings) })
+  trustWithoutRoots(server, settings)
   server.on('secureConnection', (socket) => {
     const name = nameOf(socket)
     const secured = waiting.get(name)
@@ -133,6 +151,7 @@ export function tlsHandshakes(
     },
     renew(renewed) {
       server.setSecureContext(contextOf(renewed))
+      trustWithoutRoots(server, renewed)
       // The server reads both for each connection.
       Object.assign(server, clientAuthOf(renewed))
     },
