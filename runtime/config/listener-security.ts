@@ -78,8 +78,16 @@ function trusted({ of }: Settings, checksClients: boolean): Partial<TlsSettings>
   const location = of('ssl.truststore.location')
   checkOnlyOne(inline, location)
   if (inline.value) return { ca: withLineBreaks(inline.value) }
-  if (!location.value) return {}
-  const store = storeAt(location, of('ssl.truststore.type'), of('ssl.truststore.password'))
+  const password = of('ssl.truststore.password')
+  if (!location.value) {
+    // Kafka refuses these remains of a trust store, too.
+    const isMeant = [inline, location, password].some(({ value }) => value !== null)
+    if (!checksClients || !isMeant) return {}
+    misconfigured(
+      `${location.name}: set it to the file with the authorities of the clients; without it, every public authority would be trusted`,
+    )
+  }
+  const store = storeAt(location, of('ssl.truststore.type'), password)
   return { ca: trustedIn(store, { mayBeEmpty: !checksClients }) }
 }
 

@@ -16,4 +16,8 @@ export function refusePlugIns(
     if (!value || value.startsWith('org.apache.kafka.common.security.')) continue
     misconfigured(`${name}: Java classes such as ${value} cannot be loaded; remove it`)
   }
+  const { name, value } = of('ssl.trustmanager.algorithm')
+  if (checksCertificates && value && !/^(Sun)?(PKIX|X\.?509)$/i.test(value)) {
+    misconfigured(`${name}: ${value} needs a Java provider, which cannot be loaded; remove it`)
+  }
 }

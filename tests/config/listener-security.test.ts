@@ -168,6 +168,24 @@ for (const [what, lines, why, advice] of [
     'ssl.engine.factory.class=',
   ],
   [
+    "a provider's way to check clients",
+    ['ssl.client.auth=required', 'ssl.trustmanager.algorithm=Spiffe'],
+    /^ssl.trustmanager.algorithm: Spiffe .*remove it/,
+    'ssl.trustmanager.algorithm=PKIX',
+  ],
+  [
+    'the password of a trust store whose location is misspelt',
+    ['ssl.client.auth=required', `ssl.trustore.location=${file}`, 'ssl.truststore.password=a'],
+    /^ssl.truststore.location: set it .*public authority/,
+    'ssl.truststore.certificates=text',
+  ],
+  [
+    'an empty location of the trust store',
+    ['ssl.client.auth=requested', 'ssl.truststore.location='],
+    /^ssl.truststore.location: set it .*public authority/,
+    'ssl.truststore.certificates=text',
+  ],
+  [
     'a trust store that inline certificates would hide',
     ['ssl.truststore.certificates=text', `listener.name.ssl.ssl.truststore.location=${file}`],
     /truststore.location: ssl.truststore.certificates is set, too/,
