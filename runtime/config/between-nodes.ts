@@ -7,25 +7,32 @@ import { misconfigured } from './config-error.ts'
 import { clientAuthOf, settingsOf } from './listener-settings.ts'
 import { protocolMapOf } from './listeners.ts'
 
-/** A configuration that names a listener for other nodes. `otherwise` tells how to do without TLS and login. */
+/**
+ * A configuration that names a listener for other nodes. `otherwise` tells how to do without TLS and
+ * login between nodes, and must not open a port to everybody.
+ */
 type Demand = { setting: string; listener: string; protocol: string; otherwise: string }
 
 function demandsOf({ config, roles }: NodeConfig): Demand[] {
   const protocols = protocolMapOf(config)
-  const named = (setting: string, name: string | null | undefined): Demand[] => {
+  const named = (setting: string, name: string | null | undefined, otherwise: string): Demand[] => {
     if (!name) return []
     const listener = name.toUpperCase()
-    const otherwise = 'name a PLAINTEXT listener here'
     return [{ setting, listener, protocol: protocols.get(listener) ?? '', otherwise }]
   }
   const byProtocol = 'security.inter.broker.protocol'
   const byName = 'inter.broker.listener.name'
   const ofControllers = 'controller.listener.names'
   const protocol = config.text(byProtocol) ?? ''
+  const remove = 'remove this line'
   return [
-    { setting: byProtocol, listener: protocol, protocol, otherwise: 'remove this line' },
-    ...(roles.broker ? named(byName, config.text(byName)) : []),
-    ...named(ofControllers, config.list(ofControllers)[0]),
+    { setting: byProtocol, listener: protocol, protocol, otherwise: remove },
+    ...(roles.broker ? named(byName, config.text(byName), remove) : []),
+    ...named(
+      ofControllers,
+      config.list(ofControllers)[0],
+      'begin this list with a name that no listener has, such as NATS',
+    ),
   ]
 }
 
@@ -49,7 +56,8 @@ export function checkBetweenNodes(node: NodeConfig): string[] {
       misconfigured(
         `${setting}: ${listener} ${asked}, but nodes talk over NATS, which does not; set ${advice}, or ${otherwise}`,
       )
-    if (protocol.endsWith('SSL') && !isEncrypted) refuse('uses TLS', 'nats.tls.ca.file')
+    if (protocol.endsWith('SSL') && !isEncrypted)
+      refuse('uses TLS', 'nats.tls.ca.file or a tls:// address')
     const needsLogin =
       protocol.startsWith('SASL') ||
       (protocol === 'SSL' && clientAuthOf(settingsOf(node.config, listener), 'SSL') === 'required')

@@ -47,12 +47,12 @@ for (const [setting, lines, otherwise] of [
   [
     'controller.listener.names',
     ['listeners=PLAINTEXT://:9092,INNER://:9094', inner, 'controller.listener.names=INNER'],
-    'controller.listener.names=CONTROLLER,INNER',
+    'controller.listener.names=NATS,INNER',
   ],
   [
     'controller.listener.names',
     ['process.roles=broker', inner, 'controller.listener.names=INNER'],
-    'controller.listener.names=PLAIN',
+    'controller.listener.names=NATS,INNER',
   ],
 ] as const) {
   test(`NATS must be as safe as ${setting} says, with ${lines[0]}`, () => {
@@ -63,6 +63,19 @@ for (const [setting, lines, otherwise] of [
     assert.not.throws(() => nodeConfig(propertiesOf([...lines]), 'memory'))
   })
 }
+
+test('the advice to do without TLS between nodes opens no port to everybody', () => {
+  const listeners = 'listeners=SSL://:9092,CONTROLLER://:9093'
+  const lines = [listeners, `${map}SSL:SSL,CONTROLLER:SSL`]
+  assert.throws(() => node(...lines, 'inter.broker.listener.name=SSL'), /or remove this line$/)
+  assert.throws(() => node(...lines), /or begin this list with a name .* such as NATS$/)
+  const { protocols, controller } = node(
+    ...lines,
+    'controller.listener.names=NATS,CONTROLLER',
+  ).listeners
+  assert.equal([...protocols.values()], ['SSL', 'SSL'])
+  assert.is(controller[0]?.port, 9093)
+})
 
 test('if nodes need certificates for their listener, they need a login at NATS', () => {
   const lines = ['listeners=SSL://:9092', 'inter.broker.listener.name=SSL', withTls]
