@@ -36,7 +36,7 @@ export function propertiesOf(text: string, file: string): Property[] {
     for (; counted < start; counted++) if (unix[counted] === '\n') line++
     // The lines of a key would become names, which messages show.
     const isCut = isCutPem(value) || (value === '' && pairs[at + 1]?.key.startsWith('-----BEGIN'))
-    const isRest = name.includes('-----') || isRestOfPem(value)
+    const isRest = /-----(BEGIN|END)/.test(name) || isRestOfPem(value)
     if (isCut || isRest) {
       const subject = isRest ? '' : `${name}: `
       misconfigured(

@@ -155,6 +155,10 @@ test('a key with backslashes is read, but not in place of the name of a file', (
   }
 })
 
+test('a line of hyphens is not taken for a PEM text', () => {
+  assert.match(warnings(`${node}--------\n`).join(), 'server.properties:6: this line has no value')
+})
+
 test('a warning does not show a password that stands in a line of its own', () => {
   const [warning = '', ...others] = warnings(`${node}ssl.key.password=\nhunter2\n`)
   assert.match(warning, 'server.properties:7: this line has no value')
