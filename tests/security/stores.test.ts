@@ -132,12 +132,15 @@ if (skipUnless('openssl', 'java')) {
     assert.is(await userAt(cluster, ofClients, '/OU=Apps/CN=admin'), 'admin')
     assert.is(await userAt(cluster, ofBrokers, '/OU=Apps/CN=admin'), undefined)
 
+    const { certFile, keyFile } = ofBrokers.issue('DNS:client')
+    const ofSameIssuer = exported('client', '-in', certFile, '-inkey', keyFile)
     const client = openClient({
       bootstrapServers: cluster.bootstrapServers,
       ...securityOf(
         new Map([
           ['security.protocol', 'SSL'],
-          ...Object.entries(stores),
+          ['ssl.keystore.location', ofSameIssuer],
+          ['ssl.truststore.location', ofSameIssuer],
           ['ssl.keystore.password', password],
           ['ssl.truststore.password', password],
         ]),
