@@ -7,8 +7,16 @@ import type { Entry, Shard } from './entry.ts'
 import { type Environment, withProducerId } from './environment.ts'
 import { fence } from './requests.ts'
 
-/** How many ids one batch of tombstones names. */
+/** How many ids one batch of tombstones names at most. */
 const EXPIRED_PER_BATCH = 100
+/** Ids may have 32 KB, and a batch must stay far below the default of `max.message.bytes`. */
+const BATCH_BYTES_MAX = 512 * 1024
+
+function nextBatch(expired: Entry[]): Entry[] {
+  const next = expired.slice(0, EXPIRED_PER_BATCH)
+  const longest = Math.max(...next.map((entry) => Buffer.byteLength(entry.transactionalId)))
+  return expired.splice(0, Math.min(next.length, Math.ceil(BATCH_BYTES_MAX / longest)))
+}
 
 export function createUpkeep(env: Environment, halt: (why: unknown) => void) {
   const { config, clock, log, topic, host } = env
@@ -54,7 +62,7 @@ export function createUpkeep(env: Environment, halt: (why: unknown) => void) {
     const expired = [...shard.entries.values()].filter(isUnused)
     while (expired.length > 0) {
       // A producer may have begun to use its id again since the last batch.
-      const unused = expired.splice(0, EXPIRED_PER_BATCH).filter(isUnused)
+      const unused = nextBatch(expired).filter(isUnused)
       try {
         host.forget(unused.map((entry) => ({ shard, entry })))
       } catch (why) {

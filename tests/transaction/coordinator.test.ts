@@ -335,6 +335,22 @@ test('an id that is used while others expire stays', async () => {
   )
 })
 
+test('long ids expire in batches that the log accepts', async () => {
+  const { on, it } = await coordinated({ 'transactional.id.expiration.ms': 1_000 })
+  for (let i = 0; i < 40; i++) {
+    await outcome(on, it.initProducer({ ...anew, transactionalId: `${i}`.padEnd(32_000, 'x') }))
+  }
+  const { append } = on.log
+  const sizes: number[] = []
+  on.log.append = (batch) => {
+    sizes.push(batch.length)
+    return append(batch)
+  }
+  await on.clock.advance(3_600_000)
+  assert.equal(it.list(), [])
+  assert.ok(Math.max(...sizes) < 1_048_588, `the default of max.message.bytes, but ${sizes}`)
+})
+
 test('transactions that Kafka or an older coordinator left go on', async () => {
   const { on } = await coordinated()
   on.log.moveTo(2)
