@@ -33,6 +33,7 @@ import { splitmix32 } from './kit/splitmix.ts'
 import { checkOptions } from './kit/start-options.ts'
 import { createTopics, type TopicsToCreate, withReplicas } from './kit/topics.ts'
 import { silentLogger } from './logging.ts'
+import { printable } from './printable.ts'
 import { explained } from './system-errors.ts'
 import { type TemporaryFolder, temporaryFolder } from './temporary-folder.ts'
 import { backgroundWorld, systemWorld } from './world.ts'
@@ -103,7 +104,7 @@ async function start(given: ClusterOptions): Promise<Cluster> {
     const configs = parts.map((part) => configOf(part, folder, options))
     // Without a log, the user would not learn that a configuration is misspelt.
     const warn = (text: string) =>
-      options.log === undefined ? process.emitWarning(text) : log.warn({}, text)
+      options.log === undefined ? process.emitWarning(printable(text)) : log.warn({}, text)
     for (const warning of new Set(configs.flatMap(({ warnings }) => warnings))) warn(warning)
     const [first] = configs
     if (first !== undefined && isSecured(first)) {

@@ -3,6 +3,7 @@ import * as v from 'valibot'
 import { systemClock } from '../clock.ts'
 import { UserError } from '../config/user-error.ts'
 import { holdingProcess } from '../hold.ts'
+import { printable } from '../printable.ts'
 import { milliseconds, numeral, type OptionsOf } from './shape.ts'
 
 export const patienceFields = () => ({
@@ -35,13 +36,13 @@ export function patiently<T>(
   const after = (ms: number, then: () => void) => timers.push(systemClock.setTimeout(then, ms))
   const late = new Promise<never>((_, reject) => {
     const limitMs = Number(timeoutMs ?? defaultMs)
-    const fail = (why: string) => reject(new UserError(`${why}: ${expected()}`))
+    const fail = (why: string) => reject(new UserError(`${why}: ${printable(expected())}`))
     after(limitMs, () => fail(`waited ${limitMs / 1_000} s`))
     closed?.then(() => fail('the cluster was closed meanwhile'))
   })
   if (timeoutMs === undefined) {
     const soFar = `waiting for ${warnAfterMs / 1_000} s now`
-    after(warnAfterMs, () => process.emitWarning(`${soFar}: ${expected()}`, 'samsa'))
+    after(warnAfterMs, () => process.emitWarning(`${soFar}: ${printable(expected())}`, 'samsa'))
   }
   return holdingProcess(Promise.race([coming, late])).finally(() => {
     for (const timer of timers) systemClock.clearTimeout(timer)

@@ -24,6 +24,17 @@ test('the error tells it, too', async () => {
   await assert.rejects(waiting, /waited 0.001 s: no group/)
 })
 
+test('names in errors and warnings can neither steer a terminal nor fake a line', async () => {
+  const warned = once(process, 'warning')
+  const cluster = await startCluster({ brokers: 1, config: { 'a.b\n\x1b[2J': 1 } })
+  assert.match(String(await warned), /a\.b\\n\\u001b\[2J/)
+  await assert.rejects(
+    cluster.until.group('g\n\x1b[2J', 'Stable', { timeoutMs: 1 }),
+    /group g\\n\\u001b\[2J is/,
+  )
+  await cluster.close()
+})
+
 test('nobody waits for a cluster that is closed', async () => {
   const cluster = await startCluster({ brokers: 1 })
   const waits = [
