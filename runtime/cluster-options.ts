@@ -137,8 +137,20 @@ export function configOf(part: Part, folder: string, options: ClusterOptions): N
     else properties.set(key, listeners)
   }
   const node = nodeConfig(properties, 'memory')
+  checkSpelling(node)
   checkSecurity(node, options)
   return node
+}
+
+/**
+ * Kafka only warns of unknown names, since plug-ins may have their own. A test would miss that warning
+ * and pass, so refuse a name that is nearly one of Kafka's.
+ */
+function checkSpelling({ warnings }: NodeConfig): void {
+  const misspelt = warnings.find((warning) =>
+    warning.includes('unknown configuration; did you mean'),
+  )
+  if (misspelt !== undefined) throw new UserError(misspelt)
 }
 
 /** Listeners in `config` replace the one that `security` would open. */

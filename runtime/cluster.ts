@@ -102,7 +102,7 @@ async function start(given: ClusterOptions): Promise<Cluster> {
   })
   try {
     const configs = parts.map((part) => configOf(part, folder, options))
-    // Without a log, the user would not learn that a configuration is misspelt.
+    // Without a log, the user would not learn that a configuration has no effect.
     const warn = (text: string) =>
       options.log === undefined ? process.emitWarning(printable(text)) : log.warn({}, text)
     for (const warning of new Set(configs.flatMap(({ warnings }) => warnings))) warn(warning)

@@ -135,14 +135,19 @@ test('an invalid configuration is refused in one line', async () => {
   assert.equal(temporaryFolders(), before)
 })
 
+test('a misspelt configuration is refused', async () => {
+  const line = await refusal(() => startCluster({ config: { 'retention.ms': 1000 } }))
+  assert.match(line, 'retention.ms: unknown configuration; did you mean log.retention.ms?')
+})
+
 test('an unknown configuration causes a warning, with or without a log', async () => {
   const warned: string[] = []
   const hear = ({ message }: Error) => warned.push(message)
   process.on('warning', hear)
-  const config = { 'retention.ms': 1000 }
+  const config = { 'my.plugin.setting': 1000 }
   await (await startCluster({ brokers: 2, config })).close()
   process.off('warning', hear)
-  assert.equal(warned, ['retention.ms: unknown configuration; did you mean log.retention.ms?'])
+  assert.equal(warned, ['my.plugin.setting: unknown configuration'])
 
   const lines: string[] = []
   const log = createLogger({ level: 'warn', json: true, write: (line) => lines.push(line) })

@@ -6,12 +6,16 @@ import { type Cluster, startCluster } from '../../runtime/index.ts'
 import { consuming, kafkaOf } from './support.ts'
 
 const page = readFileSync(new URL('../../docs/testing.md', import.meta.url), 'utf8')
-const [, tables = ''] = /^## What a test can make happen\n([\s\S]+?)^### /m.exec(page) ?? []
+const [, tables = ''] =
+  /^## What a test can make happen\n([\s\S]+?)^### The same leaders/m.exec(page) ?? []
 /** A row may need several calls, such as `kill` and `start`. */
-const rows = tables.split('\n').flatMap((row) => {
-  const calls = [...row.matchAll(/`((?:const .+? = )?(?:await )?cluster\..+?)`/g)]
-  return calls.length === 0 ? [] : [calls.map(([, call]) => call).join('; ')]
-})
+const rows = tables
+  .split('\n')
+  .filter((line) => line.startsWith('|'))
+  .flatMap((row) => {
+    const calls = [...row.matchAll(/`((?:const .+? = )?(?:await )?cluster\..+?)`/g)]
+    return calls.length === 0 ? [] : [calls.map(([, call]) => call).join('; ')]
+  })
 
 const test = suite('the calls of the manual')
 let cluster: Cluster

@@ -166,6 +166,50 @@ test('TypeScript finds the types with each way to resolve modules', async () => 
   }
 })
 
+/** Prints the help that an editor shows for each option of `hints.mts`. */
+const hints = `
+  const ts = require('typescript')
+  const text = ts.sys.readFile('hints.mts')
+  const service = ts.createLanguageService({
+    ...ts.sys,
+    useCaseSensitiveFileNames: () => true,
+    getScriptFileNames: () => ['hints.mts'],
+    getScriptVersion: () => '1',
+    getScriptSnapshot: (file) => ts.ScriptSnapshot.fromString(ts.sys.readFile(file) ?? ''),
+    getCompilationSettings: () => ({ strict: true, module: ts.ModuleKind.Node16 }),
+    getDefaultLibFileName: ts.getDefaultLibFilePath,
+  })
+  for (const { index, 1: option } of text.matchAll(/(\\w+): /g)) {
+    const { documentation } = service.getQuickInfoAtPosition('hints.mts', index)
+    console.log(option + ': ' + ts.displayPartsToString(documentation))
+  }
+`
+
+test('editors explain the options, also nested ones', async () => {
+  project.write('hints.cjs', hints)
+  project.write(
+    'hints.mts',
+    `import { startCluster } from 'samsa'
+    const topic = 'orders'
+    const cluster = await startCluster({ acls: [{ host: '*' }], topics: { [topic]: { records: [{ value: 1 }] } } })
+    cluster.fault({ nth: 2 }, { silent: true })
+    await cluster.until.ready({ timeoutMs: 1 })`,
+  )
+  const help = (await project.node('hints.cjs')).join('\n')
+  for (const option of [
+    'acls',
+    'host',
+    'topics',
+    'records',
+    'value',
+    'nth',
+    'silent',
+    'timeoutMs',
+  ]) {
+    assert.match(help, new RegExp(`^${option}: \\w`, 'm'))
+  }
+})
+
 /** Packs the installed package. @returns the file */
 async function pack(): Promise<string> {
   await project.npm('pack', installed, '--ignore-scripts')
