@@ -25,13 +25,6 @@ const pieceOf = ({ pieceBytes, bytesPerSecond }: Limit): number =>
     ? Number.POSITIVE_INFINITY
     : Math.max(1, Math.floor(bytesPerSecond / piecesPerSecond)))
 
-const cut = (chunk: Buffer, size: number): Buffer[] =>
-  chunk.length <= size
-    ? [chunk]
-    : Array.from({ length: Math.ceil(chunk.length / size) }, (_, at) =>
-        chunk.subarray(at * size, (at + 1) * size),
-      )
-
 /** @returns the `write` of a socket, which obeys the limit that holds at the time */
 export function limitedWrite(
   socket: Socket,
@@ -47,14 +40,21 @@ export function limitedWrite(
     if (counted !== now) sent = 0
     counted = now
     const { bytesPerSecond, closeAfterBytes = Number.POSITIVE_INFINITY } = now
-    const pieces = chunks.flatMap((chunk) => cut(chunk, pieceOf(now)))
-    for (const [at, piece] of pieces.entries()) {
-      const part = piece.subarray(0, Math.max(0, closeAfterBytes - sent))
-      const tookMs =
-        bytesPerSecond === undefined ? betweenPiecesMs : (part.length * 1_000) / bytesPerSecond
-      sent += piece.length
-      const isLast = at === pieces.length - 1
-      lane(() => socket.write([part], isLast ? done : undefined), tookMs)
+    const size = pieceOf(now)
+    const tookMs = (bytes: number) =>
+      bytesPerSecond === undefined ? betweenPiecesMs : (bytes * 1_000) / bytesPerSecond
+    for (const [at, chunk] of chunks.entries()) {
+      let rest = chunk.subarray(0, Math.max(0, closeAfterBytes - sent))
+      sent += chunk.length
+      // Each piece is cut when it is due, because a million waiting ones would fill the heap.
+      const writeNext = (then?: () => void) => {
+        socket.write([rest.subarray(0, size)], then)
+        rest = rest.subarray(size)
+      }
+      const before = Math.ceil(rest.length / size) - 1
+      if (before > 0) lane(writeNext, tookMs(size), before)
+      const lastBytes = before > 0 ? rest.length - before * size : rest.length
+      lane(() => writeNext(at === chunks.length - 1 ? done : undefined), tookMs(lastBytes))
     }
     if (sent >= closeAfterBytes) lane(() => socket.end())
   }

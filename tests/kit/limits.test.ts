@@ -50,6 +50,22 @@ test('a client puts answers together that arrive in small pieces', async () => {
   assert.is(await firstOrder('pieces'), value)
 })
 
+test('an answer of 100 MB in pieces of one byte begins to arrive, without a list of all pieces', async () => {
+  const clock = fakeClock()
+  const sizes: number[] = []
+  const socket = {
+    write: ([piece]: Buffer[]) => void sizes.push(piece!.length),
+  } as unknown as Socket
+  const write = limitedWrite(
+    socket,
+    createLane(clock, () => 0),
+    () => ({ pieceBytes: 1 }),
+  )
+  write([Buffer.alloc(100_000_000)])
+  await clock.advance(3)
+  assert.equal(sizes, [1, 1, 1])
+})
+
 test('a connection ends in the middle of an answer', async () => {
   const client = await dialRaw(cluster.bootstrapServers)
   let received = 0
