@@ -127,13 +127,14 @@ test('no secret is in the log, in an answer, in an event of a chart or on disk',
       'sasl.enabled.mechanisms': 'PLAIN,SCRAM-SHA-256,OAUTHBEARER',
       'ssl.key.password': inFile,
       'nats.password': inFile,
-      'ssl.keystore.pasword': inFile,
+      'my.plugin.password': inFile,
     },
   }
   const cluster = await scramCluster({ ...options, dataDir })
   const created = await use(cluster).finally(cluster.close)
   const damaged = { ...options.config, 'ssl.keystore.key': ofBroker.key.slice(0, -40) }
   await scramCluster({ ...options, config: damaged }).catch(tell)
+  await scramCluster({ ...options, config: { 'ssl.keystore.pasword': inFile } }).catch(tell)
 
   const all = told.join('\n')
   for (const sign of [
@@ -142,6 +143,7 @@ test('no secret is in the log, in an answer, in an event of a chart or on disk',
     'request answered',
     'sasl.jaas.config',
     'cannot be used',
+    'did you mean ssl.keystore.password',
   ]) {
     assert.ok(all.includes(sign), `the search covers "${sign}"`)
   }
