@@ -18,6 +18,9 @@ export const limits = {
   records: 100_000,
   partitions: 1_000,
   rules: 1_000,
+  configurations: 1_000,
+  /** Of one record. */
+  headers: 1_000,
   answerBytes: 64 * MiB,
   /** Bodies and answers of all requests together. They lie outside the heap. */
   heldBytes: 256 * MiB,

@@ -12,7 +12,7 @@ import { about, aboutAll, atMost, clientIdField, clientOf, type Route, route } f
 
 const node = about(whole(), 'The id of the node', 2)
 
-const { records: _, replicas, ...ofTopic } = topicFields()
+const { records: _, replicas, config, ...ofTopic } = topicFields()
 const { from, ...ofReading } = recordsFields()
 
 const ISO_DATE = /^\d{4}-/
@@ -28,6 +28,7 @@ export const dataRoutes: Route[] = [
         ...ofTopic,
         partitions: v.optional(whole(-1, limits.partitions)),
         replicas: v.optional(atMost(limits.partitions, 'partitions', replicas.wrapped)),
+        config: v.optional(atMost(limits.configurations, 'configurations', config.wrapped)),
         records: v.optional(jsonRecords),
       },
       {

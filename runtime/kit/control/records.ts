@@ -13,31 +13,43 @@ import {
   recordFields,
   recordList,
 } from '../record-options.ts'
-import { named, oneOrList, text, tolerating } from '../shape.ts'
-import { limits, recordsBody } from './budget.ts'
+import { named, oneOrList, type Shape, text, tolerating } from '../shape.ts'
+import { HttpError, limits, recordsBody } from './budget.ts'
 import { answerTooLarge, slicesOf } from './listing.ts'
 import { about, atMost } from './route.ts'
 
 const base64 = tolerating(text(), v.null())
+
+const fields = recordFields()
+const headers = (shape: Shape) => v.optional(atMost(limits.headers, 'headers', shape))
 
 export const jsonRecords = about(
   atMost(
     limits.records,
     'records',
     recordList({
-      ...recordFields(),
+      ...fields,
+      headers: headers(fields.headers.wrapped),
       keyBase64: v.optional(base64),
       valueBase64: v.optional(base64),
-      headersBase64: v.optional(named(oneOrList(base64), 'an object')),
+      headersBase64: headers(named(oneOrList(base64), 'an object')),
     }),
   ),
   'What to write: key, value, headers, timestamp and partition, all of them optional',
   [{ key: 'a', value: '1' }],
 )
 
+/** A header with a list of values is stored with its name before each of them. */
+const headerNamesOf = ({ headers: all = {} }: RecordToSend): number =>
+  Object.entries(all).reduce(
+    (sum, [name, value]) => sum + name.length * (Array.isArray(value) ? value.length : 1),
+    0,
+  )
+
 /** @throws UserError that names the record */
 export async function fromJsonRecords(given: readonly object[]): Promise<RecordToSend[]> {
   const records: RecordToSend[] = []
+  let nameBytes = 0
   for await (const slice of slicesOf(given)) {
     for (const record of slice) {
       try {
@@ -46,7 +58,12 @@ export async function fromJsonRecords(given: readonly object[]): Promise<RecordT
         if (!(why instanceof UserError)) throw why
         throw new UserError(`records[${records.length}]: ${why.message}`)
       }
-      records.push(fromJson(record))
+      const converted = fromJson(record)
+      records.push(converted)
+      nameBytes += headerNamesOf(converted)
+      if (nameBytes > recordsBody.bytes) {
+        throw new HttpError(413, `the headers exceed ${recordsBody.bytes} bytes; send fewer`)
+      }
     }
   }
   return records

@@ -5,7 +5,16 @@ import { UserError } from '../../config/user-error.ts'
 import type { Fault } from '../faults/types.ts'
 import { patienceFields } from '../patience.ts'
 import { offset } from '../record-options.ts'
-import { type Entries, name, oneOf, type Shape, text, type ValuesOf, whole } from '../shape.ts'
+import {
+  type Entries,
+  isObject,
+  name,
+  oneOf,
+  type Shape,
+  text,
+  type ValuesOf,
+  whole,
+} from '../shape.ts'
 import { groupStates } from '../until.ts'
 import { type BodyBudget, smallBody } from './budget.ts'
 
@@ -117,11 +126,12 @@ export function clientOf(given: string | undefined): string | RegExp | undefined
   }
 }
 
-/** Counts a list before its entries are checked. */
+/** Counts the entries of a list or an object before they are checked. */
 export function atMost<T>(most: number, what: string, list: Shape<T>): Shape<T> {
   const counted = v.custom<T>(
-    (given) => !Array.isArray(given) || given.length <= most,
-    `one request takes ${most} ${what} at most`,
+    (given) =>
+      (Array.isArray(given) ? given : isObject(given) ? Object.keys(given) : []).length <= most,
+    `give ${most} ${what} at most`,
   )
   return v.pipe(counted, list)
 }
