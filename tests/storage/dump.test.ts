@@ -11,6 +11,7 @@ import { TRANSACTION_TOPIC } from '../../actors/transaction/types.ts'
 import { newTransaction, type Transaction } from '../../machines/transaction-rules.ts'
 import { openQuorumStore } from '../../runtime/storage/quorum/store.ts'
 import { kafkaLibs, skipUnless } from '../support/peers.ts'
+import { oldLog, recordsOf, writeSegments } from './old-log.ts'
 import { append, batchOf, logConfig, of, topicId, withStorage } from './support.ts'
 
 const small = { segmentBytes: 20_000, indexIntervalBytes: 500 }
@@ -165,7 +166,7 @@ if (skipUnless('java', 'kafka-jars')) {
     })
   })
 
-  test('Kafka reads the metadata log', async () => {
+  test('Kafka reads the metadata log, and the old messages that other tests use', async () => {
     await withStorage(async ({ clock, directories, folder, start }) => {
       await start()
       const store = await openQuorumStore({ directories: directories(), clock })
@@ -178,9 +179,19 @@ if (skipUnless('java', 'kafka-jars')) {
       const files = readdirSync(path).filter((name) =>
         /\.(log|index|timeindex|snapshot)$/.test(name),
       )
-      const output = dump(files.map((name) => join(path, name)))
+      const written = oldLog()
+      const old = join(writeSegments(folder, [written]), `${'0'.repeat(20)}.log`)
+      const output = dump([...files.map((name) => join(path, name)), old], '--print-data-log')
       assert.not.match(output, complaints)
       assert.match(output, /lastOffset: 4 .*partitionLeaderEpoch: 1/)
+      const lines = output
+        .slice(output.indexOf(old))
+        .matchAll(/^\| offset: (\d+) .*?(?:Time|Type): (-?\d+) .* key: (\w+ \d+)/gm)
+      assert.equal(
+        [...lines].map((line) => line.slice(1).join()),
+        recordsOf(written).map(({ offset, timestamp, key }) => [offset, timestamp, key].join()),
+      )
+      assert.not.match(output, /isvalid: false/i)
     })
   })
 }

@@ -63,6 +63,7 @@ export function isSnapshotSound(
 /**
  * Renames damaged snapshots (R16). They no longer count, but a person can look at them.
  *
+ * @returns their new paths
  * @throws UserError if the log begins with a damaged or missing one: nothing else on this node has
  * the earlier records
  */
@@ -88,11 +89,12 @@ export function setDamagedAside(
       `${directory} begins at offset ${logStartOffset}, and no snapshot contains the records before it; add ${otherSnapshot(logStartOffset)}`,
     )
   }
-  for (const id of damaged) {
+  return damaged.map((id) => {
     const path = joinPath(directory, snapshotFileName(id))
     disk.rename(path, path + DAMAGED)
     disk.syncDirectory(directory)
-  }
+    return path + DAMAGED
+  })
 }
 
 export function openSnapshot(

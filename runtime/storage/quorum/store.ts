@@ -113,7 +113,8 @@ export async function openQuorumStore(options: QuorumStoreOptions): Promise<Open
   state.namesChanged ||= isNew
   dropParts(disk, path)
   compareWithPromise()
-  setDamagedAside(shared.files, disk, path, state.startOffset)
+  const keptAs = setDamagedAside(shared.files, disk, path, state.startOffset)
+  if (keptAs.length > 0) shared.logger.warn({ keptAs }, 'damaged metadata snapshots set aside')
   startAtSnapshot()
   const log = logOf(state)
   /** The latest writer for each file name. */

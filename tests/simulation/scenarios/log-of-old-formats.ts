@@ -27,7 +27,7 @@ const segmentOf = (node: SimNode) => `${folderOf(node)}/${offsetName(0)}.log`
 
 export const scenario: Scenario = {
   lesson:
-    'KIP-724, S16: the only replica of a partition holds messages of formats 0 and 1, and starts after a crash. It must ' +
+    'KIP-724, S17: the only replica of a partition holds messages of formats 0 and 1, and starts after a crash. It must ' +
     'not take them for a torn tail. Two new replicas copy them, all lose their power, and each of them serves all records.',
   script: quietScript(131, { replicas: [1], config: { 'min.insync.replicas': '1' } }),
   async play(stage) {
