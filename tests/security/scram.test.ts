@@ -135,7 +135,7 @@ test('users of --add-scram can log in at the first start, and after a restart', 
     'SCRAM-SHA-256=[name=ann,password="a,b=c"]',
     `SCRAM-SHA-256=[name=bob,iterations=5000,salt="${salt.toString('base64')}",saltedpassword=${saltedPassword.toString('base64')}]`,
   ]
-  claimFolder(dataDir, { brokers: 1, controllers: 0 })
+  claimFolder(dataDir, { brokers: 1, controllers: 0 }, assert.unreachable)
   formatNodes(
     layout({ brokers: 1 }).map((part) => configOf(part, dataDir, {})),
     { addScram },
