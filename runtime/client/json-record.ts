@@ -30,7 +30,7 @@ const byName = (isValid: (value: unknown) => boolean, message: string) =>
         'write an object, such as {"source":"test"}',
       ),
       v.check((headers) => Object.keys(headers).every(isWhole), halfCharacter),
-      v.check((headers) => Object.values(headers).flat().every(isValid), message),
+      v.check((headers) => Object.values(headers).every(isValid), message),
     ),
   )
 
@@ -45,7 +45,7 @@ export const jsonRecord = v.strictObject({
   value: content,
   valueBase64: base64,
   headers: byName(isWhole, halfCharacter),
-  headersBase64: byName(isBase64, 'this is no base64'),
+  headersBase64: byName((header) => [header].flat().every(isBase64), 'this is no base64'),
   // Records of the oldest format have the timestamp -1.
   timestamp: v.optional(
     v.union([whole(-1, milliseconds), v.pipe(v.string(), v.digits(milliseconds))], milliseconds),
@@ -72,12 +72,13 @@ export function checkJsonRecord(given: object): void {
     const name = String(path?.[0].key)
     throw new UserError(`${name}: ${type === 'strict_object' ? unknownField(name) : message}`)
   }
-  for (const name of ['key', 'value'] as const) {
-    if (output[name] === undefined || output[`${name}Base64`] === undefined) continue
-    throw new UserError(`give ${name} or ${name}Base64, not both`)
-  }
-  const { headers, headersBase64 } = output
+  const { key, keyBase64, value, valueBase64, headers, headersBase64 } = output
+  if (key !== undefined && keyBase64 !== undefined) notBoth('key or keyBase64')
+  if (value !== undefined && valueBase64 !== undefined) notBoth('value or valueBase64')
   const twice = Object.keys(headersBase64 ?? {}).find((name) => Object.hasOwn(headers ?? {}, name))
-  if (twice !== undefined)
-    throw new UserError(`give ${twice} in headers or headersBase64, not both`)
+  if (twice !== undefined) notBoth(`${twice} in headers or headersBase64`)
+}
+
+function notBoth(fields: string): never {
+  throw new UserError(`give ${fields}, not both`)
 }

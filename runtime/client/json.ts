@@ -68,13 +68,18 @@ export function fromJson(parsed: unknown): RecordToSend {
   if (typeof parsed !== 'object' || parsed === null || Array.isArray(parsed)) {
     throw new UserError(`${JSON.stringify(parsed)} is no record such as {"key":"a","value":"1"}`)
   }
-  const { keyBase64, valueBase64, headersBase64, headers, ...record }: GivenRecord = parsed
-  const binary = Object.entries(headersBase64 ?? {}).map(([name, value]) => [name, bytesIn(value)])
-  return {
-    ...record,
-    ...(keyBase64 === undefined ? {} : { key: bytesOf(keyBase64) }),
-    ...(valueBase64 === undefined ? {} : { value: bytesOf(valueBase64) }),
-    ...(headers && { headers }),
-    ...(binary.length === 0 ? {} : { headers: { ...headers, ...Object.fromEntries(binary) } }),
+  const given: GivenRecord = parsed
+  const { key, keyBase64, value, valueBase64, headers, headersBase64, timestamp, partition } = given
+  const record: RecordToSend = {
+    key: keyBase64 === undefined ? key : bytesOf(keyBase64),
+    value: valueBase64 === undefined ? value : bytesOf(valueBase64),
+    headers: headers ?? undefined,
+    partition,
   }
+  if (timestamp !== undefined) record.timestamp = timestamp
+  if (headersBase64) {
+    const binary = Object.entries(headersBase64).map(([name, each]) => [name, bytesIn(each)])
+    record.headers = { ...headers, ...Object.fromEntries(binary) }
+  }
+  return record
 }

@@ -90,7 +90,8 @@ const wrongLines: [line: string | Buffer, words: string][] = [
   ['{"value":"x","partition":"1"}', 'partition: write a whole number'],
   ['{"value":"x","partition":1}', 'add --keep-partitions'],
   ['{"value":"x","topic":"audit"}', 'names the topic audit'],
-  ['[{"value":"x"}]', 'write one on each line'],
+  ['[{"value":"x"}]', 'write one object on each line'],
+  ['{"value":NaN}', 'it is no JSON (Unexpected token'],
   [Buffer.from('{"value":"Jürgen"}', 'latin1'), 'iconv -f cp1252'],
   [Buffer.from('{"value":"x"}', 'utf16le'), 'iconv -f utf-16le'],
 ]

@@ -20,18 +20,17 @@ const isObject = (value: unknown): value is Fields =>
 
 function fieldsOf(text: string): Fields {
   let parsed: unknown
+  let problem = `${text.slice(0, 60)} is no JSON object`
   try {
     parsed = JSON.parse(text)
-  } catch {
-    // Told below.
+  } catch (why) {
+    problem = `it is no JSON (${why instanceof Error ? why.message : why})`
   }
   if (isObject(parsed)) return parsed
   if (text.includes('\0')) {
     throw new UserError('it is not UTF-8; convert the input, as with iconv -f utf-16le -t utf-8')
   }
-  throw new UserError(
-    `${text.slice(0, 60)} is no JSON object such as {"key":"a","value":"1"}; write one on each line`,
-  )
+  throw new UserError(`${problem}; write one object on each line, such as {"key":"a","value":"1"}`)
 }
 
 /** kcat lists names and values in turn. */
