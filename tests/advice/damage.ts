@@ -43,7 +43,9 @@ export const lostVote: Damage = {
 }
 
 export const damagedSnapshot: Damage = {
-  cause: (folder) => truncateSync(metadataOf(folder, snapshotsIn(folder)[0]), 70),
+  cause(folder) {
+    for (const name of snapshotsIn(folder)) truncateSync(metadataOf(folder, name), 70)
+  },
   follow(message, folder, [other = '']) {
     const advice = /(\S+) is damaged; replace it with the oldest .checkpoint file of offset (\d+)/
     const [, file, offset] = partsOf(message, advice)

@@ -122,6 +122,31 @@ for (const [name, damage] of Object.entries({
   })
 }
 
+test('the snapshot of another node replaces the one with which a shortened log begins', async () => {
+  const { options, node } = stopped(3)
+  const config = {
+    'metadata.log.max.record.bytes.between.snapshots': 1,
+    'metadata.log.segment.ms': 1,
+    'metadata.max.retention.bytes': 1,
+  }
+  {
+    await using cluster = await startCluster({ ...options, config })
+    const isShortened = (id: number) =>
+      !readdirSync(metadataOf(node(id))).some((name) => /^0{20}.*\.(log|checkpoint)$/.test(name))
+    for (let round = 0; ![1, 2, 3].every(isShortened); round++) {
+      assert.ok(round < 20, 'retention has removed the beginning of the metadata log')
+      await cluster.createTopic(`filler-${round}`)
+      await cluster.clock.advance('2m')
+    }
+    await cluster.node(3).stop()
+  }
+  damagedSnapshot.cause(node(3))
+  damagedSnapshot.follow(await refusal(options), node(3), [node(1)])
+  await using cluster = await startCluster(options)
+  await hasAllRecords(cluster)
+  await stillVotes(cluster)
+})
+
 for (const id of [1, 2, 3]) {
   test(`an empty folder replaces the lost one of node ${id}, without a vote`, async () => {
     const { options, node } = stopped(3)
