@@ -28,6 +28,17 @@ function checkVotersNamed([node, ...others]: NodeConfig[], options: FormatComman
   )
 }
 
+/** Kafka's tool accepts these options for every node, and scripts give them to all. */
+function warnIfUnread(nodes: NodeConfig[], options: FormatCommand): void {
+  const { releaseVersion, feature, addScram, initialControllers } = options
+  const mayFound = ({ roles, staticVoters }: NodeConfig) =>
+    roles.controller && (initialControllers !== false || staticVoters.length > 0)
+  if ((releaseVersion ?? feature ?? addScram) === undefined || nodes.some(mayFound)) return
+  console.error(
+    'warning: --release-version, --feature and --add-scram count only on the first controllers of a cluster',
+  )
+}
+
 /** @throws UserError */
 export async function format(options: FormatCommand): Promise<void> {
   if (options.clusterId === undefined && options.config.length === 1 && !options.standalone) {
@@ -42,6 +53,7 @@ export async function format(options: FormatCommand): Promise<void> {
     { ...options, features: options.feature ?? [] },
     Date.now(),
   )
+  warnIfUnread(nodes, options)
   if (directories.length === 0) console.log('everything is formatted already')
   for (const path of directories) console.log(`formatted ${path} for cluster ${clusterId}`)
 }

@@ -1,6 +1,7 @@
 /** The `samsa` command. Each subcommand imports its modules when it runs, so `--help` is fast. */
 import { createRequire } from 'node:module'
 import { Command, Option } from 'commander'
+import { printable } from '../printable.ts'
 import { addDailyCommands } from './daily/commands.ts'
 import { reportFailure } from './failure.ts'
 import { collect, count, refuseIgnoredOptions, repeatable } from './options.ts'
@@ -36,6 +37,9 @@ const program = new Command('samsa')
   .version(version)
   .description('Apache Kafka without ZooKeeper, JVM or Docker.')
   .helpCommand(false)
+  .configureOutput({
+    outputError: (text, write) => write(text.split('\n').map(printable).join('\n')),
+  })
   .enablePositionalOptions()
   .showHelpAfterError('(samsa --help lists the commands)')
   .addHelpText(

@@ -81,10 +81,14 @@ function levelOf(releaseVersion: string): number {
 
 /** For features that are not built, only level 0 is accepted, which turns them off. */
 function checkedFeature(feature: string): { name: string; level: number } {
-  const [name = '', text = ''] = feature.split('=')
+  const [name = '', text = ''] = feature.split(/=(.*)/s)
   const level = /^\d+$/.test(text) ? Number(text) : undefined
   const levels = built[name]
   if (levels === undefined) {
+    if (name !== 'eligible.leader.replicas.version') {
+      const names = Object.keys(built).join(', ')
+      throw new UserError(`--feature ${feature}: there is no such feature; choose among ${names}`)
+    }
     if (level === 0) return { name, level }
     throw new UserError(`--feature ${feature}: ${name} is not built yet; leave it out`)
   }

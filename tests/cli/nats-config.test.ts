@@ -69,6 +69,8 @@ test('a mistake is explained, and no file is written', () => {
   ]
   for (const [own, why] of mistakes) assert.throws(() => writeNatsConfig(out, [{}, own]), why)
   assert.throws(() => writeNatsConfig(out, [{}], { clusterId: '>' }), /--cluster-id/)
+  assert.throws(() => writeNatsConfig(out, [{}], { routePort: [7000] }), /has no routes/)
+  assert.throws(() => writeNatsConfig(out, [{}], { caFile: 'ca.pem' }), /use no TLS/)
   assert.equal(readdirSync(out).sort(), ['1.properties', '2.properties'])
 })
 

@@ -76,6 +76,13 @@ test('format reports its work, and refuses a formatted folder', async () => {
   assert.match(oneLine(await samsa('format', '-c', path)), '--cluster-id')
 })
 
+test('format warns of options that a broker does not read', async () => {
+  const args = ['format', '-t', 'AAAAAAAAQACAAAAAAAAAAQ', '-c', file('9.properties', broker(9))]
+  const { code, err } = await samsa(...args, '--feature', 'share.version=0')
+  assert.is(code, 0)
+  assert.match(err, 'count only on the first controllers')
+})
+
 test('formatting a single controller needs a choice of the voters', async () => {
   const text = broker(6).replace('roles=broker', 'roles=broker,controller')
   const args = ['format', '-t', 'AAAAAAAAQACAAAAAAAAAAQ', '-c', file('six.properties', text)]

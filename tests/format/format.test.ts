@@ -218,6 +218,10 @@ test('an invalid formatting is refused in one line, and nothing is written', () 
     'not built yet',
   )
   assert.match(
+    refused(() => format([node(1)], { standalone: true, features: ['shares.version=0'] })),
+    'no such feature',
+  )
+  assert.match(
     refused(() => format([node(1)], { standalone: true, releaseVersion: '4.2' })),
     '4.3-IV0',
   )
