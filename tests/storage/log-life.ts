@@ -30,6 +30,8 @@ export type LogLife = {
   emptiedAt: number | undefined
   /** Records below it may have been compacted. */
   cleanedTo: number
+  /** Cleanings also take closed segments that the cleaner has to sync first. */
+  cleansUnsynced: boolean
   leaderEpoch: number
   values: number
 }
@@ -53,6 +55,7 @@ export async function beginLogLife(
     emptiedAt: undefined,
     durableEnd: 0,
     cleanedTo: 0,
+    cleansUnsynced: true,
     leaderEpoch: 0,
     values: 0,
   }
@@ -132,9 +135,10 @@ export const steps = {
   async clean(life: LogLife) {
     const { log, storage } = life
     const nowMs = storage.clock.now()
-    if (log.cleanable(log.endOffset(), nowMs) === undefined) return
-    life.cleanedTo = Math.max(life.cleanedTo, storage.activeSegmentOffset())
-    await mayWaitFor(life, log.clean(log.endOffset(), nowMs, limits))
+    const upTo = life.cleansUnsynced ? storage.activeSegmentOffset() : log.recoveryPoint()
+    if (log.cleanable(upTo, nowMs) === undefined) return
+    life.cleanedTo = Math.max(life.cleanedTo, upTo)
+    await mayWaitFor(life, log.clean(upTo, nowMs, limits))
   },
 
   /** Long enough for a few syncs. */

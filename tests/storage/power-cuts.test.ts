@@ -20,15 +20,15 @@ import { test } from 'uvu'
 import { seededRandom } from '../simulation/random.ts'
 import { beginLogLife, steps } from './log-life.ts'
 
+/** In these, a log once lost a producer (I1), kept an old one (I4) or used an old index. */
+const foundBugs = [114, 132, 968]
 const seeds = process.env['SEED']
   ? [Number(process.env['SEED'])]
-  : // In the last three, a log once lost a producer (I1), kept an old one (I4) or used an old index.
-    [
+  : [
       ...Array.from({ length: 38 }, (_, index) => index + 1).filter((seed) => seed !== 34),
-      114,
-      132,
-      968,
+      ...foundBugs,
     ]
+
 const stepsPerLife = 120
 
 type Step = keyof typeof steps
@@ -56,6 +56,8 @@ const deck = (Object.keys(weights) as Step[]).flatMap((step) =>
 async function runSteps(seed: number, policy: 'delete' | 'compact') {
   const chance = seededRandom(seed)
   const life = await beginLogLife(chance, [policy])
+  // The histories that once found a bug stay as they were.
+  life.cleansUnsynced = !foundBugs.includes(seed)
   const history: string[] = []
   try {
     for (let left = stepsPerLife; left > 0; left--) {
