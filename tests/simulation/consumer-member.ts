@@ -14,7 +14,12 @@ import type { Member, MemberEvents } from './group-member.ts'
 import { groupRequests, type Identity } from './group-requests.ts'
 import type { OwnershipChecker } from './ownership-checker.ts'
 
-export type ConsumerSpec = Joiner & { isClassic: boolean; commits: boolean }
+export type ConsumerSpec = Joiner & {
+  isClassic: boolean
+  commits: boolean
+  /** A connection for commits, which are then in flight during the next heartbeat. */
+  second?: Client
+}
 
 const pauseMs = 200
 const fencing: ErrorName[] = [
@@ -30,7 +35,8 @@ export function createConsumerMember(
   events: MemberEvents & OwnershipChecker,
 ): Member {
   const ask = groupRequests(client)
-  const offsets = createOffsets(client, spec, events)
+  const offsets = createOffsets(spec.second ?? client, spec, events)
+  let committing = Promise.resolve()
   let phase: 'running' | 'leaving' | 'dead' = 'running'
   let coordinator: string | undefined
   let owned: Assigned | undefined
@@ -49,15 +55,24 @@ export function createConsumerMember(
 
   /** @returns how long to wait for the next step */
   async function step(at: string): Promise<number> {
+    await committing
     const isLeaving = phase === 'leaving'
+    if (spec.second && owned) committing = commitBeside(at, owned)
     const { errorCode, waitMs } = await (isLeaving ? protocol.leave(at) : protocol.beat(at))
     const error = errorName(errorCode)
     if (error.includes('COORDINATOR')) coordinator = undefined
     else if (isLeaving) phase = 'dead'
     if (fencing.includes(error)) protocol.reset(error)
     if (error !== 'NONE') return pauseMs
-    if (spec.commits && owned !== undefined) await offsets.commit(at, owned.self)
+    if (spec.commits && spec.second === undefined && owned) await offsets.commit(at, owned.self)
     return phase === 'running' ? waitMs : 0
+  }
+
+  /** A heartbeat can only ask for partitions back. The next one releases them, after this commit. */
+  async function commitBeside(at: string, { self }: Assigned): Promise<void> {
+    await offsets.commit(at, self, client.random.exponential(5)).catch((why: unknown) => {
+      if (!(why instanceof NoAnswerError)) throw why
+    })
   }
 
   async function run(): Promise<void> {
@@ -95,13 +110,13 @@ function createOffsets(
   { groupId, topic }: Joiner,
   events: MemberEvents & OwnershipChecker,
 ) {
-  const ask = groupRequests(client, 9)
+  const ask = groupRequests(client, { commit: 9, fetch: 9 })
   /** `epochBefore` is the member's last epoch before it got the partition. */
   let used = new Map<number, { offset?: number; epochBefore: number }>()
 
-  async function fetch(at: string, partition: number): Promise<number | undefined> {
+  async function fetch(at: string, self: Identity, partition: number): Promise<number | undefined> {
     const check = events.fetching(groupId, partition)
-    const offset = (await ask.offsets(at, groupId, topic, [partition])).offsets.get(partition)
+    const offset = (await ask.offsets(at, groupId, topic, [partition], self)).offsets.get(partition)
     if (offset !== undefined) check(offset)
     return offset
   }
@@ -110,21 +125,30 @@ function createOffsets(
     follow(partitions: number[], epochBefore: number) {
       used = new Map(partitions.map((one) => [one, used.get(one) ?? { epochBefore }]))
     },
-    async commit(at: string, self: Identity) {
-      for (const [partition, row] of used) {
-        const send = (as: Identity, offset: number) =>
-          ask.commit(at, as, topic, new Map([[partition, offset]]))
-        const isNew = row.offset === undefined
-        row.offset ??= await fetch(at, partition)
-        if (row.offset === undefined) return
-        events.committing(groupId, partition, ++row.offset)
-        const [error] = await send(self, row.offset)
-        if (error !== 0) return
-        events.committed(groupId, partition, row.offset, at)
-        if (!isNew || row.epochBefore < 2) continue
-        const stale = { ...self, generationId: row.epochBefore - 1 }
-        events.staleCommit(stale, await send(stale, row.offset))
+    /** Commits all partitions in one request. */
+    async commit(at: string, self: Identity, delayMs = 0) {
+      const rows = [...used]
+      if (delayMs > 0) await client.sleep(delayMs)
+      const gained = rows.filter(([, { offset }]) => offset === undefined)
+      for (const [partition, row] of gained) row.offset = await fetch(at, self, partition)
+      const positions = new Map<number, number>()
+      for (const [partition, row] of rows) {
+        if (row.offset === undefined) continue
+        positions.set(partition, ++row.offset)
+        events.committing(groupId, partition, row.offset)
       }
+      if (positions.size === 0) return
+      const errors = await ask.commit(at, self, topic, positions)
+      if (errors.some((error) => error !== 0)) return
+      for (const [partition, offset] of positions) events.committed(groupId, partition, offset, at)
+      // One partition that the member got later must spoil the whole request.
+      const epochBefore = Math.max(
+        0,
+        ...gained.map(([partition, row]) => (positions.has(partition) ? row.epochBefore : 0)),
+      )
+      if (epochBefore < 2) return
+      const stale = { ...self, generationId: epochBefore - 1 }
+      events.staleCommit(stale, await ask.commit(at, stale, topic, positions))
     },
   }
 }

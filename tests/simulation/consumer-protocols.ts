@@ -15,8 +15,12 @@ export type Joiner = {
   partitions: number
   instanceId: string | null
   usesRegex: boolean
+  /** The member asks for the range assignor, and sometimes revokes too slowly. */
+  isSlow?: boolean
 }
 export type Assigned = { self: Identity; partitions: number[] }
+
+const slowMs = 3_000
 
 type Step = (at: string) => Promise<{ errorCode: number; waitMs: number }>
 /** `use` is called when the member starts or stops using partitions. */
@@ -33,13 +37,16 @@ type Protocol = (
 
 export const consumerProtocol: Protocol = (
   client,
-  { groupId, topic, instanceId, usesRegex },
+  { groupId, topic, instanceId, usesRegex, isSlow = false },
   use,
 ) => {
   const newId = () => `${client.name}-${client.random.uuid()}`
   const subscribed = usesRegex
     ? { subscribedTopicRegex: `${topic}|none` }
     : { subscribedTopicNames: [topic] }
+  const terms = isSlow
+    ? { serverAssignor: 'range', rebalanceTimeoutMs: slowMs / 2 }
+    : { rebalanceTimeoutMs }
   let [memberId, epoch, isFull] = [newId(), 0, true]
   let reported: Listed = []
   /** An assignment that takes partitions away is applied one heartbeat later. */
@@ -54,7 +61,7 @@ export const consumerProtocol: Protocol = (
 
   return {
     async beat(at) {
-      const fields = isFull ? { ...subscribed, rebalanceTimeoutMs, topicPartitions: reported } : {}
+      const fields = isFull ? { ...subscribed, ...terms, topicPartitions: reported } : {}
       isFull = true
       const { errorCode, memberEpoch, assignment, heartbeatIntervalMs } = await send(at, fields)
       if (errorCode !== errorCodes.NONE) return { errorCode, waitMs: 0 }
@@ -68,6 +75,8 @@ export const consumerProtocol: Protocol = (
         self: { groupId, memberId, generationId: epoch, groupInstanceId: instanceId },
         partitions: partitionsOf(reported),
       })
+      if (isSlow && next !== undefined && client.random.chance(0.3))
+        return { errorCode, waitMs: slowMs }
       return { errorCode, waitMs: isFull || mustRevoke ? 0 : heartbeatIntervalMs }
     },
     leave: async (at) => ({

@@ -8,6 +8,7 @@ import { type SeededRandom, someOf } from './random.ts'
 import {
   type Action,
   BALANCES,
+  GROWING,
   type GroupSpec,
   type ProducerSpec,
   RECREATED,
@@ -194,9 +195,26 @@ export function drawAdmin({ topics, shape, faultyMs, random }: AdminDraw): Timed
   })
 }
 
+export const GROWER = 'grower'
+const GROWN_PARTITIONS = 5
+
+/** The topic gets more partitions. Its producer writes to each as soon as it exists. */
+export function drawGrowth(faultyMs: number, random: SeededRandom): Timed<Action>[] {
+  const producer = { name: GROWER, acks: -1, inFlightMax: 5 } as const
+  const topics = [{ name: GROWING, partitions: GROWN_PARTITIONS, configs: {} }]
+  const growths = Array.from({ length: GROWN_PARTITIONS - 1 }, (_, index): Timed<Action> => {
+    const at = round((faultyMs * (index + random.next())) / GROWN_PARTITIONS)
+    return { at, do: 'growTopic', partitions: index + 2 }
+  })
+  return [
+    ...growths,
+    ...drawSends({ producer, index: 0, topics, faultyMs, random, sendEveryMs: 150 }),
+  ]
+}
+
 export const consumerGroups: GroupSpec[] = [
-  { id: 'consumers', topic: 'first', members: 'varied' },
-  { id: 'migrating', topic: 'first', members: 'migrating' },
+  { id: 'consumers', topic: 'first', members: 'varied', isDemanding: true },
+  { id: 'migrating', topic: 'first', members: 'migrating', isDemanding: true },
 ]
 
 /** As short as those of the classic members, so that a history has many rebalances. */

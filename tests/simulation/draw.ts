@@ -17,17 +17,27 @@ import {
   drawBounded,
   drawCompacted,
   drawDeletions,
+  drawGrowth,
   drawLives,
   drawMembers,
   drawParts,
   drawRecreated,
   drawSends,
+  GROWER,
   type Parts,
   RECREATOR,
 } from './draw-workload.ts'
 import { type SeededRandom, seededRandom } from './random.ts'
-import type { Action, GroupSpec, ProducerSpec, Script, Timed, TopicSpec } from './script.ts'
-import { shareConfig, workers } from './share-group.ts'
+import {
+  type Action,
+  GROWING,
+  type GroupSpec,
+  type ProducerSpec,
+  type Script,
+  type Timed,
+  type TopicSpec,
+} from './script.ts'
+import { demandingWorkers, shareConfig, workers } from './share-group.ts'
 import { streamsConfig } from './streams-groups.ts'
 import type { MessageFault } from './ways.ts'
 
@@ -101,12 +111,16 @@ export function drawScript(options: DrawOptions): Script {
   const recreated = parts.has('recreate') ? drawRecreated(random.fork('recreated')) : []
   if (recreated.length > 0) producers.push({ name: RECREATOR, acks: -1, inFlightMax: 5 })
   const groups = parts.has('groups')
-    ? topics.slice(0, 2).map(({ name }): GroupSpec => ({ id: `group-${name}`, topic: name }))
+    ? topics
+        .slice(0, 2)
+        .map(({ name }): GroupSpec => ({ id: `group-${name}`, topic: name, isDemanding: true }))
     : []
   // Share groups make a history much longer, so only half of the seeds that draw them get them.
   const isChosen = options.workload !== undefined || random.fork('has shares').chance(0.5)
   const hasShares = parts.has('shares') && isChosen
   if (hasShares) Object.assign(shape.config, shareConfig)
+  const grows = hasShares && random.fork('grows').chance(0.7)
+  if (grows) topics.push({ name: GROWING, partitions: 1, configs: {} })
   const mayHaveConsumers =
     options.workload !== undefined || random.fork('has consumers').chance(0.5)
   if (parts.has('consumers') && mayHaveConsumers) {
@@ -146,6 +160,7 @@ export function drawScript(options: DrawOptions): Script {
     ...(ledger?.actions ?? []),
     ...drawMembers({ groups, faultyMs, random: random.fork('groups') }),
     ...drawMembers({ groups: hasShares ? [workers] : [], faultyMs, random: random.fork('shares') }),
+    ...(grows ? drawGrowth(faultyMs, random.fork('growth')) : []),
     ...faultNames.flatMap((name) =>
       drawFaults(name, {
         shape,
@@ -158,10 +173,11 @@ export function drawScript(options: DrawOptions): Script {
   ]
   const streams = random.fork('streams')
   const hasStreams = parts.has('streams') && (options.workload !== undefined || streams.chance(0.4))
-  const streamsGroups = hasStreams ? [{ id: 'application', topic: 'first' }] : []
+  const streamsGroups = hasStreams ? [{ id: 'application', topic: 'first', isDemanding: true }] : []
   if (hasStreams) Object.assign(shape.config, streamsConfig)
   actions.push(...drawMembers({ groups: streamsGroups, faultyMs, random: streams }))
   actions.sort((a, b) => a.at - b.at)
+  if (grows) producers.push({ name: GROWER, acks: -1, inFlightMax: 5 })
   const nearest = isRackAware ? { nearest: 1 + racks.below(shape.brokers) } : {}
   return {
     seed,
@@ -171,7 +187,8 @@ export function drawScript(options: DrawOptions): Script {
       producers,
       groups,
       ...(ledger && { transactors: ledger.transactors }),
-      ...(hasShares && { shareGroup: workers }),
+      ...(hasShares && { shareGroup: grows ? demandingWorkers : workers }),
+      ...((hasShares || parts.has('groups')) && { removesGroups: true }),
       ...nearest,
       ...(hasStreams && { streamsGroups }),
       ...(changesAcls && { changesAcls }),

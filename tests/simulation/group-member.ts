@@ -5,10 +5,10 @@
  */
 import { errorCodes } from '../../transport/protocol/errors.ts'
 import { type Client, NoAnswerError } from './client.ts'
-import { groupRequests, type Identity } from './group-requests.ts'
+import { drawVersions, groupRequests, type Identity } from './group-requests.ts'
 
 export type MemberEvents = {
-  synced(group: string, memberId: string, generation: number, partitions: number[]): void
+  synced(self: Identity, partitions: number[]): void
   committing(group: string, partition: number, offset: number): void
   /** The coordinator at this address accepted the commit. */
   committed(group: string, partition: number, offset: number, at: string): void
@@ -31,14 +31,28 @@ export type Member = {
   owns(): { generation: number; partitions: number[] } | undefined
 }
 
-type Group = { id: string; topic: string; partitions: number }
+type Group = {
+  id: string
+  topic: string
+  partitions: number
+  /**
+   * A member with a second connection uses any versions, and sends its last commit there while it
+   * joins again.
+   */
+  second?: Client
+  instanceId?: string | null
+}
 
+const INSTANCE_IDS_SINCE = 7
 const pauseMs = 200
 const heartbeatMs = 1_000
 
 export function createMember(client: Client, group: Group, events: MemberEvents): Member {
-  const { id: groupId, topic: name } = group
-  const ask = groupRequests(client)
+  const { id: groupId, topic: name, second, instanceId: groupInstanceId = null } = group
+  const versions = second && drawVersions(client, groupInstanceId !== null)
+  const ask = groupRequests(client, versions)
+  /** The generation of the last commit that nobody waited for. */
+  let lateGeneration = -1
   let isOn = true
   let isLeaving = false
   let memberId = ''
@@ -48,7 +62,7 @@ export function createMember(client: Client, group: Group, events: MemberEvents)
 
   /** Takes part in one generation, from joining to its end. */
   async function live(at: string): Promise<void> {
-    const joined = await ask.join(at, groupId, memberId)
+    const joined = await ask.join(at, groupId, memberId, groupInstanceId)
     if (joined.errorCode === errorCodes.MEMBER_ID_REQUIRED) {
       memberId = joined.memberId
       return
@@ -58,18 +72,22 @@ export function createMember(client: Client, group: Group, events: MemberEvents)
     const generationId = joined.generationId
     const assignments =
       joined.leader === memberId ? assign(joined.members.map((each) => each.memberId)) : []
-    const self = { groupId, generationId, memberId, groupInstanceId: null }
+    const self = { groupId, generationId, memberId, groupInstanceId }
     const synced = await ask.sync(at, self, assignments)
     if (!isFine(synced.errorCode)) return
     const partitions = JSON.parse(synced.assignment.toString() || '[]') as number[]
-    events.synced(groupId, memberId, generationId, partitions)
+    events.synced(self, partitions)
     const positions = await fetchOffsets(at, partitions)
     if (positions === undefined) return
     owned = { generation: generationId, partitions }
     while (isOn && !isLeaving) {
       await client.sleep(heartbeatMs)
-      if (!isFine(await ask.heartbeat(at, self))) return
-      if (!(await commit(at, self, positions))) return
+      const error = await ask.heartbeat(at, self)
+      if (error === errorCodes.REBALANCE_IN_PROGRESS) commitLate(at, self, positions)
+      if (!isFine(error)) return
+      // A new coordinator may continue that generation, and the late commit could overwrite a newer one.
+      if (generationId === lateGeneration) continue
+      if (!(await commit(at, self, positions)).every(isFine)) return
       await commitWrongly(at, self, positions)
     }
   }
@@ -94,18 +112,28 @@ export function createMember(client: Client, group: Group, events: MemberEvents)
     return new Map(partitions.map((each) => [each, Math.max(0, offsets.get(each)!)]))
   }
 
-  async function commit(at: string, self: Identity, positions: Map<number, number>) {
+  function commitLate(at: string, self: Identity, positions: Map<number, number>): void {
+    if (second === undefined || self.generationId === lateGeneration) return
+    lateGeneration = self.generationId
+    void second
+      .sleep(client.random.exponential(700))
+      .then(() => commit(at, self, positions, groupRequests(second, versions)))
+      .catch((why: unknown) => {
+        if (!(why instanceof NoAnswerError)) throw why
+      })
+  }
+
+  /** @returns the errors */
+  async function commit(at: string, self: Identity, positions: Map<number, number>, by = ask) {
     for (const [partition, offset] of positions) {
       positions.set(partition, offset + 1)
       events.committing(groupId, partition, offset + 1)
     }
-    const errors = await ask.commit(at, self, name, positions)
-    let areFine = true
+    const errors = await by.commit(at, self, name, positions)
     for (const [index, [partition, offset]] of [...positions].entries()) {
-      if (isFine(errors[index]!)) events.committed(groupId, partition, offset, at)
-      else areFine = false
+      if (errors[index] === errorCodes.NONE) events.committed(groupId, partition, offset, at)
     }
-    return areFine
+    return errors
   }
 
   /**
@@ -118,7 +146,9 @@ export function createMember(client: Client, group: Group, events: MemberEvents)
       self,
       { ...self, generationId: generation - 1 },
       { ...self, memberId: `${id}-other` },
-      { ...self, groupInstanceId: 'nobody' },
+      (versions?.commit ?? INSTANCE_IDS_SINCE) < INSTANCE_IDS_SINCE
+        ? self
+        : { ...self, groupInstanceId: 'nobody' },
     ]
     const wrong = kinds[beats++ % kinds.length]!
     if (wrong === self || positions.size === 0) return
@@ -129,6 +159,7 @@ export function createMember(client: Client, group: Group, events: MemberEvents)
   function isFine(errorCode: number): boolean {
     if (errorCode === errorCodes.NONE) return true
     if (errorCode === errorCodes.UNKNOWN_MEMBER_ID) memberId = ''
+    if (errorCode === errorCodes.FENCED_INSTANCE_ID) memberId = ''
     if (errorCode === errorCodes.NOT_COORDINATOR) coordinator = undefined
     return false
   }

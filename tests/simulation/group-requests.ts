@@ -1,4 +1,4 @@
-/** Single requests to the coordinator of a group, in the versions that our clients use. */
+/** Single requests to the coordinator of a group, in any of their versions. */
 import type { Request, Response } from '../../transport/protocol/api.ts'
 import { errorCodes } from '../../transport/protocol/errors.ts'
 import { OffsetCommit } from '../../transport/schemas/08-offset-commit.ts'
@@ -30,7 +30,12 @@ const protocolName = 'range'
 export type GroupRequests = {
   /** The address of the coordinator. Undefined if it is not available. */
   find(groupId: string): Promise<string | undefined>
-  join(at: string, groupId: string, memberId: string): Promise<Response<typeof JoinGroup>>
+  join(
+    at: string,
+    groupId: string,
+    memberId: string,
+    instanceId?: string | null,
+  ): Promise<Response<typeof JoinGroup>>
   sync(
     at: string,
     self: Identity,
@@ -49,25 +54,46 @@ export type GroupRequests = {
     groupId: string,
     topic: string,
     partitions: number[],
+    self?: Identity,
   ): Promise<{ error: number; offsets: Map<number, number> }>
   remove(at: string, groupId: string): Promise<number>
 }
 
-/** @param commitVersion members with epochs need version 9 of OffsetCommit */
-export function groupRequests(client: Client, commitVersion = 8): GroupRequests {
+const usualVersions = { join: 5, sync: 3, heartbeat: 3, leave: 4, commit: 8, fetch: 8 }
+/** Members with epochs need version 9 of OffsetCommit. */
+export type Versions = typeof usualVersions
+
+/** Any versions that name topics by their names. A static member needs those with an instance id. */
+export function drawVersions({ random }: Client, isStatic: boolean): Versions {
+  const draw = (oldest: number, oldestStatic: number, newest: number) => {
+    const least = isStatic ? oldestStatic : oldest
+    return least + random.below(newest - least + 1)
+  }
+  return {
+    join: draw(0, 5, 9),
+    sync: draw(0, 3, 5),
+    heartbeat: draw(0, 3, 4),
+    leave: draw(0, 3, 5),
+    commit: draw(2, 7, 9),
+    fetch: draw(1, 1, 9),
+  }
+}
+
+export function groupRequests(client: Client, chosen: Partial<Versions> = {}): GroupRequests {
+  const versions = { ...usualVersions, ...chosen }
   return {
     find: (groupId) => findCoordinatorOf(client, 'group', groupId),
-    join: (at, groupId, memberId) =>
+    join: (at, groupId, memberId, groupInstanceId = null) =>
       client.request(
         at,
         JoinGroup,
-        5,
+        versions.join,
         {
           groupId,
           sessionTimeoutMs,
           rebalanceTimeoutMs,
           memberId,
-          groupInstanceId: null,
+          groupInstanceId,
           protocolType,
           protocols: [{ name: protocolName, metadata: Buffer.from('x') }],
           reason: null,
@@ -78,20 +104,21 @@ export function groupRequests(client: Client, commitVersion = 8): GroupRequests 
       client.request(
         at,
         SyncGroup,
-        3,
+        versions.sync,
         { ...self, protocolType, protocolName, assignments },
         rebalanceTimeoutMs + 10_000,
       ),
     async heartbeat(at, self) {
-      return (await client.request(at, Heartbeat, 3, self)).errorCode
+      return (await client.request(at, Heartbeat, versions.heartbeat, self)).errorCode
     },
     async leave(at, groupId, memberId) {
       const members = [{ memberId, groupInstanceId: null, reason: null }]
-      const left = await client.request(at, LeaveGroup, 4, { groupId, memberId: '', members })
+      const who = versions.leave < 3 ? { memberId, members: [] } : { memberId: '', members }
+      const left = await client.request(at, LeaveGroup, versions.leave, { groupId, ...who })
       return left.errorCode
     },
     async commit(at, { generationId, ...self }, name, positions) {
-      const { topics } = await client.request(at, OffsetCommit, commitVersion, {
+      const { topics } = await client.request(at, OffsetCommit, versions.commit, {
         ...self,
         generationIdOrMemberEpoch: generationId,
         retentionTimeMs: -1,
@@ -110,21 +137,22 @@ export function groupRequests(client: Client, commitVersion = 8): GroupRequests 
       })
       return (topics[0]?.partitions ?? []).map(({ errorCode }) => errorCode)
     },
-    async offsets(at, groupId, name, partitionIndexes) {
-      const { groups } = await client.request(at, OffsetFetch, 8, {
-        groupId: '',
-        topics: [],
-        groups: [
-          {
-            groupId,
-            memberId: null,
-            memberEpoch: -1,
-            topics: [{ name, topicId: '', partitionIndexes }],
-          },
-        ],
-        requireStable: true,
+    async offsets(at, groupId, name, partitionIndexes, self) {
+      const isMember = self !== undefined && versions.fetch >= 9
+      const group = {
+        groupId,
+        memberId: isMember ? self.memberId : null,
+        memberEpoch: isMember ? self.generationId : -1,
+        topics: [{ name, topicId: '', partitionIndexes }],
+      }
+      const asked =
+        versions.fetch < 8 ? { ...group, groups: [] } : { groupId: '', topics: [], groups: [group] }
+      const requireStable = versions.fetch >= 7
+      const answer = await client.request(at, OffsetFetch, versions.fetch, {
+        ...asked,
+        requireStable,
       })
-      const { errorCode, topics } = groups[0]!
+      const { errorCode, topics } = answer.groups[0] ?? answer
       const found = (topics[0]?.partitions ?? [])
         .filter((each) => each.errorCode === errorCodes.NONE)
         .map((each) => [each.partitionIndex, each.committedOffset] as const)

@@ -27,7 +27,7 @@ export function createGroups(
   const { checker, client, cluster, fail, trace } = world
   const ownership = checkOwnership(world)
   const members = new Map<string, { member: Member; group: string }>()
-  /** The owner's member id, by `group generation partition`. */
+  /** The owner's instance id or member id, by `group generation partition`. */
   const owners = new Map<string, string>()
   const generations = new Map<string, number>()
   const offsets = new Map<string, Committed>()
@@ -51,7 +51,7 @@ export function createGroups(
   }
 
   const events: MemberEvents = {
-    synced: (group, memberId, generation, partitions) =>
+    synced: ({ groupId: group, memberId, groupInstanceId, generationId: generation }, partitions) =>
       guarded(() => {
         const before = generations.get(memberId) ?? -1
         must(generation >= before, 'G2', 'the generation of a group never falls', () => ({
@@ -64,8 +64,9 @@ export function createGroups(
         trace.note('synced', { group, memberId, generation, partitions })
         for (const partition of partitions) {
           const key = `${group} ${generation} ${partition}`
-          const owner = owners.get(key) ?? memberId
-          must(owner === memberId, 'G1', 'a partition has one owner in a generation', () => ({
+          const self = groupInstanceId ?? memberId
+          const owner = owners.get(key) ?? self
+          must(owner === self, 'G1', 'a partition has one owner in a generation', () => ({
             key,
             owner,
             memberId,
@@ -118,15 +119,20 @@ export function createGroups(
 
   let started = 0
   function start(spec: GroupSpec, name: string): Member {
-    const { id, topic, members: kind } = spec
+    const { id, topic, members: kind, isDemanding = false } = spec
     const partitions = partitionsOf(spec)
-    if (kind === undefined) return createMember(client(name), { id, topic, partitions }, events)
+    if (kind === undefined) {
+      const instanceId = name.endsWith('3') ? name : null
+      const more = isDemanding && { second: client(name), instanceId }
+      return createMember(client(name), { id, topic, partitions, ...more }, events)
+    }
     const isVaried = kind !== 'plain'
     const consumer = {
       groupId: id,
       topic,
       partitions,
       commits: isVaried,
+      ...(isDemanding && { second: client(name), isSlow: name.endsWith('2') }),
       isClassic: kind === 'migrating' && /[02]$/.test(name),
       usesRegex: isVaried && name.endsWith('1'),
       instanceId: isVaried && name.endsWith('3') ? name : null,

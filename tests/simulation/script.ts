@@ -146,13 +146,17 @@ export type TransactionOperation =
   | ({ do: 'transact'; producer: string } & TransactionPlan)
   /** Starts another process with the same transactional id, or kills the newest one. */
   | { do: 'replaceTransactor' | 'killTransactor'; producer: string }
-export type Operation = Produce | AdminOperation | GroupOperation | TransactionOperation
+export type Growth = { do: 'growTopic'; partitions: number }
+export type Operation = Produce | Growth | AdminOperation | GroupOperation | TransactionOperation
 
 /**
  * The names of topics that are deleted and created again begin with this. Records are sent to them
  * by topic id.
  */
 export const RECREATED = 'again-'
+
+/** This topic begins with one partition, and gets more while a share group reads it. */
+export const GROWING = 'growing'
 
 /** The topic of transactional producers. Others write to it, too. */
 export const LEDGER = 'ledger'
@@ -192,6 +196,8 @@ export type GroupSpec = {
    * and some are static or use a regular expression. With 'migrating', half of them are classic.
    */
   members?: 'plain' | 'varied' | 'migrating'
+  /** The group's clients do all that the protocol allows. Those of scenarios are predictable. */
+  isDemanding?: boolean
 }
 export type Workload = {
   topics: TopicSpec[]
@@ -201,6 +207,8 @@ export type Workload = {
   /** Producers that write to the topic `ledger` in transactions. */
   transactors?: TransactorSpec[]
   shareGroup?: GroupSpec
+  /** A client creates groups, and deletes them or their offsets. */
+  removesGroups?: boolean
   /** Consumers in the rack of this broker read the first partition of each topic (KIP-392). */
   nearest?: number
   /** Clients create and delete ACLs, and check that they hold. The nodes need an authorizer. */

@@ -1,4 +1,4 @@
-/** Checks the rules G13, G14, G15 and G17 of one share group, by the answers that its members get. */
+/** Checks the rules G13, G14, G15, G17 and G21 of one share group, by the answers that its members get. */
 import type { Response } from '../../transport/protocol/api.ts'
 import { batches } from '../../transport/records/batch.ts'
 import { records } from '../../transport/records/records.ts'
@@ -6,7 +6,7 @@ import type { ShareFetch } from '../../transport/schemas/78-share-fetch.ts'
 import { must } from './violation.ts'
 import type { World } from './world.ts'
 
-export const [ACCEPT, RELEASE, REJECT] = [1, 2, 3]
+export const [ACCEPT, RELEASE, REJECT, RENEW] = [1, 2, 3, 4]
 export const lockMs = 3_000
 /** A lock lasts at least this long, even if the broker's clock runs fast. */
 const certainLockMs = 0.8 * lockMs
@@ -16,6 +16,7 @@ export type Source = { nodeId: number; topicId: string; partition: number }
 
 export type Delivery = {
   member: string
+  partition: number
   offset: number
   deliveryCount: number
   /** The broker's leader epoch when the member asked; -1 if it did not lead. */
@@ -49,11 +50,16 @@ export function checkShares({ cluster, scheduler, trace }: World) {
 
   return {
     firstUnprocessed,
-    /** @returns takes the answer */
-    fetching(from: Source, member: string) {
-      const asked = { member, askedAt: scheduler.now(), leaderEpoch: epochAt(from) }
+    /** @returns takes the answer for each partition */
+    fetching(at: Omit<Source, 'partition'>, partitions: number[], member: string) {
+      const askedAt = scheduler.now()
+      const epochs = new Map(
+        partitions.map((partition) => [partition, epochAt({ ...at, partition })]),
+      )
       return (data: Fetched): Delivery[] => {
-        const { acquiredRecords: acquired } = data
+        const { acquiredRecords: acquired, partitionIndex: partition } = data
+        const from = { ...at, partition }
+        const asked = { member, partition, askedAt, leaderEpoch: epochs.get(partition) ?? -1 }
         if (acquired.length > 0) trace.note('acquired', { ...from, member, acquired })
         return acquiredIn(data).map((record) => {
           const delivery = { ...asked, ...record, receivedAt: scheduler.now() }
@@ -81,9 +87,11 @@ export function checkShares({ cluster, scheduler, trace }: World) {
         for (const record of finished) record.finished ??= { at: scheduler.now(), leaderEpoch }
       }
     },
-    described(partition: number, startOffset: number): void {
+    described(partition: number, startOffset: number, isAdded: boolean): void {
       const unprocessed = firstUnprocessed(partition)
       const details = () => ({ partition, startOffset, unprocessed })
+      const words = 'an added partition starts at offset 0'
+      must(!isAdded || (0 <= startOffset && startOffset <= unprocessed), 'G21', words, details)
       must(
         startOffset <= unprocessed,
         'G17',

@@ -3,16 +3,21 @@
  * After the faults, it checks that the group settles (G16), that every record is processed (G15), and
  * that the lag reaches zero (G17).
  */
+import { errorCodes } from '../../transport/protocol/errors.ts'
+import { CreatePartitions } from '../../transport/schemas/37-create-partitions.ts'
 import { IncrementalAlterConfigs } from '../../transport/schemas/44-incremental-alter-configs.ts'
 import { ShareGroupDescribe } from '../../transport/schemas/77-share-group-describe.ts'
 import { DescribeShareGroupOffsets } from '../../transport/schemas/90-describe-share-group-offsets.ts'
+import { AlterShareGroupOffsets } from '../../transport/schemas/91-alter-share-group-offsets.ts'
+import { type Client, NoAnswerError } from './client.ts'
 import { findCoordinatorOf } from './locator.ts'
-import type { GroupOperation, GroupSpec } from './script.ts'
+import { GROWING, type GroupOperation, type GroupSpec } from './script.ts'
 import { checkShares, lockMs, type ShareChecker } from './share-checker.ts'
 import { repeat, type ShareMember, startShareMember } from './share-member.ts'
 import type { World } from './world.ts'
 
 export const workers: GroupSpec = { id: 'workers', topic: 'first' }
+export const demandingWorkers: GroupSpec = { ...workers, topic: GROWING, isDemanding: true }
 
 /** Sessions, locks, snapshots and pruning take seconds, so that a short history has them all. */
 export const shareConfig = {
@@ -23,13 +28,22 @@ export const shareConfig = {
   'group.share.min.record.lock.duration.ms': `${lockMs}`,
   'group.share.record.lock.duration.ms': `${lockMs}`,
   'group.share.max.delivery.count.limit': '25',
+  'errors.deadletterqueue.auto.create.topics.enable': 'true',
   'share.coordinator.state.topic.num.partitions': '2',
   'share.coordinator.snapshot.update.records.per.snapshot': '10',
   'share.coordinator.cold.partition.snapshot.interval.ms': '4000',
   'share.coordinator.state.topic.prune.interval.ms': '3000',
 }
 
-const groupConfig = { 'share.auto.offset.reset': 'earliest', 'share.delivery.count.limit': '25' }
+/** A demanding group has dead letters. It starts at the end, except where its operator sets offsets. */
+const configOf = ({ isDemanding }: GroupSpec) => ({
+  'share.auto.offset.reset': isDemanding ? 'latest' : 'earliest',
+  'share.delivery.count.limit': '25',
+  ...(isDemanding && {
+    'errors.deadletterqueue.topic.name': 'dlq.workers',
+    'errors.deadletterqueue.copy.record.enable': 'true',
+  }),
+})
 const GROUP = 32
 const lookEveryMs = 1_000
 const settleMs = 60_000
@@ -40,6 +54,7 @@ export function createShareGroup(spec: GroupSpec, world: World) {
   const checker = checkShares(world)
   const members = new Map<string, ShareMember>()
   const operator = startOperator(spec, world, checker)
+  const grower = world.client('grower')
   let started = 0
 
   function join(name: string): void {
@@ -70,6 +85,14 @@ export function createShareGroup(spec: GroupSpec, world: World) {
   return {
     checker,
     isReady: () => operator.isConfigured,
+    /** The request is sent once, and may be lost. */
+    grow(count: number): void {
+      const topics = [{ name: spec.topic, count, assignments: null }]
+      const request = { topics, timeoutMs: 5_000, validateOnly: false }
+      grower.request(grower.anyAddress(), CreatePartitions, 3, request).catch((why: unknown) => {
+        if (!(why instanceof NoAnswerError)) world.fail(why)
+      })
+    },
     perform({ do: what, group, member: name }: GroupOperation): void {
       if (group !== spec.id) return
       const member = members.get(name)
@@ -97,8 +120,18 @@ export function createShareGroup(spec: GroupSpec, world: World) {
   }
 }
 
+/** Sets the start offset of the only partition that the topic has at first. */
+async function startAtZero(client: Client, { id: groupId, topic }: GroupSpec): Promise<boolean> {
+  const at = await findCoordinatorOf(client, 'group', groupId)
+  if (at === undefined) return false
+  const topics = [{ topicName: topic, partitions: [{ partitionIndex: 0, startOffset: 0 }] }]
+  const { responses } = await client.request(at, AlterShareGroupOffsets, 0, { groupId, topics })
+  return responses[0]?.partitions[0]?.errorCode === errorCodes.NONE
+}
+
 /** @returns the operator's latest observations */
-function startOperator({ id: groupId }: GroupSpec, world: World, checker: ShareChecker) {
+function startOperator(spec: GroupSpec, world: World, checker: ShareChecker) {
+  const { id: groupId } = spec
   const client = world.client(`operator of ${groupId}`)
   const seen = {
     state: 'running' as ShareMember['state'],
@@ -109,7 +142,7 @@ function startOperator({ id: groupId }: GroupSpec, world: World, checker: ShareC
   }
 
   async function configure(): Promise<number> {
-    const configs = Object.entries(groupConfig).map(([name, value]) => ({
+    const configs = Object.entries(configOf(spec)).map(([name, value]) => ({
       name,
       value,
       configOperation: 0,
@@ -119,6 +152,7 @@ function startOperator({ id: groupId }: GroupSpec, world: World, checker: ShareC
       resources,
       validateOnly: false,
     })
+    if (spec.isDemanding && !(await startAtZero(client, spec))) return 50
     seen.isConfigured = world.cluster.nodes.every(
       ({ parts }) => parts?.loader.image().configs({ type: 'group', name: groupId }).size,
     )
@@ -136,7 +170,11 @@ function startOperator({ id: groupId }: GroupSpec, world: World, checker: ShareC
     const groups = [{ groupId, topics: null }]
     const offsets = await client.request(at, DescribeShareGroupOffsets, 1, { groups })
     const partitions = offsets.groups[0]?.topics[0]?.partitions ?? []
-    for (const each of partitions) checker.described(each.partitionIndex, each.startOffset)
+    for (const each of partitions) {
+      const isAdded = spec.topic === GROWING && each.partitionIndex > 0
+      if (each.errorCode === errorCodes.NONE)
+        checker.described(each.partitionIndex, each.startOffset, isAdded)
+    }
     seen.lags = partitions.map(({ lag }) => lag)
     return lookEveryMs
   }

@@ -5,78 +5,141 @@ import { ShareFetch } from '../../transport/schemas/78-share-fetch.ts'
 import { ShareAcknowledge } from '../../transport/schemas/79-share-acknowledge.ts'
 import type { Client } from './client.ts'
 import type { GroupSpec } from './script.ts'
-import type { Acknowledgement, Delivery, ShareChecker, Source } from './share-checker.ts'
+import {
+  type Acknowledgement,
+  type Delivery,
+  RENEW,
+  type ShareChecker,
+  type Source,
+} from './share-checker.ts'
 
 export type ShareRequests = ReturnType<typeof shareRequests>
+/** A topic at the broker that a member takes for the leader of some of its partitions. */
+export type Broker = Omit<Source, 'partition'>
 
-const limits = { maxWaitMs: 200, minBytes: 1, maxBytes: 100_000, batchSize: 10 }
+type Session = { epoch: number; partitions: number[] }
+type Outcome = { partitionIndex: number; errorCode: number }
+
+const FINAL_EPOCH = -1
 const timeoutMs = 8_000
 
+/** Neighbouring offsets share a batch, which has one type for all or one for each. */
+function batchesOf(acknowledgements: Acknowledgement[]) {
+  const batches: { firstOffset: number; lastOffset: number; acknowledgeTypes: number[] }[] = []
+  for (const { offset, type } of acknowledgements.toSorted((a, b) => a.offset - b.offset)) {
+    const last = batches.at(-1)
+    if (last?.lastOffset === offset - 1) {
+      last.lastOffset = offset
+      last.acknowledgeTypes.push(type)
+    } else batches.push({ firstOffset: offset, lastOffset: offset, acknowledgeTypes: [type] })
+  }
+  for (const batch of batches) {
+    if (new Set(batch.acknowledgeTypes).size === 1) batch.acknowledgeTypes.length = 1
+  }
+  return batches
+}
+
+/** The partitions of a request. Its `answered` tells the checker the results. */
+function acknowledging(checker: ShareChecker, at: Broker, all: Acknowledgement[], more: number[]) {
+  const named = [...new Set([...more, ...all.map(({ partition }) => partition)])].map(
+    (partition) => {
+      const own = all.filter((each) => each.partition === partition)
+      const ending = own.filter(({ type }) => type !== RENEW)
+      return { partition, own, answered: checker.acknowledging({ ...at, partition }, ending) }
+    },
+  )
+  const partitions = named.map(({ partition, own }) => ({
+    partitionIndex: partition,
+    acknowledgementBatches: batchesOf(own),
+  }))
+  return {
+    topics: [{ topicId: at.topicId, partitions }],
+    answered(outcomes: Outcome[]): void {
+      for (const { partition, answered } of named) {
+        const outcome = outcomes.find(({ partitionIndex }) => partitionIndex === partition)
+        answered(outcome?.errorCode === errorCodes.NONE)
+      }
+    },
+  }
+}
+
+/** By broker. A session is given up after any error. Requests need not wait for each other. */
+function shareSessions(client: Client) {
+  const sessions = new Map<number, Session>()
+  return {
+    sessions,
+    /** @returns undefined after an error of the whole request */
+    async inSession<Answer extends { errorCode: number }>(
+      nodeId: number,
+      send: (address: string, shareSessionEpoch: number, session: Session) => Promise<Answer>,
+    ): Promise<Answer | undefined> {
+      const session = sessions.get(nodeId) ?? { epoch: 0, partitions: [] }
+      sessions.set(nodeId, session)
+      let isFine = false
+      try {
+        const answer = await send(client.addressOf(nodeId), session.epoch++, session)
+        isFine = answer.errorCode === errorCodes.NONE
+        return isFine ? answer : undefined
+      } finally {
+        if (!isFine && sessions.get(nodeId) === session) sessions.delete(nodeId)
+      }
+    },
+  }
+}
+
+const drawLimits = ({ random }: Client, version: number) => ({
+  maxWaitMs: random.pick([0, 200, 200, 200]),
+  minBytes: random.pick([1, 1, 1, 300]),
+  maxBytes: random.pick([200, 100_000, 100_000]),
+  maxRecords: random.pick([3, 50, 200]),
+  batchSize: 10,
+  shareAcquireMode: random.below(version),
+})
+
 /** The member id is the name of the client. The checker sees all deliveries and acknowledgements. */
-export function shareRequests(client: Client, { id, topic }: GroupSpec, checker: ShareChecker) {
-  const self = { groupId: id, memberId: client.name }
-  /** By broker. A session has one partition at a time, and is given up after any error. */
-  const sessions = new Map<number, { epoch: number; partition: number }>()
-
-  async function inSession<Answer extends { errorCode: number }>(
-    { nodeId, partition }: Source,
-    send: (address: string, shareSessionEpoch: number) => Promise<Answer>,
-  ): Promise<Answer> {
-    const epoch = sessions.get(nodeId)?.epoch ?? 0
-    sessions.delete(nodeId)
-    const answer = await send(client.addressOf(nodeId), epoch)
-    if (answer.errorCode === errorCodes.NONE) sessions.set(nodeId, { epoch: epoch + 1, partition })
-    return answer
-  }
-
-  function about({ topicId, partition }: Source, acknowledgements: Acknowledgement[]) {
-    const acknowledgementBatches = acknowledgements.map(({ offset, type }) => ({
-      ...{ firstOffset: offset, lastOffset: offset },
-      acknowledgeTypes: [type],
-    }))
-    const partitions = [{ partitionIndex: partition, acknowledgementBatches }]
-    return { ...self, isRenewAck: false, topics: [{ topicId, partitions }] }
-  }
+export function shareRequests(client: Client, spec: GroupSpec, checker: ShareChecker, version = 2) {
+  const self = { groupId: spec.id, memberId: client.name }
+  const { sessions, inSession } = shareSessions(client)
 
   return {
+    hasSession: (nodeId: number) => sessions.has(nodeId),
+    /** The next fetch replaces the session. */
+    forgetSession: (nodeId: number) => sessions.delete(nodeId),
     heartbeat(at: string, memberEpoch: number) {
-      const subscribedTopicNames = memberEpoch === 0 ? [topic] : null
+      const subscribedTopicNames = memberEpoch === 0 ? [spec.topic] : null
       const request = { ...self, memberEpoch, rackId: null, subscribedTopicNames }
       return client.request(at, ShareGroupHeartbeat, 1, request, timeoutMs)
     },
-    /** @returns undefined after an error */
-    async fetch(from: Source, acknowledgements: Acknowledgement[] = []) {
-      const { topicId, partition } = from
-      const before = sessions.get(from.nodeId)?.partition ?? partition
-      const request = {
-        ...about(from, acknowledgements),
-        ...limits,
-        maxRecords: client.random.pick([3, 50, 200]),
-        shareAcquireMode: client.random.below(2),
-        forgottenTopicsData: before === partition ? [] : [{ topicId, partitions: [before] }],
-      }
-      const acknowledged = checker.acknowledging(from, acknowledgements)
-      const delivered = checker.fetching(from, client.name)
-      const { errorCode, responses } = await inSession(from, (at, shareSessionEpoch) =>
-        client.request(at, ShareFetch, 2, { ...request, shareSessionEpoch }, timeoutMs),
-      )
-      if (errorCode !== errorCodes.NONE) return undefined
-      const data = responses[0]?.partitions.find((each) => each.partitionIndex === partition)
-      acknowledged(data?.acknowledgeErrorCode === errorCodes.NONE)
-      if (data === undefined) return [] as Delivery[]
-      return data.errorCode === errorCodes.NONE ? delivered(data) : undefined
+    /** Acknowledgements may also be for other partitions. `isFine` is false after any error. */
+    async fetch(at: Broker, partitions: number[], acknowledgements: Acknowledgement[] = []) {
+      const { topics, answered } = acknowledging(checker, at, acknowledgements, partitions)
+      const delivered = checker.fetching(at, partitions, client.name)
+      const answer = await inSession(at.nodeId, (address, shareSessionEpoch, session) => {
+        const known = [...session.partitions, ...acknowledgements.map(({ partition }) => partition)]
+        const forgotten = [...new Set(known)].filter((each) => !partitions.includes(each))
+        session.partitions = partitions
+        const forgottenTopicsData = [{ topicId: at.topicId, partitions: forgotten }]
+        const request = { ...self, ...drawLimits(client, version), isRenewAck: false, topics }
+        const whole = { ...request, shareSessionEpoch, forgottenTopicsData }
+        return client.request(address, ShareFetch, version, whole, timeoutMs)
+      })
+      if (answer === undefined) return { held: [] as Delivery[], isFine: false }
+      const all = answer.responses[0]?.partitions ?? []
+      answered(all.map((each) => ({ ...each, errorCode: each.acknowledgeErrorCode })))
+      const isFine = all.every(({ errorCode }) => errorCode === errorCodes.NONE)
+      return { held: all.flatMap(delivered), isFine }
     },
-    /** @returns whether the broker has confirmed them */
-    async acknowledge(from: Source, acknowledgements: Acknowledgement[]): Promise<boolean> {
-      const request = about(from, acknowledgements)
-      const acknowledged = checker.acknowledging(from, acknowledgements)
-      const { errorCode, responses } = await inSession(from, (at, shareSessionEpoch) =>
-        client.request(at, ShareAcknowledge, 2, { ...request, shareSessionEpoch }, timeoutMs),
-      )
-      if (errorCode !== errorCodes.NONE) return false
-      const isConfirmed = responses[0]?.partitions[0]?.errorCode === errorCodes.NONE
-      acknowledged(isConfirmed)
-      return isConfirmed
+    async acknowledge(at: Broker, acknowledgements: Acknowledgement[], { closes = false } = {}) {
+      const { topics, answered } = acknowledging(checker, at, acknowledgements, [])
+      const isRenewAck = acknowledgements.some(({ type }) => type === RENEW)
+      const answering = inSession(at.nodeId, (address, epoch) => {
+        const shareSessionEpoch = closes ? FINAL_EPOCH : epoch
+        const request = { ...self, isRenewAck, topics, shareSessionEpoch }
+        return client.request(address, ShareAcknowledge, version, request, timeoutMs)
+      })
+      if (closes) sessions.delete(at.nodeId)
+      const answer = await answering
+      if (answer !== undefined) answered(answer.responses[0]?.partitions ?? [])
     },
   }
 }

@@ -153,6 +153,7 @@ const operations: readonly string[] = [
   'joinGroup',
   'leaveGroup',
   'killMember',
+  'growTopic',
   'transact',
   'replaceTransactor',
   'killTransactor',
@@ -201,6 +202,7 @@ export async function comeRight(world: World, clients: Clients): Promise<void> {
     positions: clients.positions(),
   }))
   await clients.shareGroup?.comeRight()
+  await clients.checkRemovals()
   await probe('late probe')
   await until('O12', 'an acknowledged record is read soon', bounds.lagMs, clients.isRead, () => ({
     positions: clients.positions(),

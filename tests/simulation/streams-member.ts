@@ -28,6 +28,8 @@ export type Membership = {
   /** The last assignment. */
   assigned: Map<TaskId, { role: Role }>
   mustReport: boolean
+  /** Sent at the join. */
+  terms: Partial<Heartbeat>
 }
 
 export type StreamsEvents = {
@@ -71,20 +73,26 @@ function work(member: Membership, events: StreamsEvents): void {
 }
 
 function nextHeartbeat(member: Membership, topic: string): Heartbeat {
-  const { groupId, memberId, processId, epoch } = member
-  if (epoch === 0) return { ...joining(groupId, memberId, counting(topic, groupId)), processId }
+  const { groupId, memberId, processId, epoch, terms } = member
+  if (epoch === 0)
+    return { ...joining(groupId, memberId, counting(topic, groupId)), processId, ...terms }
   return {
     ...keepAlive(groupId, memberId, epoch),
+    instanceId: terms.instanceId ?? null,
     ...(member.mustReport && taskLists(member.running)),
   }
 }
 
 export function startStreamsMember(
   client: Client,
-  { id: groupId, topic, processId }: GroupSpec & { processId: string },
+  { id: groupId, topic, processId, isDemanding = false }: GroupSpec & { processId: string },
   events: StreamsEvents,
 ): StreamsMember {
-  const ask = groupRequests(client, 9)
+  const ask = groupRequests(client, { commit: 9 })
+  const instanceId = isDemanding && client.name.endsWith('3') ? client.name : null
+  const userEndpoint = isDemanding ? { host: client.name, port: 1 } : null
+  /** In its first membership, such a member is removed as soon as it must stop a task. */
+  let isSlow = isDemanding && client.name.endsWith('1')
   let phase: 'on' | 'leaving' | 'dead' = 'on'
   let member: Membership | undefined
   let coordinator: string | undefined
@@ -94,7 +102,7 @@ export function startStreamsMember(
     self.mustReport = true
     const answer = await client.request(at, StreamsGroupHeartbeat, 1, request)
     const error = errorName(answer.errorCode)
-    if (error === 'UNKNOWN_MEMBER_ID' || error === 'FENCED_MEMBER_EPOCH') member = undefined
+    if (error === 'UNKNOWN_MEMBER_ID' || error.startsWith('FENCED_')) member = undefined
     if (error !== 'NONE') throw new NoAnswerError(error)
     const lists = tasksIn(answer)
     Object.assign(self, { epoch: answer.memberEpoch, mustReport: lists !== undefined })
@@ -103,7 +111,9 @@ export function startStreamsMember(
   }
 
   async function commit(at: string, self: Membership): Promise<void> {
-    const isStale = self.epoch > epochWithoutTasks && client.random.chance(0.2)
+    // A static member inherits its tasks with epoch 0.
+    const isStale =
+      instanceId === null && self.epoch > epochWithoutTasks && client.random.chance(0.2)
     const accepted = isStale ? () => events.acceptedStale(self) : events.committing(self)
     const generationId = isStale ? epochWithoutTasks : self.epoch
     const identity = { groupId, memberId: self.memberId, groupInstanceId: null, generationId }
@@ -113,7 +123,13 @@ export function startStreamsMember(
 
   async function run(): Promise<void> {
     while (phase === 'on') {
-      member ??= newMembership({ groupId, processId, memberId: client.random.uuid() })
+      const terms = {
+        instanceId,
+        userEndpoint,
+        ...(isSlow && { rebalanceTimeoutMs: heartbeatMs / 2 }),
+      }
+      member ??= newMembership({ groupId, processId, memberId: client.random.uuid(), terms })
+      isSlow = false
       const self = member
       try {
         coordinator ??= await ask.find(groupId)
@@ -126,7 +142,10 @@ export function startStreamsMember(
       await client.sleep(heartbeatMs)
     }
     if (phase === 'dead' || coordinator === undefined || member === undefined) return
-    const leave = keepAlive(groupId, member.memberId, -1)
+    const leave = {
+      ...keepAlive(groupId, member.memberId, instanceId === null ? -1 : -2),
+      instanceId,
+    }
     await client.request(coordinator, StreamsGroupHeartbeat, 1, leave).catch(() => {})
   }
 
@@ -138,7 +157,7 @@ export function startStreamsMember(
 }
 
 const newMembership = (
-  ids: Pick<Membership, 'groupId' | 'memberId' | 'processId'>,
+  ids: Pick<Membership, 'groupId' | 'memberId' | 'processId' | 'terms'>,
 ): Membership => ({
   ...ids,
   epoch: 0,

@@ -9,6 +9,7 @@ import { createCarelessProducer } from './careless-producer.ts'
 import { cleanupFor, keyOfValue } from './cleanup.ts'
 import { createTopic } from './client.ts'
 import { createConsumer } from './consumer.ts'
+import { startGroupRemover } from './group-remover.ts'
 import { createGroups } from './groups.ts'
 import { type KeyedTransactor, startKeyedTransactor } from './keyed-transactor.ts'
 import type { PartitionOf } from './logs.ts'
@@ -16,6 +17,7 @@ import { type NearReader, readNear } from './near-reader.ts'
 import { createProducer, type Outcome, type Producer, type SendTo } from './producer.ts'
 import {
   BALANCES,
+  GROWING,
   LEDGER,
   type Operation,
   type Produce,
@@ -30,6 +32,8 @@ import type { World } from './world.ts'
 
 export type Clients = {
   shareGroup: ShareGroup | undefined
+  /** Called after all faults have healed. */
+  checkRemovals(): Promise<void>
   /** All topics exist. */
   isReady(): boolean
   begin(): void
@@ -102,6 +106,9 @@ export function createClients(world: World, workload: Workload): Clients {
   const streams = createStreamsGroups(workload.streamsGroups ?? [], topics, world)
   const transactions = createTransactions(transactors, LEDGER, world)
   const shareGroup = workload.shareGroup && createShareGroup(workload.shareGroup, world)
+  let remover: ReturnType<typeof startGroupRemover> | undefined
+  /** The partitions of the growing topic that the consumer reads. */
+  const grown = new Set([0])
   for (const topic of topics) {
     guarded(async () => {
       if (await createTopic(creator, { ...topic, replicationFactor: -1 }, topicsMs)) created++
@@ -182,6 +189,12 @@ export function createClients(world: World, workload: Workload): Clients {
 
   /** Undefined if the topic or partition does not exist at present. */
   function target(topic: string, partition: number): SendTo | undefined {
+    if (topic === GROWING && !grown.has(partition)) {
+      if (cluster.newestImage()?.topicByName(topic)?.partition(partition) === undefined)
+        return undefined
+      grown.add(partition)
+      consumer.read({ topic, partition, topicId: idOf(topic) })
+    }
     if (!topic.startsWith(RECREATED)) return { topic, partition, keyOf: keyed.get(topic) }
     const found = admin.find(topic)
     if (found === undefined || partition >= found.partitions) return undefined
@@ -191,7 +204,10 @@ export function createClients(world: World, workload: Workload): Clients {
   return {
     shareGroup,
     isReady: () => created === topics.length && shareGroup?.isReady() !== false,
+    checkRemovals: async () => remover?.comeRight(),
     begin() {
+      if (workload.removesGroups)
+        remover = startGroupRemover(world, { hasShares: shareGroup !== undefined })
       for (const partition of partitions)
         consumer.read({ ...partition, topicId: idOf(partition.topic) })
       const ledger = partitions.filter(({ topic }) => topic === LEDGER)
@@ -209,6 +225,9 @@ export function createClients(world: World, workload: Workload): Clients {
       switch (operation.do) {
         case 'produce':
           produce(operation)
+          return
+        case 'growTopic':
+          shareGroup?.grow(operation.partitions)
           return
         case 'joinGroup':
         case 'leaveGroup':

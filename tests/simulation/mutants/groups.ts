@@ -6,6 +6,18 @@ const joining: MutantRun = { ...settled, faultyMs: 20_000, mix: calm, workload: 
 
 export const groupMutants: Mutant[] = [
   {
+    name: 'a deletion leaves the offsets in place',
+    rules: ['G6'],
+    patches: [
+      instead(
+        'actors/group/remove-offsets.ts',
+        'remove',
+        '(...all) => original(...all.with(3, all[3].map((key) => ({ ...key, partition: 9 }))))',
+      ),
+    ],
+    run: { ...settled, faultyMs: 8_000, mix: calm, workload: ['groups'] },
+  },
+  {
     name: 'an offset commit is acknowledged before it is replicated',
     rules: ['G5', 'scenario'],
     patches: [

@@ -1,5 +1,5 @@
 /** Mutants of share groups: in share partitions, the share coordinator and the group coordinator. */
-import { instead, type Mutant } from './mutant.ts'
+import { calm, instead, type Mutant, settled } from './mutant.ts'
 
 const coordinator = 'actors/share-state/requests.ts'
 
@@ -35,6 +35,12 @@ export const shareMutants: Mutant[] = [
     rules: ['G16'],
     patches: [instead('actors/group/share/heartbeat.ts', 'renewSession', '() => {}')],
     run: { scenario: 'many-share-one-partition' },
+  },
+  {
+    name: 'a partition that is added to a topic of a share group starts at its end',
+    rules: ['G21', 'G15'],
+    patches: [instead('actors/group/share/state.ts', 'addedPartitions', '() => []')],
+    run: { ...settled, faultyMs: 6_000, mix: calm, workload: ['shares'] },
   },
   {
     name: 'a released record is archived',

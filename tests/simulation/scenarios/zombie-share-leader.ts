@@ -1,5 +1,5 @@
 import { SHARE_STATE_TOPIC } from '../../../actors/share-state/types.ts'
-import { ACCEPT } from '../share-checker.ts'
+import { ACCEPT, type Delivery } from '../share-checker.ts'
 import { workers } from '../share-group.ts'
 import { shareRequests } from '../share-requests.ts'
 import { processAndLeave, shareScript } from '../share-stage.ts'
@@ -22,8 +22,12 @@ export const scenario: Scenario = {
     await stage.within(5_000, 'a record is written', stage.send(['contested']))
     async function acquireAt(nodeId: number) {
       const ask = shareRequests(stage.client(`member at ${nodeId}`), workers, checker)
-      const from = { ...key, nodeId }
-      const held = (await stage.within(5_000, 'the fetch is answered', ask.fetch(from))) ?? []
+      const from = { topicId: key.topicId, nodeId }
+      let held: Delivery[] = []
+      // Some fetches do not wait for the state to be loaded.
+      for (let attempt = 0; attempt < 5 && held.length === 0; attempt++) {
+        held = (await stage.within(5_000, 'the fetch is answered', ask.fetch(from, [0]))).held
+      }
       stage.require(held.length === 1, 'the leader delivers the record', { nodeId, held })
       return () => ask.acknowledge(from, [{ ...held[0]!, type: ACCEPT }])
     }
