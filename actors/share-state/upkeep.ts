@@ -54,16 +54,17 @@ function ignoreForNow(why: unknown): void {
 
 /** @param decide returns a new snapshot, null to delete the state, or undefined to leave it */
 function* rewrite(shard: Shard, decide: (entry: Entry) => Snapshot | null | undefined): Slices {
-  try {
-    for (const [index, { key }] of [...shard.entries.values()].entries()) {
-      if ((index + 1) % ENTRIES_PER_SLICE === 0) yield
-      // A request may have replaced the entry since the last slice.
-      const entry = shard.entries.get(coordinatorKey(key))
-      const value = entry && decide(entry)
+  for (const [index, { key }] of [...shard.entries.values()].entries()) {
+    if ((index + 1) % ENTRIES_PER_SLICE === 0) yield
+    // A request may have replaced the entry since the last slice.
+    const entry = shard.entries.get(coordinatorKey(key))
+    const value = entry && decide(entry)
+    try {
       if (value !== undefined) store(shard, { type: 'snapshot', key, value })
+    } catch (why) {
+      // The log may refuse just this snapshot, for its size.
+      ignoreForNow(why)
     }
-  } catch (why) {
-    ignoreForNow(why)
   }
 }
 

@@ -188,6 +188,24 @@ scenario('the log is pruned to one snapshot, which is not written again while id
   assert.equal(await s.read(), { stateEpoch: 1, startOffset: 5, stateBatches: [] })
 })
 
+scenario('a snapshot that is too large does not hold up the other share partitions', async (s) => {
+  const other = { ...s.key, partition: 1 }
+  await s.initialize()
+  await s.outcome(s.persister.initialize(other, { stateEpoch: 1, startOffset: 0 }))
+  await s.write({
+    stateBatches: Array.from({ length: 100 }, (_, at) => batch([2 * at, 2 * at], ACKNOWLEDGED)),
+  })
+  s.rig.apply({
+    type: 'ConfigRecord',
+    resourceType: 2,
+    resourceName: SHARE_STATE_TOPIC,
+    name: 'max.message.bytes',
+    value: '500',
+  })
+  await s.rig.clock.advance(2 * MINUTE + 100)
+  assert.equal(s.logged().slice(0, 4), ['snapshot 0', 'snapshot 0', 'update 0', 'snapshot 1'])
+})
+
 scenario('state is deleted on request, and with its topic', async (s) => {
   await s.initialize()
   assert.is(await s.outcome(s.persister.delete(s.key)), 'NONE')
