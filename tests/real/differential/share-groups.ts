@@ -3,6 +3,7 @@ import type { Request } from '../../../transport/protocol/api.ts'
 import { OffsetFetch } from '../../../transport/schemas/09-offset-fetch.ts'
 import { FindCoordinator } from '../../../transport/schemas/10-find-coordinator.ts'
 import { DescribeGroups } from '../../../transport/schemas/15-describe-groups.ts'
+import { CreatePartitions } from '../../../transport/schemas/37-create-partitions.ts'
 import { DeleteGroups } from '../../../transport/schemas/42-delete-groups.ts'
 import { ShareGroupHeartbeat } from '../../../transport/schemas/76-share-group-heartbeat.ts'
 import { ShareGroupDescribe } from '../../../transport/schemas/77-share-group-describe.ts'
@@ -46,10 +47,11 @@ export async function shareGroup(peer: Peer, groupId: string) {
   return {
     about,
     beat,
-    join: () =>
+    join: (partitions = 1) =>
       untilDone(async () => {
         const { assignment } = await peer.quietly(ShareGroupHeartbeat, 1, joining)
-        if (!assignment?.topicPartitions.length) throw new Error('no partitions yet')
+        if (assignment?.topicPartitions[0]?.partitions.length !== partitions)
+          throw new Error('no partitions yet')
       }),
     leave: () => beat({ memberEpoch: -1 }),
     initialize: (stateEpoch: number, startOffset: number, partition = 0) =>
@@ -78,12 +80,13 @@ const stateScenarios: Scenario[] = [
     await read()
     await peer.ask(InitializeShareGroupState, v, { groupId: '', topics: [] })
     await peer.ask(FindCoordinator, 6, { keyType: 2, coordinatorKeys: ['no key', 'g:x:0'] })
+    await initialize(-1, 5)
   }),
   scenario('ReadShareGroupState', ReadShareGroupState, async (peer, _, own) => {
     const { initialize, read } = await shareGroup(peer, own)
     await read()
     await initialize(2, 4)
-    for (const leaderEpoch of [0, 3, 2, 3]) await read(leaderEpoch)
+    for (const leaderEpoch of [0, 3, 2, -1, 3]) await read(leaderEpoch)
   }),
   scenario('WriteShareGroupState', WriteShareGroupState, async (peer, v, own) => {
     const { initialize, read, write } = await shareGroup(peer, own)
@@ -92,6 +95,8 @@ const stateScenarios: Scenario[] = [
     await write({ stateBatches: [batch(0, 9, 0), batch(12, 13, 4)] }, v)
     await write({ startOffset: 2, stateBatches: [batch(4, 5, 2), batch(6, 6, 2)] }, v)
     await write({ startOffset: 2, stateEpoch: 1 }, v)
+    await write({ startOffset: 2, stateEpoch: -1 }, v)
+    await write({ startOffset: 2, leaderEpoch: -1 }, v)
     await read(1)
     await write({ startOffset: 2, leaderEpoch: 0 }, v)
     await write({ startOffset: 0, leaderEpoch: 1, stateBatches: [batch(0, 2, 2)] }, v)
@@ -158,6 +163,21 @@ const groupScenarios: Scenario[] = [
       await peer.ask(DescribeShareGroupOffsets, v, { groups: [{ groupId: own, topics }] })
     }
   }),
+  scenario(
+    'a share group on an added partition',
+    DescribeShareGroupOffsets,
+    async (peer, v, own) => {
+      const { join } = await shareGroup(peer, own)
+      await join()
+      await peer.quietly(CreatePartitions, 3, {
+        topics: [{ name: own, count: 2, assignments: null }],
+        timeoutMs: 10_000,
+      })
+      await join(2)
+      const topics = [{ topicName: own, partitions: [1] }]
+      await peer.ask(DescribeShareGroupOffsets, v, { groups: [{ groupId: own, topics }] })
+    },
+  ),
   scenario('AlterShareGroupOffsets', AlterShareGroupOffsets, async (peer, v, own) => {
     const { join, offsets } = await shareGroup(peer, own)
     const partitions = [0, 1].map((partitionIndex) => ({ partitionIndex, startOffset: 0 }))
