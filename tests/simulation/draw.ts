@@ -121,6 +121,8 @@ export function drawScript(options: DrawOptions): Script {
   if (hasShares) Object.assign(shape.config, shareConfig)
   const grows = hasShares && random.fork('grows').chance(0.7)
   if (grows) topics.push({ name: GROWING, partitions: 1, configs: {} })
+  const removesGroups = hasShares || parts.has('groups')
+  if (removesGroups) shape.config['offsets.retention.check.interval.ms'] = '5000'
   const mayHaveConsumers =
     options.workload !== undefined || random.fork('has consumers').chance(0.5)
   if (parts.has('consumers') && mayHaveConsumers) {
@@ -188,7 +190,7 @@ export function drawScript(options: DrawOptions): Script {
       groups,
       ...(ledger && { transactors: ledger.transactors }),
       ...(hasShares && { shareGroup: grows ? demandingWorkers : workers }),
-      ...((hasShares || parts.has('groups')) && { removesGroups: true }),
+      ...(removesGroups && { removesGroups }),
       ...nearest,
       ...(hasStreams && { streamsGroups }),
       ...(changesAcls && { changesAcls }),

@@ -9,6 +9,7 @@ import { createLocator, findCoordinatorOf } from './locator.ts'
 import type { GroupSpec } from './script.ts'
 import {
   ACCEPT,
+  type Acknowledgement,
   type Delivery,
   lockMs,
   REJECT,
@@ -27,6 +28,13 @@ export type ShareMember = {
 }
 
 type Ports = { spec: GroupSpec; checker: ShareChecker }
+/** The records that a member has acquired at a broker. `isFine`: the last fetch had no error. */
+type Holding = { at: Broker; held: Delivery[]; isFine: boolean }
+
+/** How a member acknowledges. */
+const usualWays = ['in a fetch', 'alone', 'before a fetch'] as const
+const ways = [...usualWays, ...usualWays, ...usualWays, 'renew', 'close', 'late'] as const
+
 const retryMs = 200
 const pollMs = 30
 const LEFT = -1
@@ -76,6 +84,15 @@ function keepMembership(client: Client, member: ShareMember, { spec, checker }: 
   })
 }
 
+/** Later deliveries are always accepted, so that no record reaches the delivery limit. */
+function decide({ random }: Client, delivery: Delivery) {
+  if (delivery.deliveryCount > 2 || random.chance(0.85)) return { ...delivery, type: ACCEPT }
+  return random.chance(0.1) ? [] : { ...delivery, type: random.pick([RELEASE, RELEASE, REJECT]) }
+}
+
+const isSame = (a: Delivery, b: Delivery) => a.partition === b.partition && a.offset === b.offset
+const typed = (held: Delivery[], type: number) => held.map((each) => ({ ...each, type }))
+
 function consume(client: Client, member: ShareMember, { spec, checker }: Ports) {
   const { random } = client
   const version = 1 + random.below(2)
@@ -84,47 +101,39 @@ function consume(client: Client, member: ShareMember, { spec, checker }: Ports) 
   let isLocated = false
   let turn = 0
 
-  /** Later deliveries are always accepted, so that no record reaches the delivery limit. */
-  function decide(delivery: Delivery) {
-    if (delivery.deliveryCount > 2 || random.chance(0.85)) return { ...delivery, type: ACCEPT }
-    return random.chance(0.1) ? [] : { ...delivery, type: random.pick([RELEASE, RELEASE, REJECT]) }
+  async function fetch(at: Broker, decided: Acknowledgement[] = []): Promise<Holding> {
+    const isLed = (each: number) => locator.leader(spec.topic, each)?.nodeId === at.nodeId
+    return { at, ...(await ask.fetch(at, member.partitions.filter(isLed), decided)) }
   }
 
-  const ledBy = ({ nodeId }: Broker) =>
-    member.partitions.filter((each) => locator.leader(spec.topic, each)?.nodeId === nodeId)
+  /** Accepts records in a new session, at the broker that leads the first of them by now. */
+  async function acceptLate({ at, held }: Holding): Promise<Holding> {
+    ask.forgetSession(at.nodeId)
+    await locator.refresh(spec.topic)
+    const nodeId = locator.leader(spec.topic, held[0]!.partition)?.nodeId ?? at.nodeId
+    const next = await fetch({ ...at, nodeId })
+    // The locks may have ended with the old session, so they say nothing about G13.
+    const stale = held.map((each) => ({ ...each, leaderEpoch: -1 }))
+    if (next.isFine) await ask.acknowledge(next.at, typed(stale, ACCEPT))
+    return { ...next, held: next.held.filter((one) => !held.some((other) => isSame(one, other))) }
+  }
 
   /** Acknowledges records in one of the ways that the protocol has, and may fetch more. */
-  async function finish(at: Broker, held: Delivery[]) {
-    const nothing = { held: [], isFine: true }
-    const way = member.state === 'running' ? random.below(20) : 0
-    if (way === 0)
-      return ask.acknowledge(at, held.flatMap(decide), { closes: true }).then(() => nothing)
-    if (way === 1 && version > 1) {
-      await ask.acknowledge(
-        at,
-        held.map((each) => ({ ...each, type: RENEW })),
-      )
-      return { held, isFine: ask.hasSession(at.nodeId) }
+  async function finish(holding: Holding): Promise<Holding> {
+    const { at, held } = holding
+    const isLeaving = member.state !== 'running'
+    const way = isLeaving ? 'close' : random.pick(ways)
+    if (!isLeaving && (way === 'late' || !ask.hasSession(at.nodeId))) return acceptLate(holding)
+    if (way === 'renew' && version > 1) {
+      await ask.acknowledge(at, typed(held, RENEW))
+      return holding
     }
-    if (way === 2) ask.forgetSession(at.nodeId)
-    if (!ask.hasSession(at.nodeId)) {
-      // The locks may have ended with the old session, so they say nothing about G13.
-      const stale = held.map((each) => ({ ...each, leaderEpoch: -1 }))
-      const next = await ask.fetch(at, ledBy(at))
-      if (next.isFine)
-        await ask.acknowledge(
-          at,
-          stale.map((each) => ({ ...each, type: ACCEPT })),
-        )
-      return {
-        ...next,
-        held: next.held.filter((one) => !stale.some((other) => isSame(one, other))),
-      }
-    }
-    const decided = held.flatMap(decide)
-    if (way < 10) return ask.fetch(at, ledBy(at), decided)
-    if (way < 16) return ask.acknowledge(at, decided).then(() => nothing)
-    return (await Promise.all([ask.acknowledge(at, decided), ask.fetch(at, ledBy(at))]))[1]
+    const decided = held.flatMap((each) => decide(client, each))
+    if (way === 'in a fetch') return fetch(at, decided)
+    const acknowledging = ask.acknowledge(at, decided, { closes: way === 'close' })
+    if (way === 'before a fetch') return (await Promise.all([acknowledging, fetch(at)]))[1]
+    await acknowledging
+    return { ...holding, held: [] }
   }
 
   return repeat(client, member, async () => {
@@ -134,17 +143,14 @@ function consume(client: Client, member: ShareMember, { spec, checker }: Ports) 
     isLocated = false
     const leader = locator.leader(spec.topic, partition)
     if (leader === undefined) return retryMs
-    const at = { nodeId: leader.nodeId, topicId: leader.topicId }
-    let fetched = await ask.fetch(at, ledBy(at))
-    // The member keeps to this broker, whatever becomes of its assignment and of the leaders.
-    while (fetched.held.length > 0) {
-      await client.sleep(random.chance(0.01) ? 1.2 * lockMs : random.exponential(60))
+    let holding = await fetch({ nodeId: leader.nodeId, topicId: leader.topicId })
+    // The member keeps its records, whatever becomes of its assignment and of the leaders.
+    while (holding.held.length > 0) {
+      await client.sleep(random.chance(0.02) ? 1.2 * lockMs : random.exponential(60))
       if (member.state === 'dead' && member.epoch !== LEFT) break
-      fetched = await finish(at, fetched.held)
+      holding = await finish(holding)
     }
-    isLocated = fetched.isFine
+    isLocated = holding.isFine
     return isLocated ? pollMs : retryMs
   })
 }
-
-const isSame = (a: Delivery, b: Delivery) => a.partition === b.partition && a.offset === b.offset
