@@ -40,7 +40,7 @@ const guardOf = (
   baseSequence: number,
 ) => log?.startVerification({ ...producer, baseSequence, raisesEpoch: !verifyOnly })
 
-/** The partition must be refused even if this broker leads it after the wait, since nobody has asked for it. */
+/** The partition must be refused even if this broker leads it at the append, since nobody has asked for it. */
 const notLed = ({ role, topic, partition }: Partition): KafkaError =>
   new KafkaError(
     role === 'offline' ? 'KAFKA_STORAGE_ERROR' : 'NOT_LEADER_OR_FOLLOWER',
@@ -77,7 +77,7 @@ function transactionalIn(appending: readonly Appending[]) {
 /**
  * Gives each transactional batch its guard, and asks for those that begin a transaction in their partition.
  *
- * @returns undefined if there is none; otherwise why batches are refused, by their index
+ * @returns undefined if all may be appended at once; otherwise why batches are refused, by their index
  * @throws KafkaError if the batches are those of several producers
  */
 export function permissions(
@@ -92,9 +92,10 @@ export function permissions(
   }
   const isLed = ({ partition }: (typeof batches)[number]) => partition.role === 'leader'
   const asked = batches.filter((each) => isLed(each) && each.batch.guard?.mustAsk === true)
-  if (asked.length === 0) return undefined
+  if (asked.length === 0 && batches.every(isLed)) return undefined
   const refused = new Map<number, KafkaError>()
   for (const each of batches) if (!isLed(each)) refused.set(each.index, notLed(each.partition))
+  if (asked.length === 0) return Promise.resolve(refused)
   const partitions = asked.map(({ partition }) => partition)
   return joinTransaction(host, { ...permission, producer, partitions }).then((refusals) => {
     for (const [at, { index }] of asked.entries()) {

@@ -113,6 +113,9 @@ test('a partition that was not led during the verification is refused', async ()
   const asking = permissions(host, { transactionalId: 't', verifyOnly: true }, appending)
   assert.equal(await errorsOf(asking), [[1, 'NOT_LEADER_OR_FOLLOWER']])
   assert.equal(asked[0]!.transactions[0]!.topics, [{ name: 'orders', partitions: [0] }])
+  // A large request is appended in slices, so the role may change even if nobody is asked.
+  const alone = permissions(host, { transactionalId: 't', verifyOnly: true }, appending.slice(1))
+  assert.equal(await errorsOf(alone), [[0, 'NOT_LEADER_OR_FOLLOWER']])
 })
 
 test.run()
