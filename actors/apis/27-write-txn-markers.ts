@@ -10,6 +10,7 @@ import { type ErrorName, errorCodes } from '../../transport/protocol/errors.ts'
 import { WriteTxnMarkers } from '../../transport/schemas/27-write-txn-markers.ts'
 import { demand, maySee } from '../authorizer/rights.ts'
 import type { BrokerHost } from '../broker/types.ts'
+import { checkEntries } from '../connection/budget.ts'
 import { OFFSETS_TOPIC } from '../group/types.ts'
 import { endMarker } from '../transaction/end-marker.ts'
 import { handler } from './handler.ts'
@@ -77,6 +78,7 @@ export const writeTxnMarkers = handler<typeof WriteTxnMarkers, BrokerHost>(
   },
   async ({ markers }, asker, host) => {
     if (!maySee(asker, 'Cluster:Alter')) demand(asker, 'Cluster:ClusterAction')
+    if (asker.budget !== undefined) checkEntries(asker.budget, true)
     return { markers: await Promise.all(markers.map((marker) => writeAll(host, marker))) }
   },
   ({ markers }, error) => ({ markers: markers.map((marker) => resultOf(marker, () => error)) }),

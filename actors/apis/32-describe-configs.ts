@@ -32,7 +32,11 @@ type Host = LoggersHost & {
   readonly config: LayeredConfig
   image(): MetadataImage
 }
-type TopicDescriber = ReturnType<typeof topicConfigDescriber>
+/** They look up the node's own values once for a request. */
+type Describers = {
+  ofTopic: ReturnType<typeof topicConfigDescriber>
+  ofBroker(): DescribedConfig[]
+}
 type Asked = Request<typeof DescribeConfigs>
 type Resource = Asked['resources'][number]
 type Result = Response<typeof DescribeConfigs>['results'][number]
@@ -62,10 +66,19 @@ export const describeConfigs = handler<typeof DescribeConfigs, Host>(
 /** The documentation by type of resource. Empty if the client did not ask for it. */
 type Documentation = Partial<Record<ConfigResource['type'], ReadonlyMap<string, string>>>
 type Asking = { asker: Asker; host: Host; documentation: Documentation }
-type DescribeContext = Asking & { ofTopic: TopicDescriber }
+type DescribeContext = Asking & { describers: Describers }
 
 function answer(request: Asked, asking: Asking) {
-  const context = { ...asking, ofTopic: topicConfigDescriber(asking.host.config) }
+  const { config } = asking.host
+  let ofBroker: DescribedConfig[] | undefined
+  const describers: Describers = {
+    ofTopic: topicConfigDescriber(config),
+    ofBroker() {
+      ofBroker ??= describeBrokerConfigs(config)
+      return ofBroker
+    },
+  }
+  const context = { ...asking, describers }
   return andThen(
     answerEach(asking.asker, request.resources, (one) => described(request, one, context)),
     (results) => ({ throttleTimeMs: 0, results }),
@@ -75,14 +88,14 @@ function answer(request: Asked, asking: Asking) {
 function described(
   { includeSynonyms }: Asked,
   resource: Resource,
-  { asker, host, ofTopic, documentation }: DescribeContext,
+  { asker, host, describers, documentation }: DescribeContext,
 ): Result {
   const { resourceType, resourceName, configurationKeys: keys } = resource
   try {
     demand(asker, ...configRight('DescribeConfigs', resource))
     const texts = documentation[resourceTypes.get(resourceType) ?? 'topic']
     const wanted = new Set(keys)
-    const configs = configsOf(host, resource, ofTopic)
+    const configs = configsOf(host, resource, describers)
       .filter(({ name }) => wanted.size === 0 || wanted.has(name))
       // After a spread, V8 gives each of these objects a hidden class of its own: five times the memory.
       .map((config) => ({
@@ -116,7 +129,7 @@ const failure = (
 function configsOf(
   host: Host,
   { resourceType, resourceName: name }: Resource,
-  ofTopic: TopicDescriber,
+  { ofTopic, ofBroker }: Describers,
 ): DescribedConfig[] {
   if (resourceType === BROKER_LOGGER) return describeLoggers(host, name)
   const image = host.image()
@@ -140,7 +153,7 @@ function configsOf(
           `Unexpected broker id, expected ${host.nodeId} or empty string, but received ${name}`,
         )
       }
-      return describeBrokerConfigs(host.config)
+      return ofBroker()
     case 'group':
       if (name === '') refuse('INVALID_REQUEST', 'Group name must not be empty')
       return describeGroupConfigs(host.config, image.configs({ type, name }))

@@ -27,19 +27,21 @@ export const alterShareGroupOffsets = handler<typeof AlterShareGroupOffsets, Bro
   },
   async ({ groupId, topics }, asker, { groups, image }) => {
     check(image(), groupId)
-    const starts: Starts = []
+    /** By name, so that a repeated topic is altered once. */
+    const starts = new Map<string, Starts[number] & { startOffsets: Map<number, number> }>()
     const responses = topics.map(({ topicName, partitions: wanted }) => {
       const { topic, refusal } = find(image(), asker, topicName)
-      const startOffsets = new Map<number, number>()
+      const startOffsets = starts.get(topicName)?.startOffsets ?? new Map<number, number>()
       const partitions = wanted.map(({ partitionIndex, startOffset }) => {
         if (topic?.partition(partitionIndex) === undefined) return { partitionIndex, ...refusal }
         startOffsets.set(partitionIndex, startOffset)
         return { partitionIndex, ...noError }
       })
-      if (topic !== undefined && startOffsets.size > 0) starts.push({ topic, startOffsets })
+      if (topic !== undefined && startOffsets.size > 0)
+        starts.set(topicName, { topic, startOffsets })
       return { topicName, topicId: topic?.id ?? ZERO_UUID, partitions }
     })
-    await groups.kinds.share.alterOffsets(groupId, starts)
+    await groups.kinds.share.alterOffsets(groupId, [...starts.values()])
     return { throttleTimeMs: 0, ...noError, responses }
   },
   failed,

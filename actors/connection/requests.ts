@@ -145,17 +145,21 @@ export function serveRequests<Host>(service: Service<Host>): Requests {
       close(row, 'malformed', wordsOf(error))
       return
     }
-    noteRequest(row.rhythm, clock.monotonic())
+    const now = clock.monotonic()
+    noteRequest(row.rhythm, now)
     row.requestBytes += frame.length
     row.waiting.push({ header, frame })
-    proceed(row)
+    proceed(row, now)
   }
 
-  function proceed(row: Row): void {
+  /** @param since the current time, if the caller has it */
+  function proceed(row: Row, since?: number): void {
+    let now = since
     for (let next = takeNext(row); next !== undefined; next = takeNext(row)) {
-      const now = clock.monotonic()
-      begin(row, next, now)
-      row.workedMs += clock.monotonic() - now
+      const begunAt = now ?? clock.monotonic()
+      begin(row, next, begunAt)
+      now = clock.monotonic()
+      row.workedMs += now - begunAt
       if (row.workedMs >= SLICE_MS) takeBreak(row)
     }
     weigh(row)

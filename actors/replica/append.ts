@@ -70,6 +70,8 @@ const notWritten = (result: AppendResult): Written => ({ result, partition: unde
 export function createAppends({ clock, leading }: Ports) {
   function write({ partition, records, guard }: Appending, options: AppendOptions): Written {
     if (partition === undefined) return notWritten(refused('UNKNOWN_TOPIC_OR_PARTITION'))
+    // The topic may have been deleted while the request waited.
+    if (partition.removed) return notWritten(refused('NOT_LEADER_OR_FOLLOWER'))
     const { log, context, minIsr } = partition
     if (partition.role === 'offline' || log === undefined) {
       return notWritten(refused('KAFKA_STORAGE_ERROR'))

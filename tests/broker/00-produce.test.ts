@@ -2,6 +2,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { produce } from '../../actors/apis/00-produce.ts'
+import { createBudgets, openBudget } from '../../actors/connection/budget.ts'
 import { errorCodes } from '../../transport/protocol/errors.ts'
 import { ZERO_UUID } from '../../transport/protocol/schema.ts'
 import { layout } from '../../transport/records/batch.ts'
@@ -173,6 +174,36 @@ test('a repeated batch of an idempotent producer gets its first offset', async (
     const gap = batchOf(['c'], { producerId: 7, producerEpoch: 0, baseSequence: 9 })
     assert.is(await producedError(produceTo(rig, 1, 'orders', gap)), 'OUT_OF_ORDER_SEQUENCE_NUMBER')
     assert.is(rig.node(1).store.get({ topic: 'orders', partition: 0 })!.endOffset(), 2)
+  })
+})
+
+test('a topic that is deleted between two slices of a request gets no more of its batches', async () => {
+  await withBrokers([1], async (rig) => {
+    const topicId = rig.createTopic('orders')
+    const record = { key: null, value: Buffer.alloc(8 * 1024 * 1024), timestamp: -1 }
+    const records = encodeBatch({
+      baseOffset: 0,
+      leaderEpoch: -1,
+      compression: 'gzip',
+      records: [record],
+    })
+    const partitionData = Array(6).fill({ index: 0, records })
+    const topicData = [{ name: 'orders', topicId: ZERO_UUID, partitionData }]
+    const request = { transactionalId: null, acks: 1, timeoutMs: 1_000, topicData }
+    const budget = openBudget(
+      createBudgets(rig.clock),
+      { isBlocking: false },
+      rig.clock.monotonic(),
+    )
+    const answer = rig.ask(1, produce, Produce, 11, request, { budget })
+    rig.apply({ type: 'RemoveTopicRecord', topicId })
+    rig.createTopic('orders')
+    await rig.clock.advance(10)
+    const errors = (await answer)!.responses[0]!.partitionResponses.map(
+      ({ errorCode }) => errorCode,
+    )
+    assert.equal([...new Set(errors)], [errorCodes.NONE, errorCodes.NOT_LEADER_OR_FOLLOWER])
+    assert.is(rig.node(1).store.get({ topic: 'orders', partition: 0 })!.endOffset(), 0)
   })
 })
 

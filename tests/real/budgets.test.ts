@@ -95,7 +95,8 @@ async function prepare(): Promise<void> {
 
 /** Each api names a group of its own kind. */
 function fieldsFor({ name }: Api, topic = name === 'DeleteTopics' ? 'doomed' : 'orders'): Fields {
-  const group = /Consumer|Share|Streams/.exec(name)?.[0] ?? 'classic'
+  // The offsets of a share group can be changed only while it has no members.
+  const group = /Consumer|ShareGroupOffsets|Share|Streams/.exec(name)?.[0] ?? 'classic'
   return {
     ...naming(topic, topicIds.get(topic), topic === 'orders' ? group : topic),
     ...{ resourceName: topic, configurationKeys: null, timeoutMs: 30_000 },
@@ -141,7 +142,8 @@ for (const listener of ['broker', 'controller'] as const) {
   for (const handler of handlers[listener]) {
     const lists = listsOf(handler)
     if (lists.length === 0) continue
-    const isOfNodes = handler.rights.join() === 'Cluster:ClusterAction'
+    const isOfNodes =
+      handler.rights.join() === 'Cluster:ClusterAction' || handler.api.name === 'WriteTxnMarkers'
     scenario(`${handler.api.name} with long lists on a ${listener} listener`, async () => {
       for (const list of lists) {
         for (const filling of fillings) {

@@ -216,6 +216,11 @@ export class DecodeError extends KafkaError {
   }
 }
 
+/** A message may quote the request, and must still fit into a string of the protocol. */
+const MESSAGE_CHARACTERS_MAX = 10_000
+const clipped = (message: string): string =>
+  message.length > MESSAGE_CHARACTERS_MAX ? `${message.slice(0, MESSAGE_CHARACTERS_MAX)}…` : message
+
 /**
  * Ends the current request with one of Kafka's error codes. The error has no stack: a refusal is no
  * bug, one request can cause very many, and the stack would be most of their cost.
@@ -223,7 +228,7 @@ export class DecodeError extends KafkaError {
 export function refuse(code: ErrorName, message: string): never {
   const { stackTraceLimit } = Error
   Reflect.set(Error, 'stackTraceLimit', 0)
-  const error = new KafkaError(code, message)
+  const error = new KafkaError(code, clipped(message))
   Reflect.set(Error, 'stackTraceLimit', stackTraceLimit)
   throw error
 }
