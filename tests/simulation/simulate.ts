@@ -52,7 +52,7 @@ const bounds = {
   lagMs: 2_000,
   restMs: 5_000,
   // A slow sync may outlast the faults.
-  compactionMs: 120_000,
+  compactionMs: 60_000,
   stopMs: 30_000,
 }
 
