@@ -37,6 +37,7 @@ import {
 const at = (baseOffset: number, value = `value ${baseOffset}`) =>
   batchOf([value], { baseOffset, leaderEpoch: 0 })
 const run = (...offsets: number[]) => Buffer.concat(offsets.map((offset) => at(offset)))
+const limits = { mapBytesMax: 1e6, mapLoadFactor: 0.9, bytesPerSecondMax: Number.MAX_VALUE }
 const segment = (offset: number) => `${offsetName(offset)}.log`
 
 function changed(bytes: Buffer, position: number, byte: number): Buffer {
@@ -156,6 +157,17 @@ test('records that a stray segment hides are set aside', async () => {
     writeFileSync(join(bench.folder, 'recovery-point-offset-checkpoint'), '0\n1\norders 0 4\n')
     assert.ok((await bench.start()).get(of)!.isSuspect())
     assert.equal(aside(path), [run(2, 3)])
+  })
+})
+
+test('half a batch that comes back before the next segment does not stop compaction', async () => {
+  await withStorage(async (bench) => {
+    const half = at(2).subarray(0, 66)
+    const path = write(bench, { [segment(0)]: Buffer.concat([run(0, 1), half]), [segment(2)]: '' })
+    writeFileSync(join(bench.folder, 'recovery-point-offset-checkpoint'), '0\n1\norders 0 2\n')
+    const log = (await bench.start({ cleanupPolicy: ['compact'] })).get(of)!
+    assert.equal(aside(path), [half])
+    assert.is((await log.clean(2, bench.clock.now(), limits))?.cleanedTo, 2)
   })
 })
 
@@ -298,7 +310,6 @@ test('an unknown control record ends no transaction, and compaction keeps it', a
     write(bench, { [segment(0)]: Buffer.concat([inTransaction, unknown, marker]) })
     const log = (await bench.start({ cleanupPolicy: ['compact'] })).get(of)!
     assert.equal(shortly(log.abortedTransactions(0, 3)), aborted)
-    const limits = { mapBytesMax: 1e6, mapLoadFactor: 0.9, bytesPerSecondMax: Number.MAX_VALUE }
     for (let round = 0; round < 4; round++) {
       append(log, batchOf([], { records: [{ key: Buffer.from('k'), value: null, timestamp: 1 }] }))
       log.roll()

@@ -1,5 +1,5 @@
 /** Truncates a log at its end, together with its epochs, indexes, producers and cached records. */
-import { baseOffset, nextOffset } from '../../../transport/records/batch.ts'
+import { baseOffset, batchSize, nextOffset } from '../../../transport/records/batch.ts'
 import { joinPath } from '../../disk/disk.ts'
 import { abortCleaning } from '../cleaner/cleaning.ts'
 import { LEADER_EPOCHS } from '../files/checkpoints.ts'
@@ -9,7 +9,7 @@ import { createSegment, type Segment, truncateSegment } from '../segment/segment
 import { dropSegments } from './drop-segments.ts'
 import { truncateEpochsFromEnd } from './leader-epochs.ts'
 import type { Pause } from './recovery.ts'
-import { setAside } from './set-aside.ts'
+import { setAside, usedBytes } from './set-aside.ts'
 import {
   checkEpochs,
   checkOrder,
@@ -67,11 +67,26 @@ export async function cutOverlap(
 ) {
   const end = nextSegment.baseOffset
   const position = findPosition(log, segment, end)
+  if (position === segment.sizeBytes) return
   const offset = offsetAt(log, segment, position)
-  if (offset < end || offset === NOTHING) return
-  const why = `${segment.log.path} has offset ${offset}, where the next segment has begun`
-  await setAside(log, why, { rest: { segment, position, offset }, files: [] }, pause)
+  const isOverlap = offset !== NOTHING && offset >= end
+  // The old records may have come back in part, so that no batch begins there.
+  if (!isOverlap && !endsAt(log, segment, position, end)) return
+  if ((await usedBytes(log, segment, position, pause)) > 0) {
+    const why = `${segment.log.path} goes on after offset ${end - 1}, although the next segment has begun`
+    await setAside(log, why, { rest: { segment, position, offset: end }, files: [] }, pause)
+  }
   cutSegment(log, segment, position, end)
+}
+
+/** Whether a batch ends at this position and with this offset. */
+function endsAt(log: LogState, segment: Segment, position: number, offset: number): boolean {
+  let isSo = false
+  walkLog(log, segment, findPosition(log, segment, offset - 1), 'headers', (b, at, where) => {
+    isSo = nextOffset(b, at) === offset && where + batchSize(b, at) === position
+    return false
+  })
+  return isSo
 }
 
 function cutSegment({ shared }: LogState, segment: Segment, position: number, end: number) {
