@@ -48,7 +48,10 @@ export const topicFields = () => ({
    */
   replicas: v.optional(
     ruled(
-      list(list(whole(), 'a list of brokers'), 'a list for each partition, such as [[1, 2]]'),
+      list(
+        v.pipe(list(whole(), 'a list of brokers'), v.maxLength(1_000, 'name each broker once')),
+        'a list for each partition, such as [[1, 2]]',
+      ),
       (all) => (all.length === 0 ? 'name the brokers of one partition at least' : undefined),
     ),
   ),

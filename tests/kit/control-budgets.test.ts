@@ -67,6 +67,7 @@ test('too many entries are refused', async () => {
   await assertRefused(create(recordsOf(limits.records + 1)), 400, /100000 records at most/)
   await assertRefused(create('{"partitions":10000}'), 400, /to 1000/)
   await assertRefused(create(`{"replicas":${listOf(10_000, '[1]')}}`), 400, /1000 partitions/)
+  await assertRefused(create(`{"replicas":[${listOf(10_000, '1')}]}`), 400, /each broker once/)
   const names = Array.from({ length: 2_000 }, (_, at) => `"name${at}":1`)
   await assertRefused(create(`{"config":{${names}}}`), 400, /1000 configurations at most/)
   await assertRefused(create(recordsOf(1, `{"headers":{${names}}}`)), 400, /1000 headers at most/)
