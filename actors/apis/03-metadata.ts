@@ -166,7 +166,7 @@ function requested(topics: Asked): Asked {
   const seen = new Set<string>()
   const byId = topics.filter(({ topicId }) => topicId !== ZERO_UUID)
   return (byId.length > 0 ? byId : topics).filter(({ name, topicId }) => {
-    const key = `${topicId} ${name}`
+    const key = topicId === ZERO_UUID ? `${name}` : topicId
     return !seen.has(key) && seen.add(key)
   })
 }

@@ -94,7 +94,7 @@ function alterAll<R extends Resource>(
       const of = resourceOf(asked)
       const before = cluster.image.configs(of)
       const { after, touched } = change(of, before, asked)
-      validate(cluster, of, withoutRemoved(of, after, touched))
+      validate(cluster, of, withoutRemoved(of, after, new Set(touched)))
       if (of.type === 'broker') checkCordonedLogDirs(cluster, { before, after, isForwarded })
       checkExists(cluster, of)
       if (!validateOnly) records.push(...changes(asked, of, before, after, touched))
@@ -112,10 +112,10 @@ function alterAll<R extends Resource>(
  * An older Kafka may have stored a configuration that 4.4 no longer has, such as
  * `message.format.version`. It has no effect, and does not block other changes.
  */
-const withoutRemoved = (of: ConfigResource, values: Values, touched: readonly string[]): Values =>
+const withoutRemoved = (of: ConfigResource, values: Values, touched: Set<string>): Values =>
   of.type === 'broker'
     ? values
-    : new Map([...values].filter(([name]) => touched.includes(name) || definitionOf(of, name)))
+    : new Map([...values].filter(([name]) => touched.has(name) || definitionOf(of, name)))
 
 const keyOf = ({ resourceType, resourceName }: Resource): string =>
   `${resourceType} ${resourceName}`
@@ -203,10 +203,11 @@ function valueAfter(
   }
   const items = splitList(before ?? initial(cluster, of, definition) ?? '')
   const named = splitList(given)
+  const [present, mentioned] = [new Set(items), new Set(named)]
   const next =
     operation === operations.append
-      ? [...items, ...named.filter((item) => !items.includes(item))]
-      : items.filter((item) => !named.includes(item))
+      ? [...items, ...named.filter((item) => !present.has(item))]
+      : items.filter((item) => !mentioned.has(item))
   return next.join(',')
 }
 

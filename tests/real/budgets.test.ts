@@ -25,7 +25,7 @@ import { apisByName } from '../../transport/schemas/all.ts'
 import { type Fields, naming, oneRecord, requestOf } from '../acls/requests.ts'
 import { handlers } from '../acls/trials.ts'
 import { type Peer, peerAt } from './differential/peer.ts'
-import { type Filling, flood, listsOf } from './support/floods.ts'
+import { type Filling, flood, type List, listsOf } from './support/floods.ts'
 import { eventually } from './support/processes.ts'
 import { realSuite } from './support/real-suite.ts'
 import { frameOf, startWatched, type WatchedNode } from './support/watched-node.ts'
@@ -162,6 +162,26 @@ for (const listener of ['broker', 'controller'] as const) {
     })
   }
 }
+
+scenario(
+  'distinct names beside one topic id, or in one resource, cost as little as repeated ones',
+  async () => {
+    const lists: List[] = [
+      { api: Metadata, version: 13, path: ['topics'] },
+      { api: apisByName.get('AlterConfigs')!, version: 2, path: ['resources', 'configs'] },
+      {
+        api: apisByName.get('IncrementalAlterConfigs')!,
+        version: 1,
+        path: ['resources', 'configs'],
+      },
+    ]
+    for (const list of lists) {
+      const { api, version } = list
+      const frame = frameOf(api, version, flood(list, 'distinct', entries, fieldsFor(api)))
+      assert.instance((await served(api.name, node.ports.broker, frame))[0], Buffer)
+    }
+  },
+)
 
 /** Sends a request to the broker's listener, and decodes its answer. */
 async function answered<A extends Api>(api: A, version: number, fields: Fields) {
