@@ -1,4 +1,4 @@
-/** Logs with messages of formats 0 and 1 work like any other. */
+/** Logs with messages of formats 0 and 1 work like any other (S17). */
 import { readdirSync, truncateSync, utimesSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import fc from 'fast-check'

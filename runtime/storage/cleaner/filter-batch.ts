@@ -134,13 +134,31 @@ export function filterBatch(b: Buffer, at: number, rule: BatchRule): Buffer | un
   if (isLegacy(b, at)) return filterMessage(b, at, rule)
   if (isOtherControl(b, at)) return b.subarray(at, at + batchSize(b, at))
   const plain = unpack(b, at)
-  const kept = [...rawRecords(b, at, plain)].filter(rule.keeps)
-  if (kept.length === 0) return rule.keepsHeader ? headerOnly(b, at) : undefined
-  const expires = rule.isMarkerWithoutData || kept.some(({ isTombstone }) => isTombstone)
+  const kept = select(b, at, plain, rule)
+  if (kept.count === 0) return rule.keepsHeader ? headerOnly(b, at) : undefined
+  const expires = rule.isMarkerWithoutData || kept.hasTombstone
   const known = deleteHorizon(b, at)
-  const isChanged = kept.length < recordCount(b, at) || (expires && known === undefined)
+  const isChanged = kept.count < recordCount(b, at) || (expires && known === undefined)
   if (!isChanged) return b.subarray(at, at + batchSize(b, at))
   return rewritten(b, at, plain, kept, known ?? (expires ? rule.newHorizonMs : undefined))
+}
+
+/** A small compressed batch may hold millions of records, so each takes only a byte here. */
+type Kept = { flags: Uint8Array; count: number; hasTombstone: boolean }
+
+function select(b: Buffer, at: number, plain: Buffer, { keeps }: BatchRule): Kept {
+  const flags = new Uint8Array(Math.min(recordCount(b, at), plain.length))
+  const kept = { flags, count: 0, hasTombstone: false }
+  let index = 0
+  for (const record of rawRecords(b, at, plain)) {
+    if (keeps(record)) {
+      flags[index] = 1
+      kept.count++
+      kept.hasTombstone ||= record.isTombstone
+    }
+    index++
+  }
+  return kept
 }
 
 function filterMessage(b: Buffer, at: number, rule: BatchRule): Buffer | undefined {
@@ -153,15 +171,24 @@ function rewritten(
   b: Buffer,
   at: number,
   plain: Buffer,
-  kept: RawRecord[],
+  kept: Kept,
   horizonMs: number | undefined,
 ): Buffer {
   const before = baseTimestamp(b, at)
   const base = horizonMs ?? before
   const codec = compression(b, at)
-  const body = compress(codec, Buffer.concat(kept.map((r) => moved(plain, r, before - base))))
+  const by = before - base
+  const records = Buffer.allocUnsafe(plain.length + (by === 0 ? 0 : kept.count * GROWTH_BYTES_MAX))
+  let end = 0
+  let index = 0
+  let latest = NONE
+  for (const record of rawRecords(b, at, plain)) {
+    if (kept.flags[index++] === 0) continue
+    end = writeMoved(records, end, plain, record, by)
+    latest = Math.max(latest, before + record.timestampDelta)
+  }
+  const body = compress(codec, records.subarray(0, end))
   const type = timestampType(b, at)
-  const latest = kept.reduce((max, r) => Math.max(max, before + r.timestampDelta), NONE)
   const out = Buffer.allocUnsafeSlow(BATCH_HEADER_BYTES + body.length)
   body.copy(out, BATCH_HEADER_BYTES)
   writeHeader(out, 0, out.length, {
@@ -175,23 +202,26 @@ function rewritten(
     }),
     baseTimestamp: base,
     maxTimestamp: type === 'LogAppendTime' ? maxTimestamp(b, at) : latest,
-    recordCount: kept.length,
+    recordCount: kept.count,
   })
   return out
 }
 
-/** The record with a timestamp delta that counts from another base timestamp. */
-function moved(plain: Buffer, record: RawRecord, by: number): Buffer {
-  if (by === 0) return plain.subarray(record.start, record.end)
+/** A timestamp delta may grow from one byte to ten, and the length of its record by one. */
+const GROWTH_BYTES_MAX = 10
+
+/**
+ * Writes the record with a timestamp delta that counts from another base timestamp.
+ *
+ * @returns the position after it
+ */
+function writeMoved(out: Buffer, at: number, plain: Buffer, record: RawRecord, by: number): number {
+  if (by === 0) return at + plain.copy(out, at, record.start, record.end)
   const delta = record.timestampDelta + by
-  const rest = plain.subarray(record.rest, record.end)
-  const bytes = 1 + varintSize(delta) + rest.length
-  const out = Buffer.allocUnsafe(varintSize(bytes) + bytes)
-  let p = writeVarint(out, 0, bytes)
+  let p = writeVarint(out, at, 1 + varintSize(delta) + record.end - record.rest)
   out[p++] = 0
   p = writeVarint(out, p, delta)
-  rest.copy(out, p)
-  return out
+  return p + plain.copy(out, p, record.rest, record.end)
 }
 
 function headerOnly(b: Buffer, at: number): Buffer {
