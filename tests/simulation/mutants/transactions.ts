@@ -52,7 +52,7 @@ export const transactionMutants: Mutant[] = [
   },
   {
     name: 'a verification outlasts the marker of its transaction',
-    rules: ['T1', 'T2', 'T6'],
+    rules: ['scenario'],
     patches: [
       instead(
         verification,
@@ -60,7 +60,7 @@ export const transactionMutants: Mutant[] = [
         '(log, b, at) => isControl(b, at) || original(log, b, at)',
       ),
     ],
-    run: troubled,
+    run: { scenario: 'produce-races-with-abort' },
   },
   {
     name: 'only the first offset of a partition counts in a transaction',
