@@ -23,6 +23,7 @@ type Draw = {
   faultyMs: number
   /** The caller has chosen the faults, so none is added. */
   isMixGiven: boolean
+  isThin: boolean | undefined
   random: SeededRandom
 }
 
@@ -53,6 +54,9 @@ export function drawTransactions(draw: Draw): Drawn {
     shape.config['transactional.id.expiration.ms'] = random.pick(['1000', '3000'])
     shape.config['transaction.remove.expired.transaction.cleanup.interval.ms'] = '1000'
   }
+  // By default, a leader gives up as soon as the coordinator does, and never asks twice.
+  if (!isMixGiven && random.chance(0.5))
+    shape.config['add.partitions.to.txn.retry.backoff.max.ms'] = '500'
   // Brokers refuse the new protocol at level 0.
   const newest = level === 0 ? 'classic' : 'raising'
   const transactors: TransactorSpec[] = [
@@ -60,7 +64,7 @@ export function drawTransactions(draw: Draw): Drawn {
     { name: 'teller-1', protocol: 'classic' },
     { name: 'visitor', protocol: random.pick([newest, 'classic', 'classic']), changesId: true },
   ]
-  const isThin = !isMixGiven && random.chance(0.25)
+  const isThin = draw.isThin ?? (!isMixGiven && random.chance(0.25))
   const replicas = drawReplicas(draw, isThin)
   const actions = transactors.flatMap((each) => drawWork(each, replicas.length, draw))
   const plans = actions.filter((action) => action.do === 'transact')
@@ -163,17 +167,24 @@ function drawAimed({ faultyMs, random }: Draw): Timed<Action>[] {
 }
 
 /**
- * The markers or the verifications of a coordinator are late. If it dies meanwhile, its markers follow those of
- * its successor.
+ * The markers or the verifications of a coordinator are late. If its partition moves meanwhile, its markers follow
+ * those of its successor.
  */
-function drawDelays({ faultyMs, random }: Draw): Timed<Action>[] {
+function drawDelays({ shape, faultyMs, random }: Draw): Timed<Action>[] {
   const meanMs = random.between(1_500, 4_000)
+  const factor = Number(shape.config['transaction.state.log.replication.factor'])
   return [...times({ faultyMs, meanMs, random })].flatMap((at): Timed<Action>[] => {
-    const node = `leader of ${TRANSACTION_TOPIC}-${random.below(2)}`
+    const place = { topic: TRANSACTION_TOPIC, partition: random.below(2) }
+    const node = `leader of ${place.topic}-${place.partition}`
     const what = random.pick(['WriteTxnMarkers', 'AddPartitionsToTxn answer'])
     const forMs = round(random.between(100, 4_000))
     const delay: Timed<Action> = { at, do: 'delay', node, what, forMs }
-    if (what !== 'WriteTxnMarkers' || random.chance(0.6)) return [delay]
-    return [delay, { at: round(at + forMs / 4), do: 'kill', node, forMs }]
+    if (what !== 'WriteTxnMarkers' || random.chance(0.3)) return [delay]
+    const replicas = someOf(upTo(shape.brokers, 1), factor, random)
+    return [
+      delay,
+      { at, do: 'reassign', ...place, replicas },
+      { at: round(at + forMs / 2), do: 'electLeader', ...place },
+    ]
   })
 }

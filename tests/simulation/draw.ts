@@ -65,6 +65,8 @@ export type DrawOptions = ShapeOptions &
     rates?: FaultRates
     /** The mean time between two batches of a producer. */
     sendEveryMs?: number
+    /** The partitions of transactions have one replica, which is away now and then. If absent, the seed decides. */
+    isLedgerThin?: boolean
   }
 
 export function drawScript(options: DrawOptions): Script {
@@ -100,6 +102,7 @@ export function drawScript(options: DrawOptions): Script {
         shape,
         faultyMs,
         isMixGiven: options.mix !== undefined || options.rates !== undefined,
+        isThin: options.isLedgerThin,
         random: transacting,
       })
     : undefined

@@ -134,6 +134,11 @@ export function createTransactions(
     return { events, outcome: () => result }
   }
 
+  /** The administrator adds a number to the names of its topics. */
+  const presentName = (prefix: string): string =>
+    [...(cluster.newestImage()?.topics() ?? [])].findLast(({ name }) => name.startsWith(prefix))
+      ?.name ?? prefix
+
   async function transact(transactor: Transactor, operation: Plan): Promise<TransactionOutcome> {
     const last = transactor.processes.at(-1)
     const process = last?.producer.isUsable() === true ? last : start(transactor)
@@ -147,6 +152,7 @@ export function createTransactions(
     const planned: PlannedTransaction = {
       ...{ ...operation, name, group: transactor.name, firstOffset: number * roundsMax },
       topic: { topic, topicId: partitions[0]!.topicId },
+      ...(operation.touches !== undefined && { touches: presentName(operation.touches) }),
     }
     if (producer.isUsable()) await producer.perform(planned, events)
     process.isBusy = false

@@ -4,9 +4,6 @@ import { calm, instead, type Mutant, type MutantRun, settled } from './mutant.ts
 /** Transactional producers, whose processes die or are replaced now and then. */
 const tellers: MutantRun = { ...settled, faultyMs: 20_000, mix: calm, workload: ['transactions'] }
 
-/** The seed draws the faults, among them those that aim at transactions. */
-const troubled: MutantRun = { ...settled, faultyMs: 20_000, workload: ['transactions'] }
-
 const verification = 'runtime/storage/producers/verification.ts'
 
 /** A mutant that seeds must find, and that its scenario must find, too. */
@@ -48,7 +45,7 @@ export const transactionMutants: Mutant[] = [
         '(of) => (original(of) < 0 ? undefined : original(of))',
       ),
     ],
-    run: troubled,
+    run: { ...tellers, isLedgerThin: true },
   },
   {
     name: 'a verification outlasts the marker of its transaction',
