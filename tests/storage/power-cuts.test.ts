@@ -5,13 +5,10 @@
  * run fails, it prints its last steps. `SEED=n npx tsx tests/storage/power-cuts.test.ts` repeats
  * it.
  *
- * Two faults are known and rare. None of these runs has them, but a change of the storage may bring
- * them into one:
- * - The file system may keep later operations and lose earlier ones. Then old batches count as the
- *   log's own if they end exactly where the next segment begins, after a truncation, other appends
- *   in their place and a roll (SEED=34, 1021).
- * - After a truncation down to the log start, a power cut may remove the state of a producer from
- *   before it.
+ * One fault is known, in about one of 400 runs. None of these runs has it, but a change of the
+ * storage may bring it into one. As in Kafka, a truncation is not synced before the next append. If
+ * the file system loses the truncation but keeps the later creation of a segment, old batches count
+ * as the log's own if they end exactly where that segment begins (SEED=34, 1021).
  *
  * Not tested: a log that was emptied, loses its first segment before its first flush and then
  * starts with the second.
@@ -22,11 +19,14 @@ import { beginLogLife, steps } from './log-life.ts'
 
 /** In these, a log once lost a producer (I1), kept an old one (I4) or used an old index. */
 const foundBugs = [114, 132, 968]
+/** In these, the log start moved during a cleaning, and a power cut lost a producer (I1). */
+const startsDuringCleaning = [120, 183, 384, 453, 637]
 const seeds = process.env['SEED']
   ? [Number(process.env['SEED'])]
   : [
       ...Array.from({ length: 38 }, (_, index) => index + 1).filter((seed) => seed !== 34),
       ...foundBugs,
+      ...startsDuringCleaning,
     ]
 
 const stepsPerLife = 120

@@ -20,7 +20,7 @@ import { bytesBetween, maxTimestampOf, offsetForTimestamp } from './queries.ts'
 import { read } from './read.ts'
 import { advanceStartOffset, applyRetention, sizeOf } from './retention.ts'
 import { roll } from './roll.ts'
-import { firstSegment, isSuspect, type LogState } from './state.ts'
+import { firstSegment, isSuspect, type LogState, segmentAt, segmentIndexAt } from './state.ts'
 import { abortedTransactions, lastStableOffset } from './transactions.ts'
 import { truncateFullyAndStartAt, truncateTo } from './truncate.ts'
 
@@ -149,6 +149,9 @@ const methods: Omit<Log, 'topic' | 'partition' | 'topicId' | 'directoryId'> & Th
 function storeStartOffset(log: LogState) {
   // The producers of the records before the log start must be durable first (I1).
   if (log.leaving.length > 0) syncProducerSnapshot(log, firstSegment(log).baseOffset)
+  // During a cleaning, segments below the log start stay. But the next start of the node drops them.
+  const first = segmentIndexAt(log, log.startOffset)
+  if (first > 0) syncProducerSnapshot(log, segmentAt(log, first).baseOffset)
   log.checkpoints.logStarts.writeSoon()
 }
 
