@@ -16,6 +16,7 @@ import { PARTITION_METADATA, readTopicId } from './files/partition-metadata.ts'
 import { pauseOf } from './files/pause.ts'
 import { loadLog } from './log/load.ts'
 import { logOf } from './log/log.ts'
+import { firstSegment, type LogState } from './log/state.ts'
 import { asideName, listFolders } from './log-folders.ts'
 import { METADATA_PARTITION } from './quorum/store.ts'
 import {
@@ -72,6 +73,11 @@ async function loadDirectory(logs: StoredLogs, place: Place, configOf: ConfigOf)
     await load(logs, place, { ...folder.of, topicId, config: configOf(folder.of.topic) })
     if (++loaded % LOADS_PER_PAUSE === 0) await pause()
   }
+  // Without this, a crash would make the next start read these logs, and take their gaps for damage.
+  const isAhead = (log: LogState) =>
+    log.recoveryPoint >
+    Math.max(place.left.recoveryPoints.get(partitionName(log)) ?? 0, firstSegment(log).baseOffset)
+  if ([...place.logs].some(isAhead)) place.checkpoints.recoveryPoints.write()
 }
 
 function setUnnamedAside({ logger, random }: StoredLogs, place: Place, of: TopicPartition) {

@@ -12,6 +12,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { endMarker } from '../../actors/transaction/end-marker.ts'
 import { nodeDisk } from '../../runtime/disk/node-disk.ts'
+import { writeCleanMarker } from '../../runtime/storage/files/clean-marker.ts'
 import { FINDS_MAX } from '../../runtime/storage/log/set-aside.ts'
 import { openQuorumStore } from '../../runtime/storage/quorum/store.ts'
 import { offsetName } from '../../runtime/storage/segment/segment.ts'
@@ -136,6 +137,44 @@ test('a log with gaps stays whole although no checkpoint says that it was compac
     const log = (await bench.start()).get(of)!
     assert.equal(readAll(log), run(3, 4, 9, 10, 20))
     assert.equal([log.damage(), aside(path)], [undefined, []])
+  })
+})
+
+/** Gaps between segments stay, also through a crash after the log has gone on. */
+function keepsGaps(what: string, segments: Record<number, number[]>, more = {}, isClean = false) {
+  test(`gaps between segments stay without checkpoints: ${what}`, async () => {
+    await withStorage(async (bench) => {
+      const files = Object.entries(segments).map(([base, held]) => [segment(+base), run(...held)])
+      const path = write(bench, { ...Object.fromEntries(files), ...more })
+      if (isClean) writeCleanMarker(nodeDisk, bench.folder, 7)
+      const all = run(...Object.values(segments).flat())
+      for (let starts = 0; starts < 2; starts++) {
+        const log = (await bench.start()).get(of)!
+        assert.equal([log.damage(), aside(path)], [undefined, []])
+        assert.equal(readAll(log), all)
+        log.roll()
+        bench.crash()
+      }
+    })
+  })
+}
+
+keepsGaps('an earlier segment was compacted', { 0: [0, 3], 10: [10, 11] })
+keepsGaps('a later segment was compacted', { 0: [], 10: [10], 20: [22, 23], 24: [24] })
+keepsGaps('Kafka stopped cleanly', { 0: [0, 1], 10: [10, 11] }, {}, true)
+keepsGaps(
+  'Kafka was killed',
+  { 0: [0, 1], 10: [10, 11] },
+  { [`${offsetName(10)}.index`]: zeros(logConfig.segmentIndexBytes) },
+)
+
+test('a gap in synced records stays if the whole log has to be read again', async () => {
+  await withStorage(async (bench) => {
+    const unknownIndex = { [`${offsetName(0)}.txnindex`]: 'of a newer Kafka' }
+    write(bench, { [segment(0)]: run(0, 1), [segment(10)]: run(10), ...unknownIndex })
+    writeFileSync(join(bench.folder, 'recovery-point-offset-checkpoint'), '0\n1\norders 0 11\n')
+    writeFileSync(join(bench.folder, 'cleaner-offset-checkpoint'), '0\n1\norders 0 0\n')
+    assert.equal(readAll((await bench.start()).get(of)!), run(0, 1, 10))
   })
 })
 

@@ -40,6 +40,7 @@ import {
 import { lastIndexedTime } from '../segment/time-index.ts'
 import { walkBatches } from '../segment/walk.ts'
 import { dropSegments } from './drop-segments.ts'
+import { flush } from './flush.ts'
 import {
   assignEpoch,
   type LeaderEpochs,
@@ -122,6 +123,8 @@ function trustAll(origin: LogOrigin, left: LogAsLeft): LogState | undefined {
     const { endOffset, position } = restoreTimestamps(active, log.shared.files)
     if (position < active.sizeBytes || left.recoveryPoint > endOffset) return undefined
     log.endOffset = endOffset
+    // As in Kafka: a clean stop has synced everything, whatever the checkpoint says.
+    log.recoveryPoint = endOffset
     settle(log, left.recoveryPoint, endOffset)
     if (!epochsKnown) rebuildEpochs(log)
     return log
@@ -164,7 +167,7 @@ async function verifyFrom(
     before.indexesDirty = true
   }
   const { recoveryPoint, isDense = false } = left
-  const heldEnd = await recover(log, { recoveryPoint, isDense, pause })
+  const { heldEnd, hasForeignGap } = await recover(log, { recoveryPoint, isDense, pause })
   dropUnsureSnapshots(log)
   log.unsyncedSnapshots = new Set(producerSnapshotOffsets(log))
   // An index may be newer than its segment, and name transactions whose records got lost.
@@ -176,6 +179,8 @@ async function verifyFrom(
   settle(log, left.recoveryPoint, heldEnd)
   // A recovery that begins at the first segment finds all epochs itself.
   if (!epochsKnown && unsure > 0) rebuildEpochs(log)
+  // Raise the recovery point above the gap: the next start may find no sign of its cause.
+  if (hasForeignGap) await flush(log)
   return log
 }
 

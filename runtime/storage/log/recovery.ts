@@ -8,29 +8,25 @@
  * point, or if an intact batch follows a damaged one, more is lost than an unfinished last write.
  * Only such a write is thrown away. All other bytes that leave the log are set aside (S16).
  */
-import { KafkaError } from '../../../transport/protocol/errors.ts'
 import {
-  baseOffset,
   batchSize,
-  isWrapper,
   lastOffset,
   NONE,
   nextOffset,
   partitionLeaderEpoch,
-  storedOffset,
 } from '../../../transport/records/batch.ts'
 import { isWhole } from '../segment/read-batches.ts'
 import {
   clearIndexes,
   closeIndexes,
   fitsSegment,
-  GAP_MAX,
   indexBatch,
   type Segment,
   segmentFiles,
 } from '../segment/segment.ts'
 import { walkBatches } from '../segment/walk.ts'
 import { dropSegments } from './drop-segments.ts'
+import { firstOffset, isGapExplained, isLeftByKilledKafka, showsCompaction } from './gaps.ts'
 import { heldEndBehind, SEARCH_BYTES_MAX } from './held-end.ts'
 import { assignEpoch, epochAt, latestEpoch, truncateEpochsFromEnd } from './leader-epochs.ts'
 import { isUnfinishedBatch, type Rest, setAside, usedBytes } from './set-aside.ts'
@@ -50,41 +46,51 @@ export type Recovery = {
   pause: Pause
 }
 
-/**
- * Sets the log's end and epochs. @returns where the log once ended, as far as its bytes still show
- * it
- */
-export async function recover(log: LogState, how: Recovery): Promise<number> {
+export type Recovered = {
+  /** Where the log once ended, as far as its bytes still show it. */
+  heldEnd: number
+  /** A gap between segments was accepted, although no checkpoint explains it. */
+  hasForeignGap: boolean
+}
+
+/** Sets the log's end and epochs. */
+export async function recover(log: LogState, how: Recovery): Promise<Recovered> {
   const first = Math.max(0, segmentIndexAt(log, log.recoveryPoint))
+  // Ask now: the recovery changes both the indexes and `cleanedTo`.
+  const isKafkas = isLeftByKilledKafka(log)
+  const isUnrecorded = log.cleanedTo === undefined
+  let hasForeignGap = false
+  async function mayBeGap(end: number, next: number) {
+    if (how.isDense) return false
+    if (hasForeignGap || isGapExplained(log, how.recoveryPoint, end, next)) return true
+    hasForeignGap =
+      isKafkas ||
+      (isUnrecorded && (await showsCompaction(log, log.segments.slice(first), how.pause)))
+    return hasForeignGap
+  }
+  const endBefore = async (rest: Rest) => ({ heldEnd: await cut(log, rest, how), hasForeignGap })
+
   let end = segmentAt(log, first).baseOffset
   let epoch = epochAt(log.epochs, end - 1) ?? -1
   truncateEpochsFromEnd(log.epochs, Math.max(end, log.cleanedTo ?? 0))
   for (let index = first; index < log.segments.length; index++) {
     const segment = segmentAt(log, index)
-    if (segment.baseOffset < end || (segment.baseOffset > end && !mayBeGap(log, end, segment))) {
+    const next = segment.baseOffset
+    if (next < end || (next > end && !(await mayBeGap(end, next)))) {
       const before = segmentAt(log, index - 1)
-      return cut(log, { segment: before, position: before.sizeBytes, offset: end }, how)
+      return endBefore({ segment: before, position: before.sizeBytes, offset: end })
     }
     const found = await recoverSegment(log, segment, epoch, how)
     end = found.end
     epoch = found.epoch
     if (found.position < segment.sizeBytes) {
-      return cut(log, { segment, position: found.position, offset: end }, how)
+      return endBefore({ segment, position: found.position, offset: end })
     }
     if (index < log.segments.length - 1) closeIndexes(segment, log.shared.files)
   }
   log.endOffset = end
-  return end
+  return { heldEnd: end, hasForeignGap }
 }
-
-/**
- * Whether the gap before a segment can come from compaction. Records that were not synced were not
- * compacted either, so a gap there means that a power cut removed the end of the segment before.
- * Only a gap that is too large for that comes from a leader that compacted its log.
- */
-const mayBeGap = (log: LogState, end: number, { baseOffset: next }: Segment): boolean =>
-  mayHaveGaps(log) &&
-  (next <= Math.max(log.recoveryPoint, log.cleanedTo ?? 0) || next - end > GAP_MAX)
 
 /** Ends the log before `rest`. @returns where it once ended */
 async function cut(log: LogState, rest: Rest, { recoveryPoint, pause }: Recovery): Promise<number> {
@@ -174,16 +180,6 @@ async function recoverSegment(log: LogState, segment: Segment, epochBefore: numb
   }
 }
 
-/** A wrapper with the right CRC stays in the log even if it cannot be unpacked, as in Kafka. */
-function firstOffset(bytes: Buffer, at: number, expected: number): number {
-  try {
-    return baseOffset(bytes, at)
-  } catch (error) {
-    if (!(error instanceof KafkaError) || !isWrapper(bytes, at)) throw error
-    return Math.min(expected, storedOffset(bytes, at))
-  }
-}
-
 /**
  * Whether the log continues in order after a batch that follows a gap. Then compaction has made the
  * gap, although no checkpoint says so: Kafka forgets that once a topic is no longer compacted.
@@ -191,7 +187,7 @@ function firstOffset(bytes: Buffer, at: number, expected: number): number {
  */
 function goesOn(log: LogState, { segment, position, offset }: Rest): boolean {
   if (position === segment.sizeBytes) {
-    return log.segments[log.segments.indexOf(segment) + 1]?.baseOffset === offset
+    return (log.segments[log.segments.indexOf(segment) + 1]?.baseOffset ?? NONE) >= offset
   }
   let isInOrder = false
   walkBatches(segment, log.shared.files, position, 'whole', (bytes, at, _, isChecked) => {

@@ -1,0 +1,69 @@
+/**
+ * Decides whether a gap between two segments comes from compaction. It may also mean that a power
+ * cut removed the end of the first one. Kafka accepts every gap, and so may keep a replica with a
+ * hole. Samsa's checkpoints explain the gaps of its own logs. Kafka's need not, and a person may
+ * have removed them; then the files decide.
+ */
+import { KafkaError } from '../../../transport/protocol/errors.ts'
+import {
+  baseOffset,
+  isLegacy,
+  isWrapper,
+  lastOffsetDelta,
+  nextOffset,
+  recordCount,
+  storedOffset,
+} from '../../../transport/records/batch.ts'
+import { entryCount } from '../files/entry-file.ts'
+import { lastIndexedOffset, OFFSET_ENTRY_BYTES } from '../segment/offset-index.ts'
+import { isWhole } from '../segment/read-batches.ts'
+import { GAP_MAX, type Segment } from '../segment/segment.ts'
+import { walkBatches } from '../segment/walk.ts'
+import type { Pause } from './recovery.ts'
+import { activeSegment, type LogState, mayHaveGaps } from './state.ts'
+
+/** More zeros than a power cut leaves in an index. Kafka's default is ten times as much. */
+const PREALLOCATED_BYTES_MIN = 1024 * 1024
+
+/**
+ * Records that were not synced were not compacted either. Only a gap that is too large for a power
+ * cut comes from a leader that compacted its log.
+ */
+export const isGapExplained = (log: LogState, recoveryPoint: number, end: number, next: number) =>
+  mayHaveGaps(log) && (next <= Math.max(recoveryPoint, log.cleanedTo ?? 0) || next - end > GAP_MAX)
+
+/** While Kafka runs, it keeps the index of the active segment at full size. Samsa never does. */
+export function isLeftByKilledKafka(log: LogState): boolean {
+  const { offsets } = activeSegment(log)
+  if (entryCount(offsets) * OFFSET_ENTRY_BYTES < PREALLOCATED_BYTES_MIN) return false
+  return lastIndexedOffset(offsets, log.shared.files)?.position === 0
+}
+
+/** Whether offsets are missing inside one of these segments. A power cut leaves no such gap. */
+export async function showsCompaction(log: LogState, segments: Segment[], pause: Pause) {
+  for (const segment of segments) {
+    let end = segment.baseOffset
+    let isCompacted = false
+    walkBatches(segment, log.shared.files, 0, 'whole', (b, at, _, isChecked) => {
+      if (!isWhole(b, at, isChecked)) return false
+      isCompacted =
+        firstOffset(b, at, end) > end ||
+        (!isLegacy(b, at) && recordCount(b, at) <= lastOffsetDelta(b, at))
+      end = nextOffset(b, at)
+      return !isCompacted
+    })
+    if (isCompacted) return true
+    await pause()
+  }
+  return false
+}
+
+/** A wrapper with the right CRC stays in the log even if it cannot be unpacked, as in Kafka. */
+export function firstOffset(bytes: Buffer, at: number, expected: number): number {
+  try {
+    return baseOffset(bytes, at)
+  } catch (error) {
+    if (!(error instanceof KafkaError) || !isWrapper(bytes, at)) throw error
+    return Math.min(expected, storedOffset(bytes, at))
+  }
+}
