@@ -5,10 +5,11 @@
  * run fails, it prints its last steps. `SEED=n npx tsx tests/storage/power-cuts.test.ts` repeats
  * it.
  *
- * One fault is known, in about one of 400 runs. None of these runs has it, but a change of the
+ * One fault is known, in about one of 300 runs. None of these runs has it, but a change of the
  * storage may bring it into one. As in Kafka, a truncation is not synced before the next append. If
- * the file system loses the truncation but keeps the later creation of a segment, old batches count
- * as the log's own if they end exactly where that segment begins (SEED=34, 1021).
+ * the file system loses the truncation but keeps later writes, old batches count as the log's own
+ * if they end exactly where newer ones begin, usually in the next segment (SEED=34, 1021). A sync of
+ * the segment and its folder in `truncateTo` prevents it, but blocks the node for each truncation.
  *
  * Not tested: a log that was emptied, loses its first segment before its first flush and then
  * starts with the second.
