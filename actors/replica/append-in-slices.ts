@@ -20,13 +20,14 @@ type Steps<Batch, Written> = {
   write(batch: Batch): Written
   /** Wakes the followers, and waits for what `acks` asks for. */
   settle(written: Written[]): Later<AppendResult[]>
-  refused(error: KafkaError): AppendResult
+  /** The batch is not tried, and its producer will send it again. */
+  putOff(batch: Batch, error: KafkaError): AppendResult
 }
 
 export function appendInSlices<Batch, Written extends { result: AppendResult }>(
   all: readonly Batch[],
   budget: Budget,
-  { write, settle, refused }: Steps<Batch, Written>,
+  { write, settle, putOff }: Steps<Batch, Written>,
 ): Later<AppendResult[]> {
   let next = 0
 
@@ -51,7 +52,7 @@ export function appendInSlices<Batch, Written extends { result: AppendResult }>(
       }
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error
-      slices.push(Array(all.length - next).fill(refused(error)))
+      slices.push(all.slice(next).map((batch) => putOff(batch, error)))
     }
     return (await Promise.all(slices)).flat()
   }

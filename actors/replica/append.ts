@@ -5,6 +5,7 @@
  *         appended before followers are woken, so that their next answer carries them all.
  */
 import { type ErrorName, KafkaError } from '../../transport/protocol/errors.ts'
+import { baseSequence, producerEpoch, producerId } from '../../transport/records/batch.ts'
 import type { Clock } from '../ports/clock.ts'
 import {
   type Log,
@@ -66,6 +67,23 @@ type Written = {
 }
 
 const notWritten = (result: AppendResult): Written => ({ result, partition: undefined, end: -1 })
+
+/**
+ * A producer that the log does not know may begin with any sequence. So the log must learn of its first batch, or
+ * the next one, which may be in flight, would overtake it (T10). A guard has told the log already.
+ */
+function putOff({ partition, records, guard }: Appending, why: KafkaError): AppendResult {
+  const log = partition?.removed || partition?.role === 'offline' ? undefined : partition?.log
+  if (log !== undefined && guard === undefined && baseSequence(records, 0) === 0) {
+    log.startVerification({
+      producerId: producerId(records, 0),
+      producerEpoch: producerEpoch(records, 0),
+      baseSequence: 0,
+      raisesEpoch: false,
+    })
+  }
+  return refused(why.code, why.message)
+}
 
 export function createAppends({ clock, leading }: Ports) {
   function write({ partition, records, guard }: Appending, options: AppendOptions): Written {
@@ -193,7 +211,7 @@ export function createAppends({ clock, leading }: Ports) {
       return appendInSlices(all, budget, {
         write: (each) => write(each, options),
         settle: (written) => settle(written, options),
-        refused: ({ code, message }) => refused(code, message),
+        putOff,
       })
     },
   }

@@ -2,7 +2,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { produce } from '../../actors/apis/00-produce.ts'
-import { createBudgets, openBudget } from '../../actors/connection/budget.ts'
+import { budgets, createBudgets, openBudget } from '../../actors/connection/budget.ts'
 import { errorCodes } from '../../transport/protocol/errors.ts'
 import { ZERO_UUID } from '../../transport/protocol/schema.ts'
 import { layout } from '../../transport/records/batch.ts'
@@ -204,6 +204,34 @@ test('a topic that is deleted between two slices of a request gets no more of it
     )
     assert.equal([...new Set(errors)], [errorCodes.NONE, errorCodes.NOT_LEADER_OR_FOLLOWER])
     assert.is(rig.node(1).store.get({ topic: 'orders', partition: 0 })!.endOffset(), 0)
+  })
+})
+
+test('a batch does not overtake the first one of its producer that the budget has put off', async () => {
+  await withBrokers([1], async (rig) => {
+    rig.createTopic('orders', { replicas: [[1], [1]] })
+    const batch = (baseSequence: number) =>
+      batchOf(['a'], { producerId: 7, producerEpoch: 0, baseSequence })
+    const record = { key: null, value: Buffer.alloc(8 * 1024 * 1024), timestamp: -1 }
+    const costly = { baseOffset: 0, leaderEpoch: -1, records: [record] }
+    const partitionData = [
+      { index: 0, records: encodeBatch({ ...costly, compression: 'gzip' }) },
+      { index: 1, records: batch(0) },
+    ]
+    const topicData = [{ name: 'orders', topicId: ZERO_UUID, partitionData }]
+    const request = { transactionalId: null, acks: 1, timeoutMs: 1_000, topicData }
+    const budget = openBudget(createBudgets(rig.clock), { isBlocking: false }, 0)
+    budget.inflatedBytes = budgets.inflatedBytes - 1
+    const answer = await rig.ask(1, produce, Produce, 11, request, { budget })
+    assert.equal(
+      answer!.responses[0]!.partitionResponses.map(({ errorCode }) => errorCode),
+      [errorCodes.NONE, errorCodes.REQUEST_TIMED_OUT],
+    )
+    const errors = []
+    for (const sequence of [1, 0, 1]) {
+      errors.push(await producedError(produceTo(rig, 1, 'orders', batch(sequence), { index: 1 })))
+    }
+    assert.equal(errors, ['OUT_OF_ORDER_SEQUENCE_NUMBER', 'NONE', 'NONE'])
   })
 })
 

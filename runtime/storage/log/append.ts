@@ -74,7 +74,7 @@ function checkProducers(log: LogState, records: Buffer, how: LeaderAppend): Appe
     else {
       if (how.guard !== undefined) checkGuard(log, records, at, how.guard)
       checkProducer(log.producers, records, at, how)
-      if (how.guard !== undefined && how.origin === 'client') checkLowestSequence(log, records, at)
+      if (log.verifications && how.origin === 'client') checkLowestSequence(log, records, at)
     }
   }
   return undefined

@@ -70,8 +70,8 @@ export function checkGuard(log: Verified, b: Buffer, at: number, guard: Verifica
 }
 
 /**
- * An unknown producer may begin with any sequence. But if an earlier batch could not be verified, its retry
- * would be out of order for ever behind this one (T10).
+ * An unknown producer may begin with any sequence. But if an earlier batch was not verified or was put off, its
+ * retry would be out of order for ever behind this one (T10).
  *
  * @throws KafkaError OUT_OF_ORDER_SEQUENCE_NUMBER
  */
