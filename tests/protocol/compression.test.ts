@@ -156,4 +156,16 @@ test("zstd: WebAssembly and Node's own, where it has one, read each other", () =
   assert.ok(wasm.decompress(own.compress(bytes, 3), bytes.length).equals(bytes))
 })
 
+test('zstd: a batch may have many frames, and the limit holds for their sum', () => {
+  for (const count of [2, 16, 17, 5_000]) {
+    const parts = Array.from({ length: count }, (_, index) => Buffer.from(`part ${index % 20}`))
+    const frames = parts.slice(0, 20).map((part) => compress('zstd', part))
+    const packed = Buffer.concat(parts.map((_, index) => frames[index % 20]!))
+    const plain = Buffer.concat(parts)
+    assert.ok(decompress('zstd', packed, plain.length).equals(plain), `${count} frames`)
+    assert.throws(() => decompress('zstd', packed, plain.length - 1), /cannot decompress/)
+    assert.throws(() => decompress('zstd', packed.subarray(0, -1), 1e6), /cannot decompress/)
+  }
+})
+
 test.run()
