@@ -62,6 +62,7 @@ export function hostConnections<Host>(of: ConnectionsOf<Host>) {
       isCongested: false,
       throttles: 0,
       isDraining: false,
+      isReceivingLarge: false,
       workedMs: 0,
       rhythm: newRhythm(clock.monotonic()),
       departure: createDeparture(),
@@ -82,6 +83,10 @@ export function hostConnections<Host>(of: ConnectionsOf<Host>) {
     frame: (frame) => receive(row, frame),
     drained() {
       unread.drained(row.socket)
+      proceed(row)
+    },
+    receivingLarge(isLarge) {
+      row.isReceivingLarge = isLarge
       proceed(row)
     },
     malformed: (why) => close(row, 'malformed', why),

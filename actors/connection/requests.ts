@@ -85,7 +85,9 @@ type Asked = { header: PeekedHeader; frame: Buffer }
 /** A request that is being handled, or whose answer waits for earlier ones. */
 type Open = {
   key: number
-  frame: Buffer
+  bytes: number
+  /** The frame of a Produce, which is given back after the answer. */
+  lent: Buffer | undefined
   answer: Buffer[] | undefined
   isDone: boolean
   /** No later request starts before this one is answered. */
@@ -106,6 +108,8 @@ export type Row = Throttled & {
   isLive: boolean
   isCongested: boolean
   isDraining: boolean
+  /** A large request is arriving, and `queued.max.request.bytes` is set. */
+  isReceivingLarge: boolean
   /** The time in handlers since the last break. From a slice on, no request starts. */
   workedMs: number
   readonly rhythm: Rhythm
@@ -159,14 +163,16 @@ export function serveRequests<Host>(service: Service<Host>): Requests {
       const begunAt = now ?? clock.monotonic()
       begin(row, next, begunAt)
       now = clock.monotonic()
-      row.workedMs += now - begunAt
-      if (row.workedMs >= SLICE_MS) takeBreak(row)
+      noteWork(row, now - begunAt)
     }
     weigh(row)
   }
 
   /** Otherwise many requests that arrive together could take as long as their sender likes. */
-  function takeBreak(row: Row): void {
+  function noteWork(row: Row, ms: number): void {
+    if (row.workedMs >= SLICE_MS) return
+    row.workedMs += ms
+    if (row.workedMs < SLICE_MS) return
     clock.setTimeout(() => {
       row.workedMs = 0
       proceed(row)
@@ -178,7 +184,9 @@ export function serveRequests<Host>(service: Service<Host>): Requests {
     const { apiKey, apiVersion } = header
     const open: Open = {
       key: apiKey,
-      frame,
+      bytes: frame.length,
+      // Other requests may be partly kept in memory, such as the metadata of group members.
+      lent: apiKey === produceKey ? frame : undefined,
       answer: undefined,
       isDone: false,
       isBlocking: false,
@@ -253,6 +261,8 @@ export function serveRequests<Host>(service: Service<Host>): Requests {
       else {
         const later = answer.then((given) => {
           give(given)
+          // `answerEach` may have worked after an await, which lets no other client in.
+          if (budget.answerBytes > 0) noteWork(row, clock.monotonic() - budget.sliceAt)
           if (row.isLive) proceed(row)
         })
         later.catch(surprise)
@@ -281,10 +291,9 @@ export function serveRequests<Host>(service: Service<Host>): Requests {
   function finish(row: Row, done: Open): void {
     done.isDone = true
     for (let next = takeDone(row); next !== undefined; next = takeDone(row)) {
-      const { key, frame, answer } = next
-      row.requestBytes -= frame.length
-      // Other requests may be partly kept in memory, such as the metadata of group members.
-      if (key === produceKey) giveBack(frame)
+      const { key, bytes, lent, answer } = next
+      row.requestBytes -= bytes
+      if (lent !== undefined) giveBack(lent)
       if (answer !== undefined) send(row, framed(answer), hasRecords(key))
     }
     if (row.isDraining && row.open.length === 0) row.actor.send({ type: 'settled' })
@@ -359,13 +368,23 @@ const isReading = ({ socket, throttles }: Row): boolean =>
 const isPutOff = ({ waiting, open, workedMs, isLoggingIn }: Row): boolean =>
   waiting.length > 0 && !isLoggingIn && (workedMs >= SLICE_MS || open.at(-1)?.isSliced === true)
 
+/**
+ * A complete request does not count against `queued.max.request.bytes`. So leave a large one with its client
+ * until it can start, as Kafka does.
+ */
+const isLargeTooEarly = ({ isReceivingLarge, isLoggingIn, waiting, open }: Row): boolean =>
+  isReceivingLarge &&
+  !isLoggingIn &&
+  (waiting.length > 0 || (open[0]?.key ?? produceKey) !== produceKey)
+
 /** Sends the chart an event when a limit is reached, and when there is room again. */
 function weigh(row: Row): void {
   const isCongested =
     row.open.length + row.waiting.length >= bounds.requests ||
     row.requestBytes >= bounds.requestBytes ||
     !isReading(row) ||
-    isPutOff(row)
+    isPutOff(row) ||
+    isLargeTooEarly(row)
   if (isCongested === row.isCongested || !row.isLive) return
   // A refused client is not read any more, and must wait for the whole delay.
   if (row.login?.refusal !== undefined) return

@@ -20,12 +20,15 @@ import {
   peekRequestHeader,
 } from '../../transport/protocol/api.ts'
 import { KafkaError } from '../../transport/protocol/errors.ts'
+import { ZERO_UUID } from '../../transport/protocol/schema.ts'
 import { Produce } from '../../transport/schemas/00-produce.ts'
 import { Fetch } from '../../transport/schemas/01-fetch.ts'
 import { Metadata } from '../../transport/schemas/03-metadata.ts'
 import { OffsetFetch } from '../../transport/schemas/09-offset-fetch.ts'
+import { FindCoordinator } from '../../transport/schemas/10-find-coordinator.ts'
 import { DeleteGroups } from '../../transport/schemas/42-delete-groups.ts'
-import { naming } from '../acls/requests.ts'
+import { ShareAcknowledge } from '../../transport/schemas/79-share-acknowledge.ts'
+import { naming, requestOf } from '../acls/requests.ts'
 import { flood, type List } from '../real/support/floods.ts'
 import { type FakeClock, fakeClock } from '../support/clock.ts'
 import { serve, until } from './support.ts'
@@ -62,6 +65,19 @@ test('a cluster of 100,000 topics accepts requests that name them all, and an em
     accept(createBudgets(fakeClock(), () => large))
     assert.throws(() => accept(createBudgets(fakeClock())), /entries/)
   }
+})
+
+test('a share consumer may acknowledge 400,000 records one by one', () => {
+  const acknowledgeTypes = Array.from({ length: 2_000 }, (_, offset) => 1 + (offset % 2))
+  const acknowledgementBatches = [{ firstOffset: 0, lastOffset: 1_999, acknowledgeTypes }]
+  const partitions = Array(200).fill({ partitionIndex: 0, acknowledgementBatches })
+  const request = requestOf(ShareAcknowledge, 1, { topics: [{ topicId: ZERO_UUID, partitions }] })
+  const header = { correlationId: 1, clientId: null }
+  const frame = Buffer.concat(encodeRequest(ShareAcknowledge, 1, header, request))
+  assert.ok(frame.length > 400_000)
+  const { budget } = askerOf(createBudgets(fakeClock()))
+  decodeRequest(ShareAcknowledge, peekRequestHeader(frame), frame, budget)
+  checkEntries(budget)
 })
 
 test('the encoder stops an answer that is too large, and the next one is whole', () => {
@@ -132,6 +148,31 @@ test('requests that wait for a break or a slice are done although their client h
     assert.ok(server.host.begun.length >= 7, `only ${server.host.begun}`)
     await until(() => server.host.begun.length === 8)
   }
+})
+
+test('a connection also takes a break if its requests work after an await', async () => {
+  let turns = 0
+  const seen = new Set<number>()
+  const intercept: Intercept = async ({ request, asker, handle }) => {
+    await answerEach(asker, [0, SLICE_MS / 2], async (ms) => {
+      await undefined
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms)
+      return 'described'
+    })
+    if (!seen.has(turns)) setImmediate(() => turns++)
+    seen.add(turns)
+    return handle(request)
+  }
+  const server = await serve({}, { intercept })
+  const sender = await server.client()
+  sender.socket.cork()
+  for (let id = 0; id < 12; id++) {
+    sender.ask(FindCoordinator, 3, id, requestOf(FindCoordinator, 3, {}))
+  }
+  sender.socket.uncork()
+  await until(() => server.host.begun.length === 12)
+  await server.close()
+  assert.ok(seen.size >= 4, `all requests took ${seen.size} turns of the event loop`)
 })
 
 test('a costly pattern is refused by its text, before it is compiled', () => {

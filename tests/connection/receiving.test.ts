@@ -1,11 +1,17 @@
 /** Requests that have arrived in part stay within `queued.max.request.bytes` (W5). */
+import { setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
+import { type Api, encodeRequest, framed } from '../../transport/protocol/api.ts'
+import { Produce } from '../../transport/schemas/00-produce.ts'
+import { Heartbeat } from '../../transport/schemas/12-heartbeat.ts'
 import { tcpListener } from '../../transport/tcp/listener.ts'
 import { createReceiving } from '../../transport/tcp/receiving.ts'
+import { requestOf } from '../acls/requests.ts'
 import { fakeClock } from '../support/clock.ts'
 import { type LogLine, loggedTo } from '../support/logger.ts'
-import { type Client, client, clock as realClock, until } from './support.ts'
+import { type Client, client, correlationOf, clock as realClock, serve, until } from './support.ts'
 
 const MIB = 1024 * 1024
 
@@ -97,6 +103,85 @@ test('a length alone holds no memory, and a closed connection frees its share', 
   leaving.socket.destroy()
   await until(() => node.receiving.bytes() === 0)
   assert.is.not(await (await node.sending(frameOf(MIB))).next(), 'closed')
+  await node.close()
+})
+
+/** A request of this size. Bytes after its last field are ignored. */
+function padded(api: Api, correlationId: number, bytes = 1_000): Buffer {
+  const request = requestOf(api, 3, { acks: 1 })
+  const chunks = encodeRequest(api, 3, { correlationId, clientId: 'a' }, request)
+  return Buffer.concat(framed([Buffer.concat(chunks, bytes)]))
+}
+
+async function serveWithin(bytesMax: number) {
+  const clock = fakeClock()
+  const receiving = createReceiving({ clock, log: loggedTo([]), bytesMax })
+  return { clock, receiving, ...(await serve({ requestBytesMax: 64 * MIB }, { receiving })) }
+}
+
+test('a large request is not read while an earlier one of its connection waits', async () => {
+  const node = await serveWithin(MIB)
+  const sender = await node.client()
+  let isSent = false
+  sender.raw(padded(Heartbeat, 1))
+  sender.socket.write(padded(Heartbeat, 2, 48 * MIB), () => (isSent = true))
+  const other = await node.client()
+  other.raw(padded(Heartbeat, 3, 60 * MIB))
+  await until(() => node.host.held.length === 2)
+  assert.not.ok(isSent, 'the node holds a complete request that it cannot start')
+  node.host.held.shift()!()
+  assert.is(correlationOf(await sender.next()), 1)
+  await until(() => node.host.held.length === 2)
+  node.host.held.pop()!()
+  assert.is(correlationOf(await sender.next()), 2)
+  await node.close()
+})
+
+test('a request that waits does not keep its frame', async () => {
+  setFlagsFromString('--expose-gc')
+  const collectGarbage = runInNewContext('gc') as () => void
+  const node = await serveWithin(MIB)
+  const request = padded(Heartbeat, 1, 60 * MIB)
+  const bytesInUse = () => {
+    // The second collection waits until the buffers of the first are freed.
+    collectGarbage()
+    collectGarbage()
+    return process.memoryUsage().arrayBuffers
+  }
+  const send = async (count: number) => {
+    ;(await node.client()).raw(request)
+    await until(() => node.host.held.length === count)
+    return bytesInUse()
+  }
+  const first = await send(1)
+  await send(2)
+  const grown = (await send(3)) - first
+  await node.close()
+  assert.ok(grown < 60 * MIB, `two more requests hold ${grown} bytes`)
+})
+
+test('a client that the node does not read is not slow, and holds up nobody', async () => {
+  const node = await serveWithin(1)
+  const producer = await node.client()
+  // The node stops reading after 16 MiB of unanswered requests, in the middle of the second one.
+  const frames = Buffer.concat([padded(Produce, 1, 16 * MIB), padded(Produce, 2, MIB)])
+  producer.raw(frames.subarray(0, 16 * MIB))
+  await until(() => node.receiving.bytes() === 16 * MIB - 4)
+  producer.raw(frames.subarray(16 * MIB, 16 * MIB + 1_000))
+  await until(() => node.host.held.length === 1)
+  const silent = await node.client()
+  silent.raw(padded(Produce, 3, MIB).subarray(0, MIB))
+  await until(() => node.receiving.bytes() >= MIB - 4)
+  assert.is(node.receiving.bytes(), MIB - 4)
+  const other = await node.client()
+  other.raw(padded(Produce, 4, 2 * MIB))
+  await until(() => node.clock.pendingTimers() > 0)
+  await node.clock.advance(2_000)
+  await until(() => node.host.held.length === 2)
+  for (const answer of node.host.held.splice(0)) answer()
+  producer.raw(frames.subarray(16 * MIB + 1_000))
+  assert.equal([correlationOf(await producer.next()), await silent.next()], [1, 'closed'])
+  await until(() => node.host.held.length === 1)
   await node.close()
 })
 

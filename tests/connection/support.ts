@@ -16,6 +16,7 @@ import { FindCoordinator } from '../../transport/schemas/10-find-coordinator.ts'
 import { Heartbeat } from '../../transport/schemas/12-heartbeat.ts'
 import { frameReader } from '../../transport/tcp/frames.ts'
 import { type ListenerLimits, tcpListener } from '../../transport/tcp/listener.ts'
+import type { Receiving } from '../../transport/tcp/receiving.ts'
 import { type TlsSettings, tlsHandshakes } from '../../transport/tcp/tls.ts'
 import { type LogLine, loggedTo } from '../support/logger.ts'
 
@@ -92,9 +93,13 @@ const produce = handler(
 
 type Door = Pick<Parameters<typeof hostConnections>[0], 'sasl' | 'intercept'> & {
   tls?: TlsSettings
+  receiving?: Receiving
 }
 
-export async function serve(changed: Partial<ListenerLimits> = {}, { tls, ...door }: Door = {}) {
+export async function serve(
+  changed: Partial<ListenerLimits> = {},
+  { tls, receiving, ...door }: Door = {},
+) {
   const lines: LogLine[] = []
   const halts: unknown[] = []
   const log = loggedTo(lines)
@@ -142,7 +147,7 @@ export async function serve(changed: Partial<ListenerLimits> = {}, { tls, ...doo
   const handshakes =
     tls && tlsHandshakes(tls, (address, why) => log.warn({ address, why }, 'no TLS handshake'))
   const listener = tcpListener(
-    { host: '127.0.0.1', port: 0, clock, log, limits: () => limits, handshakes },
+    { host: '127.0.0.1', port: 0, clock, log, limits: () => limits, handshakes, receiving },
     connections.accept,
   )
   const { port } = await listener.listen()

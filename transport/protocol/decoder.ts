@@ -192,7 +192,7 @@ function arrayLines(
   const least = Math.max(1, leastBytes(of, made.version, made.flexible))
   const n = `n${variable}`
   const lines = [
-    `const ${n} = r.${made.flexible ? 'compactCount' : 'count'}(${least}, ${names})`,
+    `const ${n} = r.${made.flexible ? 'compactCount' : 'count'}(${least}, ${names}, ${of.type === 'int8'})`,
     orNull
       ? `${variable} = ${n} < 0 ? null : []`
       : `if (${n} < 0) r.fail('an array must not be null'); ${variable} = []`,

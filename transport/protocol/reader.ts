@@ -20,6 +20,8 @@ const HIGH = 0x1_0000_0000
 const TEXT_ENTRY_BITS = 7
 /** The same for each 2^9 characters of the names that an element belongs to. */
 const NAMES_ENTRY_BITS = 9
+/** A list of int8 has one entry for each 2^3 elements. A share consumer may send one for each record. */
+const INT8_ENTRY_BITS = 3
 /** For bytes from clients that come without a budget, such as the subscription of a member. */
 const LENIENT_ENTRIES = 1_000_000
 /** More than any message has, and still a small integer for V8. */
@@ -214,11 +216,12 @@ export function compactNullableBytes(): Buffer | null {
   return length < 0 ? null : slice(length)
 }
 
-function bounded(count: number, leastBytes: number, names: number): number {
+function bounded(count: number, leastBytes: number, names: number, isInt8?: boolean): number {
   if (count * leastBytes > cursor.end - cursor.at) {
     fail(`an array has ${count} elements, but only ${cursor.end - cursor.at} bytes are left`)
   }
-  if (count > 0) spend(count * (1 + (names >> NAMES_ENTRY_BITS)))
+  if (count > 0)
+    spend(isInt8 ? count >> INT8_ENTRY_BITS : count * (1 + (names >> NAMES_ENTRY_BITS)))
   return count
 }
 /**
@@ -227,10 +230,10 @@ function bounded(count: number, leastBytes: number, names: number): number {
  * @param names the length of the strings before it, such as group and topic before partitions. They
  * are sent once, but keys, records and error messages repeat them for each element.
  */
-export const count = (leastBytes: number, names: number): number =>
-  bounded(int32Length(), leastBytes, names)
-export const compactCount = (leastBytes: number, names: number): number =>
-  bounded(uvarint() - 1, leastBytes, names)
+export const count = (leastBytes: number, names: number, isInt8?: boolean): number =>
+  bounded(int32Length(), leastBytes, names, isInt8)
+export const compactCount = (leastBytes: number, names: number, isInt8?: boolean): number =>
+  bounded(uvarint() - 1, leastBytes, names, isInt8)
 
 /** The number of fields in a tagged section. Each has at least a tag and a size. */
 export function tagCount(): number {

@@ -14,7 +14,7 @@ import { fileDescriptorOf } from './file-descriptor.ts'
 import { FrameError, frameReader } from './frames.ts'
 import { idleSweep } from './idle-sweep.ts'
 import { decryptInto, readingInto } from './reading-into.ts'
-import type { Receiving, Sender } from './receiving.ts'
+import { FREE_BYTES, type Receiving, type Sender } from './receiving.ts'
 import type { Accept, Address, Admission, Listener, Socket, SocketEvents } from './socket.ts'
 import type { Handshakes } from './tls.ts'
 import { unsentBytes } from './unsent.ts'
@@ -176,6 +176,7 @@ function connect(accepted: NetSocket, of: Admitted, accept: Accept): Row {
   let paused = false
   /** The node has no memory for the rest of the current frame. */
   let held = false
+  let isLarge = false
   let corked = false
   let over = false
   let activeAt = clock.monotonic()
@@ -186,15 +187,20 @@ function connect(accepted: NetSocket, of: Admitted, accept: Accept): Row {
     if (over) return true
     const completed = reader.completed()
     take()
-    if (receiving !== undefined) report(receiving, reader.completed() > completed)
+    if (reader.completed() > completed) receiving?.end(sender)
     handOn()
+    report()
     return true
   }
 
-  function report(to: Receiving, hasCompleted: boolean): void {
-    if (hasCompleted) to.end(sender)
-    const part = reader.progress()
-    if (part !== undefined) to.progress(sender, part.declared, part.arrived)
+  function report(): void {
+    if (receiving === undefined || over) return
+    const { declared = 0, arrived = 0 } = reader.progress() ?? {}
+    if (isLarge !== declared > FREE_BYTES) {
+      isLarge = !isLarge
+      events.receivingLarge?.(isLarge)
+    }
+    if (declared > 0 && !paused) receiving.progress(sender, declared, arrived)
   }
 
   const sender: Sender = {
@@ -266,12 +272,15 @@ function connect(accepted: NetSocket, of: Admitted, accept: Accept): Row {
     pause() {
       paused = true
       net.pause()
+      // It is not the client's fault that the rest does not come, and nobody should wait for it.
+      receiving?.end(sender)
     },
     resume() {
       if (!paused) return
       paused = false
       endOfTurn.then(() => {
         handOn()
+        report()
         if (!paused && !held) net.resume()
       })
     },

@@ -33,7 +33,8 @@ type Ports = {
   bytesMax: number
 }
 
-const FREE_BYTES = 64 * 1024
+/** Requests of up to this size are always read. */
+export const FREE_BYTES = 64 * 1024
 /** While others wait, a client must send this share of its request within this time. */
 const PATIENCE_MS = 2_000
 const SENT_AT_LEAST = 1 / 8
@@ -64,7 +65,7 @@ export function createReceiving({ clock, log, bytesMax }: Ports) {
     release(...next)
   }
 
-  /** The sender's request is complete, or its connection has ended. */
+  /** The sender's request is complete, its connection has ended, or its host has stopped reading it. */
   function end(sender: Sender): void {
     const part = parts.get(sender)
     if (part === undefined) return

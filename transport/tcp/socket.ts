@@ -41,6 +41,8 @@ export type SocketEvents = {
   frame(frame: Buffer): void
   /** The longest frame that the host accepts now. Absent or undefined: what the listener accepts. */
   frameBytesMax?(): number | undefined
+  /** A large frame has begun to arrive, or has ended. Only a listener that limits such frames tells this. */
+  receivingLarge?(isLarge: boolean): void
   /** Everything written has been sent. */
   drained(): void
   /** The bytes cannot be a message. The host decides what happens to the connection. */
