@@ -49,6 +49,8 @@ const bounds = {
   replicasMs: 120_000,
   produceMs: 60_000,
   readMs: 60_000,
+  /** As in Kafka, a transaction times out by the wall clock, which faults may have set back by minutes. */
+  endMs: 600_000,
   lagMs: 2_000,
   restMs: 5_000,
   // A slow sync may outlast the faults.
@@ -197,7 +199,7 @@ export async function comeRight(world: World, clients: Clients): Promise<void> {
   await until('O11', 'all acknowledged records are read', bounds.readMs, clients.isRead, () => ({
     positions: clients.positions(),
   }))
-  await until('T6', 'every transaction ends, and is read', bounds.readMs, clients.areOver, () => ({
+  await until('T6', 'every transaction ends, and is read', bounds.endMs, clients.areOver, () => ({
     open: clients.openTransactions(),
     positions: clients.positions(),
   }))
