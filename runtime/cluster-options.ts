@@ -2,6 +2,7 @@
 import { join } from 'node:path'
 import { STANDARD_AUTHORIZER } from './config/authorizer.ts'
 import { type NodeConfig, nodeConfig } from './config/config.ts'
+import { isMisspelt } from './config/spelling.ts'
 import { UserError } from './config/user-error.ts'
 import type { ClusterOptions } from './kit/start-options.ts'
 
@@ -144,13 +145,13 @@ export function configOf(part: Part, folder: string, options: ClusterOptions): N
 
 /**
  * Kafka only warns of unknown names, since plug-ins may have their own. A test would miss that warning
- * and pass, so refuse a name that is nearly one of Kafka's.
+ * and pass, so refuse a name that is surely misspelt.
  */
 function checkSpelling({ warnings }: NodeConfig): void {
-  const misspelt = warnings.find((warning) =>
-    warning.includes('unknown configuration; did you mean'),
-  )
-  if (misspelt !== undefined) throw new UserError(misspelt)
+  for (const warning of warnings) {
+    const [name = '', suggestion] = warning.split(': unknown configuration; did you mean')
+    if (suggestion !== undefined && isMisspelt(name)) throw new UserError(warning)
+  }
 }
 
 /** Listeners in `config` replace the one that `security` would open. */

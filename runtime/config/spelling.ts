@@ -6,7 +6,7 @@ import {
   natsDefinitions,
   topicConfigDefinition,
 } from '../../actors/config/definitions.ts'
-import { nearest } from './edit-distance.ts'
+import { editDistance, nearest } from './edit-distance.ts'
 
 /** Kafka 4 has removed these, but old files still contain them. */
 const removed = [
@@ -47,4 +47,18 @@ export function closestName(name: string): string | undefined {
     ...authorizerDefinitions.keys(),
   ]
   return nearest(meant, known, Math.min(3, Math.floor(meant.length / 3)))
+}
+
+const lettersOf = (name: string): string => plain(name).replace(/[.-]/g, '')
+const sorted = (letters: string): string => [...letters].sort().join('')
+
+/**
+ * Whether one slip of the finger, or another notation, has made this name out of one of Kafka's.
+ * Real names of clients, plug-ins and old releases differ by as little as two letters
+ * (`fetch.min.bytes`), and short ones by less (`brokerid`).
+ */
+export function isMisspelt(name: string): boolean {
+  const [given, meant] = [lettersOf(name), lettersOf(closestName(name) ?? '')]
+  const areSwapped = sorted(given) === sorted(meant)
+  return given.length >= 10 && editDistance(given, meant) <= (areSwapped ? 2 : 1)
 }

@@ -136,8 +136,19 @@ test('an invalid configuration is refused in one line', async () => {
 })
 
 test('a misspelt configuration is refused', async () => {
-  const line = await refusal(() => startCluster({ config: { 'retention.ms': 1000 } }))
-  assert.match(line, 'retention.ms: unknown configuration; did you mean log.retention.ms?')
+  for (const name of ['num.partition', 'num.partitoins', 'numPartitions', 'KAFKA_NUM_PARTITIONS']) {
+    const line = await refusal(() => startCluster({ config: { [name]: 6 } }))
+    assert.match(line, `${name}: unknown configuration; did you mean num.partitions?`)
+  }
+})
+
+test('similar configurations of topics, clients and old releases only cause warnings', async () => {
+  const names = ['max.message.bytes', 'fetch.min.bytes', 'log.flush.interval', 'brokerid']
+  const config = Object.fromEntries(names.map((name) => [name, 1]))
+  const lines: string[] = []
+  const log = createLogger({ level: 'warn', json: true, write: (line) => lines.push(line) })
+  await (await startCluster({ brokers: 1, config, log })).close()
+  for (const name of names) assert.match(lines.join(), `${name}: unknown configuration; did you`)
 })
 
 test('an unknown configuration causes a warning, with or without a log', async () => {
