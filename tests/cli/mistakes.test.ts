@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import * as assert from 'uvu/assert'
 import { type Cluster, startCluster } from '../../runtime/index.ts'
+import { writeTransactions } from '../kit/support.ts'
 import { start } from '../real/support/processes.ts'
 import { realSuite } from '../real/support/real-suite.ts'
 import { samsaFile } from '../support/samsa.ts'
@@ -88,6 +89,24 @@ test('a group that ignores --from says so, with a command that moves it', async 
   const [, advice = ''] = /; samsa (.*) moves it$/.exec(errors[0] ?? '') ?? []
   await succeeded(samsa(advice.split(' ')))
   assert.equal(await succeeded(samsa(consume)), ['two'])
+})
+
+test('lines that end in CR alone do not silently become one record', async () => {
+  const keyed = ['produce', 'returns', '-K', ':']
+  assert.match(await refused(samsa(keyed, 'a:1\rb:2\r')), "tr '\\r' '\\n'")
+  await succeeded(samsa(keyed, 'a:MSH\rPID\n'))
+  assert.match((await samsa(['produce', 'returns'], '1\r2')).errors.join(), 'counts as one line')
+  const texts = (await cluster.records('returns')).map((record) => record.text())
+  assert.equal(texts, ['MSH\rPID', '1\r2'])
+})
+
+test('consume obeys the isolation.level of a file, and says that it ignores its group', async () => {
+  await writeTransactions(cluster, 'payments')
+  const file = join(folder, 'consumer.properties')
+  writeFileSync(file, 'isolation.level=read_committed\ngroup.id=billing\n')
+  const { lines, errors } = await samsa(['consume', 'payments', '--command-config', file])
+  assert.equal(lines, ['committed'])
+  assert.match(errors.join(), 'add --group billing')
 })
 
 const hostile = 'a\x1b[2J\nb\u009b'

@@ -15,7 +15,7 @@ const DEFAULT_SERVER = '127.0.0.1:9092'
 /** How long a person waits for a broker that comes back. */
 const PATIENCE_MS = 20_000
 
-type Properties = ReadonlyMap<string, string>
+export type Properties = ReadonlyMap<string, string>
 
 async function clientFileOf({ commandConfig }: CommonOptions) {
   if (commandConfig === undefined) return undefined
@@ -42,7 +42,7 @@ function explained(why: unknown): unknown {
 /** @throws UserError */
 export async function connected(
   options: CommonOptions,
-  work: (client: Client) => Promise<void>,
+  work: (client: Client, properties?: Properties) => Promise<void>,
 ): Promise<void> {
   const file = await clientFileOf(options)
   const client = openClient({
@@ -52,7 +52,7 @@ export async function connected(
     apiTimeoutMs: PATIENCE_MS,
   })
   try {
-    await work(client)
+    await work(client, file?.properties)
   } catch (why) {
     throw explained(why)
   } finally {

@@ -6,8 +6,9 @@ import { readAsMember } from '../../client/group-reading.ts'
 import { asJson } from '../../client/json.ts'
 import type { Isolation } from '../../client/offsets.ts'
 import { arrivals, type ReceivedRecord } from '../../client/records.ts'
+import { UserError } from '../../config/user-error.ts'
 import { printable } from '../../printable.ts'
-import { type CommonOptions, connected, warn } from './connected.ts'
+import { type CommonOptions, connected, type Properties, warn } from './connected.ts'
 import { unescaped } from './escapes.ts'
 import { progress } from './progress.ts'
 import { formatter } from './record-format.ts'
@@ -84,8 +85,25 @@ async function arriving(client: Client, topic: string, command: ConsumeCommand) 
   return readAsMember(client, topic, { ...options, group, max, isStopped: stopping() })
 }
 
-export const run = (topic: string, command: ConsumeCommand): Promise<void> =>
-  connected(command, async (client) => {
+/** The file may be that of an application, whose group a look at the topic must not move. */
+function withProperties(command: ConsumeCommand, properties?: Properties): ConsumeCommand {
+  const group = properties?.get('group.id')
+  if (group && command.group === undefined) {
+    warn(`${command.commandConfig}: group.id is not used; add --group ${group} to join and commit`)
+  }
+  const isolationLevel = command.isolationLevel ?? properties?.get('isolation.level')
+  if (isolationLevel === undefined) return command
+  if (isolationLevel === 'read_committed' || isolationLevel === 'read_uncommitted') {
+    return { ...command, isolationLevel }
+  }
+  throw new UserError(
+    `${command.commandConfig}: isolation.level: write read_committed or read_uncommitted`,
+  )
+}
+
+export const run = (topic: string, given: ConsumeCommand): Promise<void> =>
+  connected(given, async (client, properties) => {
+    const command = withProperties(given, properties)
     const print = printerOf(command)
     const shown = progress('read')
     let left = command.maxMessages ?? Number.POSITIVE_INFINITY

@@ -58,9 +58,14 @@ async function* withoutMark(input: AsyncIterable<Buffer>): AsyncGenerator<Buffer
 /**
  * Yields the lines that each piece of input completes. A last line needs no newline.
  *
+ * @param onReturnsOnly is called if the input is one line only because its lines end in CR alone
  * @throws UserError
  */
-export async function* linesOf(input: AsyncIterable<Buffer>): AsyncGenerator<Buffer[], void> {
+export async function* linesOf(
+  input: AsyncIterable<Buffer>,
+  onReturnsOnly = () => {},
+): AsyncGenerator<Buffer[], void> {
+  let hasNewline = false
   const begun: Buffer[] = []
   let begunBytes = 0
   for await (const chunk of withoutMark(input)) {
@@ -76,7 +81,11 @@ export async function* linesOf(input: AsyncIterable<Buffer>): AsyncGenerator<Buf
     if (from < chunk.length) begun.push(chunk.subarray(from))
     begunBytes += chunk.length - from
     if (begunBytes > LINE_BYTES_MAX) throw new UserError('a line is longer than 100 MiB')
+    hasNewline ||= lines.length > 0
     if (lines.length > 0) yield lines
   }
-  if (begun.length > 0) yield [withoutReturn(Buffer.concat(begun))]
+  if (begun.length === 0) return
+  const last = withoutReturn(Buffer.concat(begun))
+  if (!hasNewline && last.includes(RETURN)) onReturnsOnly()
+  yield [last]
 }

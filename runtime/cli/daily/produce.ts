@@ -8,7 +8,7 @@ import type { Written } from '../../client/sending.ts'
 import { UserError } from '../../config/user-error.ts'
 import { printable } from '../../printable.ts'
 import { pairOf } from '../pairs.ts'
-import { type CommonOptions, connected } from './connected.ts'
+import { type CommonOptions, connected, warn } from './connected.ts'
 import { unescaped } from './escapes.ts'
 import { linesOf } from './lines.ts'
 import { progress } from './progress.ts'
@@ -81,20 +81,30 @@ function checkFile(path: string): void {
   if (found.isDirectory()) throw new UserError(`${path} is a folder; name its files`)
 }
 
-async function* recordsOfFiles(files: readonly string[], { whole }: ProduceCommand, parse: Parse) {
+/** A value may contain CR, as HL7 messages do, so CR alone never ends a line. */
+const returnsOnly =
+  ({ keySeparator }: ProduceCommand) =>
+  (): void => {
+    const problem = "its lines end in CR alone; convert them with tr '\\r' '\\n'"
+    if (keySeparator === undefined) warn(`the input counts as one line, because ${problem}`)
+    else throw new UserError(`${problem}, or end the input with a newline if it is one record`)
+  }
+
+async function* recordsOfFiles(files: readonly string[], command: ProduceCommand, parse: Parse) {
   for (const path of files) {
     try {
-      if (whole) yield [{ value: readFileSync(path) }]
-      else yield* recordsIn(linesOf(createReadStream(path)), parse)
+      if (command.whole) yield [{ value: readFileSync(path) }]
+      else yield* recordsIn(linesOf(createReadStream(path), returnsOnly(command)), parse)
     } catch (why) {
       throw prefixed(path, why)
     }
   }
 }
 
-async function* recordsOfInput({ whole }: ProduceCommand, parse: Parse) {
+async function* recordsOfInput(command: ProduceCommand, parse: Parse) {
+  const { whole } = command
   if (process.stdin.isTTY) console.error(`one record${whole ? '' : ' a line'}; Ctrl-D ends`)
-  if (!whole) return yield* recordsIn(linesOf(process.stdin), parse)
+  if (!whole) return yield* recordsIn(linesOf(process.stdin, returnsOnly(command)), parse)
   const chunks: Buffer[] = []
   for await (const chunk of process.stdin) chunks.push(chunk)
   yield [{ value: Buffer.concat(chunks) }]
