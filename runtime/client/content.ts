@@ -1,4 +1,5 @@
 /** Keys, values and headers as tests write them, and as Kafka stores them. */
+import { types } from 'node:util'
 import { UserError } from '../config/user-error.ts'
 
 /** Text and bytes are stored as they are, everything else as JSON. */
@@ -12,14 +13,24 @@ export type ReceivedHeaders = Record<string, Buffer | null | (Buffer | null)[]>
 
 type Header = { key: string; value: Buffer | null }
 
+function jsonOf(content: Content): string | undefined {
+  try {
+    return JSON.stringify(content)
+  } catch (cause) {
+    const why = String(Object(cause).message).split('\n')[0]
+    throw new UserError(`a record cannot be written as JSON (${why}); give a text`, { cause })
+  }
+}
+
 /** @throws UserError if JSON has no form for it */
 export function bytesOf(content: Content | undefined): Buffer | null {
   if (content === undefined || content === null) return null
   if (typeof content === 'string') return Buffer.from(content)
-  if (content instanceof Uint8Array) {
+  // Test runners have realms of their own, where `instanceof` fails.
+  if (types.isUint8Array(content)) {
     return Buffer.from(content.buffer, content.byteOffset, content.byteLength)
   }
-  const text: string | undefined = JSON.stringify(content)
+  const text: string | undefined = jsonOf(content)
   if (text === undefined) throw new UserError(`a ${typeof content} cannot be written to Kafka`)
   return Buffer.from(text)
 }

@@ -7,7 +7,7 @@ import type { ClusterNode } from '../cluster-member.ts'
 import type { Cluster } from '../cluster-type.ts'
 import { UserError } from '../config/user-error.ts'
 import { checkFault } from './faults/check.ts'
-import { effectFields, type Fault, matchFields } from './faults/types.ts'
+import { effectFields, type Fault, matchFields, misplaced } from './faults/types.ts'
 import { type DiskFaults, diskOperations, slowFields } from './faulty-disk.ts'
 import { limitFields } from './limited.ts'
 import { delayFields, type NetworkFaults, peerGroups, peerList } from './network.ts'
@@ -30,7 +30,7 @@ import {
   text,
   whole,
 } from './shape.ts'
-import { topicFields } from './topics.ts'
+import { topicOptions } from './topics.ts'
 import { groupStates, leaderFields, type Until } from './until.ts'
 
 type Method = (...args: never[]) => unknown
@@ -46,9 +46,14 @@ const none = (): Entries => ({})
 const sync = (parameters = none) => ({ parameters, isAsync: false as const })
 const async = (parameters = none) => ({ parameters, isAsync: true as const })
 
-/** Hooks of test runners, timers and emitters pass a callback their own objects, and `map` an index. */
+/** `map` and `forEach` add the index and the list. */
+function withoutIndex(args: unknown[]): unknown[] {
+  const [value, index, all] = args
+  return typeof index === 'number' && Array.isArray(all) && all[index] === value ? [value] : args
+}
+
+/** A bound method may be a callback, too. Test runners, timers and emitters pass it their own objects. */
 function surplusOf(args: readonly unknown[], count: number): unknown {
-  if (count === 1 && typeof args[1] === 'number' && Array.isArray(args[2])) return undefined
   const surplus = args[count]
   if (typeof surplus === 'function' || surplus === null) return undefined
   if (typeof surplus !== 'object') return surplus
@@ -62,17 +67,26 @@ function checked<Of extends object>(target: Of, prefix: string, signatures: Sign
   for (const [key, { parameters, isAsync }] of Object.entries<Signature>(signatures)) {
     const method = Reflect.get(target, key) as (...args: unknown[]) => unknown
     let declared: { names: string[]; shape: Shape } | undefined
-    const call = (...args: unknown[]) => {
+    const call = (self: unknown, given: unknown[]): unknown => {
+      const args = withoutIndex(given)
       declared ??= { names: Object.keys(parameters()), shape: v.object(parameters()) }
       const { names, shape } = declared
       check(shape, Object.fromEntries(names.map((each, at) => [each, args[at]])), prefix + key)
-      const surplus = surplusOf(args, names.length)
-      if (surplus === undefined) return method(...args)
+      // TypeScript lets a method without parameters be any callback, as in `then(cluster.heal)`.
+      const isCallback = names.length === 0 && (args !== given || Object(self)[key] !== replacement)
+      const surplus = isCallback ? undefined : surplusOf(args, names.length)
+      if (surplus === undefined) return method(...args.slice(0, names.length))
       throw new UserError(
         `${prefix}${key}: ${shown(surplus)} is one argument too many; write ${key}(${names.join(', ')})`,
       )
     }
-    const replacement = isAsync ? async (...args: unknown[]) => call(...args) : call
+    const replacement: Method = isAsync
+      ? async function (this: unknown, ...args: unknown[]) {
+          return call(this, args)
+        }
+      : function (this: unknown, ...args: unknown[]) {
+          return call(this, args)
+        }
     Reflect.set(target, key, Object.assign(replacement, method))
   }
   return target
@@ -147,7 +161,7 @@ const ofCluster: Signatures<Omit<Cluster, 'close'>> = {
   node: sync(() => ({ id: whole() })),
   addBroker: async(),
   removeBroker: async(() => ({ id: whole() })),
-  createTopic: async(() => ({ name: topic(), options: v.optional(options(topicFields())) })),
+  createTopic: async(() => ({ name: topic(), options: v.optional(topicOptions()) })),
   deleteTopic: async(() => ({ name: topic() })),
   produce: async(() => ({
     topic: topic(),
@@ -163,7 +177,10 @@ const ofCluster: Signatures<Omit<Cluster, 'close'>> = {
   moveLeader: async(() => ({ topic: topic(), partition: whole(), node: whole() })),
   moveCoordinator: async(() => ({ group: group(), node: whole() })),
   setAcls: async(() => ({ rules: ruleList() })),
-  fault: sync(() => ({ match: options(matchFields()), effect: options(effectFields()) })),
+  fault: sync(() => ({
+    match: options(matchFields(), { hint: misplaced }),
+    effect: options(effectFields(), { hint: misplaced }),
+  })),
   clearFaults: sync(),
   requests: sync(() => ({ filter: v.optional(options(filterFields())) })),
   disk: sync(() => ({ node: whole() })),

@@ -6,11 +6,11 @@ import { amount, type OptionsOf, whole } from './shape.ts'
 
 export const limitFields = () => ({
   /** Each connection carries no more than this. */
-  bytesPerSecond: v.optional(amount(1)),
+  bytesPerSecond: v.optional(amount(1, Number.POSITIVE_INFINITY)),
   /** Answers arrive in pieces of at most this size. */
   pieceBytes: v.optional(whole(1)),
   /** Each connection ends after this many more bytes, perhaps in the middle of an answer. */
-  closeAfterBytes: v.optional(amount(1)),
+  closeAfterBytes: v.optional(amount(1, Number.POSITIVE_INFINITY)),
 })
 /** How clients get what a node sends them. */
 export type Limit = OptionsOf<typeof limitFields>

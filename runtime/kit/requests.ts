@@ -13,6 +13,7 @@ import {
   name,
   type OptionsOf,
   oneOf,
+  oneOrList,
   type Shape,
   satisfying,
   text,
@@ -43,8 +44,8 @@ export const clientPattern = (): Shape<string | RegExp> =>
   either('a text or a pattern', text(), satisfying<RegExp>('a pattern', types.isRegExp))
 
 export const filterFields = () => ({
-  /** @example 'Fetch' */
-  api: v.optional(apiName()),
+  /** One api, or several. @example 'Fetch' */
+  api: v.optional(oneOrList(apiName())),
   /** The request names this topic, perhaps among others. */
   topic: v.optional(name('topic')),
   /** The request is about this consumer group. */
@@ -177,7 +178,7 @@ export function recordRequests(now: () => number, nameOf: NameOf) {
         .slice(-limits.requests)
         .filter(
           (each) =>
-            (api === undefined || each.api === api) &&
+            (api === undefined || [api].flat().some((one) => one === each.api)) &&
             (node === undefined || each.node === node) &&
             (clientId === undefined || fitsClient(each.clientId, clientId)),
         )

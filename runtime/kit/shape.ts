@@ -76,11 +76,21 @@ export function name(what: string): Shape<string> {
   return v.pipe(v.string(message), v.minLength(1, message), v.maxLength(32_767, message))
 }
 
-const range = (min: number, max: number): string =>
-  max >= Number.MAX_SAFE_INTEGER ? `of ${min} or more` : `from ${min} to ${max}`
+function range(min: number, max: number): string {
+  if (max < Number.MAX_SAFE_INTEGER) return ` from ${min} to ${max}`
+  return min > Number.MIN_SAFE_INTEGER ? ` of ${min} or more` : ''
+}
+
+/** Environment variables are texts, and quotes in a message are easily overlooked. */
+const isNoNumber =
+  (expected: string) =>
+  (issue: Issue): string =>
+    typeof issue.input === 'string' && /^-?[\d.]+$/.test(issue.input)
+      ? `${isNot(expected)(issue)}, but a text`
+      : isNot(expected)(issue)
 
 export function whole(min = 0, max = INT32_MAX): Shape<number> {
-  const message = isNot(`a whole number ${range(min, max)}`)
+  const message = isNoNumber(`a whole number${range(min, max)}`)
   return v.pipe(
     v.number(message),
     v.integer(message),
@@ -90,7 +100,7 @@ export function whole(min = 0, max = INT32_MAX): Shape<number> {
 }
 
 export function amount(min: number, max = Number.MAX_VALUE): Shape<number> {
-  const message = isNot(`a number ${range(min, max)}`)
+  const message = isNoNumber(`a number${range(min, max)}`)
   return v.pipe(v.number(message), v.minValue(min, message), v.maxValue(max, message))
 }
 
@@ -111,7 +121,12 @@ export const date = (): Shape<Date> =>
 export const oneOf = <const Name extends string | number>(
   what: string,
   names: readonly Name[],
-): Shape<Name> => v.picklist(names, ({ input }) => noSuch(input, what, names.map(String)))
+): Shape<Name> =>
+  v.picklist(names, ({ input }) =>
+    names.some((each) => String(each) === input)
+      ? `${shown(input)} is a text; give the number ${input}`
+      : noSuch(input, what, names.map(String)),
+  )
 
 export const either = <const Shapes extends readonly Shape[]>(
   expected: string,
@@ -147,7 +162,7 @@ export const isObject = (value: unknown): value is Record<string, unknown> =>
   typeof value === 'object' &&
   value !== null &&
   !(Symbol.iterator in value) &&
-  !(value instanceof Promise || value instanceof Date || value instanceof RegExp)
+  !(types.isPromise(value) || types.isDate(value) || types.isRegExp(value))
 
 /** An object whose keys the user chooses. */
 export const named = <T>(
@@ -155,7 +170,16 @@ export const named = <T>(
   expected: string,
   key: Shape<string> = text(),
 ): Shape<Record<string, T>> =>
-  v.pipe(satisfying<Record<string, T>>(expected, isObject), v.record(key, of))
+  v.pipe(
+    ruled(satisfying<Record<string, T>>(expected, isObject), (given) => {
+      for (const each in given) {
+        if (given[each] !== undefined || v.is(of, undefined)) continue
+        return `${shownName(each)} is undefined; give it a value, or leave it out`
+      }
+      return undefined
+    }),
+    v.record(key, of),
+  )
 
 /** Adds a rule that concerns a valid value as a whole. @param mistake returns the message, if any */
 export const ruled = <T>(shape: Shape<T>, mistake: (value: T) => string | undefined): Shape<T> =>
@@ -190,6 +214,8 @@ export function options<Of extends Entries>(
   const strict = ruled(object, (given: Record<string, unknown>) => {
     for (const key in given) {
       if (Object.hasOwn(entries, key) || given[key] === undefined) continue
+      // Such as `text()` of a record that was read.
+      if (typeof given[key] === 'function' && !Object.hasOwn(given, key)) continue
       return hint?.(key) ?? noSuch(key, what, names)
     }
     return undefined

@@ -25,7 +25,7 @@ import {
   text,
   whole,
 } from './shape.ts'
-import { configuration, type TopicsToCreate, topicFields } from './topics.ts'
+import { belongsInConfig, configuration, type TopicsToCreate, topicOptions } from './topics.ts'
 
 export const nodesMax = 100
 
@@ -113,7 +113,7 @@ export const clusterFields = () => ({
    * @example { orders: { partitions: 6, records: [{ key: 'a', value: '1' }] }, audit: {} }
    */
   topics: v.optional(
-    named(options(topicFields()), 'an object such as { orders: {} }'),
+    named(topicOptions(), 'an object such as { orders: {} }'),
   ) as Optional<TopicsToCreate>,
   /**
    * Decides which brokers get the replicas of a topic, and so its leaders and the coordinators of groups.
@@ -174,10 +174,7 @@ function contradiction(given: ClusterOptions): string | undefined {
 export function checkOptions(given: unknown): void {
   const shape = options(clusterFields(), {
     expected: 'an object of options, such as { brokers: 3 }',
-    hint: (key) =>
-      /^[\w-]+(\.[\w-]+)+$/.test(key)
-        ? `${key}: there is no such option; write config: { '${key}': ... }`
-        : undefined,
+    hint: belongsInConfig,
   })
   check(ruled(shape, contradiction), given)
 }

@@ -18,6 +18,7 @@ import {
   type Optional,
   type OptionsOf,
   oneOrList,
+  options,
   ruled,
   type Shape,
   satisfying,
@@ -36,6 +37,12 @@ export function configuration(): Shape<Record<string, string | number | boolean>
     "an object such as { 'retention.ms': 1000 }",
   )
 }
+
+/** The message for one of Kafka's configurations that stands among the options. */
+export const belongsInConfig = (key: string): string | undefined =>
+  /^[\w-]+(\.[\w-]+)+$/.test(key)
+    ? `${key}: there is no such option; write config: { '${key}': ... }`
+    : undefined
 
 export const topicFields = () => ({
   /** Absent: `num.partitions`. */
@@ -60,6 +67,15 @@ export const topicFields = () => ({
   /** The records that the topic contains from the beginning. */
   records: v.optional(recordList()) as Optional<readonly RecordToSend[]>,
 })
+
+export const topicOptions = (): Shape<TopicOptions> =>
+  ruled(
+    options(topicFields(), { hint: belongsInConfig }),
+    ({ replicas, partitions = DEFAULT, replicationFactor = DEFAULT }) =>
+      replicas !== undefined && (partitions !== DEFAULT || replicationFactor !== DEFAULT)
+        ? 'replicas decides partitions and replicationFactor; leave those two out'
+        : undefined,
+  )
 export type TopicOptions = OptionsOf<typeof topicFields>
 
 export type TopicsToCreate = Readonly<Record<string, TopicOptions>>

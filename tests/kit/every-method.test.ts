@@ -4,8 +4,10 @@
  * right call in `calls`, and this test fails until it is there.
  */
 import assert from 'node:assert/strict'
+import { EventEmitter } from 'node:events'
 import { suite } from 'uvu'
 import { type Cluster, startCluster, UserError } from '../../runtime/index.ts'
+import { kafkaOf, sendOne } from './support.ts'
 
 const test = suite('every method of the kit')
 let cluster: Cluster
@@ -59,7 +61,7 @@ function methodsIn(part: object, prefix: string): [string, Method][] {
   return Object.entries(part).flatMap(([key, value]): [string, Method][] => {
     if (Object(value) !== value || Array.isArray(value)) return []
     const inner = methodsIn(value, `${prefix}${key}.`)
-    return typeof value === 'function' ? [[prefix + key, value], ...inner] : inner
+    return typeof value === 'function' ? [[prefix + key, value.bind(part)], ...inner] : inner
   })
 }
 
@@ -138,6 +140,49 @@ test('methods can be callbacks', async () => {
   // Test runners give their hooks a context.
   await (cluster.reset as Method)(new (class TestContext {})())
   assert.deepEqual(await cluster.records('orders'), [])
+})
+
+test('a method without parameters takes whatever a callback gets', async () => {
+  await cluster.until.leader('orders', 0).then(cluster.heal)
+  await Promise.resolve({ payload: 1 }).then(cluster.requests.clear)
+  const fault = cluster.fault({ api: 'EndTxn' }, { hold: true })
+  new EventEmitter().on('SIGINT', fault.remove).emit('SIGINT', 'SIGINT', 2)
+  await Promise.all([2].map(cluster.node(2).stop))
+  assert.equal(cluster.node(2).isRunning(), false)
+  await cluster.reset()
+})
+
+test('the index of `map` is not taken for options', async () => {
+  await Promise.all(['orders'].map(cluster.until.topic as Method))
+  assert.deepEqual(await Promise.all(['orders', 'orders'].map(cluster.records as Method)), [[], []])
+})
+
+test('a refusal says what to write instead', async () => {
+  const { fault, produce, createTopic } = cluster
+  const mistakes: [unknown, unknown[], string][] = [
+    [startCluster, [{ brokers: '1' }], 'from 1 to 100, but a text'],
+    [startCluster, [{ config: { 'num.partitions': undefined } }], 'give it a value, or leave it'],
+    [produce, ['orders', [], { acks: '1' }], '"1" is a text; give the number 1'],
+    [produce, ['orders', [{ value: { id: 1n } }]], 'cannot be written as JSON'],
+    [createTopic, ['audit', { 'retention.ms': 1 }], "write config: { 'retention.ms'"],
+    [createTopic, ['audit', { partitions: 1, replicas: [[1]] }], 'leave those two out'],
+    [fault, [{}, { silent: true, times: 2 }], 'times: it belongs in the match'],
+    [fault, [{ error: 'REQUEST_TIMED_OUT' }], 'error: it belongs in the effect'],
+    [fault, [{}, { error: 'NOT_LEADER_FOR_PARTITION' }], "write 'NOT_LEADER_OR_FOLLOWER'"],
+    [fault, [{}, { error: 7 }], "write 'REQUEST_TIMED_OUT'"],
+  ]
+  for (const [method, args, words] of mistakes) {
+    const message = await refusal(words, method as Method, args)
+    assert.ok(message.includes(words), message)
+  }
+})
+
+test('a limit of infinity is none', async () => {
+  const none = Number.POSITIVE_INFINITY
+  cluster.network.limit(['clients', 1, 2], { bytesPerSecond: none, closeAfterBytes: none })
+  assert.deepEqual(await sendOne(kafkaOf(cluster), 'orders', 'a book'), '0')
+  const apis = cluster.requests({ api: ['Produce', 'Metadata'] }).map(({ api }) => api)
+  assert.deepEqual(new Set(apis), new Set(['Produce', 'Metadata']))
 })
 
 test.run()

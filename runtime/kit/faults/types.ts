@@ -12,6 +12,7 @@ import {
   milliseconds,
   name,
   named,
+  noSuch,
   numeral,
   type OptionsOf,
   oneOf,
@@ -71,7 +72,23 @@ export const matchFields = () => ({
 export type FaultMatch = OptionsOf<typeof matchFields> &
   ({ topic: string } | { partition?: undefined })
 
-const errorName = (): Shape<ErrorName> => oneOf('error', Object.keys(errorCodes) as ErrorName[])
+/** KafkaJS and librdkafka print the names that Kafka once had. */
+const renamedErrors: Record<string, ErrorName> = {
+  NOT_LEADER_FOR_PARTITION: 'NOT_LEADER_OR_FOLLOWER',
+  GROUP_LOAD_IN_PROGRESS: 'COORDINATOR_LOAD_IN_PROGRESS',
+  GROUP_COORDINATOR_NOT_AVAILABLE: 'COORDINATOR_NOT_AVAILABLE',
+  NOT_COORDINATOR_FOR_GROUP: 'NOT_COORDINATOR',
+}
+
+function errorName(): Shape<ErrorName> {
+  const names = Object.keys(errorCodes) as ErrorName[]
+  return v.picklist(names, ({ input }) => {
+    const meant = names.find(
+      (each) => errorCodes[each] === input || renamedErrors[String(input)] === each,
+    )
+    return meant === undefined ? noSuch(input, 'error', names) : `${input}: write '${meant}'`
+  })
+}
 
 const answer = (): Shape<Fields | ((answer: Fields, request: ClientRequest) => Fields)> =>
   either('an object or a function', named(v.unknown(), 'an object'), callback<() => Fields>())
@@ -97,6 +114,12 @@ export const effectFields = () => ({
   /** Changes the answer: fields that replace its own, or a function. They have the names of Kafka's protocol. */
   answer: v.optional(answer()),
 })
+
+/** The message for a field of a fault that stands at the wrong place. */
+export function misplaced(key: string): string | undefined {
+  if (Object.hasOwn(matchFields(), key)) return `${key}: it belongs in the match`
+  return Object.hasOwn(effectFields(), key) ? `${key}: it belongs in the effect` : undefined
+}
 
 /** The effect on matching requests. Several effects of one fault are combined. */
 export type FaultEffect = OptionsOf<typeof effectFields>
