@@ -30,7 +30,7 @@ const isLostInJson = (value: unknown): boolean =>
       !('toJSON' in value)
     : typeof value !== 'string' && typeof value !== 'boolean' && !Number.isFinite(value)
 
-const content = (): Shape<Content> =>
+export const content = (): Shape<Content> =>
   satisfying(
     'a text, a Buffer or a value that JSON can hold',
     (value) => types.isUint8Array(value) || !isLostInJson(value),
@@ -61,17 +61,24 @@ export const recordFields = () => ({
   ),
   /** Absent: the partition of the key. */
   partition: v.optional(partition()),
+  /** Only in a record that was read: where it was. Its copy gets the next offset of its partition. */
+  offset: v.optional(tolerating(offset(), v.null())),
 })
 export type RecordToSend = OptionsOf<typeof recordFields>
 
-export const recordList = (fields: Entries = recordFields()): Shape<readonly RecordToSend[]> =>
-  list(
-    options(fields, {
-      what: 'field of records',
-      expected: "a record, such as { key: 'a', value: '1' }",
-    }),
-    "a list; give records, such as [{ key: 'a', value: '1' }]",
-  )
+export const record = (fields: Entries = recordFields()): Shape<RecordToSend> =>
+  options(fields, {
+    what: 'field of records',
+    expected: "a record, such as { key: 'a', value: '1' }",
+  })
+
+const chosenOffset = (given: RecordToSend): string | undefined =>
+  given.offset !== undefined && (given.partition === undefined || given.timestamp === undefined)
+    ? 'offset: the broker chooses it; leave it out'
+    : undefined
+
+export const recordList = (each = record()): Shape<readonly RecordToSend[]> =>
+  list(ruled(each, chosenOffset), "a list; give records, such as [{ key: 'a', value: '1' }]")
 
 export const produceFields = () => ({
   /** For all records that name no partition themselves. Absent: the partition of the key. */
@@ -101,11 +108,11 @@ const from = (): Shape<End | number | Date> =>
     either(
       "'earliest', 'beginning', 'latest', an offset or a time",
       oneOf('place', Object.keys(ends) as End[]),
-      whole(Number.MIN_SAFE_INTEGER, Number.MAX_SAFE_INTEGER),
+      numeral(whole(Number.MIN_SAFE_INTEGER, Number.MAX_SAFE_INTEGER)),
       date(),
     ),
     (place) =>
-      typeof place === 'number' && place >= TIMES_FROM
+      typeof place !== 'object' && Number(place) >= TIMES_FROM
         ? `${place} looks like a time, but numbers are offsets; give new Date(${place}), or a date in ISO 8601 by HTTP`
         : undefined,
   )
@@ -124,10 +131,15 @@ export const recordsFields = () => ({
 })
 export type RecordsOptions = OptionsOf<typeof recordsFields>
 
+function placeOf(from: End | number | Date) {
+  // With fake timers, a test's Date may be of another class than the one that the client asks for.
+  if (typeof from === 'object') return new Date(+from)
+  return typeof from === 'string' && from in ends ? ends[from] : Number(from)
+}
+
 /** The same options as the client takes them. */
 export const readingOf = ({ from = 'earliest', partition, isolation }: RecordsOptions) => ({
-  // With fake timers, a test's Date may be of another class than the one that the client asks for.
-  from: typeof from === 'string' ? ends[from] : typeof from === 'number' ? from : new Date(+from),
+  from: placeOf(from),
   partition,
   isolation,
 })

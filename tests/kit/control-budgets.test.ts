@@ -70,11 +70,17 @@ test('too many entries are refused', async () => {
   await assertRefused(create(`{"replicas":[${listOf(10_000, '1')}]}`), 400, /each broker once/)
   const names = Array.from({ length: 2_000 }, (_, at) => `"name${at}":1`)
   await assertRefused(create(`{"config":{${names}}}`), 400, /1000 configurations at most/)
-  await assertRefused(create(recordsOf(1, `{"headers":{${names}}}`)), 400, /1000 headers at most/)
+  await assertRefused(
+    create(recordsOf(51, `{"headers":{${names}}}`)),
+    400,
+    /100000 headers at most/,
+  )
   const repeated = `{"headers":{"${'x'.repeat(30_000)}":${listOf(100_000, '1')}}}`
   await assertRefused(create(recordsOf(1, repeated)), 413, /the headers exceed/)
   const rules = `{"rules":${listOf(2_000, '{}')}}`
   await assertRefused(call('POST', '/acls', rules), 400, /1000 rules at most/)
+  const wide = '{"allow":["Read","Write","Create","Delete"],"topic":"a","group":"a","cluster":true}'
+  await assertRefused(call('POST', '/acls', `{"rules":${listOf(1_000, wide)}}`), 400, /12000 ACLs/)
 })
 
 test('the largest bodies are served at the same time, and other requests meanwhile', async () => {

@@ -62,6 +62,8 @@ test('records are written and read, also those that are no text', async () => {
   assert.equal(found[0]?.['value'], '1')
   assert.deepEqual(found[0]?.['headers'], { source: 'test' })
   assert.equal(found[1]?.['valueBase64'], value)
+  await ok('POST', '/topics/copy/records', { records: found })
+  assert.deepEqual(await ok('GET', '/topics/copy/records'), { records: found })
 })
 
 test('a test asks for committed records, or for a part of them', async () => {
@@ -76,13 +78,15 @@ test('a test asks for committed records, or for a part of them', async () => {
   assert.deepEqual(await values('from=1'), ['committed'])
   assert.deepEqual(await values('from=2000-01-01T00:00:00Z'), ['aborted', 'committed'])
   assert.deepEqual(await values('from=2999-01-01T00:00:00Z'), [])
+  assert.deepEqual(await values('from=2000-01-01T00:00:00+01:00'), ['aborted', 'committed'])
+  assert.match((await call('GET', '/topics/orders/records?from=2h')).reason, /write earliest/)
 })
 
 test('bytes that would be stored as other bytes are refused', async () => {
   const { body } = await call('POST', '/topics/orders/records', {
     records: [{}, { valueBase64: '%' }],
   })
-  assert.match(String(body['message']), /records\[1\]: valueBase64: .*base64/)
+  assert.match(String(body['message']), /records\[1\]\.valueBase64: .*base64/)
   const latin1 = Buffer.from('{"records":[{"value":"é"}]}', 'latin1')
   const answer = await fetch(`${control.url}/topics/orders/records`, {
     method: 'POST',
@@ -205,6 +209,35 @@ test('OpenAPI describes every operation by a name of its own', async () => {
   )
   assert.equal(operations.length, routes.length)
   assert.equal(new Set(operations.map(({ operationId }) => operationId)).size, routes.length)
+})
+
+test('a number is not rounded on its way into a record', async () => {
+  const post = (value: string) =>
+    fetch(`${control.url}/topics/orders/records`, {
+      method: 'POST',
+      body: `{"records":[{"value":${value}}]}`,
+    })
+  const order = '{"id":9007199254740993}'
+  assert.match((await post(order)).statusText, /9007199254740993 would be rounded; .* as a text/)
+  const exact = '[9007199254740991,0.30000000000000004]'
+  for (const value of [JSON.stringify(order), exact]) assert.ok((await post(value)).ok)
+  const texts = (await cluster.records('orders')).map((record) => record.text())
+  assert.deepEqual(texts, [order, exact])
+})
+
+test('no pattern for clients stops the cluster', async () => {
+  const clientId = `${'billing-'.repeat(10)}!`
+  const slow = '/^(\\w+-?)+$/'
+  await ok('POST', '/faults', { match: { clientId: slow }, effect: { silent: true } })
+  await sendOne(kafkaOf(cluster, { clientId }), 'orders', 'a book')
+  const path = (pattern: string) => `/requests?api=Produce&clientId=${encodeURIComponent(pattern)}`
+  const count = async (pattern: string) =>
+    Object((await ok('GET', path(pattern)))['requests']).length
+  for (const pattern of [slow, '/^ill/', '/BILL/', '/^(?!bill)/'])
+    assert.equal(await count(pattern), 0)
+  for (const pattern of ['/ill/', '/x|!$/', '/BILL/i', '/^(?!admin).*!$/'])
+    assert.equal(await count(pattern), 1)
+  assert.match((await call('GET', path('/^(?!admin)(\\w+-?)+$/'))).reason, /may take too long/)
 })
 
 test.run()

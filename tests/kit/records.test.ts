@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { type AddressInfo, createServer } from 'node:net'
+import { runInNewContext } from 'node:vm'
 import { suite } from 'uvu'
 import { type Cluster, type RecordsOptions, startCluster } from '../../runtime/index.ts'
 import { withCluster, writeTransactions } from './support.ts'
@@ -71,6 +72,29 @@ test('behind a port mapping, the kit reaches its brokers and not what they adver
     mapping.close()
   }
   assert.equal(strays, 0)
+})
+
+test('records that were read can be written again', async () => {
+  const order = { key: 'a', value: 'a book', headers: { source: ['shop', 'app'] }, partition: 1 }
+  await cluster.createTopic('orders', {
+    partitions: 2,
+    records: [order, { key: 'a', partition: 1 }],
+  })
+  const orders = await cluster.records('orders')
+  await cluster.createTopic('copy', { partitions: 2 })
+  await cluster.produce('copy', orders)
+  assert.deepEqual(await cluster.records('copy'), orders)
+  await assert.rejects(cluster.produce('copy', [{ offset: 7 }]), /the broker chooses it/)
+})
+
+test('bytes from another realm are stored as bytes', async () => {
+  await cluster.produce('orders', [{ value: runInNewContext('Uint8Array.of(104, 105)') }])
+  assert.deepEqual(await values(), ['hi'])
+})
+
+test('an offset may be a text or a bigint, as clients give it', async () => {
+  await cluster.produce('orders', [{ value: 'a' }, { value: 'b' }])
+  for (const from of ['1', 1n]) assert.deepEqual(await values({ from: from as never }), ['b'])
 })
 
 test.run()

@@ -1,9 +1,11 @@
 /** One record as one line of JSON, for `produce --from-json`. It reads kcat's lines (`-J`), too. */
 import { isUtf8 } from 'node:buffer'
+import * as v from 'valibot'
 import { fromJson } from '../../client/json.ts'
-import { checkJsonRecord } from '../../client/json-record.ts'
 import type { RecordToSend } from '../../client/produce.ts'
 import { UserError } from '../../config/user-error.ts'
+import { jsonRecord } from '../../kit/json-record.ts'
+import { check, isObject, name } from '../../kit/shape.ts'
 import { inexactNumberIn, membersOf } from './json-members.ts'
 
 type Fields = Record<string, unknown>
@@ -15,8 +17,7 @@ export type Target = {
   isPartitionDecided: boolean
 }
 
-const isObject = (value: unknown): value is Fields =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)
+const lineShape = jsonRecord({ topic: v.optional(name('topic')) })
 
 function fieldsOf(text: string): Fields {
   let parsed: unknown
@@ -104,7 +105,7 @@ export function recordOf(line: Buffer, target: Target): RecordToSend | undefined
   const fields = fieldsOf(text)
   if (!hasOnlyTexts(fields)) keepDigits(fields, text)
   const own = 'payload' in fields ? fromKcat(fields) : fields
-  checkJsonRecord(own)
+  check(lineShape, own)
   const record = fromJson(own)
   if (record.value === undefined) {
     throw new UserError('value is missing; for a tombstone, write "value":null')

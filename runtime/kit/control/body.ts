@@ -9,14 +9,44 @@ export type RawBody = BodyBudget & { chunks: Buffer[] }
 const [QUOTE, BACKSLASH, COMMA, OPEN_LIST, CLOSE_LIST, OPEN_OBJECT, CLOSE_OBJECT] =
   Buffer.from('"\\,[]{}')
 
+const [ZERO = 0, NINE = 0, POINT] = Buffer.from('09.')
+/** A `number` holds each whole number of this many digits. */
+const EXACT_DIGITS = 15
+
+/** `JSON.parse` would round a 64-bit id, and the record would be stored with another one. */
+function checkExact(digits: string): void {
+  if (digits.length <= EXACT_DIGITS || String(Number(digits)) === digits) return
+  throw new HttpError(
+    400,
+    `the number ${digits} would be rounded; send it, or the value that contains it, as a text`,
+  )
+}
+
+/** Gets each byte outside texts. Fractions may be rounded. @throws HttpError */
+function numberChecker(): (byte: number) => void {
+  let digits = ''
+  let isFraction = false
+  return (byte) => {
+    if (byte >= ZERO && byte <= NINE) {
+      if (!isFraction && digits.length < 100) digits += byte - ZERO
+      return
+    }
+    isFraction = byte === POINT
+    if (!isFraction) checkExact(digits)
+    digits = ''
+  }
+}
+
 /** Each value of JSON follows a comma or an opening bracket, so the bytes tell their number. */
 function valueCounter() {
   let isInText = false
   let isEscaped = false
   let depth = 0
+  const checkNumbers = numberChecker()
   return (chunk: Buffer): number => {
     let values = 0
     for (const byte of chunk) {
+      if (!isInText) checkNumbers(byte)
       if (isEscaped) isEscaped = false
       else if (byte === QUOTE) isInText = !isInText
       else if (isInText) isEscaped = byte === BACKSLASH
@@ -65,7 +95,8 @@ export async function readBody(
 export function parseBody({ chunks, bytes }: RawBody): Record<string, unknown> {
   if (bytes === 0) return {}
   const whole = Buffer.concat(chunks.splice(0))
-  if (!isUtf8(whole)) throw new HttpError(400, 'the body is not UTF-8; send bytes as base64')
+  if (!isUtf8(whole))
+    throw new HttpError(400, 'the body is not UTF-8; convert it, and send binary data as base64')
   let parsed: unknown
   try {
     parsed = JSON.parse(whole.toString().replace(/^\uFEFF/, ''))

@@ -19,8 +19,10 @@ export const limits = {
   partitions: 1_000,
   rules: 1_000,
   configurations: 1_000,
-  /** Of one record. */
-  headers: 1_000,
+  /** Of all rules: one for each operation on each resource. */
+  acls: 10_000,
+  /** Names, in all records together. */
+  headers: 100_000,
   answerBytes: 64 * MiB,
   /** Bodies and answers of all requests together. They lie outside the heap. */
   heldBytes: 256 * MiB,

@@ -6,16 +6,20 @@ import { filterFields } from '../requests.ts'
 import { check, tolerating, whole } from '../shape.ts'
 import { topicFields } from '../topics.ts'
 import { limits, recordsBody } from './budget.ts'
+import { clientOf } from './client-pattern.ts'
 import { type Listing, slicesOf } from './listing.ts'
 import { askForLess, fromJsonRecords, jsonRecords, jsonRecordsOf } from './records.ts'
-import { about, aboutAll, atMost, clientIdField, clientOf, type Route, route } from './route.ts'
+import { about, aboutAll, atMost, clientIdField, type Route, route } from './route.ts'
 
 const node = about(whole(), 'The id of the node', 2)
 
 const { records: _, replicas, config, ...ofTopic } = topicFields()
 const { from, ...ofReading } = recordsFields()
 
-const ISO_DATE = /^\d{4}-/
+/** In a URL, the `+` of a zone arrives as a blank. */
+const ISO_TIME = /^\d{4}-\d\d-\d\d([T ]\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[ +-]\d\d:?\d\d))?$/
+const noPlace =
+  'write earliest, latest, an offset, or a time with its zone, such as 2026-12-31T12:00:00Z'
 
 export const dataRoutes: Route[] = [
   route({
@@ -85,7 +89,10 @@ export const dataRoutes: Route[] = [
       }),
       from: about(
         v.optional(
-          tolerating<string | number | Date>(from.wrapped, v.pipe(v.string(), v.isoTimestamp())),
+          tolerating<string | number | Date>(
+            from.wrapped,
+            v.pipe(v.string(), v.regex(ISO_TIME, noPlace)),
+          ),
         ),
         'Where to begin in each partition: earliest, latest, an offset, so many records before the end (negative), or a time such as 2026-12-31T12:00:00Z',
       ),
@@ -93,8 +100,8 @@ export const dataRoutes: Route[] = [
     },
     returns: { records: [{ partition: 0, offset: 0, key: 'a', value: '1', headers: {} }] },
     run({ cluster }, { topic, from: given, ...options }): Listing {
-      const isTime = typeof given === 'string' && ISO_DATE.test(given)
-      const place = isTime ? new Date(given) : given
+      const isTime = typeof given === 'string' && ISO_TIME.test(given)
+      const place = isTime ? new Date(given.replace(/ (?=[\d:]+$)/, '+')) : given
       check(from, place, 'from')
       const pieces = jsonRecordsOf(clientOfCluster(cluster), topic, { ...options, from: place })
       return { field: 'records', pieces, advice: askForLess }
@@ -129,7 +136,7 @@ export const dataRoutes: Route[] = [
     query: aboutAll(
       { ...filterFields(), clientId: clientIdField },
       {
-        api: ['Only this api', 'Fetch'],
+        api: ['Only this api; it may be given several times', 'Fetch'],
         topic: 'Only requests that name this topic',
         group: 'Only requests about this group',
         clientId: 'Only requests of this client; a pattern between slashes fits several',

@@ -1,15 +1,15 @@
 /** Faults of requests over HTTP. */
 import * as v from 'valibot'
 import { UserError } from '../../config/user-error.ts'
-import { effectFields, type FaultMatch, matchFields } from '../faults/types.ts'
+import { effectFields, type FaultMatch, matchFields, misplaced } from '../faults/types.ts'
 import { options, whole } from '../shape.ts'
 import { HttpError, limits } from './budget.ts'
+import { clientOf } from './client-pattern.ts'
 import {
   about,
   aboutAll,
   type Context,
   clientIdField,
-  clientOf,
   patience,
   type Route,
   route,
@@ -36,6 +36,7 @@ function makeRoom({ faults }: Context, bytes: number): void {
 }
 
 // JSON has no functions.
+const hint = (key: string) => (key === 'when' ? undefined : misplaced(key))
 const { when: _, ...jsonMatch } = { ...matchFields(), clientId: clientIdField }
 
 /** The requests that a fault is for. */
@@ -72,11 +73,11 @@ export const faultRoutes: Route[] = [
     summary: 'Injects a fault into requests of clients',
     body: {
       match: about(
-        v.optional(options(match, { what: 'field' })),
+        v.optional(options(match, { what: 'field', hint })),
         'The requests that it is for: those that fit everything. Absent: the next one',
         { api: 'Produce', topic: 'orders', times: 2 },
       ),
-      effect: about(options(effect, { what: 'field' }), 'What happens to them', {
+      effect: about(options(effect, { what: 'field', hint }), 'What happens to them', {
         error: 'NOT_LEADER_OR_FOLLOWER',
       }),
     },

@@ -2,38 +2,33 @@
 import * as v from 'valibot'
 import type { Client } from '../../client/client.ts'
 import { asJson, fromJson, type JsonRecord } from '../../client/json.ts'
-import { checkJsonRecord } from '../../client/json-record.ts'
 import { read } from '../../client/reading.ts'
 import { type ReceivedRecord, rangeOf, received } from '../../client/records.ts'
-import { UserError } from '../../config/user-error.ts'
-import {
-  type RecordsOptions,
-  type RecordToSend,
-  readingOf,
-  recordFields,
-  recordList,
-} from '../record-options.ts'
-import { named, oneOrList, type Shape, text, tolerating } from '../shape.ts'
+import { jsonRecord } from '../json-record.ts'
+import { type RecordsOptions, type RecordToSend, readingOf, recordList } from '../record-options.ts'
+import { isObject } from '../shape.ts'
 import { HttpError, limits, recordsBody } from './budget.ts'
 import { answerTooLarge, slicesOf } from './listing.ts'
 import { about, atMost } from './route.ts'
 
-const base64 = tolerating(text(), v.null())
-
-const fields = recordFields()
-const headers = (shape: Shape) => v.optional(atMost(limits.headers, 'headers', shape))
+/** It counts in a body that is not checked yet, because checking is the expensive part. */
+function hasFewHeaders(records: unknown): boolean {
+  const namesIn = (headers: unknown) => (isObject(headers) ? Object.keys(headers).length : 0)
+  let names = 0
+  for (const record of Array.isArray(records) ? records : []) {
+    names += namesIn(record?.headers) + namesIn(record?.headersBase64)
+    if (names > limits.headers) return false
+  }
+  return true
+}
 
 export const jsonRecords = about(
-  atMost(
-    limits.records,
-    'records',
-    recordList({
-      ...fields,
-      headers: headers(fields.headers.wrapped),
-      keyBase64: v.optional(base64),
-      valueBase64: v.optional(base64),
-      headersBase64: headers(named(oneOrList(base64), 'an object')),
-    }),
+  v.pipe(
+    v.custom<readonly RecordToSend[]>(
+      hasFewHeaders,
+      `give ${limits.headers} headers at most, in all records together`,
+    ),
+    atMost(limits.records, 'records', recordList(jsonRecord())),
   ),
   'What to write: key, value, headers, timestamp and partition, all of them optional',
   [{ key: 'a', value: '1' }],
@@ -46,18 +41,12 @@ const headerNamesOf = ({ headers: all = {} }: RecordToSend): number =>
     0,
   )
 
-/** @throws UserError that names the record */
+/** @throws HttpError */
 export async function fromJsonRecords(given: readonly object[]): Promise<RecordToSend[]> {
   const records: RecordToSend[] = []
   let nameBytes = 0
   for await (const slice of slicesOf(given)) {
     for (const record of slice) {
-      try {
-        checkJsonRecord(record)
-      } catch (why) {
-        if (!(why instanceof UserError)) throw why
-        throw new UserError(`records[${records.length}]: ${why.message}`)
-      }
       const converted = fromJson(record)
       records.push(converted)
       nameBytes += headerNamesOf(converted)

@@ -1,7 +1,6 @@
 /** One operation of the HTTP interface: what OpenAPI says of it, and what it does. */
 import * as v from 'valibot'
 import type { Cluster } from '../../cluster-type.ts'
-import { UserError } from '../../config/user-error.ts'
 import type { Fault } from '../faults/types.ts'
 import { patienceFields } from '../patience.ts'
 import { offset } from '../record-options.ts'
@@ -114,17 +113,6 @@ export const waitText = { timeoutMs: 'How long to wait; 10000 if absent' }
 export const patience = aboutAll(patienceFields(), waitText)
 
 export const clientIdField = v.optional(text())
-
-/** JSON has no patterns, so a text between slashes stands for one. */
-export function clientOf(given: string | undefined): string | RegExp | undefined {
-  const [, pattern] = /^\/(.+)\/$/.exec(given ?? '') ?? []
-  if (pattern === undefined) return given
-  try {
-    return new RegExp(pattern)
-  } catch (why) {
-    throw new UserError(`clientId: ${why instanceof Error ? why.message : why}`)
-  }
-}
 
 /** Counts the entries of a list or an object before they are checked. */
 export function atMost<T>(most: number, what: string, list: Shape<T>): Shape<T> {

@@ -1,4 +1,5 @@
-import { ruleList } from '../security/acl-rules.ts'
+import { UserError } from '../../config/user-error.ts'
+import { aclCount, ruleList } from '../security/acl-rules.ts'
 import { limits } from './budget.ts'
 import { dataRoutes } from './data-routes.ts'
 import { faultRoutes } from './fault-routes.ts'
@@ -34,7 +35,13 @@ export const routes: readonly Route[] = [
         [{ allow: 'All', topic: '*' }],
       ),
     },
-    run: ({ cluster }, { rules }) => cluster.setAcls(rules),
+    run({ cluster }, { rules }) {
+      const count = aclCount(rules)
+      if (count <= limits.acls) return cluster.setAcls(rules)
+      throw new UserError(
+        `rules: they make ${count} ACLs, but ${limits.acls} are the most; use "All" and prefixes such as "orders-*"`,
+      )
+    },
   }),
   route({
     method: 'POST',

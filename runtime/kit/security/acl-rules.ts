@@ -64,6 +64,9 @@ export function aclsOf(rules: readonly AclRule[]): Acl[] {
   })
 }
 
+export const aclCount = (rules: readonly AclRule[]): number =>
+  rules.reduce((sum, rule) => sum + patternsOf(rule).length * permissionsOf(rule).length, 0)
+
 const patternsOf = ({ topic, group, transactionalId, cluster }: AclRule) => [
   ...patternOf(resources.Topic.code, topic),
   ...patternOf(resources.Group.code, group),

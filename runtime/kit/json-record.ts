@@ -1,0 +1,64 @@
+/**
+ * The shape of a record in JSON, for the control port and for `produce --from-json`: what `asJson`
+ * writes, and what people write by hand.
+ */
+import * as v from 'valibot'
+import { content, type RecordToSend, record, recordFields } from './record-options.ts'
+import { type Entries, isObject, ruled, type Shape, satisfying, text, tolerating } from './shape.ts'
+
+type Rule = (value: unknown) => string | undefined
+
+/** UTF-8 has no form for half of a surrogate pair, so it would be stored as U+FFFD. */
+const halfCharacter: Rule = (given) =>
+  typeof given === 'string' && /\p{Cs}/u.test(given)
+    ? 'a \\u escape names half of a character; write bytes as base64'
+    : undefined
+
+/** Node would skip other characters, and stop at the first `=`. */
+const noBase64: Rule = (given) =>
+  given === null ||
+  (typeof given === 'string' &&
+    /^[\w+/-]*={0,2}$/.test(given.replace(/\r?\n/g, '')) &&
+    given.replace(/[\r\n=]/g, '').length % 4 !== 1)
+    ? undefined
+    : 'this is no base64'
+
+/** `named` would skip headers with names such as `constructor`. */
+function headers(ofValue: Rule) {
+  const object = satisfying<object>('an object such as {"source":"test"}', isObject)
+  const checked = ruled(object, (all) => {
+    for (const [name, header] of Object.entries(all)) {
+      const mistake = Array.isArray(header) ? header.map(ofValue).find(Boolean) : ofValue(header)
+      if (mistake ?? halfCharacter(name)) return mistake ?? halfCharacter(name)
+    }
+    return undefined
+  })
+  return v.optional(tolerating(v.pipe(checked, v.metadata({ type: 'object' })), v.null()))
+}
+
+function givenTwice(given: Record<string, unknown>): string | undefined {
+  const both = (name: string) => given[name] !== undefined && given[`${name}Base64`] !== undefined
+  const field = ['key', 'value'].find(both)
+  if (field !== undefined) return `give ${field} or ${field}Base64, not both`
+  const header = Object.keys(given['headersBase64'] ?? {}).find((name) =>
+    Object.hasOwn(given['headers'] ?? {}, name),
+  )
+  return header === undefined ? undefined : `give ${header} in headers or headersBase64, not both`
+}
+
+/** @param more further fields */
+export function jsonRecord(more: Entries = {}): Shape<RecordToSend> {
+  const whole = v.optional(ruled(content(), halfCharacter))
+  const base64 = v.optional(ruled(tolerating(text(), v.null()), noBase64))
+  const fields = {
+    ...recordFields(),
+    key: whole,
+    value: whole,
+    headers: headers(halfCharacter),
+    keyBase64: base64,
+    valueBase64: base64,
+    headersBase64: headers(noBase64),
+    ...more,
+  }
+  return ruled(record(fields), givenTwice)
+}
