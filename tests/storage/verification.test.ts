@@ -32,8 +32,10 @@ function writerAt(log: Log, raisesEpoch = false) {
         throw error
       }
     },
-    abort: (epoch = 4) =>
-      log.appendAsLeader(marker(epoch), { leaderEpoch: 0, nowMs, origin: 'coordinator' }),
+    abort(epoch = 4, transactionVersion = raisesEpoch ? 2 : 0) {
+      const how = { leaderEpoch: 0, nowMs, origin: 'coordinator', transactionVersion } as const
+      log.appendAsLeader(marker(epoch), how)
+    },
     fetchAbort() {
       const fetched = marker(4)
       setBaseOffset(fetched, 0, log.endOffset())
@@ -92,6 +94,13 @@ for (const [epoch, expected] of [
     assert.is(append(0, guard), expected)
   })
 }
+
+withLog('an old EndTxn ends the verification of a new Produce in the same epoch', (log) => {
+  const { verify, append, abort } = writerAt(log, true)
+  const guard = verify(0)
+  abort(4, 0)
+  assert.is(append(0, guard), 'INVALID_TXN_STATE')
+})
 
 withLog('an unknown producer begins with the lowest sequence that was seen', (log) => {
   const { verify, append } = writerAt(log)

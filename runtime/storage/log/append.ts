@@ -5,6 +5,7 @@
  */
 import { invariant } from '../../../actors/invariant.ts'
 import type { Appended, LeaderAppend } from '../../../actors/ports/log.ts'
+import { raisesEpoch } from '../../../machines/transaction-rules.ts'
 import {
   baseOffset,
   batchSize,
@@ -20,7 +21,7 @@ import {
   timestampType,
 } from '../../../transport/records/batch.ts'
 import { checkMarker, checkProducer, findDuplicate } from '../producers/state.ts'
-import { checkGuard, checkLowestSequence } from '../producers/verification.ts'
+import { checkGuard, checkLowestSequence, endVerifications } from '../producers/verification.ts'
 import { appendToSegment } from '../segment/segment.ts'
 import { recompress } from '../validation/recompress.ts'
 import {
@@ -70,8 +71,11 @@ function checkProducers(log: LogState, records: Buffer, how: LeaderAppend): Appe
         }
       }
     }
-    if (isControl(records, at)) checkMarker(log.producers, records, at, how.transactionVersion ?? 0)
-    else {
+    if (isControl(records, at)) {
+      const version = how.transactionVersion ?? 0
+      checkMarker(log.producers, records, at, version)
+      if (!raisesEpoch(version)) endVerifications(log, records, at, false)
+    } else {
       if (how.guard !== undefined) checkGuard(log, records, at, how.guard)
       checkProducer(log.producers, records, at, how)
       if (log.verifications && how.origin === 'client') checkLowestSequence(log, records, at)

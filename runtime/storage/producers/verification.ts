@@ -90,11 +90,18 @@ export function checkLowestSequence(log: Verified, b: Buffer, at: number) {
 /**
  * A transactional batch or a marker is stored, also by a follower. From transaction.version 2 on, a marker has the
  * epoch in which the next transaction begins, and the first batch of that one may be waiting already.
+ *
+ * @param mayBeginEpoch false for a marker of an older version, which only the leader can tell
  */
-export function endVerifications(log: Verified, b: Buffer, at: number) {
+export function endVerifications(
+  log: Verified,
+  b: Buffer,
+  at: number,
+  mayBeginEpoch = isControl(b, at),
+) {
   const stored = producerEpoch(b, at)
   const isNext = ({ epoch, raisesEpoch }: Verification) =>
-    epoch > stored || (epoch === stored && raisesEpoch && isControl(b, at))
+    epoch > stored || (epoch === stored && raisesEpoch && mayBeginEpoch)
   keep(log, producerId(b, at), isNext)
 }
 
