@@ -91,11 +91,11 @@ export function createGroupCoordinator(ports: CoordinatorPorts): GroupCoordinato
     fetchOffsets: (groupId, wanted) => fetchOffsets(shardFor(groupId), groupId, wanted),
     commitInTransaction: (request) => commitInTransaction(env, shardFor(request.groupId), request),
     async endTransaction(partition, of) {
-      // A partition that is being loaded may have read the log before the marker came.
-      while (topic.at(partition)?.phase === 'loading') {
+      // A load that is under way may have read the log before the marker came. A later one reads the marker.
+      const shard = topic.at(partition)
+      while (shard?.phase === 'loading') {
         await new Promise<void>((resolve) => void clock.setTimeout(resolve, LOADING_RETRY_MS))
       }
-      const shard = topic.at(partition)
       if (shard?.phase === 'active') endTransaction(shard, of)
     },
     deleteOffsets: (groupId, keys) => deleteOffsets(env, named(groupId), groupId, keys),

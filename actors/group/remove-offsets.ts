@@ -170,9 +170,11 @@ export function* removeExpired(env: Environment, shard: Shard): Slices {
     const all = [...shard.offsets.allAppended(group.groupId)]
     slice += 1 / GROUPS_PER_SLICE + all.length / OFFSETS_PER_SLICE
     const expired = all.filter(([key, value]) => {
+      // A tombstone would also remove the pending offset, which may belong to a new topic of this name.
+      if (shard.pending.has(group.groupId, key)) return false
       if (isDeleted(env, value.topicId)) return true
       const ms = age(key, value)
-      if (ms === undefined || shard.pending.has(group.groupId, key)) return false
+      if (ms === undefined) return false
       return value.expireTimestampMs === null ? ms >= retentionMs : now >= value.expireTimestampMs
     })
     const isVoid = expired.length === all.length && isDone(env, shard, group)

@@ -247,4 +247,33 @@ test('an offset is refused if its topic was deleted during the verification', as
   assert.is(on.logs[0]!.end, 0)
 })
 
+test('the cleanup of a deleted topic spares a pending offset of its successor', async () => {
+  const { broker, world: on } = await coordinated({ 'offsets.retention.check.interval.ms': 1_000 })
+  await commit(broker, [{ partition: 0, offset: 5 }])
+  const orders = on.topics.get('orders')!
+  orders.id = Buffer.from('orders once more').toString('base64url')
+  assert.equal(await pend(on, broker, 9), ['NONE'])
+  await on.clock.advance(1_100)
+  await end(on, broker, true)
+  assert.equal(await fetched(broker), [9, -1])
+})
+
+test('a marker that waited for a load does not decide about what a later load has read', async () => {
+  const { broker, world: on } = await coordinated()
+  const log = on.logs[0]!
+  const repeated = mark(on, true)
+  await pend(on, broker, 9)
+  const moveTo = (leader: number) => {
+    log.moveTo(leader)
+    return broker.hear()
+  }
+  await moveTo(2)
+  const loading = moveTo(1)
+  const ending = broker.groups.endTransaction(0, repeated)
+  await Promise.all([loading, moveTo(2), moveTo(1)])
+  await on.clock.advance(100)
+  await ending
+  assert.equal(await fetched(broker), ['UNSTABLE_OFFSET_COMMIT', -1])
+})
+
 test.run()
