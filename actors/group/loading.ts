@@ -21,6 +21,7 @@ export const groupShards = (environment: () => Environment): Kind<Shard> => ({
     Object.assign(shard, {
       groups: new Map(),
       uncommitted: new Map(),
+      deletedShareGroups: new Map(),
       offsets: offsets(),
       pending: pendingOffsets(),
     }),

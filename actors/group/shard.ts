@@ -8,6 +8,8 @@ export type Shard = CoordinatedPartition & {
   readonly groups: Map<string, Group>
   /** For each group, the number of its changes that wait for their commit (`change.ts`). */
   readonly uncommitted: Map<string, number>
+  /** The last epochs of the share groups that were deleted most recently, oldest first. */
+  readonly deletedShareGroups: Map<string, number>
   readonly offsets: Offsets
   readonly pending: PendingOffsets
 }

@@ -74,6 +74,16 @@ test('a join that cannot be stored leaves no group and no state', async () => {
   assert.equal([errorName((await s.describe()).errorCode), s.calls], ['GROUP_ID_NOT_FOUND', []])
 })
 
+test('a refused join leaves no actor in an empty group', async () => {
+  const s = await withOneMember()
+  await s.leave('a')
+  s.log.refusal = 'NOT_ENOUGH_REPLICAS'
+  assert.is((await s.join('b')).error, 'COORDINATOR_NOT_AVAILABLE')
+  assert.is(s.runningActors(), 0)
+  s.log.refusal = null
+  assert.equal([(await s.join('b')).error, s.runningActors()], ['NONE', 1])
+})
+
 test('the next coordinator has the same group, and removes silent members', async () => {
   const s = await withOneMember()
   await s.join('b')
@@ -187,6 +197,17 @@ test('a group is deleted only after its state, also by the next coordinator', as
   assert.equal(s.calls, ['delete 0', 'delete 1', 'delete 0', 'delete 1'])
   await s.failOver()
   assert.is(errorName((await s.describe()).errorCode), 'GROUP_ID_NOT_FOUND')
+})
+
+test('the state of a new group has a higher epoch than that of a deleted one, also after a failover', async () => {
+  for (const isMoved of [false, true]) {
+    const s = await withOneMember()
+    await s.leave('a')
+    await Promise.all([s.deleteGroup(), s.finish()])
+    if (isMoved) await s.failOver()
+    await s.join('b')
+    assert.is(s.calls.at(-1), 'initialize 1 at -1 in epoch 6')
+  }
 })
 
 test('each api asks for its rights on the group and on the topic', async () => {

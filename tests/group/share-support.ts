@@ -34,6 +34,10 @@ export async function shareGroupStage(settings: Settings = {}) {
     },
     delete: ({ partition }) => call(`delete ${partition}`),
   }
+  const actors: { getSnapshot(): { status: string } }[] = []
+  on.inspect = ({ type, actorRef }) => {
+    if (type === '@xstate.actor') actors.push(actorRef)
+  }
   let it = broker(on, 1, settings)
   await it.hear()
   const epochs = new Map<string, number>()
@@ -54,6 +58,7 @@ export async function shareGroupStage(settings: Settings = {}) {
   return {
     ...{ on, log, calls, wanted, beat },
     coordinator: () => it,
+    runningActors: () => actors.filter((actor) => actor.getSnapshot().status === 'active').length,
     join: (memberId: string, subscribedTopicNames = ['audit']) =>
       beat(memberId, { memberEpoch: 0, subscribedTopicNames }),
     leave: (memberId: string) => beat(memberId, { memberEpoch: -1 }),

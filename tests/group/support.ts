@@ -5,6 +5,7 @@
  */
 
 import * as assert from 'uvu/assert'
+import type { InspectionEvent } from 'xstate'
 import type { Asker, Handler } from '../../actors/apis/handler.ts'
 import type { BrokerHost } from '../../actors/broker/types.ts'
 import { layeredConfig } from '../../actors/config/layered-config.ts'
@@ -109,6 +110,7 @@ export function offsetsLog() {
 export type OffsetsLog = ReturnType<typeof offsetsLog>
 
 export type World = {
+  inspect?: (event: InspectionEvent) => void
   clock: FakeClock
   logs: OffsetsLog[]
   topics: Map<string, { id: string; partitions: number }>
@@ -294,6 +296,7 @@ export function broker(on: World, nodeId = 1, settings: Settings = {}, log = sil
     log,
     replicas,
     persister: on.persister,
+    ...(on.inspect && { inspect: on.inspect }),
     image: () => image,
   }
   const groups = createGroupCoordinator({ nodeId, ...ports, halt: (why) => failures.push(why) })

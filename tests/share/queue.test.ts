@@ -2,9 +2,12 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { ACCEPT, GAP, REJECT, RELEASE, RENEW } from '../../actors/share/acknowledge.ts'
+import { FindCoordinator } from '../../transport/schemas/10-find-coordinator.ts'
 import { CreateAcls } from '../../transport/schemas/30-create-acls.ts'
+import { DeleteGroups } from '../../transport/schemas/42-delete-groups.ts'
 import { UpdateFeatures } from '../../transport/schemas/57-update-features.ts'
 import { DeleteShareGroupState } from '../../transport/schemas/86-delete-share-group-state.ts'
+import { AlterShareGroupOffsets } from '../../transport/schemas/91-alter-share-group-offsets.ts'
 import { kafkaOf } from '../kit/support.ts'
 import { untilDone } from '../real/differential/scenario.ts'
 import { exactly, range } from './member.ts'
@@ -237,6 +240,26 @@ test('after its offsets were deleted, a group starts anew, even in the same stat
     await admin.request(DeleteShareGroupState, { groupId: 'jobs', topics })
     await initialize(1, -1)
     assert.is(await member('b').take(), '0-4#1')
+  }))
+
+test('a lock of a deleted group does not change the offsets of a new group of its name', () =>
+  withQueue({}, async ({ add, member, admin, cluster }) => {
+    const alter = (startOffset: number) =>
+      untilDone(async () => {
+        const topics = [{ topicName: 'jobs', partitions: [{ partitionIndex: 0, startOffset }] }]
+        const answer = await admin.request(AlterShareGroupOffsets, { groupId: 'jobs', topics })
+        assert.is(answer.errorCode, 0)
+      })
+    await add(5)
+    await admin.request(FindCoordinator, { keyType: 0, coordinatorKeys: ['jobs'] })
+    await alter(0)
+    await alter(3)
+    assert.is(await member('hanging').take(), '3-4#1')
+    const { results } = await admin.request(DeleteGroups, { groupsNames: ['jobs'] })
+    assert.is(results[0]!.errorCode, 0)
+    await alter(1)
+    await cluster.clock.advance(31_000)
+    assert.is(await member('new').take(), '1-4#1')
   }))
 
 test('a waiting fetch ends when its topic is deleted', () =>

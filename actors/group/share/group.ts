@@ -66,11 +66,27 @@ export type ShareGroup = {
 /** A group at its coordinator. */
 export type Place = { env: Environment; shard: Shard; group: ShareGroup }
 
-/** As in Kafka, epochs begin at 1, so the first member gets 2. */
-export const newGroup = ({ clock }: Environment, groupId: string): ShareGroup => ({
+/** How many deleted groups a shard remembers. */
+const DELETED_MAX = 100
+
+export function noteDeleted({ deletedShareGroups: epochs }: Shard, { groupId, epoch }: ShareGroup) {
+  epochs.delete(groupId)
+  epochs.set(groupId, epoch)
+  const [oldest] = epochs.keys()
+  if (oldest !== undefined && epochs.size > DELETED_MAX) epochs.delete(oldest)
+}
+
+/**
+ * As in Kafka, epochs begin at 1, so the first member gets 2. But partition leaders may still hold locks of a
+ * deleted group of this name. Only a higher epoch keeps their writes out of the new state.
+ */
+export const firstEpoch = ({ deletedShareGroups }: Shard, groupId: string): number =>
+  (deletedShareGroups.get(groupId) ?? 0) + 1
+
+export const newGroup = ({ clock }: Environment, groupId: string, epoch = 1): ShareGroup => ({
   type: 'share',
   groupId,
-  epoch: 1,
+  epoch,
   metadataHash: NO_TOPICS_HASH,
   assignmentEpoch: 1,
   assignmentTimestamp: 0,

@@ -9,6 +9,7 @@ import type { Environment } from '../environment.ts'
 import { claimGroup, existingGroup, findGroup } from '../namespace.ts'
 import { assign, msUntilAssignment, raiseEpoch, reconcile } from './assignment.ts'
 import {
+  firstEpoch,
   isSameList,
   type Member,
   newGroup,
@@ -16,7 +17,7 @@ import {
   type Place,
   subscribedTopics,
 } from './group.ts'
-import { chartOf, tell } from './host.ts'
+import { chartOf, dropIdleChart, tell } from './host.ts'
 import { memberRecord, memberTombstones } from './records.ts'
 import { missingState, noteNewTopics } from './state.ts'
 
@@ -39,7 +40,7 @@ export function heartbeat(env: Environment, request: Heartbeat): Beaten | Promis
   const shard = env.shardFor(groupId)
   return change(shard, groupId, (c) => {
     if (memberEpoch === JOINING && findGroup(shard, groupId, 'share') === undefined) {
-      claimGroup({ env, shard, c }, newGroup(env, groupId))
+      claimGroup({ env, shard, c }, newGroup(env, groupId, firstEpoch(shard, groupId)))
     }
     const place = { env, shard, group: existingGroup(shard, groupId, 'share') }
     const member = place.group.members.get(memberId) ?? admit(place, c, request)
@@ -65,7 +66,10 @@ function admit(place: Place, c: Change, { groupId, memberId, memberEpoch }: Hear
   if (chartOf(place).getSnapshot().matches('changingOffsets')) {
     refuse('COORDINATOR_LOAD_IN_PROGRESS', `the offsets of ${groupId} are changing; try again`)
   }
-  if (group.members.size === 0) c.afterwards(() => tell(group, 'firstJoined'))
+  if (group.members.size === 0) {
+    c.afterwards(() => tell(group, 'firstJoined'))
+    c.onUndo(() => dropIdleChart(group))
+  }
   const member = newMember(memberId)
   c.set(group.members, memberId, member)
   return member

@@ -25,9 +25,13 @@ export function tell(group: Place['group'], type: ShareGroupEvent['type']): void
   const { chart } = group
   if (chart?.getSnapshot().status !== 'active') return
   chart.send({ type })
-  if (!chart.getSnapshot().matches('empty')) return
-  // An empty share group stays until it is deleted, and an actor would take most of its memory.
-  chart.stop()
+  dropIdleChart(group)
+}
+
+/** An empty share group stays until it is deleted, and an actor would take most of its memory. */
+export function dropIdleChart(group: Place['group']): void {
+  if (!group.chart?.getSnapshot().matches('empty')) return
+  group.chart.stop()
   group.chart = undefined
 }
 

@@ -4,7 +4,7 @@ import { changeNow, onceCommitted } from '../change.ts'
 import type { Environment } from '../environment.ts'
 import { claimGroup, existingGroup, findGroup } from '../namespace.ts'
 import { raiseEpoch } from './assignment.ts'
-import { newGroup, type Place } from './group.ts'
+import { firstEpoch, newGroup, noteDeleted, type Place } from './group.ts'
 import { chartOf, tell } from './host.ts'
 import { epochRecord } from './records.ts'
 import { deleteState, initializeState, note, type Starts } from './state.ts'
@@ -14,7 +14,7 @@ export async function alterOffsets(env: Environment, groupId: string, starts: St
   const shard = env.shardFor(groupId)
   const known = findGroup(shard, groupId, 'share')
   if (starts.length === 0 && !shard.groups.has(groupId)) return
-  const place = { env, shard, group: known ?? newGroup(env, groupId) }
+  const place = { env, shard, group: known ?? newGroup(env, groupId, firstEpoch(shard, groupId)) }
   await changingOffsets(place, () => {
     changeNow(shard, groupId, (c) => {
       // Kafka keeps the epoch. With a new one, late requests cannot overwrite the new offsets.
@@ -40,6 +40,7 @@ export const deleteWithState = (place: Place, removeGroup: () => void) =>
   changingOffsets(place, async () => {
     await deleteState(place, [...place.group.topics.keys()])
     removeGroup()
+    noteDeleted(place.shard, place.group)
   })
 
 async function changingOffsets(place: Place, operate: () => Promise<void>): Promise<void> {

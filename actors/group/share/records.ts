@@ -28,6 +28,7 @@ import {
   newGroup,
   newMember,
   newTopicState,
+  noteDeleted,
   type Partitions,
   type ShareGroup,
   type TopicState,
@@ -95,8 +96,10 @@ export function replay(env: Environment, shard: Shard, { key, value }: KeyValue)
   }
   const group = findGroup(shard, groupId, 'share')
   if (group === undefined) return
-  if (type === EpochKey.key) shard.groups.delete(groupId)
-  else if (type === MemberKey.key) group.members.delete(memberId)
+  if (type === EpochKey.key) {
+    shard.groups.delete(groupId)
+    noteDeleted(shard, group)
+  } else if (type === MemberKey.key) group.members.delete(memberId)
   else if (type === TargetKey.key) group.targets.delete(memberId)
   else if (type === TopicsKey.key) group.topics.clear()
 }
