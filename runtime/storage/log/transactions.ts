@@ -79,8 +79,8 @@ export function rebuildAborted(
  */
 export function noteBatch(log: LogState, b: Buffer, at: number, segment: Segment | undefined) {
   const completed = updateProducers(log.producers, log.producerChanges, b, at)
+  if (log.verifications !== undefined && !isOtherControl(b, at)) endVerifications(log, b, at)
   if (!isTransactional(b, at) || isOtherControl(b, at)) return
-  endVerifications(log, b, at)
   const id = producerId(b, at)
   log.transactions ??= { open: new Map(), ended: [] }
   const { open, ended } = log.transactions

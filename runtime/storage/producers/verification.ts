@@ -88,7 +88,7 @@ export function checkLowestSequence(log: Verified, b: Buffer, at: number) {
 }
 
 /**
- * A transactional batch or a marker is stored, also by a follower. From transaction.version 2 on, a marker has the
+ * A batch or a marker is stored, also by a follower. From transaction.version 2 on, a marker has the
  * epoch in which the next transaction begins, and the first batch of that one may be waiting already.
  *
  * @param mayBeginEpoch false for a marker of an older version, which only the leader can tell
