@@ -29,6 +29,8 @@ export type Faults = {
   /** Ends all faults and starts all nodes that are down. */
   heal(): void
   injected(): ReadonlyMap<string, number>
+  /** The sum of all steps of wall clocks, forwards or backwards. */
+  steppedMs(): number
 }
 
 export type FaultPorts = {
@@ -64,6 +66,7 @@ export function createFaults(ports: FaultPorts): Faults {
   const counts = new Map<string, number>()
   const endings = new Set<() => void>()
   let isHealed = false
+  let steppedMs = 0
 
   const happened = (name: string) => void counts.set(name, (counts.get(name) ?? 0) + 1)
 
@@ -191,6 +194,7 @@ export function createFaults(ports: FaultPorts): Faults {
     },
     clockStep({ node: target, byMs }) {
       find(target)?.machine.stepClock(byMs)
+      steppedMs += Math.abs(byMs)
       return true
     },
     clockDrift({ node: target, rate, forMs }) {
@@ -234,5 +238,6 @@ export function createFaults(ports: FaultPorts): Faults {
       trace.note('healed', {})
     },
     injected: () => counts,
+    steppedMs: () => steppedMs,
   }
 }

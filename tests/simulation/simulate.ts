@@ -49,8 +49,6 @@ const bounds = {
   replicasMs: 120_000,
   produceMs: 60_000,
   readMs: 60_000,
-  /** As in Kafka, a transaction times out by the wall clock, which faults may have set back by minutes. */
-  endMs: 600_000,
   lagMs: 2_000,
   restMs: 5_000,
   // A slow sync may outlast the faults.
@@ -199,7 +197,9 @@ export async function comeRight(world: World, clients: Clients): Promise<void> {
   await until('O11', 'all acknowledged records are read', bounds.readMs, clients.isRead, () => ({
     positions: clients.positions(),
   }))
-  await until('T6', 'every transaction ends, and is read', bounds.endMs, clients.areOver, () => ({
+  // As in Kafka, a transaction times out by the wall clock, so steps of the clocks can delay that.
+  const endMs = bounds.readMs + faults.steppedMs()
+  await until('T6', 'every transaction ends, and is read', endMs, clients.areOver, () => ({
     open: clients.openTransactions(),
     positions: clients.positions(),
   }))
