@@ -302,4 +302,21 @@ scenario('a costly pattern is refused wherever one is taken', async () => {
   assert.equal(errorsOf(answers), ['INVALID_REGULAR_EXPRESSION'])
 })
 
+scenario('many groups may subscribe to the largest patterns at once', async () => {
+  const topics = range(30).map((index) => ({
+    name: `${'t'.repeat(20)}${index}`,
+    topicId: ZERO_UUID,
+  }))
+  await answered(Metadata, 12, { topics, allowAutoTopicCreation: true })
+  const frames = range(40).map((index) => {
+    const fields = {
+      ...fieldsFor(ConsumerGroupHeartbeat),
+      groupId: `pattern-${index}`,
+      subscribedTopicRegex: '(?:.?){1000}'.repeat(19),
+    }
+    return frameOf(ConsumerGroupHeartbeat, 1, requestOf(ConsumerGroupHeartbeat, 1, fields))
+  })
+  await served('ConsumerGroupHeartbeat', node.ports.broker, Buffer.concat(frames), frames.length)
+})
+
 test.run()

@@ -7,6 +7,7 @@ import { KafkaError } from '../../../transport/protocol/errors.ts'
 import { maySee, type Requester, requesterOf } from '../../authorizer/rights.ts'
 import type { Slices } from '../../coordinator/shard.ts'
 import { compileRegex } from '../../regex.ts'
+import { estimatedSize } from '../../regex-size.ts'
 import { changeInBackground } from '../change.ts'
 import { type Editing, isServed, type Place } from './group.ts'
 import { regexRecord, regexTombstone } from './records.ts'
@@ -16,6 +17,15 @@ import { tellGroup } from './target.ts'
 const SEARCH_INTERVAL_MS_MIN = 1_000
 /** Characters times instructions that are matched before the event loop runs again. */
 const STEPS_PER_SLICE = 200_000
+/** Instructions. */
+const SMALL_SIZE = 1_000
+
+type Search = { place: Place; slices: Slices }
+/**
+ * A pattern can take over 10 MB while it is matched, so the searches of a node run one after the other. Large
+ * patterns are slow, and have a queue of their own.
+ */
+const queues = new WeakMap<Place['env'], { small: Search[]; large: Search[] }>()
 
 /** @throws KafkaError INVALID_REGULAR_EXPRESSION */
 export const compileSubscribed = (regex: string) => compileRegex(regex, 'SubscribedTopicRegex')
@@ -46,18 +56,25 @@ export function refreshRegexes(place: Place, who: Requester): void {
     beganMs: env.clock.monotonic(),
     topicsVersion: env.topicsVersion(),
   }
-  const slices = searchTopics(place, requesterOf(who))
+  const regexes = [...group.counts.regexes.keys()]
+  const ofNode = queues.get(env) ?? { small: [], large: [] }
+  queues.set(env, ofNode)
+  const isLarge = regexes.some((regex) => estimatedSize(regex) > SMALL_SIZE)
+  const queue = isLarge ? ofNode.large : ofNode.small
   const step = () => {
-    if (isServed(place) && slices.next().done !== true) env.clock.setTimeout(step, 0)
+    const [first] = queue
+    if (first && (!isServed(first.place) || first.slices.next().done)) queue.shift()
+    if (queue.length > 0) env.clock.setTimeout(step, 0)
   }
-  env.clock.setTimeout(step, 0)
+  queue.push({ place, slices: searchTopics(place, regexes, requesterOf(who)) })
+  if (queue.length === 1) env.clock.setTimeout(step, 0)
 }
 
-function* searchTopics({ env, shard, group }: Place, who: Requester): Slices {
+function* searchTopics({ env, shard, group }: Place, regexes: string[], who: Requester): Slices {
   const version = env.image().offset
   const names = Array.from(env.image().topics(), ({ name }) => name)
   const found = new Map<string, string[]>()
-  for (const regex of [...group.counts.regexes.keys()]) {
+  for (const regex of regexes) {
     const topics: string[] = []
     found.set(regex, topics)
     const { matches, size } = compileStored(regex)
