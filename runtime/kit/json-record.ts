@@ -28,8 +28,10 @@ function headers(ofValue: Rule) {
   const object = satisfying<object>('an object such as {"source":"test"}', isObject)
   const checked = ruled(object, (all) => {
     for (const [name, header] of Object.entries(all)) {
-      const mistake = Array.isArray(header) ? header.map(ofValue).find(Boolean) : ofValue(header)
-      if (mistake ?? halfCharacter(name)) return mistake ?? halfCharacter(name)
+      const mistake =
+        halfCharacter(name) ??
+        (Array.isArray(header) ? header.map(ofValue).find(Boolean) : ofValue(header))
+      if (mistake !== undefined) return mistake
     }
     return undefined
   })
@@ -37,12 +39,11 @@ function headers(ofValue: Rule) {
 }
 
 function givenTwice(given: Record<string, unknown>): string | undefined {
-  const both = (name: string) => given[name] !== undefined && given[`${name}Base64`] !== undefined
-  const field = ['key', 'value'].find(both)
-  if (field !== undefined) return `give ${field} or ${field}Base64, not both`
-  const header = Object.keys(given['headersBase64'] ?? {}).find((name) =>
-    Object.hasOwn(given['headers'] ?? {}, name),
-  )
+  const { key, keyBase64, value, valueBase64, headers: texts, headersBase64 } = given
+  if (key !== undefined && keyBase64 !== undefined) return 'give key or keyBase64, not both'
+  if (value !== undefined && valueBase64 !== undefined) return 'give value or valueBase64, not both'
+  if (!texts || !headersBase64) return undefined
+  const header = Object.keys(headersBase64).find((name) => Object.hasOwn(texts, name))
   return header === undefined ? undefined : `give ${header} in headers or headersBase64, not both`
 }
 

@@ -1,5 +1,4 @@
 /** The records that a test writes, and the options for writing and reading them. */
-import { types } from 'node:util'
 import * as v from 'valibot'
 import type { Content } from '../client/content.ts'
 import {
@@ -31,10 +30,7 @@ const isLostInJson = (value: unknown): boolean =>
     : typeof value !== 'string' && typeof value !== 'boolean' && !Number.isFinite(value)
 
 export const content = (): Shape<Content> =>
-  satisfying(
-    'a text, a Buffer or a value that JSON can hold',
-    (value) => types.isUint8Array(value) || !isLostInJson(value),
-  )
+  satisfying('a text, a Buffer or a value that JSON can hold', (value) => !isLostInJson(value))
 
 export const offset = (): Shape<number> => numeral(whole(0, Number.MAX_SAFE_INTEGER))
 

@@ -161,8 +161,13 @@ export const oneOrList = <T>(shape: Shape<T>): Shape<T | readonly T[]> =>
 export const isObject = (value: unknown): value is Record<string, unknown> =>
   typeof value === 'object' &&
   value !== null &&
-  !(Symbol.iterator in value) &&
-  !(types.isPromise(value) || types.isDate(value) || types.isRegExp(value))
+  (value.constructor === Object ||
+    !(
+      Symbol.iterator in value ||
+      types.isPromise(value) ||
+      types.isDate(value) ||
+      types.isRegExp(value)
+    ))
 
 /** An object whose keys the user chooses. */
 export const named = <T>(
