@@ -1,4 +1,5 @@
 /** Reads a file of client properties as Kafka's clients do: references are resolved, and values are trimmed. */
+import { nearest } from '../config/edit-distance.ts'
 import { placesIn } from '../config/places.ts'
 import { readPropertyLines, valuesOf } from '../config/properties.ts'
 import { resolveReferences } from '../config/providers.ts'
@@ -11,6 +12,26 @@ export type ClientFile = {
   warnings: string[]
 }
 
+/** A slip in one of these silently changes the cluster, the trust or the records that are read. */
+const decisive = [
+  'bootstrap.servers',
+  'isolation.level',
+  'security.protocol',
+  'ssl.endpoint.identification.algorithm',
+  'ssl.keystore.location',
+  'ssl.keystore.password',
+  'ssl.truststore.location',
+  'ssl.truststore.password',
+]
+
+/** Files of applications have many other properties, so only a similar name causes a warning. */
+function misspelt(name: string): string[] {
+  const meant = nearest(name.replace(/[_-]/g, '.'), decisive, 2)
+  return meant === undefined || meant === name
+    ? []
+    : [`${name}: unknown configuration; did you mean ${meant}?`]
+}
+
 /** @throws UserError that names the file, the line and the property */
 export function readClientFile(file: string): ClientFile {
   const { properties: written } = readPropertyLines(file)
@@ -18,7 +39,8 @@ export function readClientFile(file: string): ClientFile {
   try {
     const { properties: resolved, warnings } = resolveReferences(valuesOf(written))
     const properties = new Map([...resolved].map(([name, value]) => [name, value.trim()]))
-    return { properties, security: securityOf(properties), warnings: warnings.map(placed) }
+    const all = [...warnings, ...[...properties.keys()].flatMap(misspelt)]
+    return { properties, security: securityOf(properties), warnings: all.map(placed) }
   } catch (cause) {
     if (!(cause instanceof UserError)) throw cause
     throw new UserError(placed(explained(cause.message)), { cause })

@@ -118,6 +118,8 @@ export function openClient(options: ClientOptions): Client {
     } catch (why) {
       // The address is probably wrong, and waiting does not help.
       if (isKnown || !(why instanceof NobodyAnswers)) throw why
+      // A broker that runs but refuses the client has given better advice.
+      if (why.message.includes('; ')) throw new UserError(why.message)
       throw new UserError(`${why.message}; start the cluster, or correct the address`)
     }
   }

@@ -46,6 +46,20 @@ if (skipUnless('openssl')) {
     rmSync(folder, { recursive: true })
   })
 
+  test('a misspelt property causes a warning, and a running cluster is not to be started', async () => {
+    const file = at('misspelt.properties')
+    const others = 'acks=all\nssl.key.location=\nschema.registry.ssl.truststore.location=ca'
+    writeFileSync(file, `security.protocol=SSL\nssl.truststore.locaton=${at('ca')}\n${others}`)
+    const { warnings, security } = readClientFile(file)
+    assert.equal(warnings, [
+      `${file}:2: ssl.truststore.locaton: unknown configuration; did you mean ssl.truststore.location?`,
+    ])
+    const client = openClient({ ...security, bootstrapServers: cluster.bootstrapServers })
+    const refusal = await client.request(CreateDelegationToken, {}).catch(String)
+    client.close()
+    assert.match(String(refusal), /name its authority in ssl.truststore.location$/)
+  })
+
   const ssl = `security.protocol=SSL\nssl.truststore.location=${at('ca')}\n`
   const store = `${ssl}ssl.keystore.location=${at('store')}\nssl.keystore.password=changeit\n`
   const files = `${ssl}ssl.key.location=${at('locked')}\nssl.certificate.location=${at('certificate')}\n`
