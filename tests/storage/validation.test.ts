@@ -107,6 +107,21 @@ const repacked = (packed: Buffer, more: Partial<NewBatch> = {}) => {
   batch.writeUInt32BE(crc32c(batch, layout.attributes, batch.length), layout.crc)
   return batch
 }
+refuses(
+  'more than a million records that need new offsets',
+  'MESSAGE_TOO_LARGE',
+  () => {
+    const count = 1_000_001
+    const empty = Buffer.from([12, 0, 0, 0, 1, 1, 0])
+    const packed = compress('zstd', Buffer.alloc(count * empty.length, empty))
+    const batch = repacked(packed, { compression: 'zstd' })
+    batch.writeInt32BE(count - 1, layout.lastOffsetDelta)
+    batch.writeInt32BE(count, layout.recordCount)
+    batch.writeUInt32BE(crc32c(batch, layout.attributes, batch.length), layout.crc)
+    return batch
+  },
+  { compressionType: 'lz4', maxMessageBytes: 100_000_000 },
+)
 const plain = () => batchOf(['a', 'b']).subarray(BATCH_HEADER_BYTES)
 for (const compression of ['gzip', 'snappy', 'lz4', 'zstd'] as const) {
   refuses(`invalid ${compression} data`, 'UNKNOWN_SERVER_ERROR', () =>

@@ -4,6 +4,7 @@
  * default, `producer`, batches stay as they are.
  */
 import type { LeaderAppend, LogConfig } from '../../../actors/ports/log.ts'
+import { refuse } from '../../../transport/protocol/errors.ts'
 import {
   attributes,
   BATCH_HEADER_BYTES,
@@ -33,6 +34,11 @@ import {
   writeVarint,
 } from '../../../transport/records/varint.ts'
 
+/**
+ * Millions of equal records fit into a few kilobytes. With their new offsets they take many seconds to compress, and
+ * exceed the default of `max.message.bytes`.
+ */
+const RENUMBERED_MAX = 1_000_000
 const COMPRESSION_MASK = 0x07
 const codes: readonly Compression[] = ['none', 'gzip', 'snappy', 'lz4', 'zstd']
 
@@ -89,6 +95,9 @@ function pack(records: Buffer, at: number, codec: Compression, level?: number): 
 function numbered(b: Buffer, at: number, plain: Buffer): Buffer {
   if (scanRecords(plain, 0, plain.length, recordCount(b, at)).isDense) return plain
   const count = recordCount(b, at)
+  if (count > RENUMBERED_MAX) {
+    refuse('MESSAGE_TOO_LARGE', `${count} records need new offsets, the limit is ${RENUMBERED_MAX}`)
+  }
   // A new delta is longer by at most four bytes, and the length of its record by one.
   const out = Buffer.allocUnsafeSlow(plain.length + 5 * count)
   const cursor: Cursor = { bytes: plain, at: 0, end: plain.length }
