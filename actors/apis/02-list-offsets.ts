@@ -58,7 +58,7 @@ export const listOffsets = handler<typeof ListOffsets, BrokerHost>(
     const { apiVersion } = asker
     const level = levelOf(isolationLevel)
     const reader = replicaId === CONSUMER ? level : 'replica'
-    const answers = answerEach(asker, topics.filter(namesPartitions), topicAnswer)
+    const answers = answerEach(asker, merged(topics.filter(namesPartitions)), topicAnswer)
     return andThen(answers, (topics) => ({ throttleTimeMs: 0, topics }))
 
     function topicAnswer({ name, partitions }: Topic) {
@@ -91,6 +91,17 @@ export const listOffsets = handler<typeof ListOffsets, BrokerHost>(
     topics: topics.filter(namesPartitions).map((topic) => refusedTopic(topic, error)),
   }),
 )
+
+/** As in Kafka, the entries of one topic count as one. */
+function merged(topics: Topic[]): Topic[] {
+  const byName = new Map<string, Topic>()
+  for (const { name, partitions } of topics) {
+    const topic = byName.get(name) ?? { name, partitions: [] }
+    byName.set(name, topic)
+    for (const wanted of partitions) topic.partitions.push(wanted)
+  }
+  return [...byName.values()]
+}
 
 /** If a partition is requested twice, it is refused, and the answer lists it once. */
 function repeatedIn(partitions: Wanted[]): Set<number> {

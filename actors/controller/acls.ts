@@ -62,8 +62,9 @@ export function createAcls({ image, random }: Cluster, acls: readonly Acl[]): De
       const why = 'CIDR-based ACL host patterns require metadata version 4.4-IV1 or higher.'
       return errorOf('UNSUPPORTED_VERSION', why)
     }
-    if (!image.acls().has(acl)) {
-      added.set(aclKey(acl), { type: 'AccessControlEntryRecord', id: random.uuid(), ...acl })
+    const key = aclKey(acl)
+    if (!added.has(key) && !image.acls().has(acl)) {
+      added.set(key, { type: 'AccessControlEntryRecord', id: random.uuid(), ...acl })
     }
     return noError
   })
@@ -73,8 +74,11 @@ export function createAcls({ image, random }: Cluster, acls: readonly Acl[]): De
 function filterFault(filter: AclFilter): string | undefined {
   const { resourceTypeFilter: resourceType, patternTypeFilter } = filter
   const patternType = patternTypeFilter === patternTypes.match ? ANY : patternTypeFilter
-  const codes = { ...filter, resourceType, patternType }
-  const wrong = codeFields.find((field) => ![ANY, ...validCodes[field]].includes(codes[field]))
+  const { operation, permissionType } = filter
+  const codes = { resourceType, patternType, operation, permissionType }
+  const wrong = codeFields.find(
+    (field) => codes[field] !== ANY && !validCodes[field].includes(codes[field]),
+  )
   return wrong && `Unknown ${wrong} ${codes[wrong]} in the filter`
 }
 

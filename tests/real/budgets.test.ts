@@ -283,6 +283,18 @@ scenario('a search by timestamp passes a record with three million headers', asy
   assert.is(topics[0]!.partitions[0]!.offset, responses[0]!.partitionResponses[0]!.baseOffset)
 })
 
+scenario('a partition that ListOffsets names under two entries is refused once', async () => {
+  const topic = {
+    name: 'orders',
+    partitions: [{ partitionIndex: 0, currentLeaderEpoch: -1, timestamp: 0 }],
+  }
+  const { topics } = await answered(ListOffsets, 7, { topics: [topic, topic] })
+  const errors = topics.flatMap(({ partitions }) =>
+    partitions.map((one) => errorName(one.errorCode)),
+  )
+  assert.equal(errors, ['INVALID_REQUEST'])
+})
+
 scenario('one Metadata request creates at most a thousand topics', async () => {
   const topics = range(10_000).map((index) => ({ name: `new-${index}`, topicId: ZERO_UUID }))
   await answered(Metadata, 12, { topics, allowAutoTopicCreation: true })
