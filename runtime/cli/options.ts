@@ -3,6 +3,7 @@
  * win, and accepts the empty text that a shell makes of an unset variable.
  */
 import { type Command, InvalidArgumentError, type Option } from 'commander'
+import { printable } from '../printable.ts'
 
 export function count(min: number, max: number) {
   return (text: string): number => {
@@ -30,6 +31,12 @@ const isRepeatable = ({ variadic, parseArg }: Option): boolean =>
 
 /** The options and arguments for which an empty text has a meaning. */
 const mayBeEmpty = ['key', 'format', 'values', 'command']
+
+/**
+ * These commands stand in scripts, whose callers replace an option: `npm run kafka -- --port 29092`.
+ * With a daily command, two values more likely mean both.
+ */
+const takeLaterValue = ['start', 'run', 'node', 'raft-perf']
 
 const fail = (command: Command, message: string): never => command.error(`error: ${message}`)
 
@@ -67,7 +74,10 @@ export function refuseIgnoredOptions(program: Command): void {
     const name = now.option.attributeName()
     const before = given.get(name)
     if (before !== undefined && !isRepeatable(now.option) && shown(before) !== shown(now)) {
-      fail(command, `${shown(before)} and ${shown(now)} exclude each other; give one of them`)
+      if (!takeLaterValue.includes(command.name())) {
+        fail(command, `${shown(before)} and ${shown(now)} exclude each other; give one of them`)
+      }
+      console.error(`warning: ${printable(shown(now))} replaces ${printable(shown(before))}`)
     }
     given.set(name, now)
   }

@@ -60,6 +60,13 @@ for (const [command, words] of mistakes) {
   })
 }
 
+test("a later option of run replaces a script's own, and a warning says so", async () => {
+  const twice = ['run', '--brokers', '2', '--brokers', '1']
+  const { code, lines, errors } = await samsa([...twice, '--', 'printenv', 'KAFKA_BROKERS'])
+  assert.equal([code, errors[0]], [0, 'warning: --brokers 1 replaces --brokers 2'])
+  assert.match(lines.join(), /^[\d.:]+$/)
+})
+
 test('a tab separates keys, and a header may occur twice', async () => {
   const produce = ['produce', 'tabs', '-K', '\\t', '-H', 'via=a', '-H', 'via=b']
   await succeeded(samsa(produce, '\ufeffk\tx\\ty\r\n\r\n'))
