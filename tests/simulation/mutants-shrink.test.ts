@@ -6,14 +6,15 @@ import { mutants } from './mutants/catalogue.ts'
 import type { ShrinkTold } from './mutants/shrink-child.ts'
 import type { Script } from './script.ts'
 
-/** The first seed from here on that fails has two kills, and one of them is enough. */
+/** The first seed from here on that fails has several kills, and one of them is enough. */
 const seeds = { from: 5, most: 40 }
 
 const produced = ({ actions }: Script) => actions.filter((action) => action.do === 'produce').length
 
 test('for a leader that resumes its epoch, a seed shrinks to a single kill', async () => {
   const mutant = mutants.find(({ name }) => name === 'a leader resumes its epoch after a restart')!
-  const run = { ...mutant.run, faultyMs: 4_000 }
+  // Plain producers only, so that a change of the other clients leaves these seeds alone.
+  const run = { ...mutant.run, faultyMs: 4_000, workload: [] }
   const [told] = (await playAside(
     `import './mutants/shrink-child.ts'`,
     { run, seeds },
