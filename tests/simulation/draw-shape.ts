@@ -39,6 +39,7 @@ export function drawShape(options: ShapeOptions, random: SeededRandom): ClusterS
     }),
     config: {
       'offsets.topic.num.partitions': '2',
+      ...(brokers < 3 && { 'offsets.topic.replication.factor': String(brokers) }),
       'transaction.state.log.num.partitions': '2',
       'transaction.state.log.replication.factor': String(Math.min(3, brokers)),
       'transaction.state.log.min.isr': brokers > 2 ? '2' : '1',

@@ -51,7 +51,8 @@ export function checkTransactionLogs(cluster: SimCluster, logs: Logs): Transacti
   const transactional = new Map<string, PartitionOf & { committedEnd: number }>()
   /** For each open log, the end of the part that it has had since it was opened. */
   const openedEnds = new WeakMap<Log, number>()
-  const copiesMin = Math.min(2, cluster.nodes.filter(({ isBroker }) => isBroker).length)
+  /** The `transaction.state.log.min.isr` of simulated clusters. */
+  const copiesMin = cluster.nodes.filter(({ isBroker }) => isBroker).length > 2 ? 2 : 1
   let turn = 0
 
   function* statesIn({ nodeId }: LogView, entry: Entry): Generator<[string, Stored | null]> {
