@@ -64,6 +64,7 @@ export function hostConnections<Host>(of: ConnectionsOf<Host>) {
       isDraining: false,
       isReceivingLarge: false,
       workedMs: 0,
+      workedUntil: 0,
       rhythm: newRhythm(clock.monotonic()),
       departure: createDeparture(),
       hangUp: (why) => close(row, 'failed', why),

@@ -112,6 +112,8 @@ export type Row = Throttled & {
   isReceivingLarge: boolean
   /** The time in handlers since the last break. From a slice on, no request starts. */
   workedMs: number
+  /** When the last handler returned, in monotonic ms. */
+  workedUntil: number
   readonly rhythm: Rhythm
   readonly departure: ReturnType<typeof createDeparture>
   readonly hangUp: (why: string) => void
@@ -151,6 +153,7 @@ export function serveRequests<Host>(service: Service<Host>): Requests {
     }
     const now = clock.monotonic()
     noteRequest(row.rhythm, now)
+    noteRest(row, now)
     row.requestBytes += frame.length
     row.waiting.push({ header, frame })
     proceed(row, now)
@@ -163,6 +166,7 @@ export function serveRequests<Host>(service: Service<Host>): Requests {
       const begunAt = now ?? clock.monotonic()
       begin(row, next, begunAt)
       now = clock.monotonic()
+      row.workedUntil = now
       noteWork(row, now - begunAt)
     }
     weigh(row)
@@ -360,6 +364,12 @@ const takeDone = ({ open }: Row): Open | undefined => (open[0]?.isDone ? open.sh
 /** Accept requests only while unsent answers are below the limit, and no quota throttles. */
 const isReading = ({ socket, throttles }: Row): boolean =>
   throttles === 0 && socket.pendingBytes() < bounds.answerBytes
+
+/** Others had their turn while the connection had no request, so that time counts as a break. */
+function noteRest(row: Row, now: number): void {
+  if (row.requestBytes > 0 || row.workedMs >= SLICE_MS) return
+  row.workedMs = Math.max(0, row.workedMs - (now - row.workedUntil))
+}
 
 /**
  * Requests wait only so that others go first. Stop reading meanwhile: a producer with acks=0 may have

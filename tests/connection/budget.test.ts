@@ -31,7 +31,7 @@ import { ShareAcknowledge } from '../../transport/schemas/79-share-acknowledge.t
 import { naming, requestOf } from '../acls/requests.ts'
 import { flood, type List } from '../real/support/floods.ts'
 import { type FakeClock, fakeClock } from '../support/clock.ts'
-import { serve, until } from './support.ts'
+import { serve, clock as systemClock, until } from './support.ts'
 
 const MIB = 1024 * 1024
 const askerOf = (node: Budgets) => ({
@@ -173,6 +173,32 @@ test('a connection also takes a break if its requests work after an await', asyn
   await until(() => server.host.begun.length === 12)
   await server.close()
   assert.ok(seen.size >= 4, `all requests took ${seen.size} turns of the event loop`)
+})
+
+test('a client that leaves pauses between its requests never waits for a break', async () => {
+  let nowMs = 0
+  let breaks = 0
+  const clock: typeof systemClock = {
+    ...systemClock,
+    monotonic: () => nowMs,
+    setTimeout(run, ms) {
+      if (ms === 0) breaks++
+      return systemClock.setTimeout(run, ms)
+    },
+  }
+  const intercept: Intercept = ({ request, handle }) => {
+    nowMs += SLICE_MS / 4
+    return handle(request)
+  }
+  const server = await serve({}, { intercept, clock })
+  const sender = await server.client()
+  for (let id = 1; id <= 12; id++) {
+    sender.ask(FindCoordinator, 3, id, requestOf(FindCoordinator, 3, {}))
+    await until(() => server.host.begun.length === id)
+    nowMs += SLICE_MS / 4
+  }
+  await server.close()
+  assert.is(breaks, 0)
 })
 
 test('a costly pattern is refused by its text, before it is compiled', () => {

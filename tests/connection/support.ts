@@ -92,6 +92,8 @@ const produce = handler(
 )
 
 type Door = Pick<Parameters<typeof hostConnections>[0], 'sasl' | 'intercept'> & {
+  /** The clock of the connections, if it is not the system's. */
+  clock?: Clock
   tls?: TlsSettings
   receiving?: Receiving
 }
