@@ -21,11 +21,19 @@ import {
   writeFileSync,
 } from 'node:fs'
 import type { DiskLock } from './disk.ts'
-import { kernelLockHolder, takeKernelLock, takeKernelLockSoon } from './kernel-lock.ts'
+import {
+  type KernelLock,
+  kernelLockHolder,
+  takeKernelLock,
+  takeKernelLockSoon,
+} from './kernel-lock.ts'
 import { isRunning, type ProcessName, thisProcess } from './processes.ts'
 
 /** This long after its file appeared, the holder also has the system's lock. */
 const SETTLED_MS = 1_000
+/** A killed process may need this long to close its files. */
+const EXIT_MS = 2_000
+const RETRY_MS = 50
 
 let attempts = 0
 
@@ -89,14 +97,28 @@ function holderOf(fd: number, content: string): string | undefined {
   const file = fstatSync(fd)
   if (isNamedRunning === undefined && Date.now() - file.mtimeMs < SETTLED_MS) sleep(SETTLED_MS)
   // Also try this if the named process has ended: Kafka does not change the content of the file.
-  const lock = takeKernelLock(fd)
+  let lock = takeKernelLock(fd)
   if (lock === 'taken') return undefined
   const kafka = kernelLockHolder(file)
   if (kafka !== undefined) return `process ${kafka}`
-  if (lock === 'unknown') return undefined
+  if (lock === 'held by another' && isNamedRunning === false) lock = takeAfterExit(fd)
+  if (lock !== 'held by another') return undefined
   return isNamedRunning === undefined && named?.host !== undefined
     ? `process ${named.pid} of host ${named.host}`
     : 'a process of another container or machine'
+}
+
+/**
+ * A killed process counts as ended when its first thread has. Its files stay open, and locked, until
+ * its last thread and the helper that took the lock have ended too.
+ */
+function takeAfterExit(fd: number): KernelLock {
+  for (let waitedMs = 0; waitedMs < EXIT_MS; waitedMs += RETRY_MS) {
+    sleep(RETRY_MS)
+    const lock = takeKernelLock(fd)
+    if (lock !== 'held by another') return lock
+  }
+  return 'held by another'
 }
 
 /** Kafka's lock file is empty, so it names no process. */

@@ -11,6 +11,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { nodeDisk } from '../../runtime/disk/node-disk.ts'
+import { thisProcess } from '../../runtime/disk/processes.ts'
 
 const test = suite('the lock of a folder')
 
@@ -123,6 +124,15 @@ if (process.platform === 'linux' && hasPerl) {
     assert.is(kafka.output, 'taken')
     assert.is(nodeDisk.lock(path), `process ${kafka.child.pid}`)
     await end(kafka.child)
+    assert.ok(isFree())
+  })
+
+  test('a killed process that has not closed its files yet does not hold the lock', async () => {
+    const ended = spawnSync('true').pid
+    writeFileSync(path, JSON.stringify({ ...thisProcess(), pid: ended }))
+    const lastThread = `open(my $file, "<", shift); flock($file, 2); $| = 1; print "taken";
+      select(undef, undef, undef, 0.3)`
+    await begin(['perl', '-e', lastThread, path])
     assert.ok(isFree())
   })
 
