@@ -5,7 +5,7 @@
  * `tests/real/package.test.ts` fails if a start needs a codec that is missing here.
  */
 import type { Plugin } from 'esbuild'
-import { present } from '../actors/invariant.ts'
+import { present } from '../actors/common/invariant.ts'
 import { type Codec, layoutOf } from '../transport/protocol/codec.ts'
 import { decoderSource } from '../transport/protocol/decoder.ts'
 import { encoderSource } from '../transport/protocol/encoder.ts'

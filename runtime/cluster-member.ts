@@ -3,7 +3,7 @@
  */
 
 import type { InspectionEvent } from 'xstate'
-import type { Logger } from '../actors/log.ts'
+import type { Logger } from '../actors/ports/logger.ts'
 import type { Link } from '../transport/links/link.ts'
 import type { Address } from '../transport/tcp/socket.ts'
 import { type NodeConfig, withListeners } from './config/config.ts'

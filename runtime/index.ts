@@ -1,5 +1,5 @@
 /** The public interface of the package: `import ... from 'samsa'`. */
-export type { Logger } from '../actors/log.ts'
+export type { Logger } from '../actors/ports/logger.ts'
 export type { ReceivedRecord } from './client/records.ts'
 export { startCluster } from './cluster.ts'
 export type { ClusterNode } from './cluster-member.ts'

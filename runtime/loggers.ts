@@ -2,7 +2,7 @@
  * The loggers of one node: `root` and one for each part. Their levels can change while the node
  * runs (KIP-412). They write to the logger that the node was given.
  */
-import type { Logger, LogLevels } from '../actors/log.ts'
+import type { Logger, LogLevels } from '../actors/ports/logger.ts'
 
 /** `request` logs every request of a client, at DEBUG. */
 const parts = [

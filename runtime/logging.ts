@@ -7,7 +7,7 @@
 
 import { createRequire } from 'node:module'
 import type { DestinationStream } from 'pino'
-import type { Logger } from '../actors/log.ts'
+import type { Logger } from '../actors/ports/logger.ts'
 import { systemClock } from './clock.ts'
 import { printable } from './printable.ts'
 

@@ -1,8 +1,8 @@
 /** Creates a node's link to the others: over NATS, or as the caller provides it. */
 import { readFileSync } from 'node:fs'
-import { InvariantError } from '../actors/invariant.ts'
-import type { Logger } from '../actors/log.ts'
+import { InvariantError } from '../actors/common/invariant.ts'
 import type { Clock } from '../actors/ports/clock.ts'
+import type { Logger } from '../actors/ports/logger.ts'
 import type { Endpoint, Link } from '../transport/links/link.ts'
 import type { NatsOptions } from '../transport/links/nats-servers.ts'
 import { KafkaError } from '../transport/protocol/errors.ts'

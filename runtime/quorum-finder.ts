@@ -8,8 +8,8 @@
  * at once if nobody listens.
  */
 import { connect } from 'node:net'
-import type { Logger } from '../actors/log.ts'
 import type { Clock } from '../actors/ports/clock.ts'
+import type { Logger } from '../actors/ports/logger.ts'
 import type { Link } from '../transport/links/link.ts'
 import { decodeResponse, encodeRequest, framed, type Response } from '../transport/protocol/api.ts'
 import { DescribeQuorum } from '../transport/schemas/55-describe-quorum.ts'

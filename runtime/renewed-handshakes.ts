@@ -3,8 +3,8 @@
  * `listener.name.<name>.ssl.keystore.location`, and those that replace the files.
  */
 import { isDeepStrictEqual } from 'node:util'
-import type { Logger } from '../actors/log.ts'
 import type { Clock } from '../actors/ports/clock.ts'
+import type { Logger } from '../actors/ports/logger.ts'
 import type { Handshakes, NameOfSubject, TlsSettings } from '../transport/tcp/tls.ts'
 import { misconfigured } from './config/config-error.ts'
 

@@ -2,7 +2,7 @@
  * The operating system's errors in one line each: what is wrong in the system's own words, and what to
  * do about it.
  */
-import { StorageError } from '../actors/ports/log.ts'
+import { StorageError } from '../actors/ports/partition-log.ts'
 import { UserError } from './config/user-error.ts'
 import { openFilesMax } from './disk/open-files-max.ts'
 

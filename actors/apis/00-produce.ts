@@ -30,14 +30,14 @@ import {
   magic,
 } from '../../transport/records/batch.ts'
 import { Produce } from '../../transport/schemas/00-produce.ts'
-import { demand, may } from '../authorizer/rights.ts'
 import type { BrokerHost } from '../broker/types.ts'
-import { invariant } from '../invariant.ts'
+import { invariant } from '../common/invariant.ts'
+import { permissions, writerError } from '../coordinators/transaction/first-batch.ts'
 import { transactionVersion } from '../metadata/transaction-version.ts'
 import type { Appending } from '../replica/append.ts'
 import type { AppendResult } from '../replica/types.ts'
-import { permissions, writerError } from '../transaction/first-batch.ts'
-import { type Asker, handler } from './handler.ts'
+import { type Asker, handler } from '../requests/handler.ts'
+import { demand, may } from '../security/authorizer/rights.ts'
 import {
   currentLeader,
   isInternal,

@@ -14,14 +14,14 @@
 import type { Request, Response } from '../../transport/protocol/api.ts'
 import { errorCodes } from '../../transport/protocol/errors.ts'
 import { Fetch } from '../../transport/schemas/01-fetch.ts'
-import { may, maySee } from '../authorizer/rights.ts'
 import type { BrokerHost } from '../broker/types.ts'
 import type { Fetched, FetchOptions, TopicCheck } from '../replica/fetch.ts'
 import type { FetchWish } from '../replica/partition.ts'
 import { empty } from '../replica/read.ts'
 import type { FetchedPartition } from '../replica/read-partition.ts'
-import type { Asker } from './handler.ts'
-import { handler } from './handler.ts'
+import type { Asker } from '../requests/handler.ts'
+import { handler } from '../requests/handler.ts'
+import { may, maySee } from '../security/authorizer/rights.ts'
 import { levelOf } from './isolation-level.ts'
 import {
   type CurrentLeader,

@@ -11,15 +11,15 @@
 import type { Request, Response } from '../../transport/protocol/api.ts'
 import { type ErrorName, errorCodes, KafkaError, refuse } from '../../transport/protocol/errors.ts'
 import { FindCoordinator } from '../../transport/schemas/10-find-coordinator.ts'
-import { demand, type Requester } from '../authorizer/rights.ts'
 import type { BrokerHost } from '../broker/types.ts'
-import { createOffsetsTopic } from '../group/offsets-topic.ts'
-import { OFFSETS_TOPIC } from '../group/types.ts'
-import { createShareStateTopic } from '../share-state/state-topic.ts'
-import { SHARE_STATE_TOPIC } from '../share-state/types.ts'
-import { createTransactionTopic } from '../transaction/transaction-topic.ts'
-import { TRANSACTION_TOPIC } from '../transaction/types.ts'
-import { handler } from './handler.ts'
+import { createOffsetsTopic } from '../coordinators/group/offsets-topic.ts'
+import { OFFSETS_TOPIC } from '../coordinators/group/types.ts'
+import { createShareStateTopic } from '../coordinators/share-state/state-topic.ts'
+import { SHARE_STATE_TOPIC } from '../coordinators/share-state/types.ts'
+import { createTransactionTopic } from '../coordinators/transaction/transaction-topic.ts'
+import { TRANSACTION_TOPIC } from '../coordinators/transaction/types.ts'
+import { handler } from '../requests/handler.ts'
+import { demand, type Requester } from '../security/authorizer/rights.ts'
 
 const SEVERAL_SINCE = 4
 const SHARE_SINCE = 6

@@ -11,8 +11,8 @@ import type { Response } from '../../transport/protocol/api.ts'
 import { errorCodes } from '../../transport/protocol/errors.ts'
 import { JoinGroup } from '../../transport/schemas/11-join-group.ts'
 import type { BrokerHost } from '../broker/types.ts'
-import type { JoinOutcome } from '../group/classic/members.ts'
-import { type Asker, handler } from './handler.ts'
+import type { JoinOutcome } from '../coordinators/group/classic/members.ts'
+import { type Asker, handler } from '../requests/handler.ts'
 
 export const joinGroup = handler<typeof JoinGroup, BrokerHost>(
   JoinGroup,

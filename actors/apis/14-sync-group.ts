@@ -9,9 +9,9 @@ import type { Response } from '../../transport/protocol/api.ts'
 import { errorCodes, refuse } from '../../transport/protocol/errors.ts'
 import { SyncGroup } from '../../transport/schemas/14-sync-group.ts'
 import type { BrokerHost } from '../broker/types.ts'
-import type { SyncOutcome } from '../group/classic/members.ts'
-import { syncError } from '../group/classic/syncing.ts'
-import { handler } from './handler.ts'
+import type { SyncOutcome } from '../coordinators/group/classic/members.ts'
+import { syncError } from '../coordinators/group/classic/syncing.ts'
+import { handler } from '../requests/handler.ts'
 
 export const syncGroup = handler<typeof SyncGroup, BrokerHost>(
   SyncGroup,

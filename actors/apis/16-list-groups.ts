@@ -6,9 +6,9 @@
  */
 import { errorCodes } from '../../transport/protocol/errors.ts'
 import { ListGroups } from '../../transport/schemas/16-list-groups.ts'
-import { maySee } from '../authorizer/rights.ts'
 import type { BrokerHost } from '../broker/types.ts'
-import { handler } from './handler.ts'
+import { handler } from '../requests/handler.ts'
+import { maySee } from '../security/authorizer/rights.ts'
 
 export const listGroups = handler<typeof ListGroups, BrokerHost>(
   ListGroups,

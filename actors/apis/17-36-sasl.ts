@@ -9,8 +9,8 @@ import { errorCodes } from '../../transport/protocol/errors.ts'
 import { SaslHandshake } from '../../transport/schemas/17-sasl-handshake.ts'
 import { SaslAuthenticate } from '../../transport/schemas/36-sasl-authenticate.ts'
 import { errorOf, noError } from '../controller/cluster.ts'
+import { handler } from '../requests/handler.ts'
 import { chooseMechanism, type Reply, takeToken } from '../security/login.ts'
-import { handler } from './handler.ts'
 
 const WITH_BARE_TOKENS = 0
 const withoutSasl = 'This listener does not use SASL: set security.protocol=PLAINTEXT.'

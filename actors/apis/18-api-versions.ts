@@ -15,7 +15,7 @@ import type { Response } from '../../transport/protocol/api.ts'
 import { type ErrorName, errorCodes } from '../../transport/protocol/errors.ts'
 import { ApiVersions } from '../../transport/schemas/18-api-versions.ts'
 import type { MetadataImage } from '../metadata/image.ts'
-import { type Handler, handler, type Versions } from './handler.ts'
+import { type Handler, handler, type Versions } from '../requests/handler.ts'
 
 export type SupportedFeature = { name: string; minVersion: number; maxVersion: number }
 export type FinalizedFeature = { name: string; minVersionLevel: number; maxVersionLevel: number }

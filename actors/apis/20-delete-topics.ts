@@ -9,12 +9,12 @@ import type { Request, Response } from '../../transport/protocol/api.ts'
 import { type ErrorName, refuse } from '../../transport/protocol/errors.ts'
 import { ZERO_UUID } from '../../transport/protocol/schema.ts'
 import { DeleteTopics } from '../../transport/schemas/20-delete-topics.ts'
-import { denialOf, may, maySee, type Requester } from '../authorizer/rights.ts'
 import { type Cluster, errorOf } from '../controller/cluster.ts'
 import { deleteTopics as decide, type TopicToDelete } from '../controller/topics.ts'
 import type { ControllerHost } from '../controller/types.ts'
+import { handler } from '../requests/handler.ts'
+import { denialOf, may, maySee, type Requester } from '../security/authorizer/rights.ts'
 import { forwarded } from './forwarded.ts'
-import { handler } from './handler.ts'
 
 type Asked = Request<typeof DeleteTopics>
 const versions = [1, 6] as const

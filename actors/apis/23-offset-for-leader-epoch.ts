@@ -9,10 +9,10 @@ import type { Request, Response } from '../../transport/protocol/api.ts'
 import { type ErrorName, errorCodes } from '../../transport/protocol/errors.ts'
 import { ZERO_UUID } from '../../transport/protocol/schema.ts'
 import { OffsetForLeaderEpoch } from '../../transport/schemas/23-offset-for-leader-epoch.ts'
-import { may, maySee } from '../authorizer/rights.ts'
 import type { BrokerHost } from '../broker/types.ts'
 import { checkLeaderEpoch, endOfEpoch } from '../replica/read.ts'
-import { handler } from './handler.ts'
+import { handler } from '../requests/handler.ts'
+import { may, maySee } from '../security/authorizer/rights.ts'
 import { locate } from './located.ts'
 
 const NO_EPOCH = -1

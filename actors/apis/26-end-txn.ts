@@ -8,7 +8,7 @@ import type { Response } from '../../transport/protocol/api.ts'
 import { type ErrorName, errorCodes } from '../../transport/protocol/errors.ts'
 import { EndTxn } from '../../transport/schemas/26-end-txn.ts'
 import type { BrokerHost } from '../broker/types.ts'
-import { handler } from './handler.ts'
+import { handler } from '../requests/handler.ts'
 import { producerError } from './producer-error.ts'
 
 /** Old producers know this error by another name. */

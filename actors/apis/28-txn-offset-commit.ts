@@ -9,13 +9,13 @@
  */
 import { type ErrorName, KafkaError, refuse } from '../../transport/protocol/errors.ts'
 import { TxnOffsetCommit } from '../../transport/schemas/28-txn-offset-commit.ts'
-import { demand } from '../authorizer/rights.ts'
 import type { BrokerHost } from '../broker/types.ts'
-import { coordinatorError } from '../coordinator/log.ts'
-import { OFFSETS_TOPIC } from '../group/types.ts'
-import { askForOne, writerError } from '../transaction/first-batch.ts'
+import { coordinatorError } from '../coordinators/base/log.ts'
+import { OFFSETS_TOPIC } from '../coordinators/group/types.ts'
+import { askForOne, writerError } from '../coordinators/transaction/first-batch.ts'
+import { handler } from '../requests/handler.ts'
+import { demand } from '../security/authorizer/rights.ts'
 import { errorsInOrder } from './errors-in-order.ts'
-import { handler } from './handler.ts'
 import { offsetsAnswer, offsetsIn } from './offsets-to-commit.ts'
 
 const LOADING_SINCE = 2

@@ -11,13 +11,13 @@ import { type ErrorName, refuse } from '../../transport/protocol/errors.ts'
 import { DescribeAcls } from '../../transport/schemas/29-describe-acls.ts'
 import { CreateAcls } from '../../transport/schemas/30-create-acls.ts'
 import { DeleteAcls } from '../../transport/schemas/31-delete-acls.ts'
-import { selectAcls } from '../authorizer/filter.ts'
 import { createAcls as create, deleteAcls as remove } from '../controller/acls.ts'
 import { errorOf, noError } from '../controller/cluster.ts'
 import type { ControllerHost } from '../controller/types.ts'
 import type { Acl } from '../metadata/acls.ts'
+import { handler } from '../requests/handler.ts'
+import { selectAcls } from '../security/authorizer/filter.ts'
 import { forwarded } from './forwarded.ts'
-import { handler } from './handler.ts'
 
 type Host = Pick<ControllerHost, 'config' | 'image'>
 type Pattern = Response<typeof DescribeAcls>['resources'][number]

@@ -9,7 +9,6 @@
 import type { Request, Response } from '../../transport/protocol/api.ts'
 import { errorCodes, KafkaError, refuse } from '../../transport/protocol/errors.ts'
 import { DescribeConfigs } from '../../transport/schemas/32-describe-configs.ts'
-import { demand } from '../authorizer/rights.ts'
 import type { LayeredConfig } from '../config/config.ts'
 import {
   type DescribedConfig,
@@ -24,9 +23,10 @@ import { noSuchTopic } from '../controller/cluster.ts'
 import { resourceTypes } from '../metadata/apply.ts'
 import type { ConfigResource, MetadataImage } from '../metadata/image.ts'
 import { isValidTopicName } from '../metadata/topic-names.ts'
+import { type Asker, type Handler, handler } from '../requests/handler.ts'
+import { demand } from '../security/authorizer/rights.ts'
 import { BROKER_LOGGER, describeLoggers, type LoggersHost } from './broker-loggers.ts'
 import { configRight } from './config-rights.ts'
-import { type Asker, type Handler, handler } from './handler.ts'
 
 type Host = LoggersHost & {
   readonly config: LayeredConfig

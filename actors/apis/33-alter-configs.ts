@@ -8,6 +8,7 @@
 import { AlterConfigs } from '../../transport/schemas/33-alter-configs.ts'
 import { legacyAlterConfigs as decide } from '../controller/configs.ts'
 import type { ControllerHost } from '../controller/types.ts'
+import { handler } from '../requests/handler.ts'
 import { accepted, electWhereNowAllowed, warnOfNoEffect } from './44-incremental-alter-configs.ts'
 import { alterSome } from './alter-some.ts'
 import { refuseForbidden } from './config-rights.ts'
@@ -17,7 +18,6 @@ import {
   type ConfigForwarder,
   failedConfigs,
 } from './forwarded-configs.ts'
-import { handler } from './handler.ts'
 
 const versions = [0, 2] as const
 

@@ -17,7 +17,8 @@ import { incrementalAlterConfigs as decide } from '../controller/configs.ts'
 import type { Controller } from '../controller/controller.ts'
 import { electionsPerRun, uncleanRecords } from '../controller/elections.ts'
 import type { ControllerHost } from '../controller/types.ts'
-import type { Logger } from '../log.ts'
+import type { Logger } from '../ports/logger.ts'
+import { handler } from '../requests/handler.ts'
 import { alterSome } from './alter-some.ts'
 import { alterWithLoggers, type LoggersHost } from './broker-loggers.ts'
 import { refuseForbidden } from './config-rights.ts'
@@ -27,7 +28,6 @@ import {
   type ConfigForwarder,
   failedConfigs,
 } from './forwarded-configs.ts'
-import { handler } from './handler.ts'
 
 const versions = [0, 1] as const
 const BROKER = 4

@@ -11,8 +11,8 @@ import { AlterPartitionReassignments } from '../../transport/schemas/45-alter-pa
 import { errorOf, noError } from '../controller/cluster.ts'
 import { alterReassignments as decide } from '../controller/reassignments.ts'
 import type { ControllerHost } from '../controller/types.ts'
+import { handler } from '../requests/handler.ts'
 import { forwarded } from './forwarded.ts'
-import { handler } from './handler.ts'
 
 const versions = [0, 1] as const
 

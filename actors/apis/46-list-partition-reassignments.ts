@@ -9,8 +9,8 @@ import { ListPartitionReassignments } from '../../transport/schemas/46-list-part
 import { errorOf, noError } from '../controller/cluster.ts'
 import { listReassignments as decide } from '../controller/reassignments.ts'
 import type { ControllerHost } from '../controller/types.ts'
+import { handler } from '../requests/handler.ts'
 import { forwarded } from './forwarded.ts'
-import { handler } from './handler.ts'
 
 const versions = [0, 0] as const
 

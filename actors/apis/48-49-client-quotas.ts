@@ -14,8 +14,8 @@ import { errorOf } from '../controller/cluster.ts'
 import { alterQuotas } from '../controller/quotas.ts'
 import type { ControllerHost } from '../controller/types.ts'
 import { entityTypes, type QuotaEntity, quotaRows } from '../metadata/quotas.ts'
+import { handler } from '../requests/handler.ts'
 import { forwarded } from './forwarded.ts'
-import { handler } from './handler.ts'
 
 const matchTypes = { exact: 0, default: 1, specified: 2 }
 

@@ -13,9 +13,9 @@ import { errorOf, noError } from '../controller/cluster.ts'
 import { alterCredentials } from '../controller/scram-credentials.ts'
 import type { ControllerHost } from '../controller/types.ts'
 import { type Credentials, scramKey } from '../metadata/credentials.ts'
+import { handler } from '../requests/handler.ts'
 import { scramMechanisms } from '../security/scram-keys.ts'
 import { forwarded } from './forwarded.ts'
-import { handler } from './handler.ts'
 
 const versions = [0, 0] as const
 

@@ -15,7 +15,7 @@ import { Vote } from '../../transport/schemas/52-vote.ts'
 import type { MetadataLog } from '../quorum/metadata-log.ts'
 import type { QuorumHost, QuorumRpc } from '../quorum/rpc.ts'
 import { isForUs, isMeant, onlyPartition, quorumAnswer, quorumFailure } from '../quorum/rpc.ts'
-import { handler } from './handler.ts'
+import { handler } from '../requests/handler.ts'
 
 type Partition = Request<typeof Vote>['topics'][number]['partitions'][number]
 

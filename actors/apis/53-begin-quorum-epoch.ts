@@ -8,7 +8,7 @@ import type { Request, Response } from '../../transport/protocol/api.ts'
 import { BeginQuorumEpoch } from '../../transport/schemas/53-begin-quorum-epoch.ts'
 import type { QuorumHost } from '../quorum/rpc.ts'
 import { isForUs, isMeant, onlyPartition, quorumAnswer, quorumFailure } from '../quorum/rpc.ts'
-import { handler } from './handler.ts'
+import { handler } from '../requests/handler.ts'
 
 type Partition = Request<typeof BeginQuorumEpoch>['topics'][number]['partitions'][number]
 

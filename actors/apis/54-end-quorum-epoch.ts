@@ -11,7 +11,7 @@ import { EndQuorumEpoch } from '../../transport/schemas/54-end-quorum-epoch.ts'
 import type { QuorumHost } from '../quorum/rpc.ts'
 import { isForUs, onlyPartition, quorumAnswer, quorumFailure } from '../quorum/rpc.ts'
 import type { ReplicaKey } from '../quorum/types.ts'
-import { handler } from './handler.ts'
+import { handler } from '../requests/handler.ts'
 
 type Partition = Request<typeof EndQuorumEpoch>['topics'][number]['partitions'][number]
 

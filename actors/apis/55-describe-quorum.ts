@@ -16,7 +16,7 @@ import type { Leadership } from '../quorum/leadership.ts'
 import { endpointsOf, type Replica, saidLeader, topicName, voters } from '../quorum/replica.ts'
 import { onlyPartition, type QuorumHost } from '../quorum/rpc.ts'
 import type { ReplicaKey } from '../quorum/types.ts'
-import { handler } from './handler.ts'
+import { handler } from '../requests/handler.ts'
 
 type Answer = Response<typeof DescribeQuorum>
 type Partition = Answer['topics'][number]['partitions'][number]

@@ -10,7 +10,7 @@ import { errorCodes } from '../../transport/protocol/errors.ts'
 import { AlterPartition } from '../../transport/schemas/56-alter-partition.ts'
 import { alterPartitions as decide } from '../controller/alter-partition.ts'
 import type { ControllerHost } from '../controller/types.ts'
-import { handler } from './handler.ts'
+import { handler } from '../requests/handler.ts'
 
 export const alterPartition = handler<typeof AlterPartition, ControllerHost>(
   AlterPartition,

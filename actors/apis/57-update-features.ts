@@ -12,8 +12,8 @@ import { UpdateFeatures } from '../../transport/schemas/57-update-features.ts'
 import { errorOf, noError } from '../controller/cluster.ts'
 import { updateFeatures as decide } from '../controller/features.ts'
 import type { ControllerHost } from '../controller/types.ts'
+import { handler } from '../requests/handler.ts'
 import { forwarded } from './forwarded.ts'
-import { handler } from './handler.ts'
 
 const versions = [0, 2] as const
 

@@ -22,8 +22,8 @@ import { DefaultPrincipalData } from '../../transport/schemas/records/principal.
 import { answerBytesMax } from '../connection/budget.ts'
 import type { Controller } from '../controller/controller.ts'
 import type { ControllerHost } from '../controller/types.ts'
-import { isNode } from './asker.ts'
-import { type Asker, type Handler, handler } from './handler.ts'
+import { isNode } from '../requests/asker.ts'
+import { type Asker, type Handler, handler } from '../requests/handler.ts'
 
 const versionBytes = 2
 

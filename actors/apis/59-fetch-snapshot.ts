@@ -12,7 +12,7 @@ import { type ErrorName, errorCodes } from '../../transport/protocol/errors.ts'
 import { FetchSnapshot } from '../../transport/schemas/59-fetch-snapshot.ts'
 import { nodeEndpoints, type Replica, saidLeader, topicName } from '../quorum/replica.ts'
 import { isForUs, type QuorumHost } from '../quorum/rpc.ts'
-import { handler } from './handler.ts'
+import { handler } from '../requests/handler.ts'
 
 type Answer = Response<typeof FetchSnapshot>
 type Partition = Answer['topics'][number]['partitions'][number]

@@ -15,8 +15,8 @@ import { DescribeCluster } from '../../transport/schemas/60-describe-cluster.ts'
 import type { ControllerHost } from '../controller/types.ts'
 import type { BrokerEndpoint, MetadataImage } from '../metadata/image.ts'
 import type { Random } from '../ports/random.ts'
+import { type Asker, handler } from '../requests/handler.ts'
 import { clusterOperations, notAsked } from './authorized-operations.ts'
-import { type Asker, handler } from './handler.ts'
 
 type Asked = Request<typeof DescribeCluster>
 type Answer = Response<typeof DescribeCluster>

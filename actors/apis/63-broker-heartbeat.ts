@@ -12,7 +12,7 @@ import { BrokerHeartbeat } from '../../transport/schemas/63-broker-heartbeat.ts'
 import { reportOfflineDirectories } from '../controller/brokers.ts'
 import { reportCordonedDirectories } from '../controller/cordoned.ts'
 import type { ControllerHost } from '../controller/types.ts'
-import { handler } from './handler.ts'
+import { handler } from '../requests/handler.ts'
 
 export const brokerHeartbeat = handler<typeof BrokerHeartbeat, ControllerHost>(
   BrokerHeartbeat,

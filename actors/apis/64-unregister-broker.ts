@@ -10,8 +10,8 @@ import { UnregisterBroker } from '../../transport/schemas/64-unregister-broker.t
 import { unregisterBroker as decide } from '../controller/brokers.ts'
 import { errorOf, noError } from '../controller/cluster.ts'
 import type { ControllerHost } from '../controller/types.ts'
+import { handler } from '../requests/handler.ts'
 import { forwarded } from './forwarded.ts'
-import { handler } from './handler.ts'
 
 const versions = [0, 0] as const
 

@@ -8,12 +8,18 @@
 import { ConsumerGroupDescribe } from '../../transport/schemas/69-consumer-group-describe.ts'
 import type { BrokerHost } from '../broker/types.ts'
 import { answerEach } from '../connection/budget.ts'
-import { type Listed, listOf, listOfTarget, NOTHING, union } from '../group/consumer/partitions.ts'
-import { assignorOf } from '../group/consumer/target.ts'
-import { existingGroup } from '../group/namespace.ts'
+import {
+  type Listed,
+  listOf,
+  listOfTarget,
+  NOTHING,
+  union,
+} from '../coordinators/group/consumer/partitions.ts'
+import { assignorOf } from '../coordinators/group/consumer/target.ts'
+import { existingGroup } from '../coordinators/group/namespace.ts'
+import { handler } from '../requests/handler.ts'
 import { checkConsumerGroupsEnabled } from './68-consumer-group-heartbeat.ts'
 import { describedGroup, refusedGroups } from './described-groups.ts'
-import { handler } from './handler.ts'
 
 const memberTypes = { classic: 0, consumer: 1 }
 

@@ -7,7 +7,7 @@ import { ControllerRegistration } from '../../transport/schemas/70-controller-re
 import { registerController } from '../controller/brokers.ts'
 import { errorOf, noError } from '../controller/cluster.ts'
 import type { ControllerHost } from '../controller/types.ts'
-import { handler } from './handler.ts'
+import { handler } from '../requests/handler.ts'
 
 export const controllerRegistration = handler<typeof ControllerRegistration, ControllerHost>(
   ControllerRegistration,

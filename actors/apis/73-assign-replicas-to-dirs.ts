@@ -10,7 +10,7 @@ import { errorCodes } from '../../transport/protocol/errors.ts'
 import { AssignReplicasToDirs } from '../../transport/schemas/73-assign-replicas-to-dirs.ts'
 import { assignToDirectories } from '../controller/assign-directories.ts'
 import type { ControllerHost } from '../controller/types.ts'
-import { handler } from './handler.ts'
+import { handler } from '../requests/handler.ts'
 
 export const assignReplicasToDirs = handler<typeof AssignReplicasToDirs, ControllerHost>(
   AssignReplicasToDirs,

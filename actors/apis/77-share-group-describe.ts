@@ -3,8 +3,8 @@ import { ShareGroupDescribe } from '../../transport/schemas/77-share-group-descr
 import type { BrokerHost } from '../broker/types.ts'
 import { answerEach } from '../connection/budget.ts'
 import { checkShareGroupsEnabled } from '../metadata/share-version.ts'
+import { handler } from '../requests/handler.ts'
 import { describedGroup, refusedGroups } from './described-groups.ts'
-import { handler } from './handler.ts'
 
 const own = { assignorName: '' }
 

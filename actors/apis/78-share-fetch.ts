@@ -11,16 +11,16 @@ import { errorCodes, refuse } from '../../transport/protocol/errors.ts'
 import { ShareFetch } from '../../transport/schemas/78-share-fetch.ts'
 import type { BrokerHost } from '../broker/types.ts'
 import { empty } from '../replica/read.ts'
-import type { Fetched } from '../share/fetch.ts'
+import { type Asker, handler } from '../requests/handler.ts'
+import type { Fetched } from '../share-partition/fetch.ts'
 import {
   addPartition,
   FINAL_EPOCH,
   forgetPartition,
   INITIAL_EPOCH,
   keyOf,
-} from '../share/sessions.ts'
+} from '../share-partition/sessions.ts'
 import { WAIT_MS_MAX } from './01-fetch.ts'
-import { type Asker, handler } from './handler.ts'
 import {
   type Asking,
   acknowledgeAll,

@@ -8,8 +8,8 @@
 import { errorCodes, refuse } from '../../transport/protocol/errors.ts'
 import { ShareAcknowledge } from '../../transport/schemas/79-share-acknowledge.ts'
 import type { BrokerHost } from '../broker/types.ts'
-import { INITIAL_EPOCH } from '../share/sessions.ts'
-import { handler } from './handler.ts'
+import { handler } from '../requests/handler.ts'
+import { INITIAL_EPOCH } from '../share-partition/sessions.ts'
 import {
   acknowledgeAll,
   hasAcknowledgements,

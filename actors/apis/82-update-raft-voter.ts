@@ -15,7 +15,7 @@ import { UpdateRaftVoter } from '../../transport/schemas/82-update-raft-voter.ts
 import { endpointsOf, type Replica, saidLeader, voters } from '../quorum/replica.ts'
 import { isForUs, type QuorumHost } from '../quorum/rpc.ts'
 import { NotLeaderError, type Voter } from '../quorum/types.ts'
-import { handler } from './handler.ts'
+import { handler } from '../requests/handler.ts'
 
 type Host = QuorumHost & { readonly quorum: { committed(offset: number): Promise<void> } }
 type Asked = Request<typeof UpdateRaftVoter>

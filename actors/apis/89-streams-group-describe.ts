@@ -7,10 +7,10 @@
 import { StreamsGroupDescribe } from '../../transport/schemas/89-streams-group-describe.ts'
 import type { BrokerHost } from '../broker/types.ts'
 import { answerEach } from '../connection/budget.ts'
-import { allTopics } from '../group/streams/topology.ts'
+import { allTopics } from '../coordinators/group/streams/topology.ts'
 import { checkStreamsEnabled } from '../metadata/streams-version.ts'
+import { handler } from '../requests/handler.ts'
 import { describedGroup, refusedGroups } from './described-groups.ts'
-import { handler } from './handler.ts'
 
 const absent = {
   topology: null,

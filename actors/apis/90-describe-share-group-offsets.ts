@@ -11,14 +11,18 @@ import { errorCodes, KafkaError } from '../../transport/protocol/errors.ts'
 import { ZERO_UUID } from '../../transport/protocol/schema.ts'
 import { ListOffsets } from '../../transport/schemas/02-list-offsets.ts'
 import { DescribeShareGroupOffsets } from '../../transport/schemas/90-describe-share-group-offsets.ts'
-import { demand, denialOf, may, maySee } from '../authorizer/rights.ts'
 import type { BrokerHost } from '../broker/types.ts'
 import { answerEach } from '../connection/budget.ts'
 import { errorOf, noError } from '../controller/cluster.ts'
+import { noState } from '../coordinators/share-state/requests.ts'
+import {
+  SHARE_STATE_TOPIC,
+  type SharePartitionKey,
+  UNKNOWN,
+} from '../coordinators/share-state/types.ts'
 import { checkShareGroupsEnabled } from '../metadata/share-version.ts'
-import { noState } from '../share-state/requests.ts'
-import { SHARE_STATE_TOPIC, type SharePartitionKey, UNKNOWN } from '../share-state/types.ts'
-import { type Asker, handler } from './handler.ts'
+import { type Asker, handler } from '../requests/handler.ts'
+import { demand, denialOf, may, maySee } from '../security/authorizer/rights.ts'
 
 type Wanted = Request<typeof DescribeShareGroupOffsets>['groups'][number]
 type Asked = { host: BrokerHost; asker: Asker; groupId: string }

@@ -10,8 +10,8 @@ import { UnregisterController } from '../../transport/schemas/94-unregister-cont
 import { unregisterController as decide } from '../controller/brokers.ts'
 import { errorOf, noError } from '../controller/cluster.ts'
 import type { ControllerHost } from '../controller/types.ts'
+import { handler } from '../requests/handler.ts'
 import { forwarded } from './forwarded.ts'
-import { handler } from './handler.ts'
 
 const versions = [0, 0] as const
 

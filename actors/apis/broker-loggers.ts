@@ -6,11 +6,11 @@
 import type { Request } from '../../transport/protocol/api.ts'
 import { KafkaError, refuse } from '../../transport/protocol/errors.ts'
 import type { IncrementalAlterConfigs } from '../../transport/schemas/44-incremental-alter-configs.ts'
-import { demand, type Requester, type Right } from '../authorizer/rights.ts'
 import { configSources, type DescribedConfig } from '../config/describe.ts'
 import { configOperations as operations } from '../config/types.ts'
 import { errorOf, noError } from '../controller/cluster.ts'
-import type { LogLevels } from '../log.ts'
+import type { LogLevels } from '../ports/logger.ts'
+import { demand, type Requester, type Right } from '../security/authorizer/rights.ts'
 import { type AlterAnswer, alterSome } from './alter-some.ts'
 
 export const BROKER_LOGGER = 8

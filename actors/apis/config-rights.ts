@@ -1,7 +1,14 @@
 /** The rights on configurations. Topics and groups have their own; all others belong to the cluster. */
-import { CLUSTER_NAME, denialOf, may, type Requester, type Right } from '../authorizer/rights.ts'
+
 import { errorOf } from '../controller/cluster.ts'
 import { resourceTypes } from '../metadata/apply.ts'
+import {
+  CLUSTER_NAME,
+  denialOf,
+  may,
+  type Requester,
+  type Right,
+} from '../security/authorizer/rights.ts'
 import type { NamedResource } from './alter-some.ts'
 
 export function configRight(

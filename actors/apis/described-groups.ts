@@ -1,7 +1,7 @@
 /** The part that ConsumerGroupDescribe, ShareGroupDescribe and StreamsGroupDescribe have in common. */
 
 import { type ErrorName, errorCodes, KafkaError } from '../../transport/protocol/errors.ts'
-import { authorizedOperations, demand, type Requester } from '../authorizer/rights.ts'
+import { authorizedOperations, demand, type Requester } from '../security/authorizer/rights.ts'
 
 /** The authorized operations were not requested, or the group does not exist. */
 export const NO_OPERATIONS = -0x8000_0000

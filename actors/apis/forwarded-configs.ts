@@ -9,7 +9,7 @@ import { configOperations } from '../config/types.ts'
 import { splitList } from '../config/validation.ts'
 import { errorOf } from '../controller/cluster.ts'
 import { resourceTypes } from '../metadata/apply.ts'
-import type { LogDirectory } from '../ports/log.ts'
+import type { LogDirectory } from '../ports/partition-log.ts'
 import { type AlterAnswer, alterSome, type NamedResource } from './alter-some.ts'
 import type { Forwarder } from './forwarded.ts'
 

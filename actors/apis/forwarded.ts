@@ -8,7 +8,7 @@
 import type { Api, Request, Response } from '../../transport/protocol/api.ts'
 import { type ErrorName, refuse } from '../../transport/protocol/errors.ts'
 import type { ControllerChannel } from '../ports/controller-channel.ts'
-import { type Asker, type Handler, handler, type Versions } from './handler.ts'
+import { type Asker, type Handler, handler, type Versions } from '../requests/handler.ts'
 
 export type Forwarder = { readonly controller: Pick<ControllerChannel, 'forward'> }
 

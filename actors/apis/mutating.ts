@@ -1,7 +1,7 @@
 /** Applies `controller_mutation_rate` to an api that creates or deletes partitions (KIP-599). */
 import type { Controller } from '../controller/controller.ts'
 import type { ControllerHost } from '../controller/types.ts'
-import type { Handler } from './handler.ts'
+import type { Handler } from '../requests/handler.ts'
 
 /**
  * @param strictSince the first version that knows THROTTLING_QUOTA_EXCEEDED. Older requests

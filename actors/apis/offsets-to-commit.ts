@@ -1,8 +1,8 @@
 /** Reads the topics of OffsetCommit and TxnOffsetCommit requests, and builds their answers. */
 import { type ErrorName, errorCodes } from '../../transport/protocol/errors.ts'
-import { may, type Requester } from '../authorizer/rights.ts'
-import type { OffsetToCommit } from '../group/commit-offsets.ts'
+import type { OffsetToCommit } from '../coordinators/group/commit-offsets.ts'
 import type { MetadataImage } from '../metadata/image.ts'
+import { may, type Requester } from '../security/authorizer/rights.ts'
 
 type Topic = {
   name: string

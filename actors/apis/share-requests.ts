@@ -4,9 +4,9 @@ import { type ErrorName, errorCodes, refuse } from '../../transport/protocol/err
 import type { ShareAcknowledge } from '../../transport/schemas/79-share-acknowledge.ts'
 import type { BrokerHost } from '../broker/types.ts'
 import { shareVersionOf } from '../metadata/share-version.ts'
-import { FINAL_EPOCH } from '../share/sessions.ts'
-import type { Failure, Member, PartitionId, ShareSession } from '../share/types.ts'
-import type { Asker } from './handler.ts'
+import type { Asker } from '../requests/handler.ts'
+import { FINAL_EPOCH } from '../share-partition/sessions.ts'
+import type { Failure, Member, PartitionId, ShareSession } from '../share-partition/types.ts'
 import { type CurrentLeader, currentLeader, nodeEndpoints, tellsLeader } from './located.ts'
 
 type ShareRequest = Request<typeof ShareAcknowledge>

@@ -5,10 +5,10 @@
 import { type Link, LinkError } from '../../transport/links/link.ts'
 import { call } from '../../transport/links/rpc.ts'
 import type { Api, Request, Response } from '../../transport/protocol/api.ts'
-import { askingNode } from '../apis/asker.ts'
-import type { Handler } from '../apis/handler.ts'
-import { invariant } from '../invariant.ts'
+import { invariant } from '../common/invariant.ts'
 import type { MetadataImage } from '../metadata/image.ts'
+import { askingNode } from '../requests/asker.ts'
+import type { Handler } from '../requests/handler.ts'
 import type { BrokerHost } from './types.ts'
 
 /** Rejects with a LinkError if there is no answer. */

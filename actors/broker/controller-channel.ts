@@ -27,12 +27,12 @@ import { DescribeQuorum } from '../../transport/schemas/55-describe-quorum.ts'
 import { AlterPartition } from '../../transport/schemas/56-alter-partition.ts'
 import { Envelope } from '../../transport/schemas/58-envelope.ts'
 import { DefaultPrincipalData } from '../../transport/schemas/records/principal.ts'
-import { addressBytes } from '../addresses.ts'
-import type { Asker } from '../apis/handler.ts'
+import { addressBytes } from '../common/addresses.ts'
 import { FORWARDED_ATTEMPT_MS, FORWARDED_MS } from '../controller/forwarded-once.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { ControllerChannel } from '../ports/controller-channel.ts'
 import type { LeaderAndEpoch } from '../quorum/types.ts'
+import type { Asker } from '../requests/handler.ts'
 
 /** The leader of the metadata quorum, as this node knows it. */
 export type ControllerLeader = {

@@ -7,7 +7,7 @@ import { areSameDirectories } from '../metadata/directory-ids.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import { knowsCordons } from '../metadata/metadata-version.ts'
 import type { Clock } from '../ports/clock.ts'
-import type { LogDirectory } from '../ports/log.ts'
+import type { LogDirectory } from '../ports/partition-log.ts'
 
 type Ports = {
   nodeId: number

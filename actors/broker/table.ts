@@ -74,11 +74,11 @@ import {
 } from '../apis/91-92-change-share-group-offsets.ts'
 import { streamsGroupTopologyDescriptionUpdate } from '../apis/93-streams-group-topology-description-update.ts'
 import { forwardUnregisterController } from '../apis/94-unregister-controller.ts'
-import { askingNode } from '../apis/asker.ts'
 import { forwarded } from '../apis/forwarded.ts'
-import type { Asker, Handler } from '../apis/handler.ts'
+import { InvariantError } from '../common/invariant.ts'
 import { type HandlerTable, handlerTable } from '../connection/dispatch.ts'
-import { InvariantError } from '../invariant.ts'
+import { askingNode } from '../requests/asker.ts'
+import type { Asker, Handler } from '../requests/handler.ts'
 import type { BrokerHost } from './types.ts'
 
 const forwardDescribeQuorum = forwarded(

@@ -4,7 +4,7 @@
  *
  * Source: Kafka 4.4.0, as tables in `tables/`. Samsa adds `natsTable`.
  */
-import { invariant } from '../invariant.ts'
+import { invariant } from '../common/invariant.ts'
 import { brokerTable } from './tables/broker.ts'
 import { natsTable } from './tables/nats.ts'
 import {

@@ -5,7 +5,7 @@
  * Source: Kafka's GroupConfig and ClientMetricsConfigs of 4.4.0; KIP-848, 932, 1071, 714.
  */
 import { refuse } from '../../transport/protocol/errors.ts'
-import { invariant } from '../invariant.ts'
+import { invariant } from '../common/invariant.ts'
 import type { Config } from './config.ts'
 import {
   brokerConfigDefinition,

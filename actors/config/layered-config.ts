@@ -3,7 +3,7 @@
  * node's properties, Kafka's defaults. A value is parsed at its first use, and again after it has
  * changed.
  */
-import { invariant } from '../invariant.ts'
+import { invariant } from '../common/invariant.ts'
 import type { ConfigLayer, ConfigSource, LayeredConfig } from './config.ts'
 import { nodeConfigDefinition } from './definitions.ts'
 import type { ConfigType, Definition } from './types.ts'

@@ -6,7 +6,7 @@
  *         one setting.
  */
 import { refuse } from '../../transport/protocol/errors.ts'
-import type { LogConfig } from '../ports/log.ts'
+import type { LogConfig } from '../ports/partition-log.ts'
 import type { Config } from './config.ts'
 import { topicConfigDefinition } from './definitions.ts'
 import type { Definition } from './types.ts'

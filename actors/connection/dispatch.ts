@@ -1,6 +1,7 @@
 /** The handlers of one listener. ApiVersions advertises what is in this table. */
-import type { Handler } from '../apis/handler.ts'
-import { invariant } from '../invariant.ts'
+
+import { invariant } from '../common/invariant.ts'
+import type { Handler } from '../requests/handler.ts'
 
 /** Handlers by api key. */
 export type HandlerTable<Host> = ReadonlyMap<number, Handler<Host>>

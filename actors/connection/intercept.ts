@@ -3,7 +3,7 @@
  * record requests and to inject faults. Other nodes have no interceptor.
  */
 import type { Api, Request } from '../../transport/protocol/api.ts'
-import type { Answer, Asker, Handler } from '../apis/handler.ts'
+import type { Answer, Asker, Handler } from '../requests/handler.ts'
 
 export type Intercepted = {
   request: Request<Api>

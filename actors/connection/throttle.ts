@@ -3,10 +3,10 @@
  * throttle time. The connection is then muted for that time, in case the client ignores it (KIP-219).
  */
 import { type Api, encodeResponse, type PeekedHeader } from '../../transport/protocol/api.ts'
-import type { Answer, Asker } from '../apis/handler.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Meter } from '../quota/meter.ts'
-import type { Departure } from './departure.ts'
+import type { Departure } from '../requests/departure.ts'
+import type { Answer, Asker } from '../requests/handler.ts'
 
 export type Throttled = {
   /** The number of throttle times that have not passed yet. */

@@ -9,8 +9,8 @@
  * the last count.
  */
 import type { Socket } from '../../transport/tcp/socket.ts'
-import type { Logger } from '../log.ts'
 import type { Clock } from '../ports/clock.ts'
+import type { Logger } from '../ports/logger.ts'
 
 type Reader = Pick<Socket, 'id' | 'pendingBytes' | 'unsentBytes' | 'destroy'>
 

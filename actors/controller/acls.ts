@@ -6,9 +6,7 @@ import type { Response } from '../../transport/protocol/api.ts'
 import { refuse } from '../../transport/protocol/errors.ts'
 import type { CreateAcls } from '../../transport/schemas/30-create-acls.ts'
 import type { DeleteAcls } from '../../transport/schemas/31-delete-acls.ts'
-import { rangeBits } from '../addresses.ts'
-import { type AclFilter, ANY, aclSelector } from '../authorizer/filter.ts'
-import { CLUSTER_NAME, operationCodes, resources } from '../authorizer/rights.ts'
+import { rangeBits } from '../common/addresses.ts'
 import {
   type Acl,
   type AclRecord,
@@ -17,6 +15,8 @@ import {
   permissionTypes,
 } from '../metadata/acls.ts'
 import { knowsAddressRanges } from '../metadata/metadata-version.ts'
+import { type AclFilter, ANY, aclSelector } from '../security/authorizer/filter.ts'
+import { CLUSTER_NAME, operationCodes, resources } from '../security/authorizer/rights.ts'
 import { type Cluster, type Decision, errorOf, noError, recordsMax } from './cluster.ts'
 
 type Created = Response<typeof CreateAcls>['results'][number]

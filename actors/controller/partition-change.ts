@@ -6,7 +6,7 @@
  *         place. Eligible leader replicas (KIP-966) are not finalized, so the last member of an ISR
  *         stays in it.
  */
-import { invariant } from '../invariant.ts'
+import { invariant } from '../common/invariant.ts'
 import type { RecordOf } from '../metadata/apply.ts'
 import { directoryOn } from '../metadata/directory-ids.ts'
 import type { PartitionState } from '../metadata/image.ts'

@@ -6,11 +6,11 @@ import type { Request } from '../../transport/protocol/api.ts'
 import { errorCodes, errorName } from '../../transport/protocol/errors.ts'
 import { ControllerRegistration } from '../../transport/schemas/70-controller-registration.ts'
 import type { Timer } from '../../transport/timers.ts'
-import type { Logger } from '../log.ts'
 import type { MetadataListener } from '../metadata/image.ts'
 import { metadataVersion, REGISTERS_CONTROLLERS } from '../metadata/metadata-version.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { ControllerChannel } from '../ports/controller-channel.ts'
+import type { Logger } from '../ports/logger.ts'
 
 const requestTimeoutMs = 30_000
 const retryMs = 1_000

@@ -11,10 +11,10 @@ import {
   type RegistrationChange,
 } from '../../machines/broker-registration.ts'
 import type { MetadataRecord } from '../../transport/records/metadata.ts'
-import { invariant } from '../invariant.ts'
-import type { Logger } from '../log.ts'
+import { invariant } from '../common/invariant.ts'
 import type { BrokerState } from '../metadata/image.ts'
 import type { Clock } from '../ports/clock.ts'
+import type { Logger } from '../ports/logger.ts'
 import { type Cluster, mayLead } from './cluster.ts'
 import { fenceRecords, handOverRecords, unfenceRecords } from './elections.ts'
 import { watchStalls } from './stalls.ts'

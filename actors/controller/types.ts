@@ -1,11 +1,11 @@
 /** The interface between a controller and its handlers, over the link and on a listener. */
 import type { Features } from '../apis/18-api-versions.ts'
-import type { Authorizer } from '../authorizer/rights.ts'
 import type { LayeredConfig } from '../config/config.ts'
-import type { Logger, LogLevels } from '../log.ts'
 import type { MetadataImage } from '../metadata/image.ts'
+import type { Logger, LogLevels } from '../ports/logger.ts'
 import type { QuorumHost } from '../quorum/rpc.ts'
 import type { MutationQuotas } from '../quota/mutations.ts'
+import type { Authorizer } from '../security/authorizer/rights.ts'
 import type { Controller } from './controller.ts'
 
 export type ControllerHost = Features &

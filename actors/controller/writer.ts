@@ -4,7 +4,7 @@
  */
 import { KafkaError } from '../../transport/protocol/errors.ts'
 import type { MetadataRecord } from '../../transport/records/metadata.ts'
-import { invariant } from '../invariant.ts'
+import { invariant } from '../common/invariant.ts'
 import { createImage, type MutableImage } from '../metadata/create-image.ts'
 import { metadataVersion } from '../metadata/metadata-version.ts'
 import { createReplay, type Replay, replaySnapshot } from '../metadata/replay.ts'

@@ -2,7 +2,7 @@
  * The ACLs of the metadata image (KIP-801). They are indexed by principal and resource name, so
  * that a decision looks only at those that can apply.
  */
-import { rangeBits } from '../addresses.ts'
+import { rangeBits } from '../common/addresses.ts'
 import type { RecordOf } from './apply.ts'
 import { firstPrefix, nextPrefix, type PrefixTree, valueAt, withValue } from './prefix-tree.ts'
 import type { ImageState } from './state.ts'

@@ -5,7 +5,7 @@
  * the controller loses its leadership first (M4).
  */
 import type { MetadataRecord } from '../../transport/records/metadata.ts'
-import { invariant } from '../invariant.ts'
+import { invariant } from '../common/invariant.ts'
 import { applyRecord } from './apply.ts'
 import type { Changes } from './delta.ts'
 import type { ConfigResource, MetadataImage, PartitionState } from './image.ts'

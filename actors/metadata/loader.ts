@@ -9,9 +9,10 @@
  * If a record cannot be applied, the loader reports the fault and stops for good: it publishes and
  * writes nothing more (M3).
  */
+
+import { InvariantError } from '../common/invariant.ts'
 import type { Config } from '../config/config.ts'
-import { InvariantError } from '../invariant.ts'
-import type { Logger } from '../log.ts'
+import type { Logger } from '../ports/logger.ts'
 import type { CommittedBatch, LoadedSnapshot, Quorum, QuorumListener } from '../quorum/types.ts'
 import { createImage, type MutableImage } from './create-image.ts'
 import { type Changes, collectChanges } from './delta.ts'

@@ -5,7 +5,7 @@
  * partitions that a broker's failure affects are found along these chains, without a look at the
  * others (M7). A caller that changes rows while it follows a chain must collect them first.
  */
-import { invariant } from '../invariant.ts'
+import { invariant } from '../common/invariant.ts'
 import type { PartitionState } from './image.ts'
 import { createPool } from './pool.ts'
 

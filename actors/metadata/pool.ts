@@ -2,7 +2,7 @@
  * Stores equal lists once. A million partitions have few different replica lists, so each row keeps
  * only the id of its list.
  */
-import { invariant } from '../invariant.ts'
+import { invariant } from '../common/invariant.ts'
 
 export type Pool<T extends number | string> = {
   /**

@@ -8,7 +8,7 @@
 
 import { createHash } from 'node:crypto'
 import type { MetadataRecord } from '../../transport/records/metadata.ts'
-import { invariant } from '../invariant.ts'
+import { invariant } from '../common/invariant.ts'
 import { type RecordOf, resourceTypes } from './apply.ts'
 import type { MutableImage } from './create-image.ts'
 import { credentialRecords } from './credentials.ts'

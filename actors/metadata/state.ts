@@ -4,7 +4,7 @@
  * beforehand.
  */
 
-import { invariant } from '../invariant.ts'
+import { invariant } from '../common/invariant.ts'
 import { type AclTable, createAclTable } from './acls.ts'
 import { createCredentials } from './credentials.ts'
 import type {

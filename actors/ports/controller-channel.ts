@@ -1,6 +1,6 @@
 /** The way from a node to the active controller. */
 import type { Api, Request, Response } from '../../transport/protocol/api.ts'
-import type { Asker } from '../apis/handler.ts'
+import type { Asker } from '../requests/handler.ts'
 
 /** Sends to the active controller, and finds a new one until the deadline. */
 export type ControllerChannel = {

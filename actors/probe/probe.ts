@@ -15,10 +15,10 @@
 import type { ActorRefFrom, InspectionEvent } from 'xstate'
 import { probe } from '../../machines/probe.ts'
 import type { Endpoint, Link } from '../../transport/links/link.ts'
-import { invariant } from '../invariant.ts'
+import { invariant } from '../common/invariant.ts'
+import { hostChart } from '../hosting/host-chart.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Random } from '../ports/random.ts'
-import { hostChart } from '../shared-chart.ts'
 import { createTicker } from './ticker.ts'
 import { createWatchers, type Watch, type Watched } from './watchers.ts'
 

@@ -1,7 +1,7 @@
 /** Encodes and decodes batches of metadata records, as the log and the snapshots hold them. */
 import { decodeMetadataRecord, type MetadataRecord } from '../../transport/records/metadata.ts'
 import { encodeBatch, records } from '../../transport/records/records.ts'
-import { invariant } from '../invariant.ts'
+import { invariant } from '../common/invariant.ts'
 import { METADATA_VERSION } from '../metadata/metadata-version.ts'
 import { encodeForLevel } from '../metadata/record-versions.ts'
 

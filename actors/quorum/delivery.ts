@@ -17,7 +17,7 @@ import {
   partitionLeaderEpoch,
 } from '../../transport/records/batch.ts'
 import type { MetadataRecord } from '../../transport/records/metadata.ts'
-import { invariant } from '../invariant.ts'
+import { invariant } from '../common/invariant.ts'
 import type { SnapshotId } from '../ports/quorum-store.ts'
 import { decodeDataBatch } from './data-records.ts'
 import type { MetadataLog } from './metadata-log.ts'

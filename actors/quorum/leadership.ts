@@ -8,7 +8,7 @@
 import { includes, isSame } from '../../machines/quorum/votes.ts'
 import type { ControlRecord } from '../../transport/records/control.ts'
 import type { MetadataRecord } from '../../transport/records/metadata.ts'
-import { invariant } from '../invariant.ts'
+import { invariant } from '../common/invariant.ts'
 import {
   encodeControlBatch,
   kraftVersionRecord,

@@ -4,7 +4,7 @@
  * restart (R2, R3, R4).
  */
 import { unknownDirectory } from '../../machines/quorum/votes.ts'
-import { invariant } from '../invariant.ts'
+import { invariant } from '../common/invariant.ts'
 import type { QuorumState, QuorumStore } from '../ports/quorum-store.ts'
 import type { ReplicaKey } from './types.ts'
 import type { VoterSets } from './voter-sets.ts'

@@ -4,8 +4,8 @@
  *
  * Source: KIP-595, 630.
  */
-import { invariant } from '../invariant.ts'
-import type { Log } from '../ports/log.ts'
+import { invariant } from '../common/invariant.ts'
+import type { Log } from '../ports/partition-log.ts'
 import type { SnapshotId } from '../ports/quorum-store.ts'
 
 /** Whether a fetch position lies on this log (R11). */

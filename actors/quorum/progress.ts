@@ -6,7 +6,7 @@
  * Old fetches may arrive late, so an end offset never falls within an epoch.
  */
 import { includes, isSame, keyOf, majorityOf } from '../../machines/quorum/votes.ts'
-import { invariant } from '../invariant.ts'
+import { invariant } from '../common/invariant.ts'
 import type { ReplicaKey, Voter } from './types.ts'
 
 export type FetchSeen = {

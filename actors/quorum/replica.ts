@@ -5,8 +5,8 @@
  */
 import type { QuorumContext, QuorumEvent } from '../../machines/quorum/types.ts'
 import type { Link } from '../../transport/links/link.ts'
-import type { Logger } from '../log.ts'
 import type { Clock } from '../ports/clock.ts'
+import type { Logger } from '../ports/logger.ts'
 import type { QuorumStore } from '../ports/quorum-store.ts'
 import type { MetadataLog } from './metadata-log.ts'
 import type { QuorumEndpoint, ReplicaKey, Voter } from './types.ts'

@@ -8,7 +8,7 @@
 import { batches, batchSize, isControl } from '../../transport/records/batch.ts'
 import type { ControlRecord } from '../../transport/records/control.ts'
 import type { MetadataRecord } from '../../transport/records/metadata.ts'
-import { invariant } from '../invariant.ts'
+import { invariant } from '../common/invariant.ts'
 import type { SnapshotId, SnapshotReader, SnapshotWriter } from '../ports/quorum-store.ts'
 import {
   controlRecords,

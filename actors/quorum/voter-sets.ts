@@ -7,7 +7,7 @@
  */
 import { unknownDirectory } from '../../machines/quorum/votes.ts'
 import type { ControlRecord } from '../../transport/records/control.ts'
-import { invariant } from '../invariant.ts'
+import { invariant } from '../common/invariant.ts'
 import { votersOf } from './control-records.ts'
 import type { QuorumEndpoint, Voter } from './types.ts'
 

@@ -3,7 +3,7 @@
  * (KIP-630). The file becomes visible only when it is complete.
  */
 import type { MetadataRecord } from '../../transport/records/metadata.ts'
-import { invariant } from '../invariant.ts'
+import { invariant } from '../common/invariant.ts'
 import type { SnapshotId } from '../ports/quorum-store.ts'
 import type { Replica } from './replica.ts'
 import { snapshotBatches } from './snapshot-file.ts'

@@ -7,7 +7,7 @@
  */
 import type { Admission } from '../../transport/tcp/socket.ts'
 import type { Timer } from '../../transport/timers.ts'
-import { ipAddressOf } from '../addresses.ts'
+import { ipAddressOf } from '../common/addresses.ts'
 import { keyPart, type QuotaRow, type QuotaTables } from '../metadata/quotas.ts'
 import { createAccounts } from './accounts.ts'
 import type { QuotaPorts } from './meter.ts'

@@ -4,10 +4,10 @@
  *
  * Source: Kafka's Partition (maybeIncrementLeaderHW); KIP-497, 966.
  */
-import { invariant } from '../invariant.ts'
+import { invariant } from '../common/invariant.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import type { Clock } from '../ports/clock.ts'
-import type { Log } from '../ports/log.ts'
+import type { Log } from '../ports/partition-log.ts'
 import { highWatermark } from './high-watermark.ts'
 import { type Follower, isCaughtUp, isEligible, isStored } from './isr.ts'
 import { countedEnd, hasMinIsr, isSynced, leaderLog, type Partition } from './partition.ts'

@@ -12,7 +12,7 @@ import {
   RecordValidationError,
   StorageError,
   type VerificationGuard,
-} from '../ports/log.ts'
+} from '../ports/partition-log.ts'
 import { appendInSlices } from './append-in-slices.ts'
 import type { Leading } from './leader.ts'
 import {

@@ -7,7 +7,7 @@
 
 import { unassignedDirectory } from '../metadata/directory-ids.ts'
 import type { MetadataDelta, MetadataImage, PartitionState, TopicView } from '../metadata/image.ts'
-import { StorageError, type TopicPartition } from '../ports/log.ts'
+import { StorageError, type TopicPartition } from '../ports/partition-log.ts'
 
 /** One replica on this broker, as the image describes it. */
 export type Assigned = TopicPartition & {

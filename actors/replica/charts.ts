@@ -9,9 +9,9 @@ import {
   type ReplicaEvent,
   replica,
 } from '../../machines/replica.ts'
-import { invariant } from '../invariant.ts'
+import { invariant } from '../common/invariant.ts'
+import { hostChart } from '../hosting/host-chart.ts'
 import type { Clock } from '../ports/clock.ts'
-import { hostChart } from '../shared-chart.ts'
 import type { Partition, Role } from './partition.ts'
 
 /** The effects that a chart asks for. */

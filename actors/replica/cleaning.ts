@@ -9,9 +9,9 @@
 import { KafkaError } from '../../transport/protocol/errors.ts'
 import type { Timer } from '../../transport/timers.ts'
 import type { Config } from '../config/config.ts'
-import type { Logger } from '../log.ts'
 import type { Clock } from '../ports/clock.ts'
-import { type CleanerLimits, type Log, StorageError } from '../ports/log.ts'
+import type { Logger } from '../ports/logger.ts'
+import { type CleanerLimits, type Log, StorageError } from '../ports/partition-log.ts'
 import type { Partition } from './partition.ts'
 import { lastStableOffset } from './readable.ts'
 

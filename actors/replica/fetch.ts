@@ -8,9 +8,9 @@
  *         answered in the same turn of the event loop in which the data becomes available.
  */
 import type { ErrorName } from '../../transport/protocol/errors.ts'
-import type { Departure } from '../connection/departure.ts'
 import type { Clock } from '../ports/clock.ts'
-import type { Room } from '../ports/log.ts'
+import type { Room } from '../ports/partition-log.ts'
+import type { Departure } from '../requests/departure.ts'
 import type { FetchSessions, SessionRequest } from './fetch-session.ts'
 import type { ChooseReplica, Reader } from './nearest.ts'
 import type { FetchEntry, FetchSession, ParkedFetch } from './partition.ts'

@@ -3,12 +3,12 @@
  * are applied in slices, between which the event loop runs.
  */
 import type { Config } from '../config/config.ts'
-import type { Logger } from '../log.ts'
 import { lostDirectory } from '../metadata/directory-ids.ts'
 import type { MetadataDelta, MetadataImage } from '../metadata/image.ts'
 import { tracksDirectories } from '../metadata/metadata-version.ts'
 import type { Clock } from '../ports/clock.ts'
-import type { LogStore } from '../ports/log.ts'
+import type { Logger } from '../ports/logger.ts'
+import type { LogStore } from '../ports/partition-log.ts'
 import { type Assigned, localChanges, orOffline, type Removed } from './assignments.ts'
 import type { ReplicaCharts } from './charts.ts'
 import type { DirectoryNews } from './directories.ts'

@@ -5,10 +5,10 @@
  * Source: Kafka's Partition; KIP-497, 903, 966.
  */
 import type { ErrorName } from '../../transport/protocol/errors.ts'
-import type { Logger } from '../log.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import type { Clock } from '../ports/clock.ts'
-import type { Log } from '../ports/log.ts'
+import type { Logger } from '../ports/logger.ts'
+import type { Log } from '../ports/partition-log.ts'
 import { createAdvance } from './advance.ts'
 import type { SendToReplica } from './charts.ts'
 import { effectiveMinIsr } from './high-watermark.ts'

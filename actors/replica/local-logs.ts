@@ -4,10 +4,11 @@
  *
  * Source: KIP-858 (log directories), Kafka's LogManager (stray logs).
  */
-import type { Logger } from '../log.ts'
+
 import { directoryOn, isOnlineDirectory, lostDirectory } from '../metadata/directory-ids.ts'
 import type { MetadataImage, PartitionState } from '../metadata/image.ts'
-import type { Log, LogStore } from '../ports/log.ts'
+import type { Logger } from '../ports/logger.ts'
+import type { Log, LogStore } from '../ports/partition-log.ts'
 import { type Assigned, orOffline } from './assignments.ts'
 import type { TopicSettings } from './topic-settings.ts'
 

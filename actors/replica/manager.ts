@@ -5,13 +5,18 @@
 import type { InspectionEvent } from 'xstate'
 import type { Link } from '../../transport/links/link.ts'
 import type { ErrorName } from '../../transport/protocol/errors.ts'
+import { invariant } from '../common/invariant.ts'
 import type { Config } from '../config/config.ts'
-import { invariant } from '../invariant.ts'
-import type { Logger } from '../log.ts'
 import type { MetadataDelta, MetadataImage } from '../metadata/image.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { ControllerChannel } from '../ports/controller-channel.ts'
-import type { LogDirectory, LogStore, StorageError, TopicPartition } from '../ports/log.ts'
+import type { Logger } from '../ports/logger.ts'
+import type {
+  LogDirectory,
+  LogStore,
+  StorageError,
+  TopicPartition,
+} from '../ports/partition-log.ts'
 import type { Random } from '../ports/random.ts'
 import { createAlterPartitions } from './alter-partition.ts'
 import { type Appending, createAppends } from './append.ts'

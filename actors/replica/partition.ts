@@ -6,7 +6,7 @@
  */
 import type { ActorRefFrom, StateValue } from 'xstate'
 import { maximalIsr, type ReplicaContext, type replica } from '../../machines/replica.ts'
-import type { Log, TopicPartition } from '../ports/log.ts'
+import type { Log, TopicPartition } from '../ports/partition-log.ts'
 import type { Follower } from './isr.ts'
 import { lastStableOffset, type ReaderKind } from './readable.ts'
 import type { PartitionView } from './types.ts'

@@ -5,8 +5,8 @@
  *         (consumers may read from a follower), KIP-903 (a follower's broker epoch).
  */
 import { type ErrorName, KafkaError } from '../../transport/protocol/errors.ts'
-import type { Log, Room } from '../ports/log.ts'
-import { StorageError } from '../ports/log.ts'
+import type { Log, Room } from '../ports/partition-log.ts'
+import { StorageError } from '../ports/partition-log.ts'
 import type { FetchEntry, Partition } from './partition.ts'
 import { readableEnd } from './readable.ts'
 

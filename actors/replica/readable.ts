@@ -1,5 +1,5 @@
 /** How far a partition may be read, and by whom. */
-import type { Log } from '../ports/log.ts'
+import type { Log } from '../ports/partition-log.ts'
 
 type Committed = { readonly highWatermark: number; readonly log: Log | undefined }
 

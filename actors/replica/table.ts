@@ -1,6 +1,6 @@
 /** The replicas of one broker, by topic id and partition. */
 import type { MetadataImage } from '../metadata/image.ts'
-import type { TopicPartition } from '../ports/log.ts'
+import type { TopicPartition } from '../ports/partition-log.ts'
 import type { Partition } from './partition.ts'
 
 type TopicIdPartition = { topicId: string; partition: number }

@@ -2,7 +2,7 @@
 import type { Config } from '../config/config.ts'
 import { effectiveTopicConfig, topicInt } from '../config/topic-config.ts'
 import type { MetadataImage } from '../metadata/image.ts'
-import type { LogConfig } from '../ports/log.ts'
+import type { LogConfig } from '../ports/partition-log.ts'
 
 export type TopicSettings = { log: LogConfig; minIsr: number }
 

@@ -3,8 +3,8 @@
  *
  * Source: KIP-101, 320 and 595 (truncation by leader epoch).
  */
-import type { Logger } from '../log.ts'
-import { type Log, StorageError } from '../ports/log.ts'
+import type { Logger } from '../ports/logger.ts'
+import { type Log, StorageError } from '../ports/partition-log.ts'
 import type { Partition } from './partition.ts'
 import { pokeAll } from './poke.ts'
 import { endOfEpoch } from './read.ts'

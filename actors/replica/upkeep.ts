@@ -7,9 +7,9 @@
  */
 import type { Timer } from '../../transport/timers.ts'
 import type { Config } from '../config/config.ts'
-import type { Logger } from '../log.ts'
 import type { Clock } from '../ports/clock.ts'
-import { type LogStore, StorageError } from '../ports/log.ts'
+import type { Logger } from '../ports/logger.ts'
+import { type LogStore, StorageError } from '../ports/partition-log.ts'
 import { createCleaning } from './cleaning.ts'
 import type { Leading } from './leader.ts'
 import type { Partition } from './partition.ts'

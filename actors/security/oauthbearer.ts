@@ -5,7 +5,7 @@
  * Source: RFC 7628, KIP-255. Extensions (KIP-342) are accepted and ignored.
  */
 import { refuse } from '../../transport/protocol/errors.ts'
-import type { Logger } from '../log.ts'
+import type { Logger } from '../ports/logger.ts'
 import { checkAuthorizationId, type Exchange, invalidCredentials } from './login.ts'
 
 export type Verdict =

@@ -7,7 +7,7 @@
  * names also cause a warning.
  */
 
-import type { AuthorizerSettings } from '../../actors/authorizer/standard.ts'
+import { present } from '../../actors/common/invariant.ts'
 import { checkBrokerRules } from '../../actors/config/broker-rules.ts'
 import type { Config, LayeredConfig } from '../../actors/config/config.ts'
 import {
@@ -18,8 +18,8 @@ import {
 import { notBuiltAmong } from '../../actors/config/effects.ts'
 import { type DynamicLayers, layeredConfig } from '../../actors/config/layered-config.ts'
 import { checkedValue } from '../../actors/config/validation.ts'
-import { present } from '../../actors/invariant.ts'
 import { rackAware, replicaSelectors } from '../../actors/replica/nearest.ts'
+import type { AuthorizerSettings } from '../../actors/security/authorizer/standard.ts'
 import { KafkaError } from '../../transport/protocol/errors.ts'
 import { authorizerSettings } from './authorizer.ts'
 import { checkBetweenNodes } from './between-nodes.ts'

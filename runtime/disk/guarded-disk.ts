@@ -5,7 +5,7 @@
  * If a call finds no free file descriptor, this is not a failure yet: other files are closed, and
  * the call is repeated.
  */
-import { StorageError } from '../../actors/ports/log.ts'
+import { StorageError } from '../../actors/ports/partition-log.ts'
 import { fileErrorLine } from '../system-errors.ts'
 import type { Disk } from './disk.ts'
 

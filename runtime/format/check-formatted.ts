@@ -4,7 +4,7 @@
  * unless its metadata is there. A directory of an older Kafka gets its id here.
  */
 import { join } from 'node:path'
-import { present } from '../../actors/invariant.ts'
+import { present } from '../../actors/common/invariant.ts'
 import type { Random } from '../../actors/ports/random.ts'
 import type { NodeConfig } from '../config/config.ts'
 import { UserError } from '../config/user-error.ts'

@@ -10,7 +10,7 @@
 
 import { existsSync, mkdirSync, readFileSync, realpathSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
-import { present } from '../../actors/invariant.ts'
+import { present } from '../../actors/common/invariant.ts'
 import type { Voter } from '../../actors/quorum/types.ts'
 import type { NodeConfig } from '../config/config.ts'
 import { UserError } from '../config/user-error.ts'

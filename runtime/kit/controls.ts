@@ -1,8 +1,8 @@
 /** The methods of a cluster that use the test kit. */
 
-import { partitionOf } from '../../actors/coordinator/partition.ts'
-import { OFFSETS_TOPIC } from '../../actors/group/types.ts'
-import { present } from '../../actors/invariant.ts'
+import { present } from '../../actors/common/invariant.ts'
+import { partitionOf } from '../../actors/coordinators/base/partition.ts'
+import { OFFSETS_TOPIC } from '../../actors/coordinators/group/types.ts'
 import type { TopicView } from '../../actors/metadata/image.ts'
 import { refuse } from '../../transport/protocol/errors.ts'
 import { FindCoordinator } from '../../transport/schemas/10-find-coordinator.ts'

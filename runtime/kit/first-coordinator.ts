@@ -5,10 +5,10 @@
  * here the answer waits until there is a coordinator.
  */
 
-import { maySee } from '../../actors/authorizer/rights.ts'
 import type { BrokerHost } from '../../actors/broker/types.ts'
 import type { Intercepted } from '../../actors/connection/intercept.ts'
 import type { Clock } from '../../actors/ports/clock.ts'
+import { maySee } from '../../actors/security/authorizer/rights.ts'
 import { KafkaError } from '../../transport/protocol/errors.ts'
 import { FindCoordinator } from '../../transport/schemas/10-find-coordinator.ts'
 import { fieldsOf, groupsOf, transactionsOf } from './faults/fields.ts'

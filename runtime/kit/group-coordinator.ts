@@ -1,6 +1,6 @@
 /** Tells a test that waits for a group in vain what has happened to its coordinator. */
-import { partitionOf } from '../../actors/coordinator/partition.ts'
-import { OFFSETS_TOPIC } from '../../actors/group/types.ts'
+import { partitionOf } from '../../actors/coordinators/base/partition.ts'
+import { OFFSETS_TOPIC } from '../../actors/coordinators/group/types.ts'
 import type { MetadataImage } from '../../actors/metadata/image.ts'
 
 type Coordinator = {

@@ -3,10 +3,10 @@
  * faults are in the ports of the nodes: clock, disk, network and sockets, as in the simulation.
  */
 
-import { asNode } from '../../actors/apis/asker.ts'
 import { blockLater, type Intercept } from '../../actors/connection/intercept.ts'
-import type { Logger } from '../../actors/log.ts'
 import type { MetadataImage } from '../../actors/metadata/image.ts'
+import type { Logger } from '../../actors/ports/logger.ts'
+import { asNode } from '../../actors/requests/asker.ts'
 import type { MemoryNetwork } from '../../transport/links/memory.ts'
 import { type Client, openClient } from '../client/client.ts'
 import { backgroundClock } from '../clock.ts'

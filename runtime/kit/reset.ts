@@ -1,6 +1,6 @@
 /** Makes a used cluster like new, in milliseconds, because its nodes keep running. */
 
-import { OFFSETS_TOPIC } from '../../actors/group/types.ts'
+import { OFFSETS_TOPIC } from '../../actors/coordinators/group/types.ts'
 import type { MetadataImage } from '../../actors/metadata/image.ts'
 import { quotaRows } from '../../actors/metadata/quotas.ts'
 import { AlterClientQuotas } from '../../transport/schemas/49-alter-client-quotas.ts'

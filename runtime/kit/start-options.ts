@@ -1,7 +1,7 @@
 /** The options of `startCluster`, and the mistakes that a test can make with them. */
 import * as v from 'valibot'
 import type { InspectionEvent } from 'xstate'
-import type { Logger } from '../../actors/log.ts'
+import type { Logger } from '../../actors/ports/logger.ts'
 import { saslMechanisms, securityProtocols } from '../config/listeners.ts'
 import type { ApiLimits } from './releases/offering.ts'
 import type { KafkaVersion } from './releases/table.ts'

@@ -1,8 +1,8 @@
 /** Waits for states of the cluster that clients cause or notice, in place of pauses in tests. */
 
 import * as v from 'valibot'
+import { TRANSACTION_TOPIC } from '../../actors/coordinators/transaction/types.ts'
 import type { MetadataImage, PartitionState, TopicView } from '../../actors/metadata/image.ts'
-import { TRANSACTION_TOPIC } from '../../actors/transaction/types.ts'
 import { KafkaError } from '../../transport/protocol/errors.ts'
 import type { Client } from '../client/client.ts'
 import { describeGroup } from '../client/group-members.ts'

@@ -2,11 +2,12 @@
  * The authorizers of a node's roles. Neither decides by ACLs that are older than the start of the
  * node (A3).
  */
-import type { Authorizer } from '../../actors/authorizer/rights.ts'
-import { standardAuthorizer } from '../../actors/authorizer/standard.ts'
+
 import type { Controller } from '../../actors/controller/controller.ts'
 import type { Acls } from '../../actors/metadata/acls.ts'
 import type { MetadataLoader } from '../../actors/metadata/loader.ts'
+import type { Authorizer } from '../../actors/security/authorizer/rights.ts'
+import { standardAuthorizer } from '../../actors/security/authorizer/standard.ts'
 import { refuse } from '../../transport/protocol/errors.ts'
 import type { NodeBase } from './base.ts'
 

@@ -1,6 +1,6 @@
 /** Shared by all parts of a node: identity, time, disk, log directories, link and loggers. */
 import type { InspectionEvent } from 'xstate'
-import type { Logger } from '../../actors/log.ts'
+import type { Logger } from '../../actors/ports/logger.ts'
 import type { Endpoint } from '../../transport/links/link.ts'
 import type { NodeConfig } from '../config/config.ts'
 import { checkFormatted } from '../format/check-formatted.ts'

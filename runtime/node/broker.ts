@@ -1,7 +1,7 @@
 /** The broker role of a node. */
 import { type Broker, hostBroker } from '../../actors/broker/broker.ts'
 import { effectiveTopicConfig } from '../../actors/config/topic-config.ts'
-import { createGroupCoordinator } from '../../actors/group/coordinator.ts'
+import { createGroupCoordinator } from '../../actors/coordinators/group/coordinator.ts'
 import { isCordonedIn } from '../config/log-dirs.ts'
 import { UserError } from '../config/user-error.ts'
 import { type BoundListener, endpointsOf } from '../listeners.ts'

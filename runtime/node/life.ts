@@ -1,6 +1,6 @@
 /** How a node ends: killed, by a failure, or stopped cleanly. */
-import type { Logger } from '../../actors/log.ts'
-import { StorageError } from '../../actors/ports/log.ts'
+import type { Logger } from '../../actors/ports/logger.ts'
+import { StorageError } from '../../actors/ports/partition-log.ts'
 import { UserError } from '../config/user-error.ts'
 import { beginLife } from '../mortal.ts'
 

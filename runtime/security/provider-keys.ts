@@ -6,8 +6,8 @@
  */
 import { readFile } from 'node:fs/promises'
 import { createLocalJWKSet, type JWTVerifyGetKey } from 'jose'
-import type { Logger } from '../../actors/log.ts'
 import type { Clock } from '../../actors/ports/clock.ts'
+import type { Logger } from '../../actors/ports/logger.ts'
 import { misconfigured } from '../config/config-error.ts'
 import type { KeySource } from '../config/listener-sasl.ts'
 

@@ -2,8 +2,8 @@
  * The log directories of one node. They are locked once for all their users: in a combined node,
  * the broker's logs and the metadata log can share a directory.
  */
-import { present } from '../../actors/invariant.ts'
-import type { LogDirectory, StorageError } from '../../actors/ports/log.ts'
+import { present } from '../../actors/common/invariant.ts'
+import type { LogDirectory, StorageError } from '../../actors/ports/partition-log.ts'
 import { UserError } from '../config/user-error.ts'
 import { type Disk, type DiskLock, joinPath } from '../disk/disk.ts'
 import { failureOf, guardDisk } from '../disk/guarded-disk.ts'

@@ -7,7 +7,7 @@ import {
   type LogConfig,
   StorageError,
   type TopicPartition,
-} from '../../actors/ports/log.ts'
+} from '../../actors/ports/partition-log.ts'
 import { joinPath } from '../disk/disk.ts'
 import type { Directories } from './directories.ts'
 import { partitionName } from './files/checkpoints.ts'

@@ -2,8 +2,8 @@
  * Chooses between copies of a log in several directories. A directory was offline and has returned,
  * while the log was created again in another one.
  */
-import { present } from '../../actors/invariant.ts'
-import { type Log, StorageError } from '../../actors/ports/log.ts'
+import { present } from '../../actors/common/invariant.ts'
+import { type Log, StorageError } from '../../actors/ports/partition-log.ts'
 import { isOnline, type LogCopy, putAside, type StoredLogs } from './stored-logs.ts'
 
 /** @param directoryOf the directory that the controller knows for a log; undefined if it has none */

@@ -2,7 +2,7 @@
  * The folders in a log directory: one for each partition, and renamed ones whose names end in
  * `-delete` (will be unlinked) or `-stray` (kept for a person to look at).
  */
-import type { TopicPartition } from '../../actors/ports/log.ts'
+import type { TopicPartition } from '../../actors/ports/partition-log.ts'
 import { joinPath } from '../disk/disk.ts'
 import { partitionName } from './files/checkpoints.ts'
 import type { StorageDirectory } from './log/state.ts'

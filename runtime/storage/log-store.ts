@@ -3,9 +3,10 @@
  *
  * If a directory fails, its logs go offline and the others continue (S8).
  */
-import type { Logger } from '../../actors/log.ts'
+
 import type { Clock } from '../../actors/ports/clock.ts'
-import { type LogConfig, type LogStore, StorageError } from '../../actors/ports/log.ts'
+import type { Logger } from '../../actors/ports/logger.ts'
+import { type LogConfig, type LogStore, StorageError } from '../../actors/ports/partition-log.ts'
 import type { Random } from '../../actors/ports/random.ts'
 import type { Directories } from './directories.ts'
 import { type CheckpointFiles, type OffsetEntry, partitionName } from './files/checkpoints.ts'

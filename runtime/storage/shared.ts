@@ -1,6 +1,7 @@
 /** The parts that all logs of one store share. */
-import type { Logger } from '../../actors/log.ts'
+
 import type { Clock } from '../../actors/ports/clock.ts'
+import type { Logger } from '../../actors/ports/logger.ts'
 import { createDeletions } from './files/deletions.ts'
 import { createOpenFiles } from './files/open-files.ts'
 import { createSyncQueue } from './files/sync-queue.ts'

@@ -5,9 +5,9 @@
  * again, and a recovery point that is too low only costs time. Two changes are written at once: a
  * truncation below the recovery point, and a log start that DeleteRecords moved (P23).
  */
-import { InvariantError } from '../../actors/invariant.ts'
-import type { Logger } from '../../actors/log.ts'
-import { StorageError } from '../../actors/ports/log.ts'
+import { InvariantError } from '../../actors/common/invariant.ts'
+import type { Logger } from '../../actors/ports/logger.ts'
+import { StorageError } from '../../actors/ports/partition-log.ts'
 import { ignoreOffline } from '../disk/guarded-disk.ts'
 import {
   type CheckpointFile,

@@ -2,9 +2,9 @@
  * Which logs a broker has, and in which of its log directories. `log-store.ts` offers them as a
  * port; `load-logs.ts` fills them at the start.
  */
-import { invariant } from '../../actors/invariant.ts'
-import type { Logger } from '../../actors/log.ts'
-import type { Log, LogConfig, TopicPartition } from '../../actors/ports/log.ts'
+import { invariant } from '../../actors/common/invariant.ts'
+import type { Logger } from '../../actors/ports/logger.ts'
+import type { Log, LogConfig, TopicPartition } from '../../actors/ports/partition-log.ts'
 import type { Random } from '../../actors/ports/random.ts'
 import { joinPath } from '../disk/disk.ts'
 import type { OpenDirectory } from './directories.ts'

@@ -1,8 +1,6 @@
 /** The rules by which ACLs decide. */
 import assert from 'node:assert/strict'
 import { suite } from 'uvu'
-import { ANY, selectAcls } from '../../actors/authorizer/filter.ts'
-import type { Right } from '../../actors/authorizer/rights.ts'
 import { patternTypes } from '../../actors/metadata/acls.ts'
 import {
   firstPrefix,
@@ -11,6 +9,8 @@ import {
   valueAt,
   withValue,
 } from '../../actors/metadata/prefix-tree.ts'
+import { ANY, selectAcls } from '../../actors/security/authorizer/filter.ts'
+import type { Right } from '../../actors/security/authorizer/rights.ts'
 import type { AclRule } from '../../runtime/index.ts'
 import { seededRandom } from '../simulation/random.ts'
 import { allAcls } from '../support/authorizer.ts'

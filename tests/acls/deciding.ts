@@ -1,6 +1,7 @@
 /** An image with ACLs and an authorizer over it, without a cluster. */
-import { standardAuthorizer } from '../../actors/authorizer/standard.ts'
+
 import { createImage } from '../../actors/metadata/create-image.ts'
+import { standardAuthorizer } from '../../actors/security/authorizer/standard.ts'
 import { type AclRule, aclsOf } from '../../runtime/kit/security/acl-rules.ts'
 import { silentLogger } from '../../runtime/logging.ts'
 

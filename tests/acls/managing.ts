@@ -1,6 +1,6 @@
 /** Creates, lists and deletes ACLs with all kinds of filters, and notes what these ACLs allow. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { AclFilter } from '../../actors/authorizer/filter.ts'
+import type { AclFilter } from '../../actors/security/authorizer/filter.ts'
 import type { Client } from '../../runtime/client/client.ts'
 import { aclsOf } from '../../runtime/kit/security/acl-rules.ts'
 import { Metadata } from '../../transport/schemas/03-metadata.ts'

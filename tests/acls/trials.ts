@@ -3,6 +3,9 @@
  * of its own, so all ACLs are created once, and no request waits for a change.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
+import { brokerTable } from '../../actors/broker/table.ts'
+import { controllerTable } from '../../actors/controller/table.ts'
+import { patternTypes, permissionTypes } from '../../actors/metadata/acls.ts'
 import {
   CLUSTER_NAME,
   operationCodes,
@@ -10,10 +13,7 @@ import {
   type Resource,
   type Right,
   resources,
-} from '../../actors/authorizer/rights.ts'
-import { brokerTable } from '../../actors/broker/table.ts'
-import { controllerTable } from '../../actors/controller/table.ts'
-import { patternTypes, permissionTypes } from '../../actors/metadata/acls.ts'
+} from '../../actors/security/authorizer/rights.ts'
 import { type Client, openClient } from '../../runtime/client/client.ts'
 import { STANDARD_AUTHORIZER } from '../../runtime/config/authorizer.ts'
 import { startCluster } from '../../runtime/index.ts'

@@ -1,6 +1,8 @@
 /** The budget of a request, and the limits of patterns (W9). */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
+import { compileRegex } from '../../actors/common/regex.ts'
+import { estimatedSize } from '../../actors/common/regex-size.ts'
 import {
   answerEach,
   type Budgets,
@@ -11,8 +13,6 @@ import {
   SLICE_MS,
 } from '../../actors/connection/budget.ts'
 import type { Intercept } from '../../actors/connection/intercept.ts'
-import { compileRegex } from '../../actors/regex.ts'
-import { estimatedSize } from '../../actors/regex-size.ts'
 import {
   decodeRequest,
   encodeRequest,

@@ -4,7 +4,7 @@
  */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { InvariantError } from '../../actors/invariant.ts'
+import { InvariantError } from '../../actors/common/invariant.ts'
 import { decodeResponse } from '../../transport/protocol/api.ts'
 import { errorName } from '../../transport/protocol/errors.ts'
 import { Produce } from '../../transport/schemas/00-produce.ts'

@@ -1,10 +1,10 @@
 /** The memory of a Fetch response is reused, but never before the response is sent (S12). */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { handler } from '../../actors/apis/handler.ts'
 import { hostConnections } from '../../actors/connection/connection.ts'
 import { handlerTable } from '../../actors/connection/dispatch.ts'
 import { createUnread } from '../../actors/connection/unread.ts'
+import { handler } from '../../actors/requests/handler.ts'
 import { encodeRequest } from '../../transport/protocol/api.ts'
 import { ZERO_UUID } from '../../transport/protocol/schema.ts'
 import { Fetch } from '../../transport/schemas/01-fetch.ts'

@@ -3,7 +3,6 @@
  * it.
  */
 import * as assert from 'uvu/assert'
-import type { Asker, Handler } from '../../actors/apis/handler.ts'
 import { layeredConfig } from '../../actors/config/layered-config.ts'
 import { hostController } from '../../actors/controller/controller.ts'
 import { controllerTable } from '../../actors/controller/table.ts'
@@ -18,6 +17,7 @@ import {
   type Quorum,
   type QuorumListener,
 } from '../../actors/quorum/types.ts'
+import type { Asker, Handler } from '../../actors/requests/handler.ts'
 import { silentLogger } from '../../runtime/logging.ts'
 import type { Api, Request, Response } from '../../transport/protocol/api.ts'
 import { errorName } from '../../transport/protocol/errors.ts'

@@ -2,10 +2,14 @@
 
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { Assignor, Subscriber, Topic } from '../../actors/group/consumer/assignors/pools.ts'
-import { range } from '../../actors/group/consumer/assignors/range.ts'
-import { uniform } from '../../actors/group/consumer/assignors/uniform.ts'
-import { advance } from '../../actors/group/steps.ts'
+import type {
+  Assignor,
+  Subscriber,
+  Topic,
+} from '../../actors/coordinators/group/consumer/assignors/pools.ts'
+import { range } from '../../actors/coordinators/group/consumer/assignors/range.ts'
+import { uniform } from '../../actors/coordinators/group/consumer/assignors/uniform.ts'
+import { advance } from '../../actors/coordinators/group/steps.ts'
 import { seededRandom } from '../simulation/random.ts'
 
 const racks = ['a', 'b', 'c']

@@ -2,10 +2,10 @@
 import { consumerGroupHeartbeat } from '../../actors/apis/68-consumer-group-heartbeat.ts'
 import { shareGroupHeartbeat } from '../../actors/apis/76-share-group-heartbeat.ts'
 import { streamsGroupHeartbeat } from '../../actors/apis/88-streams-group-heartbeat.ts'
-import { askingItself } from '../../actors/apis/asker.ts'
-import type { Handler } from '../../actors/apis/handler.ts'
 import type { BrokerHost } from '../../actors/broker/types.ts'
-import type { Listed } from '../../actors/group/consumer/partitions.ts'
+import type { Listed } from '../../actors/coordinators/group/consumer/partitions.ts'
+import { askingItself } from '../../actors/requests/asker.ts'
+import type { Handler } from '../../actors/requests/handler.ts'
 import { silentLogger } from '../../runtime/logging.ts'
 import {
   type Api,

@@ -1,9 +1,9 @@
 /** JoinGroup: who may join, who is refused, and when a rebalance begins and ends. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { Asker } from '../../actors/apis/handler.ts'
-import type { Departure } from '../../actors/connection/departure.ts'
-import { newMember } from '../../actors/group/classic/members.ts'
+import { newMember } from '../../actors/coordinators/group/classic/members.ts'
+import type { Departure } from '../../actors/requests/departure.ts'
+import type { Asker } from '../../actors/requests/handler.ts'
 import { areAlike } from '../support/hidden-class.ts'
 import { beat, enter, join, joinRequest, leave, settle, subscription, sync } from './members.ts'
 import { coordinated } from './support.ts'

@@ -1,7 +1,7 @@
 /** A group changes between the classic and the consumer protocol, with and without members. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { readAssignment } from '../../actors/group/consumer/embedded-protocol.ts'
+import { readAssignment } from '../../actors/coordinators/group/consumer/embedded-protocol.ts'
 import { type ConsumerWorld, classicAssignment, consumerWorld, reconciled } from './consumers.ts'
 import {
   beat,

@@ -6,12 +6,11 @@
 
 import * as assert from 'uvu/assert'
 import type { InspectionEvent } from 'xstate'
-import type { Asker, Handler } from '../../actors/apis/handler.ts'
 import type { BrokerHost } from '../../actors/broker/types.ts'
 import { layeredConfig } from '../../actors/config/layered-config.ts'
-import { createGroupCoordinator } from '../../actors/group/coordinator.ts'
-import type { CoordinatorPorts } from '../../actors/group/environment.ts'
-import { OFFSETS_TOPIC } from '../../actors/group/types.ts'
+import { createGroupCoordinator } from '../../actors/coordinators/group/coordinator.ts'
+import type { CoordinatorPorts } from '../../actors/coordinators/group/environment.ts'
+import { OFFSETS_TOPIC } from '../../actors/coordinators/group/types.ts'
 import { createAclTable } from '../../actors/metadata/acls.ts'
 import { createCredentials } from '../../actors/metadata/credentials.ts'
 import type {
@@ -20,10 +19,11 @@ import type {
   MetadataImage,
   TopicView,
 } from '../../actors/metadata/image.ts'
-import type { TopicPartition } from '../../actors/ports/log.ts'
+import type { TopicPartition } from '../../actors/ports/partition-log.ts'
 import type { Random } from '../../actors/ports/random.ts'
 import type { Replicas } from '../../actors/replica/manager.ts'
 import type { PartitionView } from '../../actors/replica/types.ts'
+import type { Asker, Handler } from '../../actors/requests/handler.ts'
 import { silentLogger } from '../../runtime/logging.ts'
 import {
   type Api,

@@ -1,7 +1,7 @@
 /** The test kit, group configurations, racks and rights, with consumer groups in an embedded cluster. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { Heartbeat } from '../../actors/group/consumer/heartbeat.ts'
+import type { Heartbeat } from '../../actors/coordinators/group/consumer/heartbeat.ts'
 import { type Client, openClient } from '../../runtime/client/client.ts'
 import { alterConfigs } from '../../runtime/client/configs.ts'
 import { describeGroup } from '../../runtime/client/group-members.ts'

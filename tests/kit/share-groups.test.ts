@@ -1,7 +1,7 @@
 /** A test with a share group: waiting for it, moving time, and starting afresh. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { ACCEPT } from '../../actors/share/acknowledge.ts'
+import { ACCEPT } from '../../actors/share-partition/acknowledge.ts'
 import { type Client, openClient } from '../../runtime/client/client.ts'
 import { check } from '../../runtime/client/failures.ts'
 import { askCoordinator, listGroups } from '../../runtime/client/groups.ts'

@@ -4,11 +4,11 @@
  */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
+import { InvariantError } from '../../actors/common/invariant.ts'
 import { layeredConfig } from '../../actors/config/layered-config.ts'
-import { InvariantError } from '../../actors/invariant.ts'
 import type { MetadataDelta } from '../../actors/metadata/image.ts'
 import { createLoader } from '../../actors/metadata/loader.ts'
-import { StorageError } from '../../actors/ports/log.ts'
+import { StorageError } from '../../actors/ports/partition-log.ts'
 import { silentLogger } from '../../runtime/logging.ts'
 import type { MetadataRecord } from '../../transport/records/metadata.ts'
 import { history } from './histories.ts'

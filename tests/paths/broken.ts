@@ -5,7 +5,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { AnyStateMachine } from 'xstate'
-import { forgetShared } from '../../actors/shared-chart.ts'
+import { forgetShared } from '../../actors/hosting/host-chart.ts'
 import { listenToGuards } from './chart.ts'
 import { type Coverage, coverageOf } from './coverage.ts'
 import { type Plan, planOf } from './plan.ts'

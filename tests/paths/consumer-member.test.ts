@@ -1,7 +1,12 @@
 /** Walks the chart of a member of a consumer group. Its partitions and timers must fit its state. */
 import * as assert from 'uvu/assert'
-import { isReconciled } from '../../actors/group/consumer/group.ts'
-import { isSameTarget, listOf, NOTHING, targetOf } from '../../actors/group/consumer/partitions.ts'
+import { isReconciled } from '../../actors/coordinators/group/consumer/group.ts'
+import {
+  isSameTarget,
+  listOf,
+  NOTHING,
+  targetOf,
+} from '../../actors/coordinators/group/consumer/partitions.ts'
 import { consumerMember } from '../../machines/consumer-member.ts'
 import { walkConsumers } from './consumer-walk.ts'
 

@@ -4,15 +4,15 @@
  */
 
 import * as assert from 'uvu/assert'
-import type { Asker } from '../../actors/apis/handler.ts'
 import {
   addMember,
   newGroup,
   newMember,
   type Group as Row,
   selectProtocol,
-} from '../../actors/group/classic/members.ts'
-import { groupRecord, readGroupRecord } from '../../actors/group/classic/records.ts'
+} from '../../actors/coordinators/group/classic/members.ts'
+import { groupRecord, readGroupRecord } from '../../actors/coordinators/group/classic/records.ts'
+import type { Asker } from '../../actors/requests/handler.ts'
 import { type ErrorName, KafkaError } from '../../transport/protocol/errors.ts'
 import { batches } from '../../transport/records/batch.ts'
 import { encodeBatch, records } from '../../transport/records/records.ts'

@@ -8,7 +8,12 @@ import { layeredConfig } from '../../actors/config/layered-config.ts'
 import { createImage } from '../../actors/metadata/create-image.ts'
 import { collectChanges } from '../../actors/metadata/delta.ts'
 import { brokerRecord } from '../../actors/metadata/snapshot.ts'
-import { type Log, type LogDirectory, type LogStore, StorageError } from '../../actors/ports/log.ts'
+import {
+  type Log,
+  type LogDirectory,
+  type LogStore,
+  StorageError,
+} from '../../actors/ports/partition-log.ts'
 import { createReplicas, type Replicas } from '../../actors/replica/manager.ts'
 import type { ReplicaContext } from '../../machines/replica.ts'
 import type { Request, Response } from '../../transport/protocol/api.ts'

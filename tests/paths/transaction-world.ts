@@ -1,5 +1,5 @@
 /** One transactional id at its coordinator. The log commits, and leaders answer, when the walk says so. */
-import { readTransactionRecord } from '../../actors/transaction/records.ts'
+import { readTransactionRecord } from '../../actors/coordinators/transaction/records.ts'
 import type { Producer, Transaction, TransactionState } from '../../machines/transaction-rules.ts'
 import { KafkaError } from '../../transport/protocol/errors.ts'
 import { records } from '../../transport/records/records.ts'

@@ -6,7 +6,7 @@
 
 import { join } from 'node:path'
 import * as assert from 'uvu/assert'
-import { ACCEPT, RELEASE } from '../../actors/share/acknowledge.ts'
+import { ACCEPT, RELEASE } from '../../actors/share-partition/acknowledge.ts'
 import { alterConfigs } from '../../runtime/client/configs.ts'
 import type { Api, Request } from '../../transport/protocol/api.ts'
 import { ConsumerGroupHeartbeat } from '../../transport/schemas/68-consumer-group-heartbeat.ts'

@@ -8,7 +8,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import * as assert from 'uvu/assert'
-import { REJECT } from '../../actors/share/acknowledge.ts'
+import { REJECT } from '../../actors/share-partition/acknowledge.ts'
 import { type Client, openClient } from '../../runtime/client/client.ts'
 import { alterConfigs } from '../../runtime/client/configs.ts'
 import type { Cluster } from '../../runtime/index.ts'

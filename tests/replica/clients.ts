@@ -1,7 +1,7 @@
 /** Requests of a producer and a consumer for one partition. */
 import { produce } from '../../actors/apis/00-produce.ts'
 import { fetch } from '../../actors/apis/01-fetch.ts'
-import type { Asker } from '../../actors/apis/handler.ts'
+import type { Asker } from '../../actors/requests/handler.ts'
 import { type ErrorName, errorName } from '../../transport/protocol/errors.ts'
 import { LONG_MAX, ZERO_UUID } from '../../transport/protocol/schema.ts'
 import { Produce } from '../../transport/schemas/00-produce.ts'

@@ -4,7 +4,7 @@
  */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { createDeparture } from '../../actors/connection/departure.ts'
+import { createDeparture } from '../../actors/requests/departure.ts'
 import { fetchedPartition, fetchFrom, producedError, produceTo } from './clients.ts'
 import { batchOf, type Rig, withBrokers } from './rig.ts'
 

@@ -1,8 +1,8 @@
 /** The follower's side of a fetch session, with answers that are late, lost or overtaken. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { InvariantError, invariant } from '../../actors/invariant.ts'
-import type { Log } from '../../actors/ports/log.ts'
+import { InvariantError, invariant } from '../../actors/common/invariant.ts'
+import type { Log } from '../../actors/ports/partition-log.ts'
 import { createFetcher, type FetcherPorts } from '../../actors/replica/fetcher.ts'
 import { newPartition, type Partition } from '../../actors/replica/partition.ts'
 import type { FetchedData, Taken } from '../../actors/replica/take-answer.ts'

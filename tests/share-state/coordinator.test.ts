@@ -1,13 +1,13 @@
 /** The share coordinator at brokers with real logs, asked through the persister of another broker. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { combine } from '../../actors/share-state/combine.ts'
-import { decodeStateRecord } from '../../actors/share-state/records.ts'
+import { combine } from '../../actors/coordinators/share-state/combine.ts'
+import { decodeStateRecord } from '../../actors/coordinators/share-state/records.ts'
 import {
   SHARE_STATE_TOPIC,
   type StateBatch,
   type StateWrite,
-} from '../../actors/share-state/types.ts'
+} from '../../actors/coordinators/share-state/types.ts'
 import { splitmix32 } from '../../runtime/kit/splitmix.ts'
 import { LinkError } from '../../transport/links/link.ts'
 import type { KafkaError } from '../../transport/protocol/errors.ts'

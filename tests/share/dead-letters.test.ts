@@ -1,7 +1,7 @@
 /** Rejected records, and records at their delivery limit, go to the group's dead-letter topic. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { ACCEPT, GAP, REJECT } from '../../actors/share/acknowledge.ts'
+import { ACCEPT, GAP, REJECT } from '../../actors/share-partition/acknowledge.ts'
 import { describeConfigs } from '../../runtime/client/configs.ts'
 import type { Cluster } from '../../runtime/index.ts'
 import { untilDone } from '../real/differential/scenario.ts'

@@ -2,19 +2,20 @@
  * The share partitions of one leader, without a cluster. The test owns the log and the clock, and answers
  * for the share coordinator when it chooses to.
  */
-import { askingItself } from '../../actors/apis/asker.ts'
+
 import { layeredConfig } from '../../actors/config/layered-config.ts'
+import type { ReadState, StateWrite } from '../../actors/coordinators/share-state/types.ts'
 import { createImage } from '../../actors/metadata/create-image.ts'
 import type { MetadataImage } from '../../actors/metadata/image.ts'
-import type { Log } from '../../actors/ports/log.ts'
+import type { Log } from '../../actors/ports/partition-log.ts'
 import { newPartition } from '../../actors/replica/partition.ts'
 import { pokeAll } from '../../actors/replica/poke.ts'
-import type { AcknowledgementBatch } from '../../actors/share/acknowledge.ts'
-import type { ShareFetchOptions } from '../../actors/share/fetch.ts'
-import { createShares } from '../../actors/share/manager.ts'
-import { addPartition } from '../../actors/share/sessions.ts'
-import type { ShareSession } from '../../actors/share/types.ts'
-import type { ReadState, StateWrite } from '../../actors/share-state/types.ts'
+import { askingItself } from '../../actors/requests/asker.ts'
+import type { AcknowledgementBatch } from '../../actors/share-partition/acknowledge.ts'
+import type { ShareFetchOptions } from '../../actors/share-partition/fetch.ts'
+import { createShares } from '../../actors/share-partition/manager.ts'
+import { addPartition } from '../../actors/share-partition/sessions.ts'
+import type { ShareSession } from '../../actors/share-partition/types.ts'
 import { silentLogger } from '../../runtime/logging.ts'
 import { type ErrorName, KafkaError } from '../../transport/protocol/errors.ts'
 import { batchOf, of, topicId } from '../storage/support.ts'

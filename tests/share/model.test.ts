@@ -5,9 +5,9 @@
  */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { ACCEPT, GAP, REJECT, RELEASE, RENEW } from '../../actors/share/acknowledge.ts'
-import { combine } from '../../actors/share-state/combine.ts'
-import type { ReadState } from '../../actors/share-state/types.ts'
+import { combine } from '../../actors/coordinators/share-state/combine.ts'
+import type { ReadState } from '../../actors/coordinators/share-state/types.ts'
+import { ACCEPT, GAP, REJECT, RELEASE, RENEW } from '../../actors/share-partition/acknowledge.ts'
 import { batches } from '../../transport/records/batch.ts'
 import { records } from '../../transport/records/records.ts'
 import { seededRandom } from '../simulation/random.ts'

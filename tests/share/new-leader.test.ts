@@ -1,7 +1,7 @@
 /** A new leader's high watermark can be below records that its predecessor has committed. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { REJECT } from '../../actors/share/acknowledge.ts'
+import { REJECT } from '../../actors/share-partition/acknowledge.ts'
 import { untilDone } from '../real/differential/scenario.ts'
 import { range } from './member.ts'
 import { type Queue, withQueue } from './queue.ts'

@@ -1,7 +1,7 @@
 /** Share partitions in an embedded cluster, as the requests of members see them. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { ACCEPT, GAP, REJECT, RELEASE, RENEW } from '../../actors/share/acknowledge.ts'
+import { ACCEPT, GAP, REJECT, RELEASE, RENEW } from '../../actors/share-partition/acknowledge.ts'
 import { FindCoordinator } from '../../transport/schemas/10-find-coordinator.ts'
 import { CreateAcls } from '../../transport/schemas/30-create-acls.ts'
 import { DeleteGroups } from '../../transport/schemas/42-delete-groups.ts'

@@ -1,6 +1,6 @@
 /** The client's side of the two protocols that the members of one consumer group may use. */
-import { readAssignment } from '../../actors/group/consumer/embedded-protocol.ts'
-import type { Listed } from '../../actors/group/consumer/partitions.ts'
+import { readAssignment } from '../../actors/coordinators/group/consumer/embedded-protocol.ts'
+import type { Listed } from '../../actors/coordinators/group/consumer/partitions.ts'
 import { type ErrorName, errorCodes } from '../../transport/protocol/errors.ts'
 import { JoinGroup } from '../../transport/schemas/11-join-group.ts'
 import { ConsumerGroupHeartbeat } from '../../transport/schemas/68-consumer-group-heartbeat.ts'

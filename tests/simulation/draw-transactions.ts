@@ -1,6 +1,6 @@
 /** Draws transactional producers from a seed: their topic, their transactions, and faults that aim at them. */
-import { OFFSETS_TOPIC } from '../../actors/group/types.ts'
-import { TRANSACTION_TOPIC } from '../../actors/transaction/types.ts'
+import { OFFSETS_TOPIC } from '../../actors/coordinators/group/types.ts'
+import { TRANSACTION_TOPIC } from '../../actors/coordinators/transaction/types.ts'
 import type { ClusterShape } from './cluster.ts'
 import type { FaultName } from './draw-faults.ts'
 import { round, times } from './draw-times.ts'

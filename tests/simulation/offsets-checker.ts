@@ -3,10 +3,10 @@
  * answers: G3, G5. It also knows the stored members of consumer groups, for G9 and G10.
  */
 
-import { prefixOf } from '../../actors/coordinator/prefix.ts'
-import { pushTo } from '../../actors/group/consumer/assignors/pools.ts'
-import { readOffsetRecord } from '../../actors/group/offset-records.ts'
-import { readKey, readValue } from '../../actors/group/records.ts'
+import { prefixOf } from '../../actors/coordinators/base/prefix.ts'
+import { pushTo } from '../../actors/coordinators/group/consumer/assignors/pools.ts'
+import { readOffsetRecord } from '../../actors/coordinators/group/offset-records.ts'
+import { readKey, readValue } from '../../actors/coordinators/group/records.ts'
 import { records } from '../../transport/records/records.ts'
 import {
   ConsumerGroupCurrentMemberAssignmentKey as CurrentKey,

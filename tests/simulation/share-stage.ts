@@ -1,5 +1,5 @@
 /** The beginning that the scenarios of share groups have in common. */
-import { present } from '../../actors/invariant.ts'
+import { present } from '../../actors/common/invariant.ts'
 import { shareConfig, workers } from './share-group.ts'
 import { quietScript, type Stage } from './stage.ts'
 

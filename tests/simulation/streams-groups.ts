@@ -4,7 +4,7 @@
  * A member that was removed may run its tasks until it notices. So two members with the same task
  * break a rule only if both of them can still commit afterwards.
  */
-import type { TaskId } from '../../actors/group/streams/tasks.ts'
+import type { TaskId } from '../../actors/coordinators/group/streams/tasks.ts'
 import type { Groups } from './groups.ts'
 import type { GroupSpec, TopicSpec } from './script.ts'
 import {

@@ -10,7 +10,7 @@ import {
   taskId,
   taskLists,
   tasksIn,
-} from '../../actors/group/streams/tasks.ts'
+} from '../../actors/coordinators/group/streams/tasks.ts'
 import { errorName } from '../../transport/protocol/errors.ts'
 import { StreamsGroupHeartbeat } from '../../transport/schemas/88-streams-group-heartbeat.ts'
 import { counting, type Heartbeat, joining, keepAlive } from '../streams/requests.ts'

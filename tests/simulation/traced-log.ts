@@ -1,5 +1,5 @@
 /** Records the log lines of nodes as events of the trace, except those of level debug. */
-import type { Logger } from '../../actors/log.ts'
+import type { Logger } from '../../actors/ports/logger.ts'
 import { loggerTo } from '../support/logger.ts'
 import type { Trace } from './trace.ts'
 

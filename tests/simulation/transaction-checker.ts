@@ -2,8 +2,8 @@
  * Compares what transactional producers were told with what `read_committed` consumers and groups see, and at the
  * end with the logs: T1, T2, T4, T6, T8, T10.
  */
-import { partitionOf } from '../../actors/coordinator/partition.ts'
-import { OFFSETS_TOPIC } from '../../actors/group/types.ts'
+import { partitionOf } from '../../actors/coordinators/base/partition.ts'
+import { OFFSETS_TOPIC } from '../../actors/coordinators/group/types.ts'
 import { errorCodes } from '../../transport/protocol/errors.ts'
 import { records } from '../../transport/records/records.ts'
 import type { SimCluster } from './cluster.ts'

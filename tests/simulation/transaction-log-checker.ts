@@ -2,10 +2,14 @@
  * Reads `__transaction_state` and the markers from the disks: T3, T5. The coordinator decides once, and no partition
  * learns of the decision before it is durable.
  */
-import type { Log } from '../../actors/ports/log.ts'
+
+import {
+  readTransactionRecord,
+  type Stored,
+} from '../../actors/coordinators/transaction/records.ts'
+import { TRANSACTION_TOPIC } from '../../actors/coordinators/transaction/types.ts'
+import type { Log } from '../../actors/ports/partition-log.ts'
 import { lastStableOffset } from '../../actors/replica/readable.ts'
-import { readTransactionRecord, type Stored } from '../../actors/transaction/records.ts'
-import { TRANSACTION_TOPIC } from '../../actors/transaction/types.ts'
 import type { TransactionState } from '../../machines/transaction-rules.ts'
 import { records } from '../../transport/records/records.ts'
 import type { SimCluster, SimNode } from './cluster.ts'

@@ -1,5 +1,5 @@
 /** A simulated cluster with its clock, checker and trace, and functions that let time pass. */
-import { SHARE_STATE_TOPIC } from '../../actors/share-state/types.ts'
+import { SHARE_STATE_TOPIC } from '../../actors/coordinators/share-state/types.ts'
 import { type Checker, createChecker } from './checker.ts'
 import { type Cleanup, cleanupFor } from './cleanup.ts'
 import { type Client, createClient } from './client.ts'

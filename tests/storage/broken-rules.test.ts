@@ -3,7 +3,7 @@
  */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { InvariantError } from '../../actors/invariant.ts'
+import { InvariantError } from '../../actors/common/invariant.ts'
 import { nodeDisk } from '../../runtime/disk/node-disk.ts'
 import { entryFile } from '../../runtime/storage/files/entry-file.ts'
 import { createOpenFiles } from '../../runtime/storage/files/open-files.ts'

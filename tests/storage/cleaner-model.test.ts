@@ -6,7 +6,7 @@
 import fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { type Log, type LogConfig, StorageError } from '../../actors/ports/log.ts'
+import { type Log, type LogConfig, StorageError } from '../../actors/ports/partition-log.ts'
 import type { Compression } from '../../transport/records/batch.ts'
 import { encodeBatch } from '../../transport/records/records.ts'
 import { lastByKey, type Row, rowsOf } from './compacted.ts'

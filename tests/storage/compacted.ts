@@ -1,7 +1,7 @@
 /** Functions that fill, clean and show the log of a compacted topic. */
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
-import type { CleanerLimits, Log, LogConfig } from '../../actors/ports/log.ts'
+import type { CleanerLimits, Log, LogConfig } from '../../actors/ports/partition-log.ts'
 import { batches, isControl } from '../../transport/records/batch.ts'
 import { encodeControlRecord } from '../../transport/records/control.ts'
 import { encodeBatch, type NewBatch, records } from '../../transport/records/records.ts'

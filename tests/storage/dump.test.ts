@@ -4,10 +4,13 @@ import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { endMarker } from '../../actors/transaction/end-marker.ts'
-import { partitionsOf } from '../../actors/transaction/partitions.ts'
-import { transactionRecord, transactionTombstone } from '../../actors/transaction/records.ts'
-import { TRANSACTION_TOPIC } from '../../actors/transaction/types.ts'
+import { endMarker } from '../../actors/coordinators/transaction/end-marker.ts'
+import { partitionsOf } from '../../actors/coordinators/transaction/partitions.ts'
+import {
+  transactionRecord,
+  transactionTombstone,
+} from '../../actors/coordinators/transaction/records.ts'
+import { TRANSACTION_TOPIC } from '../../actors/coordinators/transaction/types.ts'
 import { newTransaction, type Transaction } from '../../machines/transaction-rules.ts'
 import { openQuorumStore } from '../../runtime/storage/quorum/store.ts'
 import { kafkaLibs, skipUnless } from '../support/peers.ts'

@@ -2,7 +2,7 @@
 import fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { Log } from '../../actors/ports/log.ts'
+import type { Log } from '../../actors/ports/partition-log.ts'
 import { append, batchOf, checkEpochs, logConfig, of, topicId, withStorage } from './support.ts'
 
 const config = { segmentBytes: 3000, indexIntervalBytes: 150, retentionBytes: 6000 }

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { Log } from '../../actors/ports/log.ts'
+import type { Log } from '../../actors/ports/partition-log.ts'
 import { filterBatch } from '../../runtime/storage/cleaner/filter-batch.ts'
 import { KafkaError } from '../../transport/protocol/errors.ts'
 import {

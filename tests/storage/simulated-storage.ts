@@ -1,7 +1,7 @@
 /**
  * One node's storage, as in `withStorage`, but on a simulated disk and clock and with power cuts.
  */
-import type { LogConfig, LogStore } from '../../actors/ports/log.ts'
+import type { LogConfig, LogStore } from '../../actors/ports/partition-log.ts'
 import { silentLogger } from '../../runtime/logging.ts'
 import { beginLife, type Life, mortalClock, mortalDisk } from '../../runtime/mortal.ts'
 import { openDirectories } from '../../runtime/storage/directories.ts'

@@ -1,7 +1,7 @@
 /** A plain list of batches, by which the tests know the transactions of a log. */
 import * as assert from 'uvu/assert'
-import type { Log } from '../../actors/ports/log.ts'
-import { endMarker } from '../../actors/transaction/end-marker.ts'
+import { endMarker } from '../../actors/coordinators/transaction/end-marker.ts'
+import type { Log } from '../../actors/ports/partition-log.ts'
 import {
   baseOffset,
   batches,

@@ -5,7 +5,7 @@
 import { gzipSync } from 'node:zlib'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { LogConfig, RecordValidationError } from '../../actors/ports/log.ts'
+import type { LogConfig, RecordValidationError } from '../../actors/ports/partition-log.ts'
 import {
   BATCH_HEADER_BYTES,
   batches,

@@ -1,8 +1,8 @@
 /** A log checks at the append whether the transaction of a batch is still the one that was verified (KIP-890). */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { Log, VerificationGuard } from '../../actors/ports/log.ts'
-import { endMarker } from '../../actors/transaction/end-marker.ts'
+import { endMarker } from '../../actors/coordinators/transaction/end-marker.ts'
+import type { Log, VerificationGuard } from '../../actors/ports/partition-log.ts'
 import { KafkaError } from '../../transport/protocol/errors.ts'
 import { setBaseOffset, setPartitionLeaderEpoch } from '../../transport/records/batch.ts'
 import { encodeBatch } from '../../transport/records/records.ts'

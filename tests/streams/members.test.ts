@@ -1,8 +1,8 @@
 /** Members of a streams group join, hand tasks over, miss deadlines and outlive their coordinator. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { newGroup } from '../../actors/group/streams/group.ts'
-import { targetRecord } from '../../actors/group/streams/records.ts'
+import { newGroup } from '../../actors/coordinators/group/streams/group.ts'
+import { targetRecord } from '../../actors/coordinators/group/streams/records.ts'
 import { encodeBatch } from '../../transport/records/records.ts'
 import { seededRandom } from '../simulation/random.ts'
 import { keepAlive, REBALANCE_TIMEOUT_MS, written } from './requests.ts'

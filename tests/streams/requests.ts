@@ -1,6 +1,10 @@
 /** Topologies and heartbeats for tests of streams groups. */
-import { roles, type TaskLists, taskId } from '../../actors/group/streams/tasks.ts'
-import type { InternalTopic, Subtopology, Topology } from '../../actors/group/streams/topology.ts'
+import { roles, type TaskLists, taskId } from '../../actors/coordinators/group/streams/tasks.ts'
+import type {
+  InternalTopic,
+  Subtopology,
+  Topology,
+} from '../../actors/coordinators/group/streams/topology.ts'
 import type { Request } from '../../transport/protocol/api.ts'
 import type { StreamsGroupHeartbeat } from '../../transport/schemas/88-streams-group-heartbeat.ts'
 

@@ -2,9 +2,18 @@
 
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { advance } from '../../actors/group/steps.ts'
-import { assignTasks, type Candidate, type Work } from '../../actors/group/streams/sticky.ts'
-import { addTo, NO_TASKS, type Tasks, taskLists } from '../../actors/group/streams/tasks.ts'
+import { advance } from '../../actors/coordinators/group/steps.ts'
+import {
+  assignTasks,
+  type Candidate,
+  type Work,
+} from '../../actors/coordinators/group/streams/sticky.ts'
+import {
+  addTo,
+  NO_TASKS,
+  type Tasks,
+  taskLists,
+} from '../../actors/coordinators/group/streams/tasks.ts'
 import { seededRandom } from '../simulation/random.ts'
 import { written } from './requests.ts'
 

@@ -1,9 +1,9 @@
 /** A topology is checked, and applied to the topics of a cluster. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { configureTopology } from '../../actors/group/streams/configure.ts'
-import { statusCodes } from '../../actors/group/streams/status.ts'
-import { checkTopology, type Topology } from '../../actors/group/streams/topology.ts'
+import { configureTopology } from '../../actors/coordinators/group/streams/configure.ts'
+import { statusCodes } from '../../actors/coordinators/group/streams/status.ts'
+import { checkTopology, type Topology } from '../../actors/coordinators/group/streams/topology.ts'
 import { counting, internal, joined, topologyOf } from './requests.ts'
 
 function configure(topology: Topology, topics: Record<string, number>) {

@@ -1,5 +1,5 @@
 /** Loggers that hand on what is logged, so that a test can look at it. */
-import type { Logger } from '../../actors/log.ts'
+import type { Logger } from '../../actors/ports/logger.ts'
 
 export type LogLine = { level: string; message: string; fields: Record<string, unknown> }
 

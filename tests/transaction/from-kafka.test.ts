@@ -7,7 +7,10 @@ import { dirname, join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { offsetFetch } from '../../actors/apis/09-offset-fetch.ts'
-import { readTransactionRecord, transactionRecord } from '../../actors/transaction/records.ts'
+import {
+  readTransactionRecord,
+  transactionRecord,
+} from '../../actors/coordinators/transaction/records.ts'
 import { errorName } from '../../transport/protocol/errors.ts'
 import { batches, batchSize } from '../../transport/records/batch.ts'
 import { OffsetFetch } from '../../transport/schemas/09-offset-fetch.ts'

@@ -3,13 +3,16 @@
  * refused. The leaders of the partitions answer markers as the test says.
  */
 import { layeredConfig } from '../../actors/config/layered-config.ts'
+import { createTransactionCoordinator } from '../../actors/coordinators/transaction/coordinator.ts'
+import { partitionsOf } from '../../actors/coordinators/transaction/partitions.ts'
+import {
+  readTransactionRecord,
+  transactionRecord,
+} from '../../actors/coordinators/transaction/records.ts'
+import { TRANSACTION_TOPIC } from '../../actors/coordinators/transaction/types.ts'
 import type { MetadataDelta, MetadataImage, TopicView } from '../../actors/metadata/image.ts'
 import type { Replicas } from '../../actors/replica/manager.ts'
 import type { PartitionView } from '../../actors/replica/types.ts'
-import { createTransactionCoordinator } from '../../actors/transaction/coordinator.ts'
-import { partitionsOf } from '../../actors/transaction/partitions.ts'
-import { readTransactionRecord, transactionRecord } from '../../actors/transaction/records.ts'
-import { TRANSACTION_TOPIC } from '../../actors/transaction/types.ts'
 import type { Transaction } from '../../machines/transaction-rules.ts'
 import { silentLogger } from '../../runtime/logging.ts'
 import { LinkError } from '../../transport/links/link.ts'

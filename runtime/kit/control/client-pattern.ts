@@ -2,7 +2,7 @@
  * JSON has no patterns, so a text between slashes stands for one. JavaScript may need years to match
  * `/^(\w+-?)+$/`, and all brokers would wait. RE2 needs linear time, so it does the matching.
  */
-import { compileRegex, type Regex } from '../../../actors/regex.ts'
+import { compileRegex, type Regex } from '../../../actors/common/regex.ts'
 import { KafkaError } from '../../../transport/protocol/errors.ts'
 import { UserError } from '../../config/user-error.ts'
 

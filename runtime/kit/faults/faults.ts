@@ -2,14 +2,15 @@
  * The faults that a test has set for the requests of clients. Each request meets at most one fault: the
  * first one set that fits and is not used up.
  */
-import type { Answer } from '../../../actors/apis/handler.ts'
+
 import {
   blockLater,
   type Intercept,
   type Intercepted,
 } from '../../../actors/connection/intercept.ts'
-import type { Logger } from '../../../actors/log.ts'
 import type { Clock } from '../../../actors/ports/clock.ts'
+import type { Logger } from '../../../actors/ports/logger.ts'
+import type { Answer } from '../../../actors/requests/handler.ts'
 import type { Api } from '../../../transport/protocol/api.ts'
 import { completed } from '../../client/message.ts'
 import { occurrences } from '../occurrences.ts'

@@ -2,8 +2,9 @@
  * Answers a request with an error. If the fault is for one topic or partition, the error stands only
  * there, and the broker does the rest of what was asked.
  */
-import type { Answer } from '../../../actors/apis/handler.ts'
+
 import type { Intercepted } from '../../../actors/connection/intercept.ts'
+import type { Answer } from '../../../actors/requests/handler.ts'
 import type { Api, Request } from '../../../transport/protocol/api.ts'
 import type { ErrorName } from '../../../transport/protocol/errors.ts'
 import type { Fetch } from '../../../transport/schemas/01-fetch.ts'

@@ -2,9 +2,10 @@
  * Injects an error into ShareFetch or ShareAcknowledge. The broker must see each request of a share
  * session, or their epochs would differ. So it handles the request, and refuses just the partitions.
  */
-import type { Answer } from '../../../actors/apis/handler.ts'
+
 import type { Intercepted } from '../../../actors/connection/intercept.ts'
-import type { PartitionId } from '../../../actors/share/types.ts'
+import type { Answer } from '../../../actors/requests/handler.ts'
+import type { PartitionId } from '../../../actors/share-partition/types.ts'
 import type { Api, Request, Response } from '../../../transport/protocol/api.ts'
 import { type ErrorName, errorCodes } from '../../../transport/protocol/errors.ts'
 import { ShareFetch } from '../../../transport/schemas/78-share-fetch.ts'

@@ -1,6 +1,7 @@
 /** One Kafka release: the apis that its brokers offer, and the features that its clusters have. */
-import type { Versions } from '../../../actors/apis/handler.ts'
-import { invariant } from '../../../actors/invariant.ts'
+
+import { invariant } from '../../../actors/common/invariant.ts'
+import type { Versions } from '../../../actors/requests/handler.ts'
 import { UserError } from '../../config/user-error.ts'
 import { apisOfReleases, featuresOfReleases, type KafkaVersion } from './table.ts'
 

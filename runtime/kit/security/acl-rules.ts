@@ -1,14 +1,14 @@
 /** The short form in which a test writes ACLs, and its translation into Kafka's. */
 
 import * as v from 'valibot'
+import { aclFault } from '../../../actors/controller/acls.ts'
+import { type Acl, patternTypes, permissionTypes, WILDCARD } from '../../../actors/metadata/acls.ts'
 import {
   CLUSTER_NAME,
   type Operation,
   operationCodes,
   resources,
-} from '../../../actors/authorizer/rights.ts'
-import { aclFault } from '../../../actors/controller/acls.ts'
-import { type Acl, patternTypes, permissionTypes, WILDCARD } from '../../../actors/metadata/acls.ts'
+} from '../../../actors/security/authorizer/rights.ts'
 import { UserError } from '../../config/user-error.ts'
 import {
   flag,

@@ -5,7 +5,7 @@
  * Source: Kafka's LogCleanerManager; KIP-58 (min.compaction.lag.ms), KIP-354
  *         (max.compaction.lag.ms).
  */
-import type { Cleanable } from '../../../actors/ports/log.ts'
+import type { Cleanable } from '../../../actors/ports/partition-log.ts'
 import { maxTimestamp } from '../../../transport/records/batch.ts'
 import { type LogState, segmentAt } from '../log/state.ts'
 import { walkLog } from '../log/walk.ts'

@@ -9,8 +9,8 @@
  * The work is done in slices. After each slice the cleaner pauses for as long as the slice took, so
  * that requests are served, or for longer if `log.cleaner.io.max.bytes.per.second` demands it.
  */
-import { invariant } from '../../../actors/invariant.ts'
-import type { Cleaned, CleanerLimits } from '../../../actors/ports/log.ts'
+import { invariant } from '../../../actors/common/invariant.ts'
+import type { Cleaned, CleanerLimits } from '../../../actors/ports/partition-log.ts'
 import { refuse } from '../../../transport/protocol/errors.ts'
 import {
   batchSize,

@@ -8,7 +8,7 @@
  *
  * Source: Kafka's LocalLog.replaceSegments and LogLoader.
  */
-import { invariant, present } from '../../../actors/invariant.ts'
+import { invariant, present } from '../../../actors/common/invariant.ts'
 import { nextOffset, storedOffset } from '../../../transport/records/batch.ts'
 import { joinPath } from '../../disk/disk.ts'
 import { DELETED_SUFFIX } from '../files/deletions.ts'

@@ -4,7 +4,7 @@
  * The count shows whether the file is complete. Offset checkpoints hold `topic partition offset`
  * for all logs of a directory. `leader-epoch-checkpoint` holds `epoch start-offset` for one log.
  */
-import type { TopicPartition } from '../../../actors/ports/log.ts'
+import type { TopicPartition } from '../../../actors/ports/partition-log.ts'
 import { type Disk, joinPath } from '../../disk/disk.ts'
 import { MalformedFileError } from './small-files.ts'
 

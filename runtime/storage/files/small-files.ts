@@ -3,7 +3,7 @@
  * directory (S5). So a reader finds the old or the new content, never a mixture. A temporary file
  * that is left after a crash can be deleted.
  */
-import type { Logger } from '../../../actors/log.ts'
+import type { Logger } from '../../../actors/ports/logger.ts'
 import { type Disk, joinPath } from '../../disk/disk.ts'
 import { naming } from '../../disk/naming.ts'
 

@@ -3,8 +3,8 @@
  * the leader assigned them. Each call makes one write. The tail cache keeps the leader's bytes
  * without copying them.
  */
-import { invariant } from '../../../actors/invariant.ts'
-import type { Appended, LeaderAppend } from '../../../actors/ports/log.ts'
+import { invariant } from '../../../actors/common/invariant.ts'
+import type { Appended, LeaderAppend } from '../../../actors/ports/partition-log.ts'
 import { raisesEpoch } from '../../../machines/transaction-rules.ts'
 import {
   baseOffset,

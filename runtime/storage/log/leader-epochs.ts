@@ -4,7 +4,7 @@
  * The table in memory is the valid one. Its file is written before a flush or a clean close
  * completes. After a crash, missing epochs are read from the batches above the recovery point.
  */
-import { invariant } from '../../../actors/invariant.ts'
+import { invariant } from '../../../actors/common/invariant.ts'
 import { NONE, partitionLeaderEpoch, storedOffset } from '../../../transport/records/batch.ts'
 import type { EpochEntry } from '../files/checkpoints.ts'
 

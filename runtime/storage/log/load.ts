@@ -1,6 +1,6 @@
 /** Creates a log, or loads one from its folder. */
-import { present } from '../../../actors/invariant.ts'
-import type { LogConfig, TopicPartition } from '../../../actors/ports/log.ts'
+import { present } from '../../../actors/common/invariant.ts'
+import type { LogConfig, TopicPartition } from '../../../actors/ports/partition-log.ts'
 import { KafkaError, refuse } from '../../../transport/protocol/errors.ts'
 import {
   baseOffset,

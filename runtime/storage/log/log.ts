@@ -5,8 +5,8 @@
  * them would take more memory than everything else in it.
  */
 
-import { invariant } from '../../../actors/invariant.ts'
-import type { Log } from '../../../actors/ports/log.ts'
+import { invariant } from '../../../actors/common/invariant.ts'
+import type { Log } from '../../../actors/ports/partition-log.ts'
 import { cleanable } from '../cleaner/cleanable.ts'
 import { clean } from '../cleaner/cleaner.ts'
 import { abortCleaning } from '../cleaner/cleaning.ts'

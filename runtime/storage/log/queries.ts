@@ -1,5 +1,5 @@
 /** Finds offsets by timestamp and sizes by offset, with the indexes and a short walk. */
-import type { FileOffset } from '../../../actors/ports/log.ts'
+import type { FileOffset } from '../../../actors/ports/partition-log.ts'
 import {
   baseOffset,
   isLegacy,

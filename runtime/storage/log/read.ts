@@ -6,8 +6,8 @@
  * The CRC of batches from a file is checked. Kafka leaves that to its clients, and librdkafka does
  * it only if it is configured.
  */
-import { present } from '../../../actors/invariant.ts'
-import type { Room } from '../../../actors/ports/log.ts'
+import { present } from '../../../actors/common/invariant.ts'
+import type { Room } from '../../../actors/ports/partition-log.ts'
 import { hold } from '../../../transport/message-memory.ts'
 import { refuse } from '../../../transport/protocol/errors.ts'
 import {

@@ -6,8 +6,8 @@
  * Records at or above the high watermark stay. If all segments have to go, a new one is rolled
  * first, so that the log keeps its end offset.
  */
-import { invariant } from '../../../actors/invariant.ts'
-import type { LogConfig } from '../../../actors/ports/log.ts'
+import { invariant } from '../../../actors/common/invariant.ts'
+import type { LogConfig } from '../../../actors/ports/partition-log.ts'
 import { ignoreOffline } from '../../disk/guarded-disk.ts'
 import { dropProducerSnapshots } from '../producers/reload.ts'
 import { largestTimestamp, type Segment } from '../segment/segment.ts'

@@ -1,5 +1,5 @@
 /** Decides when a new segment is due, and creates it. */
-import { invariant } from '../../../actors/invariant.ts'
+import { invariant } from '../../../actors/common/invariant.ts'
 import { replaceProducerSnapshot, writeProducerSnapshot } from '../producers/snapshot.ts'
 import {
   areIndexesFull,

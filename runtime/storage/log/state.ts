@@ -3,10 +3,10 @@
  * other files append, read, truncate and sync. `log.ts` offers them as the port that replicas use.
  */
 
-import { InvariantError, invariant } from '../../../actors/invariant.ts'
-import type { Logger } from '../../../actors/log.ts'
+import { InvariantError, invariant } from '../../../actors/common/invariant.ts'
 import type { Clock } from '../../../actors/ports/clock.ts'
-import type { LogConfig, TopicPartition } from '../../../actors/ports/log.ts'
+import type { Logger } from '../../../actors/ports/logger.ts'
+import type { LogConfig, TopicPartition } from '../../../actors/ports/partition-log.ts'
 import type { GuardedDisk } from '../../disk/guarded-disk.ts'
 import type { CheckpointFiles } from '../files/checkpoints.ts'
 import type { Deletions } from '../files/deletions.ts'

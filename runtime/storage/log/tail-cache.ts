@@ -8,7 +8,7 @@
  * frame in memory that it was cut from. So the first slice of a frame counts with the size of the
  * frame, and later ones count nothing.
  */
-import { invariant, present } from '../../../actors/invariant.ts'
+import { invariant, present } from '../../../actors/common/invariant.ts'
 import { giveBack, hold } from '../../../transport/message-memory.ts'
 
 /** The memory that an entry takes besides its bytes. */

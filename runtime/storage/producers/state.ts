@@ -6,7 +6,7 @@
  * An unknown producer (expired, or its batches were deleted) may continue with any sequence, except in a
  * transaction from transaction.version 2 on.
  */
-import type { LeaderAppend } from '../../../actors/ports/log.ts'
+import type { LeaderAppend } from '../../../actors/ports/partition-log.ts'
 import { raisesEpoch } from '../../../machines/transaction-rules.ts'
 import { KafkaError, refuse } from '../../../transport/protocol/errors.ts'
 import {

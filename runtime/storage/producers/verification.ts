@@ -4,7 +4,7 @@
  *
  * Source: KIP-890; Kafka's VerificationGuard and VerificationStateEntry.
  */
-import type { VerificationGuard, Verifying } from '../../../actors/ports/log.ts'
+import type { VerificationGuard, Verifying } from '../../../actors/ports/partition-log.ts'
 import { refuse } from '../../../transport/protocol/errors.ts'
 import {
   baseSequence,

@@ -4,7 +4,7 @@
  *
  * Source: KIP-630.
  */
-import { invariant } from '../../../actors/invariant.ts'
+import { invariant } from '../../../actors/common/invariant.ts'
 import type {
   SnapshotId,
   SnapshotReader,

@@ -8,10 +8,10 @@
  * `log-start-offset-checkpoint` names the first segment, since a power cut may bring back some of
  * the earlier ones.
  */
-import { invariant } from '../../../actors/invariant.ts'
-import type { Logger } from '../../../actors/log.ts'
+import { invariant } from '../../../actors/common/invariant.ts'
 import type { Clock } from '../../../actors/ports/clock.ts'
-import type { Log, LogConfig } from '../../../actors/ports/log.ts'
+import type { Logger } from '../../../actors/ports/logger.ts'
+import type { Log, LogConfig } from '../../../actors/ports/partition-log.ts'
 import type { QuorumStore, SnapshotWriter } from '../../../actors/ports/quorum-store.ts'
 import { UserError } from '../../config/user-error.ts'
 import { type Disk, joinPath } from '../../disk/disk.ts'

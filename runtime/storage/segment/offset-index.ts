@@ -3,7 +3,7 @@
  * segment, and the position of that batch in the file. Kafka's `.index`: int32 offset, int32
  * position.
  */
-import { invariant } from '../../../actors/invariant.ts'
+import { invariant } from '../../../actors/common/invariant.ts'
 import {
   type EntryFile,
   entryCount,

@@ -11,7 +11,7 @@ import {
   type LogConfig,
   type RecordError,
   RecordValidationError,
-} from '../../../actors/ports/log.ts'
+} from '../../../actors/ports/partition-log.ts'
 import { giveBack } from '../../../transport/message-memory.ts'
 import { KafkaError, refuse } from '../../../transport/protocol/errors.ts'
 import {

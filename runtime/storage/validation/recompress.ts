@@ -3,7 +3,7 @@
  * compressed again before they are stored, and their records get new offset deltas. With the
  * default, `producer`, batches stay as they are.
  */
-import type { LeaderAppend, LogConfig } from '../../../actors/ports/log.ts'
+import type { LeaderAppend, LogConfig } from '../../../actors/ports/partition-log.ts'
 import { refuse } from '../../../transport/protocol/errors.ts'
 import {
   attributes,

@@ -4,7 +4,7 @@
  *
  * Source: Kafka's UnifiedLog of 4.3.0.
  */
-import type { LeaderAppend, LogConfig } from '../../../actors/ports/log.ts'
+import type { LeaderAppend, LogConfig } from '../../../actors/ports/partition-log.ts'
 import { refuse } from '../../../transport/protocol/errors.ts'
 import {
   baseOffset,

@@ -2,7 +2,7 @@
  * The metadata log, quorum-state and snapshots of one node, in memory. A crash loses everything
  * that no completed sync covers. A clean stop loses nothing.
  */
-import { type Log, type LogConfig, StorageError } from '../../../actors/ports/log.ts'
+import { type Log, type LogConfig, StorageError } from '../../../actors/ports/partition-log.ts'
 import type {
   QuorumState,
   QuorumStore,

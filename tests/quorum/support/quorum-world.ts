@@ -1,6 +1,6 @@
 /** A few quorum replicas on one fake clock and network. Their disks survive them. */
 
-import type { Logger } from '../../../actors/log.ts'
+import type { Logger } from '../../../actors/ports/logger.ts'
 import type { Random } from '../../../actors/ports/random.ts'
 import { type HostedQuorum, hostQuorum } from '../../../actors/quorum/host.ts'
 import type { QuorumConfig } from '../../../actors/quorum/replica.ts'

@@ -1,5 +1,5 @@
 /** ShareFetch and ShareAcknowledge: sessions, locks, delivery counts and dead letters. */
-import { ACCEPT, GAP, REJECT, RELEASE, RENEW } from '../../../actors/share/acknowledge.ts'
+import { ACCEPT, GAP, REJECT, RELEASE, RENEW } from '../../../actors/share-partition/acknowledge.ts'
 import { batches } from '../../../transport/records/batch.ts'
 import { records } from '../../../transport/records/records.ts'
 import { Produce } from '../../../transport/schemas/00-produce.ts'

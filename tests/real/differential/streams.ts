@@ -1,5 +1,5 @@
 /** Scenarios of streams groups: heartbeats, descriptions and offsets. */
-import type { Topology } from '../../../actors/group/streams/topology.ts'
+import type { Topology } from '../../../actors/coordinators/group/streams/topology.ts'
 import { OffsetCommit } from '../../../transport/schemas/08-offset-commit.ts'
 import { OffsetFetch } from '../../../transport/schemas/09-offset-fetch.ts'
 import { DescribeGroups } from '../../../transport/schemas/15-describe-groups.ts'

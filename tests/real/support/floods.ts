@@ -2,7 +2,7 @@
  * Makes requests in which one list is very long. They are generated from the schemas, so a new api or
  * field joins by itself.
  */
-import type { Handler } from '../../../actors/apis/handler.ts'
+import type { Handler } from '../../../actors/requests/handler.ts'
 import type { Api, Request } from '../../../transport/protocol/api.ts'
 import { absentOf, type Node, nodeOf, placeOf } from '../../../transport/protocol/schema.ts'
 import { type Fields, requestOf } from '../../acls/requests.ts'

@@ -9,7 +9,7 @@ export const aclMutants: Mutant[] = [
     rules: ['A1', 'A2'],
     patches: [
       instead(
-        'actors/authorizer/standard.ts',
+        'actors/security/authorizer/standard.ts',
         'isGranted',
         '(verdict) => (verdict & ALLOWED) !== 0',
       ),

@@ -36,7 +36,7 @@ export const clientMutants: Mutant[] = [
     rules: ['G3'],
     patches: [
       instead(
-        'actors/group/classic/sync-group.ts',
+        'actors/coordinators/group/classic/sync-group.ts',
         'heartbeat',
         `(env, shard, request) => {
           const group = shard.groups.get(request.groupId)

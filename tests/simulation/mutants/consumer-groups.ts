@@ -2,7 +2,7 @@
 import { instead, type Mutant } from './mutant.ts'
 
 const run = { scenario: 'consumers-migrate' }
-const folder = 'actors/group/consumer'
+const folder = 'actors/coordinators/group/consumer'
 
 export const consumerGroupMutants: Mutant[] = [
   {
@@ -27,14 +27,18 @@ export const consumerGroupMutants: Mutant[] = [
     name: 'a member learns its epoch before that is replicated',
     rules: ['G10'],
     patches: [
-      instead('actors/group/change.ts', 'onceCommitted', '(_shard, _groupId, answer) => answer'),
+      instead(
+        'actors/coordinators/group/change.ts',
+        'onceCommitted',
+        '(_shard, _groupId, answer) => answer',
+      ),
     ],
     run,
   },
   {
     name: 'a commit with any older member epoch is accepted',
     rules: ['G11'],
-    patches: [instead('actors/group/member-epochs.ts', 'wasOwned', '() => true')],
+    patches: [instead('actors/coordinators/group/member-epochs.ts', 'wasOwned', '() => true')],
     run,
   },
   {

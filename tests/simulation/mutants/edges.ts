@@ -33,7 +33,7 @@ export const edgeMutants: Mutant[] = [
     rules: ['X4', 'scenario'],
     patches: [
       instead(
-        'actors/apis/handler.ts',
+        'actors/requests/handler.ts',
         'asRefusal',
         `(error, ...more) => {
           if (!(error instanceof KafkaError)) throw error
@@ -48,7 +48,7 @@ export const edgeMutants: Mutant[] = [
     rules: ['X4', 'scenario'],
     patches: [
       instead(
-        'actors/group/classic/host.ts',
+        'actors/coordinators/group/classic/host.ts',
         'hostGroups',
         '(ports) => original({ ...ports, halt() {} })',
       ),

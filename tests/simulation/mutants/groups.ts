@@ -10,7 +10,7 @@ export const groupMutants: Mutant[] = [
     rules: ['G6'],
     patches: [
       instead(
-        'actors/group/remove-offsets.ts',
+        'actors/coordinators/group/remove-offsets.ts',
         'remove',
         '(...all) => original(...all.with(3, all[3].map((key) => ({ ...key, partition: 9 }))))',
       ),
@@ -22,7 +22,7 @@ export const groupMutants: Mutant[] = [
     rules: ['G5', 'scenario'],
     patches: [
       instead(
-        'actors/coordinator/log.ts',
+        'actors/coordinators/base/log.ts',
         'awaitCommit',
         `(write, lastOffset) => {
           original(write, lastOffset)
@@ -38,7 +38,7 @@ export const groupMutants: Mutant[] = [
     rules: ['G3', 'scenario'],
     patches: [
       instead(
-        'actors/group/classic/offset-rules.ts',
+        'actors/coordinators/group/classic/offset-rules.ts',
         'checkCommit',
         `(env, group, request) => {
           const isMember = request.generationId >= 0
@@ -51,7 +51,7 @@ export const groupMutants: Mutant[] = [
   {
     name: 'a coordinator answers while it loads',
     rules: ['scenario', 'G4'],
-    patches: [instead('actors/coordinator/topic.ts', 'refuseWhileLoading', '() => {}')],
+    patches: [instead('actors/coordinators/base/topic.ts', 'refuseWhileLoading', '() => {}')],
     run: { scenario: 'offsets-while-loading' },
   },
   {
@@ -59,7 +59,7 @@ export const groupMutants: Mutant[] = [
     rules: ['scenario'],
     patches: [
       instead(
-        'actors/group/remove-offsets.ts',
+        'actors/coordinators/group/remove-offsets.ts',
         'tombstones',
         '(groupId, keys) => original(groupId, keys, [])',
       ),
@@ -71,7 +71,7 @@ export const groupMutants: Mutant[] = [
     rules: ['G1'],
     patches: [
       instead(
-        'actors/group/classic/syncing.ts',
+        'actors/coordinators/group/classic/syncing.ts',
         'answerSyncs',
         `(env, place) => {
           const { storing } = place.group
@@ -100,7 +100,7 @@ export const groupMutants: Mutant[] = [
     rules: ['G6', 'scenario'],
     patches: [
       instead(
-        'actors/group/remove-offsets.ts',
+        'actors/coordinators/group/remove-offsets.ts',
         'ageOf',
         `(group, now, rules) =>
           group.state === 'Stable'
@@ -115,7 +115,7 @@ export const groupMutants: Mutant[] = [
     rules: ['G6', 'scenario'],
     patches: [
       instead(
-        'actors/group/remove-offsets.ts',
+        'actors/coordinators/group/remove-offsets.ts',
         'ageOf',
         `(group, now, rules) =>
           group.state === 'Empty'
@@ -128,7 +128,7 @@ export const groupMutants: Mutant[] = [
   {
     name: 'a committed offset belongs to the name of a topic, not to its id',
     rules: ['G8', 'scenario'],
-    patches: [instead('actors/group/offsets.ts', 'isOfTopic', '() => true')],
+    patches: [instead('actors/coordinators/group/offsets.ts', 'isOfTopic', '() => true')],
     run: { scenario: 'offsets-of-a-deleted-topic' },
   },
   {

@@ -102,7 +102,11 @@ export const outcomeMutants: Mutant[] = [
     name: 'a dead member stays in its group',
     rules: ['L5'],
     patches: [
-      instead('actors/group/classic/sessions.ts', 'begin', '(ms) => original(ms, () => {})'),
+      instead(
+        'actors/coordinators/group/classic/sessions.ts',
+        'begin',
+        '(ms) => original(ms, () => {})',
+      ),
     ],
     run: { ...settled, faultyMs: 20_000, mix: calm, workload: ['groups'] },
   },

@@ -1,14 +1,18 @@
 /** Mutants of share groups: in share partitions, the share coordinator and the group coordinator. */
 import { calm, instead, type Mutant, settled } from './mutant.ts'
 
-const coordinator = 'actors/share-state/requests.ts'
+const coordinator = 'actors/coordinators/share-state/requests.ts'
 
 export const shareMutants: Mutant[] = [
   {
     name: 'the lock of a record ends too early',
     rules: ['G13'],
     patches: [
-      instead('actors/share/deliveries.ts', 'lockEnd', '(share) => original(share) - 2900'),
+      instead(
+        'actors/share-partition/deliveries.ts',
+        'lockEnd',
+        '(share) => original(share) - 2900',
+      ),
     ],
     run: { scenario: 'many-share-one-partition' },
   },
@@ -27,19 +31,19 @@ export const shareMutants: Mutant[] = [
   {
     name: 'the lock of a record never ends',
     rules: ['G15'],
-    patches: [instead('actors/share/deliveries.ts', 'timeLocks', '() => {}')],
+    patches: [instead('actors/share-partition/deliveries.ts', 'timeLocks', '() => {}')],
     run: { scenario: 'many-share-one-partition' },
   },
   {
     name: 'a dead member stays in its share group',
     rules: ['G16'],
-    patches: [instead('actors/group/share/heartbeat.ts', 'renewSession', '() => {}')],
+    patches: [instead('actors/coordinators/group/share/heartbeat.ts', 'renewSession', '() => {}')],
     run: { scenario: 'many-share-one-partition' },
   },
   {
     name: 'a partition that is added to a topic of a share group starts at its end',
     rules: ['G21', 'G15'],
-    patches: [instead('actors/group/share/state.ts', 'addedPartitions', '() => []')],
+    patches: [instead('actors/coordinators/group/share/state.ts', 'addedPartitions', '() => []')],
     run: { ...settled, faultyMs: 6_000, mix: calm, workload: ['shares'] },
   },
   {
@@ -47,7 +51,7 @@ export const shareMutants: Mutant[] = [
     rules: ['G17'],
     patches: [
       instead(
-        'actors/share/acknowledge.ts',
+        'actors/share-partition/acknowledge.ts',
         'stateAfter',
         '(...all) => original(...all) || ARCHIVED',
       ),

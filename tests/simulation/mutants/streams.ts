@@ -2,8 +2,8 @@
 import { instead, type Mutant } from './mutant.ts'
 
 const run = { scenario: 'streams-handover' }
-const reconcile = 'actors/group/streams/reconcile.ts'
-const kind = 'actors/group/streams/kind.ts'
+const reconcile = 'actors/coordinators/group/streams/reconcile.ts'
+const kind = 'actors/coordinators/group/streams/kind.ts'
 
 export const streamsMutants: Mutant[] = [
   {

@@ -40,7 +40,7 @@ export const transactionMutants: Mutant[] = [
     rules: ['T6', 'T1', 'T2', 'T8', 'L3', 'L4'],
     patches: [
       instead(
-        'actors/transaction/markers.ts',
+        'actors/coordinators/transaction/markers.ts',
         'leaderOf',
         '(of) => (original(of) < 0 ? undefined : original(of))',
       ),
@@ -64,7 +64,7 @@ export const transactionMutants: Mutant[] = [
     rules: ['T8'],
     patches: [
       instead(
-        'actors/group/transactional-offsets.ts',
+        'actors/coordinators/group/transactional-offsets.ts',
         'addPending',
         '(env, shard, of) => shard.pending.has(of.groupId, of.key) || original(env, shard, of)',
       ),
@@ -76,7 +76,7 @@ export const transactionMutants: Mutant[] = [
     rules: ['scenario'],
     patches: [
       instead(
-        'actors/group/transactional-offsets.ts',
+        'actors/coordinators/group/transactional-offsets.ts',
         'endTransaction',
         '(shard, of) => original(shard, { ...of, markerOffset: undefined })',
       ),
@@ -145,7 +145,7 @@ export const transactionMutants: Mutant[] = [
     rules: ['T8'],
     patches: [
       instead(
-        'actors/group/transactional-offsets.ts',
+        'actors/coordinators/group/transactional-offsets.ts',
         'addPending',
         `(env, shard, offset) => {
           original(env, shard, offset)
@@ -160,7 +160,7 @@ export const transactionMutants: Mutant[] = [
     rules: ['T5'],
     patches: [
       instead(
-        'actors/transaction/host.ts',
+        'actors/coordinators/transaction/host.ts',
         'tell',
         `(place, type) => {
           const isStoring = place.entry.actor?.getSnapshot().hasTag('storing') === true
@@ -168,7 +168,7 @@ export const transactionMutants: Mutant[] = [
         }`,
       ),
       instead(
-        'actors/transaction/host.ts',
+        'actors/coordinators/transaction/host.ts',
         'store',
         `(place, step, next, partitions) => {
           const stored = original(place, step, next, partitions)
@@ -182,7 +182,9 @@ export const transactionMutants: Mutant[] = [
   {
     name: 'a leader does not ask the coordinator before the first batch of a transaction',
     rules: ['T6', 'scenario'],
-    patches: [instead('actors/transaction/first-batch.ts', 'permissions', '() => undefined')],
+    patches: [
+      instead('actors/coordinators/transaction/first-batch.ts', 'permissions', '() => undefined'),
+    ],
     run: { scenario: 'late-produce' },
   },
   {

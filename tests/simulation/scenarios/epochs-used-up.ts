@@ -1,5 +1,5 @@
-import { noPartitions } from '../../../actors/transaction/partitions.ts'
-import { transactionRecord } from '../../../actors/transaction/records.ts'
+import { noPartitions } from '../../../actors/coordinators/transaction/partitions.ts'
+import { transactionRecord } from '../../../actors/coordinators/transaction/records.ts'
 import { newTransaction } from '../../../machines/transaction-rules.ts'
 import { errorCodes } from '../../../transport/protocol/errors.ts'
 import { encodeBatch } from '../../../transport/records/records.ts'

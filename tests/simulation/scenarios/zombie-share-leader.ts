@@ -1,4 +1,4 @@
-import { SHARE_STATE_TOPIC } from '../../../actors/share-state/types.ts'
+import { SHARE_STATE_TOPIC } from '../../../actors/coordinators/share-state/types.ts'
 import { ACCEPT, type Delivery } from '../share-checker.ts'
 import { workers } from '../share-group.ts'
 import { shareRequests } from '../share-requests.ts'

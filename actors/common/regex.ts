@@ -1,0 +1,50 @@
+/**
+ * Regular expressions that clients send. As in Kafka they have RE2's syntax, so that matching takes
+ * linear time. The library is loaded on first use.
+ */
+import { createRequire } from 'node:module'
+import type * as Library from 're2js'
+import { refuse } from '../../transport/protocol/errors.ts'
+import { estimatedSize } from './regex-size.ts'
+
+export type Regex = {
+  /** Whether the whole text matches. @throws KafkaError if that takes too many steps */
+  matches(text: string): boolean
+  /** The number of instructions. Matching a character takes at most this many steps. */
+  size: number
+}
+
+/** Enough for a list of names as long as a string can be. */
+const SIZE_MAX = 40_000
+/** Enough for the largest pattern and the longest name of a topic. */
+const STEPS_MAX = 250 * SIZE_MAX
+
+let library: typeof Library | undefined
+
+/** @param field names the expression in the error. @throws KafkaError INVALID_REGULAR_EXPRESSION */
+export function compileRegex(source: string, field: string): Regex {
+  const invalid = (what: string): never =>
+    refuse('INVALID_REGULAR_EXPRESSION', `${field} \`${source.slice(0, 1_000)}\` ${what}.`)
+  const tooLarge = () =>
+    invalid(`needs more than ${SIZE_MAX} instructions; use fewer or smaller repetitions`)
+  if (estimatedSize(source) > SIZE_MAX) tooLarge()
+  const compiled = compile(source, (why) => invalid(`is not a valid regular expression: ${why}`))
+  const size = compiled.programSize()
+  if (size > SIZE_MAX) tooLarge()
+  return {
+    size,
+    matches: (text) =>
+      text.length * size <= STEPS_MAX
+        ? compiled.testExact(text)
+        : invalid(`is too large for a name of ${text.length} characters; use a simpler one`),
+  }
+}
+
+function compile(source: string, invalid: (why: unknown) => never) {
+  library ??= createRequire(import.meta.url)('re2js') as typeof Library
+  try {
+    return library.RE2JS.compile(source)
+  } catch (error) {
+    return invalid(error instanceof library.RE2JSSyntaxException ? error.getDescription() : error)
+  }
+}

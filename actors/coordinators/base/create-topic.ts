@@ -1,0 +1,41 @@
+/** Creates an internal topic when a client first needs it, as Kafka does. */
+import type { Request } from '../../../transport/protocol/api.ts'
+import { errorName } from '../../../transport/protocol/errors.ts'
+import { CreateTopics } from '../../../transport/schemas/19-create-topics.ts'
+import type { BrokerHost } from '../../broker/types.ts'
+import { InvariantError } from '../../common/invariant.ts'
+import { askingItself } from '../../requests/asker.ts'
+
+export type Creator = Pick<BrokerHost, 'nodeId' | 'config' | 'log' | 'controller'>
+type NewTopic = Request<typeof CreateTopics>['topics'][number]
+
+/** For each broker, the topics for which it waits for the controller's answer. */
+const creating = new WeakMap<Creator, Set<string>>()
+
+/** Asks the controller to create the topic, without waiting for it. */
+export function createInternalTopic(host: Creator, topic: NewTopic): void {
+  const { config, log } = host
+  const { name } = topic
+  const underWay = creating.get(host) ?? new Set()
+  if (underWay.has(name)) return
+  creating.set(host, underWay.add(name))
+  const timeoutMs = config.int('request.timeout.ms')
+  const request = { topics: [topic], timeoutMs, validateOnly: false }
+  // The broker needs the topic itself, so it does not act for the client that came first.
+  const itself = askingItself(host.nodeId, CreateTopics.versions[1])
+  host.controller
+    .forward(CreateTopics, request, itself, timeoutMs)
+    .then(({ topics }) => {
+      for (const { errorCode, errorMessage: why } of topics) {
+        const error = errorName(errorCode)
+        const isThere = error === 'NONE' || error === 'TOPIC_ALREADY_EXISTS'
+        if (isThere) log.info({ topic: name }, 'topic created')
+        else log.warn({ topic: name, error, why }, `the controller refused to create ${name}`)
+      }
+    })
+    .catch((error: unknown) => {
+      if (error instanceof InvariantError) throw error
+      log.warn({ err: error }, `${name} could not be created; the next client asks again`)
+    })
+    .finally(() => underWay.delete(name))
+}

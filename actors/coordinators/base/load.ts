@@ -1,0 +1,136 @@
+/**
+ * Loads a partition for a new coordinator, slice by slice, so that the event loop keeps running.
+ *
+ * Loading ends when the high watermark has reached the end that the log had when this broker became
+ * leader. Kafka serves earlier, from records that may not be committed yet. Waiting costs one fetch
+ * of the followers, and no client ever reads a value that could be rolled back (G4).
+ */
+import { KafkaError } from '../../../transport/protocol/errors.ts'
+import {
+  batches,
+  isControl,
+  isTransactional,
+  nextOffset,
+  producerId,
+} from '../../../transport/records/batch.ts'
+import { decodeControlRecord } from '../../../transport/records/control.ts'
+import { records } from '../../../transport/records/records.ts'
+import type { Clock } from '../../ports/clock.ts'
+import type { Logger } from '../../ports/logger.ts'
+import { StorageError, type TopicPartition } from '../../ports/partition-log.ts'
+import type { PartitionView, ReplicaManager } from '../../replica/types.ts'
+import type { Kind, Shard, Slices } from './shard.ts'
+
+/** How many bytes to replay before the event loop runs again. This takes a few milliseconds. */
+const SLICE_BYTES = 128 * 1024
+/** How long to wait until the replica manager has applied the leadership that the image shows. */
+const RETRY_MS = 20
+const NOTHING = Buffer.alloc(0)
+
+export type LoadPorts = {
+  clock: Clock
+  log: Logger
+  replicas: Pick<ReplicaManager, 'get' | 'whenCommitted'>
+  halt: (why: unknown) => void
+}
+
+export function load<S extends Shard>(kind: Kind<S>, shard: S, ports: LoadPorts): void {
+  const { clock, log, replicas } = ports
+  const of: TopicPartition = { topic: kind.topic, partition: shard.partition }
+  const beganAt = clock.monotonic()
+
+  function later(ms: number, step: () => void) {
+    clock.setTimeout(() => guarded(step), ms)
+  }
+
+  /** Unreadable records fail this partition. A broken invariant ends the node. */
+  function guarded(step: () => void) {
+    if (shard.phase !== 'loading') return
+    try {
+      step()
+    } catch (error) {
+      if (!(error instanceof KafkaError) && !(error instanceof StorageError)) {
+        ports.halt(error)
+        return
+      }
+      shard.phase = 'failed'
+      log.error({ err: error, ...of }, 'coordinator could not load its partition')
+    }
+  }
+
+  let next = -1
+
+  function begin() {
+    const view = replicas.get(of)
+    if (view === undefined || !view.isLeader()) {
+      later(RETRY_MS, begin)
+      return
+    }
+    if (next < 0) next = view.logStartOffset()
+    replay(view, view.logEndOffset())
+  }
+
+  function replay(view: PartitionView, end: number) {
+    // The log directory may have failed. Such a replica has no log, which looks like the end of
+    // one.
+    if (!view.isLeader()) {
+      later(RETRY_MS, begin)
+      return
+    }
+    const highWatermark = view.highWatermark()
+    const slice = next < highWatermark ? view.readCommitted(next, SLICE_BYTES) : NOTHING
+    if (slice.length > 0) {
+      next = Math.max(next, replayBatches(slice))
+      later(0, () => replay(view, end))
+    } else if (highWatermark >= end) {
+      // Compaction may have removed all records up to the end.
+      resume(kind.resume(shard))
+    } else {
+      replicas.whenCommitted(of, end - 1, (committed) => {
+        // The metadata will tell if the leadership is lost for good.
+        if (committed) guarded(() => replay(view, end))
+        else later(RETRY_MS, begin)
+      })
+    }
+  }
+
+  /** @returns the offset after the last whole batch */
+  function replayBatches(slice: Buffer): number {
+    let after = 0
+    for (const at of batches(slice)) {
+      after = nextOffset(slice, at)
+      const id = producerId(slice, at)
+      if (isControl(slice, at)) {
+        const isCommit = isCommitMarker(slice, at)
+        if (isCommit !== undefined) kind.endTransaction?.(shard, { producerId: id, isCommit })
+        continue
+      }
+      for (const { key, value } of records(slice, at)) {
+        if (key === null) continue
+        if (isTransactional(slice, at)) kind.replayPending?.(shard, id, key, value)
+        else kind.replay(shard, key, value)
+      }
+    }
+    return after
+  }
+
+  function resume(slices: Slices) {
+    if (slices.next().done !== true) {
+      later(0, () => resume(slices))
+      return
+    }
+    shard.phase = 'active'
+    log.info({ ...of, ms: Math.round(clock.monotonic() - beganAt) }, 'coordinator loaded')
+  }
+
+  later(0, begin)
+}
+
+/** @returns undefined if the batch is no marker, or if compaction has emptied it */
+function isCommitMarker(b: Buffer, at: number): boolean | undefined {
+  for (const { key, value } of records(b, at)) {
+    const type = decodeControlRecord(key, value)?.type
+    if (type === 'commit' || type === 'abort') return type === 'commit'
+  }
+  return undefined
+}

@@ -1,0 +1,176 @@
+/**
+ * One partition of an internal topic, as its coordinator writes to it.
+ *
+ * An append gets its offset and is applied to the coordinator's state at once, so that later
+ * requests are checked against it. Clients read it and get their answers only after it is
+ * committed. As in Kafka, the coordinator appends without waiting for followers (acks=1) and then
+ * watches the high watermark, so a write that timed out still counts if it is committed later.
+ */
+import type { ErrorName } from '../../../transport/protocol/errors.ts'
+import { refuse } from '../../../transport/protocol/errors.ts'
+import type { Compression } from '../../../transport/records/batch.ts'
+import { encodeBatch } from '../../../transport/records/records.ts'
+import { invariant } from '../../common/invariant.ts'
+import type { Clock } from '../../ports/clock.ts'
+import type { TopicPartition, VerificationGuard } from '../../ports/partition-log.ts'
+import type { ReplicaManager } from '../../replica/types.ts'
+
+/** How many writes may wait for the high watermark. Above this, clients are told to retry. */
+const UNCOMMITTED_WRITES_MAX = 10_000
+
+export type KeyValue = { key: Buffer; value: Buffer | null }
+
+export type Write = {
+  records: KeyValue[]
+  /** The transaction that the records belong to; absent: they count at once. */
+  transaction?: { producerId: number; producerEpoch: number }
+  /** The log refuses the records if their transaction has ended since this was given. */
+  guard?: VerificationGuard | undefined
+  /**
+   * Applies the records to the state that requests are checked against. Called before anything
+   * else.
+   */
+  apply?: (lastOffset: number) => void
+  /** Called when the records are committed, however late. */
+  committed?: () => void
+  /**
+   * Called once: with 'NONE' if the records are committed in time, otherwise with the client's
+   * error.
+   */
+  done?: (error: ErrorName) => void
+}
+
+export type CoordinatorLog = {
+  /** @throws KafkaError with the coordinator's error, if nothing was stored or applied */
+  write(write: Write): void
+  /** The number of writes so far, by which callers see whether something was written meanwhile. */
+  writes(): number
+  /** Calls back once, when the newest write is committed or has failed. */
+  whenNewestDone(done: (error: ErrorName) => void): void
+  /**
+   * Calls back once, when all writes so far are committed, also those that timed out before.
+   *
+   * @throws KafkaError as `write` does
+   */
+  whenAllCommitted(done: (error: ErrorName) => void): void
+  /**
+   * The broker no longer leads the partition. Waiting clients get NOT_COORDINATOR; later commits
+   * are ignored.
+   */
+  close(): void
+}
+
+/** The coordinator's error code for an error of its log. */
+export function coordinatorError(error: ErrorName): ErrorName {
+  switch (error) {
+    case 'UNKNOWN_TOPIC_OR_PARTITION':
+    case 'NOT_ENOUGH_REPLICAS':
+    case 'NOT_ENOUGH_REPLICAS_AFTER_APPEND':
+    case 'REQUEST_TIMED_OUT':
+      return 'COORDINATOR_NOT_AVAILABLE'
+    case 'NOT_LEADER_OR_FOLLOWER':
+    case 'FENCED_LEADER_EPOCH':
+    case 'KAFKA_STORAGE_ERROR':
+      return 'NOT_COORDINATOR'
+    case 'MESSAGE_TOO_LARGE':
+    case 'RECORD_LIST_TOO_LARGE':
+    case 'INVALID_FETCH_SIZE':
+      return 'UNKNOWN_SERVER_ERROR'
+    default:
+      return error
+  }
+}
+
+type Ports = {
+  clock: Clock
+  replicas: Pick<ReplicaManager, 'append' | 'whenCommitted'>
+  /** How long a client waits for its write, such as offsets.commit.timeout.ms. */
+  timeoutMs: () => number
+  /** How batches are written, such as offsets.topic.compression.codec. */
+  compression: Compression
+}
+
+type Pending = { waiting: ((error: ErrorName) => void)[]; finish: (error: ErrorName) => void }
+
+export function coordinatorLog(of: TopicPartition, ports: Ports): CoordinatorLog {
+  const { clock, replicas } = ports
+  const pending = new Set<Pending>()
+  let uncommitted = 0
+  let count = 0
+  let newestOffset = -1
+  let newest: Pending | undefined
+  let closed = false
+
+  function awaitCommit(write: Write, lastOffset: number) {
+    const timeoutMs = ports.timeoutMs()
+    const entry: Pending = { waiting: write.done ? [write.done] : [], finish }
+    const timer = clock.setTimeout(() => finish('COORDINATOR_NOT_AVAILABLE'), timeoutMs)
+    pending.add(entry)
+    newest = entry
+    function finish(error: ErrorName) {
+      if (!pending.delete(entry)) return
+      clock.clearTimeout(timer)
+      for (const done of entry.waiting.splice(0)) done(error)
+    }
+    replicas.whenCommitted(of, lastOffset, (committed) => {
+      uncommitted--
+      if (closed) return
+      if (committed) write.committed?.()
+      finish(committed ? 'NONE' : 'NOT_COORDINATOR')
+    })
+  }
+
+  function checkRoom() {
+    if (closed) refuse('NOT_COORDINATOR', `${of.topic}-${of.partition} has another leader`)
+    if (uncommitted >= UNCOMMITTED_WRITES_MAX) {
+      refuse(
+        'COORDINATOR_NOT_AVAILABLE',
+        `${uncommitted} writes wait to be committed; try again later`,
+      )
+    }
+  }
+
+  return {
+    write(write) {
+      checkRoom()
+      const timestamp = clock.now()
+      const batch = encodeBatch({
+        baseOffset: 0,
+        leaderEpoch: -1,
+        compression: ports.compression,
+        records: write.records.map(({ key, value }) => ({ key, value, timestamp })),
+        ...(write.transaction && { ...write.transaction, isTransactional: true, baseSequence: 0 }),
+      })
+      const appended = replicas.append(of, batch, {
+        requiredAcks: 1,
+        timeoutMs: ports.timeoutMs(),
+        origin: 'coordinator',
+        guard: write.guard,
+      })
+      invariant(!(appended instanceof Promise), 'an append with acks=1 is answered at once')
+      if (appended.error !== 'NONE') {
+        refuse(coordinatorError(appended.error), appended.message ?? `append: ${appended.error}`)
+      }
+      count++
+      uncommitted++
+      const lastOffset = appended.baseOffset + write.records.length - 1
+      newestOffset = lastOffset
+      write.apply?.(lastOffset)
+      awaitCommit(write, lastOffset)
+    },
+    whenAllCommitted(done) {
+      checkRoom()
+      uncommitted++
+      awaitCommit({ records: [], done }, newestOffset)
+    },
+    writes: () => count,
+    whenNewestDone(done) {
+      if (newest === undefined || !pending.has(newest)) done('NONE')
+      else newest.waiting.push(done)
+    },
+    close() {
+      closed = true
+      for (const entry of [...pending]) entry.finish('NOT_COORDINATOR')
+    },
+  }
+}

@@ -1,0 +1,188 @@
+/**
+ * Coordinates an internal topic: it has one shard for each partition that this broker leads. A
+ * shard is loaded when the broker becomes leader, and unloaded when it no longer leads.
+ *
+ * Coordinators of all kinds (groups, transactions, share groups) stand on this.
+ */
+import { refuse } from '../../../transport/protocol/errors.ts'
+import type { Compression } from '../../../transport/records/batch.ts'
+import type { MetadataDelta, MetadataImage } from '../../metadata/image.ts'
+import type { Clock } from '../../ports/clock.ts'
+import type { Logger } from '../../ports/logger.ts'
+import type { ReplicaManager } from '../../replica/types.ts'
+import { load } from './load.ts'
+import { coordinatorLog } from './log.ts'
+import { partitionOf } from './partition.ts'
+import type { Kind, Shard, Slices } from './shard.ts'
+
+export type TopicPorts = {
+  nodeId: number
+  clock: Clock
+  log: Logger
+  replicas: ReplicaManager
+  /** Called after a broken invariant, to end the node. */
+  halt: (why: unknown) => void
+}
+
+export type TopicOptions = {
+  /** How many partitions the topic will get. This counts until it exists. */
+  partitions: number
+  compression: Compression
+  /** How long a client waits for its write. */
+  writeTimeoutMs: () => number
+}
+
+export type CoordinatedTopic<S extends Shard> = {
+  /** Loads partitions that this broker now leads, and unloads the others. */
+  onMetadata(image: MetadataImage, delta: MetadataDelta): void
+  partitionFor(id: string): number
+  /** The shard of a partition in any phase, if this broker leads it. */
+  at(partition: number): S | undefined
+  /** The shard of an id in any phase, if this broker leads its partition. */
+  find(id: string): S | undefined
+  /** @throws KafkaError if the id cannot be served here now */
+  shardFor(id: string): S
+  /** All loaded shards. @throws KafkaError while one is being loaded, or if the broker stops */
+  loaded(): S[]
+  /** Runs a task on every loaded shard, in slices between which the event loop runs. */
+  inSlices(task: (shard: S) => Slices): void
+  /** Unloads everything. Later requests are refused. */
+  stop(): void
+  /** Stops as after kill -9: without answers. */
+  abandon(): void
+}
+
+export function coordinatedTopic<S extends Shard>(
+  kind: Kind<S>,
+  { partitions: planned, compression, writeTimeoutMs }: TopicOptions,
+  ports: TopicPorts,
+): CoordinatedTopic<S> {
+  const { nodeId, clock, log, replicas, halt } = ports
+  const shards = new Map<number, S>()
+  let partitions = planned
+  let topicId: string | null = null
+  let stopped = false
+
+  const partitionFor = (id: string) => partitionOf(id, partitions)
+
+  function open(partition: number, leaderEpoch: number) {
+    const of = { topic: kind.topic, partition }
+    const shard = kind.open({
+      partition,
+      leaderEpoch,
+      phase: 'loading',
+      log: coordinatorLog(of, { clock, replicas, timeoutMs: writeTimeoutMs, compression }),
+    })
+    shards.set(partition, shard)
+    load(kind, shard, ports)
+  }
+
+  function close(shard: S) {
+    const { partition } = shard
+    kind.unload(shard)
+    shard.phase = 'closed'
+    shard.log.close()
+    shards.delete(partition)
+    log.info({ topic: kind.topic, partition }, 'coordinator unloaded')
+  }
+
+  function follow(image: MetadataImage) {
+    const topic = image.topicByName(kind.topic)
+    const count = topic?.partitionCount() ?? 0
+    const isAnother = topic === undefined || topic.id !== topicId || count !== partitions
+    // The image may be ahead of the replica. A replica that still follows may hold records of
+    // another leader.
+    const isLed = ({ partition }: Shard) =>
+      topic?.partition(partition)?.leader === nodeId &&
+      replicas.get({ topic: kind.topic, partition })?.isLeader() === true
+    for (const shard of [...shards.values()]) if (isAnother || !isLed(shard)) close(shard)
+    topicId = topic?.id ?? null
+    if (topic === undefined) return
+    // Ids are spread by hash, so a new number of partitions moves every id.
+    partitions = count
+    for (let partition = 0; partition < count; partition++) {
+      const state = topic.partition(partition)
+      if (state?.leader === nodeId) lead(partition, state.leaderEpoch)
+    }
+  }
+
+  function lead(partition: number, leaderEpoch: number) {
+    const shard = shards.get(partition)
+    if (shard?.phase === 'failed' && leaderEpoch > shard.leaderEpoch) close(shard)
+    else if (shard !== undefined) {
+      shard.leaderEpoch = leaderEpoch
+      return
+    }
+    open(partition, leaderEpoch)
+  }
+
+  function run(slices: Slices) {
+    if (stopped) return
+    try {
+      if (slices.next().done !== true) clock.setTimeout(() => run(slices), 0)
+    } catch (error) {
+      halt(error)
+    }
+  }
+
+  function* onLoaded(task: (shard: S) => Slices): Slices {
+    for (const shard of [...shards.values()]) {
+      if (shard.phase !== 'active') continue
+      yield* task(shard)
+      yield
+    }
+  }
+
+  function refuseIfStopped() {
+    if (stopped) refuse('COORDINATOR_NOT_AVAILABLE', 'this broker is stopping')
+  }
+
+  function refuseWhileLoading({ phase, partition }: Shard) {
+    if (phase !== 'loading') return
+    refuse('COORDINATOR_LOAD_IN_PROGRESS', `${kind.topic}-${partition} is being loaded`)
+  }
+
+  return {
+    onMetadata(image, delta) {
+      if (stopped) return
+      const topic = image.topicByName(kind.topic)
+      const isTouched =
+        delta.fromSnapshot ||
+        (topic === undefined ? topicId !== null : delta.changedPartitions.has(topic.id))
+      if (isTouched) follow(image)
+    },
+    partitionFor,
+    at: (partition) => shards.get(partition),
+    find: (id) => shards.get(partitionFor(id)),
+    shardFor(id) {
+      refuseIfStopped()
+      const partition = partitionFor(id)
+      const shard = shards.get(partition)
+      if (shard === undefined || shard.phase === 'failed') {
+        const name = `${kind.topic}-${partition}`
+        refuse(
+          'NOT_COORDINATOR',
+          `this broker does not lead ${name}; look up the coordinator again`,
+        )
+      }
+      refuseWhileLoading(shard)
+      return shard
+    },
+    loaded() {
+      refuseIfStopped()
+      const all = [...shards.values()]
+      all.forEach(refuseWhileLoading)
+      return all.filter(({ phase }) => phase === 'active')
+    },
+    inSlices: (task) => run(onLoaded(task)),
+    stop() {
+      stopped = true
+      for (const shard of [...shards.values()]) close(shard)
+    },
+    abandon() {
+      stopped = true
+      for (const shard of shards.values()) shard.phase = 'closed'
+      shards.clear()
+    },
+  }
+}

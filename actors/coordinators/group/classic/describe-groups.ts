@@ -1,0 +1,58 @@
+/** DescribeGroups: the current state of a classic group. */
+import type { Response } from '../../../../transport/protocol/api.ts'
+import { type ErrorName, errorCodes } from '../../../../transport/protocol/errors.ts'
+import type { DescribeGroups } from '../../../../transport/schemas/15-describe-groups.ts'
+import { findGroup, whyNotFound } from '../namespace.ts'
+import type { Shard } from '../shard.ts'
+import { type Group, metadataFor, NO_BYTES } from './members.ts'
+
+export type DescribedGroup = Response<typeof DescribeGroups>['groups'][number]
+
+const SAYS_GROUP_NOT_FOUND_SINCE = 6
+/** The client did not ask for the operations that it may perform. */
+const NO_OPERATIONS = -0x8000_0000
+
+/** An unknown group is described as dead, and from v6 on also with an error. */
+export function describeGroup(shard: Shard, groupId: string, apiVersion: number): DescribedGroup {
+  const group = findGroup(shard, groupId, 'classic')
+  if (group !== undefined) return described(group)
+  const dead = apiVersion < SAYS_GROUP_NOT_FOUND_SINCE ? 'NONE' : 'GROUP_ID_NOT_FOUND'
+  const message = dead === 'NONE' ? null : whyNotFound(shard, groupId, 'classic')
+  return { ...undescribed(groupId, dead), groupState: 'Dead', errorMessage: message }
+}
+
+export const undescribed = (groupId: string, error: ErrorName): DescribedGroup => ({
+  errorCode: errorCodes[error],
+  errorMessage: null,
+  groupId,
+  groupState: '',
+  protocolType: '',
+  protocolData: '',
+  members: [],
+  authorizedOperations: NO_OPERATIONS,
+})
+
+/**
+ * Protocol and metadata belong to a generation, so only a stable group has them. The assignments
+ * are the last ones that members received.
+ */
+function described(group: Group): DescribedGroup {
+  const isStable = group.state === 'Stable'
+  return {
+    errorCode: errorCodes.NONE,
+    errorMessage: null,
+    groupId: group.groupId,
+    groupState: group.state,
+    protocolType: group.protocolType ?? '',
+    protocolData: isStable ? (group.protocolName ?? '') : '',
+    members: Array.from(group.members.values(), (member) => ({
+      memberId: member.memberId,
+      groupInstanceId: member.groupInstanceId,
+      clientId: member.clientId,
+      clientHost: member.clientHost,
+      memberMetadata: isStable ? metadataFor(member, group.protocolName) : NO_BYTES,
+      memberAssignment: member.assignment,
+    })),
+    authorizedOperations: NO_OPERATIONS,
+  }
+}

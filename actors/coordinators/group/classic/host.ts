@@ -1,0 +1,204 @@
+/**
+ * Hosts the charts of all groups of a node. The chart is provided once, and its effects find their
+ * group by the id in its context. An empty group is a row without an actor, since nothing is
+ * decided for it until a client joins.
+ */
+import type { SnapshotFrom } from 'xstate'
+import { type GroupState, group as groupChart } from '../../../../machines/group.ts'
+import { type ErrorName, errorCodes } from '../../../../transport/protocol/errors.ts'
+import { invariant } from '../../../common/invariant.ts'
+import { hostChart } from '../../../hosting/host-chart.ts'
+import type { Environment as Common } from '../environment.ts'
+import { findGroup } from '../namespace.ts'
+import type { Call, Environment, JoinCall, Place, SyncCall } from './environment.ts'
+import {
+  answerCurrentGeneration,
+  answerJoins,
+  dropUnjoined,
+  storeReplacement,
+  takeJoin,
+} from './joining.ts'
+import { type Group, type Member, removeMember, rosterOf } from './members.ts'
+import { sessionTimers } from './sessions.ts'
+import {
+  answerSync,
+  answerSyncs,
+  dropUnsynced,
+  parkSync,
+  refuseSyncs,
+  storeAssignment,
+  storeEmpty,
+  syncError,
+} from './syncing.ts'
+
+const states: readonly GroupState[] = [
+  'Empty',
+  'PreparingRebalance',
+  'CompletingRebalance',
+  'Stable',
+  'Dead',
+]
+
+function stateOf(snapshot: SnapshotFrom<typeof groupChart>): GroupState {
+  const state = states.find((name) => snapshot.hasTag(name))
+  invariant(state !== undefined, 'a group is in one of its states')
+  return state
+}
+
+export function hostGroups(ports: Common): Environment {
+  const { clock, config, log, halt, inspect } = ports
+  const calls = new Map<number, Call>()
+  let nextCall = 0
+
+  const placeOf = ({ groupId }: { groupId: string }): Place => {
+    const shard = ports.findShard(groupId)
+    const group = shard && findGroup(shard, groupId, 'classic')
+    invariant(shard !== undefined && group !== undefined, 'a chart has its group', { groupId })
+    return { shard, group }
+  }
+  const joinCall = (request: number): JoinCall => {
+    const call = calls.get(request)
+    invariant(call?.type === 'join', 'an effect finds its JoinGroup', { request })
+    return call
+  }
+  const syncCall = (request: number): SyncCall => {
+    const call = calls.get(request)
+    invariant(call?.type === 'sync', 'an effect finds its SyncGroup', { request })
+    return call
+  }
+
+  const sessions = sessionTimers(clock, {
+    memberExpired(group, member) {
+      // A member that waits for an answer sends no heartbeats. Its session restarts with the
+      // answer.
+      if (!member.isNew && (member.join !== null || member.sync !== null)) return
+      const place = placeOf(group)
+      const { groupId } = group
+      log.info(
+        { groupId, memberId: member.memberId },
+        'group member removed: no heartbeat within its session timeout',
+      )
+      env.evict(place, member)
+      env.tell(place, { type: 'sessionExpired', roster: rosterOf(group) })
+    },
+    promiseExpired(group) {
+      env.tell(placeOf(group), { type: 'promiseGone', roster: rosterOf(group) })
+    },
+  })
+
+  const createActor = hostChart(groupChart, {
+    takeJoin: ({ context }, { request }) => takeJoin(env, placeOf(context), joinCall(request)),
+    answerCurrentGeneration: ({ context }, { request }) =>
+      answerCurrentGeneration(placeOf(context), joinCall(request)),
+    storeReplacement: ({ context }, { request }) =>
+      storeReplacement(env, placeOf(context), joinCall(request)),
+    answerJoins: ({ context }) => answerJoins(env, placeOf(context), context.generationId),
+    dropUnjoined: ({ context }) => dropUnjoined(env, placeOf(context)),
+    dropUnsynced: ({ context }) => dropUnsynced(env, placeOf(context)),
+    parkSync: ({ context }, { request }) => parkSync(env, placeOf(context), syncCall(request)),
+    storeAssignment: ({ context }, { request }) =>
+      storeAssignment(env, placeOf(context), syncCall(request)),
+    answerSync: ({ context }, { request }) => answerSync(env, placeOf(context), syncCall(request)),
+    answerSyncs: ({ context }) => answerSyncs(env, placeOf(context)),
+    refuseSync: (_, { request, error }) => syncCall(request).respond(syncError(named(error))),
+    refuseSyncs: ({ context }, { error }) => refuseSyncs(env, placeOf(context), named(error)),
+    storeEmpty: ({ context }) => storeEmpty(env, placeOf(context), context.generationId),
+    refuseAll: ({ context }) => {
+      const { group } = placeOf(context)
+      for (const member of group.members.values()) answer(member, 'NOT_COORDINATOR')
+      sessions.endAll(group)
+    },
+  })
+
+  function answer(member: Member, error: ErrorName) {
+    const { join, sync } = member
+    member.join = null
+    member.sync = null
+    join?.({ error, memberId: error === 'UNKNOWN_MEMBER_ID' ? '' : member.memberId })
+    sync?.(syncError(error))
+  }
+
+  function wake(group: Group) {
+    const actor = createActor({
+      id: `group ${group.groupId}`,
+      clock,
+      ...(inspect && { inspect }),
+      input: {
+        groupId: group.groupId,
+        generationId: group.generationId,
+        roster: rosterOf(group),
+        initialDelayMs: config.int('group.initial.rebalance.delay.ms'),
+        crowded: group.members.size > config.int('group.max.size'),
+      },
+    })
+    group.actor = actor
+    actor.subscribe({ next: (snapshot) => observe(group, stateOf(snapshot)), error: halt })
+    actor.start()
+    return actor
+  }
+
+  function observe(group: Group, state: GroupState) {
+    if (state === group.state) return
+    const { groupId, generationId, state: from } = group
+    group.state = state
+    group.stateTimestampMs = clock.now()
+    log.debug({ groupId, generationId, from, to: state }, 'group changed its state')
+    if (state !== 'Empty' && state !== 'Dead') return
+    group.actor?.stop()
+    group.actor = null
+  }
+
+  const env: Environment = {
+    ...ports,
+    sessions,
+    tell({ shard, group }, event) {
+      // Ignore late events of a group that is dead or was created again.
+      if (shard.groups.get(group.groupId) !== group || group.state === 'Dead') return
+      // An empty group has no actor, and only a JoinGroup creates one.
+      if (group.actor === null && event.type !== 'JoinGroup') return
+      const actor = group.actor ?? wake(group)
+      actor.send(event)
+      const snapshot = actor.getSnapshot()
+      // The error observer has already ended the node, and a timer as the caller could not handle
+      // an exception.
+      if (snapshot.status === 'error') return
+      // The log may call back while the chart handles an event. XState queues the new event.
+      if (!('roster' in event)) return
+      const { roster } = snapshot.context
+      const told = group.actor === null || roster.members === group.members.size
+      invariant(told, 'a chart counts the members that its group has', { event, roster })
+    },
+    ask(place, call, event) {
+      const request = nextCall++
+      calls.set(request, call)
+      try {
+        env.tell(place, { ...event, request })
+      } finally {
+        calls.delete(request)
+      }
+    },
+    resume(group) {
+      for (const member of group.members.values()) sessions.renew(group, member)
+      wake(group)
+    },
+    stop(place) {
+      const { group } = place
+      env.tell(place, { type: 'unloaded' })
+      // Members still wait only if the group was converted. They join its successor.
+      for (const member of group.members.values()) answer(member, 'REBALANCE_IN_PROGRESS')
+      sessions.endAll(group)
+      observe(group, 'Dead')
+    },
+    evict({ group }, member) {
+      sessions.end(member)
+      answer(member, 'UNKNOWN_MEMBER_ID')
+      removeMember(group, member)
+    },
+  }
+  return env
+}
+
+function named(error: string): ErrorName {
+  invariant(error in errorCodes, 'a chart names errors as Kafka does', { error })
+  return error as ErrorName
+}

@@ -1,0 +1,207 @@
+/**
+ * JoinGroup: checks who may join, and under which member id. The chart decides about the rest.
+ *
+ * - A new dynamic member first gets its id, and joins with it (from v4, KIP-394).
+ * - A static member that returns without its id takes its former place (KIP-345).
+ */
+import type { Request } from '../../../../transport/protocol/api.ts'
+import { refuse } from '../../../../transport/protocol/errors.ts'
+import type { JoinGroup } from '../../../../transport/schemas/11-join-group.ts'
+import type { Asker } from '../../../requests/handler.ts'
+import { changeNow } from '../change.ts'
+import { findGroup, mayReplace, replaceGroup } from '../namespace.ts'
+import type { Shard } from '../shard.ts'
+import type { Environment, JoinCall, Place } from './environment.ts'
+import {
+  copyOfProtocol,
+  type Group,
+  type JoinOutcome,
+  type Member,
+  type MemberTerms,
+  memberFor,
+  newGroup,
+  rosterOf,
+  rosterWithJoin,
+  sameProtocols,
+  selectProtocol,
+  supports,
+  unknownMember,
+  type Waiting,
+} from './members.ts'
+import { groupRecord } from './records.ts'
+
+/** How many unused member ids a group may have given out. */
+const PROMISED_IDS_MAX = 10_000
+export const MEMBER_ID_FIRST_SINCE = 4
+const REBALANCE_TIMEOUT_SINCE = 1
+
+type Join = Request<typeof JoinGroup>
+
+/** @throws KafkaError; otherwise `respond` is called once, possibly later */
+export function joinGroup(
+  env: Environment,
+  shard: Shard,
+  request: Join,
+  asker: Asker,
+  respond: Waiting<JoinOutcome>,
+): void {
+  const group = findGroup(shard, request.groupId, 'classic') ?? createGroup(env, shard, request)
+  const place = { shard, group }
+  const { memberId } = request
+  if (!hasRoom(env, group, memberId)) {
+    forget(env, place, memberId)
+    respond({ error: 'GROUP_MAX_SIZE_REACHED', memberId: '' })
+    return
+  }
+  if (!supports(group, request.protocolType, request.protocols)) {
+    const { groupId, protocolType, protocolName } = group
+    refuse(
+      'INCONSISTENT_GROUP_PROTOCOL',
+      `group ${groupId} uses protocol ${protocolName} of type ${protocolType}; offer a protocol that all members support`,
+    )
+  }
+  const call = callOf(request, asker, respond)
+  if (memberId === '') joinNew(env, place, call)
+  else joinKnown(env, place, call)
+}
+
+/** A group is written to the log at its first JoinGroup. */
+function createGroup(env: Environment, shard: Shard, { groupId, memberId }: Join): Group {
+  const old = shard.groups.get(groupId)
+  if (old !== undefined && !mayReplace(env, old, 'classic')) {
+    refuse(
+      'INCONSISTENT_GROUP_PROTOCOL',
+      `${groupId} is a ${old.type} group; choose another group id`,
+    )
+  }
+  if (memberId !== '') unknownMember(groupId, memberId)
+  const group = newGroup(groupId, env.clock.now())
+  changeNow(shard, groupId, (c) => {
+    replaceGroup({ env, shard, c }, group)
+    c.write(groupRecord(group, new Map()))
+  })
+  return group
+}
+
+function hasRoom({ config }: Environment, group: Group, memberId: string): boolean {
+  const sizeMax = config.int('group.max.size')
+  const member = group.members.get(memberId)
+  switch (group.state) {
+    case 'Empty':
+    case 'Dead':
+      return true
+    case 'PreparingRebalance': {
+      if (member !== undefined && member.join !== null) return true
+      return rosterOf(group).joined < sizeMax
+    }
+    default:
+      return member !== undefined || group.members.size < sizeMax
+  }
+}
+
+/** A member that is refused because the group is full is removed as well. */
+function forget(env: Environment, place: Place, memberId: string): void {
+  const { group } = place
+  const member = group.members.get(memberId)
+  if (member !== undefined) env.evict(place, member)
+  env.sessions.endPromise(group, memberId)
+  env.tell(place, { type: 'promiseGone', roster: rosterOf(group) })
+}
+
+function joinNew(env: Environment, place: Place, call: JoinCall): void {
+  const { group } = place
+  const { groupInstanceId: instance } = call
+  const memberId = newMemberId(env, instance ?? call.terms.clientId)
+  const held = instance === null ? undefined : group.instances.get(instance)
+  if (held !== undefined) {
+    replaceStatic(env, place, { ...call, memberId, member: group.members.get(held) })
+  } else if (instance === null && call.apiVersion >= MEMBER_ID_FIRST_SINCE) {
+    if (group.promised.size >= PROMISED_IDS_MAX) {
+      refuse(
+        'GROUP_MAX_SIZE_REACHED',
+        `${group.promised.size} new members have not joined yet; try again later`,
+      )
+    }
+    env.sessions.promise(group, memberId, call.terms.sessionTimeoutMs)
+    call.respond({ error: 'MEMBER_ID_REQUIRED', memberId })
+  } else {
+    add(env, place, { ...call, memberId })
+  }
+}
+
+function joinKnown(env: Environment, place: Place, call: JoinCall): void {
+  const { group } = place
+  const { memberId, groupInstanceId } = call
+  if (group.promised.has(memberId)) {
+    if (groupInstanceId !== null) {
+      refuse(
+        'UNKNOWN_SERVER_ERROR',
+        `member id ${memberId} belongs to a member without group.instance.id`,
+      )
+    }
+    add(env, place, call)
+    return
+  }
+  const member = memberFor(group, memberId, groupInstanceId)
+  const { protocols } = call.terms
+  env.ask(
+    place,
+    { ...call, member },
+    {
+      type: 'JoinGroup',
+      joiner: group.leaderId === memberId ? 'leader' : 'member',
+      changed: !sameProtocols(member.protocols, protocols),
+      roster: rosterWithJoin(group, member, call),
+    },
+  )
+}
+
+function add(env: Environment, place: Place, call: JoinCall): void {
+  const roster = rosterWithJoin(place.group, undefined, call)
+  env.ask(place, call, { type: 'JoinGroup', joiner: 'new', changed: true, roster })
+}
+
+function replaceStatic(env: Environment, place: Place, call: JoinCall): void {
+  const { group } = place
+  const old = call.member as Member
+  const { protocols } = call.terms
+  const selected = selectProtocol(group, { memberId: old.memberId, protocols })
+  env.ask(place, call, {
+    type: 'JoinGroup',
+    joiner: 'replacement',
+    changed: selected !== group.protocolName,
+    roster: rosterWithJoin(group, old, call),
+  })
+}
+
+function callOf(request: Join, asker: Asker, respond: Waiting<JoinOutcome>): JoinCall {
+  return {
+    type: 'join',
+    memberId: request.memberId,
+    member: undefined,
+    groupInstanceId: request.groupInstanceId,
+    protocolType: request.protocolType,
+    terms: termsOf(request, asker),
+    apiVersion: asker.apiVersion,
+    respond,
+  }
+}
+
+export const termsOf = (
+  request: Join,
+  { apiVersion, clientId, clientAddress }: Asker,
+): MemberTerms => ({
+  clientId: clientId ?? '',
+  clientHost: clientAddress,
+  sessionTimeoutMs: request.sessionTimeoutMs,
+  rebalanceTimeoutMs:
+    apiVersion < REBALANCE_TIMEOUT_SINCE ? request.sessionTimeoutMs : request.rebalanceTimeoutMs,
+  protocols: request.protocols.map(copyOfProtocol),
+})
+
+/** As in Kafka: a readable prefix and a uuid in hexadecimal. */
+function newMemberId({ random }: Environment, prefix: string): string {
+  const hex = Buffer.from(random.uuid(), 'base64url').toString('hex')
+  const parts = [hex.slice(0, 8), hex.slice(8, 12), hex.slice(12, 16), hex.slice(16, 20)]
+  return [prefix, ...parts, hex.slice(20)].join('-')
+}

@@ -1,0 +1,39 @@
+/**
+ * Classic groups: members join in generations, and one of them assigns the partitions.
+ *
+ * Source: KIP-62, 134, 345, 394; the classic protocol of Kafka 4.4.
+ */
+import { GroupMetadataKey } from '../../../../transport/schemas/records/classic-group.ts'
+import type { Environment as Common } from '../environment.ts'
+import type { GroupKind } from '../group-kind.ts'
+import { findGroup } from '../namespace.ts'
+import type { Environment } from './environment.ts'
+import { hostGroups } from './host.ts'
+import { type Group, rosterOf } from './members.ts'
+import { offsetRules } from './offset-rules.ts'
+import { groupTombstone, readGroupRecord } from './records.ts'
+
+export function classicGroups(common: Common): GroupKind<Group> & { env: Environment } {
+  const env = hostGroups(common)
+  return {
+    env,
+    recordTypes: [GroupMetadataKey.key],
+    replay(shard, key, value) {
+      const { groupId, group } = readGroupRecord(key, value)
+      if (group !== null) shard.groups.set(groupId, group)
+      else if (findGroup(shard, groupId, 'classic')) shard.groups.delete(groupId)
+    },
+    resume(shard, group) {
+      if (group.members.size === 0) return
+      env.resume(group)
+      // The group was downgraded when a member left, whose partitions need new owners.
+      if (group.leaderId === null)
+        env.tell({ shard, group }, { type: 'LeaveGroup', roster: rosterOf(group) })
+    },
+    stop: (shard, group) => env.stop({ shard, group }),
+    listed: ({ protocolType, state }) => ({ protocolType: protocolType ?? '', groupState: state }),
+    isEmpty: ({ state }) => state === 'Empty',
+    tombstones: ({ groupId }) => [groupTombstone(groupId)],
+    offsets: offsetRules(env),
+  }
+}

@@ -1,0 +1,343 @@
+/**
+ * The members of a group, static ids, promised member ids, and the votes for a protocol. These are
+ * rows and arithmetic only; the chart decides when they change.
+ *
+ * Source: KIP-345 (static members), KIP-394 (promised member ids), Kafka's ClassicGroup.
+ */
+import type { Actor } from 'xstate'
+import type { GroupState, group as groupChart, Roster } from '../../../../machines/group.ts'
+import type { ErrorName } from '../../../../transport/protocol/errors.ts'
+import { refuse } from '../../../../transport/protocol/errors.ts'
+import { invariant } from '../../../common/invariant.ts'
+import type { Deadline } from '../deadlines.ts'
+
+export type Protocol = { name: string; metadata: Buffer }
+
+/** The fields of JoinGroup that describe a member, without its identity. */
+export type MemberTerms = {
+  clientId: string
+  clientHost: string
+  rebalanceTimeoutMs: number
+  sessionTimeoutMs: number
+  protocols: Protocol[]
+}
+
+/** The identity of a member that asks to join. */
+export type Joining = { memberId: string; groupInstanceId: string | null; terms: MemberTerms }
+
+export type JoinOutcome =
+  | { error: ErrorName; memberId: string }
+  | {
+      error: 'NONE'
+      memberId: string
+      generationId: number
+      protocolType: string | null
+      protocolName: string | null
+      leader: string
+      skipAssignment: boolean
+      members: { memberId: string; groupInstanceId: string | null; metadata: Buffer }[]
+    }
+export type SyncOutcome = {
+  error: ErrorName
+  protocolType: string | null
+  protocolName: string | null
+  assignment: Buffer
+}
+
+/** Answers a waiting request. Called once. */
+export type Waiting<Outcome> = (outcome: Outcome) => void
+
+export type Member = MemberTerms & {
+  readonly memberId: string
+  readonly groupInstanceId: string | null
+  assignment: Buffer
+  /** The first JoinGroup is not answered yet, so no session runs. */
+  isNew: boolean
+  /** The member has sent SyncGroup in this generation. */
+  synced: boolean
+  join: Waiting<JoinOutcome> | null
+  sync: Waiting<SyncOutcome> | null
+  session: Deadline | null
+}
+
+export type Group = {
+  readonly type: 'classic'
+  readonly groupId: string
+  /** null while the group is empty, since nothing is decided for it then. */
+  actor: Actor<typeof groupChart> | null
+  state: GroupState
+  stateTimestampMs: number
+  generationId: number
+  /** null if no member ever joined and only offsets were committed. */
+  protocolType: string | null
+  protocolName: string | null
+  leaderId: string | null
+  readonly members: Map<string, Member>
+  /** group.instance.id → member id. */
+  readonly instances: Map<string, string>
+  /** Member ids that were given out, until their owners join or the session ends. */
+  readonly promised: Map<string, Deadline>
+  /** For each protocol, the number of members that support it. */
+  readonly supporters: Map<string, number>
+  /** The leader's assignment, while it is being stored. */
+  storing: Map<string, Buffer> | null
+}
+
+export const NO_BYTES = Buffer.alloc(0)
+
+export const newGroup = (groupId: string, nowMs: number): Group => ({
+  type: 'classic',
+  groupId,
+  actor: null,
+  state: 'Empty',
+  stateTimestampMs: nowMs,
+  generationId: 0,
+  protocolType: null,
+  protocolName: null,
+  leaderId: null,
+  members: new Map(),
+  instances: new Map(),
+  promised: new Map(),
+  supporters: new Map(),
+  storing: null,
+})
+
+export const newMember = (
+  memberId: string,
+  groupInstanceId: string | null,
+  terms: MemberTerms,
+): Member => ({
+  memberId,
+  groupInstanceId,
+  assignment: NO_BYTES,
+  isNew: true,
+  synced: false,
+  join: null,
+  sync: null,
+  session: null,
+  // Keep this last. With further properties behind it, Node 20 gives each object its own hidden
+  // class, and reads are slow.
+  ...terms,
+})
+
+export function addMember(group: Group, protocolType: string, member: Member): void {
+  invariant(!group.members.has(member.memberId), 'a member id is taken once', {
+    groupId: group.groupId,
+    memberId: member.memberId,
+  })
+  if (group.members.size === 0) group.protocolType = protocolType
+  group.leaderId ??= member.memberId
+  group.members.set(member.memberId, member)
+  if (member.groupInstanceId !== null) {
+    group.instances.set(member.groupInstanceId, member.memberId)
+  }
+  countSupport(group, member.protocols, 1)
+}
+
+/** Removes a member, whose open requests must be answered already. */
+export function removeMember(group: Group, member: Member): void {
+  invariant(
+    member.join === null && member.sync === null && member.session === null,
+    'a removed member has no open request and no session',
+    {
+      groupId: group.groupId,
+      memberId: member.memberId,
+    },
+  )
+  group.members.delete(member.memberId)
+  countSupport(group, member.protocols, -1)
+  const { groupInstanceId: instance } = member
+  if (instance !== null && group.instances.get(instance) === member.memberId) {
+    group.instances.delete(instance)
+  }
+  if (group.leaderId === member.memberId) {
+    group.leaderId = group.members.keys().next().value ?? null
+  }
+}
+
+/** Gives a member a new id. It keeps its place, leadership and assignment. */
+export function replaceMember(group: Group, old: Member, memberId: string): Member {
+  const leads = group.leaderId === old.memberId
+  removeMember(group, old)
+  const fresh = newMember(memberId, old.groupInstanceId, termsOf(old))
+  fresh.assignment = old.assignment
+  fresh.isNew = false
+  fresh.synced = old.synced
+  addMember(group, group.protocolType ?? '', fresh)
+  if (leads) group.leaderId = memberId
+  return fresh
+}
+
+const termsOf = (member: Member): MemberTerms => ({
+  clientId: member.clientId,
+  clientHost: member.clientHost,
+  rebalanceTimeoutMs: member.rebalanceTimeoutMs,
+  sessionTimeoutMs: member.sessionTimeoutMs,
+  protocols: member.protocols,
+})
+
+/** Updates the terms of a member that joins again. Its identity stays. */
+export function updateTerms(group: Group, member: Member, terms: MemberTerms): void {
+  countSupport(group, member.protocols, -1)
+  member.protocols = terms.protocols
+  member.rebalanceTimeoutMs = terms.rebalanceTimeoutMs
+  member.sessionTimeoutMs = terms.sessionTimeoutMs
+  countSupport(group, member.protocols, 1)
+}
+
+function countSupport({ supporters }: Group, protocols: Protocol[], by: 1 | -1): void {
+  for (const name of new Set(protocols.map((protocol) => protocol.name))) {
+    const count = (supporters.get(name) ?? 0) + by
+    if (count === 0) supporters.delete(name)
+    else supporters.set(name, count)
+  }
+}
+
+/**
+ * Whether a member with these protocols can join: one of them must be supported by all members. If
+ * all members left during a rebalance, any protocol will do.
+ */
+export function supports(group: Group, protocolType: string, protocols: Protocol[]): boolean {
+  if (group.state === 'Empty') return protocolType !== '' && protocols.length > 0
+  return (
+    protocolType === group.protocolType &&
+    protocols.some(({ name }) => (group.supporters.get(name) ?? 0) === group.members.size)
+  )
+}
+
+/**
+ * Each member votes for the first of its protocols that all members support. The most votes win.
+ *
+ * @param instead the protocols that one member would have after a change
+ */
+export function selectProtocol(
+  group: Group,
+  instead?: { memberId: string; protocols: Protocol[] },
+): string {
+  const ballots = Array.from(group.members.values(), (member) =>
+    member.memberId === instead?.memberId ? instead.protocols : member.protocols,
+  ).map((protocols) => protocols.map(({ name }) => name))
+  const votes = new Map<string, number>()
+  const supported = countEach(ballots)
+  for (const ballot of ballots) {
+    const choice = ballot.find((name) => supported.get(name) === ballots.length)
+    invariant(choice !== undefined, 'members share a protocol', { groupId: group.groupId })
+    votes.set(choice, (votes.get(choice) ?? 0) + 1)
+  }
+  const [first, ...others] = votes
+  invariant(first !== undefined, 'a group with a protocol has members', { groupId: group.groupId })
+  return others.reduce((best, vote) => (vote[1] > best[1] ? vote : best), first)[0]
+}
+
+function countEach(ballots: string[][]): Map<string, number> {
+  const counts = new Map<string, number>()
+  for (const ballot of ballots) {
+    for (const name of new Set(ballot)) counts.set(name, (counts.get(name) ?? 0) + 1)
+  }
+  return counts
+}
+
+/** The buffers of requests and of replayed records are reused. */
+export const copyOfProtocol = ({ name, metadata }: Protocol): Protocol => ({
+  name,
+  metadata: Buffer.from(metadata),
+})
+
+export const sameProtocols = (a: Protocol[], b: Protocol[]): boolean =>
+  a.length === b.length &&
+  a.every(({ name, metadata }, i) => {
+    const other = b[i]
+    return other !== undefined && name === other.name && metadata.equals(other.metadata)
+  })
+
+export const metadataFor = (member: Member, protocol: string | null): Buffer =>
+  member.protocols.find(({ name }) => name === protocol)?.metadata ?? NO_BYTES
+
+/**
+ * The member that a request belongs to.
+ *
+ * @throws KafkaError UNKNOWN_MEMBER_ID, or FENCED_INSTANCE_ID if another process has taken the
+ * instance id
+ */
+export function memberFor(group: Group, memberId: string, groupInstanceId: string | null): Member {
+  if (groupInstanceId !== null) {
+    const holder = group.instances.get(groupInstanceId)
+    if (holder !== undefined && holder !== memberId) {
+      refuse('FENCED_INSTANCE_ID', `instance ${groupInstanceId} is member ${holder} now`)
+    }
+    if (holder === undefined) unknownMember(group.groupId, memberId)
+  }
+  return group.members.get(memberId) ?? unknownMember(group.groupId, memberId)
+}
+
+export const unknownMember = (groupId: string, memberId: string): never =>
+  refuse('UNKNOWN_MEMBER_ID', `group ${groupId} has no member '${memberId}'; join it again`)
+
+export function rosterOf(group: Group): Roster {
+  const roster: Roster = {
+    members: group.members.size,
+    joined: 0,
+    static: group.instances.size,
+    absentStatic: 0,
+    promised: group.promised.size,
+    unsynced: 0,
+    unsyncedStatic: 0,
+    rebalanceTimeoutMs: 0,
+  }
+  for (const member of group.members.values()) {
+    const isStatic = member.groupInstanceId !== null
+    if (member.join !== null) roster.joined++
+    else if (isStatic) roster.absentStatic++
+    if (!member.synced) roster.unsynced++
+    if (!member.synced && isStatic) roster.unsyncedStatic++
+    roster.rebalanceTimeoutMs = Math.max(roster.rebalanceTimeoutMs, member.rebalanceTimeoutMs)
+  }
+  return roster
+}
+
+/** The roster after a JoinGroup of this member; undefined stands for a new member. */
+export function rosterWithJoin(
+  group: Group,
+  member: Member | undefined,
+  { memberId, groupInstanceId, terms }: Joining,
+): Roster {
+  const roster = rosterOf(group)
+  roster.rebalanceTimeoutMs = Math.max(roster.rebalanceTimeoutMs, terms.rebalanceTimeoutMs)
+  if (member === undefined) {
+    roster.members++
+    roster.joined++
+    roster.unsynced++
+    if (groupInstanceId !== null) {
+      roster.static++
+      roster.unsyncedStatic++
+    }
+    if (group.promised.has(memberId)) roster.promised--
+  } else if (member.join === null) {
+    roster.joined++
+    if (member.groupInstanceId !== null) roster.absentStatic--
+  }
+  return roster
+}
+
+/** The roster after a SyncGroup of this member. */
+export function rosterWithSync(group: Group, { synced, groupInstanceId }: Member): Roster {
+  const roster = rosterOf(group)
+  if (synced) return roster
+  roster.unsynced--
+  if (groupInstanceId !== null) roster.unsyncedStatic--
+  return roster
+}
+
+/**
+ * Keeps the leader if it has joined, otherwise takes the first member that has. False if none has.
+ */
+export function electJoinedLeader(group: Group): boolean {
+  const current = group.leaderId === null ? undefined : group.members.get(group.leaderId)
+  if (current !== undefined && current.join !== null) return true
+  for (const member of group.members.values()) {
+    if (member.join === null) continue
+    group.leaderId = member.memberId
+    return true
+  }
+  return false
+}

@@ -1,0 +1,90 @@
+/** The record of a classic group, which we write in v3 as Kafka 4.4 does. */
+import { decoder } from '../../../../transport/protocol/codec.ts'
+import type { Content } from '../../../../transport/protocol/record.ts'
+import {
+  GroupMetadataKey,
+  GroupMetadataValue,
+} from '../../../../transport/schemas/records/classic-group.ts'
+import { ConsumerProtocolSubscription } from '../../../../transport/schemas/records/consumer-protocol.ts'
+import type { KeyValue } from '../../base/log.ts'
+import { keyOf, readKey, readValue, storedValue, tombstoneOf } from '../records.ts'
+import { addMember, type Group, metadataFor, NO_BYTES, newGroup, newMember } from './members.ts'
+
+const GROUP_METADATA_VERSION = 3
+
+const groupKey = (group: string): Buffer => keyOf(GroupMetadataKey, { group })
+
+export const groupTombstone = (groupId: string): KeyValue => tombstoneOf(groupKey(groupId))
+
+/** @param assignments those of the generation; members that are missing have none */
+export function groupRecord(group: Group, assignments: ReadonlyMap<string, Buffer>): KeyValue {
+  const content = {
+    protocolType: group.protocolType ?? '',
+    generation: group.generationId,
+    protocol: group.protocolName,
+    leader: group.leaderId,
+    currentStateTimestamp: group.stateTimestampMs,
+    members: Array.from(group.members.values(), (member) => ({
+      memberId: member.memberId,
+      groupInstanceId: member.groupInstanceId,
+      clientId: member.clientId,
+      clientHost: member.clientHost,
+      rebalanceTimeout: member.rebalanceTimeoutMs,
+      sessionTimeout: member.sessionTimeoutMs,
+      subscription: metadataFor(member, group.protocolName),
+      assignment: assignments.get(member.memberId) ?? NO_BYTES,
+    })),
+  }
+  return {
+    key: groupKey(group.groupId),
+    value: storedValue(GroupMetadataValue, content, GROUP_METADATA_VERSION),
+  }
+}
+
+/** The group is null for a tombstone. @throws KafkaError */
+export function readGroupRecord(key: Buffer, value: Buffer | null) {
+  const { group: groupId } = readKey(GroupMetadataKey, key)
+  return { groupId, group: value && readGroup(groupId, value) }
+}
+
+function readGroup(groupId: string, value: Buffer): Group {
+  const read = readValue(GroupMetadataValue, value)
+  const group = newGroup(groupId, read.currentStateTimestamp)
+  group.generationId = read.generation
+  for (const row of read.members) {
+    const member = newMember(row.memberId, row.groupInstanceId, {
+      clientId: row.clientId,
+      clientHost: row.clientHost,
+      rebalanceTimeoutMs: row.rebalanceTimeout === -1 ? row.sessionTimeout : row.rebalanceTimeout,
+      sessionTimeoutMs: row.sessionTimeout,
+      // Copies, because the buffer that is replayed is reused.
+      protocols: [{ name: read.protocol ?? '', metadata: Buffer.from(row.subscription) }],
+    })
+    member.assignment = Buffer.from(row.assignment)
+    member.isNew = false
+    member.synced = true
+    addMember(group, read.protocolType, member)
+  }
+  group.protocolType = read.protocolType === '' ? null : read.protocolType
+  group.protocolName = read.protocol
+  group.leaderId = read.leader
+  if (group.members.size > 0) group.state = 'Stable'
+  return group
+}
+
+type Subscription = Content<typeof ConsumerProtocolSubscription>
+
+/**
+ * The topics of a consumer's subscription; undefined if they cannot be read. All versions begin
+ * with the fields of the first one. Ignore the rest, since some clients write a version that does
+ * not match it.
+ */
+export function subscribedTopics(metadata: Buffer): string[] | undefined {
+  try {
+    const subscription = decoder(ConsumerProtocolSubscription.codec, 0)
+    const { topics } = subscription(metadata, 2, { isLenient: true }) as Subscription
+    return topics
+  } catch {
+    return undefined
+  }
+}

@@ -1,0 +1,181 @@
+/**
+ * OffsetCommit and OffsetFetch for the groups of one partition.
+ *
+ * A commit is answered once it is committed in the log, and a fetch returns only committed offsets
+ * (G4). A client that is not a member may commit only while the group is empty: tools do so, and
+ * consumers that assign their partitions by hand.
+ */
+import { type ErrorName, refuse } from '../../../transport/protocol/errors.ts'
+import { LONG_MAX, ZERO_UUID } from '../../../transport/protocol/schema.ts'
+import { newGroup } from './classic/members.ts'
+import type { Environment } from './environment.ts'
+import type { Fetcher, OffsetRules } from './group-kind.ts'
+import type { Group } from './kinds.ts'
+import { offsetRecord } from './offset-records.ts'
+import { type CommittedOffset, isOfTopic, type OffsetKey } from './offsets.ts'
+import type { Shard } from './shard.ts'
+
+export type OffsetToCommit = OffsetKey & {
+  topicId: string
+  offset: number
+  leaderEpoch: number
+  metadata: string | null
+}
+
+export type CommitRequest = {
+  groupId: string
+  memberId: string
+  groupInstanceId: string | null
+  /** The generation or the member epoch. -1: the client does not commit as a member. */
+  generationId: number
+  retentionTimeMs: number // -1: offsets.retention.minutes of the broker
+  offsets: OffsetToCommit[]
+}
+
+const SAYS_GROUP_NOT_FOUND_SINCE = 9
+
+/** @returns an error for each offset, in their order. @throws KafkaError if nothing was stored */
+export function commitOffsets(
+  env: Environment,
+  shard: Shard,
+  request: CommitRequest,
+  apiVersion: number,
+): ErrorName[] | Promise<ErrorName[]> {
+  const { groupId } = request
+  const group = shard.groups.get(groupId)
+  if (group !== undefined) {
+    offsetRulesOf(env, group).checkCommit(group, request, { apiVersion, isTransactional: false })
+  } else if (request.generationId >= 0) {
+    const error =
+      apiVersion < SAYS_GROUP_NOT_FOUND_SINCE ? 'ILLEGAL_GENERATION' : 'GROUP_ID_NOT_FOUND'
+    refuse(error, `group ${groupId} does not exist; join it first`)
+  }
+  const { offsets, outcome } = taken(env, request)
+  if (offsets.length === 0) return outcome('NONE')
+  return new Promise((resolve) => {
+    append(env, shard, request, offsets, (error) => resolve(outcome(error)))
+  })
+}
+
+/**
+ * The offsets that are stored: their metadata is short enough, and their topic was not deleted while
+ * the request waited. `outcome` returns an error for each offset of the request, in their order.
+ */
+export function taken(env: Environment, request: CommitRequest) {
+  const metadataMax = env.config.int('offset.metadata.max.bytes')
+  const refusals = request.offsets.map(({ topicId, metadata }): ErrorName | undefined => {
+    if (isDeleted(env, topicId)) return 'UNKNOWN_TOPIC_OR_PARTITION'
+    return (metadata ?? '').length > metadataMax ? 'OFFSET_METADATA_TOO_LARGE' : undefined
+  })
+  return {
+    offsets: request.offsets.filter((_, i) => refusals[i] === undefined),
+    outcome: (error: ErrorName): ErrorName[] => refusals.map((refusal) => refusal ?? error),
+  }
+}
+
+/** Old brokers stored offsets without the id of their topic. */
+export const isDeleted = ({ image }: Environment, topicId: string): boolean =>
+  topicId !== ZERO_UUID && image().topicById(topicId) === undefined
+
+export const entriesOf = (
+  { retentionTimeMs }: CommitRequest,
+  offsets: OffsetToCommit[],
+  now: number,
+): [OffsetKey, CommittedOffset][] =>
+  offsets.map((one) => [
+    { topic: one.topic, partition: one.partition },
+    {
+      offset: one.offset,
+      leaderEpoch: one.leaderEpoch,
+      metadata: one.metadata ?? '',
+      commitTimestampMs: now,
+      // "Keep forever" becomes the largest timestamp. In Kafka the sum overflows, and the offset
+      // expires at once.
+      expireTimestampMs: retentionTimeMs === -1 ? null : Math.min(LONG_MAX, now + retentionTimeMs),
+      topicId: one.topicId,
+    },
+  ])
+
+/** @throws KafkaError GROUP_ID_NOT_FOUND if groups of this kind have no committed offsets */
+export const offsetRulesOf = (env: Environment, group: Group): OffsetRules<Group> =>
+  env.kindOf(group).offsets ??
+  refuse('GROUP_ID_NOT_FOUND', `Group ${group.groupId} is not a consumer group.`)
+
+/** Offsets without a group create a classic group that never had members. */
+export function ensureGroup({ clock }: Environment, { groups }: Shard, groupId: string): void {
+  if (!groups.has(groupId)) groups.set(groupId, newGroup(groupId, clock.now()))
+}
+
+function append(
+  env: Environment,
+  shard: Shard,
+  request: CommitRequest,
+  offsets: OffsetToCommit[],
+  done: (error: ErrorName) => void,
+): void {
+  const { groupId } = request
+  const now = env.clock.now()
+  const entries = entriesOf(request, offsets, now)
+  let commits: (() => void)[] = []
+  shard.log.write({
+    records: entries.map(([key, value]) => offsetRecord(groupId, key, value)),
+    apply() {
+      ensureGroup(env, shard, groupId)
+      commits = entries.map(([key, value]) => shard.offsets.append(groupId, key, value))
+    },
+    committed() {
+      for (const commit of commits) commit()
+    },
+    done,
+  })
+}
+
+export type FetchedOffset = OffsetKey & {
+  topicId: string
+  /** An open transaction will perhaps change the offset. */
+  isUnstable: boolean
+  /** -1: no offset is committed. */
+  offset: number
+  leaderEpoch: number
+  metadata: string
+}
+
+const none = { offset: -1, leaderEpoch: -1, metadata: '' }
+
+/** @throws KafkaError if the sender claims to be a member, and is not a current one */
+export function checkFetcher(env: Environment, shard: Shard, fetcher: Fetcher): void {
+  const group = shard.groups.get(fetcher.groupId)
+  if (group !== undefined) env.kindOf(group).offsets?.checkFetch?.(group, fetcher)
+}
+
+/** @param wanted null: all offsets of the group */
+export function fetchOffsets(
+  shard: Shard,
+  groupId: string,
+  wanted: (OffsetKey & { topicId: string })[] | null,
+): FetchedOffset[] {
+  const exists = shard.groups.has(groupId)
+  if (wanted === null) {
+    if (!exists) return []
+    return Array.from(shard.offsets.allCommitted(groupId), ([key, value]) =>
+      fetched(key, value.topicId, value, shard.pending.has(groupId, key)),
+    )
+  }
+  return wanted.map((key) => {
+    const value = exists ? shard.offsets.committed(groupId, key) : null
+    const isThere = value !== null && isOfTopic(value, key.topicId)
+    const isUnstable = shard.pending.has(groupId, key)
+    return fetched(key, key.topicId, isThere ? value : none, isUnstable)
+  })
+}
+
+/**
+ * Copy the fields one by one: with thousands of members, Node 20 takes ten times as long to spread
+ * objects.
+ */
+const fetched = (
+  { topic, partition }: OffsetKey,
+  topicId: string,
+  { offset, leaderEpoch, metadata }: typeof none,
+  isUnstable: boolean,
+): FetchedOffset => ({ topic, partition, topicId, isUnstable, offset, leaderEpoch, metadata })

@@ -1,0 +1,181 @@
+/**
+ * Serves classic members of a consumer group. JoinGroup works as their ConsumerGroupHeartbeat,
+ * SyncGroup returns the result, and Heartbeat asks them to join again when they can take a step. The
+ * generation is the member's epoch, and nobody is the leader.
+ */
+import type { Request } from '../../../../transport/protocol/api.ts'
+import { type ErrorName, KafkaError, refuse } from '../../../../transport/protocol/errors.ts'
+import type { JoinGroup } from '../../../../transport/schemas/11-join-group.ts'
+import type { Heartbeat } from '../../../../transport/schemas/12-heartbeat.ts'
+import type { SyncGroup } from '../../../../transport/schemas/14-sync-group.ts'
+import type { Asker } from '../../../requests/handler.ts'
+import { change, changeNow, onceCommitted } from '../change.ts'
+import { MEMBER_ID_FIRST_SINCE, termsOf } from '../classic/join-group.ts'
+import type { Leaver, Left } from '../classic/leave-group.ts'
+import type { JoinOutcome, SyncOutcome } from '../classic/members.ts'
+import { checkGeneration, checkProtocol } from '../classic/sync-group.ts'
+import { findGroup } from '../namespace.ts'
+import {
+  PROTOCOL_TYPE,
+  readClassicTerms,
+  withTopicIds,
+  writeAssignment,
+} from './embedded-protocol.ts'
+import { type ConsumerGroup, type Editing, everyMember, type Member, type Place } from './group.ts'
+import { admit, holderOf, memberFor, removeMembers, updateMember } from './membership.ts'
+import { checkClassicMayJoin, mayDowngrade } from './migration.ts'
+import { differenceOf } from './reconcile.ts'
+import { tellGroup, updateTarget } from './target.ts'
+import { renewSession, startRebalanceTimeout } from './timeouts.ts'
+
+type Join = Request<typeof JoinGroup>
+
+const protocolOf = ({ terms }: Member) => terms.classic?.supportedProtocols[0]?.name ?? null
+
+export function joinGroup(
+  place: Place,
+  request: Join,
+  asker: Asker,
+): JoinOutcome | Promise<JoinOutcome> {
+  const { env, shard, group } = place
+  checkClassicMayJoin(place)
+  checkProtocols(group, request)
+  if (
+    request.memberId === '' &&
+    request.groupInstanceId === null &&
+    asker.apiVersion >= MEMBER_ID_FIRST_SINCE
+  ) {
+    return { error: 'MEMBER_ID_REQUIRED', memberId: env.random.uuid() }
+  }
+  return change(shard, group.groupId, (c) => {
+    const member = join({ ...place, c }, request, asker)
+    return {
+      error: 'NONE',
+      memberId: member.memberId,
+      generationId: member.memberEpoch,
+      protocolType: PROTOCOL_TYPE,
+      protocolName: findGroup(shard, group.groupId, 'classic')?.protocolName ?? protocolOf(member),
+      leader: '',
+      skipAssignment: false,
+      members: [],
+    }
+  })
+}
+
+/** The classic members need a common protocol, because the group may be downgraded. */
+function checkProtocols(group: ConsumerGroup, { protocolType, protocols }: Join): void {
+  const isCommon = ({ name }: { name: string }) =>
+    everyMember(
+      group,
+      ({ terms }) => terms.classic?.supportedProtocols.some((one) => one.name === name) ?? true,
+    )
+  if (protocolType === PROTOCOL_TYPE && protocols.some(isCommon)) return
+  refuse(
+    'INCONSISTENT_GROUP_PROTOCOL',
+    `offer a consumer protocol that all classic members of ${group.groupId} support`,
+  )
+}
+
+function join(editing: Editing, request: Join, asker: Asker): Member {
+  const { env, group, c } = editing
+  const { groupInstanceId: instanceId } = request
+  const { terms, owned } =
+    readClassicTerms(group, instanceId, termsOf(request, asker)) ??
+    refuse('INCONSISTENT_GROUP_PROTOCOL', 'the subscription is not in the format of consumers')
+  const identity = { memberId: request.memberId || env.random.uuid(), instanceId }
+  const isKnownStatic = instanceId !== null && request.memberId !== ''
+  const old = isKnownStatic ? memberFor(group, identity) : admit(editing, identity)
+  const member = updateMember(editing, old, { terms, reported: withTopicIds(env.image(), owned) })
+  if (mayDowngrade(editing))
+    tellGroup(editing, { type: 'allClassic', mustRebalance: group.state !== 'Stable' })
+  else {
+    c.afterwards(() => {
+      renewSession(editing, member)
+      startRebalanceTimeout(editing, member)
+    })
+  }
+  return member
+}
+
+function speaker(group: ConsumerGroup, request: Request<typeof Heartbeat>): Member {
+  const member = memberFor(group, {
+    memberId: request.memberId,
+    instanceId: request.groupInstanceId,
+  })
+  if (member.terms.classic === null)
+    refuse('UNKNOWN_MEMBER_ID', `member ${member.memberId} does not use the classic protocol`)
+  checkGeneration(
+    { groupId: group.groupId, generationId: member.memberEpoch },
+    request.generationId,
+  )
+  return member
+}
+
+export function syncGroup(
+  place: Place,
+  request: Request<typeof SyncGroup>,
+): SyncOutcome | Promise<SyncOutcome> {
+  const { env, shard, group } = place
+  const member = speaker(group, request)
+  const { protocolType, protocolName } = request
+  checkProtocol('protocol type', protocolType, PROTOCOL_TYPE)
+  // A member that joined before the upgrade names the protocol that the classic group had chosen.
+  const isSupported = member.terms.classic?.supportedProtocols.some(
+    ({ name }) => name === protocolName,
+  )
+  if (!isSupported) checkProtocol('protocol', protocolName, protocolOf(member))
+  // A member that must revoke needs this answer to learn which partitions it keeps.
+  if (member.memberEpoch < group.assignmentEpoch && member.state !== 'unrevokedPartitions') {
+    refuse(askToRejoin(place, member), `group ${group.groupId} has a new assignment; join again`)
+  }
+  group.rebalances.end(member.memberId)
+  renewSession(place, member)
+  const assignment = writeAssignment(env.image(), member)
+  return onceCommitted<SyncOutcome>(shard, group.groupId, {
+    error: 'NONE',
+    protocolType,
+    protocolName,
+    assignment,
+  })
+}
+
+export function heartbeat(place: Place, request: Request<typeof Heartbeat>): ErrorName {
+  const { shard, group } = place
+  const member = speaker(group, request)
+  renewSession(place, member)
+  // Kafka leaves this to members of the new protocol, but there may be none.
+  changeNow(shard, group.groupId, (c) => updateTarget({ ...place, c }))
+  return canTakeStep(place, member) ? askToRejoin(place, member) : 'NONE'
+}
+
+function canTakeStep(place: Place, member: Member): boolean {
+  if (member.memberEpoch < place.group.assignmentEpoch || member.state === 'unrevokedPartitions')
+    return true
+  return member.state === 'unreleasedPartitions' && differenceOf(place, member).awaited.size === 0
+}
+
+function askToRejoin(place: Place, member: Member): ErrorName {
+  if (!place.group.rebalances.has(member.memberId)) startRebalanceTimeout(place, member)
+  return 'REBALANCE_IN_PROGRESS'
+}
+
+/** Administrators remove members of both protocols with this, static ones by their instance id. */
+export function leaveGroup(place: Place, leavers: Leaver[]): Left[] | Promise<Left[]> {
+  const { shard, group } = place
+  const members = new Set<Member>()
+  const left = leavers.map((leaver): Left => {
+    const { groupInstanceId: instanceId } = leaver
+    const memberId = leaver.memberId || (holderOf(group, instanceId)?.memberId ?? '')
+    try {
+      members.add(memberFor(group, { memberId, instanceId }))
+      return { ...leaver, error: 'NONE' }
+    } catch (error) {
+      if (error instanceof KafkaError) return { ...leaver, error: error.code }
+      throw error
+    }
+  })
+  return change(shard, group.groupId, (c) => {
+    if (members.size > 0) removeMembers({ ...place, c }, members)
+    return left
+  })
+}

@@ -1,0 +1,85 @@
+/**
+ * Reads and writes the subscriptions and assignments of classic consumers. In a consumer group, the
+ * coordinator does this in place of a leader.
+ */
+import { decoder } from '../../../../transport/protocol/codec.ts'
+import {
+  type Content,
+  encodeRecord,
+  type RecordType,
+} from '../../../../transport/protocol/record.ts'
+import {
+  ConsumerProtocolAssignment,
+  ConsumerProtocolSubscription,
+} from '../../../../transport/schemas/records/consumer-protocol.ts'
+import type { MetadataImage } from '../../../metadata/image.ts'
+import { withPrefix } from '../../base/prefix.ts'
+import { type MemberTerms, NO_BYTES } from '../classic/members.ts'
+import { type ConsumerGroup, type Member, subscriptionOf, type Terms } from './group.ts'
+import { type Listed, listOf } from './partitions.ts'
+
+export const PROTOCOL_TYPE = 'consumer'
+const VERSION_MAX = 3
+
+const versionOf = (bytes: Buffer): number =>
+  bytes.length < 2 ? 0 : Math.max(0, Math.min(VERSION_MAX, bytes.readInt16BE(0)))
+
+/** Each version only adds fields, and some clients name a higher version than they write. */
+function read<T extends RecordType>(
+  type: T,
+  bytes: Buffer,
+  version = versionOf(bytes),
+): Content<T> | undefined {
+  try {
+    return decoder(type.codec, version)(bytes, 2, { isLenient: true }) as Content<T>
+  } catch {
+    return version === 0 ? undefined : read(type, bytes, version - 1)
+  }
+}
+
+/** Returns undefined if the bytes are malformed. */
+export const readAssignment = (bytes: Buffer) => read(ConsumerProtocolAssignment, bytes)
+
+export const withTopicIds = (
+  image: MetadataImage,
+  named: { topic: string; partitions: number[] }[],
+): Listed =>
+  named.flatMap(({ topic, partitions }) => {
+    const topicId = image.topicByName(topic)?.id
+    return topicId === undefined ? [] : [{ topicId, partitions }]
+  })
+
+/** Returns undefined if the subscription is malformed. */
+export function readClassicTerms(
+  group: ConsumerGroup,
+  instanceId: string | null,
+  classic: MemberTerms,
+) {
+  const { protocols, sessionTimeoutMs } = classic
+  const subscription = read(ConsumerProtocolSubscription, protocols[0]?.metadata ?? NO_BYTES)
+  if (subscription === undefined) return undefined
+  const terms: Terms = {
+    instanceId,
+    rackId: subscription.rackId || null,
+    clientId: classic.clientId,
+    clientHost: classic.clientHost,
+    rebalanceTimeoutMs: classic.rebalanceTimeoutMs,
+    serverAssignor: null,
+    subscription: subscriptionOf(group, subscription.topics, ''),
+    classic: { sessionTimeoutMs, supportedProtocols: protocols },
+  }
+  return { terms, owned: subscription.ownedPartitions }
+}
+
+/** The assignment has the version of the member's subscription. */
+export function writeAssignment(image: MetadataImage, { terms, assigned }: Member): Buffer {
+  const version = versionOf(terms.classic?.supportedProtocols[0]?.metadata ?? NO_BYTES)
+  const assignedPartitions = listOf(assigned).flatMap(({ topicId, partitions }) => {
+    const topic = image.topicById(topicId)?.name
+    return topic === undefined ? [] : [{ topic, partitions }]
+  })
+  return withPrefix(
+    version,
+    encodeRecord(ConsumerProtocolAssignment, version, { assignedPartitions, userData: null }),
+  )
+}

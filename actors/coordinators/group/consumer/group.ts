@@ -1,0 +1,225 @@
+/**
+ * The rows of a consumer group. A member is never changed, only replaced by `putMember`, which keeps
+ * the group's indexes up to date.
+ */
+
+import type { ConsumerGroupState } from '../../../../machines/consumer-group.ts'
+import type { MemberState } from '../../../../machines/consumer-member.ts'
+import type { Clock } from '../../../ports/clock.ts'
+import type { Change } from '../change.ts'
+import type { Protocol } from '../classic/members.ts'
+import { type Deadlines, deadlines } from '../deadlines.ts'
+import type { Environment } from '../environment.ts'
+import type { Planning } from '../planning.ts'
+import type { Shard } from '../shard.ts'
+import { NO_TOPICS_HASH } from '../topic-hashes.ts'
+import type { Assignment } from './assignors/pools.ts'
+import { NOTHING, type Owned } from './partitions.ts'
+
+export const JOIN_EPOCH = 0
+/** A static member has left for a while. */
+export const AWAY_EPOCH = -2
+export const FIRST_EPOCH = 1
+
+/** Members with equal subscriptions share one object. `regex` is '' if there is none. */
+export type Subscription = { key: string; topicNames: ReadonlySet<string>; regex: string }
+
+/** The things that a member says about itself. */
+export type Terms = Readonly<{
+  instanceId: string | null
+  rackId: string | null
+  clientId: string
+  clientHost: string
+  rebalanceTimeoutMs: number
+  serverAssignor: string | null
+  subscription: Subscription
+  /** Set if the member uses the classic protocol. */
+  classic: { sessionTimeoutMs: number; supportedProtocols: Protocol[] } | null
+}>
+
+export type Member = Readonly<{
+  memberId: string
+  terms: Terms
+  state: MemberState
+  memberEpoch: number
+  previousMemberEpoch: number
+  assigned: Owned
+  /** The member was told to give these up, and owns them until it confirms that. */
+  revoking: Owned
+}>
+
+export type ConsumerGroup = {
+  readonly type: 'consumer'
+  readonly groupId: string
+  state: ConsumerGroupState
+  groupEpoch: number
+  metadataHash: string
+  /** The `metadataVersion()` at which the hash was last compared. */
+  hashedVersion: number
+  /** The group epoch for which the targets were computed. */
+  assignmentEpoch: number
+  assignmentTimestampMs: number
+  readonly members: Map<string, Member>
+  readonly targets: Map<string, Assignment>
+  planning: Planning<Assignment> | undefined
+  /** Regular expression → the names of its topics. */
+  readonly resolved: Map<string, ReadonlySet<string>>
+  /** The last search for the topics of regular expressions. */
+  search: { isRunning: boolean; beganMs: number; topicsVersion: number } | null
+  /** group.instance.id → member id. */
+  readonly instances: Map<string, string>
+  /** The subscriptions in use, by key. */
+  readonly subscriptions: Map<string, Subscription>
+  /** How many members have each subscription key, regular expression and assignor. */
+  readonly counts: Record<'subscriptions' | 'regexes' | 'assignors', Map<string, number>>
+  /** Topic id → partition → its number of owners. A compacted log may show two for a while. */
+  readonly owners: Map<string, Map<number, number>>
+  readonly sessions: Deadlines
+  readonly rebalances: Deadlines
+}
+
+export type Place = { env: Environment; shard: Shard; group: ConsumerGroup }
+/** A group during a change. */
+export type Editing = Place & { c: Change }
+
+export const newGroup = (groupId: string, clock: Clock): ConsumerGroup => ({
+  type: 'consumer',
+  groupId,
+  state: 'Empty',
+  groupEpoch: FIRST_EPOCH,
+  metadataHash: NO_TOPICS_HASH,
+  hashedVersion: -1,
+  assignmentEpoch: FIRST_EPOCH,
+  assignmentTimestampMs: 0,
+  members: new Map(),
+  targets: new Map(),
+  planning: undefined,
+  resolved: new Map(),
+  search: null,
+  instances: new Map(),
+  subscriptions: new Map(),
+  counts: { subscriptions: new Map(), regexes: new Map(), assignors: new Map() },
+  owners: new Map(),
+  sessions: deadlines(clock),
+  rebalances: deadlines(clock),
+})
+
+export function subscriptionOf(
+  group: ConsumerGroup,
+  names: Iterable<string>,
+  regex: string,
+): Subscription {
+  const topicNames = new Set([...names].sort())
+  const key = JSON.stringify([regex, ...topicNames])
+  return group.subscriptions.get(key) ?? { key, topicNames, regex }
+}
+
+export const newMember = (group: ConsumerGroup, memberId: string): Member => ({
+  memberId,
+  terms: {
+    instanceId: null,
+    rackId: null,
+    clientId: '',
+    clientHost: '',
+    rebalanceTimeoutMs: -1,
+    serverAssignor: null,
+    subscription: subscriptionOf(group, [], ''),
+    classic: null,
+  },
+  state: 'stable',
+  memberEpoch: JOIN_EPOCH,
+  previousMemberEpoch: -1,
+  assigned: NOTHING,
+  revoking: NOTHING,
+})
+
+/** Adds or replaces a member; undefined removes it. */
+export function putMember(
+  group: ConsumerGroup,
+  memberId: string,
+  member: Member | undefined,
+): void {
+  const old = group.members.get(memberId)
+  if (member === undefined) group.members.delete(memberId)
+  else group.members.set(memberId, member)
+  if (old?.terms !== member?.terms) {
+    if (old !== undefined) countTerms(group, old, -1)
+    if (member !== undefined) countTerms(group, member, 1)
+  }
+  for (const part of ['assigned', 'revoking'] as const) {
+    if (old?.[part] === member?.[part]) continue
+    countOwner(group, member?.[part] ?? NOTHING, 1)
+    countOwner(group, old?.[part] ?? NOTHING, -1)
+  }
+}
+
+/** `putMember` as part of a change. */
+export function editMember(
+  { group, c }: Editing,
+  memberId: string,
+  member: Member | undefined,
+): void {
+  const old = group.members.get(memberId)
+  c.onUndo(() => putMember(group, memberId, old))
+  putMember(group, memberId, member)
+}
+
+function count<K>(counts: Map<K, number>, key: K, by: number): number {
+  const sum = (counts.get(key) ?? 0) + by
+  if (sum === 0) counts.delete(key)
+  else counts.set(key, sum)
+  return sum
+}
+
+function countTerms(group: ConsumerGroup, { memberId, terms }: Member, by: 1 | -1): void {
+  const { counts, subscriptions, instances } = group
+  const { subscription, serverAssignor, instanceId } = terms
+  if (count(counts.subscriptions, subscription.key, by) === 0)
+    subscriptions.delete(subscription.key)
+  else subscriptions.set(subscription.key, subscription)
+  if (subscription.regex !== '') count(counts.regexes, subscription.regex, by)
+  if (serverAssignor !== null) count(counts.assignors, serverAssignor, by)
+  if (instanceId === null) return
+  if (by > 0) instances.set(instanceId, memberId)
+  else if (instances.get(instanceId) === memberId) instances.delete(instanceId)
+}
+
+function countOwner({ owners }: ConsumerGroup, owned: Owned, by: 1 | -1): void {
+  for (const [topicId, epochs] of owned) {
+    const ofTopic = owners.get(topicId) ?? new Map<number, number>()
+    for (const partition of epochs.keys()) count(ofTopic, partition, by)
+    if (ofTopic.size === 0) owners.delete(topicId)
+    else owners.set(topicId, ofTopic)
+  }
+}
+
+export function topicsOf(
+  group: ConsumerGroup,
+  subscriptions: Iterable<Subscription> = group.subscriptions.values(),
+): Set<string> {
+  const names = new Set<string>()
+  for (const { topicNames, regex } of subscriptions) {
+    for (const name of topicNames) names.add(name)
+    for (const name of group.resolved.get(regex) ?? []) names.add(name)
+  }
+  return names
+}
+
+export const isReconciled = (group: ConsumerGroup, member: Member): boolean =>
+  member.state === 'stable' && member.memberEpoch === group.assignmentEpoch
+
+export function everyMember(group: ConsumerGroup, test: (member: Member) => boolean): boolean {
+  for (const member of group.members.values()) if (!test(member)) return false
+  return true
+}
+
+/** The state is not stored, because it follows from the epochs. */
+export function stateOf(group: ConsumerGroup): ConsumerGroupState {
+  if (group.members.size === 0) return 'Empty'
+  if (group.groupEpoch > group.assignmentEpoch) return 'Assigning'
+  return everyMember(group, (member) => isReconciled(group, member)) ? 'Stable' : 'Reconciling'
+}
+
+/** False once the group was unloaded, deleted or downgraded. */
+export const isServed = ({ shard, group }: Place): boolean =>
+  shard.phase !== 'closed' && shard.groups.get(group.groupId) === group

@@ -1,0 +1,132 @@
+/** Members of both protocols enter a consumer group, change their terms, and leave it. */
+
+import { isDeepStrictEqual } from 'node:util'
+import { refuse } from '../../../../transport/protocol/errors.ts'
+import { existingMember } from '../member-epochs.ts'
+import { dropPlan } from '../planning.ts'
+import {
+  AWAY_EPOCH,
+  type ConsumerGroup,
+  type Editing,
+  editMember,
+  isReconciled,
+  JOIN_EPOCH,
+  type Member,
+  newMember,
+  type Terms,
+} from './group.ts'
+import { mayDowngrade } from './migration.ts'
+import { type Listed, NOTHING } from './partitions.ts'
+import { reconcile, tellMember } from './reconcile.ts'
+import { currentRecord, targetRecord, termsRecord } from './records.ts'
+import { compileSubscribed, dropUnusedRegexes } from './regexes.ts'
+import { assignorOf, tellGroup, updateTarget } from './target.ts'
+
+export type Identity = { memberId: string; instanceId: string | null }
+
+export function holderOf(group: ConsumerGroup, instanceId: string | null): Member | undefined {
+  const memberId = instanceId === null ? undefined : group.instances.get(instanceId)
+  return memberId === undefined ? undefined : group.members.get(memberId)
+}
+
+/** @throws KafkaError UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID */
+export function memberFor(group: ConsumerGroup, { memberId, instanceId }: Identity): Member {
+  if (instanceId === null) return existingMember(group, memberId)
+  const holder =
+    holderOf(group, instanceId) ??
+    refuse('UNKNOWN_MEMBER_ID', `Instance id ${instanceId} is unknown.`)
+  if (holder.memberId === memberId) return holder
+  return refuse(
+    'FENCED_INSTANCE_ID',
+    `Static member ${memberId} with instance id ${instanceId} was fenced by member ${holder.memberId}.`,
+  )
+}
+
+/** Returns the row of a member that joins. A new one enters the group with `updateMember`. */
+export function admit(editing: Editing, { memberId, instanceId }: Identity): Member {
+  const { env, group } = editing
+  const holder = holderOf(group, instanceId)
+  const known = group.members.get(memberId)
+  if (holder !== undefined && known !== undefined && holder !== known) {
+    refuse(
+      'FENCED_INSTANCE_ID',
+      `member ${memberId} is in the group already, and instance id ${instanceId} belongs to another`,
+    )
+  }
+  if (holder !== undefined && (holder !== known || holder.memberEpoch === AWAY_EPOCH))
+    return replace(editing, holder, memberId)
+  if (known !== undefined) return known
+  const sizeMax = env.config.int('group.consumer.max.size')
+  if (group.members.size >= sizeMax) {
+    refuse(
+      'GROUP_MAX_SIZE_REACHED',
+      `The consumer group has reached its maximum capacity of ${sizeMax} members.`,
+    )
+  }
+  return newMember(group, memberId)
+}
+
+/** The new process of a static member inherits its partitions, without a new group epoch. */
+function replace(editing: Editing, old: Member, memberId: string): Member {
+  const { group, c } = editing
+  const target = group.targets.get(old.memberId) ?? NOTHING
+  const member = { ...old, memberId, memberEpoch: JOIN_EPOCH, previousMemberEpoch: JOIN_EPOCH }
+  tellMember(editing, old, { event: { type: 'fenced' } })
+  editMember(editing, memberId, member)
+  dropPlan(editing)
+  c.set(group.targets, memberId, target)
+  c.write(termsRecord(group.groupId, member))
+  c.write(targetRecord(group.groupId, memberId, target))
+  c.write(currentRecord(group.groupId, member))
+  return member
+}
+
+/** The steps of a heartbeat or a JoinGroup: store the terms, update the target, move towards it. */
+export function updateMember(
+  editing: Editing,
+  old: Member,
+  { terms, reported }: { terms: Terms; reported: Listed | null },
+): Member {
+  const { group } = editing
+  const isUnchanged = group.members.has(old.memberId) && areSame(old.terms, terms)
+  const member = isUnchanged ? old : storeTerms(editing, old, terms)
+  updateTarget(editing)
+  return isUnchanged && isReconciled(group, member) ? member : reconcile(editing, member, reported)
+}
+
+const areSame = (a: Terms, b: Terms): boolean =>
+  a.subscription.key === b.subscription.key &&
+  a.instanceId === b.instanceId &&
+  a.rackId === b.rackId &&
+  a.clientId === b.clientId &&
+  a.clientHost === b.clientHost &&
+  a.rebalanceTimeoutMs === b.rebalanceTimeoutMs &&
+  a.serverAssignor === b.serverAssignor &&
+  isDeepStrictEqual(a.classic, b.classic)
+
+function storeTerms(editing: Editing, old: Member, terms: Terms): Member {
+  const { env, group, c } = editing
+  const { regex, topicNames } = terms.subscription
+  const before = old.terms.subscription
+  if (regex !== '' && !group.counts.regexes.has(regex)) compileSubscribed(regex)
+  const assignor = assignorOf(env.config, group)
+  const hasMoved = group.members.has(old.memberId) && terms.rackId !== old.terms.rackId
+  const member = { ...old, terms }
+  editMember(editing, member.memberId, member)
+  c.write(termsRecord(group.groupId, member))
+  dropUnusedRegexes(editing)
+  // A first regular expression raises the epoch later, when its topics are found.
+  const hasOtherRegex = regex !== before.regex && (before.regex !== '' || group.resolved.has(regex))
+  const hasOtherTopics = hasOtherRegex || !isDeepStrictEqual(topicNames, before.topicNames)
+  if (hasOtherTopics || hasMoved || assignor !== assignorOf(env.config, group)) {
+    tellGroup(editing, { type: 'subscriptionsChanged' })
+  }
+  return member
+}
+
+export function removeMembers(editing: Editing, members: Iterable<Member>): void {
+  for (const member of members) tellMember(editing, member, { event: { type: 'fenced' } })
+  dropUnusedRegexes(editing)
+  if (mayDowngrade(editing)) tellGroup(editing, { type: 'allClassic', mustRebalance: true })
+  else tellGroup(editing, { type: 'membersLeft', remaining: editing.group.members.size })
+}

@@ -1,0 +1,148 @@
+/**
+ * Converts a group with members between the two protocols, in one batch. The first member of the new
+ * protocol upgrades a classic group, and the last one downgrades it. Generation and epoch are one
+ * sequence, so the other members keep their partitions and can still commit.
+ */
+import { refuse } from '../../../../transport/protocol/errors.ts'
+import { invariant } from '../../../common/invariant.ts'
+import type { Config } from '../../../config/config.ts'
+import { assignmentsOf } from '../classic/joining.ts'
+import * as classic from '../classic/members.ts'
+import { groupRecord } from '../classic/records.ts'
+import { type Changing, replaceGroup } from '../namespace.ts'
+import {
+  PROTOCOL_TYPE,
+  readAssignment,
+  readClassicTerms,
+  withTopicIds,
+  writeAssignment,
+} from './embedded-protocol.ts'
+import {
+  type ConsumerGroup,
+  type Editing,
+  everyMember,
+  FIRST_EPOCH,
+  type Member,
+  newGroup,
+  newMember,
+  type Place,
+  putMember,
+  stateOf,
+  topicsOf,
+} from './group.ts'
+import { listOf, ownedOf, targetOf } from './partitions.ts'
+import { groupRecords } from './records.ts'
+
+const POLICY = 'group.consumer.migration.policy'
+const policyOf = (config: Config) => config.text(POLICY)?.toLowerCase()
+
+function allows(config: Config, direction: 'upgrade' | 'downgrade'): boolean {
+  const policy = policyOf(config)
+  return policy === 'bidirectional' || policy === direction
+}
+
+/** @throws KafkaError INCONSISTENT_GROUP_PROTOCOL */
+export function checkClassicMayJoin({ env, group }: Pick<Editing, 'env' | 'group'>): void {
+  if (policyOf(env.config) !== 'disabled') return
+  refuse(
+    'INCONSISTENT_GROUP_PROTOCOL',
+    `${group.groupId} is a consumer group; join with group.protocol=consumer, or change ${POLICY}`,
+  )
+}
+
+const refuseUpgrade = (groupId: string, why: string): never =>
+  refuse(
+    'GROUP_ID_NOT_FOUND',
+    `Cannot upgrade classic group ${groupId} to consumer group because ${why}.`,
+  )
+
+/** @throws KafkaError GROUP_ID_NOT_FOUND, as Kafka does */
+export function upgrade(changing: Changing, old: classic.Group): ConsumerGroup {
+  const { env, shard, c } = changing
+  const { groupId } = old
+  if (!allows(env.config, 'upgrade')) refuseUpgrade(groupId, 'online upgrade is disabled')
+  if (old.protocolType !== PROTOCOL_TYPE)
+    refuseUpgrade(groupId, 'the group does not use the consumer embedded protocol')
+  if (old.members.size > env.config.int('group.consumer.max.size')) {
+    refuseUpgrade(groupId, 'the group size exceeds the consumer group maximum size')
+  }
+  const group = newGroup(groupId, env.clock)
+  group.groupEpoch = Math.max(FIRST_EPOCH, old.generationId)
+  group.assignmentEpoch = group.groupEpoch
+  for (const row of old.members.values()) {
+    // A member in its first JoinGroup owns nothing and may not know its id. It joins again.
+    if (row.isNew) continue
+    const member = upgraded({ env, shard, group }, row)
+    putMember(group, member.memberId, member)
+    group.targets.set(member.memberId, targetOf(listOf(member.assigned)))
+  }
+  // During a rebalance the targets are incomplete. Without a hash, they are computed anew.
+  if (old.state === 'Stable') group.metadataHash = env.metadataHash(topicsOf(group))
+  group.state = stateOf(group)
+  replaceGroup(changing, group)
+  groupRecords(group).forEach(c.write)
+  c.afterwards(() => env.log.info({ groupId }, 'classic group upgraded to a consumer group'))
+  return group
+}
+
+function upgraded({ env, group }: Place, row: classic.Member): Member {
+  const { groupId, groupEpoch } = group
+  const malformed = () => refuseUpgrade(groupId, 'the embedded consumer protocol is malformed')
+  const { terms, owned } = readClassicTerms(group, row.groupInstanceId, row) ?? malformed()
+  // After an interrupted rebalance, only the subscription tells what a cooperative member owns.
+  const { assignedPartitions, userData } =
+    row.assignment.length === 0
+      ? { assignedPartitions: owned, userData: null }
+      : (readAssignment(row.assignment) ?? malformed())
+  if (userData?.length)
+    refuseUpgrade(groupId, 'an unsupported custom assignor is in use: its user data would be lost')
+  return {
+    ...newMember(group, row.memberId),
+    terms,
+    memberEpoch: groupEpoch,
+    previousMemberEpoch: groupEpoch,
+    assigned: ownedOf(withTopicIds(env.image(), assignedPartitions), groupEpoch),
+  }
+}
+
+export const mayDowngrade = ({ env: { config }, group }: Place): boolean =>
+  group.members.size > 0 &&
+  everyMember(group, ({ terms }) => terms.classic !== null) &&
+  group.members.size <= config.int('group.max.size') &&
+  allows(config, 'downgrade')
+
+export function downgrade(editing: Editing, mustRebalance: boolean): void {
+  const { env, shard, group, c } = editing
+  const { groupId } = group
+  const next = classic.newGroup(groupId, env.clock.now())
+  for (const member of group.members.values())
+    classic.addMember(next, PROTOCOL_TYPE, downgraded(editing, member))
+  next.state = 'Stable'
+  next.generationId = group.groupEpoch
+  next.protocolName = classic.selectProtocol(next)
+  // A group without a leader rebalances when it is resumed, also at the next coordinator.
+  if (mustRebalance) next.leaderId = null
+  replaceGroup(editing, next)
+  c.write(groupRecord(next, assignmentsOf(next)))
+  c.afterwards(() => {
+    env.log.info({ groupId }, 'consumer group downgraded to a classic group')
+    env.kindOf(next).resume(shard, next)
+  })
+}
+
+function downgraded({ env }: Place, member: Member): classic.Member {
+  const { terms } = member
+  invariant(terms.classic !== null, 'a downgraded group has only classic members')
+  const row = classic.newMember(member.memberId, terms.instanceId, {
+    clientId: terms.clientId,
+    clientHost: terms.clientHost,
+    rebalanceTimeoutMs: terms.rebalanceTimeoutMs,
+    sessionTimeoutMs: terms.classic.sessionTimeoutMs,
+    protocols: terms.classic.supportedProtocols,
+  })
+  return Object.assign(row, {
+    assignment: writeAssignment(env.image(), member),
+    isNew: false,
+    synced: true,
+  })
+}

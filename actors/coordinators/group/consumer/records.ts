@@ -1,0 +1,106 @@
+/** Writes the records of a consumer group, in Kafka's formats. `replay.ts` reads them. */
+import * as schemas from '../../../../transport/schemas/records/consumer-group.ts'
+import type { KeyValue } from '../../base/log.ts'
+import { keyOf, recordOf, tombstoneOf } from '../records.ts'
+import type { Assignment } from './assignors/pools.ts'
+import type { ConsumerGroup, Member } from './group.ts'
+import { listOfTarget, type Owned } from './partitions.ts'
+
+/** The index is the number in the record. */
+export const memberStates = ['stable', 'unrevokedPartitions', 'unreleasedPartitions'] as const
+
+const epochKey = (groupId: string) => keyOf(schemas.ConsumerGroupMetadataKey, { groupId })
+const targetEpochKey = (groupId: string) =>
+  keyOf(schemas.ConsumerGroupTargetAssignmentMetadataKey, { groupId })
+const termsKey = (groupId: string, memberId: string) =>
+  keyOf(schemas.ConsumerGroupMemberMetadataKey, { groupId, memberId })
+const targetKey = (groupId: string, memberId: string) =>
+  keyOf(schemas.ConsumerGroupTargetAssignmentMemberKey, { groupId, memberId })
+const currentKey = (groupId: string, memberId: string) =>
+  keyOf(schemas.ConsumerGroupCurrentMemberAssignmentKey, { groupId, memberId })
+const regexKey = (groupId: string, regularExpression: string) =>
+  keyOf(schemas.ConsumerGroupRegularExpressionKey, { groupId, regularExpression })
+
+export const epochRecord = ({ groupId, groupEpoch, metadataHash }: ConsumerGroup): KeyValue =>
+  recordOf(epochKey(groupId), schemas.ConsumerGroupMetadataValue, {
+    epoch: groupEpoch,
+    metadataHash,
+  })
+
+export const targetEpochRecord = (group: ConsumerGroup): KeyValue =>
+  recordOf(targetEpochKey(group.groupId), schemas.ConsumerGroupTargetAssignmentMetadataValue, {
+    assignmentEpoch: group.assignmentEpoch,
+    assignmentTimestamp: group.assignmentTimestampMs,
+  })
+
+export const termsRecord = (groupId: string, { memberId, terms }: Member): KeyValue =>
+  recordOf(termsKey(groupId, memberId), schemas.ConsumerGroupMemberMetadataValue, {
+    ...terms,
+    subscribedTopicNames: [...terms.subscription.topicNames],
+    subscribedTopicRegex: terms.subscription.regex,
+    classicMemberMetadata: terms.classic,
+  })
+
+export const targetRecord = (groupId: string, memberId: string, target: Assignment): KeyValue =>
+  recordOf(targetKey(groupId, memberId), schemas.ConsumerGroupTargetAssignmentMemberValue, {
+    topicPartitions: listOfTarget(target),
+  })
+
+const withEpochs = (owned: Owned) =>
+  Array.from(owned, ([topicId, epochs]) => ({
+    topicId,
+    partitions: [...epochs.keys()],
+    assignmentEpochs: [...epochs.values()],
+  }))
+
+export const currentRecord = (groupId: string, member: Member): KeyValue =>
+  recordOf(
+    currentKey(groupId, member.memberId),
+    schemas.ConsumerGroupCurrentMemberAssignmentValue,
+    {
+      memberEpoch: member.memberEpoch,
+      previousMemberEpoch: member.previousMemberEpoch,
+      state: memberStates.indexOf(member.state),
+      assignedPartitions: withEpochs(member.assigned),
+      partitionsPendingRevocation: withEpochs(member.revoking),
+    },
+  )
+
+/** `version` is the offset of the metadata image in which the topics were found. */
+export const regexRecord = (
+  groupId: string,
+  regex: string,
+  found: { topics: string[]; version: number; timestamp: number },
+): KeyValue =>
+  recordOf(regexKey(groupId, regex), schemas.ConsumerGroupRegularExpressionValue, found)
+
+export const regexTombstone = (groupId: string, regex: string): KeyValue =>
+  tombstoneOf(regexKey(groupId, regex))
+
+export const memberTombstones = (groupId: string, memberId: string): KeyValue[] =>
+  [currentKey, targetKey, termsKey].map((key) => tombstoneOf(key(groupId, memberId)))
+
+export function groupRecords(group: ConsumerGroup): KeyValue[] {
+  const { groupId } = group
+  const members = [...group.members.values()]
+  return [
+    ...members.map((member) => termsRecord(groupId, member)),
+    epochRecord(group),
+    ...Array.from(group.targets, ([memberId, target]) => targetRecord(groupId, memberId, target)),
+    targetEpochRecord(group),
+    ...members.map((member) => currentRecord(groupId, member)),
+  ]
+}
+
+export function groupTombstones({ groupId, members, resolved }: ConsumerGroup): KeyValue[] {
+  const ofMembers = (key: typeof termsKey) => Array.from(members.keys(), (id) => key(groupId, id))
+  return [
+    ...ofMembers(currentKey),
+    ...ofMembers(targetKey),
+    targetEpochKey(groupId),
+    ...ofMembers(termsKey),
+    ...Array.from(resolved.keys(), (regex) => regexKey(groupId, regex)),
+    keyOf(schemas.ConsumerGroupPartitionMetadataKey, { groupId }),
+    epochKey(groupId),
+  ].map(tombstoneOf)
+}

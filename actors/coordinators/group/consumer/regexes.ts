@@ -1,0 +1,119 @@
+/**
+ * Finds the topics of the regular expressions that members subscribe to. As in Kafka, a heartbeat
+ * starts the search, which runs in the background with the rights of that member.
+ */
+import { isDeepStrictEqual } from 'node:util'
+import { KafkaError } from '../../../../transport/protocol/errors.ts'
+import { compileRegex } from '../../../common/regex.ts'
+import { estimatedSize } from '../../../common/regex-size.ts'
+import { maySee, type Requester, requesterOf } from '../../../security/authorizer/rights.ts'
+import type { Slices } from '../../base/shard.ts'
+import { changeInBackground } from '../change.ts'
+import { type Editing, isServed, type Place } from './group.ts'
+import { regexRecord, regexTombstone } from './records.ts'
+import { tellGroup } from './target.ts'
+
+/** New topics cause at most one search in this time. Kafka waits 10 s. */
+const SEARCH_INTERVAL_MS_MIN = 1_000
+/** Characters times instructions that are matched before the event loop runs again. */
+const STEPS_PER_SLICE = 200_000
+/** Instructions. */
+const SMALL_SIZE = 1_000
+
+type Search = { place: Place; slices: Slices }
+/**
+ * A pattern can take over 10 MB while it is matched, so the searches of a node run one after the other. Large
+ * patterns are slow, and have a queue of their own.
+ */
+const queues = new WeakMap<Place['env'], { small: Search[]; large: Search[] }>()
+
+/** @throws KafkaError INVALID_REGULAR_EXPRESSION */
+export const compileSubscribed = (regex: string) => compileRegex(regex, 'SubscribedTopicRegex')
+
+export function dropUnusedRegexes({ group, c }: Editing): void {
+  for (const regex of [...group.resolved.keys()]) {
+    if (group.counts.regexes.has(regex)) continue
+    c.delete(group.resolved, regex)
+    c.write(regexTombstone(group.groupId, regex))
+  }
+}
+
+function isSearchDue({ env, group }: Place): boolean {
+  const { search, counts, resolved } = group
+  if (counts.regexes.size === 0 || search?.isRunning) return false
+  if (search === null || resolved.size < counts.regexes.size) return true
+  const ageMs = env.clock.monotonic() - search.beganMs
+  if (search.topicsVersion !== env.topicsVersion()) return ageMs >= SEARCH_INTERVAL_MS_MIN
+  // The rights may have changed.
+  return ageMs >= env.config.int('group.consumer.regex.refresh.interval.ms')
+}
+
+export function refreshRegexes(place: Place, who: Requester): void {
+  if (!isSearchDue(place)) return
+  const { env, group } = place
+  group.search = {
+    isRunning: true,
+    beganMs: env.clock.monotonic(),
+    topicsVersion: env.topicsVersion(),
+  }
+  const regexes = [...group.counts.regexes.keys()]
+  const ofNode = queues.get(env) ?? { small: [], large: [] }
+  queues.set(env, ofNode)
+  const isLarge = regexes.some((regex) => estimatedSize(regex) > SMALL_SIZE)
+  const queue = isLarge ? ofNode.large : ofNode.small
+  const step = () => {
+    const [first] = queue
+    if (first && (!isServed(first.place) || first.slices.next().done)) queue.shift()
+    if (queue.length > 0) env.clock.setTimeout(step, 0)
+  }
+  queue.push({ place, slices: searchTopics(place, regexes, requesterOf(who)) })
+  if (queue.length === 1) env.clock.setTimeout(step, 0)
+}
+
+function* searchTopics({ env, shard, group }: Place, regexes: string[], who: Requester): Slices {
+  const version = env.image().offset
+  const names = Array.from(env.image().topics(), ({ name }) => name)
+  const found = new Map<string, string[]>()
+  for (const regex of regexes) {
+    const topics: string[] = []
+    found.set(regex, topics)
+    const { matches, size } = compileStored(regex)
+    let steps = 0
+    for (const name of names) {
+      if (matches(name) && maySee(who, 'Topic:Describe', name)) topics.push(name)
+      steps += name.length * size
+      if (steps < STEPS_PER_SLICE) continue
+      steps = 0
+      yield
+    }
+    yield
+  }
+  changeInBackground(env, { shard, groupId: group.groupId }, (c) =>
+    storeFound({ env, shard, group, c }, found, version),
+  )
+}
+
+/** An expression from the log may be one that only Kafka's library accepts. It matches nothing. */
+function compileStored(regex: string) {
+  try {
+    return compileSubscribed(regex)
+  } catch (error) {
+    if (error instanceof KafkaError) return { matches: () => false, size: 0 }
+    throw error
+  }
+}
+
+function storeFound(editing: Editing, found: Map<string, string[]>, version: number): void {
+  const { env, group, c } = editing
+  if (!isServed(editing) || group.search === null) return
+  c.assign(group.search, { isRunning: false })
+  let hasChanged = false
+  for (const [regex, topics] of found) {
+    const [before, now] = [group.resolved.get(regex), new Set(topics.sort())]
+    if (!group.counts.regexes.has(regex) || isDeepStrictEqual(before, now)) continue
+    c.set(group.resolved, regex, now)
+    c.write(regexRecord(group.groupId, regex, { topics, version, timestamp: env.clock.now() }))
+    hasChanged ||= before !== undefined || now.size > 0
+  }
+  if (hasChanged) tellGroup(editing, { type: 'subscriptionsChanged' })
+}

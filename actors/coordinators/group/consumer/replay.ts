@@ -1,0 +1,132 @@
+/**
+ * Loads consumer groups from their records. After compaction any record may be the first, so each
+ * one creates its group and its member.
+ */
+import type { Content } from '../../../../transport/protocol/record.ts'
+import * as schemas from '../../../../transport/schemas/records/consumer-group.ts'
+import type { Clock } from '../../../ports/clock.ts'
+import { copyOfProtocol } from '../classic/members.ts'
+import { findGroup, replayedGroup } from '../namespace.ts'
+import { type Numbered, readKey, readValue } from '../records.ts'
+import type { Shard } from '../shard.ts'
+import {
+  type ConsumerGroup,
+  FIRST_EPOCH,
+  type Member,
+  newGroup,
+  newMember,
+  putMember,
+  subscriptionOf,
+} from './group.ts'
+import { NOTHING, ownedOf, targetOf } from './partitions.ts'
+import { memberStates } from './records.ts'
+
+type Replay = (clock: Clock, shard: Shard, record: { key: Buffer; value: Buffer | null }) => void
+
+/** @param apply gets null for a tombstone */
+function replayer<K extends Numbered, V extends Numbered>(
+  keyType: K,
+  valueType: V,
+  apply: (
+    group: ConsumerGroup,
+    record: { key: Content<K>; value: Content<V> | null },
+    shard: Shard,
+  ) => void,
+): [type: number, Replay] {
+  const replay: Replay = (clock, shard, record) => {
+    const key = readKey(keyType, record.key)
+    const value = record.value && readValue(valueType, record.value)
+    const { groupId } = key as object as { groupId: string }
+    const group =
+      value === null
+        ? findGroup(shard, groupId, 'consumer')
+        : replayedGroup(shard, { groupId, type: 'consumer' }, () => newGroup(groupId, clock))
+    if (group !== undefined) apply(group, { key, value }, shard)
+  }
+  return [keyType.key, replay]
+}
+
+function update(group: ConsumerGroup, memberId: string, values: Partial<Member>): void {
+  const member = group.members.get(memberId) ?? newMember(group, memberId)
+  putMember(group, memberId, { ...member, ...values })
+}
+
+/** By the type of the record. */
+export const replayers = new Map([
+  replayer(
+    schemas.ConsumerGroupMetadataKey,
+    schemas.ConsumerGroupMetadataValue,
+    (group, { value }, shard) => {
+      if (value === null) shard.groups.delete(group.groupId)
+      else Object.assign(group, { groupEpoch: value.epoch, metadataHash: value.metadataHash })
+    },
+  ),
+  // Kafka 4.0 wrote this record in place of the hash.
+  replayer(
+    schemas.ConsumerGroupPartitionMetadataKey,
+    schemas.ConsumerGroupPartitionMetadataValue,
+    () => {},
+  ),
+  replayer(
+    schemas.ConsumerGroupMemberMetadataKey,
+    schemas.ConsumerGroupMemberMetadataValue,
+    (group, { key, value }) => {
+      if (value === null) return putMember(group, key.memberId, undefined)
+      const {
+        subscribedTopicNames,
+        subscribedTopicRegex,
+        classicMemberMetadata: stored,
+        ...rest
+      } = value
+      const subscription = subscriptionOf(group, subscribedTopicNames, subscribedTopicRegex ?? '')
+      const classic = stored?.supportedProtocols.length
+        ? { ...stored, supportedProtocols: stored.supportedProtocols.map(copyOfProtocol) }
+        : null
+      update(group, key.memberId, { terms: { subscription, classic, ...rest } })
+    },
+  ),
+  replayer(
+    schemas.ConsumerGroupTargetAssignmentMetadataKey,
+    schemas.ConsumerGroupTargetAssignmentMetadataValue,
+    (group, { value }) => {
+      group.assignmentEpoch = value?.assignmentEpoch ?? FIRST_EPOCH
+      group.assignmentTimestampMs = value?.assignmentTimestamp ?? 0
+    },
+  ),
+  replayer(
+    schemas.ConsumerGroupTargetAssignmentMemberKey,
+    schemas.ConsumerGroupTargetAssignmentMemberValue,
+    ({ targets }, { key, value }) => {
+      if (value === null) targets.delete(key.memberId)
+      else targets.set(key.memberId, targetOf(value.topicPartitions))
+    },
+  ),
+  replayer(
+    schemas.ConsumerGroupCurrentMemberAssignmentKey,
+    schemas.ConsumerGroupCurrentMemberAssignmentValue,
+    (group, { key: { memberId }, value }) => {
+      if (value === null) {
+        if (group.members.has(memberId))
+          update(group, memberId, { assigned: NOTHING, revoking: NOTHING })
+        return
+      }
+      const epoch = Math.max(0, value.memberEpoch)
+      update(group, memberId, {
+        // In a state of a later release, the member must first confirm its revocations.
+        state: memberStates[value.state] ?? 'unrevokedPartitions',
+        memberEpoch: value.memberEpoch,
+        previousMemberEpoch: value.previousMemberEpoch,
+        assigned: ownedOf(value.assignedPartitions, epoch),
+        revoking: ownedOf(value.partitionsPendingRevocation, epoch),
+      })
+    },
+  ),
+  replayer(
+    schemas.ConsumerGroupRegularExpressionKey,
+    schemas.ConsumerGroupRegularExpressionValue,
+    ({ resolved }, { key, value }) => {
+      if (value === null) resolved.delete(key.regularExpression)
+      else resolved.set(key.regularExpression, new Set(value.topics))
+    },
+  ),
+])

@@ -1,0 +1,164 @@
+/** Hosts the chart of a consumer group: raises its epoch and computes its target assignment. */
+
+import {
+  type ConsumerGroupEvent,
+  type ConsumerGroupState,
+  consumerGroup,
+} from '../../../../machines/consumer-group.ts'
+import { present } from '../../../common/invariant.ts'
+import type { Config } from '../../../config/config.ts'
+import { decide } from '../../../hosting/decide.ts'
+import { type Plan, storeTargets, takePlan } from '../planning.ts'
+import { each, type Steps } from '../steps.ts'
+import { racksOf } from '../topic-hashes.ts'
+import type { Assignment, Subscriber, Topic } from './assignors/pools.ts'
+import { range } from './assignors/range.ts'
+import { uniform } from './assignors/uniform.ts'
+import { type ConsumerGroup, type Editing, type Place, stateOf, topicsOf } from './group.ts'
+import { downgrade } from './migration.ts'
+import { isSameTarget, NOTHING } from './partitions.ts'
+import { epochRecord, targetEpochRecord, targetRecord } from './records.ts'
+
+const assignors = { uniform, range }
+type AssignorName = keyof typeof assignors
+
+/** The configuration has short names or those of Kafka's classes. The first is the default. */
+export const offeredAssignors = (config: Config): AssignorName[] =>
+  config.list('group.consumer.assignors').map((name) => (/range/i.test(name) ? 'range' : 'uniform'))
+
+/** The assignor that most members ask for. */
+export function assignorOf(config: Config, { counts }: ConsumerGroup): AssignorName {
+  const votes = (name: string) => counts.assignors.get(name) ?? 0
+  return offeredAssignors(config).sort((a, b) => votes(b) - votes(a))[0] ?? 'uniform'
+}
+
+/** @param plan comes with `assignmentDue` */
+export function tellGroup(
+  editing: Editing,
+  event: ConsumerGroupEvent,
+  plan?: Plan<Assignment>,
+): void {
+  const { env, group, c } = editing
+  const state = decide(env, consumerGroup, {
+    id: `consumer group ${group.groupId}`,
+    input: { state: group.state },
+    event,
+    actions: {
+      raiseEpoch: () => raiseEpoch(editing),
+      assignPartitions: () => storePlan(editing, present(plan, 'a due assignment has its plan')),
+      assignNothing: () => storeTargetEpoch(editing, group.groupEpoch, 0),
+      downgrade: (_, { mustRebalance }) => downgrade(editing, mustRebalance),
+    },
+  }) as ConsumerGroupState
+  c.assign(group, { state })
+}
+
+/** Brings the target up to date with topics and subscriptions. Each heartbeat does this. */
+export function updateTarget(editing: Editing): void {
+  if (haveTopicsChanged(editing)) tellGroup(editing, { type: 'subscriptionsChanged' })
+  if (editing.group.state === 'Assigning' && isAssignmentDue(editing)) assignPartitions(editing)
+}
+
+/** Called after a member has changed its state or its epoch. */
+export function noteProgress(editing: Editing): void {
+  const state = stateOf(editing.group)
+  if (state === editing.group.state) return
+  // Kafka before 4.4 leaves an empty group with a target of an older epoch.
+  if (state === 'Assigning') tellGroup(editing, { type: 'subscriptionsChanged' })
+  else tellGroup(editing, { type: state === 'Stable' ? 'allReconciled' : 'memberBehind' })
+}
+
+function haveTopicsChanged({ env, group, c }: Editing): boolean {
+  if (group.hashedVersion === env.metadataVersion()) return false
+  c.assign(group, { hashedVersion: env.metadataVersion() })
+  return env.metadataHash(topicsOf(group)) !== group.metadataHash
+}
+
+/** The last timestamp may be in the future, since it may come from the clock of another broker. */
+function isAssignmentDue({ env, group }: Place): boolean {
+  const ageMs = env.clock.now() - group.assignmentTimestampMs
+  return ageMs < 0 || ageMs >= env.groupConfig(group.groupId).int('consumer.assignment.interval.ms')
+}
+
+function raiseEpoch({ env, group, c }: Editing): void {
+  c.assign(group, {
+    groupEpoch: group.groupEpoch + 1,
+    metadataHash: env.metadataHash(topicsOf(group)),
+    hashedVersion: env.metadataVersion(),
+  })
+  c.write(epochRecord(group))
+}
+
+function assignPartitions(editing: Editing): void {
+  const { groupId, groupEpoch } = editing.group
+  const plan = takePlan(editing, {
+    groupEpoch,
+    assign: () => computeTargets(editing),
+    isSame: isSameTarget,
+    recordOf: (memberId, target) => targetRecord(groupId, memberId, target),
+  })
+  if (plan?.epoch === groupEpoch) tellGroup(editing, { type: 'assignmentDue' }, plan)
+  // With the plan of an older epoch, the group stays in Assigning.
+  else if (plan !== undefined) storePlan(editing, plan)
+}
+
+function storePlan(editing: Editing, plan: Plan<Assignment>): void {
+  const { env, group, c } = editing
+  const { groupId, members } = group
+  const assignor = assignorOf(env.config, group)
+  storeTargets(editing, plan)
+  storeTargetEpoch(editing, plan.epoch, env.clock.now())
+  c.afterwards(() =>
+    env.log.info(
+      { groupId, groupEpoch: plan.epoch, assignor, members: members.size },
+      'group has a new target assignment',
+    ),
+  )
+}
+
+function storeTargetEpoch(
+  { group, c }: Editing,
+  assignmentEpoch: number,
+  assignmentTimestampMs: number,
+): void {
+  c.assign(group, { assignmentEpoch, assignmentTimestampMs })
+  c.write(targetEpochRecord(group))
+}
+
+function* computeTargets({ env, group }: Place): Steps<Map<string, Assignment>> {
+  const assignor = assignors[assignorOf(env.config, group)]
+  const topics = new Map<string, Topic>()
+  for (const name of topicsOf(group)) {
+    const view = env.image().topicByName(name)
+    if (view !== undefined)
+      topics.set(name, { id: view.id, partitions: view.partitionCount(), racks: [] })
+  }
+  const subscribers = subscribersOf(group, topics)
+  // Racks may be read later, since a change of them raises the group epoch.
+  function addRacks(topic: Topic): void {
+    const view = env.image().topicById(topic.id)
+    if (view !== undefined) topic.racks = racksOf(env.image(), view)
+  }
+  if (subscribers.some(({ rackId }) => rackId !== null))
+    yield* each(topics.values(), addRacks, ({ partitions }) => 2 * partitions)
+  return yield* assignor(subscribers)
+}
+
+function subscribersOf(group: ConsumerGroup, topics: Map<string, Topic>): Subscriber[] {
+  const bySubscription = new Map<string, Topic[]>()
+  for (const [key, subscription] of group.subscriptions) {
+    const names =
+      subscription.regex === '' ? subscription.topicNames : topicsOf(group, [subscription])
+    bySubscription.set(
+      key,
+      [...names].map((name) => topics.get(name)).filter((topic) => topic !== undefined),
+    )
+  }
+  return Array.from(group.members.values(), ({ memberId, terms }) => ({
+    memberId,
+    instanceId: terms.instanceId,
+    rackId: terms.rackId,
+    topics: bySubscription.get(terms.subscription.key) ?? [],
+    previous: group.targets.get(memberId) ?? NOTHING,
+  }))
+}

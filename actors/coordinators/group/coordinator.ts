@@ -1,0 +1,115 @@
+/**
+ * The group coordinator of a broker: the group APIs on the partitions of `__consumer_offsets` that
+ * the broker leads. The kinds of groups are listed in `kinds.ts`.
+ */
+import { compressions } from '../../../transport/records/batch.ts'
+import { groupConfig } from '../../config/group-config.ts'
+import { coordinatedTopic } from '../base/topic.ts'
+import { describeGroup } from './classic/describe-groups.ts'
+import { checkName, classicProtocol } from './classic-protocol.ts'
+import { checkFetcher, commitOffsets, fetchOffsets } from './commit-offsets.ts'
+import type { CoordinatorPorts, Environment } from './environment.ts'
+import type { GroupKind } from './group-kind.ts'
+import { createKinds, type Group } from './kinds.ts'
+import { groupShards } from './loading.ts'
+import { listGroups } from './namespace.ts'
+import { deleteGroup, deleteOffsets, removeExpired, removeTopics } from './remove-offsets.ts'
+import type { Shard } from './shard.ts'
+import { topicHashes } from './topic-hashes.ts'
+import { commitInTransaction, endTransaction } from './transactional-offsets.ts'
+import type { GroupCoordinator } from './types.ts'
+
+/** How often to look whether a partition is loaded by now. */
+const LOADING_RETRY_MS = 10
+
+/** Connects the kinds of groups with the partitions that this broker leads. */
+function assemble(ports: CoordinatorPorts) {
+  const { config, image } = ports
+  const topic = coordinatedTopic(
+    groupShards(() => env),
+    {
+      partitions: config.int('offsets.topic.num.partitions'),
+      compression: compressions[config.int('offsets.topic.compression.codec')] ?? 'none',
+      writeTimeoutMs: () => config.int('offsets.commit.timeout.ms'),
+    },
+    ports,
+  )
+  const hashes = topicHashes(image)
+  const env: Environment = {
+    ...ports,
+    shardFor: topic.shardFor,
+    findShard: topic.find,
+    inSlices: topic.inSlices,
+    kindOf: (group) => kinds[group.type],
+    kindOfRecord: (type) => allKinds.find(({ recordTypes }) => recordTypes.includes(type)),
+    groupConfig: (name) => groupConfig(config, image().configs({ type: 'group', name })),
+    metadataHash: hashes.of,
+    metadataVersion: hashes.version,
+    topicsVersion: hashes.topicsVersion,
+  }
+  const kinds = createKinds(env)
+  const allKinds: GroupKind<Group>[] = Object.values(kinds)
+
+  const onMetadata: GroupCoordinator['onMetadata'] = (published, delta) => {
+    hashes.forget(delta)
+    topic.onMetadata(published, delta)
+    for (const kind of allKinds) kind.onMetadata?.(published, delta)
+    if (delta.deletedTopics.size === 0) return
+    const gone = new Map(Array.from(delta.deletedTopics, ([id, { name }]) => [id, name]))
+    topic.inSlices((shard) => removeTopics(env, shard, gone))
+  }
+  return { topic, env, kinds, onMetadata }
+}
+
+export function createGroupCoordinator(ports: CoordinatorPorts): GroupCoordinator {
+  const { config, clock } = ports
+  const { topic, env, kinds, onMetadata } = assemble(ports)
+  const { shardFor } = topic
+
+  function named(groupId: string): Shard {
+    checkName(groupId)
+    return shardFor(groupId)
+  }
+
+  let sweep = sweepLater()
+  function sweepLater() {
+    return clock.setTimeout(() => {
+      topic.inSlices((shard) => removeExpired(env, shard))
+      sweep = sweepLater()
+    }, config.int('offsets.retention.check.interval.ms'))
+  }
+
+  return {
+    onMetadata,
+    kinds,
+    shardFor,
+    partitionFor: topic.partitionFor,
+    ...classicProtocol(kinds.classic.env),
+    commitOffsets: (request, apiVersion) =>
+      commitOffsets(env, shardFor(request.groupId), request, apiVersion),
+    checkFetcher: (fetcher) => checkFetcher(env, shardFor(fetcher.groupId), fetcher),
+    fetchOffsets: (groupId, wanted) => fetchOffsets(shardFor(groupId), groupId, wanted),
+    commitInTransaction: (request) => commitInTransaction(env, shardFor(request.groupId), request),
+    async endTransaction(partition, of) {
+      // A load that is under way may have read the log before the marker came. A later one reads the marker.
+      const shard = topic.at(partition)
+      while (shard?.phase === 'loading') {
+        await new Promise<void>((resolve) => void clock.setTimeout(resolve, LOADING_RETRY_MS))
+      }
+      if (shard?.phase === 'active') endTransaction(shard, of)
+    },
+    deleteOffsets: (groupId, keys) => deleteOffsets(env, named(groupId), groupId, keys),
+    deleteGroup: async (groupId) => deleteGroup(env, shardFor(groupId), groupId),
+    describeGroup: (groupId, apiVersion) => describeGroup(shardFor(groupId), groupId, apiVersion),
+    listGroups: (states, types) =>
+      topic.loaded().flatMap((shard) => [...listGroups(env, shard, { states, types })]),
+    stop() {
+      clock.clearTimeout(sweep)
+      topic.stop()
+    },
+    abandon() {
+      clock.clearTimeout(sweep)
+      topic.abandon()
+    },
+  }
+}

@@ -1,0 +1,70 @@
+/** How a group coordinator loads and unloads a partition of `__consumer_offsets`. */
+
+import { prefixOf } from '../base/prefix.ts'
+import type { Kind } from '../base/shard.ts'
+import { ensureGroup } from './commit-offsets.ts'
+import type { Environment } from './environment.ts'
+import { readOffsetRecord } from './offset-records.ts'
+import { offsets } from './offsets.ts'
+import { pendingOffsets } from './pending-offsets.ts'
+import type { Shard } from './shard.ts'
+import { addPending, endTransaction } from './transactional-offsets.ts'
+import { OFFSETS_TOPIC } from './types.ts'
+
+/** How many groups with members to start before the event loop runs again. */
+const GROUPS_PER_SLICE = 100
+
+/** @param environment exists by the time that a partition is loaded */
+export const groupShards = (environment: () => Environment): Kind<Shard> => ({
+  topic: OFFSETS_TOPIC,
+  open: (shard) =>
+    Object.assign(shard, {
+      groups: new Map(),
+      uncommitted: new Map(),
+      deletedShareGroups: new Map(),
+      offsets: offsets(),
+      pending: pendingOffsets(),
+    }),
+  replay: (shard, key, value) => replayRecord(environment(), shard, { key, value }),
+  replayPending(shard, producerId, key, value) {
+    const read = readOffsetRecord(key, value)
+    if (read === undefined || read.value === null) return
+    const { groupId, key: at, value: offset } = read
+    addPending(environment(), shard, { producerId, groupId, key: at, value: offset, logOffset: -1 })
+  },
+  endTransaction,
+  /** Every member gets a whole new session. */
+  *resume(shard) {
+    const env = environment()
+    let slice = 0
+    for (const group of [...shard.groups.values()]) {
+      const kind = env.kindOf(group)
+      if (!kind.isEmpty(group) && slice++ === GROUPS_PER_SLICE) {
+        slice = 1
+        yield
+      }
+      kind.resume(shard, group)
+    }
+  },
+  unload(shard) {
+    for (const group of shard.groups.values()) environment().kindOf(group).stop(shard, group)
+  },
+})
+
+function replayRecord(
+  env: Environment,
+  shard: Shard,
+  { key, value }: { key: Buffer; value: Buffer | null },
+): void {
+  const offset = readOffsetRecord(key, value)
+  if (offset !== undefined) {
+    if (offset.value === null) shard.pending.forget(offset.groupId, offset.key)
+    else ensureGroup(env, shard, offset.groupId)
+    shard.offsets.replay(offset.groupId, offset.key, offset.value)
+    return
+  }
+  const keyType = prefixOf(key)
+  const kind = env.kindOfRecord(keyType)
+  if (kind === undefined) env.log.debug({ keyType }, 'a record of an unknown kind was skipped')
+  else kind.replay(shard, key, value)
+}

@@ -1,0 +1,246 @@
+/**
+ * Removes offsets and groups from a partition of `__consumer_offsets`: deleted ones, expired ones,
+ * and those of deleted topics. Each removal is a tombstone.
+ *
+ * Source: KIP-211 (retention starts when a group becomes empty), KIP-496 (OffsetDelete), KIP-229.
+ */
+import { type ErrorName, KafkaError, refuse } from '../../../transport/protocol/errors.ts'
+import { ZERO_UUID } from '../../../transport/protocol/schema.ts'
+import type { KeyValue } from '../base/log.ts'
+import type { Slices } from '../base/shard.ts'
+import { countUncommitted, onceCommitted } from './change.ts'
+import { isDeleted, offsetRulesOf } from './commit-offsets.ts'
+import type { Environment } from './environment.ts'
+import type { OffsetRules } from './group-kind.ts'
+import type { Group } from './kinds.ts'
+import { offsetTombstone } from './offset-records.ts'
+import type { CommittedOffset, OffsetKey } from './offsets.ts'
+import type { Shard } from './shard.ts'
+
+/** The tombstones of one batch stay far below the default of `max.message.bytes`. */
+const BATCH_BYTES_MAX = 512 * 1024
+/** A tombstone has at most so many bytes beside its group id. */
+const TOMBSTONE_BYTES_MAX = 300
+/** How many groups, or offsets of them, a cleanup looks at before the event loop runs again. */
+const GROUPS_PER_SLICE = 200
+const OFFSETS_PER_SLICE = 5_000
+
+/**
+ * Writes the tombstones batch by batch. If the group itself is deleted, its tombstone is in the
+ * last batch.
+ *
+ * @throws KafkaError; earlier batches stay deleted
+ */
+function remove(
+  env: Environment,
+  shard: Shard,
+  groupId: string,
+  keys: OffsetKey[],
+  andGroup: Group | null,
+  done?: (error: ErrorName) => void,
+): void {
+  const perBatch = Math.ceil(BATCH_BYTES_MAX / (Buffer.byteLength(groupId) + TOMBSTONE_BYTES_MAX))
+  for (let from = 0; from === 0 || from < keys.length; from += perBatch) {
+    const slice = keys.slice(from, from + perBatch)
+    const isLast = from + perBatch >= keys.length
+    const group = isLast ? andGroup : null
+    const records = tombstones(groupId, slice, group ? env.kindOf(group).tombstones(group) : [])
+    if (records.length === 0) continue
+    let commits: (() => void)[] = []
+    shard.log.write({
+      records,
+      apply() {
+        countUncommitted(shard, groupId, 1)
+        commits = slice.map((key) => {
+          shard.pending.forget(groupId, key)
+          return shard.offsets.append(groupId, key, null)
+        })
+        if (group !== null) bury(env, shard, group)
+      },
+      committed() {
+        countUncommitted(shard, groupId, -1)
+        for (const commit of commits) commit()
+      },
+      ...(isLast && done !== undefined ? { done } : {}),
+    })
+  }
+}
+
+function tombstones(groupId: string, keys: OffsetKey[], ofGroup: KeyValue[]): KeyValue[] {
+  return [...keys.map((key) => offsetTombstone(groupId, key)), ...ofGroup]
+}
+
+function bury(env: Environment, shard: Shard, group: Group): void {
+  shard.groups.delete(group.groupId)
+  env.kindOf(group).stop(shard, group)
+  env.log.info({ groupId: group.groupId }, 'group deleted')
+}
+
+/**
+ * Includes the offsets in open transactions, so that they do not come back when these are committed.
+ *
+ * @param topics limits the result to these
+ */
+function allOffsets(
+  { offsets, pending }: Shard,
+  groupId: string,
+  topics?: ReadonlySet<string>,
+): [OffsetKey, CommittedOffset][] {
+  const all = [...offsets.allAppended(groupId, topics)]
+  for (const { key, value } of pending.of(groupId)) {
+    if (topics?.has(key.topic) === false) continue
+    if (offsets.appended(groupId, key) === null) all.push([key, value])
+  }
+  return all
+}
+
+/** Resolves when the deletion is committed. Rejects with a KafkaError. */
+export async function deleteGroup(
+  env: Environment,
+  shard: Shard,
+  groupId: string,
+): Promise<ErrorName> {
+  // An earlier attempt may have timed out. The group is gone only when that one is committed.
+  while (!shard.groups.has(groupId) && shard.uncommitted.has(groupId)) {
+    await onceCommitted(shard, groupId, undefined)
+  }
+  const group = deletable(env, shard, groupId)
+  const removeGroup = () => {
+    const keys = allOffsets(shard, groupId).map(([key]) => key)
+    remove(env, shard, groupId, keys, group)
+  }
+  const { deleteWithState } = env.kindOf(group)
+  if (deleteWithState === undefined) removeGroup()
+  else await deleteWithState(shard, group, removeGroup)
+  return onceCommitted<ErrorName>(shard, groupId, 'NONE')
+}
+
+/** @returns an error for each offset, in their order. @throws KafkaError */
+export function deleteOffsets(
+  env: Environment,
+  shard: Shard,
+  groupId: string,
+  keys: OffsetKey[],
+): ErrorName[] | Promise<ErrorName[]> {
+  const group = existing(shard, groupId)
+  const rules = offsetRulesOf(env, group)
+  rules.checkDelete?.(group)
+  const subscribed = rules.subscribedTopics(group)
+  const kept = keys.map(({ topic }) => subscribed === undefined || subscribed.has(topic))
+  // An offset whose tombstone is not committed gets another one, whose commit the client awaits.
+  const exists = (key: OffsetKey) =>
+    shard.offsets.appended(groupId, key) !== null ||
+    shard.offsets.committed(groupId, key) !== null ||
+    shard.pending.has(groupId, key)
+  const known = keys.filter((key, i) => !kept[i] && exists(key))
+  const outcome = (error: ErrorName): ErrorName[] =>
+    kept.map((keep) => (keep ? 'GROUP_SUBSCRIBED_TO_TOPIC' : error))
+  if (known.length === 0) return outcome('NONE')
+  return new Promise((resolve) => {
+    remove(env, shard, groupId, known, null, (error) => resolve(outcome(error)))
+  })
+}
+
+const existing = (shard: Shard, groupId: string): Group =>
+  shard.groups.get(groupId) ?? refuse('GROUP_ID_NOT_FOUND', `group ${groupId} does not exist`)
+
+function deletable(env: Environment, shard: Shard, groupId: string): Group {
+  const group = existing(shard, groupId)
+  if (env.kindOf(group).isEmpty(group)) return group
+  return refuse('NON_EMPTY_GROUP', `group ${groupId} has members; stop them first`)
+}
+
+/**
+ * Removes offsets past their retention, and empty groups without offsets. It also removes the offsets
+ * of topics that were deleted while this partition had no coordinator, or took no writes.
+ */
+export function* removeExpired(env: Environment, shard: Shard): Slices {
+  const now = env.clock.now()
+  const retentionMs = env.config.int('offsets.retention.minutes') * 60_000
+  let slice = 0
+  for (const group of [...shard.groups.values()]) {
+    if (slice >= 1) {
+      slice = 0
+      yield
+    }
+    if (shard.phase !== 'active') return
+    const rules = env.kindOf(group).offsets
+    if (rules === undefined || shard.groups.get(group.groupId) !== group) continue
+    const age = ageOf(group, now, rules)
+    const all = [...shard.offsets.allAppended(group.groupId)]
+    slice += 1 / GROUPS_PER_SLICE + all.length / OFFSETS_PER_SLICE
+    const expired = all.filter(([key, value]) => {
+      // A tombstone would also remove the pending offset, which may belong to a new topic of this name.
+      if (shard.pending.has(group.groupId, key)) return false
+      if (isDeleted(env, value.topicId)) return true
+      const ms = age(key, value)
+      if (ms === undefined) return false
+      return value.expireTimestampMs === null ? ms >= retentionMs : now >= value.expireTimestampMs
+    })
+    const isVoid = expired.length === all.length && isDone(env, shard, group)
+    if (expired.length === 0 && !isVoid) continue
+    const keys = expired.map(([key]) => key)
+    quietly(env, group.groupId, () =>
+      remove(env, shard, group.groupId, keys, isVoid ? group : null),
+    )
+  }
+}
+
+function isDone(env: Environment, { pending }: Shard, group: Group): boolean {
+  const kind = env.kindOf(group)
+  return (
+    kind.isEmpty(group) && !kind.offsets?.isAwaited?.(group) && !pending.hasGroup(group.groupId)
+  )
+}
+
+/** How long an offset was not used; undefined while it is in use. */
+function ageOf(
+  group: Group,
+  now: number,
+  rules: OffsetRules<Group>,
+): (key: OffsetKey, value: CommittedOffset) => number | undefined {
+  const sinceMs = rules.retainedSinceMs(group)
+  const subscribed = rules.subscribedTopics(group)
+  if (sinceMs === undefined || subscribed === undefined) return () => undefined
+  return ({ topic }, { commitTimestampMs }) =>
+    subscribed.has(topic) ? undefined : now - Math.max(sinceMs, commitTimestampMs)
+}
+
+/** Removes offsets of deleted topics (G8). @param topics id → name */
+export function* removeTopics(
+  env: Environment,
+  shard: Shard,
+  topics: ReadonlyMap<string, string>,
+): Slices {
+  const names = new Set(topics.values())
+  let looked = 0
+  for (const groupId of new Set([...shard.offsets.groups(), ...shard.pending.groups()])) {
+    if (++looked % GROUPS_PER_SLICE === 0) yield
+    if (shard.phase !== 'active') return
+    const gone = allOffsets(shard, groupId, names).filter(([{ topic }, { topicId }]) =>
+      isOneOf(topics, topic, topicId),
+    )
+    if (gone.length === 0) continue
+    const keys = gone.map(([key]) => key)
+    quietly(env, groupId, () => remove(env, shard, groupId, keys, null))
+  }
+}
+
+/**
+ * An offset without a topic id was written by an old broker. It belongs to the topic of that name.
+ */
+const isOneOf = (topics: ReadonlyMap<string, string>, topic: string, topicId: string) =>
+  topics.get(topicId) === topic || topicId === ZERO_UUID
+
+/** The next cleanup repeats what fails. */
+function quietly(env: Environment, groupId: string, act: () => void): void {
+  try {
+    act()
+  } catch (error) {
+    if (!(error instanceof KafkaError)) throw error
+    env.log.warn(
+      { groupId, error: error.code },
+      'offsets of a group could not be removed; the next cleanup tries again',
+    )
+  }
+}

@@ -1,0 +1,131 @@
+/** The data of a share group: members, assignments, and the partitions that have state. */
+
+import type { Actor } from 'xstate'
+import type { shareGroup } from '../../../../machines/share-group.ts'
+import { type Deadlines, deadlines } from '../deadlines.ts'
+import type { Environment } from '../environment.ts'
+import type { Planning } from '../planning.ts'
+import type { Shard } from '../shard.ts'
+import { NO_TOPICS_HASH } from '../topic-hashes.ts'
+
+/** Topic id → sorted partitions. It is replaced, never changed. */
+export type Partitions = ReadonlyMap<string, readonly number[]>
+export const noPartitions: Partitions = new Map()
+
+export type Subscription = {
+  rackId: string | null
+  clientId: string
+  clientHost: string
+  /** Sorted. */
+  subscribedTopicNames: string[]
+}
+
+export type Member = {
+  readonly memberId: string
+  subscription: Subscription
+  memberEpoch: number
+  previousMemberEpoch: number
+  assigned: Partitions
+}
+
+/** The group's state of one topic at the share coordinators. */
+export type TopicState = Readonly<{
+  topicName: string
+  /** These partitions may have state, which no member has used. */
+  initializing: number[]
+  /** Only these partitions are assigned. */
+  initialized: number[]
+  isDeleting: boolean
+}>
+
+export type ShareGroup = {
+  readonly type: 'share'
+  readonly groupId: string
+  /** Rises when the group needs a new assignment. It is also the epoch of new state. */
+  epoch: number
+  metadataHash: string
+  /** The group epoch that `targets` were computed for. */
+  assignmentEpoch: number
+  /** 0: the next assignment need not wait. */
+  assignmentTimestamp: number
+  readonly members: Map<string, Member>
+  /** By member id. */
+  readonly targets: Map<string, Partitions>
+  planning: Planning<Partitions> | undefined
+  /** By topic id. */
+  readonly topics: Map<string, TopicState>
+  /** The `metadataVersion()` at which the subscribed topics were last checked. */
+  checkedVersion: number | undefined
+  /** In monotonic ms; undefined if no subscribed partition lacks its state. */
+  stateMissingSince: number | undefined
+  readonly sessions: Deadlines
+  /** Started on first use. */
+  chart: Actor<typeof shareGroup> | undefined
+}
+
+/** A group at its coordinator. */
+export type Place = { env: Environment; shard: Shard; group: ShareGroup }
+
+/** How many deleted groups a shard remembers. */
+const DELETED_MAX = 100
+
+export function noteDeleted({ deletedShareGroups: epochs }: Shard, { groupId, epoch }: ShareGroup) {
+  epochs.delete(groupId)
+  epochs.set(groupId, epoch)
+  const [oldest] = epochs.keys()
+  if (oldest !== undefined && epochs.size > DELETED_MAX) epochs.delete(oldest)
+}
+
+/**
+ * As in Kafka, epochs begin at 1, so the first member gets 2. But partition leaders may still hold locks of a
+ * deleted group of this name. Only a higher epoch keeps their writes out of the new state.
+ */
+export const firstEpoch = ({ deletedShareGroups }: Shard, groupId: string): number =>
+  (deletedShareGroups.get(groupId) ?? 0) + 1
+
+export const newGroup = ({ clock }: Environment, groupId: string, epoch = 1): ShareGroup => ({
+  type: 'share',
+  groupId,
+  epoch,
+  metadataHash: NO_TOPICS_HASH,
+  assignmentEpoch: 1,
+  assignmentTimestamp: 0,
+  members: new Map(),
+  targets: new Map(),
+  planning: undefined,
+  topics: new Map(),
+  checkedVersion: undefined,
+  stateMissingSince: undefined,
+  sessions: deadlines(clock),
+  chart: undefined,
+})
+
+export const newMember = (memberId: string): Member => ({
+  memberId,
+  subscription: { rackId: null, clientId: '', clientHost: '', subscribedTopicNames: [] },
+  memberEpoch: 0,
+  previousMemberEpoch: -1,
+  assigned: noPartitions,
+})
+
+export const newTopicState = (topicName: string): TopicState => ({
+  topicName,
+  initializing: [],
+  initialized: [],
+  isDeleting: false,
+})
+
+export const stateOf = ({ members }: ShareGroup): string => (members.size > 0 ? 'Stable' : 'Empty')
+
+export function subscribedTopics({ members }: ShareGroup): Set<string> {
+  const names = new Set<string>()
+  for (const { subscription } of members.values())
+    for (const name of subscription.subscribedTopicNames) names.add(name)
+  return names
+}
+
+export const ascending = (partitions: Iterable<number>): number[] =>
+  [...partitions].sort((a, b) => a - b)
+
+export const isSameList = <T>(a: readonly T[], b: readonly T[]): boolean =>
+  a === b || (a.length === b.length && a.every((each, index) => each === b[index]))

@@ -1,0 +1,53 @@
+/** Hosts the chart of a share group. */
+import { type ShareGroupEvent, shareGroup } from '../../../../machines/share-group.ts'
+import { KafkaError } from '../../../../transport/protocol/errors.ts'
+import { hostChart } from '../../../hosting/host-chart.ts'
+import type { Place } from './group.ts'
+import { initializeState, missingState } from './state.ts'
+
+/** Starts the chart if necessary. Call it before the group's members change. */
+export function chartOf(place: Place) {
+  const { env, group } = place
+  if (group.chart !== undefined) return group.chart
+  const { groupId } = group
+  group.chart = hostChart(shareGroup, { initializeState: () => initialize(place) })({
+    id: groupId,
+    input: { groupId, hadMembers: group.members.size > 0 },
+    clock: env.clock,
+    ...(env.inspect && { inspect: env.inspect }),
+  })
+  group.chart.subscribe({ error: env.halt })
+  return group.chart.start()
+}
+
+/** An operation may finish after the group has stopped. */
+export function tell(group: Place['group'], type: ShareGroupEvent['type']): void {
+  const { chart } = group
+  if (chart?.getSnapshot().status !== 'active') return
+  chart.send({ type })
+  dropIdleChart(group)
+}
+
+/** An empty share group stays until it is deleted, and an actor would take most of its memory. */
+export function dropIdleChart(group: Place['group']): void {
+  if (!group.chart?.getSnapshot().matches('empty')) return
+  group.chart.stop()
+  group.chart = undefined
+}
+
+function initialize(place: Place): void {
+  const { env, shard, group } = place
+  initializeState(place, missingState(place), { isAltering: false })
+    .catch((why: unknown) => {
+      if (!(why instanceof KafkaError)) throw why
+      if (shard.phase !== 'active') return
+      env.log.warn(
+        { groupId: group.groupId, error: why.code, why: why.message },
+        'share partitions could not be initialized; the next heartbeat tries again',
+      )
+    })
+    .then(() => {
+      group.checkedVersion = undefined
+      tell(group, 'finished')
+    }, env.halt)
+}

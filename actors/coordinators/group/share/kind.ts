@@ -1,0 +1,88 @@
+/**
+ * Share groups at the group coordinator (KIP-932). It keeps their members and assignments. Their
+ * progress is at the share coordinators (`actors/coordinators/share-state/`), so they commit no offsets.
+ */
+
+import type { Slices } from '../../base/shard.ts'
+import { changeInBackground, onceCommitted } from '../change.ts'
+import { listOfTarget } from '../consumer/partitions.ts'
+import type { Environment } from '../environment.ts'
+import type { GroupKind } from '../group-kind.ts'
+import { existingGroup, findGroup } from '../namespace.ts'
+import type { Shard } from '../shard.ts'
+import { type ShareGroup, stateOf } from './group.ts'
+import { type Heartbeat, heartbeat, renewSession } from './heartbeat.ts'
+import { chartOf, tell } from './host.ts'
+import { alterOffsets, deleteOffsets, deleteWithState } from './offsets.ts'
+import { groupTombstones, recordTypes, replay } from './records.ts'
+import { ASSIGNOR_NAME } from './simple-assignor.ts'
+import { forgetTopics, type Starts } from './state.ts'
+
+export function shareGroups(env: Environment) {
+  const kind: GroupKind<ShareGroup> = {
+    recordTypes,
+    replay: (shard, key, value) => replay(env, shard, { key, value }),
+    resume(shard, group) {
+      const place = { env, shard, group }
+      if (group.members.size > 0) chartOf(place)
+      for (const member of group.members.values()) renewSession(place, member)
+    },
+    stop(_, group) {
+      group.sessions.endAll()
+      tell(group, 'stopped')
+    },
+    listed: (group) => ({ protocolType: 'share', groupState: stateOf(group) }),
+    isEmpty: ({ members }) => members.size === 0,
+    tombstones: groupTombstones,
+    deleteWithState: (shard, group, remove) => deleteWithState({ env, shard, group }, remove),
+    onMetadata(_, { deletedTopics }) {
+      if (deletedTopics.size > 0) env.inSlices((shard) => forgetDeletedTopics(env, shard))
+    },
+  }
+  return {
+    ...kind,
+    heartbeat: (request: Heartbeat) => heartbeat(env, request),
+    alterOffsets: (groupId: string, starts: Starts) => alterOffsets(env, groupId, starts),
+    deleteOffsets: (groupId: string, topicIds: string[]) => deleteOffsets(env, groupId, topicIds),
+    describe(groupId: string) {
+      const shard = env.shardFor(groupId)
+      return onceCommitted(shard, groupId, described(env, existingGroup(shard, groupId, 'share')))
+    },
+    /** The partitions that have state. An unknown group has none. */
+    initializedPartitions(groupId: string) {
+      const topics = findGroup(env.shardFor(groupId), groupId, 'share')?.topics ?? []
+      return [...topics].flatMap(([topicId, { topicName, initialized: partitions }]) =>
+        partitions.length > 0 && env.image().topicById(topicId) ? { topicName, partitions } : [],
+      )
+    },
+  }
+}
+
+const described = ({ image }: Environment, group: ShareGroup) => ({
+  groupState: stateOf(group),
+  groupEpoch: group.epoch,
+  assignmentEpoch: group.assignmentEpoch,
+  assignorName: ASSIGNOR_NAME,
+  members: Array.from(
+    group.members.values(),
+    ({ memberId, memberEpoch, subscription, assigned }) => {
+      const topicPartitions = listOfTarget(assigned).flatMap((each) => {
+        const topic = image().topicById(each.topicId)
+        return topic === undefined ? [] : { ...each, topicName: topic.name }
+      })
+      return { memberId, memberEpoch, ...subscription, assignment: { topicPartitions } }
+    },
+  ),
+})
+
+/** The share coordinators delete the state of these topics themselves. */
+function* forgetDeletedTopics(env: Environment, shard: Shard): Slices {
+  for (const group of [...shard.groups.values()]) {
+    if (group.type !== 'share') continue
+    changeInBackground(env, { shard, groupId: group.groupId }, (c) => {
+      const deleted = [...group.topics.keys()].filter((id) => !env.image().topicById(id))
+      forgetTopics({ env, shard, group }, c, deleted)
+    })
+    yield
+  }
+}

@@ -1,0 +1,150 @@
+/** Writes the records of share groups in `__consumer_offsets`, and replays them. */
+
+import type { Content } from '../../../../transport/protocol/record.ts'
+import {
+  ShareGroupCurrentMemberAssignmentKey as CurrentKey,
+  ShareGroupCurrentMemberAssignmentValue as CurrentValue,
+  ShareGroupMetadataKey as EpochKey,
+  ShareGroupMetadataValue as EpochValue,
+  ShareGroupMemberMetadataKey as MemberKey,
+  ShareGroupMemberMetadataValue as MemberValue,
+  ShareGroupTargetAssignmentMetadataKey as TargetEpochKey,
+  ShareGroupTargetAssignmentMetadataValue as TargetEpochValue,
+  ShareGroupTargetAssignmentMemberKey as TargetKey,
+  ShareGroupTargetAssignmentMemberValue as TargetValue,
+  ShareGroupStatePartitionMetadataKey as TopicsKey,
+  ShareGroupStatePartitionMetadataValue as TopicsValue,
+} from '../../../../transport/schemas/records/share-group.ts'
+import type { KeyValue } from '../../base/log.ts'
+import { prefixOf } from '../../base/prefix.ts'
+import { listOfTarget, targetOf } from '../consumer/partitions.ts'
+import type { Environment } from '../environment.ts'
+import { findGroup, replayedGroup } from '../namespace.ts'
+import { keyOf, readKey, readValue, recordOf, tombstoneOf } from '../records.ts'
+import type { Shard } from '../shard.ts'
+import {
+  ascending,
+  type Member,
+  newGroup,
+  newMember,
+  newTopicState,
+  noteDeleted,
+  type Partitions,
+  type ShareGroup,
+  type TopicState,
+} from './group.ts'
+
+/** Both lists are in the order of Kafka's tombstones. */
+const memberKeys = [CurrentKey, TargetKey, MemberKey]
+const groupKeys = [TargetEpochKey, TopicsKey, EpochKey]
+export const recordTypes: number[] = [...memberKeys, ...groupKeys].map(({ key }) => key)
+
+/** Kafka's MemberState. Members of share groups have no other. */
+const STABLE = 0
+
+export const memberRecord = ({ groupId }: ShareGroup, { memberId, subscription }: Member) =>
+  recordOf(keyOf(MemberKey, { groupId, memberId }), MemberValue, subscription)
+
+export const currentRecord = ({ groupId }: ShareGroup, member: Member) =>
+  recordOf(keyOf(CurrentKey, { groupId, memberId: member.memberId }), CurrentValue, {
+    memberEpoch: member.memberEpoch,
+    previousMemberEpoch: member.previousMemberEpoch,
+    state: STABLE,
+    assignedPartitions: listOfTarget(member.assigned),
+  })
+
+export const targetRecord = ({ groupId }: ShareGroup, memberId: string, target: Partitions) =>
+  recordOf(keyOf(TargetKey, { groupId, memberId }), TargetValue, {
+    topicPartitions: listOfTarget(target),
+  })
+
+export const epochRecord = (group: ShareGroup) =>
+  recordOf(keyOf(EpochKey, group), EpochValue, group)
+
+export const targetEpochRecord = (group: ShareGroup) =>
+  recordOf(keyOf(TargetEpochKey, group), TargetEpochValue, group)
+
+export function topicsRecord(group: ShareGroup): KeyValue {
+  const topics = Array.from(group.topics, ([topicId, state]) => ({ topicId, ...state }))
+  const thatAre = (phase: 'initializing' | 'initialized') =>
+    topics.flatMap((topic) =>
+      topic[phase].length > 0 ? { ...topic, partitions: topic[phase] } : [],
+    )
+  return recordOf(keyOf(TopicsKey, group), TopicsValue, {
+    initializingTopics: thatAre('initializing'),
+    initializedTopics: thatAre('initialized'),
+    deletingTopics: topics.filter(({ isDeleting }) => isDeleting),
+  })
+}
+
+export const memberTombstones = ({ groupId }: ShareGroup, memberId: string): KeyValue[] =>
+  memberKeys.map((type) => tombstoneOf(keyOf(type, { groupId, memberId })))
+
+/** The group is empty. */
+export const groupTombstones = (group: ShareGroup): KeyValue[] =>
+  groupKeys.map((type) => tombstoneOf(keyOf(type, group)))
+
+export function replay(env: Environment, shard: Shard, { key, value }: KeyValue): void {
+  const type = prefixOf(key)
+  const { groupId, memberId } = memberKeys.some((each) => each.key === type)
+    ? readKey(MemberKey, key)
+    : { ...readKey(EpochKey, key), memberId: '' }
+  if (value !== null) {
+    const group = replayedGroup(shard, { groupId, type: 'share' }, () => newGroup(env, groupId))
+    replayValue(group, { type, memberId }, value)
+    return
+  }
+  const group = findGroup(shard, groupId, 'share')
+  if (group === undefined) return
+  if (type === EpochKey.key) {
+    shard.groups.delete(groupId)
+    noteDeleted(shard, group)
+  } else if (type === MemberKey.key) group.members.delete(memberId)
+  else if (type === TargetKey.key) group.targets.delete(memberId)
+  else if (type === TopicsKey.key) group.topics.clear()
+}
+
+function replayValue(group: ShareGroup, key: { type: number; memberId: string }, value: Buffer) {
+  const { type, memberId } = key
+  const updateMember = (fields: Partial<Member>) =>
+    group.members.set(memberId, {
+      ...(group.members.get(memberId) ?? newMember(memberId)),
+      ...fields,
+    })
+  switch (type) {
+    case EpochKey.key:
+      Object.assign(group, readValue(EpochValue, value))
+      break
+    case TargetEpochKey.key:
+      Object.assign(group, readValue(TargetEpochValue, value))
+      break
+    case TopicsKey.key:
+      replayTopics(group, readValue(TopicsValue, value))
+      break
+    case TargetKey.key:
+      group.targets.set(memberId, targetOf(readValue(TargetValue, value).topicPartitions))
+      break
+    case MemberKey.key:
+      updateMember({ subscription: readValue(MemberValue, value) })
+      break
+    default: {
+      const { memberEpoch, previousMemberEpoch, assignedPartitions } = readValue(
+        CurrentValue,
+        value,
+      )
+      updateMember({ memberEpoch, previousMemberEpoch, assigned: targetOf(assignedPartitions) })
+    }
+  }
+}
+
+function replayTopics({ topics }: ShareGroup, value: Content<typeof TopicsValue>): void {
+  type Named = { topicId: string; topicName: string }
+  const update = ({ topicId, topicName }: Named, fields: Partial<TopicState>) =>
+    topics.set(topicId, { ...(topics.get(topicId) ?? newTopicState(topicName)), ...fields })
+  topics.clear()
+  for (const each of value.initializingTopics) update(each, { initializing: each.partitions })
+  for (const each of value.initializedTopics) {
+    update(each, { initialized: ascending(each.partitions) })
+  }
+  for (const each of value.deletingTopics) update(each, { isDeleting: true })
+}

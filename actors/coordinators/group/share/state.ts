@@ -1,0 +1,153 @@
+/**
+ * Initializes and deletes the state of a group's share partitions. Each operation has three steps:
+ * the group's log notes the intent, the share coordinators carry it out, and the log notes the
+ * result. So a new coordinator knows all state that may exist, and assigns only partitions that
+ * certainly have some.
+ */
+import { KafkaError, refuse } from '../../../../transport/protocol/errors.ts'
+import type { TopicView } from '../../../metadata/image.ts'
+import { type SharePartitionKey, UNKNOWN } from '../../share-state/types.ts'
+import { type Change, change, changeNow, onceCommitted } from '../change.ts'
+import { raiseEpoch } from './assignment.ts'
+import { ascending, newTopicState, type Place, subscribedTopics, type TopicState } from './group.ts'
+import { topicsRecord } from './records.ts'
+
+/** How many share partitions to ask for at the same time. */
+const CALLS_MAX = 200
+
+export type Starts = { topic: TopicView; startOffsets: ReadonlyMap<number, number> }[]
+
+const allOf = (topic: TopicView): number[] => [...Array(topic.partitionCount()).keys()]
+
+function without(partitions: Iterable<number>, others: Iterable<number>): number[] {
+  const rest = new Set(partitions)
+  for (const partition of others) rest.delete(partition)
+  return ascending(rest)
+}
+
+/**
+ * The subscribed partitions without state. Their leaders choose the start offsets, unless a partition
+ * was added to a topic that the group knows: it starts at 0, so that no record is missed (Kafka 4.4).
+ */
+export function missingState({ env, group }: Place): Starts {
+  return [...subscribedTopics(group)].flatMap((name) => {
+    const topic = env.image().topicByName(name)
+    if (topic === undefined) return []
+    const state = group.topics.get(topic.id) ?? newTopicState(name)
+    if (state.initialized.length >= topic.partitionCount()) return []
+    const missing = without(allOf(topic), state.initialized)
+    const added = new Set(addedPartitions(state, missing))
+    const startOffsets = new Map(missing.map((each) => [each, added.has(each) ? 0 : UNKNOWN]))
+    return { topic, startOffsets }
+  })
+}
+
+/** These are never noted as initializing, so that a second attempt still tells them from the others. */
+const addedPartitions = (state: TopicState, missing: number[]): number[] =>
+  isKnown(state) ? without(missing, state.initializing) : []
+
+const isKnown = (state: TopicState | undefined): boolean =>
+  state !== undefined && state.initializing.length + state.initialized.length > 0
+
+/** Notes the partitions of topics that are new to the group. */
+export function noteNewTopics(place: Place, c: Change, missing: Starts): void {
+  const starts = missing.filter(({ topic }) => !isKnown(place.group.topics.get(topic.id)))
+  note(place, c, { starts, as: 'initializing' })
+}
+
+export function note(
+  { group }: Place,
+  c: Change,
+  { starts, as }: { starts: Starts; as: 'initializing' | 'initialized' },
+): void {
+  if (starts.length === 0) return
+  for (const { topic, startOffsets } of starts) {
+    const before = group.topics.get(topic.id) ?? newTopicState(topic.name)
+    const now = { ...before, [as]: ascending(new Set([...before[as], ...startOffsets.keys()])) }
+    const initializing = without(now.initializing, now.initialized)
+    c.set(group.topics, topic.id, { ...now, initializing, isDeleting: false })
+  }
+  c.write(topicsRecord(group))
+}
+
+/**
+ * Follows a change that has noted the topics. Rejects with a KafkaError if a partition has failed; the
+ * others count all the same.
+ */
+export async function initializeState(
+  place: Place,
+  starts: Starts,
+  { isAltering }: { isAltering: boolean },
+): Promise<void> {
+  const { env, shard, group } = place
+  const { groupId } = group
+  // The epoch is committed first, so that the next coordinator never uses a lower one.
+  const stateEpoch = await onceCommitted(shard, groupId, group.epoch)
+  const done = starts.map(({ topic }) => ({ topic, startOffsets: new Map<number, number>() }))
+  const calls = starts.flatMap(({ topic, startOffsets }, index) =>
+    Array.from(startOffsets, ([partition, startOffset]) => async () => {
+      const key = { groupId, topicId: topic.id, partition }
+      await env.persister
+        .initialize(key, { stateEpoch, startOffset }, () => shard.phase === 'active')
+        .catch((why: unknown) => {
+          // A late request for a deleted group of this name has left unused state, which will do.
+          if (isAltering || codeOf(why) !== 'FENCED_STATE_EPOCH') throw why
+        })
+      done[index]?.startOffsets.set(partition, startOffset)
+    }),
+  )
+  const failure = await callAll(place, calls)
+  const initialized = done.filter(
+    ({ topic, startOffsets }) => startOffsets.size > 0 && env.image().topicById(topic.id),
+  )
+  changeNow(shard, groupId, (c) => {
+    note(place, c, { starts: initialized, as: 'initialized' })
+    if (initialized.length > 0 && group.members.size > 0) raiseEpoch(place, c)
+  })
+  if (failure !== undefined) throw failure
+}
+
+/** Rejects with a KafkaError. The deletion can be repeated then. */
+export async function deleteState(place: Place, topicIds: readonly string[]): Promise<void> {
+  const { env, shard, group } = place
+  const { groupId } = group
+  if (topicIds.length === 0) return
+  const topics = topicIds.flatMap((topicId) => env.image().topicById(topicId) ?? [])
+  const keys: SharePartitionKey[] = topics.flatMap((topic) =>
+    allOf(topic).map((partition) => ({ groupId, topicId: topic.id, partition })),
+  )
+  await change(shard, groupId, (c) => {
+    for (const { id, name } of topics) {
+      c.set(group.topics, id, { ...newTopicState(name), isDeleting: true })
+    }
+    c.write(topicsRecord(group))
+  })
+  const calls = keys.map((key) => () => env.persister.delete(key, () => shard.phase === 'active'))
+  const failure = await callAll(place, calls)
+  if (failure !== undefined) throw failure
+  changeNow(shard, groupId, (c) => forgetTopics(place, c, topicIds))
+}
+
+export function forgetTopics({ group }: Place, c: Change, topicIds: readonly string[]): void {
+  if (topicIds.length === 0) return
+  for (const topicId of topicIds) c.delete(group.topics, topicId)
+  c.write(topicsRecord(group))
+}
+
+const codeOf = (why: unknown) => (why instanceof KafkaError ? why.code : undefined)
+
+/** @returns the first error, when all calls have ended. Deleted topics are no error. */
+async function callAll({ shard }: Place, calls: (() => Promise<void>)[]) {
+  let failure: KafkaError | undefined
+  for (let from = 0; from < calls.length; from += CALLS_MAX) {
+    const some = calls.slice(from, from + CALLS_MAX)
+    const results = await Promise.allSettled(some.map((call) => call()))
+    if (shard.phase !== 'active') refuse('NOT_COORDINATOR', 'the group has another coordinator')
+    for (const result of results) {
+      if (result.status === 'fulfilled') continue
+      if (!(result.reason instanceof KafkaError)) throw result.reason
+      if (result.reason.code !== 'UNKNOWN_TOPIC_OR_PARTITION') failure ??= result.reason
+    }
+  }
+  return failure
+}

@@ -1,0 +1,78 @@
+/**
+ * Topology descriptions (KIP-1331): the graph of processors that an application runs, for tools.
+ *
+ * Kafka hands them to a plugin, and asks for none without one. Samsa cannot load Java classes. If
+ * a plugin is configured, the coordinator keeps descriptions in memory, as Kafka's only plugin
+ * does. A new coordinator asks a member again.
+ */
+import type { Request } from '../../../../transport/protocol/api.ts'
+import { refuse } from '../../../../transport/protocol/errors.ts'
+import type { StreamsGroupTopologyDescriptionUpdate } from '../../../../transport/schemas/93-streams-group-topology-description-update.ts'
+import type { Environment } from '../environment.ts'
+import { existingMember } from '../member-epochs.ts'
+import { existingGroup } from '../namespace.ts'
+import type { Changing } from './group.ts'
+import { checkNotBlank, invalid } from './request.ts'
+
+export type DescriptionUpdate = Request<typeof StreamsGroupTopologyDescriptionUpdate>
+type Graph = DescriptionUpdate['topologyDescription']
+
+export type Description = {
+  graph: Graph | null
+  /** How often members were asked for it. */
+  requests: number
+  /** On the monotonic clock. */
+  nextRequestMs: number
+}
+
+const PLUGIN = 'group.streams.topology.description.plugin.class'
+const SOURCE = 1
+const PROCESSOR = 2
+const SINK = 3
+/** Members may be configured to send no description, so the pauses between requests double. */
+const PAUSE_MS = 30_000
+const PAUSE_MS_MAX = 3_600_000
+
+const isEnabled = ({ config }: Environment) => Boolean(config.text(PLUGIN))
+
+/** Whether this heartbeat's answer should ask the member for the description. */
+export function askForDescription({ env, group: { description }, c }: Changing): boolean {
+  const { graph, requests, nextRequestMs } = description
+  if (graph !== null || !isEnabled(env) || env.clock.monotonic() < nextRequestMs) return false
+  const pauseMs = Math.min(PAUSE_MS * 2 ** requests, PAUSE_MS_MAX)
+  c.assign(description, { requests: requests + 1, nextRequestMs: env.clock.monotonic() + pauseMs })
+  return true
+}
+
+/** @throws KafkaError */
+export function updateDescription(env: Environment, request: DescriptionUpdate): void {
+  const { groupId, memberId, topologyEpoch, topologyDescription: graph } = request
+  if (!isEnabled(env))
+    refuse('UNSUPPORTED_VERSION', `No topology description plugin is configured; set ${PLUGIN}.`)
+  checkNotBlank('MemberId', memberId)
+  checkNotBlank('GroupId', groupId)
+  const group = existingGroup(env.shardFor(groupId), groupId, 'streams')
+  existingMember(group, memberId)
+  if (topologyEpoch !== group.topology?.epoch) {
+    invalid(`Topology epoch ${topologyEpoch} does not match the group's, ${group.topology?.epoch}.`)
+  }
+  checkGraph(graph, env.config.int('message.max.bytes'))
+  group.description.graph = graph
+}
+
+function checkGraph(graph: Graph, sizeMax: number): void {
+  for (const { nodeType } of graph.subtopologies.flatMap(({ nodes }) => nodes)) {
+    if (![SOURCE, PROCESSOR, SINK].includes(nodeType))
+      invalid(`Unknown topology node type: ${nodeType}`)
+  }
+  for (const { source, processor } of graph.globalStores) {
+    if (source.nodeType === SOURCE && processor.nodeType === PROCESSOR) continue
+    invalid('A global store needs a source node and a processor node.')
+  }
+  if (JSON.stringify(graph).length > sizeMax) {
+    refuse(
+      'STREAMS_TOPOLOGY_DESCRIPTION_UPDATE_FAILED',
+      `The description is larger than message.max.bytes (${sizeMax}).`,
+    )
+  }
+}

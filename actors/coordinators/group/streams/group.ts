@@ -1,0 +1,168 @@
+/** A streams group and its members in the memory of the coordinator. */
+
+import type { ConsumerGroupState } from '../../../../machines/consumer-group.ts'
+import type { MemberState } from '../../../../machines/consumer-member.ts'
+import type { Content } from '../../../../transport/protocol/record.ts'
+import type {
+  StreamsGroupMemberMetadataValue,
+  StreamsGroupMetadataValue,
+} from '../../../../transport/schemas/records/streams-group.ts'
+import type { Clock } from '../../../ports/clock.ts'
+import type { Change } from '../change.ts'
+import { type Deadlines, deadlines } from '../deadlines.ts'
+import type { Environment } from '../environment.ts'
+import type { Planning } from '../planning.ts'
+import type { Shard } from '../shard.ts'
+import { NO_TOPICS_HASH } from '../topic-hashes.ts'
+import type { Configured } from './configure.ts'
+import type { Description } from './description.ts'
+import type { Creation } from './internal-topics.ts'
+import type { TaskOffset } from './sticky.ts'
+import { type HeldTasks, NO_TASKS, type TaskId, type Tasks } from './tasks.ts'
+import type { Topology } from './topology.ts'
+
+export type GroupMetadata = Content<typeof StreamsGroupMetadataValue>
+export type MemberMetadata = Content<typeof StreamsGroupMemberMetadataValue>
+
+/** How far a member is on the way to its target assignment. */
+export type Progress = {
+  state: MemberState
+  memberEpoch: number
+  previousMemberEpoch: number
+  assigned: HeldTasks
+  /** It was told to stop these tasks, and has not confirmed it. */
+  revoking: HeldTasks
+}
+
+export type Member = Progress & {
+  readonly memberId: string
+  metadata: MemberMetadata
+  /** The last report of the member. As in Kafka, it is not stored. */
+  taskOffsets: TaskOffset[]
+  taskEndOffsets: TaskOffset[]
+}
+
+export type StreamsGroup = {
+  readonly type: 'streams'
+  readonly groupId: string
+  metadata: GroupMetadata
+  topology: Topology | undefined
+  readonly members: Map<string, Member>
+  /** The target assignment, by member id. */
+  readonly targets: Map<string, Tasks>
+  assignmentEpoch: number
+  assignmentTimestamp: number
+
+  // The fields below have no records.
+  /** The members that have a task in any role, or are revoking it. */
+  readonly holders: Map<TaskId, Set<Member>>
+  configured: (Configured & { metadataHash: string; metadataVersion: number }) | undefined
+  planning: Planning<Tasks> | undefined
+  creation: Creation | undefined
+  readonly description: Description
+  /** Changes when the tasks behind an endpoint change. */
+  endpointEpoch: number
+  /** The member that asked all members to shut down. It counts until the group is empty. */
+  shutdownBy: string | undefined
+  readonly sessions: Deadlines
+  readonly revocations: Deadlines
+  readonly delays: Deadlines<'initialRebalance'>
+}
+
+export type Place = { env: Environment; shard: Shard; group: StreamsGroup }
+export type Changing = Place & { c: Change }
+
+export const NO_EPOCH = -1
+
+export const newGroup = (groupId: string, clock: Clock): StreamsGroup => ({
+  type: 'streams',
+  groupId,
+  metadata: {
+    epoch: 1,
+    metadataHash: NO_TOPICS_HASH,
+    validatedTopologyEpoch: NO_EPOCH,
+    lastAssignmentConfigs: null,
+    storedDescriptionTopologyEpoch: NO_EPOCH,
+    failedDescriptionTopologyEpoch: NO_EPOCH,
+  },
+  topology: undefined,
+  members: new Map(),
+  targets: new Map(),
+  assignmentEpoch: 1,
+  assignmentTimestamp: 0,
+  holders: new Map(),
+  configured: undefined,
+  planning: undefined,
+  creation: undefined,
+  description: { graph: null, requests: 0, nextRequestMs: -Infinity },
+  endpointEpoch: 0,
+  shutdownBy: undefined,
+  sessions: deadlines(clock),
+  revocations: deadlines(clock),
+  delays: deadlines(clock),
+})
+
+export const NO_PROGRESS: Progress = {
+  state: 'stable',
+  memberEpoch: 0,
+  previousMemberEpoch: 0,
+  assigned: NO_TASKS,
+  revoking: NO_TASKS,
+}
+
+export const newMember = (memberId: string): Member => ({
+  ...NO_PROGRESS,
+  memberId,
+  metadata: {
+    instanceId: null,
+    rackId: null,
+    clientId: '',
+    clientHost: '',
+    rebalanceTimeoutMs: -1,
+    topologyEpoch: NO_EPOCH,
+    processId: '',
+    userEndpoint: null,
+    clientTags: [],
+  },
+  taskOffsets: [],
+  taskEndOffsets: [],
+})
+
+export const isReconciled = (group: StreamsGroup, member: Member): boolean =>
+  member.state === 'stable' && member.memberEpoch === group.assignmentEpoch
+
+/** While the topology is not ready, the group goes through the same states with no tasks to assign. */
+export const groupState = (group: StreamsGroup): ConsumerGroupState | 'NotReady' =>
+  group.members.size > 0 && group.metadata.validatedTopologyEpoch !== group.topology?.epoch
+    ? 'NotReady'
+    : assignmentState(group)
+
+export function assignmentState(group: StreamsGroup): ConsumerGroupState {
+  const { members, metadata } = group
+  if (members.size === 0) return 'Empty'
+  if (metadata.epoch > group.assignmentEpoch) return 'Assigning'
+  return [...members.values()].every((each) => isReconciled(group, each)) ? 'Stable' : 'Reconciling'
+}
+
+const tasksOf = ({ assigned, revoking }: Member) => [...assigned.keys(), ...revoking.keys()]
+
+export function addHolder({ holders }: StreamsGroup, member: Member): void {
+  for (const task of tasksOf(member))
+    holders.set(task, (holders.get(task) ?? new Set()).add(member))
+}
+
+function removeHolder({ holders }: StreamsGroup, member: Member): void {
+  for (const task of tasksOf(member)) {
+    holders.get(task)?.delete(member)
+    if (holders.get(task)?.size === 0) holders.delete(task)
+  }
+}
+
+/** Changes the member and `holders` together. */
+export function setProgress({ group, c }: Changing, member: Member, next: Partial<Progress>): void {
+  removeHolder(group, member)
+  c.onUndo(() => addHolder(group, member))
+  c.assign<Progress>(member, next)
+  addHolder(group, member)
+  c.onUndo(() => removeHolder(group, member))
+}

@@ -1,0 +1,226 @@
+/**
+ * A heartbeat of a streams group (KIP-1071). It updates the member, then the group's epoch and
+ * target assignment, and then moves the member one step towards its target.
+ */
+import type { Response } from '../../../../transport/protocol/api.ts'
+import { refuse } from '../../../../transport/protocol/errors.ts'
+import type { StreamsGroupHeartbeat } from '../../../../transport/schemas/88-streams-group-heartbeat.ts'
+import type { Asker } from '../../../requests/handler.ts'
+import { change } from '../change.ts'
+import type { Environment } from '../environment.ts'
+import { claimGroup, existingGroup, findGroup } from '../namespace.ts'
+import type { Configured } from './configure.ts'
+import { askForDescription } from './description.ts'
+import { partitionsByEndpoint } from './endpoints.ts'
+import { type Changing, isReconciled, type Member, type MemberMetadata, newGroup } from './group.ts'
+import { type Caller, createMissing } from './internal-topics.ts'
+import { admit, checkEpoch, removeMember, renewSession, senderOf, tellMember } from './members.ts'
+import { nextStep } from './reconcile.ts'
+import { memberRecord, topologyRecord } from './records.ts'
+import { AWAY_EPOCH, checkHeartbeat, type Heartbeat, invalid, JOIN_EPOCH } from './request.ts'
+import { missingTags, shutdown, staleTopology } from './status.ts'
+import { delayFirstAssignment, haveSameEntries, refresh, updateTarget } from './target.ts'
+import {
+  areSameTasks,
+  roles,
+  someTask,
+  type TaskLists,
+  taskId,
+  taskLists,
+  tasksIn,
+} from './tasks.ts'
+import { isSameTopology, type Topology } from './topology.ts'
+
+type Answer = Response<typeof StreamsGroupHeartbeat>
+
+export const BLANK_ANSWER: Answer = {
+  throttleTimeMs: 0,
+  errorCode: 0,
+  errorMessage: null,
+  memberId: '',
+  memberEpoch: 0,
+  heartbeatIntervalMs: 0,
+  acceptableRecoveryLagLegacy: 0,
+  taskOffsetIntervalMs: 0,
+  acceptableRecoveryLag: -1,
+  status: [],
+  activeTasks: null,
+  standbyTasks: null,
+  warmupTasks: null,
+  topologyDescriptionRequired: false,
+  endpointInformationEpoch: 0,
+  partitionsByUserEndpoint: null,
+}
+
+/** Older clients know neither topology descriptions nor the status MISSING_CLIENT_TAGS. */
+const TAGS_AND_DESCRIPTIONS_SINCE = 1
+
+/** Throws a KafkaError, or rejects with one. */
+export function heartbeat(
+  env: Environment,
+  request: Heartbeat,
+  caller: Caller,
+): Answer | Promise<Answer> {
+  checkHeartbeat(request)
+  const { groupId, memberId, memberEpoch } = request
+  const shard = env.shardFor(groupId)
+  return change(shard, groupId, (c) => {
+    const isNew = memberEpoch === JOIN_EPOCH && findGroup(shard, groupId, 'streams') === undefined
+    const group = isNew
+      ? claimGroup({ env, shard, c }, newGroup(groupId, env.clock))
+      : existingGroup(shard, groupId, 'streams')
+    const changing = { env, shard, group, c }
+    if (request.shutdownApplication) c.assign(group, { shutdownBy: group.shutdownBy ?? memberId })
+    if (memberEpoch >= JOIN_EPOCH) return stay(changing, request, caller)
+    const member = senderOf(group, request)
+    if (memberEpoch === AWAY_EPOCH)
+      tellMember(changing, member, { event: { type: 'leftTemporarily' } })
+    else removeMember(changing, member, 'it left')
+    return { ...BLANK_ANSWER, memberId, memberEpoch }
+  })
+}
+
+function stay(changing: Changing, request: Heartbeat, caller: Caller): Answer {
+  const { env, group, c } = changing
+  const isJoining = request.memberEpoch === JOIN_EPOCH
+  if (isJoining && group.members.size === 0) delayFirstAssignment(changing)
+  const member = isJoining ? admit(changing, request) : senderOf(group, request)
+  if (!isJoining) checkEpoch(member, request)
+  const { assigned: tasksBefore, metadata: metadataBefore } = member
+  const owned = tasksIn(request)
+  const needsTasks = isJoining || hasMissedAnswer(member, request)
+
+  const isMemberChanged = updateMember(changing, member, { request, asker: caller.asker })
+  const topology = agreeOnTopology(changing, request.topology)
+  const configured = refresh(changing, topology, isMemberChanged)
+  if (owned !== undefined) checkTasksExist(owned, member, configured)
+  const delay = updateTarget(changing)
+  if (!isReconciled(group, member)) tellMember(changing, member, nextStep(group, member, owned))
+  c.afterwards(() => renewSession(changing, member))
+
+  const { metadata, assigned } = member
+  const hasOtherTasks = !areSameTasks(tasksBefore, assigned)
+  if (!haveSameEndpoint(metadataBefore, metadata) || (hasOtherTasks && metadata.userEndpoint)) {
+    c.assign(group, { endpointEpoch: group.endpointEpoch + 1 })
+  }
+  const config = env.groupConfig(group.groupId)
+  const isRecent = caller.asker.apiVersion >= TAGS_AND_DESCRIPTIONS_SINCE
+  const stale = staleTopology(metadata.topologyEpoch, topology.epoch)
+  const { problem, missing } = configured
+  const knowsEndpoints = request.endpointInformationEpoch === group.endpointEpoch
+  return {
+    ...BLANK_ANSWER,
+    memberId: member.memberId,
+    memberEpoch: member.memberEpoch,
+    heartbeatIntervalMs: config.int('streams.heartbeat.interval.ms'),
+    taskOffsetIntervalMs: config.int('streams.task.offset.interval.ms'),
+    acceptableRecoveryLag: config.int('streams.acceptable.recovery.lag'),
+    status: [
+      stale,
+      delay,
+      problem && {
+        ...problem,
+        statusDetail: problem.statusDetail + createMissing(changing, missing, caller),
+      },
+      shutdown(group.shutdownBy),
+      isRecent
+        ? missingTags(config.list('streams.rack.aware.assignment.tags'), metadata.clientTags)
+        : undefined,
+    ].filter((each) => each !== undefined),
+    ...((needsTasks || hasOtherTasks) && taskLists(assigned)),
+    topologyDescriptionRequired: isRecent && stale === undefined && askForDescription(changing),
+    endpointInformationEpoch: group.endpointEpoch,
+    partitionsByUserEndpoint: knowsEndpoints ? null : partitionsByEndpoint(changing),
+  }
+}
+
+/** @returns whether the change calls for a new target assignment */
+function updateMember(
+  { group, c }: Changing,
+  member: Member,
+  { request, asker }: { request: Heartbeat; asker: Asker },
+): boolean {
+  const { taskOffsets, taskEndOffsets, rebalanceTimeoutMs } = request
+  if (taskOffsets !== null) c.assign(member, { taskOffsets })
+  if (taskEndOffsets !== null) c.assign(member, { taskEndOffsets })
+  const old = member.metadata
+  const metadata: MemberMetadata = {
+    instanceId: request.instanceId ?? old.instanceId,
+    rackId: request.rackId ?? old.rackId,
+    clientId: asker.clientId ?? '',
+    clientHost: asker.clientAddress,
+    rebalanceTimeoutMs: rebalanceTimeoutMs === -1 ? old.rebalanceTimeoutMs : rebalanceTimeoutMs,
+    topologyEpoch: request.topology?.epoch ?? old.topologyEpoch,
+    processId: request.processId ?? old.processId,
+    userEndpoint:
+      request.userEndpoint ?? (request.memberEpoch === JOIN_EPOCH ? null : old.userEndpoint),
+    clientTags: request.clientTags ?? old.clientTags,
+  }
+  const differ = (...fields: (keyof MemberMetadata)[]) =>
+    fields.some((field) => metadata[field] !== old[field])
+  const concernsAssignor =
+    differ('topologyEpoch', 'rackId', 'processId') ||
+    !haveSameEntries(old.clientTags, metadata.clientTags)
+  const concernsOthers =
+    differ('instanceId', 'clientId', 'clientHost', 'rebalanceTimeoutMs') ||
+    !haveSameEndpoint(old, metadata)
+  if (!concernsAssignor && !concernsOthers) return false
+  c.assign(member, { metadata })
+  c.write(memberRecord(group, member))
+  // A static member may return from another address without a rebalance.
+  return concernsAssignor || request.instanceId === null
+}
+
+const haveSameEndpoint = (
+  { userEndpoint: a }: MemberMetadata,
+  { userEndpoint: b }: MemberMetadata,
+) => a?.host === b?.host && a?.port === b?.port
+
+/** The first member sets the topology. As in Kafka 4.4, it cannot be changed. */
+function agreeOnTopology({ group, c }: Changing, sent: Topology | null): Topology {
+  const { topology } = group
+  if (topology === undefined) {
+    const first = sent ?? refuse('FENCED_MEMBER_EPOCH', 'The group has no topology; rejoin.')
+    c.assign(group, { topology: first })
+    c.write(topologyRecord(group, first))
+    return first
+  }
+  if (sent === null || sent.epoch < topology.epoch || isSameTopology(sent, topology))
+    return topology
+  return invalid(
+    'Topology updates are not supported yet. Delete the group, or use another application.id.',
+  )
+}
+
+function checkTasksExist(owned: TaskLists, member: Member, configured: Configured): void {
+  if (configured.problem !== undefined) return
+  for (const { subtopologyId, partitions } of roles.flatMap((role) => owned[role])) {
+    const { tasks } =
+      configured.subtopologies.get(subtopologyId) ??
+      invalid(`Subtopology ${subtopologyId} does not exist in the topology.`)
+    for (const partition of partitions.filter((each) => each < 0 || each >= tasks)) {
+      // The member is right if a topic was created again with fewer partitions.
+      const task = taskId(subtopologyId, partition)
+      if (member.assigned.has(task) || member.revoking.has(task)) continue
+      invalid(
+        `Task ${partition} for subtopology ${subtopologyId} is invalid: it has ${tasks} tasks.`,
+      )
+    }
+  }
+}
+
+/**
+ * After a lost answer, a client reports its tasks. Kafka 4.4 does not repeat the assignment then,
+ * so new tasks are not run until the next rebalance. Samsa repeats it.
+ */
+function hasMissedAnswer({ assigned, memberEpoch }: Member, request: Heartbeat): boolean {
+  if (request.memberEpoch !== memberEpoch) return true
+  const owned = tasksIn(request)
+  if (owned === undefined) return false
+  const count = roles
+    .flatMap((role) => owned[role])
+    .reduce((sum, of) => sum + of.partitions.length, 0)
+  return (
+    count !== assigned.size || someTask(owned, (task, role) => assigned.get(task)?.role !== role)
+  )
+}

@@ -1,0 +1,79 @@
+/**
+ * Creates the repartition and changelog topics of a streams group, with the rights of the member
+ * whose heartbeat finds them missing. The heartbeat does not wait; later ones report a failure.
+ */
+import { errorName } from '../../../../transport/protocol/errors.ts'
+import { CreateTopics } from '../../../../transport/schemas/19-create-topics.ts'
+import { InvariantError } from '../../../common/invariant.ts'
+import type { ControllerChannel } from '../../../ports/controller-channel.ts'
+import type { Asker } from '../../../requests/handler.ts'
+import { mayCreateTopic } from '../../../security/authorizer/rights.ts'
+import type { Changing, Place } from './group.ts'
+import { firstFew } from './status.ts'
+import type { InternalTopic } from './topology.ts'
+
+export type Caller = { asker: Asker; controller: ControllerChannel }
+
+/** An attempt that is under way or has failed. `retryAtMs` is on the monotonic clock. */
+export type Creation = { failures: string[]; retryAtMs: number }
+
+const BROKER_DEFAULT = -1
+
+/** @returns the text to append to the status MISSING_INTERNAL_TOPICS */
+export function createMissing(
+  changing: Changing,
+  missing: InternalTopic[],
+  caller: Caller,
+): string {
+  const { env, group, c } = changing
+  if (missing.length === 0) return ''
+  const denied = missing
+    .map(({ name }) => name)
+    .filter((name) => !mayCreateTopic(caller.asker, name))
+  if (denied.length > 0) return `; Unauthorized to CREATE on topics ${firstFew(denied)}.`
+  const { failures = [], retryAtMs = -Infinity } = group.creation ?? {}
+  if (env.clock.monotonic() >= retryAtMs) {
+    c.assign(group, { creation: { failures, retryAtMs: Infinity } })
+    c.afterwards(() => void attempt(changing, missing, caller).catch(env.halt))
+  }
+  return failures.length === 0 ? '' : `; Creation failed: ${firstFew(failures)}.`
+}
+
+async function attempt({ env, group }: Place, missing: InternalTopic[], caller: Caller) {
+  const { groupId } = group
+  const failures = await askController(missing, caller, env.config.int('request.timeout.ms'))
+  group.creation = undefined
+  if (failures.length === 0) return
+  env.log.warn({ groupId, why: firstFew(failures) }, 'internal topics could not be created')
+  const pauseMs = 2 * env.groupConfig(groupId).int('streams.heartbeat.interval.ms')
+  group.creation = { failures, retryAtMs: env.clock.monotonic() + pauseMs }
+}
+
+/** @returns each topic that was not created, with the reason */
+async function askController(
+  missing: InternalTopic[],
+  { asker, controller }: Caller,
+  timeoutMs: number,
+) {
+  const topics = missing.map(({ name, partitions, replicationFactor, topicConfigs }) => ({
+    name,
+    numPartitions: partitions,
+    replicationFactor: replicationFactor || BROKER_DEFAULT,
+    assignments: [],
+    configs: topicConfigs.map(({ key, value }) => ({ name: key, value })),
+  }))
+  const request = { topics, timeoutMs, validateOnly: false }
+  const creator = { ...asker, apiVersion: CreateTopics.versions[1] }
+  try {
+    const answer = await controller.forward(CreateTopics, request, creator, timeoutMs)
+    return answer.topics.flatMap(({ name, errorCode, errorMessage }) => {
+      const error = errorName(errorCode)
+      return error === 'NONE' || error === 'TOPIC_ALREADY_EXISTS'
+        ? []
+        : `${name} (${errorMessage || error})`
+    })
+  } catch (error) {
+    if (error instanceof InvariantError) throw error
+    return missing.map(({ name }) => `${name} (${error instanceof Error ? error.message : error})`)
+  }
+}

@@ -1,0 +1,198 @@
+/**
+ * Members join a streams group, leave it, and are removed when they miss a deadline. They follow the
+ * chart of a consumer group's member, with tasks in place of partitions.
+ */
+
+import { consumerMember, type MemberState } from '../../../../machines/consumer-member.ts'
+import { refuse } from '../../../../transport/protocol/errors.ts'
+import { decide } from '../../../hosting/decide.ts'
+import { changeInBackground } from '../change.ts'
+import { existingMember } from '../member-epochs.ts'
+import { dropPlan } from '../planning.ts'
+import {
+  type Changing,
+  type Member,
+  NO_PROGRESS,
+  newMember,
+  type Place,
+  type StreamsGroup,
+  setProgress,
+} from './group.ts'
+import type { Step } from './reconcile.ts'
+import { memberRecord, memberTombstones, progressRecord, targetRecord } from './records.ts'
+import { AWAY_EPOCH, type Heartbeat, invalid } from './request.ts'
+import { tellGroup } from './target.ts'
+import { areSameTasks, NO_TASKS, someTask, tasksIn } from './tasks.ts'
+
+function staticMember({ members }: StreamsGroup, { memberId, instanceId }: Heartbeat) {
+  if (instanceId === null) return undefined
+  const named = members.get(memberId)
+  if (named?.metadata.instanceId === instanceId) return named
+  return [...members.values()].find(({ metadata }) => metadata.instanceId === instanceId)
+}
+
+/** @throws KafkaError UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID */
+export function senderOf(group: StreamsGroup, request: Heartbeat): Member {
+  const { memberId, instanceId } = request
+  if (instanceId === null) return existingMember(group, memberId)
+  const member =
+    staticMember(group, request) ??
+    refuse('UNKNOWN_MEMBER_ID', `Instance id ${instanceId} is unknown.`)
+  if (member.memberId === memberId) return member
+  return refuse(
+    'FENCED_INSTANCE_ID',
+    `Static member ${memberId} was fenced by member ${member.memberId}.`,
+  )
+}
+
+/** The previous epoch means that an answer was lost. That is safe if the member runs no other tasks. */
+export function checkEpoch(member: Member, request: Heartbeat): void {
+  const { memberEpoch: epoch } = request
+  if (epoch === member.memberEpoch) return
+  const owned = tasksIn(request)
+  const isPrevious = epoch < member.memberEpoch && epoch === member.previousMemberEpoch
+  if (
+    isPrevious &&
+    owned &&
+    !someTask(owned, (task, role) => member.assigned.get(task)?.role !== role)
+  )
+    return
+  refuse(
+    'FENCED_MEMBER_EPOCH',
+    `The member has epoch ${member.memberEpoch}, not ${epoch}. It must stop its tasks and rejoin.`,
+  )
+}
+
+/** Finds or adds the member that joins. */
+export function admit(changing: Changing, request: Heartbeat): Member {
+  const { env, group, c } = changing
+  const { memberId, instanceId } = request
+  const known = group.members.get(memberId)
+  const owner = staticMember(group, request)
+  if (owner?.memberEpoch === AWAY_EPOCH) return succeed(changing, owner, memberId)
+  if (owner !== undefined && owner !== known) {
+    refuse(
+      'UNRELEASED_INSTANCE_ID',
+      `Instance id ${instanceId} is owned by member ${owner.memberId}.`,
+    )
+  }
+  if (known !== undefined) return known
+  const most = env.config.int('group.streams.max.size')
+  if (group.members.size >= most) {
+    refuse(
+      'GROUP_MAX_SIZE_REACHED',
+      `The group has reached its maximum capacity of ${most} members.`,
+    )
+  }
+  const member = newMember(memberId)
+  c.set(group.members, memberId, member)
+  return member
+}
+
+/** A static member returns under a new member id, and inherits its tasks without a rebalance. */
+function succeed(changing: Changing, away: Member, memberId: string): Member {
+  const { group, c } = changing
+  const { assigned, metadata } = away
+  const target = group.targets.get(away.memberId) ?? NO_TASKS
+  forget(changing, away)
+  if (group.members.has(memberId)) invalid(`Another instance has the member id ${memberId}.`)
+  const member = { ...newMember(memberId), metadata }
+  c.set(group.members, memberId, member)
+  c.write(memberRecord(group, member))
+  dropPlan(changing)
+  c.set(group.targets, memberId, target)
+  c.write(targetRecord(group, memberId, target))
+  setProgress(changing, member, { assigned })
+  c.write(progressRecord(group, member))
+  return member
+}
+
+/** Lets the chart move the member, and stores the result. */
+export function tellMember(changing: Changing, member: Member, step: Step): void {
+  const { env, group, c } = changing
+  const { event, kept = NO_TASKS, lost = NO_TASKS, gained = NO_TASKS } = step
+  let { memberEpoch, assigned, revoking } = member
+  const state = decide(env, consumerMember, {
+    id: `member ${member.memberId} of ${group.groupId}`,
+    input: { state: member.state },
+    event,
+    actions: {
+      revokeSurplus() {
+        // As in Kafka, a revocation that directly follows another has an epoch of its own.
+        if (revoking.size > 0) memberEpoch++
+        assigned = kept
+        revoking = lost
+      },
+      revokeUnsubscribed() {}, // the topology of a group never changes
+      advance() {
+        memberEpoch = group.assignmentEpoch
+        assigned = new Map([...kept, ...gained])
+        revoking = NO_TASKS
+      },
+      reservePartitions() {
+        memberEpoch = AWAY_EPOCH
+        // The successor's epoch starts at 0, and it must be able to commit these tasks.
+        assigned = new Map(Array.from(assigned, ([task, { role }]) => [task, { role, epoch: 0 }]))
+        revoking = NO_TASKS
+      },
+      remove: () => forget(changing, member),
+    },
+  }) as MemberState | 'removed'
+  const { memberEpoch: previousMemberEpoch } = member
+  const hasMoved =
+    state !== member.state ||
+    memberEpoch !== previousMemberEpoch ||
+    !areSameTasks(assigned, member.assigned)
+  if (state === 'removed' || !hasMoved) return
+  setProgress(changing, member, { state, memberEpoch, previousMemberEpoch, assigned, revoking })
+  c.write(progressRecord(group, member))
+  c.afterwards(() => watchRevocation(changing, member))
+}
+
+export function removeMember(changing: Changing, member: Member, reason: string): void {
+  const { env, group, c } = changing
+  const { memberId } = member
+  tellMember(changing, member, { event: { type: 'fenced' } })
+  tellGroup(changing, { type: 'membersLeft', remaining: group.members.size })
+  if (member.metadata.userEndpoint !== null)
+    c.assign(group, { endpointEpoch: group.endpointEpoch + 1 })
+  if (group.members.size === 0) c.assign(group, { shutdownBy: undefined })
+  c.afterwards(() => env.log.info({ groupId: group.groupId, memberId, reason }, 'member removed'))
+}
+
+function forget(changing: Changing, member: Member): void {
+  const { group, c } = changing
+  const { memberId } = member
+  setProgress(changing, member, NO_PROGRESS)
+  c.delete(group.members, memberId)
+  c.delete(group.targets, memberId)
+  for (const record of memberTombstones(group, memberId)) c.write(record)
+  c.afterwards(() => {
+    group.sessions.end(memberId)
+    group.revocations.end(memberId)
+  })
+}
+
+export function renewSession({ env, shard, group }: Place, member: Member): void {
+  const { groupId, sessions } = group
+  const { memberId } = member
+  sessions.set(memberId, env.groupConfig(groupId).int('streams.session.timeout.ms'), () =>
+    changeInBackground(env, { shard, groupId }, (c) => {
+      if (group.members.get(memberId) !== member || sessions.has(memberId)) return
+      removeMember({ env, shard, group, c }, member, 'its session timed out')
+    }),
+  )
+}
+
+export function watchRevocation({ env, shard, group }: Place, member: Member): void {
+  const { groupId, revocations } = group
+  const { memberId, revoking } = member
+  revocations.end(memberId)
+  if (revoking.size === 0) return
+  revocations.set(memberId, member.metadata.rebalanceTimeoutMs, () =>
+    changeInBackground(env, { shard, groupId }, (c) => {
+      if (member.revoking !== revoking) return
+      removeMember({ env, shard, group, c }, member, 'it did not stop its tasks in time')
+    }),
+  )
+}

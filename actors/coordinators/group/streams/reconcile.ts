@@ -1,0 +1,74 @@
+/**
+ * Compares the tasks of a member with its target assignment (KIP-1071).
+ *
+ * A member first stops the tasks that it loses. It gets an active task when no other member runs
+ * it, and any task when no other member of its process has it, because they share the task's state
+ * directory. A task that only changes its role stays with the member, which keeps its stores open.
+ */
+import type { MemberEvent } from '../../../../machines/consumer-member.ts'
+import type { Member, StreamsGroup } from './group.ts'
+import {
+  type Held,
+  type HeldTasks,
+  NO_TASKS,
+  type Role,
+  someTask,
+  type TaskId,
+  type TaskLists,
+  type Tasks,
+} from './tasks.ts'
+
+/** An event for the member's chart, with the tasks that its actions need. */
+export type Step = { event: MemberEvent; kept?: HeldTasks; lost?: HeldTasks; gained?: HeldTasks }
+
+/** @param owned the tasks that the member reports; undefined if its heartbeat does not say */
+export function nextStep(group: StreamsGroup, member: Member, owned: TaskLists | undefined): Step {
+  const { awaitsOthers, ...tasks } = compareWithTarget(group, member)
+  const holdsRevoked = mayRunAny(owned, member.revoking)
+  const holdsSurplus = mayRunAny(owned, tasks.lost)
+  return { ...tasks, event: { type: 'heartbeat', holdsRevoked, holdsSurplus, awaitsOthers } }
+}
+
+const mayRunAny = (owned: TaskLists | undefined, tasks: Tasks): boolean =>
+  tasks.size > 0 &&
+  (owned === undefined || someTask(owned, (task, role) => tasks.get(task)?.role === role))
+
+function compareWithTarget(group: StreamsGroup, member: Member) {
+  const target = group.targets.get(member.memberId) ?? NO_TASKS
+  const epoch = group.assignmentEpoch
+  const kept = new Map<TaskId, Held>()
+  const lost = new Map<TaskId, Held>()
+  for (const [task, held] of member.assigned) {
+    const role = target.get(task)?.role
+    if (role === undefined) lost.set(task, held)
+    // A copy that is to become active continues until the former owner has stopped.
+    else if (role === held.role || role === 'activeTasks') kept.set(task, held)
+    else {
+      kept.set(task, { role, epoch })
+      if (held.role === 'activeTasks') lost.set(task, held)
+    }
+  }
+  const gained = new Map<TaskId, Held>()
+  let awaitsOthers = false
+  for (const [task, { role }] of target) {
+    if (kept.get(task)?.role === role) continue
+    if (isReleased(group, member, { task, role })) gained.set(task, { role, epoch })
+    else awaitsOthers = true
+  }
+  return { kept, lost, gained, awaitsOthers }
+}
+
+function isReleased(group: StreamsGroup, to: Member, { task, role }: { task: TaskId; role: Role }) {
+  for (const other of group.holders.get(task) ?? []) {
+    if (other === to) continue
+    if (shareProcess(other, to)) return false
+    if (role === 'activeTasks' && activeSince(other, task) !== undefined) return false
+  }
+  return true
+}
+
+const shareProcess = (a: Member, b: Member) => a.metadata.processId === b.metadata.processId
+
+/** The epoch at which the member got the active task; undefined if it does not have it. */
+export const activeSince = ({ assigned, revoking }: Member, task: TaskId): number | undefined =>
+  [assigned.get(task), revoking.get(task)].find((held) => held?.role === 'activeTasks')?.epoch

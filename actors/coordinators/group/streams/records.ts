@@ -1,0 +1,170 @@
+/** Writes and replays the records of streams groups in `__consumer_offsets`, in Kafka's formats. */
+
+import type { MemberState } from '../../../../machines/consumer-member.ts'
+import {
+  StreamsGroupMetadataKey as GroupKey,
+  StreamsGroupMetadataValue as GroupValue,
+  StreamsGroupMemberMetadataKey as MemberKey,
+  StreamsGroupMemberMetadataValue as MemberValue,
+  StreamsGroupCurrentMemberAssignmentKey as ProgressKey,
+  StreamsGroupCurrentMemberAssignmentValue as ProgressValue,
+  StreamsGroupTargetAssignmentMetadataKey as TargetEpochKey,
+  StreamsGroupTargetAssignmentMetadataValue as TargetEpochValue,
+  StreamsGroupTargetAssignmentMemberKey as TargetKey,
+  StreamsGroupTargetAssignmentMemberValue as TargetValue,
+  StreamsGroupTopologyKey as TopologyKey,
+  StreamsGroupTopologyValue as TopologyValue,
+} from '../../../../transport/schemas/records/streams-group.ts'
+import type { Clock } from '../../../ports/clock.ts'
+import type { KeyValue } from '../../base/log.ts'
+import { prefixOf } from '../../base/prefix.ts'
+import { findGroup, replayedGroup } from '../namespace.ts'
+import { keyOf, readKey, readValue, recordOf, tombstoneOf } from '../records.ts'
+import type { Shard } from '../shard.ts'
+import {
+  type Member,
+  NO_PROGRESS,
+  newGroup,
+  newMember,
+  type Progress,
+  type StreamsGroup,
+} from './group.ts'
+import {
+  type Held,
+  type HeldTasks,
+  type Role,
+  roles,
+  type TaskId,
+  type TaskList,
+  type Tasks,
+  taskId,
+  taskList,
+  taskLists,
+} from './tasks.ts'
+import type { Topology } from './topology.ts'
+
+/** In the order of Kafka's tombstones. */
+const memberKeys = [ProgressKey, TargetKey, MemberKey]
+const groupKeys = [TargetEpochKey, GroupKey, TopologyKey]
+
+export const recordTypes = [...memberKeys, ...groupKeys].map(({ key }) => key)
+
+/** Their codes count from 1, unlike those of consumer groups. */
+const states: MemberState[] = ['stable', 'unrevokedPartitions', 'unreleasedPartitions']
+
+export const groupRecord = (group: StreamsGroup): KeyValue =>
+  recordOf(keyOf(GroupKey, group), GroupValue, group.metadata)
+
+export const topologyRecord = (group: StreamsGroup, topology: Topology): KeyValue =>
+  recordOf(keyOf(TopologyKey, group), TopologyValue, topology)
+
+export const targetEpochRecord = (group: StreamsGroup): KeyValue =>
+  recordOf(keyOf(TargetEpochKey, group), TargetEpochValue, group)
+
+export const memberRecord = ({ groupId }: StreamsGroup, { memberId, metadata }: Member): KeyValue =>
+  recordOf(keyOf(MemberKey, { groupId, memberId }), MemberValue, metadata)
+
+export const targetRecord = ({ groupId }: StreamsGroup, memberId: string, tasks: Tasks): KeyValue =>
+  recordOf(keyOf(TargetKey, { groupId, memberId }), TargetValue, taskLists(tasks))
+
+export function progressRecord({ groupId }: StreamsGroup, member: Member): KeyValue {
+  const { memberId, assigned, revoking } = member
+  return recordOf(keyOf(ProgressKey, { groupId, memberId }), ProgressValue, {
+    memberEpoch: member.memberEpoch,
+    previousMemberEpoch: member.previousMemberEpoch,
+    state: states.indexOf(member.state) + 1,
+    activeTasks: withEpochs(assigned, 'activeTasks'),
+    standbyTasks: withEpochs(assigned, 'standbyTasks'),
+    warmupTasks: withEpochs(assigned, 'warmupTasks'),
+    activeTasksPendingRevocation: withEpochs(revoking, 'activeTasks'),
+    standbyTasksPendingRevocation: withEpochs(revoking, 'standbyTasks'),
+    warmupTasksPendingRevocation: withEpochs(revoking, 'warmupTasks'),
+  })
+}
+
+/** Only active tasks commit offsets, so only their epochs are stored. */
+const withEpochs = (tasks: HeldTasks, role: Role) =>
+  taskList(tasks, role).map((of) => {
+    const epochOf = (partition: number) =>
+      tasks.get(taskId(of.subtopologyId, partition))?.epoch ?? 0
+    return { ...of, assignmentEpochs: role === 'activeTasks' ? of.partitions.map(epochOf) : null }
+  })
+
+export const memberTombstones = ({ groupId }: StreamsGroup, memberId: string): KeyValue[] =>
+  memberKeys.map((type) => tombstoneOf(keyOf(type, { groupId, memberId })))
+
+/** Only empty groups are deleted, so no member has records. */
+export const groupTombstones = (group: StreamsGroup): KeyValue[] =>
+  groupKeys.map((type) => tombstoneOf(keyOf(type, group)))
+
+export function replay(clock: Clock, shard: Shard, { key, value }: KeyValue): void {
+  const type = prefixOf(key)
+  const { groupId, memberId } = memberKeys.some((each) => each.key === type)
+    ? readKey(MemberKey, key)
+    : { ...readKey(GroupKey, key), memberId: '' }
+  if (value !== null) {
+    const group = replayedGroup(shard, { groupId, type: 'streams' }, () => newGroup(groupId, clock))
+    replayValue(group, { type, memberId }, value)
+    return
+  }
+  const group = findGroup(shard, groupId, 'streams')
+  if (group === undefined) return
+  if (type === GroupKey.key) shard.groups.delete(groupId)
+  else if (type === TopologyKey.key) group.topology = undefined
+  else if (type === MemberKey.key) group.members.delete(memberId)
+  else if (type === TargetKey.key) group.targets.delete(memberId)
+  else if (type === ProgressKey.key) Object.assign(group.members.get(memberId) ?? {}, NO_PROGRESS)
+}
+
+function replayValue(
+  group: StreamsGroup,
+  { type, memberId }: { type: number; memberId: string },
+  value: Buffer,
+): void {
+  if (type === GroupKey.key) group.metadata = readValue(GroupValue, value)
+  else if (type === TopologyKey.key) group.topology = readValue(TopologyValue, value)
+  else if (type === TargetEpochKey.key) Object.assign(group, readValue(TargetEpochValue, value))
+  else if (type === TargetKey.key) {
+    const lists = readValue(TargetValue, value)
+    group.targets.set(
+      memberId,
+      readTasks(0, (role) => lists[role]),
+    )
+  } else {
+    const member = group.members.get(memberId) ?? newMember(memberId)
+    group.members.set(memberId, member)
+    if (type === MemberKey.key) member.metadata = readValue(MemberValue, value)
+    else Object.assign(member, readProgress(value))
+  }
+}
+
+function readProgress(value: Buffer): Progress {
+  const read = readValue(ProgressValue, value)
+  const { memberEpoch, previousMemberEpoch } = read
+  return {
+    memberEpoch,
+    previousMemberEpoch,
+    // In a state of a later release, the member must report its tasks before it gets others.
+    state: states[read.state - 1] ?? 'unrevokedPartitions',
+    assigned: readTasks(memberEpoch, (role) => read[role]),
+    revoking: readTasks(memberEpoch, (role) => read[`${role}PendingRevocation`]),
+  }
+}
+
+type StoredList = (TaskList[number] & { assignmentEpochs?: number[] | null })[]
+
+/** @param epoch counts for tasks that were stored without one */
+function readTasks(epoch: number, listOf: (role: Role) => StoredList): HeldTasks {
+  const tasks = new Map<TaskId, Held>()
+  for (const role of roles) {
+    for (const { subtopologyId, partitions, assignmentEpochs } of listOf(role)) {
+      for (const [at, partition] of partitions.entries()) {
+        tasks.set(taskId(subtopologyId, partition), {
+          role,
+          epoch: assignmentEpochs?.[at] ?? epoch,
+        })
+      }
+    }
+  }
+  return tasks
+}

@@ -1,0 +1,163 @@
+/**
+ * The epoch of a streams group and its target assignment. The epoch rises when members, topics or
+ * configurations change. The target follows in a heartbeat, unless a configured delay is running.
+ * The chart is that of a consumer group.
+ */
+
+import { type ConsumerGroupEvent, consumerGroup } from '../../../../machines/consumer-group.ts'
+import { invariant, present } from '../../../common/invariant.ts'
+import { decide } from '../../../hosting/decide.ts'
+import { changeInBackground } from '../change.ts'
+import { type Plan, storeTargets, takePlan } from '../planning.ts'
+import { type Configured, configureTopology } from './configure.ts'
+import { assignmentState, type Changing, type GroupMetadata, NO_EPOCH } from './group.ts'
+import { groupRecord, targetEpochRecord, targetRecord } from './records.ts'
+import { type Status, status } from './status.ts'
+import { assignTasks } from './sticky.ts'
+import { areSameTasks, type Tasks } from './tasks.ts'
+import { requiredTopics, type Topology } from './topology.ts'
+
+/** `basis` has the facts to store with a new epoch. `plan` comes with `assignmentDue`. */
+export function tellGroup(
+  changing: Changing,
+  event: ConsumerGroupEvent,
+  { basis, plan }: { basis?: Partial<GroupMetadata>; plan?: Plan<Tasks> } = {},
+): void {
+  const { env, group, c } = changing
+  decide(env, consumerGroup, {
+    id: `streams group ${group.groupId}`,
+    input: { state: assignmentState(group) },
+    event,
+    actions: {
+      raiseEpoch() {
+        c.assign(group, {
+          metadata: { ...group.metadata, ...basis, epoch: group.metadata.epoch + 1 },
+        })
+        c.write(groupRecord(group))
+      },
+      assignPartitions: () => storePlan(changing, present(plan, 'a due assignment has its plan')),
+      assignNothing: () => completeTarget(changing, group.metadata.epoch, 0),
+      downgrade: () => invariant(false, 'a streams group has no classic members'),
+    },
+  })
+}
+
+/** Applies the topology to the present topics, and raises the epoch if the target is out of date. */
+export function refresh(
+  changing: Changing,
+  topology: Topology,
+  isMemberChanged: boolean,
+): Configured {
+  const { env, group } = changing
+  const configured = configure(changing, topology)
+  const config = env.groupConfig(group.groupId)
+  const basis = {
+    metadataHash: configured.metadataHash,
+    validatedTopologyEpoch: configured.problem === undefined ? topology.epoch : NO_EPOCH,
+    lastAssignmentConfigs: [
+      { key: 'num.standby.replicas', value: String(config.int('streams.num.standby.replicas')) },
+      {
+        key: 'rack.aware.assignment.tags',
+        value: config.list('streams.rack.aware.assignment.tags').join(),
+      },
+    ].filter(({ value }) => value !== ''),
+  }
+  const { metadata: stored } = group
+  const isCurrent =
+    basis.metadataHash === stored.metadataHash &&
+    basis.validatedTopologyEpoch === stored.validatedTopologyEpoch &&
+    haveSameEntries(basis.lastAssignmentConfigs, stored.lastAssignmentConfigs ?? [])
+  if (isMemberChanged || !isCurrent)
+    tellGroup(changing, { type: 'subscriptionsChanged' }, { basis })
+  return configured
+}
+
+type Entries = { key: string; value: string }[]
+
+export function haveSameEntries(a: Entries, b: Entries): boolean {
+  if (a === b) return true
+  const values = new Map(b.map(({ key, value }) => [key, value]))
+  return a.length === b.length && a.every(({ key, value }) => values.get(key) === value)
+}
+
+function configure({ env, group, c }: Changing, topology: Topology) {
+  const metadataVersion = env.metadataVersion()
+  if (group.configured?.metadataVersion === metadataVersion) return group.configured
+  const metadataHash = env.metadataHash(new Set(topology.subtopologies.flatMap(requiredTopics)))
+  const current =
+    group.configured?.metadataHash === metadataHash
+      ? group.configured
+      : configureTopology(topology, (name) => env.image().topicByName(name)?.partitionCount())
+  const configured = { ...current, metadataHash, metadataVersion }
+  c.assign(group, { configured })
+  return configured
+}
+
+/** An empty group waits for more members, so that the first one does not restore all state. */
+export function delayFirstAssignment({ env, shard, group, c }: Changing): void {
+  const { groupId, delays } = group
+  const delayMs = env.groupConfig(groupId).int('streams.initial.rebalance.delay.ms')
+  if (delayMs === 0 || delays.has('initialRebalance')) return
+  c.onUndo(delays.endAll)
+  delays.set('initialRebalance', delayMs, () =>
+    changeInBackground(env, { shard, groupId }, (later) => {
+      if (group.members.size > 0) updateTarget({ env, shard, group, c: later })
+    }),
+  )
+}
+
+/** @returns the status that tells why the target must wait */
+export function updateTarget(changing: Changing): Status | undefined {
+  const { env, group } = changing
+  if (group.delays.has('initialRebalance')) return delayed('initial rebalance delay')
+  if (group.assignmentEpoch >= group.metadata.epoch) return undefined
+  const config = env.groupConfig(group.groupId)
+  // The age is negative if a clock was set back. The group must not wait for that.
+  const ageMs = env.clock.now() - group.assignmentTimestamp
+  if (ageMs >= 0 && ageMs < config.int('streams.assignment.interval.ms')) {
+    return delayed('assignment interval')
+  }
+  const plan = takePlan(changing, {
+    groupEpoch: group.metadata.epoch,
+    assign: () => computeTargets(changing),
+    isSame: areSameTasks,
+    recordOf: (memberId, tasks) => targetRecord(group, memberId, tasks),
+  })
+  if (plan === undefined) return status('ASSIGNMENT_DELAYED', 'The assignment is being computed.')
+  if (plan.epoch === group.metadata.epoch) tellGroup(changing, { type: 'assignmentDue' }, { plan })
+  // With the plan of an older epoch, the group stays in Assigning.
+  else storePlan(changing, plan)
+  return undefined
+}
+
+function computeTargets({ env, group }: Changing) {
+  const config = env.groupConfig(group.groupId)
+  const members = Array.from(group.members.values(), (member) => ({
+    memberId: member.memberId,
+    assigned: member.assigned,
+    taskOffsets: member.taskOffsets,
+    processId: member.metadata.processId,
+  }))
+  const work = Array.from(group.configured?.subtopologies.values() ?? [], (of) => ({
+    ...of,
+    isStateful: of.stateChangelogTopics.length > 0,
+  }))
+  return assignTasks(members, work, config.int('streams.num.standby.replicas'))
+}
+
+function storePlan(changing: Changing, plan: Plan<Tasks>): void {
+  storeTargets(changing, plan)
+  completeTarget(changing, plan.epoch, changing.env.clock.now())
+}
+
+const delayed = (by: string) =>
+  status('ASSIGNMENT_DELAYED', `Assignment delayed due to the configured ${by}.`)
+
+function completeTarget(
+  { group, c }: Changing,
+  assignmentEpoch: number,
+  assignmentTimestamp: number,
+): void {
+  c.assign(group, { assignmentEpoch, assignmentTimestamp })
+  c.write(targetEpochRecord(group))
+}

@@ -1,0 +1,80 @@
+/**
+ * Offsets that a producer commits in a transaction, for the groups of one partition (KIP-98, KIP-447). They are
+ * in the log at once, and count when the transaction is committed (T8).
+ */
+import { type ErrorName, refuse } from '../../../transport/protocol/errors.ts'
+import type { VerificationGuard } from '../../ports/partition-log.ts'
+import type { EndedTransaction } from '../base/shard.ts'
+import {
+  type CommitRequest,
+  ensureGroup,
+  entriesOf,
+  offsetRulesOf,
+  taken,
+} from './commit-offsets.ts'
+import type { Environment } from './environment.ts'
+import { TXN_GROUP_ERRORS_SINCE } from './member-epochs.ts'
+import { offsetRecord } from './offset-records.ts'
+import type { PendingOffset } from './pending-offsets.ts'
+import type { Shard } from './shard.ts'
+
+export type TransactionalCommit = CommitRequest & {
+  apiVersion: number
+  transaction: { producerId: number; producerEpoch: number }
+  guard?: VerificationGuard | undefined
+}
+
+/** @returns an error for each offset, in their order. @throws KafkaError if nothing was stored */
+export function commitInTransaction(
+  env: Environment,
+  shard: Shard,
+  request: TransactionalCommit,
+): ErrorName[] | Promise<ErrorName[]> {
+  const { groupId, transaction, apiVersion } = request
+  const group = shard.groups.get(groupId)
+  if (group !== undefined) {
+    offsetRulesOf(env, group).checkCommit(group, request, { apiVersion, isTransactional: true })
+  } else if (request.generationId >= 0) {
+    const error = apiVersion < TXN_GROUP_ERRORS_SINCE ? 'ILLEGAL_GENERATION' : 'GROUP_ID_NOT_FOUND'
+    refuse(error, `group ${groupId} does not exist`)
+  }
+  const { offsets, outcome } = taken(env, request)
+  if (offsets.length === 0) return outcome('NONE')
+  const entries = entriesOf(request, offsets, env.clock.now())
+  return new Promise((resolve) => {
+    shard.log.write({
+      records: entries.map(([key, value]) => offsetRecord(groupId, key, value)),
+      transaction,
+      guard: request.guard,
+      apply(logOffset) {
+        const { producerId } = transaction
+        for (const [key, value] of entries) {
+          addPending(env, shard, { producerId, groupId, key, value, logOffset })
+        }
+      },
+      done: (error) => resolve(outcome(error)),
+    })
+  })
+}
+
+/** The offset is in the log. Its group exists from then on, as after any commit. */
+export function addPending(
+  env: Environment,
+  shard: Shard,
+  offset: Omit<PendingOffset, 'order'>,
+): void {
+  ensureGroup(env, shard, offset.groupId)
+  shard.pending.add({ ...offset, order: shard.offsets.takeOrder() })
+}
+
+/** The marker of a transaction is committed in this partition. */
+export function endTransaction(
+  shard: Shard,
+  { producerId, isCommit, markerOffset }: EndedTransaction,
+): void {
+  const ended = shard.pending.end(producerId, markerOffset)
+  if (!isCommit) return
+  for (const { groupId, key, value, order } of ended) {
+    shard.offsets.settle(groupId, key, value, order)
+  }
+}

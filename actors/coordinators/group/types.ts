@@ -1,0 +1,71 @@
+/**
+ * The interface of a broker's group coordinator: one method for each group API, and its life cycle.
+ */
+
+import type { Request } from '../../../transport/protocol/api.ts'
+import type { ErrorName } from '../../../transport/protocol/errors.ts'
+import type { JoinGroup } from '../../../transport/schemas/11-join-group.ts'
+import type { Heartbeat } from '../../../transport/schemas/12-heartbeat.ts'
+import type { SyncGroup } from '../../../transport/schemas/14-sync-group.ts'
+import type { MetadataListener } from '../../metadata/image.ts'
+import type { Asker } from '../../requests/handler.ts'
+import type { EndedTransaction } from '../base/shard.ts'
+import type { DescribedGroup } from './classic/describe-groups.ts'
+import type { Leaver, Left } from './classic/leave-group.ts'
+import type { JoinOutcome, SyncOutcome } from './classic/members.ts'
+import type { CommitRequest, FetchedOffset } from './commit-offsets.ts'
+import type { Fetcher } from './group-kind.ts'
+import type { Kinds } from './kinds.ts'
+import type { ListedGroup } from './namespace.ts'
+import type { OffsetKey } from './offsets.ts'
+import type { Shard } from './shard.ts'
+import type { TransactionalCommit } from './transactional-offsets.ts'
+
+export const OFFSETS_TOPIC = '__consumer_offsets'
+
+/**
+ * Methods throw a KafkaError, or reject with one, if the group cannot be served here:
+ * NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE, or an error of the
+ * protocol. Promises settle at the latest when the group moves to another broker.
+ */
+export type GroupCoordinator = {
+  /**
+   * Loads partitions of `__consumer_offsets` that this broker now leads, and unloads the others.
+   */
+  onMetadata: MetadataListener
+  /** The partition of `__consumer_offsets` that a group belongs to. */
+  partitionFor(groupId: string): number
+  shardFor(groupId: string): Shard
+  /** Each kind has the methods for the APIs that only its groups use. */
+  kinds: Kinds
+  joinGroup(request: Request<typeof JoinGroup>, asker: Asker): Promise<JoinOutcome>
+  syncGroup(request: Request<typeof SyncGroup>, asker: Asker): Promise<SyncOutcome>
+  heartbeat(request: Request<typeof Heartbeat>): ErrorName
+  /** `error` is NONE, unless the group became empty and this could not be stored. */
+  leaveGroup(groupId: string, leavers: Leaver[]): Promise<{ left: Left[]; error: ErrorName }>
+  /** Returns an error for each offset, in their order. */
+  commitOffsets(request: CommitRequest, apiVersion: number): ErrorName[] | Promise<ErrorName[]>
+  /** The offsets count when the transaction is committed. */
+  commitInTransaction(request: TransactionalCommit): ErrorName[] | Promise<ErrorName[]>
+  checkFetcher(fetcher: Fetcher): void
+  /** @param wanted null: all offsets of the group */
+  fetchOffsets(groupId: string, wanted: (OffsetKey & { topicId: string })[] | null): FetchedOffset[]
+  /**
+   * A transaction has ended, and its marker is committed in this partition of `__consumer_offsets`. Its offsets
+   * count from then on, or are dropped. Resolves when that is so.
+   */
+  endTransaction(partition: number, of: EndedTransaction): Promise<void>
+  /** Returns an error for each key, in their order. */
+  deleteOffsets(groupId: string, keys: OffsetKey[]): ErrorName[] | Promise<ErrorName[]>
+  deleteGroup(groupId: string): Promise<ErrorName>
+  describeGroup(groupId: string, apiVersion: number): DescribedGroup
+  /** Lists the groups in partitions that this broker leads. */
+  listGroups(states: string[], types: string[]): ListedGroup[]
+  /** Stops, and answers waiting clients. */
+  stop(): void
+  /**
+   * Stops as after kill -9: without answers, and without events to the charts, one of which may
+   * have failed.
+   */
+  abandon(): void
+}

@@ -1,0 +1,91 @@
+/**
+ * The share coordinator of a broker: the state of the share partitions in those partitions of
+ * `__share_group_state` that the broker leads.
+ *
+ * Source: KIP-932, KIP-1226 (lag).
+ */
+import { compressions } from '../../../transport/records/batch.ts'
+import type { MetadataListener } from '../../metadata/image.ts'
+import type { Clock } from '../../ports/clock.ts'
+import type { Replicas } from '../../replica/manager.ts'
+import type { Kind } from '../base/shard.ts'
+import { coordinatedTopic, type TopicPorts } from '../base/topic.ts'
+import { createPersister, type PersisterPorts } from './persister.ts'
+import { decodeStateRecord } from './records.ts'
+import { answering } from './requests.ts'
+import { apply, type Entry, type Shard } from './shard.ts'
+import { type Persister, SHARE_STATE_TOPIC } from './types.ts'
+import { createUpkeep } from './upkeep.ts'
+
+export type ShareCoordinator = {
+  /** The share partitions that this broker coordinates. Others get NOT_COORDINATOR. */
+  readonly local: Persister
+  /** All share partitions, at whichever broker coordinates them. */
+  readonly persister: Persister
+  readonly onMetadata: MetadataListener
+  partitionFor(coordinatorKey: string): number
+  stop(): void
+  /** Stops as after kill -9: without answers. */
+  abandon(): void
+}
+
+type Ports = TopicPorts &
+  PersisterPorts & {
+    replicas: Replicas
+    /** Times snapshots and pruning. */
+    dataClock: Clock
+  }
+
+export function createShareCoordinator(ports: Ports): ShareCoordinator {
+  const { config, replicas } = ports
+  const kind: Kind<Shard> = {
+    topic: SHARE_STATE_TOPIC,
+    open(shard) {
+      const of = { topic: SHARE_STATE_TOPIC, partition: shard.partition }
+      const logEndOffset = () => replicas.get(of)?.logEndOffset() ?? 0
+      const entries = new Map<string, Entry>()
+      return Object.assign(shard, { entries, committedWrites: 0, logEndOffset })
+    },
+    replay(shard, key, value) {
+      const record = decodeStateRecord(key, value)
+      // Offset 0 keeps the whole log until this coordinator has written a snapshot itself.
+      if (record !== undefined) apply(shard, record, 0)
+    },
+    *resume() {
+      upkeep.start()
+      yield
+    },
+    unload: (shard) => shard.entries.clear(),
+  }
+  const codec = config.int('share.coordinator.state.topic.compression.codec')
+  const options = {
+    partitions: config.int('share.coordinator.state.topic.num.partitions'),
+    compression: compressions[codec] ?? 'none',
+    writeTimeoutMs: () => config.int('share.coordinator.write.timeout.ms'),
+  }
+  const topic = coordinatedTopic(kind, options, ports)
+  const env = { ...ports, topic, clock: ports.dataClock }
+  const upkeep = createUpkeep(env)
+  const local = answering(env)
+  const persister = createPersister(ports, local)
+
+  return {
+    local,
+    persister,
+    partitionFor: topic.partitionFor,
+    onMetadata(image, delta) {
+      topic.onMetadata(image, delta)
+      if (delta.deletedTopics.size > 0) upkeep.forgetTopics(new Set(delta.deletedTopics.keys()))
+    },
+    stop() {
+      upkeep.stop()
+      persister.stop()
+      topic.stop()
+    },
+    abandon() {
+      upkeep.stop()
+      persister.stop()
+      topic.abandon()
+    },
+  }
+}

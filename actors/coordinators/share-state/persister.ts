@@ -1,0 +1,141 @@
+/**
+ * Reads and writes the state of share partitions at whichever broker coordinates them. While the
+ * coordinator moves, loads or does not answer, a call is repeated for up to request.timeout.ms.
+ */
+import { LinkError } from '../../../transport/links/link.ts'
+import { type ErrorName, KafkaError, refuse } from '../../../transport/protocol/errors.ts'
+import type { Timer } from '../../../transport/timers.ts'
+import type { AskBroker } from '../../broker/ask-broker.ts'
+import type { Config } from '../../config/config.ts'
+import type { MetadataImage } from '../../metadata/image.ts'
+import type { Clock } from '../../ports/clock.ts'
+import { partitionOf } from '../base/partition.ts'
+import { remoteCoordinator } from './remote.ts'
+import { checkExists } from './requests.ts'
+import {
+  coordinatorKey,
+  type Persister,
+  SHARE_STATE_TOPIC,
+  type SharePartitionKey,
+} from './types.ts'
+
+/** The pause doubles. It begins short, because a new topic is loaded within milliseconds. */
+const FIRST_PAUSE_MS = 5
+const PAUSE_MS_MAX = 500
+/** How many calls may wait to be repeated. Further ones fail after their first attempt. */
+const PAUSED_MAX = 50_000
+
+const temporary: ReadonlySet<ErrorName> = new Set([
+  'COORDINATOR_NOT_AVAILABLE',
+  'COORDINATOR_LOAD_IN_PROGRESS',
+  'NOT_COORDINATOR',
+  // This broker knows the partition, so the metadata of one of the two is behind.
+  'UNKNOWN_TOPIC_OR_PARTITION',
+])
+
+const isTemporary = (why: unknown): why is Error =>
+  why instanceof LinkError || (why instanceof KafkaError && temporary.has(why.code))
+
+const outdated = (): never => refuse('FENCED_STATE_EPOCH', 'the request is outdated')
+
+export type PersisterPorts = {
+  nodeId: number
+  config: Config
+  clock: Clock
+  image(): MetadataImage
+  askWithin(timeoutMs: () => number): AskBroker
+  /** Asks the controller for `__share_group_state`, without waiting. */
+  createTopic(): void
+}
+
+export function createPersister(
+  ports: PersisterPorts,
+  local: Persister,
+): Persister & { stop(): void } {
+  const { call, stop } = createCalls(ports, local)
+  /** The unfinished writes, each with its share partition. */
+  const writing = new Map<Promise<void>, SharePartitionKey>()
+
+  return {
+    initialize: (key, state, isWanted = () => true) =>
+      call(key, (at) => (isWanted() ? at.initialize(key, state) : outdated())),
+    async read(key, leaderEpoch) {
+      // A write of the same leader epoch is not fenced, so it could arrive after this read.
+      const id = coordinatorKey(key)
+      const earlier = [...writing].filter(([, other]) => coordinatorKey(other) === id)
+      await Promise.allSettled(earlier.map(([written]) => written))
+      return call(key, (at) => at.read(key, leaderEpoch))
+    },
+    write(key, state) {
+      const written = call(key, (at) => at.write(key, state))
+      const forget = () => writing.delete(written)
+      writing.set(written, key)
+      written.then(forget, forget)
+      return written
+    },
+    delete: (key, isWanted = () => true) =>
+      call(key, (at) => (isWanted() ? at.delete(key) : outdated())),
+    summary: (key) => call(key, (at) => at.summary(key)),
+    stop,
+  }
+}
+
+function createCalls(ports: PersisterPorts, local: Persister) {
+  const { config, clock, image } = ports
+  const coordinators = new Map([[ports.nodeId, local]])
+  const paused = new Map<() => void, Timer>()
+  const timeoutMs = () => config.int('share.coordinator.write.timeout.ms')
+  let stopped = false
+
+  function coordinatorOf(key: SharePartitionKey): Persister {
+    const topic = image().topicByName(SHARE_STATE_TOPIC)
+    if (topic === undefined) {
+      ports.createTopic()
+      refuse('COORDINATOR_NOT_AVAILABLE', `${SHARE_STATE_TOPIC} is being created`)
+    }
+    const partition = partitionOf(coordinatorKey(key), topic.partitionCount())
+    const leader = topic.partition(partition)?.leader ?? -1
+    if (leader < 0) refuse('COORDINATOR_NOT_AVAILABLE', `${topic.name}-${partition} has no leader`)
+    const coordinator =
+      coordinators.get(leader) ?? remoteCoordinator(leader, ports.askWithin(timeoutMs))
+    coordinators.set(leader, coordinator)
+    return coordinator
+  }
+
+  const pause = (ms: number) =>
+    new Promise<void>((resolve) => {
+      const wake = () => {
+        paused.delete(wake)
+        resolve()
+      }
+      paused.set(wake, clock.setTimeout(wake, ms))
+    })
+
+  async function call<T>(key: SharePartitionKey, ask: (at: Persister) => Promise<T>): Promise<T> {
+    const beganAt = clock.monotonic()
+    for (let pauseMs = FIRST_PAUSE_MS; !stopped; pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX)) {
+      checkExists(image(), key)
+      try {
+        return await ask(coordinatorOf(key))
+      } catch (why) {
+        if (!isTemporary(why)) throw why
+        const isLate = clock.monotonic() - beganAt >= config.int('request.timeout.ms')
+        if (isLate || stopped || paused.size >= PAUSED_MAX) {
+          refuse('COORDINATOR_NOT_AVAILABLE', `share coordinator is not available: ${why.message}`)
+        }
+      }
+      await pause(pauseMs)
+    }
+    refuse('COORDINATOR_NOT_AVAILABLE', 'this broker is stopping')
+  }
+
+  function stop(): void {
+    stopped = true
+    for (const [wake, timer] of paused) {
+      clock.clearTimeout(timer)
+      wake()
+    }
+  }
+
+  return { call, stop }
+}

@@ -1,0 +1,86 @@
+/**
+ * Asks the share coordinator of another broker. The calls of one turn of the event loop travel in
+ * one request for each api and group.
+ */
+import type { Request } from '../../../transport/protocol/api.ts'
+import { errorName, refuse } from '../../../transport/protocol/errors.ts'
+import { InitializeShareGroupState } from '../../../transport/schemas/83-initialize-share-group-state.ts'
+import { ReadShareGroupState } from '../../../transport/schemas/84-read-share-group-state.ts'
+import { WriteShareGroupState } from '../../../transport/schemas/85-write-share-group-state.ts'
+import { DeleteShareGroupState } from '../../../transport/schemas/86-delete-share-group-state.ts'
+import { ReadShareGroupStateSummary } from '../../../transport/schemas/87-read-share-group-state-summary.ts'
+import type { AskBroker } from '../../broker/ask-broker.ts'
+import { type Persister, type SharePartitionKey, UNKNOWN } from './types.ts'
+
+const PARTITIONS_PER_REQUEST = 100
+
+/** The five apis of the share coordinator differ only in the fields of a partition. */
+export type StateRequest<Asked> = {
+  groupId: string
+  topics: { topicId: string; partitions: Asked[] }[]
+}
+export type StateResponse<Result> = { results: { topicId: string; partitions: Result[] }[] }
+export type Outcome = { partition: number; errorCode: number; errorMessage: string | null }
+
+/** Its methods also reject with a LinkError. */
+export function remoteCoordinator(nodeId: number, ask: AskBroker): Persister {
+  const initialize = batched((request: Request<typeof InitializeShareGroupState>) =>
+    ask(nodeId, InitializeShareGroupState, request),
+  )
+  const read = batched((request: Request<typeof ReadShareGroupState>) =>
+    ask(nodeId, ReadShareGroupState, request),
+  )
+  const write = batched((request: Request<typeof WriteShareGroupState>) =>
+    ask(nodeId, WriteShareGroupState, request),
+  )
+  const remove = batched((request: Request<typeof DeleteShareGroupState>) =>
+    ask(nodeId, DeleteShareGroupState, request),
+  )
+  const summary = batched((request: Request<typeof ReadShareGroupStateSummary>) =>
+    ask(nodeId, ReadShareGroupStateSummary, request),
+  )
+  return {
+    async initialize(key, state) {
+      await initialize(key, { ...state, partition: key.partition })
+    },
+    read: (key, leaderEpoch) => read(key, { partition: key.partition, leaderEpoch }),
+    async write(key, state) {
+      await write(key, { ...state, partition: key.partition })
+    },
+    async delete(key) {
+      await remove(key, { partition: key.partition })
+    },
+    summary: (key) => summary(key, { partition: key.partition, leaderEpoch: UNKNOWN }),
+  }
+}
+
+function batched<Asked, Result extends Outcome>(
+  send: (request: StateRequest<Asked>) => Promise<StateResponse<Result>>,
+) {
+  type Batch = StateRequest<Asked> & { answer: Promise<StateResponse<Result>> }
+  /** By group id. */
+  const unsent = new Map<string, Batch>()
+
+  function begin(groupId: string): Batch {
+    const topics: Batch['topics'] = []
+    const answer = Promise.resolve().then(() => {
+      unsent.delete(groupId)
+      return send({ groupId, topics })
+    })
+    const batch = { groupId, topics, answer }
+    unsent.set(groupId, batch)
+    return batch
+  }
+
+  return async ({ groupId, topicId }: SharePartitionKey, asked: Asked) => {
+    const { topics, answer } = unsent.get(groupId) ?? begin(groupId)
+    // Each call has an entry of its own, and the answer keeps their order.
+    const index = topics.push({ topicId, partitions: [asked] }) - 1
+    if (topics.length === PARTITIONS_PER_REQUEST) unsent.delete(groupId)
+    const result = (await answer).results[index]?.partitions[0]
+    if (result === undefined) refuse('INVALID_REQUEST', 'the share coordinator gave no result')
+    const { partition: _, errorCode, errorMessage, ...fields } = result
+    const error = errorName(errorCode)
+    return error === 'NONE' ? fields : refuse(error, errorMessage ?? error)
+  }
+}

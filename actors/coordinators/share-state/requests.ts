@@ -1,0 +1,156 @@
+/**
+ * Answers the requests for the share partitions that this broker coordinates.
+ *
+ * A request that was repeated may overtake its first copy. So a write never moves the start offset
+ * back. For the same reason, and unlike in Kafka, a state epoch is initialized only once.
+ */
+import { refuse } from '../../../transport/protocol/errors.ts'
+import type { Config } from '../../config/config.ts'
+import type { MetadataImage } from '../../metadata/image.ts'
+import type { Clock } from '../../ports/clock.ts'
+import type { CoordinatedTopic } from '../base/topic.ts'
+import { combine } from './combine.ts'
+import type { Snapshot, StateRecord, Update } from './records.ts'
+import { committed, type Entry, type Shard, store, updated } from './shard.ts'
+import {
+  coordinatorKey,
+  type InitialState,
+  type Persister,
+  type SharePartitionKey,
+  type StateSummary,
+  type StateWrite,
+  UNKNOWN,
+} from './types.ts'
+
+export type Environment = {
+  config: Config
+  clock: Clock
+  image(): MetadataImage
+  topic: CoordinatedTopic<Shard>
+}
+
+export const noState: StateSummary = {
+  stateEpoch: 0,
+  leaderEpoch: 0,
+  startOffset: UNKNOWN,
+  deliveryCompleteCount: UNKNOWN,
+}
+
+export const answering = (env: Environment): Persister => ({
+  async initialize(key, initial) {
+    const { shard, entry } = locate(env, key, { state: initial.stateEpoch })
+    if (entry !== undefined) checkStateEpoch(entry.state, initial.stateEpoch)
+    checkExists(env.image(), key)
+    if (initial.stateEpoch !== entry?.state.stateEpoch) {
+      store(shard, { type: 'snapshot', key, value: firstSnapshot(env, entry, initial) })
+    }
+    await committed(shard)
+  },
+  async read(key, leaderEpoch) {
+    const { shard, entry = uninitialized('Read') } = locate(env, key, { leader: leaderEpoch })
+    const { state } = entry
+    checkLeaderEpoch(state, leaderEpoch)
+    checkExists(env.image(), key)
+    if (leaderEpoch > state.leaderEpoch) {
+      store(shard, recordOf(env, entry, { ...state, leaderEpoch, stateBatches: [] }))
+    }
+    await committed(shard)
+    const { stateEpoch, startOffset, stateBatches } = state
+    return { stateEpoch, startOffset, stateBatches: stateBatches.map((batch) => ({ ...batch })) }
+  },
+  async write(key, write) {
+    const epochs = { leader: write.leaderEpoch, state: write.stateEpoch }
+    const { shard, entry = uninitialized('Write') } = locate(env, key, epochs)
+    checkLeaderEpoch(entry.state, write.leaderEpoch)
+    checkStateEpoch(entry.state, write.stateEpoch)
+    checkExists(env.image(), key)
+    store(shard, recordOf(env, entry, write))
+    await committed(shard)
+  },
+  async delete(key) {
+    const { shard, entry } = locate(env, key)
+    checkExists(env.image(), key)
+    if (entry !== undefined) store(shard, { type: 'snapshot', key, value: null })
+    await committed(shard)
+  },
+  async summary(key) {
+    const { shard, entry } = locate(env, key)
+    checkExists(env.image(), key)
+    const { stateEpoch, leaderEpoch, startOffset, deliveryCompleteCount } = entry?.state ?? noState
+    await committed(shard)
+    return { stateEpoch, leaderEpoch, startOffset, deliveryCompleteCount }
+  },
+})
+
+function locate({ topic }: Environment, key: SharePartitionKey, { leader = 0, state = 0 } = {}) {
+  const id = coordinatorKey(key)
+  const shard = topic.shardFor(id)
+  if (key.partition < 0) negative('partition id')
+  if (leader < 0) negative('leader epoch')
+  if (state < 0) negative('state epoch')
+  return { shard, entry: shard.entries.get(id) }
+}
+
+const negative = (what: string): never =>
+  refuse('INVALID_REQUEST', `the ${what} cannot be a negative number`)
+
+const uninitialized = (operation: string): never =>
+  refuse('INVALID_REQUEST', `${operation} operation on uninitialized share partition not allowed`)
+
+export function checkExists(image: MetadataImage, { topicId, partition }: SharePartitionKey): void {
+  if (partition < (image.topicById(topicId)?.partitionCount() ?? 0)) return
+  refuse('UNKNOWN_TOPIC_OR_PARTITION', `there is no partition ${partition} of topic ${topicId}`)
+}
+
+function checkLeaderEpoch({ leaderEpoch }: Snapshot, epoch: number): void {
+  if (epoch >= leaderEpoch) return
+  refuse('FENCED_LEADER_EPOCH', `leader epoch ${epoch} is older than ${leaderEpoch}`)
+}
+
+function checkStateEpoch({ stateEpoch }: Snapshot, epoch: number): void {
+  if (epoch >= stateEpoch) return
+  refuse('FENCED_STATE_EPOCH', `state epoch ${epoch} is older than ${stateEpoch}`)
+}
+
+function firstSnapshot(
+  { clock }: Environment,
+  before: Entry | undefined,
+  { stateEpoch, startOffset }: InitialState,
+): Snapshot {
+  const now = clock.now()
+  return {
+    snapshotEpoch: before === undefined ? 0 : before.state.snapshotEpoch + 1,
+    stateEpoch,
+    leaderEpoch: 0,
+    startOffset,
+    deliveryCompleteCount: startOffset === UNKNOWN ? UNKNOWN : 0,
+    createTimestamp: now,
+    writeTimestamp: now,
+    stateBatches: [],
+  }
+}
+
+/** An update, or a snapshot once there are enough updates. */
+function recordOf({ config, clock }: Environment, entry: Entry, write: StateWrite): StateRecord {
+  const { key, state } = entry
+  const { startOffset, deliveryCompleteCount } = isBehind(write, state) ? state : write
+  const update: Update = {
+    snapshotEpoch: state.snapshotEpoch,
+    leaderEpoch: Math.max(state.leaderEpoch, write.leaderEpoch),
+    startOffset,
+    deliveryCompleteCount,
+    stateBatches: combine(write.stateBatches, startOffset),
+  }
+  if (entry.updates < config.int('share.coordinator.snapshot.update.records.per.snapshot')) {
+    return { type: 'update', key, value: update }
+  }
+  const now = clock.now()
+  const next = { snapshotEpoch: state.snapshotEpoch + 1, createTimestamp: now, writeTimestamp: now }
+  return { type: 'snapshot', key, value: { ...updated(state, update), ...next } }
+}
+
+/** A write without a start offset keeps the stored one. */
+function isBehind({ startOffset, deliveryCompleteCount }: StateSummary, state: Snapshot): boolean {
+  const ahead = startOffset === UNKNOWN ? 0 : startOffset - state.startOffset
+  return (ahead || deliveryCompleteCount - state.deliveryCompleteCount) < 0
+}

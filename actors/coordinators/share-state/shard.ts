@@ -1,0 +1,73 @@
+/**
+ * The share partitions in one partition of `__share_group_state`. Only records change them, by the
+ * same function when they are written and when they are loaded.
+ */
+import { KafkaError } from '../../../transport/protocol/errors.ts'
+import type { Shard as AnyShard } from '../base/shard.ts'
+import { combine } from './combine.ts'
+import { encodeStateRecord, type Snapshot, type StateRecord, type Update } from './records.ts'
+import { coordinatorKey, SHARE_STATE_TOPIC, type SharePartitionKey, UNKNOWN } from './types.ts'
+
+export type Entry = {
+  readonly key: SharePartitionKey
+  /** The last snapshot with all later updates. It is replaced, never changed. */
+  state: Snapshot
+  updates: number
+  /** The last snapshot is at this offset or later. */
+  readonly snapshotOffset: number
+}
+
+export type Shard = AnyShard & {
+  /** By coordinator key. */
+  readonly entries: Map<string, Entry>
+  committedWrites: number
+  logEndOffset(): number
+}
+
+export function updated(state: Snapshot, update: Update): Snapshot {
+  const startOffset = update.startOffset === UNKNOWN ? state.startOffset : update.startOffset
+  return {
+    ...state,
+    startOffset,
+    leaderEpoch: Math.max(state.leaderEpoch, update.leaderEpoch),
+    deliveryCompleteCount: update.deliveryCompleteCount,
+    stateBatches: combine(state.stateBatches.concat(update.stateBatches), startOffset),
+  }
+}
+
+/** @param offset at most that of the record */
+export function apply({ entries }: Shard, { type, key, value }: StateRecord, offset: number): void {
+  const id = coordinatorKey(key)
+  if (type === 'snapshot') {
+    if (value === null) entries.delete(id)
+    else entries.set(id, { key, state: value, updates: 0, snapshotOffset: offset })
+    return
+  }
+  const entry = entries.get(id)
+  // The snapshot before this update was pruned, so a newer one follows.
+  if (entry === undefined) return
+  entry.state = updated(entry.state, value)
+  entry.updates++
+}
+
+/** @throws KafkaError if nothing was stored */
+export function store(shard: Shard, record: StateRecord): void {
+  const offset = shard.logEndOffset()
+  shard.log.write({
+    records: [encodeStateRecord(record)],
+    apply: () => apply(shard, record, offset),
+    committed: () => shard.committedWrites++,
+  })
+}
+
+/** Resolves when all records so far are committed, so that no answer can be rolled back. */
+export const committed = (shard: Shard): Promise<void> =>
+  new Promise((resolve, reject) => {
+    const writes = shard.log.writes()
+    shard.log.whenNewestDone((error) => {
+      if (shard.committedWrites >= writes) return resolve()
+      // Without an error, the newest write had timed out before this call.
+      const code = error === 'NONE' ? 'COORDINATOR_NOT_AVAILABLE' : error
+      reject(new KafkaError(code, `${SHARE_STATE_TOPIC}-${shard.partition} could not commit`))
+    })
+  })

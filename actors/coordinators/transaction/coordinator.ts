@@ -1,0 +1,121 @@
+/**
+ * The transaction coordinator of a broker: the transactional ids in the partitions of
+ * `__transaction_state` that the broker leads.
+ *
+ * Source: KIP-98, 360, 447, 890.
+ */
+import type { InspectionEvent } from 'xstate'
+import { isDecided } from '../../../machines/transaction-rules.ts'
+import type { ProducerIds } from '../../broker/producer-ids.ts'
+import type { Config } from '../../config/config.ts'
+import type { MetadataImage } from '../../metadata/image.ts'
+import { transactionVersion } from '../../metadata/transaction-version.ts'
+import type { Clock } from '../../ports/clock.ts'
+import type { Logger } from '../../ports/logger.ts'
+import type { ReplicaManager } from '../../replica/types.ts'
+import type { Kind } from '../base/shard.ts'
+import { coordinatedTopic } from '../base/topic.ts'
+import { type Entry, newEntry, type Shard } from './entry.ts'
+import { type Environment, shardOf } from './environment.ts'
+import { type Host, hostTransactions } from './host.ts'
+import { createMarkers, type MarkerPorts } from './markers.ts'
+import { readTransactionRecord } from './records.ts'
+import { addPartitions, endTransaction, initProducer, verifyPartitions } from './requests.ts'
+import {
+  type DescribedTransaction,
+  TRANSACTION_TOPIC,
+  type TransactionCoordinator,
+} from './types.ts'
+import { createUpkeep } from './upkeep.ts'
+
+export type TransactionPorts = {
+  nodeId: number
+  config: Config
+  clock: Clock
+  log: Logger
+  replicas: ReplicaManager
+  producerIds: ProducerIds
+  image(): MetadataImage
+  writeMarkers: MarkerPorts['write']
+  /** Called after a broken invariant, to end the node. */
+  halt: (why: unknown) => void
+  inspect?: (event: InspectionEvent) => void
+}
+
+/** @param host exists by the time that a partition is loaded */
+const transactionKind = (host: () => Host): Kind<Shard> => ({
+  topic: TRANSACTION_TOPIC,
+  open: (shard) => Object.assign(shard, { entries: new Map<string, Entry>() }),
+  replay({ entries }, key, value) {
+    const read = readTransactionRecord(key, value)
+    if (read === undefined) return
+    const { transactionalId, stored } = read
+    if (stored === null) entries.delete(transactionalId)
+    else entries.set(transactionalId, newEntry(transactionalId, stored))
+  },
+  /** A new coordinator sends the markers again, since some partitions may lack them. */
+  *resume(shard) {
+    for (const entry of shard.entries.values()) {
+      if (!isDecided(entry.transaction)) continue
+      host().resume({ shard, entry })
+      yield
+    }
+  },
+  unload: (shard) => host().unload(shard),
+})
+
+const described = ({ transactionalId, transaction, partitions }: Entry): DescribedTransaction => ({
+  transactionalId,
+  transaction,
+  partitions,
+})
+
+export function createTransactionCoordinator(ports: TransactionPorts): TransactionCoordinator {
+  const { config, clock, log, image, producerIds, halt } = ports
+  const topic = coordinatedTopic<Shard>(
+    transactionKind(() => host),
+    {
+      partitions: config.int('transaction.state.log.num.partitions'),
+      compression: 'none',
+      writeTimeoutMs: () => config.int('request.timeout.ms'),
+    },
+    ports,
+  )
+  const host = hostTransactions({
+    ...ports,
+    transactionVersion: () => transactionVersion(image()),
+    markers: createMarkers({ clock, log, image, write: ports.writeMarkers }),
+    locate(transactionalId) {
+      const shard = topic.find(transactionalId)
+      const entry = shard?.entries.get(transactionalId)
+      return shard === undefined || entry === undefined ? undefined : { shard, entry }
+    },
+  })
+  const env: Environment = {
+    ...{ config, clock, log, producerIds, topic, host },
+    transactionVersion: () => transactionVersion(image()),
+  }
+  const upkeep = createUpkeep(env, halt)
+
+  return {
+    onMetadata: topic.onMetadata,
+    partitionFor: topic.partitionFor,
+    initProducer: (request) => initProducer(env, request),
+    addPartitions: (request, version) => addPartitions(env, request, version),
+    verifyPartitions: (request) => verifyPartitions(env, request),
+    endTransaction: async (request, version) => endTransaction(env, request, version),
+    describe(transactionalId) {
+      const entry = shardOf(env, transactionalId).entries.get(transactionalId)
+      return entry && described(entry)
+    },
+    list: () => topic.loaded().flatMap(({ entries }) => Array.from(entries.values(), described)),
+    stop() {
+      upkeep.stop()
+      topic.stop()
+    },
+    abandon() {
+      upkeep.stop()
+      topic.abandon()
+    },
+  }
+}

@@ -1,0 +1,28 @@
+/** The marker by which the log of a partition shows how a transaction ended. */
+import { encodeControlRecord } from '../../../transport/records/control.ts'
+import { encodeBatch } from '../../../transport/records/records.ts'
+
+export type EndMarker = {
+  producerId: number
+  producerEpoch: number
+  /** True: the transaction is committed. */
+  transactionResult: boolean
+  coordinatorEpoch: number
+}
+
+/** A control batch with one record. */
+export function endMarker(
+  { producerId, producerEpoch, transactionResult, coordinatorEpoch }: EndMarker,
+  nowMs: number,
+): Buffer {
+  const type = transactionResult ? 'commit' : 'abort'
+  return encodeBatch({
+    baseOffset: 0,
+    leaderEpoch: -1,
+    records: [{ ...encodeControlRecord({ type, coordinatorEpoch }), timestamp: nowMs }],
+    isTransactional: true,
+    isControl: true,
+    producerId,
+    producerEpoch,
+  })
+}

@@ -1,0 +1,89 @@
+/** Shared by the parts of a transaction coordinator: ports, partitions and charts. */
+import { NONE, needsProducerId } from '../../../machines/transaction-rules.ts'
+import { refuse } from '../../../transport/protocol/errors.ts'
+import type { ProducerIds } from '../../broker/producer-ids.ts'
+import type { Config } from '../../config/config.ts'
+import type { Clock } from '../../ports/clock.ts'
+import type { Logger } from '../../ports/logger.ts'
+import type { CoordinatedTopic } from '../base/topic.ts'
+import type { Place, Shard } from './entry.ts'
+import type { Host } from './host.ts'
+
+export type Environment = {
+  config: Config
+  clock: Clock
+  log: Logger
+  producerIds: ProducerIds
+  topic: CoordinatedTopic<Shard>
+  host: Host
+  /** The finalized transaction.version. */
+  transactionVersion(): number
+}
+
+/** @throws KafkaError if this broker does not coordinate the id */
+export function shardOf({ topic }: Environment, transactionalId: string): Shard {
+  if (transactionalId === '') refuse('INVALID_REQUEST', 'a transactional id has a name')
+  return topic.shardFor(transactionalId)
+}
+
+/**
+ * How long a request waits for the end of the last transaction. Clients that are told to try again do so only
+ * after 20 ms or more, while the end usually takes a few.
+ */
+const PATIENCE_MS = 100
+
+function find(env: Environment, transactionalId: string): Place {
+  const shard = shardOf(env, transactionalId)
+  const entry = shard.entries.get(transactionalId)
+  if (entry === undefined) {
+    refuse('INVALID_PRODUCER_ID_MAPPING', `transactional id ${transactionalId} is not known`)
+  }
+  return { shard, entry }
+}
+
+/**
+ * Calls `act` as soon as the id is free. Of several waiting requests, the first one begins the next step, and the
+ * others wait on. So `act` must begin its step before it waits for anything.
+ *
+ * @throws KafkaError if the id is unknown, or busy for long
+ */
+export async function whenFree<T>(
+  env: Environment,
+  transactionalId: string,
+  act: (place: Place) => Promise<T>,
+): Promise<T> {
+  const { clock, host } = env
+  const deadline = clock.monotonic() + PATIENCE_MS
+  for (;;) {
+    const leftMs = deadline - clock.monotonic()
+    await host.whenFree(find(env, transactionalId).entry, leftMs)
+    const place = find(env, transactionalId)
+    if (!host.isStoring(place.entry)) return act(place)
+    if (clock.monotonic() < deadline) continue
+    refuse('CONCURRENT_TRANSACTIONS', `${transactionalId}: the last request is being stored`)
+  }
+}
+
+/** Resolves when the next state of a transaction is committed. @throws KafkaError */
+export async function stored(
+  { host }: Environment,
+  ...step: Parameters<Host['store']>
+): Promise<void> {
+  const error = await host.store(...step)
+  if (error !== 'NONE') refuse(error, `${step[0].entry.transactionalId} could not be stored`)
+}
+
+/**
+ * Gets a producer id if the transaction may need one. The transaction may change meanwhile, so it is
+ * looked up again.
+ */
+export const withProducerId = <T>(
+  env: Environment,
+  transactionalId: string,
+  act: (place: Place, newProducerId: number) => Promise<T>,
+): Promise<T> =>
+  whenFree(env, transactionalId, async (place) => {
+    if (!needsProducerId(place.entry.transaction)) return act(place, NONE)
+    const newProducerId = await env.producerIds.next()
+    return whenFree(env, transactionalId, (again) => act(again, newProducerId))
+  })

@@ -1,0 +1,211 @@
+/** Hosts the charts of transactions, and stores each step before anyone learns of it. */
+import type { InspectionEvent } from 'xstate'
+import { transaction as chart, type TransactionEvent } from '../../../machines/transaction.ts'
+import { completed, isDecided, type Transaction } from '../../../machines/transaction-rules.ts'
+import { type ErrorName, KafkaError } from '../../../transport/protocol/errors.ts'
+import { invariant } from '../../common/invariant.ts'
+import { hostChart } from '../../hosting/host-chart.ts'
+import type { Clock } from '../../ports/clock.ts'
+import type { Logger } from '../../ports/logger.ts'
+import type { Write } from '../base/log.ts'
+import type { Entry, Place, Shard } from './entry.ts'
+import type { createMarkers } from './markers.ts'
+import { noPartitions, type Partitions } from './partitions.ts'
+import { transactionRecord, transactionTombstone } from './records.ts'
+
+export type HostPorts = {
+  clock: Clock
+  log: Logger
+  markers: ReturnType<typeof createMarkers>
+  /** The finalized transaction.version. */
+  transactionVersion(): number
+  /** undefined if this broker no longer coordinates the id. */
+  locate(transactionalId: string): Place | undefined
+  halt: (why: unknown) => void
+  inspect?: (event: InspectionEvent) => void
+}
+
+type Step = Exclude<TransactionEvent['type'], 'stored' | 'marked' | 'expired' | 'unloaded'>
+
+const RETRY_MS = 100
+
+export type Host = ReturnType<typeof hostTransactions>
+
+export function hostTransactions(ports: HostPorts) {
+  const { clock, log, markers, locate, halt, inspect } = ports
+
+  const placeOf = ({ transactionalId }: { transactionalId: string }): Place => {
+    const place = locate(transactionalId)
+    invariant(place !== undefined, 'a chart has its transaction', { transactionalId })
+    return place
+  }
+
+  const createActor = hostChart(chart, {
+    answer: ({ context }) => answer(placeOf(context).entry, 'NONE'),
+    sendMarkers: ({ context }) => sendMarkers(placeOf(context)),
+    storeCompletion: ({ context }) => storeCompletion(placeOf(context)),
+    refuseAll: ({ context }) => answer(placeOf(context).entry, 'NOT_COORDINATOR'),
+  })
+
+  function answer(entry: Entry, error: ErrorName): void {
+    const { answer: waiting } = entry
+    entry.answer = undefined
+    waiting?.(error)
+  }
+
+  const isStoring = ({ actor }: Entry): boolean => actor?.getSnapshot().hasTag('storing') === true
+
+  /** The next request would be refused, because a step is being stored or partitions lack their marker. */
+  const isBusy = (entry: Entry): boolean => isStoring(entry) || isDecided(entry.transaction)
+
+  const isHere = ({ shard, entry }: Place): boolean =>
+    shard.phase !== 'closed' && shard.entries.get(entry.transactionalId) === entry
+
+  function wake(place: Place) {
+    const { entry } = place
+    const { transactionalId, transaction } = entry
+    const actor = createActor({
+      id: `transaction ${transactionalId}`,
+      clock,
+      ...(inspect && { inspect }),
+      input: { transactionalId, state: transaction.state },
+    })
+    entry.actor = actor
+    actor.subscribe({ error: halt })
+    actor.start()
+    return actor
+  }
+
+  function tell(place: Place, type: TransactionEvent['type']): void {
+    if (!isHere(place)) return
+    const { entry } = place
+    entry.actor?.send({ type })
+    dropIdleActor(entry)
+    if (!isBusy(entry)) letGo(entry)
+  }
+
+  /** An id stays for days after its last transaction, and an actor would take most of its memory. */
+  function dropIdleActor(entry: Entry): void {
+    if (isBusy(entry) || entry.transaction.state === 'Ongoing') return
+    entry.actor?.stop()
+    entry.actor = undefined
+  }
+
+  function letGo(entry: Entry): void {
+    const { waiting } = entry
+    entry.waiting = undefined
+    for (const go of waiting ?? []) go()
+  }
+
+  function write({ shard, entry }: Place, step: Write): void {
+    try {
+      shard.log.write(step)
+    } catch (refusal) {
+      dropIdleActor(entry)
+      throw refusal
+    }
+  }
+
+  /**
+   * Appends the next state of a transaction, which then counts for all later requests.
+   *
+   * @returns the error for the client, when the record is committed or cannot be any more
+   * @throws KafkaError if nothing was appended
+   */
+  function store(place: Place, step: Step, next: Transaction, partitions: Partitions) {
+    const { entry } = place
+    const { transactionalId } = entry
+    const actor = entry.actor ?? wake(place)
+    return new Promise<ErrorName>((resolve) => {
+      write(place, {
+        records: [transactionRecord(transactionalId, next, partitions, ports.transactionVersion())],
+        apply() {
+          entry.transaction = next
+          entry.partitions = partitions
+          entry.answer = resolve
+          actor.send({ type: step })
+        },
+        committed: () => tell(place, 'stored'),
+        done(error) {
+          if (error !== 'NONE') answer(entry, error)
+        },
+      })
+    })
+  }
+
+  function sendMarkers(place: Place): void {
+    const { shard, entry } = place
+    const { transactionalId, transaction, partitions } = entry
+    markers.send({
+      outcome: {
+        transactionalId,
+        producerId: transaction.producerId,
+        producerEpoch: transaction.producerEpoch,
+        isCommit: transaction.state === 'PrepareCommit',
+        coordinatorEpoch: shard.leaderEpoch,
+        transactionVersion: transaction.version,
+      },
+      partitions,
+      isCurrent: () => isHere(place) && entry.transaction === transaction,
+      done: () => tell(place, 'marked'),
+    })
+  }
+
+  /** The markers are written, so this must succeed as long as this broker is the coordinator. */
+  function storeCompletion(place: Place): void {
+    const { transaction, transactionalId } = place.entry
+    log.debug({ transactionalId, state: transaction.state }, 'all partitions have the marker')
+    store(place, 'completed', completed(transaction, clock.now()), noPartitions).catch((error) => {
+      if (error instanceof KafkaError) clock.setTimeout(() => tell(place, 'marked'), RETRY_MS)
+      else halt(error)
+    })
+  }
+
+  return {
+    store,
+    /** True while the last step is not durable yet. */
+    isStoring,
+    /** Resolves when the id is free for the next request, or after this time. */
+    whenFree(entry: Entry, patienceMs: number): Promise<void> {
+      if (!isBusy(entry)) return Promise.resolve()
+      return new Promise((resolve) => {
+        const go = () => {
+          clock.clearTimeout(timer)
+          resolve()
+        }
+        const timer = clock.setTimeout(() => {
+          entry.waiting?.delete(go)
+          resolve()
+        }, patienceMs)
+        entry.waiting ??= new Set()
+        entry.waiting.add(go)
+      })
+    },
+    /** Continues a decided transaction that was loaded from the log. */
+    resume: wake,
+    /** Removes ids that nobody has used for long. */
+    forget(places: readonly Place[]): void {
+      const [first] = places
+      if (first === undefined) return
+      first.shard.log.write({
+        records: places.map(({ entry }) => transactionTombstone(entry.transactionalId)),
+        apply() {
+          for (const place of places) {
+            const { shard, entry } = place
+            const actor = entry.actor ?? wake(place)
+            actor.send({ type: 'expired' })
+            shard.entries.delete(entry.transactionalId)
+          }
+        },
+      })
+    },
+    unload(shard: Shard): void {
+      for (const entry of shard.entries.values()) {
+        letGo(entry)
+        if (entry.actor === undefined) continue
+        entry.actor.send({ type: 'unloaded' })
+        entry.actor.stop()
+      }
+    },
+  }
+}

@@ -1,0 +1,167 @@
+/**
+ * Sends the outcome of transactions to the leaders of their partitions, which write it into their logs
+ * as markers. Markers for the same leader travel together. A marker that fails is sent again, to the
+ * current leader.
+ *
+ * Source: Kafka's TransactionMarkerChannelManager.
+ */
+import { LinkError } from '../../../transport/links/link.ts'
+import type { Request, Response } from '../../../transport/protocol/api.ts'
+import { type ErrorName, errorName, KafkaError } from '../../../transport/protocol/errors.ts'
+import type { WriteTxnMarkers } from '../../../transport/schemas/27-write-txn-markers.ts'
+import type { MetadataImage } from '../../metadata/image.ts'
+import type { Clock } from '../../ports/clock.ts'
+import type { Logger } from '../../ports/logger.ts'
+import type { TopicPartition } from '../../ports/partition-log.ts'
+import { each, type Partitions, partitionsOf } from './partitions.ts'
+
+type MarkersRequest = Request<typeof WriteTxnMarkers>
+
+export type MarkerPorts = {
+  clock: Clock
+  log: Logger
+  image(): MetadataImage
+  /** Asks a broker, perhaps this one. Rejects if there is no answer. */
+  write(leader: number, request: MarkersRequest): Promise<Response<typeof WriteTxnMarkers>>
+}
+
+export type Outcome = {
+  transactionalId: string
+  producerId: number
+  producerEpoch: number
+  isCommit: boolean
+  /** The leader epoch of the coordinator's partition. Leaders refuse markers of older coordinators. */
+  coordinatorEpoch: number
+  transactionVersion: number
+}
+
+export type MarkerJob = {
+  outcome: Outcome
+  partitions: Partitions
+  /** Whether this broker still coordinates the transaction. */
+  isCurrent(): boolean
+  /** All partitions have their markers. */
+  done(): void
+}
+
+const RETRY_MS = 20
+
+/** The partition was fenced by a newer producer or coordinator, which ends the transaction itself. */
+const final: ReadonlySet<ErrorName> = new Set([
+  'INVALID_PRODUCER_EPOCH',
+  'TRANSACTION_COORDINATOR_FENCED',
+])
+
+type Sending = { job: MarkerJob; left: Set<TopicPartition> }
+type Part = { sending: Sending; partitions: TopicPartition[] }
+
+export function createMarkers({ clock, log, image, write }: MarkerPorts) {
+  const queues = new Map<number, Part[]>()
+
+  /** @returns undefined if the partition was deleted, -1 if it has no leader now */
+  const leaderOf = ({ topic, partition }: TopicPartition): number | undefined =>
+    image().topicByName(topic)?.partition(partition)?.leader
+
+  function route(sending: Sending, partitions: Iterable<TopicPartition>): void {
+    const byLeader = new Map<number, TopicPartition[]>()
+    for (const partition of partitions) {
+      const leader = leaderOf(partition)
+      if (leader === undefined) sending.left.delete(partition)
+      else byLeader.set(leader, [...(byLeader.get(leader) ?? []), partition])
+    }
+    for (const [leader, led] of byLeader) {
+      if (leader < 0) again(sending, led)
+      else enqueue(leader, { sending, partitions: led })
+    }
+    endIfDone(sending)
+  }
+
+  function endIfDone({ job, left }: Sending): void {
+    if (left.size === 0 && job.isCurrent()) job.done()
+  }
+
+  function again(sending: Sending, partitions: TopicPartition[]): void {
+    clock.setTimeout(() => {
+      if (sending.job.isCurrent()) route(sending, partitions)
+    }, RETRY_MS)
+  }
+
+  /** Waits for a turn of the event loop, so that transactions that end together share a request. */
+  function enqueue(leader: number, part: Part): void {
+    const queue = queues.get(leader)
+    if (queue !== undefined) {
+      queue.push(part)
+      return
+    }
+    const parts = [part]
+    queues.set(leader, parts)
+    clock.setTimeout(() => {
+      queues.delete(leader)
+      void send(leader, parts)
+    }, 0)
+  }
+
+  async function send(leader: number, parts: Part[]): Promise<void> {
+    const current = parts.filter(({ sending }) => sending.job.isCurrent())
+    if (current.length === 0) return
+    try {
+      const { markers } = await write(leader, { markers: current.map(markerOf) })
+      for (const [at, part] of current.entries()) {
+        const topics = markers[at]?.topics ?? []
+        const errors = new Map(
+          topics.flatMap(({ name, partitions }) =>
+            partitions.map(
+              (of) => [`${name}-${of.partitionIndex}`, errorName(of.errorCode)] as const,
+            ),
+          ),
+        )
+        settle(part, ({ topic, partition }) => errors.get(`${topic}-${partition}`))
+      }
+    } catch (why) {
+      if (!(why instanceof LinkError) && !(why instanceof KafkaError)) throw why
+      for (const { sending, partitions } of current) again(sending, partitions)
+    }
+  }
+
+  function settle(
+    { sending, partitions }: Part,
+    errorOf: (partition: TopicPartition) => ErrorName | undefined,
+  ): void {
+    const failed: TopicPartition[] = []
+    for (const partition of partitions) {
+      const error = errorOf(partition) ?? 'UNKNOWN_SERVER_ERROR'
+      if (error === 'NONE') sending.left.delete(partition)
+      else if (final.has(error)) {
+        const { transactionalId } = sending.job.outcome
+        const fields = { transactionalId, ...partition, error }
+        log.warn(fields, 'a partition refuses the marker of a transaction for good')
+        return
+      } else failed.push(partition)
+    }
+    if (failed.length > 0) again(sending, failed)
+    endIfDone(sending)
+  }
+
+  return {
+    send(job: MarkerJob): void {
+      const sending = { job, left: new Set(each(job.partitions)) }
+      route(sending, [...sending.left])
+    },
+  }
+}
+
+function markerOf({ sending, partitions }: Part): MarkersRequest['markers'][number] {
+  const { producerId, producerEpoch, isCommit, coordinatorEpoch, transactionVersion } =
+    sending.job.outcome
+  return {
+    producerId,
+    producerEpoch,
+    transactionResult: isCommit,
+    topics: Array.from(partitionsOf(partitions), ([name, indexes]) => ({
+      name,
+      partitionIndexes: [...indexes],
+    })),
+    coordinatorEpoch,
+    transactionVersion,
+  }
+}

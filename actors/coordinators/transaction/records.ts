@@ -1,0 +1,102 @@
+/**
+ * Writes and reads the records in `__transaction_state`. The finalized transaction.version decides
+ * their format: version 0 of the value at level 0, version 1 above.
+ */
+import {
+  NONE,
+  type Transaction,
+  type TransactionState,
+} from '../../../machines/transaction-rules.ts'
+import { refuse } from '../../../transport/protocol/errors.ts'
+import { decodeRecord, encodeRecord } from '../../../transport/protocol/record.ts'
+import {
+  TransactionLogKey,
+  TransactionLogValue,
+} from '../../../transport/schemas/records/transaction.ts'
+import type { KeyValue } from '../base/log.ts'
+import { prefixOf, withPrefix } from '../base/prefix.ts'
+import { noPartitions, type Partitions, partitionsOf } from './partitions.ts'
+
+/** The position is the number in the log. */
+const states: readonly TransactionState[] = [
+  'Empty',
+  'Ongoing',
+  'PrepareCommit',
+  'PrepareAbort',
+  'CompleteCommit',
+  'CompleteAbort',
+]
+const KEY_TYPE = 0
+const [, LATEST_VALUE] = TransactionLogValue.versions
+
+const keyOf = (transactionalId: string): Buffer =>
+  withPrefix(KEY_TYPE, encodeRecord(TransactionLogKey, 0, { transactionalId }))
+
+export function transactionRecord(
+  transactionalId: string,
+  of: Transaction,
+  partitions: Partitions,
+  transactionVersion: number,
+): KeyValue {
+  const version = transactionVersion === 0 ? 0 : 1
+  const value = encodeRecord(TransactionLogValue, version, {
+    producerId: of.producerId,
+    previousProducerId: version === 0 ? NONE : of.previousProducerId,
+    nextProducerId: version === 0 ? NONE : of.nextProducerId,
+    producerEpoch: of.producerEpoch,
+    nextProducerEpoch: NONE,
+    transactionTimeoutMs: of.timeoutMs,
+    transactionStatus: states.indexOf(of.state),
+    transactionPartitions:
+      of.state === 'Empty'
+        ? null
+        : Array.from(partitions, ([topic, ids]) => ({ topic, partitionIds: [...ids] })),
+    transactionLastUpdateTimestampMs: of.updatedMs,
+    transactionStartTimestampMs: of.startMs,
+    clientTransactionVersion: version === 0 ? 0 : of.version,
+  })
+  return { key: keyOf(transactionalId), value: withPrefix(version, value) }
+}
+
+export const transactionTombstone = (transactionalId: string): KeyValue => ({
+  key: keyOf(transactionalId),
+  value: null,
+})
+
+export type Stored = { transaction: Transaction; partitions: Partitions }
+
+/** @returns undefined for a record of a later Kafka, which means nothing to this one */
+export function readTransactionRecord(
+  key: Buffer,
+  value: Buffer | null,
+): { transactionalId: string; stored: Stored | null } | undefined {
+  if (prefixOf(key) !== KEY_TYPE) return undefined
+  const { transactionalId } = decodeRecord(TransactionLogKey, 0, key, 2)
+  if (value === null) return { transactionalId, stored: null }
+  const version = prefixOf(value)
+  if (version > LATEST_VALUE) return undefined
+  const read = decodeRecord(TransactionLogValue, version, value, 2)
+  const state = states[read.transactionStatus]
+  if (state === undefined) {
+    refuse('INVALID_RECORD', `${transactionalId} has the unknown state ${read.transactionStatus}`)
+  }
+  const listed = (read.transactionPartitions ?? []).flatMap(({ topic, partitionIds }) =>
+    partitionIds.map((partition) => ({ topic, partition })),
+  )
+  const transaction: Transaction = {
+    state,
+    producerId: read.producerId,
+    previousProducerId: read.previousProducerId,
+    nextProducerId: read.nextProducerId,
+    producerEpoch: read.producerEpoch,
+    lastProducerEpoch: NONE,
+    timeoutMs: read.transactionTimeoutMs,
+    startMs: read.transactionStartTimestampMs,
+    updatedMs: read.transactionLastUpdateTimestampMs,
+    version: read.clientTransactionVersion,
+  }
+  return {
+    transactionalId,
+    stored: { transaction, partitions: listed.length === 0 ? noPartitions : partitionsOf(listed) },
+  }
+}

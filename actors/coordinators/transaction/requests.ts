@@ -1,0 +1,145 @@
+/** Answers the requests of clients and brokers to a transaction coordinator. */
+import {
+  checkWriter,
+  ended,
+  extended,
+  fenced,
+  initialised,
+  NONE,
+  newTransaction,
+  type Outcome,
+  type Producer,
+  raisesEpoch,
+  type Transaction,
+} from '../../../machines/transaction-rules.ts'
+import { type ErrorName, refuse } from '../../../transport/protocol/errors.ts'
+import type { TopicPartition } from '../../ports/partition-log.ts'
+import { type Entry, newEntry, type Place } from './entry.ts'
+import { type Environment, shardOf, stored, whenFree, withProducerId } from './environment.ts'
+import { each, has, noPartitions, partitionsOf } from './partitions.ts'
+import type { InitProducer } from './types.ts'
+
+const producerOf = ({ producerId, producerEpoch }: Producer): Producer => ({
+  producerId,
+  producerEpoch,
+})
+
+/** @throws KafkaError if the rules refuse the request */
+function granted(outcome: Outcome, transactionalId: string): Transaction {
+  if (typeof outcome === 'string') refuse(outcome, `transactional id ${transactionalId}`)
+  return outcome
+}
+
+/** Aborts the open transaction of a producer that is gone, or that another one replaces. */
+export function fence(env: Environment, place: Place, newProducerId: number): Promise<void> {
+  const { transaction, partitions } = place.entry
+  const end = { version: env.transactionVersion(), newProducerId, nowMs: env.clock.now() }
+  return stored(env, place, 'aborting', fenced(transaction, end), partitions)
+}
+
+async function createIfNew(env: Environment, transactionalId: string): Promise<void> {
+  if (shardOf(env, transactionalId).entries.has(transactionalId)) return
+  const producerId = await env.producerIds.next()
+  const { entries } = shardOf(env, transactionalId)
+  if (entries.has(transactionalId)) return
+  const transaction = newTransaction(producerId, env.clock.now())
+  const entry = newEntry(transactionalId, { transaction, partitions: noPartitions })
+  entries.set(transactionalId, entry)
+}
+
+export async function initProducer(
+  env: Environment,
+  { transactionalId, timeoutMs, producer }: InitProducer,
+): Promise<Producer> {
+  shardOf(env, transactionalId)
+  if (timeoutMs <= 0 || timeoutMs > env.config.int('transaction.max.timeout.ms')) {
+    refuse('INVALID_TRANSACTION_TIMEOUT', `transaction.timeout.ms: ${timeoutMs}`)
+  }
+  await createIfNew(env, transactionalId)
+  const attempt = () =>
+    withProducerId(env, transactionalId, async (place, newProducerId) => {
+      const { transaction } = place.entry
+      if (transaction.state === 'Ongoing') {
+        if (producer !== undefined && producer.producerId !== transaction.producerId) {
+          refuse('PRODUCER_FENCED', `${transactionalId} belongs to another producer`)
+        }
+        await fence(env, place, newProducerId)
+        return undefined
+      }
+      const request = { producer, timeoutMs, newProducerId, nowMs: env.clock.now() }
+      const next = granted(initialised(transaction, request), transactionalId)
+      await stored(env, place, 'initialised', next, noPartitions)
+      return producerOf(next)
+    })
+  // The second attempt gives an epoch above the one that was fenced.
+  const given = (await attempt()) ?? (await attempt())
+  return given ?? refuse('CONCURRENT_TRANSACTIONS', `${transactionalId} is used by others, too`)
+}
+
+export type Joining = {
+  transactionalId: string
+  producer: Producer
+  partitions: readonly TopicPartition[]
+}
+
+/** @param version the transaction.version that the client uses */
+export const addPartitions = (
+  env: Environment,
+  { transactionalId, producer, partitions: added }: Joining,
+  version: number,
+): Promise<void> =>
+  whenFree(env, transactionalId, async (place) => {
+    const { transaction, partitions } = place.entry
+    const outcome = extended(transaction, producer, { version, nowMs: env.clock.now() })
+    const next = granted(outcome, transactionalId)
+    const isKnown = added.every((partition) => has(partitions, partition))
+    if (transaction.state === 'Ongoing' && isKnown) return
+    await stored(env, place, 'extended', next, partitionsOf([...each(partitions), ...added]))
+  })
+
+/**
+ * A partition counts when its record is committed. Otherwise a new coordinator might not know it, and would never
+ * end the transaction there.
+ *
+ * @returns for each partition, whether the producer may write to it now
+ */
+export async function verifyPartitions(
+  env: Environment,
+  { transactionalId, producer, partitions: wanted }: Joining,
+): Promise<ErrorName[]> {
+  const judged = ({ transaction, partitions }: Entry): ErrorName[] => {
+    const refusal = checkWriter(transaction, producer)
+    return wanted.map((partition) => {
+      if (refusal !== undefined) return refusal
+      return has(partitions, partition) ? 'NONE' : 'TRANSACTION_ABORTABLE'
+    })
+  }
+  const entry = shardOf(env, transactionalId).entries.get(transactionalId)
+  if (entry === undefined) return wanted.map(() => 'INVALID_PRODUCER_ID_MAPPING')
+  if (!env.host.isStoring(entry)) return judged(entry)
+  return whenFree(env, transactionalId, async (place) => judged(place.entry))
+}
+
+export type Ending = { transactionalId: string; producer: Producer; isCommit: boolean }
+
+/** @returns the producer as it begins its next transaction */
+export function endTransaction(
+  env: Environment,
+  { transactionalId, producer, isCommit }: Ending,
+  version: number,
+): Promise<Producer> {
+  const end = async (place: Place, newProducerId: number): Promise<Producer> => {
+    const { transaction, partitions } = place.entry
+    const how = { isCommit, version, newProducerId, nowMs: env.clock.now() }
+    const outcome = ended(transaction, producer, how)
+    if (typeof outcome === 'object' && 'repeated' in outcome) return producerOf(transaction)
+    const next = granted(outcome, transactionalId)
+    await stored(env, place, isCommit ? 'committing' : 'aborting', next, partitions)
+    // The client may go on before the markers are written, as the producer that it is then.
+    if (next.nextProducerId === NONE) return producerOf(next)
+    return { producerId: next.nextProducerId, producerEpoch: 0 }
+  }
+  return raisesEpoch(version)
+    ? withProducerId(env, transactionalId, end)
+    : whenFree(env, transactionalId, (place) => end(place, NONE))
+}

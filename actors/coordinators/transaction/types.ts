@@ -1,0 +1,48 @@
+/** The interface of a broker's transaction coordinator, as the handlers use it. */
+import type { Producer, Transaction } from '../../../machines/transaction-rules.ts'
+import type { ErrorName } from '../../../transport/protocol/errors.ts'
+import type { MetadataListener } from '../../metadata/image.ts'
+import type { Partitions } from './partitions.ts'
+import type { Ending, Joining } from './requests.ts'
+
+export const TRANSACTION_TOPIC = '__transaction_state'
+
+export type InitProducer = {
+  transactionalId: string
+  /** transaction.timeout.ms */
+  timeoutMs: number
+  /** Undefined if the producer begins anew. */
+  producer: Producer | undefined
+}
+
+export type DescribedTransaction = {
+  transactionalId: string
+  transaction: Transaction
+  partitions: Partitions
+}
+
+/**
+ * Methods throw a KafkaError, or reject with one: NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS,
+ * COORDINATOR_NOT_AVAILABLE, or an error of the protocol, such as CONCURRENT_TRANSACTIONS.
+ *
+ * `version` is the transaction.version that the client uses: 2 if the version of its request says so.
+ */
+export type TransactionCoordinator = {
+  onMetadata: MetadataListener
+  /** The partition of `__transaction_state` that a transactional id belongs to. */
+  partitionFor(transactionalId: string): number
+  initProducer(request: InitProducer): Promise<Producer>
+  /** Adds partitions to a transaction, which begins with the first of them. */
+  addPartitions(request: Joining, version: number): Promise<void>
+  /** Tells for each partition whether the producer may write to it now. */
+  verifyPartitions(request: Joining): Promise<ErrorName[]>
+  /** Resolves with the producer as it begins its next transaction. */
+  endTransaction(request: Ending, version: number): Promise<Producer>
+  /** Undefined if the id is not known. */
+  describe(transactionalId: string): DescribedTransaction | undefined
+  list(): DescribedTransaction[]
+  /** Waiting clients are told to find another coordinator. */
+  stop(): void
+  /** Ends as after kill -9. */
+  abandon(): void
+}

@@ -1,0 +1,173 @@
+/**
+ * The type of what a file in `actors/apis/` exports: one api, the versions that are offered, the
+ * rights that a request needs, and the function that answers it. It is the same over TCP and over a
+ * link. The `Asker` describes the sender.
+ *
+ * After a `KafkaError` or an unexpected exception, the client gets the api's own error answer, so
+ * that a failing request affects no other (X4). Only an `InvariantError` is passed on, because it
+ * ends the node.
+ */
+import type { Api, Request, Response } from '../../transport/protocol/api.ts'
+import { type ErrorName, KafkaError } from '../../transport/protocol/errors.ts'
+import { InvariantError } from '../common/invariant.ts'
+import { type Budget, checkEntries } from '../connection/budget.ts'
+import type { Logger } from '../ports/logger.ts'
+import { type Room, StorageError } from '../ports/partition-log.ts'
+import { CLUSTER_NAME, demand, type Requester, type Right } from '../security/authorizer/rights.ts'
+import type { Login } from '../security/login.ts'
+import type { Departure } from './departure.ts'
+
+/** The sender of a request: its header, principal and connection. */
+export type Asker = Requester & {
+  apiVersion: number
+  correlationId: number
+  clientId: string | null
+  /** The client logged in with a delegation token. The principal is the token's owner. */
+  isTokenAuthenticated?: boolean | undefined
+  listenerName: string
+  connectionId: string
+  /** From an ApiVersions request (v3+) on the same connection. */
+  clientSoftwareName?: string
+  clientSoftwareVersion?: string
+  /**
+   * The place of the request among those of its connection. While `isBlocking` is set, later requests wait
+   * until this one is answered. Absent if the request did not come over a client's connection.
+   */
+  turn?: { isBlocking: boolean }
+  /** Limits the cost of the request. Absent if it did not come over a client's connection. */
+  budget?: Budget | undefined
+  /** On a listener with SASL. */
+  login?: Login | undefined
+  /** Reports the end of the client's connection. Absent if the request did not come over one. */
+  departure?: Departure
+  /**
+   * How many more bytes the answer may have, apart from the minimum that lets a client progress. If
+   * absent, only the request limits it.
+   */
+  bytesLeft?: () => number
+  /** Decides whether a Fetch is answered without its records. Absent if the client has no quota. */
+  withholds?: ((recordBytes: number) => boolean) | undefined
+  /**
+   * Memory that belongs to the answer until it has been sent. If absent, the answer allocates its
+   * own.
+   */
+  room?: Room
+  /**
+   * Closes the client's connection, which is the only way to report an error if the client wants no
+   * answer. Absent if the request did not come over a client's connection.
+   */
+  hangUp?: (why: string) => void
+  /** Set by the test kit, to refuse some partitions of a share session. */
+  injectedError?: (of: { topicId: string; partition: number }) => ErrorName | undefined
+  /** A broker forwarded the request in an Envelope. The other fields describe the client. */
+  forwarded?: boolean
+}
+
+/** The lowest and the highest version, both included. */
+export type Versions = readonly [lowest: number, highest: number]
+
+/**
+ * The rights that a request needs. A function names the resource, or returns null if this request
+ * does not need the right; `true` stands for the cluster. These are checked in order before the
+ * handler runs, and a denial refuses the whole request. With 'inHandler', the handler asks for the
+ * right itself, usually for each entry of the request.
+ */
+export type Needs<A extends Api> = {
+  readonly [R in Right]?:
+    | 'inHandler'
+    | (R extends `Cluster:${string}` ? true : (request: Request<A>) => string | null)
+}
+
+/** If undefined, no answer is sent (Produce with acks=0). */
+export type Answer<A extends Api> = Response<A> | undefined
+
+/** A handler in a table. The types of its api are checked where the handler is declared. */
+export type Handler<Host> = {
+  readonly api: Api
+  readonly versions: Versions
+  /** The rights that it has declared. */
+  readonly rights: readonly Right[]
+  /**
+   * Returns a promise only if the handler has to wait, to keep promises off the hot path.
+   *
+   * @throws InvariantError, and whatever `failed` throws; a promise rejects with the same
+   */
+  answer(
+    request: Request<Api>,
+    asker: Asker,
+    host: Host,
+    log: Logger,
+  ): Answer<Api> | Promise<Answer<Api>>
+  /** The answer if nothing of the request was done. */
+  refuse(request: Request<Api>, error: ErrorName, message: string | null, asker: Asker): Answer<Api>
+}
+
+/**
+ * @param failed makes the answer if nothing of the request was done, with the error in every place
+ * where the api has one. `message` is null if the client should not learn the details.
+ */
+export function handler<A extends Api, Host>(
+  api: A,
+  { versions, needs }: { versions: Versions; needs: Needs<A> },
+  handle: (
+    request: Request<A>,
+    asker: Asker,
+    host: Host,
+    log: Logger,
+  ) => Answer<A> | Promise<Answer<A>>,
+  failed: (
+    request: Request<A>,
+    error: ErrorName,
+    message: string | null,
+    asker: Asker,
+  ) => Answer<A>,
+): Handler<Host> {
+  const fail = (request: Request<A>, asker: Asker, error: unknown, log: Logger): Answer<A> => {
+    const { code, message } = asRefusal(error, api.name, asker, log)
+    return failed(request, code, message, asker)
+  }
+  const rights = Object.keys(needs) as Right[]
+  const isOfNodes = needs['Cluster:ClusterAction'] === true
+  function demandRights(request: Request<A>, asker: Asker): void {
+    for (const right of rights) {
+      const need = needs[right]
+      if (need === undefined || need === 'inHandler') continue
+      const name = need === true ? CLUSTER_NAME : need(request)
+      if (name !== null) demand(asker, right, name)
+    }
+  }
+  return {
+    api,
+    versions,
+    rights,
+    answer(ofAnyApi, asker, host, log) {
+      const request = ofAnyApi as Request<A>
+      try {
+        if (asker.authorizer !== undefined) demandRights(request, asker)
+        if (asker.budget !== undefined) checkEntries(asker.budget, isOfNodes)
+        const answer = handle(request, asker, host, log)
+        if (!(answer instanceof Promise)) return answer
+        return answer.catch((error: unknown) => fail(request, asker, error, log))
+      } catch (error) {
+        return fail(request, asker, error, log)
+      }
+    },
+    refuse: (ofAnyApi, error, message, asker) =>
+      failed(ofAnyApi as Request<A>, error, message, asker),
+  }
+}
+
+type Refusal = { code: ErrorName; message: string | null }
+
+/** Logs an unexpected exception once. The client gets only an error code for it. */
+function asRefusal(error: unknown, api: string, asker: Asker, log: Logger): Refusal {
+  if (error instanceof InvariantError) throw error
+  if (error instanceof KafkaError) return { code: error.code, message: error.message }
+  const code = error instanceof StorageError ? 'KAFKA_STORAGE_ERROR' : 'UNKNOWN_SERVER_ERROR'
+  const { apiVersion, correlationId, clientId, connectionId } = asker
+  log.error(
+    { err: error, api, apiVersion, correlationId, clientId, connectionId },
+    'request failed unexpectedly',
+  )
+  return { code, message: null }
+}

@@ -1,0 +1,151 @@
+/**
+ * The rights that requests need, and the calls by which handlers and coordinators ask for them.
+ *
+ * A right is a type of resource and an operation on it, in Kafka's words: `Topic:Read`. Without an
+ * authorizer, everybody has every right.
+ */
+import { type ErrorName, refuse } from '../../../transport/protocol/errors.ts'
+
+/** Kafka's AclOperation. */
+export const operationCodes = {
+  All: 2,
+  Read: 3,
+  Write: 4,
+  Create: 5,
+  Delete: 6,
+  Alter: 7,
+  Describe: 8,
+  ClusterAction: 9,
+  DescribeConfigs: 10,
+  AlterConfigs: 11,
+  IdempotentWrite: 12,
+  CreateTokens: 13,
+  DescribeTokens: 14,
+  TwoPhaseCommit: 15,
+} as const
+export type Operation = keyof typeof operationCodes
+
+const onConfigs = ['DescribeConfigs', 'AlterConfigs'] as const
+
+/** Kafka's ResourceType, each with its operations and the error of a denial. */
+export const resources = {
+  Topic: {
+    code: 2,
+    operations: ['Read', 'Write', 'Create', 'Delete', 'Alter', 'Describe', ...onConfigs],
+    error: 'TOPIC_AUTHORIZATION_FAILED',
+    message: 'Topic authorization failed.',
+  },
+  Group: {
+    code: 3,
+    operations: ['Read', 'Delete', 'Describe', ...onConfigs],
+    error: 'GROUP_AUTHORIZATION_FAILED',
+    message: 'Group authorization failed.',
+  },
+  Cluster: {
+    code: 4,
+    operations: ['Create', 'Alter', 'Describe', 'ClusterAction', 'IdempotentWrite', ...onConfigs],
+    error: 'CLUSTER_AUTHORIZATION_FAILED',
+    message: 'Cluster authorization failed.',
+  },
+  TransactionalId: {
+    code: 5,
+    operations: ['Write', 'Describe', 'TwoPhaseCommit'],
+    error: 'TRANSACTIONAL_ID_AUTHORIZATION_FAILED',
+    message: 'Transactional Id authorization failed.',
+  },
+  DelegationToken: {
+    code: 6,
+    operations: ['Describe'],
+    error: 'DELEGATION_TOKEN_AUTHORIZATION_FAILED',
+    message: 'Delegation Token authorization failed.',
+  },
+  User: {
+    code: 7,
+    operations: ['CreateTokens', 'DescribeTokens'],
+    error: 'DELEGATION_TOKEN_AUTHORIZATION_FAILED',
+    message: 'Delegation Token authorization failed.',
+  },
+} as const
+export type Resource = keyof typeof resources
+
+/** Kafka does not list Delete among the operations on the cluster, but DeleteTopics accepts it. */
+export type Right =
+  | 'Cluster:Delete'
+  | {
+      [R in Resource]: `${R}:${(typeof resources)[R]['operations'][number]}`
+    }[Resource]
+
+export const partsOf = (right: Right) => right.split(':') as [Resource, Operation]
+
+/** The only name of a resource of type Cluster. */
+export const CLUSTER_NAME = 'kafka-cluster'
+
+export type Requester = {
+  /** From the login or the client's certificate, otherwise `User:ANONYMOUS`. */
+  principal: string
+  /** In Kafka's format for a host: `/127.0.0.1`. */
+  clientAddress: string
+  /** Absent if the node has none, and for the nodes of the cluster, which have every right. */
+  authorizer?: Authorizer | undefined
+  /** How many more denials of this request are logged. Absent: all. */
+  budget?: { denialsLeft: number } | undefined
+}
+
+export type Authorizer = {
+  allows(who: Requester, right: Right, name: string): boolean
+  /** Whether there is a resource, existing or not, on which the requester has this right. */
+  allowsSome(who: Requester, right: Right): boolean
+  logDenial(who: Requester, right: Right, name: string): void
+}
+
+/** A copy that may be kept after the request, because it does not refer to the connection. */
+export const requesterOf = ({ principal, clientAddress, authorizer }: Requester): Requester => ({
+  principal,
+  clientAddress,
+  authorizer,
+})
+
+/** Logs nothing. Use it to leave entries out of a list, or if another right would do as well. */
+export const maySee = (who: Requester, right: Right, name = CLUSTER_NAME): boolean =>
+  who.authorizer === undefined || who.authorizer.allows(who, right, name)
+
+/** Logs a denial. Use it for the resources that a request names. */
+export function may(who: Requester, right: Right, name = CLUSTER_NAME): boolean {
+  if (maySee(who, right, name)) return true
+  if (who.budget === undefined || who.budget.denialsLeft-- > 0) {
+    who.authorizer?.logDenial(who, right, name)
+  }
+  return false
+}
+
+export const mayCreateTopic = (who: Requester, name: string): boolean =>
+  maySee(who, 'Cluster:Create') || may(who, 'Topic:Create', name)
+
+/** Kafka's error for a missing right. The message begins with Kafka's, and names the right. */
+export function denialOf(right: Right): { error: ErrorName; message: string } {
+  const [resource, operation] = partsOf(right)
+  const { error, message } = resources[resource]
+  const permission = operation.replace(/\B[A-Z]/g, '_$&').toUpperCase()
+  return { error, message: `${message} The request needs ${permission} permission.` }
+}
+
+/** @throws KafkaError with the resource type's ..._AUTHORIZATION_FAILED */
+export function demand(who: Requester, right: Right, name = CLUSTER_NAME): void {
+  if (may(who, right, name)) return
+  const { error, message } = denialOf(right)
+  refuse(error, message)
+}
+
+/** The operations that the requester may perform on a resource, one bit for each code (KIP-430). */
+export function authorizedOperations(
+  who: Requester,
+  resource: Resource,
+  name = CLUSTER_NAME,
+): number {
+  let bits = 0
+  for (const operation of resources[resource].operations) {
+    if (maySee(who, `${resource}:${operation}` as Right, name))
+      bits |= 1 << operationCodes[operation]
+  }
+  return bits
+}

@@ -1,0 +1,29 @@
+/** Checks that a partition exists, that the client may read it, and that this broker leads it. */
+import type { ErrorName } from '../../transport/protocol/errors.ts'
+import type { Partition } from '../replica/partition.ts'
+import { checkLeaderEpoch } from '../replica/read.ts'
+import type { Asker } from '../requests/handler.ts'
+import { may, maySee, type Requester } from '../security/authorizer/rights.ts'
+import type { PartitionId, SharePartition, SharePorts } from './types.ts'
+
+export type ShareClient = Requester & Pick<Asker, 'bytesLeft' | 'room' | 'injectedError'>
+
+export function accessTo(
+  { image, replicas }: Pick<SharePorts, 'image' | 'replicas'>,
+  of: PartitionId,
+  client: ShareClient,
+): Partition | ErrorName {
+  const topic = image().topicById(of.topicId)
+  if (topic === undefined) return 'UNKNOWN_TOPIC_ID'
+  if (!may(client, 'Topic:Read', topic.name)) return 'TOPIC_AUTHORIZATION_FAILED'
+  const replica = replicas.find(of)
+  if (replica === undefined) {
+    return topic.partition(of.partition) ? 'NOT_LEADER_OR_FOLLOWER' : 'UNKNOWN_TOPIC_OR_PARTITION'
+  }
+  const error = client.injectedError?.(of) ?? checkLeaderEpoch(replica, -1, true)
+  return error === 'NONE' ? replica : error
+}
+
+/** A right may be removed while a fetch waits (A1). The next fetch then reports the error. */
+export const mayStillRead = (client: ShareClient, { key, replica }: SharePartition): boolean =>
+  maySee(client, 'Group:Read', key.groupId) && maySee(client, 'Topic:Read', replica.topic)

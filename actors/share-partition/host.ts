@@ -1,0 +1,173 @@
+/**
+ * Hosts the share partitions of a broker. One is loaded when a session first fetches from it, and is
+ * unloaded when no session and no lock needs it any more.
+ */
+import { type SharePartitionEvent, sharePartition } from '../../machines/share-partition.ts'
+import { invariant, present } from '../common/invariant.ts'
+import type { Persister } from '../coordinators/share-state/types.ts'
+import { hostChart } from '../hosting/host-chart.ts'
+import { leaderLog, type Partition } from '../replica/partition.ts'
+import { archive } from './deliveries.ts'
+import { ACQUIRED, ARCHIVING, restored } from './in-flight.ts'
+import { checkLeadership, coordinatorFailure, hasEnded, readable, supersede } from './partition.ts'
+import { firstStartOffset, settingsReader } from './settings.ts'
+import type { PartitionId, SessionEntry, SharePartition, SharePorts } from './types.ts'
+
+export type SharePartitions = ReturnType<typeof hostSharePartitions>
+type StoredState = Awaited<ReturnType<Persister['read']>>
+
+const idOf = (groupId: string, { topicId, partition }: PartitionId) =>
+  `${groupId}:${topicId}:${partition}`
+
+export function hostSharePartitions(ports: SharePorts) {
+  const shares = new Map<string, SharePartition>()
+
+  function find(groupId: string, of: PartitionId): SharePartition | undefined {
+    const share = shares.get(idOf(groupId, of))
+    return share && checkLeadership(share) && share
+  }
+
+  return {
+    find,
+    /** Connects a session to the share partition of a replica that this broker leads. */
+    attach(entry: SessionEntry, replica: Partition): void {
+      const { groupId } = entry.session
+      const loaded = find(groupId, replica)
+      loaded?.actor.send({ type: 'sessionJoined' })
+      entry.share = loaded ?? load(ports, { groupId, replica }, shares)
+      entry.share.entries.add(entry)
+    },
+    unloadAll(): void {
+      for (const share of [...shares.values()]) supersede(share)
+    },
+  }
+}
+
+function load(
+  ports: SharePorts,
+  { groupId, replica }: { groupId: string; replica: Partition },
+  shares: Map<string, SharePartition>,
+): SharePartition {
+  const { dataClock, persister, halt, inspect } = ports
+  const id = idOf(groupId, replica)
+  let stored: StoredState | undefined
+  const createActor = hostChart(sharePartition, {
+    readState: () =>
+      ask(share, async () => {
+        stored = await persister.read(share.key, share.leaderEpoch)
+        const { stateEpoch, startOffset } = stored
+        return { type: 'stateRead', stateEpoch, hasStartOffset: startOffset >= 0 }
+      }),
+    restoreRecords: () => restore(share, present(stored, 'the state was read')),
+    storeStartOffset: ({ context }) => ask(share, () => reset(share, context.stateEpoch)),
+    wakeFetches: () => share.wake(),
+    unload: () => {
+      shares.delete(id)
+      replica.sharePartitions?.delete(share)
+      if (share.lockTimer !== undefined) dataClock.clearTimeout(share.lockTimer.timer)
+    },
+    unexpected: ({ event }) => invariant(false, 'X1: a share partition knows its events', event),
+  })
+  const share: SharePartition = {
+    ports,
+    key: { groupId, topicId: replica.topicId, partition: replica.partition },
+    replica,
+    actor: createActor({ id, clock: dataClock, ...(inspect && { inspect }) }),
+    settings: settingsReader(ports, groupId),
+    entries: new Set(),
+    typical: { bytes: 16 * 1024, offsets: 100 },
+    wake: deferred(() => review(share), halt),
+    leaderEpoch: replica.context.leaderEpoch,
+    flight: restored(0, []),
+    lockTimer: undefined,
+    isArchiving: false,
+    failure: undefined,
+  }
+  shares.set(id, share)
+  replica.sharePartitions ??= new Set()
+  replica.sharePartitions.add(share)
+  share.actor.subscribe({ error: halt })
+  share.actor.start()
+  return share
+}
+
+/** Sends the chart the outcome of a request to the share coordinator. */
+function ask(share: SharePartition, request: () => Promise<SharePartitionEvent>): void {
+  request()
+    .catch((error: unknown): SharePartitionEvent => {
+      const failure = coordinatorFailure(error)
+      share.ports.log.debug({ ...share.key, why: failure.message }, 'share state was not loaded')
+      // Java's client throws if a fetch reports a missing coordinator. Its next fetch tries again.
+      if (!failure.isOutdated) return { type: 'coordinatorFailed' }
+      share.failure = failure
+      const isLoaded = share.actor.getSnapshot().hasTag('takesAcknowledgements')
+      return { type: isLoaded ? 'superseded' : 'coordinatorFailed' }
+    })
+    .then((event) => {
+      if (checkLeadership(share) !== undefined) share.actor.send(event)
+    })
+    .catch(share.ports.halt)
+}
+
+async function reset(share: SharePartition, stateEpoch: number): Promise<SharePartitionEvent> {
+  const { key, replica, leaderEpoch } = share
+  const { dataClock, persister } = share.ports
+  const startOffset = firstStartOffset(share.settings(), {
+    log: present(leaderLog(replica), 'only a leader loads a share partition'),
+    replica,
+    nowMs: dataClock.now(),
+  })
+  share.flight = restored(startOffset, [])
+  const state = { startOffset, deliveryCompleteCount: 0, stateBatches: [] }
+  await persister.write(key, { stateEpoch, leaderEpoch, ...state })
+  return { type: 'startOffsetStored' }
+}
+
+/** Does the work that a change of the log, the leadership or the records has made possible. */
+function review(share: SharePartition): void {
+  for (const entry of [...share.entries]) {
+    if (entry.session.waiting === undefined) continue
+    if (readable(share) === undefined && !hasEnded(share)) break
+    entry.session.waiting.look(entry)
+  }
+  if (checkLeadership(share) === undefined) return
+  archive(share)
+  if (isIdle(share)) share.actor.send({ type: 'idle' })
+}
+
+export function detach(entry: SessionEntry): void {
+  entry.share?.entries.delete(entry)
+  entry.share?.wake()
+  entry.share = undefined
+}
+
+function restore(share: SharePartition, { startOffset, stateBatches }: StoredState): void {
+  share.flight = restored(startOffset, stateBatches)
+  // The reason for a dead letter is not stored. Below the limit, it can only be a rejection.
+  const { deliveryCountLimit } = share.settings()
+  for (const span of share.flight.spans) {
+    span.isRejected = span.state === ARCHIVING && span.deliveryCount < deliveryCountLimit
+  }
+}
+
+const isIdle = ({ entries, actor, flight, isArchiving }: SharePartition): boolean =>
+  entries.size === 0 &&
+  !isArchiving &&
+  actor.getSnapshot().hasTag('delivers') &&
+  flight.spans.every(({ state, next }) => state !== ACQUIRED && next === undefined)
+
+/**
+ * Runs the work once after any number of calls, in the same turn of the event loop. The caller may be a
+ * chart in the middle of a transition.
+ */
+function deferred(work: () => void, halt: (why: unknown) => void): () => void {
+  let isDue = false
+  const run = () => {
+    isDue = false
+    work()
+  }
+  return () => {
+    if (!isDue) Promise.resolve().then(run).catch(halt)
+    isDue = true
+  }
+}

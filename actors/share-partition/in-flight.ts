@@ -1,0 +1,175 @@
+/**
+ * The records in flight of a share partition: all offsets from the first unfinished record to the last
+ * one that was delivered. Neighbours in the same state share a span, so most work is done once for a
+ * batch, not once for a record.
+ *
+ * Source: KIP-932; KIP-1191 (`archiving`). A record changes its state in two steps: `next` is set, and it
+ *         becomes the state when the share coordinator has stored it. Acquiring is not stored.
+ */
+import type { StateBatch } from '../coordinators/share-state/types.ts'
+
+/** Kafka's RecordState. */
+export const AVAILABLE = 0
+export const ACQUIRED = 1
+export const ACKNOWLEDGED = 2
+/** On its way to the dead-letter topic. */
+export const ARCHIVING = 3
+export const ARCHIVED = 4
+
+/** Both ends are included. */
+export type Offsets = { firstOffset: number; lastOffset: number }
+
+export type Span = Offsets & {
+  state: number
+  /** The state that is being stored. Meanwhile the span is neither split nor acquired. */
+  next: number | undefined
+  deliveryCount: number
+  /** The owner of the lock and its end on the monotonic clock, while the state is ACQUIRED. */
+  memberId: string
+  lockedUntilMs: number
+  /** A member has rejected the records. Their dead letters say so. */
+  isRejected: boolean
+  /** Shared by the records that were first delivered together. */
+  batch: { size: number }
+}
+
+export type InFlight = {
+  /** All records before it are finished. */
+  startOffset: number
+  /** Exclusive. No record from here on has been delivered. */
+  endOffset: number
+  /** They cover the offsets from start to end, in order and without gaps. */
+  spans: Span[]
+}
+
+export const sizeOf = ({ firstOffset, lastOffset }: Offsets): number => lastOffset - firstOffset + 1
+export const isFree = ({ state, next }: Span): boolean => state === AVAILABLE && next === undefined
+export const isLocked = ({ state, next }: Span): boolean => state === ACQUIRED && next === undefined
+const isFinished = (state: number): boolean => state === ACKNOWLEDGED || state === ARCHIVED
+
+/** Offsets between the stored batches were acquired at most, so they are available again. */
+export function restored(startOffset: number, stored: readonly StateBatch[]): InFlight {
+  const flight: InFlight = { startOffset, endOffset: startOffset, spans: [] }
+  for (const { firstOffset, lastOffset, deliveryState, deliveryCount } of stored) {
+    extendTo(flight, firstOffset - 1)
+    const span = extendTo(flight, lastOffset)
+    if (span === undefined) continue
+    if (isFinished(deliveryState) || deliveryState === ARCHIVING) span.state = deliveryState
+    span.deliveryCount = deliveryCount
+  }
+  dropFinished(flight)
+  return flight
+}
+
+/** Adds the offsets up to `lastOffset` as available. @returns their span, if there are any */
+export function extendTo(flight: InFlight, lastOffset: number): Span | undefined {
+  const firstOffset = flight.endOffset
+  if (lastOffset < firstOffset) return undefined
+  const span: Span = {
+    firstOffset,
+    lastOffset,
+    state: AVAILABLE,
+    next: undefined,
+    deliveryCount: 0,
+    memberId: '',
+    lockedUntilMs: 0,
+    isRejected: false,
+    batch: { size: lastOffset - firstOffset + 1 },
+  }
+  flight.spans.push(span)
+  flight.endOffset = lastOffset + 1
+  return span
+}
+
+/** The index of the first span that ends at `offset` or later. */
+export function indexAt({ spans }: InFlight, offset: number): number {
+  let low = 0
+  let high = spans.length
+  while (low < high) {
+    const middle = (low + high) >>> 1
+    if ((spans[middle]?.lastOffset ?? offset) < offset) low = middle + 1
+    else high = middle
+  }
+  return low
+}
+
+/** The spans that contain any of these offsets. */
+export const overlapping = (flight: InFlight, { firstOffset, lastOffset }: Offsets): Span[] =>
+  lastOffset < Math.max(firstOffset, flight.startOffset)
+    ? []
+    : flight.spans.slice(indexAt(flight, firstOffset), indexAt(flight, lastOffset) + 1)
+
+/** Narrows a span to these offsets. Its other records get spans of their own. */
+export function narrow(flight: InFlight, span: Span, { firstOffset, lastOffset }: Offsets): void {
+  if (span.firstOffset >= firstOffset && span.lastOffset <= lastOffset) return
+  const at = indexAt(flight, span.firstOffset)
+  if (span.lastOffset > lastOffset) {
+    flight.spans.splice(at + 1, 0, { ...span, firstOffset: lastOffset + 1 })
+    span.lastOffset = lastOffset
+  }
+  if (span.firstOffset < firstOffset) {
+    flight.spans.splice(at, 0, { ...span, lastOffset: firstOffset - 1 })
+    span.firstOffset = firstOffset
+  }
+}
+
+/**
+ * The first offset that may be acquired; Infinity if there is none. The limit counts all records in flight,
+ * finished ones too, so one unfinished record can hold up the partition.
+ */
+export function nextFetchOffset(flight: InFlight, recordLocksMax: number): number {
+  const { spans, startOffset, endOffset } = flight
+  const fresh = endOffset - startOffset < recordLocksMax ? endOffset : Number.POSITIVE_INFINITY
+  return spans.find(isFree)?.firstOffset ?? fresh
+}
+
+/** The changes of these spans, as the share coordinator stores them. */
+export function stateBatchesOf(changed: readonly Span[]): StateBatch[] {
+  const stateBatches: StateBatch[] = []
+  for (const { firstOffset, lastOffset, state, next = state, deliveryCount } of changed) {
+    const last = stateBatches.at(-1)
+    const isAlike = last?.deliveryState === next && last.deliveryCount === deliveryCount
+    if (isAlike && last.lastOffset + 1 === firstOffset) last.lastOffset = lastOffset
+    else stateBatches.push({ firstOffset, lastOffset, deliveryState: next, deliveryCount })
+  }
+  return stateBatches
+}
+
+/** The records in flight that are finished, or will be once stored. They are no lag (KIP-1226). */
+export function deliveryCompleteCount({ spans }: InFlight): number {
+  let count = 0
+  for (const span of spans) if (isFinished(span.next ?? span.state)) count += sizeOf(span)
+  return Math.min(count, 2 ** 31 - 1)
+}
+
+export function commit(flight: InFlight, changed: readonly Span[]): void {
+  for (const span of changed) {
+    span.state = span.next ?? span.state
+    span.next = undefined
+  }
+  dropFinished(flight)
+}
+
+export function rollBack(changed: readonly Span[]): void {
+  for (const span of changed) {
+    span.next = undefined
+    span.isRejected = false
+  }
+}
+
+/** Forgets the records that the log no longer has, whatever their state. */
+export function followLogStart(flight: InFlight, logStartOffset: number): void {
+  if (logStartOffset <= flight.startOffset) return
+  flight.spans.splice(0, indexAt(flight, logStartOffset))
+  const [first] = flight.spans
+  if (first === undefined) flight.endOffset = logStartOffset
+  else first.firstOffset = logStartOffset
+  dropFinished(flight)
+}
+
+function dropFinished(flight: InFlight): void {
+  const { spans } = flight
+  const unfinished = spans.findIndex(({ state }) => !isFinished(state))
+  spans.splice(0, unfinished < 0 ? spans.length : unfinished)
+  flight.startOffset = spans[0]?.firstOffset ?? flight.endOffset
+}

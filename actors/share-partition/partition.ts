@@ -1,0 +1,62 @@
+/** Questions about one share partition, which all parts of this folder ask. */
+import { type ErrorName, KafkaError } from '../../transport/protocol/errors.ts'
+import { type Log, StorageError } from '../ports/partition-log.ts'
+import { leaderLog } from '../replica/partition.ts'
+import { readableEnd } from '../replica/readable.ts'
+import { followLogStart, nextFetchOffset } from './in-flight.ts'
+import type { Failure, SharePartition } from './types.ts'
+
+export const hasEnded = ({ actor }: SharePartition): boolean =>
+  actor.getSnapshot().status !== 'active'
+
+export function supersede(share: SharePartition): void {
+  if (!hasEnded(share)) share.actor.send({ type: 'superseded' })
+}
+
+/**
+ * Ends the share partition if another broker leads, or may have led meanwhile. A reassignment raises the
+ * leader epoch by one without changing the leader, and the locks outlast that.
+ *
+ * @returns the log, unless the share partition has ended
+ */
+export function checkLeadership(share: SharePartition): Log | undefined {
+  const log = leaderLog(share.replica)
+  const { leaderEpoch } = share.replica.context
+  if (log === undefined || leaderEpoch > share.leaderEpoch + 1) supersede(share)
+  else share.leaderEpoch = leaderEpoch
+  return hasEnded(share) ? undefined : log
+}
+
+/** The offsets that a fetch could read now (`upTo` is exclusive), if there are any. */
+export function readable(share: SharePartition) {
+  const log = checkLeadership(share)
+  if (log === undefined || !share.actor.getSnapshot().hasTag('delivers')) return undefined
+  const { recordLocksMax, isolationLevel } = share.settings()
+  followLogStart(share.flight, log.startOffset())
+  const from = nextFetchOffset(share.flight, recordLocksMax)
+  const upTo = readableEnd(share.replica, log, isolationLevel)
+  return from < upTo ? { log, from, upTo } : undefined
+}
+
+/** @throws the error, unless it concerns just one partition */
+export function failureOf(error: unknown): Failure {
+  if (error instanceof KafkaError) return error
+  if (error instanceof StorageError) return { code: 'KAFKA_STORAGE_ERROR', message: null }
+  throw error
+}
+
+/** After these errors of the share coordinator, the state in memory is outdated. */
+const outdating: Partial<Record<ErrorName, ErrorName>> = {
+  FENCED_LEADER_EPOCH: 'NOT_LEADER_OR_FOLLOWER',
+  FENCED_STATE_EPOCH: 'NOT_LEADER_OR_FOLLOWER',
+  UNKNOWN_TOPIC_OR_PARTITION: 'UNKNOWN_TOPIC_OR_PARTITION',
+  // The group has no state for the partition: it was deleted, or never initialized.
+  INVALID_REQUEST: 'UNKNOWN_SERVER_ERROR',
+}
+
+/** Translates an error of the share coordinator for clients. */
+export function coordinatorFailure(error: unknown): Failure & { isOutdated: boolean } {
+  const { code, message } = failureOf(error)
+  const told = outdating[code]
+  return { code: told ?? 'COORDINATOR_NOT_AVAILABLE', message, isOutdated: told !== undefined }
+}

@@ -1,0 +1,126 @@
+/**
+ * Reads the log for an acquisition. The answer contains whole batches as they are stored, and the client
+ * picks the acquired records from them.
+ *
+ * A fetch usually allows 50 MB and wants 500 records, so the size of a read is estimated from the
+ * batches that were read before.
+ */
+import { giveBack } from '../../transport/message-memory.ts'
+import {
+  baseOffset,
+  batchSize,
+  isControl,
+  isEmpty,
+  isTransactional,
+  lastOffset,
+  producerId,
+} from '../../transport/records/batch.ts'
+import { InvariantError } from '../common/invariant.ts'
+import type { Log, Room } from '../ports/partition-log.ts'
+import { empty } from '../replica/read.ts'
+import { endOf } from '../replica/read-partition.ts'
+import { type Acquisition, offer, skip } from './acquire.ts'
+import { nextFetchOffset } from './in-flight.ts'
+
+/** The average batch of the last read. */
+export type TypicalBatch = { bytes: number; offsets: number }
+
+export type Source = {
+  log: Pick<Log, 'read' | 'abortedTransactions'>
+  /** Exclusive. */
+  upTo: number
+  /** For `read_committed`. Share consumers do not filter records themselves. */
+  skipsAborted: boolean
+  typical: TypicalBatch
+}
+
+/** The limits of an answer, while its partitions are read one after the other. */
+export type Budget = {
+  bytesLeft: number
+  /** The answer has no records yet. Its first batch may exceed the limit (KIP-74). */
+  isEmpty: boolean
+  readonly room: Room | undefined
+}
+
+const READ_BYTES_MAX = 8 * 1024 * 1024
+/** Batches differ in size, and a second read costs more than a few unused bytes. */
+const MARGIN = 1.1
+
+/**
+ * @returns the batches that contain the acquired records
+ * @throws KafkaError, StorageError of the log, but only if nothing was acquired
+ */
+export function readAndAcquire(acquisition: Acquisition, source: Source, budget: Budget): Buffer {
+  const parts: Buffer[] = []
+  while (acquisition.recordsLeft > 0 && (budget.bytesLeft > 0 || budget.isEmpty)) {
+    let part: Buffer = empty
+    try {
+      part = readOnce(acquisition, source, budget)
+    } catch (error) {
+      // Deliver the records that are locked already. The next fetch meets the error again.
+      if (parts.length === 0 || error instanceof InvariantError) throw error
+    }
+    if (part.length === 0) break
+    parts.push(part)
+    budget.bytesLeft -= part.length
+    budget.isEmpty = false
+  }
+  if (parts.length <= 1) return parts[0] ?? empty
+  const records = Buffer.concat(parts)
+  parts.forEach(giveBack)
+  return records
+}
+
+function readOnce(acquisition: Acquisition, source: Source, budget: Budget): Buffer {
+  const { log, upTo, typical } = source
+  const from = nextFetchOffset(acquisition.flight, acquisition.terms.recordLocksMax)
+  if (from >= upTo) return empty
+  const wanted = Math.ceil(acquisition.recordsLeft / typical.offsets) * typical.bytes * MARGIN
+  const maxBytes = Math.max(0, Math.min(Math.ceil(wanted), budget.bytesLeft, READ_BYTES_MAX))
+  const bytes = log.read(from, maxBytes, upTo, true, budget.room)
+  const fits = bytes.length > 0 && (budget.isEmpty || bytes.length <= budget.bytesLeft)
+  const used = fits ? offerBatches(acquisition, source, { bytes, from }) : empty
+  if (used.length === 0) giveBack(bytes)
+  return used
+}
+
+/** @returns the part from the first to the last batch with acquired records */
+function offerBatches(
+  acquisition: Acquisition,
+  { log, skipsAborted, typical }: Source,
+  { bytes, from }: { bytes: Buffer; from: number },
+): Buffer {
+  const aborted = skipsAborted ? log.abortedTransactions(from, endOf(bytes)) : []
+  const used = { start: 0, end: 0 }
+  const seen = { batches: 0, offsets: 0 }
+  let expected = from
+  let at = 0
+  for (; at < bytes.length && acquisition.recordsLeft > 0; at += batchSize(bytes, at)) {
+    const firstOffset = baseOffset(bytes, at)
+    const batch = { firstOffset, lastOffset: lastOffset(bytes, at) }
+    if (firstOffset > expected) {
+      skip(acquisition, { firstOffset: expected, lastOffset: firstOffset - 1 })
+    }
+    if (isEmpty(bytes, at) || isAborted(bytes, at, aborted)) skip(acquisition, batch)
+    else if (offer(acquisition, batch)) {
+      if (used.end === 0) used.start = at
+      used.end = at + batchSize(bytes, at)
+    }
+    expected = batch.lastOffset + 1
+    seen.batches++
+    seen.offsets += expected - firstOffset
+  }
+  typical.bytes = at / seen.batches
+  typical.offsets = seen.offsets / seen.batches
+  return bytes.subarray(used.start, used.end)
+}
+
+/** As in Kafka, markers are acquired like records, and the client acknowledges them as gaps. */
+function isAborted(bytes: Buffer, at: number, all: ReturnType<Log['abortedTransactions']>) {
+  if (all.length === 0 || !isTransactional(bytes, at) || isControl(bytes, at)) return false
+  const [producer, offset] = [producerId(bytes, at), baseOffset(bytes, at)]
+  return all.some(
+    (each) =>
+      each.producerId === producer && each.firstOffset <= offset && offset < each.lastOffset,
+  )
+}

@@ -1,0 +1,108 @@
+/**
+ * Share sessions: the partitions that a member fetches from this broker. Epoch 0 opens a session, each
+ * ShareFetch and ShareAcknowledge counts on, and -1 closes it. The end of its connection closes it, too.
+ *
+ * Source: KIP-932. Unlike fetch sessions, they are never evicted.
+ */
+import { refuse } from '../../transport/protocol/errors.ts'
+import type { Departure } from '../requests/departure.ts'
+import { releaseAll } from './deliveries.ts'
+import { detach, type SharePartitions } from './host.ts'
+import { settingsReader } from './settings.ts'
+import type { Member, PartitionId, SharePorts, ShareSession } from './types.ts'
+
+export const INITIAL_EPOCH = 0
+export const FINAL_EPOCH = -1
+const EPOCH_MAX = 2 ** 31 - 1
+
+const idOf = ({ groupId, memberId }: Member) => `${memberId.length}:${memberId}${groupId}`
+export const keyOf = ({ topicId, partition }: PartitionId): string => `${topicId}:${partition}`
+
+export function createSessions(ports: SharePorts, partitions: SharePartitions) {
+  const sessions = new Map<string, ShareSession>()
+
+  function remove(session: ShareSession): void {
+    sessions.delete(idOf(session))
+    session.unwatch?.()
+    session.waiting?.giveUp()
+    for (const entry of session.entries.values()) detach(entry)
+    session.entries.clear()
+  }
+
+  /** Releases the records that the member still holds. */
+  function close(session: ShareSession): void {
+    if (sessions.get(idOf(session)) !== session) return
+    for (const entry of session.entries.values()) {
+      const share = partitions.find(session.groupId, entry)
+      if (share !== undefined) releaseAll(share, session.memberId)
+    }
+    remove(session)
+  }
+
+  /** @throws KafkaError SHARE_SESSION_NOT_FOUND */
+  const sessionOf = (member: Member): ShareSession =>
+    sessions.get(idOf(member)) ??
+    refuse('SHARE_SESSION_NOT_FOUND', 'The share session was not found. Open one with epoch 0.')
+
+  return {
+    close,
+    /**
+     * Replaces the member's earlier session. Its records stay locked.
+     *
+     * @returns undefined if the broker has group.share.max.share.sessions already
+     */
+    open(member: Member, departure: Departure | undefined): ShareSession | undefined {
+      const earlier = sessions.get(idOf(member))
+      if (earlier !== undefined) remove(earlier)
+      if (sessions.size >= ports.config.int('group.share.max.share.sessions')) return undefined
+      const session: ShareSession = {
+        groupId: member.groupId,
+        memberId: member.memberId,
+        settings: settingsReader(ports, member.groupId),
+        entries: new Map(),
+        epoch: INITIAL_EPOCH + 1,
+        waiting: undefined,
+        unwatch: undefined,
+      }
+      sessions.set(idOf(member), session)
+      session.unwatch = departure?.whenOver(() => close(session))
+      // If the connection has ended already, so has the session.
+      return sessionOf(member)
+    },
+    /** @throws KafkaError SHARE_SESSION_NOT_FOUND, INVALID_SHARE_SESSION_EPOCH */
+    resume(member: Member, epoch: number): ShareSession {
+      const session = sessionOf(member)
+      countEpoch(session, epoch)
+      // A client that asks again no longer waits for its previous fetch.
+      session.waiting?.giveUp()
+      return session
+    },
+    removeAll(): void {
+      for (const session of [...sessions.values()]) remove(session)
+    },
+  }
+}
+
+function countEpoch(session: ShareSession, epoch: number): void {
+  if (epoch !== FINAL_EPOCH && epoch !== session.epoch) {
+    refuse(
+      'INVALID_SHARE_SESSION_EPOCH',
+      `The share session epoch is invalid: expected ${session.epoch}, but got ${epoch}.`,
+    )
+  }
+  session.epoch = (session.epoch % EPOCH_MAX) + 1
+}
+
+export function addPartition(session: ShareSession, { topicId, partition }: PartitionId): void {
+  const key = keyOf({ topicId, partition })
+  if (session.entries.has(key)) return
+  const entry = { topicId, partition, session, share: undefined, failure: undefined }
+  session.entries.set(key, { ...entry, mustBeNamed: true })
+}
+
+/** The member may still acknowledge the records that it holds there. */
+export function forgetPartition(session: ShareSession, of: PartitionId): void {
+  const entry = session.entries.get(keyOf(of))
+  if (entry !== undefined) detach(entry)
+  session.entries.delete(keyOf(of))
+}

@@ -1,0 +1,86 @@
+/** Share partitions and share sessions as rows. The functions of this folder change them. */
+import type { ActorRefFrom, InspectionEvent } from 'xstate'
+import type { sharePartition } from '../../machines/share-partition.ts'
+import type { ErrorName } from '../../transport/protocol/errors.ts'
+import type { Timer } from '../../transport/timers.ts'
+import type { Config } from '../config/config.ts'
+import type { Persister, SharePartitionKey } from '../coordinators/share-state/types.ts'
+import type { MetadataImage } from '../metadata/image.ts'
+import type { Clock } from '../ports/clock.ts'
+import type { Logger } from '../ports/logger.ts'
+import type { Replicas } from '../replica/manager.ts'
+import type { Partition } from '../replica/partition.ts'
+import type { InFlight, Span } from './in-flight.ts'
+import type { TypicalBatch } from './read.ts'
+import type { ShareSettings } from './settings.ts'
+
+export type SharePorts = {
+  /** Times waiting fetches. */
+  clock: Clock
+  /** Times locks. In the test kit, it follows `clock.advance`. */
+  dataClock: Clock
+  config: Config
+  log: Logger
+  replicas: Pick<Replicas, 'find'>
+  persister: Pick<Persister, 'read' | 'write'>
+  /** Resolves when the dead letters of these records are written, or given up. */
+  writeDeadLetters(share: SharePartition, spans: readonly Span[]): Promise<void>
+  image(): MetadataImage
+  halt(why: unknown): void
+  inspect?: (event: InspectionEvent) => void
+}
+
+export type PartitionId = { readonly topicId: string; readonly partition: number }
+
+/** The error of one partition in an answer. */
+export type Failure = { readonly code: ErrorName; readonly message: string | null }
+
+export type SharePartition = {
+  readonly ports: SharePorts
+  readonly key: SharePartitionKey
+  readonly replica: Partition
+  readonly actor: ActorRefFrom<typeof sharePartition>
+  readonly settings: () => ShareSettings
+  /** The sessions that fetch from here. The one that has waited longest for records comes first. */
+  readonly entries: Set<SessionEntry>
+  readonly typical: TypicalBatch
+  /** Looks for work once the running code has finished. Call it after each change. */
+  readonly wake: () => void
+  leaderEpoch: number
+  flight: InFlight
+  /** One timer serves all locks. It may be due before the first of them ends. */
+  lockTimer: { timer: Timer; dueMs: number } | undefined
+  isArchiving: boolean
+  /** The reason why the state could not be loaded, if clients should learn it. */
+  failure: Failure | undefined
+}
+
+/** One partition of a session. */
+export type SessionEntry = PartitionId & {
+  readonly session: ShareSession
+  share: SharePartition | undefined
+  /** The partition's error in the current fetch. */
+  failure: Failure | undefined
+  /** The partition is new or had an error, so the next answer names it even without records. */
+  mustBeNamed: boolean
+}
+
+export type Member = { readonly groupId: string; readonly memberId: string }
+
+export type ShareSession = Member & {
+  readonly settings: () => ShareSettings
+  /** The partition that has waited longest for its turn comes first. */
+  readonly entries: Map<string, SessionEntry>
+  /** The epoch that the next request must have. */
+  epoch: number
+  waiting: WaitingFetch | undefined
+  /** Stops watching the client's connection. */
+  unwatch: (() => void) | undefined
+}
+
+export type WaitingFetch = {
+  /** Answers the fetch if this partition makes that possible. */
+  look(changed: SessionEntry): void
+  /** Answers the fetch without records. */
+  giveUp(): void
+}
