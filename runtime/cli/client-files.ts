@@ -1,8 +1,8 @@
 /** Writes what clients need to use a cluster that `samsa start --security` has started. */
 import { writeFileSync } from 'node:fs'
 import { resolve } from 'node:path'
-import type { Cluster } from '../cluster-type.ts'
-import { temporaryFolder } from '../temporary-folder.ts'
+import type { Cluster } from '../embedded/cluster/type.ts'
+import { temporaryFolder } from '../system/temporary-folder.ts'
 
 export type ClientFiles = {
   kcat: string

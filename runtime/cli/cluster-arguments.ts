@@ -1,9 +1,9 @@
 /** The common options of `samsa start` and `samsa run`, which describe a cluster. */
 import { resolve } from 'node:path'
-import type { ClusterOptions } from '../cluster-options.ts'
 import type { SaslMechanism, SecurityProtocol } from '../config/listeners.ts'
-import { UserError } from '../config/user-error.ts'
-import type { LogLevel } from '../logging.ts'
+import type { ClusterOptions } from '../embedded/cluster/options.ts'
+import type { LogLevel } from '../system/logging.ts'
+import { UserError } from '../system/user-error.ts'
 import { pairsOf } from './pairs.ts'
 
 export type ClusterArguments = {
@@ -28,7 +28,7 @@ export type ClusterArguments = {
 
 /** @throws UserError if there is no such release */
 async function releaseNamed(name: string): Promise<Pick<ClusterOptions, 'kafkaVersion'>> {
-  const { isRelease, unknownRelease } = await import('../kit/releases/release.ts')
+  const { isRelease, unknownRelease } = await import('../embedded/kit/releases/release.ts')
   if (!isRelease(name)) throw unknownRelease(name, '--kafka-version')
   return { kafkaVersion: name }
 }
@@ -52,9 +52,9 @@ export async function clusterOptions(
     throw new UserError(`--${option} and --config ${name} exclude each other; give one of them`)
   }
   const release = given.kafkaVersion === undefined ? {} : await releaseNamed(given.kafkaVersion)
-  const { streamLogger } = await import('../logging.ts')
+  const { streamLogger } = await import('../system/logging.ts')
   const inspect = given.inspect
-    ? await (await import('../inspect/inspector.ts')).inspector()
+    ? await (await import('./inspect/inspector.ts')).inspector()
     : undefined
   return {
     brokers,

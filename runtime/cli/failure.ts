@@ -3,8 +3,8 @@
  * if it is a bug of Samsa.
  */
 import pc from 'picocolors'
-import { printable } from '../printable.ts'
-import { failureLine } from '../system-errors.ts'
+import { printable } from '../system/printable.ts'
+import { failureLine } from '../system/system-errors.ts'
 
 /**
  * Writes to standard error and sets the exit code. The process ends when nothing keeps it alive.

@@ -1,8 +1,8 @@
 /** `samsa format`: prepares the log directories of one node, or of all nodes of a cluster at once. */
 import type { NodeConfig } from '../config/config.ts'
 import { nodeConfigOf } from '../config/node-file.ts'
-import { UserError } from '../config/user-error.ts'
-import { formatNodes } from '../format/format.ts'
+import { formatNodes } from '../storage/format/format.ts'
+import { UserError } from '../system/user-error.ts'
 
 export type FormatCommand = {
   config: string[]

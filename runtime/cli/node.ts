@@ -4,9 +4,9 @@
  */
 import pc from 'picocolors'
 import { nodeConfigOf } from '../config/node-file.ts'
-import { checkFormatted } from '../format/check-formatted.ts'
-import { formatOnce } from '../format/first-start.ts'
-import { type LogLevel, streamLogger } from '../logging.ts'
+import { checkFormatted } from '../storage/format/check-formatted.ts'
+import { formatOnce } from '../storage/format/first-start.ts'
+import { type LogLevel, streamLogger } from '../system/logging.ts'
 import { letHeapGrow } from './heap.ts'
 import { pairsOf } from './pairs.ts'
 import { untilStopped } from './until-stopped.ts'
@@ -33,9 +33,9 @@ export async function node(file: string, options: NodeOptions): Promise<void> {
   if (options.formatWith !== undefined) await formatOnce(config, options.formatWith)
   for (const warning of config.warnings) log.warn({}, warning)
   checkFormatted(config)
-  const { startNode } = await import('../node.ts')
+  const { startNode } = await import('../node/node.ts')
   const inspect = options.inspect
-    ? await (await import('../inspect/inspector.ts')).inspector(`node-${config.nodeId}/`)
+    ? await (await import('./inspect/inspector.ts')).inspector(`node-${config.nodeId}/`)
     : undefined
   const running = await startNode({
     node: config,

@@ -5,8 +5,8 @@
  */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { constants } from 'node:os'
-import { startCluster } from '../cluster.ts'
-import { UserError } from '../config/user-error.ts'
+import { startCluster } from '../embedded/cluster/cluster.ts'
+import { UserError } from '../system/user-error.ts'
 import { type ClusterArguments, clusterOptions } from './cluster-arguments.ts'
 import { controlled } from './controlled.ts'
 import { letHeapGrow } from './heap.ts'

@@ -1,7 +1,7 @@
 /** The `samsa` command. Each subcommand imports its modules when it runs, so `--help` is fast. */
 import { createRequire } from 'node:module'
 import { Command, Option } from 'commander'
-import { printable } from '../printable.ts'
+import { printable } from '../system/printable.ts'
 import { addDailyCommands } from './daily/commands.ts'
 import { reportFailure } from './failure.ts'
 import { collect, count, refuseIgnoredOptions, repeatable } from './options.ts'
@@ -252,7 +252,9 @@ To add a node, run it again in the same folder, which keeps the password of the 
   $ nats-server --signal reload`,
   )
   .action((options) =>
-    running(false, async () => (await import('./nats-config.ts')).natsConfig(options, console)),
+    running(false, async () =>
+      (await import('./nats-config/command.ts')).natsConfig(options, console),
+    ),
   )
 
 addDailyCommands(program, { running: (work) => running(false, work) })
@@ -303,7 +305,9 @@ sync together what arrives meanwhile. Compare at equal settings:
   $ nats-server & samsa raft-perf --nats 127.0.0.1:4222  three processes`,
   )
   .action((options) =>
-    running(options.json ?? false, async () => (await import('./raft-perf.ts')).raftPerf(options)),
+    running(options.json ?? false, async () =>
+      (await import('./raft-perf/command.ts')).raftPerf(options),
+    ),
   )
 
 program
@@ -312,7 +316,7 @@ program
   .argument('<plan>')
   .action((file, plan) =>
     running(false, async () =>
-      (await import('../raft-perf/child.ts')).runVoter(file, JSON.parse(plan)),
+      (await import('./raft-perf/child.ts')).runVoter(file, JSON.parse(plan)),
     ),
   )
 
@@ -320,7 +324,9 @@ program
   .command('random-uuid')
   .description('print an id, for a cluster or a directory')
   .action(() =>
-    running(false, async () => console.log((await import('../random.ts')).systemRandom.uuid())),
+    running(false, async () =>
+      console.log((await import('../system/random.ts')).systemRandom.uuid()),
+    ),
   )
 
 function hintAfterErrors(command: Command, path: string): void {

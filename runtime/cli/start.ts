@@ -4,9 +4,9 @@
  */
 import { resolve } from 'node:path'
 import pc from 'picocolors'
-import { described } from '../cluster-folder.ts'
-import type { ControlServer } from '../kit/control/server.ts'
-import { printable } from '../printable.ts'
+import { described } from '../embedded/cluster/folder.ts'
+import type { ControlServer } from '../embedded/kit/control/server.ts'
+import { printable } from '../system/printable.ts'
 import { type ClusterArguments, clusterOptions } from './cluster-arguments.ts'
 import { controlled } from './controlled.ts'
 import { letHeapGrow } from './heap.ts'
@@ -26,7 +26,7 @@ export async function start(
 ): Promise<void> {
   letHeapGrow()
   const tell = teller(options.json ?? false)
-  const importing = import('../cluster.ts')
+  const importing = import('../embedded/cluster/cluster.ts')
   // A wrong option is told before anything begins.
   const given = await clusterOptions(options, defaultPort)
   const folder = options.ephemeral ? 'a temporary folder' : resolve(options.data)

@@ -3,7 +3,7 @@ import { nearest } from '../config/edit-distance.ts'
 import { placesIn } from '../config/places.ts'
 import { readPropertyLines, valuesOf } from '../config/properties.ts'
 import { resolveReferences } from '../config/providers.ts'
-import { UserError } from '../config/user-error.ts'
+import { UserError } from '../system/user-error.ts'
 import { type Security, securityOf } from './security.ts'
 
 export type ClientFile = {

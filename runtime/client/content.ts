@@ -1,6 +1,6 @@
 /** Keys, values and headers as tests write them, and as Kafka stores them. */
 import { types } from 'node:util'
-import { UserError } from '../config/user-error.ts'
+import { UserError } from '../system/user-error.ts'
 
 /** Text and bytes are stored as they are, everything else as JSON. */
 export type Content = string | Uint8Array | number | boolean | object | null

@@ -3,7 +3,7 @@
  * their own as base64, so that every record can be copied.
  */
 import { isUtf8 } from 'node:buffer'
-import { UserError } from '../config/user-error.ts'
+import { UserError } from '../system/user-error.ts'
 import type { HeadersToSend, ReceivedHeaders } from './content.ts'
 import type { RecordToSend } from './produce.ts'
 import type { ReceivedRecord } from './records.ts'

@@ -4,7 +4,7 @@
  */
 import type { Compression } from '../../transport/records/batch.ts'
 import type { NewRecord } from '../../transport/records/records.ts'
-import { UserError } from '../config/user-error.ts'
+import { UserError } from '../system/user-error.ts'
 import type { Client } from './client.ts'
 import { bytesOf, type Content, type HeadersToSend, headersOf } from './content.ts'
 import { partitionOf } from './murmur2.ts'

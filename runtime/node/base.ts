@@ -3,13 +3,13 @@ import type { InspectionEvent } from 'xstate'
 import type { Logger } from '../../actors/ports/logger.ts'
 import type { Endpoint } from '../../transport/links/link.ts'
 import type { NodeConfig } from '../config/config.ts'
-import { checkFormatted } from '../format/check-formatted.ts'
-import { nodeLoggers } from '../loggers.ts'
-import { mortalClock, mortalDisk } from '../mortal.ts'
-import { type LinkTo, linkOf } from '../node-link.ts'
 import { openDirectories } from '../storage/directories.ts'
-import { systemWorld, type World } from '../world.ts'
+import { checkFormatted } from '../storage/format/check-formatted.ts'
+import { systemWorld, type World } from '../system/world.ts'
+import { mortalClock, mortalDisk } from './killable.ts'
 import { beginNodeLife } from './life.ts'
+import { type LinkTo, linkOf } from './link.ts'
+import { nodeLoggers } from './loggers.ts'
 
 export type BaseOptions = {
   node: NodeConfig

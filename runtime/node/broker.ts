@@ -3,11 +3,11 @@ import { type Broker, hostBroker } from '../../actors/broker/broker.ts'
 import { effectiveTopicConfig } from '../../actors/config/topic-config.ts'
 import { createGroupCoordinator } from '../../actors/coordinators/group/coordinator.ts'
 import { isCordonedIn } from '../config/log-dirs.ts'
-import { UserError } from '../config/user-error.ts'
-import { type BoundListener, endpointsOf } from '../listeners.ts'
 import { openLogStore } from '../storage/log-store.ts'
+import { UserError } from '../system/user-error.ts'
 import type { NodeBase } from './base.ts'
 import { features } from './features.ts'
+import { type BoundListener, endpointsOf } from './listeners.ts'
 import type { NodeMetadata } from './metadata.ts'
 
 /** @param listeners those of the node, once they are bound */

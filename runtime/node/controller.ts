@@ -7,11 +7,11 @@ import { registerSelf } from '../../actors/controller/register-self.ts'
 import { serveController } from '../../actors/controller/table.ts'
 import type { ControllerHost } from '../../actors/controller/types.ts'
 import { createMutationQuotas } from '../../actors/quota/mutations.ts'
-import { bootstrapOf } from '../format/checkpoints.ts'
-import { type BoundListener, endpointsOf } from '../listeners.ts'
+import { bootstrapOf } from '../storage/format/checkpoints.ts'
 import { controllerAuthorizer } from './authorizers.ts'
 import type { NodeBase } from './base.ts'
 import { features } from './features.ts'
+import { type BoundListener, endpointsOf } from './listeners.ts'
 import type { NodeMetadata } from './metadata.ts'
 
 export type NodeController = { controller: Controller; host: ControllerHost }

@@ -8,7 +8,7 @@ import { SHARE_VERSION } from '../../actors/metadata/share-version.ts'
 import { STREAMS_VERSION } from '../../actors/metadata/streams-version.ts'
 import { TRANSACTION_VERSION } from '../../actors/metadata/transaction-version.ts'
 import { KafkaError } from '../../transport/protocol/errors.ts'
-import { UserError } from '../config/user-error.ts'
+import { UserError } from '../system/user-error.ts'
 
 export const features = [
   { name: 'group.version', min: 0, max: GROUP_VERSION },

@@ -1,8 +1,8 @@
 /** How a node ends: killed, by a failure, or stopped cleanly. */
 import type { Logger } from '../../actors/ports/logger.ts'
 import { StorageError } from '../../actors/ports/partition-log.ts'
-import { UserError } from '../config/user-error.ts'
-import { beginLife } from '../mortal.ts'
+import { UserError } from '../system/user-error.ts'
+import { beginLife } from './killable.ts'
 
 export type NodeLife = ReturnType<typeof beginNodeLife>
 

@@ -4,12 +4,12 @@ import { createProber } from '../../actors/probe/probe.ts'
 import { type HostedQuorum, hostQuorum } from '../../actors/quorum/host.ts'
 import type { Endpoint, Link } from '../../transport/links/link.ts'
 import { withDynamic } from '../config/config.ts'
-import { toldHost } from '../own-name.ts'
-import { metadataLogConfig, quorumConfig } from '../quorum-config.ts'
-import { findQuorum } from '../quorum-finder.ts'
 import { openQuorumStore } from '../storage/quorum/store.ts'
+import { toldHost } from '../system/own-name.ts'
 import type { NodeBase } from './base.ts'
 import { endIfUnsupported, explainNewerRecord } from './features.ts'
+import { metadataLogConfig, quorumConfig } from './quorum-config.ts'
+import { findQuorum } from './quorum-finder.ts'
 
 export type NodeMetadata = Awaited<ReturnType<typeof openMetadata>>
 

@@ -4,9 +4,9 @@
  */
 import { present } from '../../actors/common/invariant.ts'
 import type { LogDirectory, StorageError } from '../../actors/ports/partition-log.ts'
-import { UserError } from '../config/user-error.ts'
-import { type Disk, type DiskLock, joinPath } from '../disk/disk.ts'
-import { failureOf, guardDisk } from '../disk/guarded-disk.ts'
+import { type Disk, type DiskLock, joinPath } from '../system/disk/disk.ts'
+import { failureOf, guardDisk } from '../system/disk/guarded-disk.ts'
+import { UserError } from '../system/user-error.ts'
 import { NO_BROKER_EPOCH, takeCleanMarker } from './files/clean-marker.ts'
 import { groupCommit } from './files/group-commit.ts'
 import {

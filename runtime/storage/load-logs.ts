@@ -8,7 +8,7 @@ import {
   StorageError,
   type TopicPartition,
 } from '../../actors/ports/partition-log.ts'
-import { joinPath } from '../disk/disk.ts'
+import { joinPath } from '../system/disk/disk.ts'
 import type { Directories } from './directories.ts'
 import { partitionName } from './files/checkpoints.ts'
 import { NO_BROKER_EPOCH } from './files/clean-marker.ts'

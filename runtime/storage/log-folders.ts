@@ -3,7 +3,7 @@
  * `-delete` (will be unlinked) or `-stray` (kept for a person to look at).
  */
 import type { TopicPartition } from '../../actors/ports/partition-log.ts'
-import { joinPath } from '../disk/disk.ts'
+import { joinPath } from '../system/disk/disk.ts'
 import { partitionName } from './files/checkpoints.ts'
 import type { StorageDirectory } from './log/state.ts'
 

@@ -8,7 +8,7 @@
 import { InvariantError } from '../../actors/common/invariant.ts'
 import type { Logger } from '../../actors/ports/logger.ts'
 import { StorageError } from '../../actors/ports/partition-log.ts'
-import { ignoreOffline } from '../disk/guarded-disk.ts'
+import { ignoreOffline } from '../system/disk/guarded-disk.ts'
 import {
   type CheckpointFile,
   type CheckpointFiles,

@@ -6,7 +6,7 @@ import { invariant } from '../../actors/common/invariant.ts'
 import type { Logger } from '../../actors/ports/logger.ts'
 import type { Log, LogConfig, TopicPartition } from '../../actors/ports/partition-log.ts'
 import type { Random } from '../../actors/ports/random.ts'
-import { joinPath } from '../disk/disk.ts'
+import { joinPath } from '../system/disk/disk.ts'
 import type { OpenDirectory } from './directories.ts'
 import {
   type CheckpointFiles,

@@ -4,7 +4,7 @@ import * as assert from 'uvu/assert'
 import { metadata } from '../../actors/apis/03-metadata.ts'
 import { describeTopicPartitions } from '../../actors/apis/75-describe-topic-partitions.ts'
 import { failedTopic } from '../../actors/controller/topics.ts'
-import { silentLogger } from '../../runtime/logging.ts'
+import { silentLogger } from '../../runtime/system/logging.ts'
 import {
   decodeRequest,
   encodeResponse,

@@ -6,7 +6,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createControllerChannel } from '../../actors/broker/controller-channel.ts'
 import { createDeparture } from '../../actors/requests/departure.ts'
-import { memoryNetwork } from '../../transport/links/memory.ts'
+import { memoryNetwork } from '../../transport/links/memory/memory.ts'
 import { serveApi } from '../../transport/links/rpc.ts'
 import {
   decodeRequest,

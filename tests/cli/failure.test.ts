@@ -1,9 +1,9 @@
 /** The line with which a command ends after a fault that the user can correct. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { failureOf } from '../../runtime/disk/guarded-disk.ts'
-import { nodeDisk } from '../../runtime/disk/node-disk.ts'
-import { failureLine } from '../../runtime/system-errors.ts'
+import { failureOf } from '../../runtime/system/disk/guarded-disk.ts'
+import { nodeDisk } from '../../runtime/system/disk/node-disk.ts'
+import { failureLine } from '../../runtime/system/system-errors.ts'
 
 const systemError = (code: string, path: string) =>
   Object.assign(new Error(`${code}: failed, open '${path}'`), { code, path, errno: -1 })

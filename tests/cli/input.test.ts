@@ -6,7 +6,7 @@ import { linesOf } from '../../runtime/cli/daily/lines.ts'
 import { recordOf } from '../../runtime/cli/daily/record-lines.ts'
 import { fromOf } from '../../runtime/cli/daily/where.ts'
 import { bytesOf, headersOf } from '../../runtime/client/content.ts'
-import { UserError } from '../../runtime/config/user-error.ts'
+import { UserError } from '../../runtime/system/user-error.ts'
 
 const test = suite('input of the commands')
 

@@ -1,7 +1,7 @@
 /** The inspector is visible to browsers on this machine, but not from the network. */
 import { connect } from 'node:net'
 import * as assert from 'uvu/assert'
-import { inspector } from '../../runtime/inspect/inspector.ts'
+import { inspector } from '../../runtime/cli/inspect/inspector.ts'
 import { eventually } from '../real/support/processes.ts'
 import { realSuite } from '../real/support/real-suite.ts'
 import { freePorts } from '../support/ports.ts'

@@ -5,7 +5,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createActor, createMachine, type InspectionEvent } from 'xstate'
-import { createSampler } from '../../runtime/inspect/sampler.ts'
+import { createSampler } from '../../runtime/cli/inspect/sampler.ts'
 
 const test = suite('inspection sampler')
 

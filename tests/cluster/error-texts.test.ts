@@ -1,7 +1,7 @@
 /** Error messages contain the phrases that scripts look for in Kafka's messages. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { startCluster } from '../../runtime/cluster.ts'
+import { startCluster } from '../../runtime/embedded/cluster/cluster.ts'
 import { peerAt } from '../real/differential/peer.ts'
 import { create, missing, texts } from '../real/differential/texts.ts'
 

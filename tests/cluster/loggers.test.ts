@@ -1,8 +1,8 @@
 /** The loggers of a running node: their levels are listed and changed by Kafka's own requests (KIP-412). */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { startCluster } from '../../runtime/cluster.ts'
-import { createLogger } from '../../runtime/logging.ts'
+import { startCluster } from '../../runtime/embedded/cluster/cluster.ts'
+import { createLogger } from '../../runtime/system/logging.ts'
 import { errorName } from '../../transport/protocol/errors.ts'
 import { DescribeConfigs } from '../../transport/schemas/32-describe-configs.ts'
 import { IncrementalAlterConfigs } from '../../transport/schemas/44-incremental-alter-configs.ts'

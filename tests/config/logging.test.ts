@@ -1,8 +1,8 @@
 /** Log lines for machines and for people. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { createLogger } from '../../runtime/logging.ts'
-import { systemRandom } from '../../runtime/random.ts'
+import { createLogger } from '../../runtime/system/logging.ts'
+import { systemRandom } from '../../runtime/system/random.ts'
 
 const test = suite('logging')
 

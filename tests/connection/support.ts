@@ -8,7 +8,7 @@ import { type HandlerTable, handlerTable } from '../../actors/connection/dispatc
 import { createUnread } from '../../actors/connection/unread.ts'
 import type { Clock } from '../../actors/ports/clock.ts'
 import { type Asker, type Handler, handler } from '../../actors/requests/handler.ts'
-import { systemClock } from '../../runtime/clock.ts'
+import { systemClock } from '../../runtime/system/clock.ts'
 import { type Api, encodeRequest, framed, type Request } from '../../transport/protocol/api.ts'
 import { refuse } from '../../transport/protocol/errors.ts'
 import { Produce } from '../../transport/schemas/00-produce.ts'

@@ -18,7 +18,7 @@ import {
   type QuorumListener,
 } from '../../actors/quorum/types.ts'
 import type { Asker, Handler } from '../../actors/requests/handler.ts'
-import { silentLogger } from '../../runtime/logging.ts'
+import { silentLogger } from '../../runtime/system/logging.ts'
 import type { Api, Request, Response } from '../../transport/protocol/api.ts'
 import { errorName } from '../../transport/protocol/errors.ts'
 import type { MetadataRecord } from '../../transport/records/metadata.ts'

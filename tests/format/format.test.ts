@@ -20,18 +20,18 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type NodeConfig, nodeConfig } from '../../runtime/config/config.ts'
 import { parseProperties, readProperties } from '../../runtime/config/properties.ts'
-import { UserError } from '../../runtime/config/user-error.ts'
-import { nodeDisk } from '../../runtime/disk/node-disk.ts'
-import { checkFormatted } from '../../runtime/format/check-formatted.ts'
+import { checkFormatted } from '../../runtime/storage/format/check-formatted.ts'
 import {
   bootstrapOf,
   readBootstrap,
   readVoters,
   VOTERS_CHECKPOINT,
-} from '../../runtime/format/checkpoints.ts'
-import { bootstrapRecords } from '../../runtime/format/features.ts'
-import { formatOnce } from '../../runtime/format/first-start.ts'
-import { type FormatOptions, formatNodes } from '../../runtime/format/format.ts'
+} from '../../runtime/storage/format/checkpoints.ts'
+import { bootstrapRecords } from '../../runtime/storage/format/features.ts'
+import { formatOnce } from '../../runtime/storage/format/first-start.ts'
+import { type FormatOptions, formatNodes } from '../../runtime/storage/format/format.ts'
+import { nodeDisk } from '../../runtime/system/disk/node-disk.ts'
+import { UserError } from '../../runtime/system/user-error.ts'
 
 const test = suite('format')
 

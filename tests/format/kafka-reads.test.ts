@@ -7,9 +7,9 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { nodeConfig } from '../../runtime/config/config.ts'
 import { readProperties } from '../../runtime/config/properties.ts'
-import { checkFormatted } from '../../runtime/format/check-formatted.ts'
-import { VOTERS_CHECKPOINT } from '../../runtime/format/checkpoints.ts'
-import { formatNodes } from '../../runtime/format/format.ts'
+import { checkFormatted } from '../../runtime/storage/format/check-formatted.ts'
+import { VOTERS_CHECKPOINT } from '../../runtime/storage/format/checkpoints.ts'
+import { formatNodes } from '../../runtime/storage/format/format.ts'
 import { kafkaLibs, skipUnless } from '../support/peers.ts'
 
 const test = suite('Kafka reads formatted folders')

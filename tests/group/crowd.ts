@@ -6,7 +6,7 @@ import type { BrokerHost } from '../../actors/broker/types.ts'
 import type { Listed } from '../../actors/coordinators/group/consumer/partitions.ts'
 import { askingItself } from '../../actors/requests/asker.ts'
 import type { Handler } from '../../actors/requests/handler.ts'
-import { silentLogger } from '../../runtime/logging.ts'
+import { silentLogger } from '../../runtime/system/logging.ts'
 import {
   type Api,
   decodeRequest,

@@ -24,7 +24,7 @@ import type { Random } from '../../actors/ports/random.ts'
 import type { Replicas } from '../../actors/replica/manager.ts'
 import type { PartitionView } from '../../actors/replica/types.ts'
 import type { Asker, Handler } from '../../actors/requests/handler.ts'
-import { silentLogger } from '../../runtime/logging.ts'
+import { silentLogger } from '../../runtime/system/logging.ts'
 import {
   type Api,
   decodeRequest,

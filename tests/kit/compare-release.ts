@@ -4,7 +4,7 @@
  *
  *   npx tsx tests/kit/compare-release.ts 127.0.0.1:9092 3.9
  */
-import type { KafkaVersion } from '../../runtime/kit/releases/table.ts'
+import type { KafkaVersion } from '../../runtime/embedded/kit/releases/table.ts'
 import { ApiVersions } from '../../transport/schemas/18-api-versions.ts'
 import { dialRaw } from '../real/support/raw.ts'
 import { releaseDifferences } from './release-differences.ts'

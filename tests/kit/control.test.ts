@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import { request } from 'node:http'
 import { suite } from 'uvu'
+import { routes } from '../../runtime/embedded/kit/control/routes.ts'
+import { type ControlServer, serveControl } from '../../runtime/embedded/kit/control/server.ts'
 import type { Cluster } from '../../runtime/index.ts'
 import { startCluster } from '../../runtime/index.ts'
-import { routes } from '../../runtime/kit/control/routes.ts'
-import { type ControlServer, serveControl } from '../../runtime/kit/control/server.ts'
 import { kafkaOf, sendOne, writeTransactions } from './support.ts'
 
 const test = suite('the test kit over HTTP')

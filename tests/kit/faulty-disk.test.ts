@@ -1,10 +1,10 @@
 /** The errors of a disk that a test has broken. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { failureOf } from '../../runtime/disk/guarded-disk.ts'
-import { nodeDisk } from '../../runtime/disk/node-disk.ts'
-import { faultyDisk } from '../../runtime/kit/faulty-disk.ts'
-import { failureLine } from '../../runtime/system-errors.ts'
+import { faultyDisk } from '../../runtime/embedded/kit/faulty-disk.ts'
+import { failureOf } from '../../runtime/system/disk/guarded-disk.ts'
+import { nodeDisk } from '../../runtime/system/disk/node-disk.ts'
+import { failureLine } from '../../runtime/system/system-errors.ts'
 import { fakeClock } from '../support/clock.ts'
 
 const test = suite('faulty disk')

@@ -1,9 +1,9 @@
 /** Slow, divided and broken connections of clients. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { createLane } from '../../runtime/embedded/kit/lane.ts'
+import { limitedWrite } from '../../runtime/embedded/kit/limited.ts'
 import { type Cluster, startCluster } from '../../runtime/index.ts'
-import { createLane } from '../../runtime/kit/lane.ts'
-import { limitedWrite } from '../../runtime/kit/limited.ts'
 import { ApiVersions } from '../../transport/schemas/18-api-versions.ts'
 import type { Socket } from '../../transport/tcp/socket.ts'
 import { dialRaw } from '../real/support/raw.ts'

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { suite } from 'uvu'
+import { patiently } from '../../runtime/embedded/kit/patience.ts'
 import { startCluster } from '../../runtime/index.ts'
-import { patiently } from '../../runtime/kit/patience.ts'
 
 const test = suite('waiting for an event')
 

@@ -1,6 +1,6 @@
 /** Compares the table of Kafka's releases with what a running broker answers. */
-import { releaseOf } from '../../runtime/kit/releases/release.ts'
-import type { KafkaVersion } from '../../runtime/kit/releases/table.ts'
+import { releaseOf } from '../../runtime/embedded/kit/releases/release.ts'
+import type { KafkaVersion } from '../../runtime/embedded/kit/releases/table.ts'
 import type { Response } from '../../transport/protocol/api.ts'
 import type { ApiVersions } from '../../transport/schemas/18-api-versions.ts'
 

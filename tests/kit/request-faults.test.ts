@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { suite } from 'uvu'
 import { brokerTable } from '../../actors/broker/table.ts'
+import { apiNames } from '../../runtime/embedded/kit/api-name.ts'
 import type { Cluster } from '../../runtime/index.ts'
 import { startCluster } from '../../runtime/index.ts'
-import { apiNames } from '../../runtime/kit/api-name.ts'
 import { consuming, kafkaOf, sendOne, withCluster } from './support.ts'
 
 const test = suite('faults in requests of clients')

@@ -1,7 +1,7 @@
 /** A jump of the cluster's clock also counts for timers that it does not reach. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { shiftedClock } from '../../runtime/kit/shifted-clock.ts'
+import { shiftedClock } from '../../runtime/embedded/kit/shifted-clock.ts'
 import { fakeClock } from '../support/clock.ts'
 
 test('after a jump of 40 s, a session of 45 s ends in 5 s', async () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { suite } from 'uvu'
-import { memoryNetwork } from '../../transport/links/memory.ts'
+import { memoryNetwork } from '../../transport/links/memory/memory.ts'
 import { fakeClock } from '../support/clock.ts'
 
 const test = suite('the network between the nodes of one process')

@@ -1,9 +1,9 @@
 /** The memory of an answer is reused after it was sent to the NATS server, and not before. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { systemClock } from '../../runtime/clock.ts'
+import { systemClock } from '../../runtime/system/clock.ts'
 import type { Link } from '../../transport/links/link.ts'
-import { natsLink } from '../../transport/links/nats.ts'
+import { natsLink } from '../../transport/links/nats/nats.ts'
 import { giveBack, roomFor } from '../../transport/message-memory.ts'
 import { hasNatsServer, type NatsServer, natsServer } from './nats-server.ts'
 import { within } from './patience.ts'

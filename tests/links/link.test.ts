@@ -4,10 +4,10 @@
 import { randomBytes } from 'node:crypto'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { systemClock } from '../../runtime/clock.ts'
+import { systemClock } from '../../runtime/system/clock.ts'
 import type { Link } from '../../transport/links/link.ts'
-import { memoryNetwork } from '../../transport/links/memory.ts'
-import { natsLink } from '../../transport/links/nats.ts'
+import { memoryNetwork } from '../../transport/links/memory/memory.ts'
+import { natsLink } from '../../transport/links/nats/nats.ts'
 import { hasNatsServer, type NatsServer, natsServer } from './nats-server.ts'
 import { until, within } from './patience.ts'
 import {

@@ -1,7 +1,7 @@
 /** Valid and invalid values of `nats.servers`. No error message repeats a password from them. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { AddressError, parseAddresses } from '../../transport/links/nats-address.ts'
+import { AddressError, parseAddresses } from '../../transport/links/nats/address.ts'
 
 const test = suite('addresses of NATS servers')
 

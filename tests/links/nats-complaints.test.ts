@@ -1,7 +1,7 @@
 /** How often a node reports that it cannot reach a NATS server. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { type NodeConnection, natsServers } from '../../transport/links/nats-servers.ts'
+import { type NodeConnection, natsServers } from '../../transport/links/nats/servers.ts'
 import { fakeClock } from '../support/clock.ts'
 
 const test = suite('reports about NATS servers')

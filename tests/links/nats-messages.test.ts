@@ -4,7 +4,7 @@
 import fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { messageReader } from '../../transport/links/nats-messages.ts'
+import { messageReader } from '../../transport/links/nats/messages.ts'
 
 const message = fc.oneof(
   fc.constantFrom('PING\r\n', 'PONG\r\n', '+OK\r\n', 'INFO {"max_payload":1048576}\r\n'),

@@ -5,10 +5,10 @@
 import { createServer, type Socket } from 'node:net'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { systemClock } from '../../runtime/clock.ts'
+import { systemClock } from '../../runtime/system/clock.ts'
 import { LinkError } from '../../transport/links/link.ts'
-import { natsConnection } from '../../transport/links/nats-connection.ts'
-import { natsServers } from '../../transport/links/nats-servers.ts'
+import { natsConnection } from '../../transport/links/nats/connection.ts'
+import { natsServers } from '../../transport/links/nats/servers.ts'
 import { until, within } from './patience.ts'
 
 const test = suite('a NATS server that is silent')

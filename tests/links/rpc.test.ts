@@ -1,9 +1,9 @@
 /** Kafka’s RPCs over a link: encoded as for clients, and refused if the version is not served. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { systemClock } from '../../runtime/clock.ts'
+import { systemClock } from '../../runtime/system/clock.ts'
 import { LinkError } from '../../transport/links/link.ts'
-import { memoryNetwork } from '../../transport/links/memory.ts'
+import { memoryNetwork } from '../../transport/links/memory/memory.ts'
 import { call, serveApi } from '../../transport/links/rpc.ts'
 import { api, type Response } from '../../transport/protocol/api.ts'
 import { array, bytes, int32, since, string, tagged } from '../../transport/protocol/schema.ts'

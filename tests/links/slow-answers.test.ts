@@ -5,8 +5,8 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Link, LinkError } from '../../transport/links/link.ts'
-import { natsLink } from '../../transport/links/nats.ts'
-import type { Connect, NatsMessage } from '../../transport/links/nats-connection.ts'
+import type { Connect, NatsMessage } from '../../transport/links/nats/connection.ts'
+import { natsLink } from '../../transport/links/nats/nats.ts'
 import { type FakeClock, fakeClock } from '../support/clock.ts'
 
 const test = suite('answers over a slow connection')

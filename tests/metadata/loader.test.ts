@@ -9,7 +9,7 @@ import { layeredConfig } from '../../actors/config/layered-config.ts'
 import type { MetadataDelta } from '../../actors/metadata/image.ts'
 import { createLoader } from '../../actors/metadata/loader.ts'
 import { StorageError } from '../../actors/ports/partition-log.ts'
-import { silentLogger } from '../../runtime/logging.ts'
+import { silentLogger } from '../../runtime/system/logging.ts'
 import type { MetadataRecord } from '../../transport/records/metadata.ts'
 import { history } from './histories.ts'
 

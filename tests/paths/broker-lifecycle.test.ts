@@ -8,7 +8,7 @@ import { hostLifecycle, type Lifecycle } from '../../actors/broker/lifecycle.ts'
 import { layeredConfig } from '../../actors/config/layered-config.ts'
 import { createImage } from '../../actors/metadata/create-image.ts'
 import { type BrokerLifecycleEvent, brokerLifecycle } from '../../machines/broker-lifecycle.ts'
-import { silentLogger } from '../../runtime/logging.ts'
+import { silentLogger } from '../../runtime/system/logging.ts'
 import type { Api, Request } from '../../transport/protocol/api.ts'
 import { errorCodes } from '../../transport/protocol/errors.ts'
 

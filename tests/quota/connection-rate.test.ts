@@ -2,7 +2,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { waitingMax } from '../../actors/quota/connection-rate.ts'
-import { listenerQuotas } from '../../runtime/listener-quotas.ts'
+import { listenerQuotas } from '../../runtime/node/listener-quotas.ts'
 import { quotaWorld } from './support.ts'
 
 function broker(properties: Record<string, string> = {}) {

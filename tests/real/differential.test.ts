@@ -7,8 +7,8 @@
 
 import * as assert from 'uvu/assert'
 import { brokerTable } from '../../actors/broker/table.ts'
-import { startCluster } from '../../runtime/cluster.ts'
-import type { Cluster } from '../../runtime/cluster-type.ts'
+import { startCluster } from '../../runtime/embedded/cluster/cluster.ts'
+import type { Cluster } from '../../runtime/embedded/cluster/type.ts'
 import { ApiVersions } from '../../transport/schemas/18-api-versions.ts'
 import { DescribeConfigs } from '../../transport/schemas/32-describe-configs.ts'
 import { releaseDifferences } from '../kit/release-differences.ts'

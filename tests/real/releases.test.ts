@@ -2,8 +2,9 @@
  * Real clients against the apis of older Kafka releases: they write and read every codec, look up
  * offsets by time, delete records, and share a group.
  */
+
+import type { KafkaVersion } from '../../runtime/embedded/kit/releases/table.ts'
 import { startCluster } from '../../runtime/index.ts'
-import type { KafkaVersion } from '../../runtime/kit/releases/table.ts'
 import { skipOneUnless } from '../support/peers.ts'
 import { startClient } from './clients/client.ts'
 import { story } from './clients/story.ts'

@@ -6,7 +6,7 @@ import type { Log } from '../../actors/ports/partition-log.ts'
 import { createFetcher, type FetcherPorts } from '../../actors/replica/fetcher.ts'
 import { newPartition, type Partition } from '../../actors/replica/partition.ts'
 import type { FetchedData, Taken } from '../../actors/replica/take-answer.ts'
-import { silentLogger } from '../../runtime/logging.ts'
+import { silentLogger } from '../../runtime/system/logging.ts'
 import { errorCodes } from '../../transport/protocol/errors.ts'
 import { type FakeClock, fakeClock } from '../support/clock.ts'
 

@@ -16,14 +16,14 @@ import type { MetadataImage, PartitionState } from '../../actors/metadata/image.
 import type { Logger } from '../../actors/ports/logger.ts'
 import type { LogStore } from '../../actors/ports/partition-log.ts'
 import type { Asker, Handler } from '../../actors/requests/handler.ts'
-import type { Disk } from '../../runtime/disk/disk.ts'
-import { nodeDisk } from '../../runtime/disk/node-disk.ts'
-import { silentLogger } from '../../runtime/logging.ts'
 import { type Directories, openDirectories } from '../../runtime/storage/directories.ts'
 import { writeMetaProperties } from '../../runtime/storage/files/meta-properties.ts'
 import { openLogStore } from '../../runtime/storage/log-store.ts'
+import type { Disk } from '../../runtime/system/disk/disk.ts'
+import { nodeDisk } from '../../runtime/system/disk/node-disk.ts'
+import { silentLogger } from '../../runtime/system/logging.ts'
 import type { Link } from '../../transport/links/link.ts'
-import { memoryNetwork } from '../../transport/links/memory.ts'
+import { memoryNetwork } from '../../transport/links/memory/memory.ts'
 import {
   type Api,
   decodeResponse,

@@ -2,7 +2,7 @@
  * Checks the invariants of one simulated cluster. It keeps its own record of the bytes on the
  * disks, of what clients sent, read and got as answers, and of what was committed.
  */
-import type { NodeParts } from '../../runtime/node.ts'
+import type { NodeParts } from '../../runtime/node/node.ts'
 import { CLEAN_MARKER } from '../../runtime/storage/files/clean-marker.ts'
 import { checkApplied } from './apply-checker.ts'
 import type { Cleanup } from './cleanup.ts'

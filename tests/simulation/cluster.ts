@@ -6,19 +6,19 @@
 import type { Intercept } from '../../actors/connection/intercept.ts'
 import type { MetadataImage } from '../../actors/metadata/image.ts'
 import { nodeConfig } from '../../runtime/config/config.ts'
-import { UserError } from '../../runtime/config/user-error.ts'
+import { beginLife, mortalClock, mortalDisk } from '../../runtime/node/killable.ts'
+import { type NodeParts, type RunningNode, startNode } from '../../runtime/node/node.ts'
+import { writeMetaProperties } from '../../runtime/storage/files/meta-properties.ts'
+import { replaceFile } from '../../runtime/storage/files/small-files.ts'
 import {
   BOOTSTRAP_CHECKPOINT,
   encodeBootstrap,
   encodeVoters,
   VOTERS_CHECKPOINT,
-} from '../../runtime/format/checkpoints.ts'
-import { bootstrapRecords } from '../../runtime/format/features.ts'
-import { voterOf } from '../../runtime/format/voters.ts'
-import { beginLife, mortalClock, mortalDisk } from '../../runtime/mortal.ts'
-import { type NodeParts, type RunningNode, startNode } from '../../runtime/node.ts'
-import { writeMetaProperties } from '../../runtime/storage/files/meta-properties.ts'
-import { replaceFile } from '../../runtime/storage/files/small-files.ts'
+} from '../../runtime/storage/format/checkpoints.ts'
+import { bootstrapRecords } from '../../runtime/storage/format/features.ts'
+import { voterOf } from '../../runtime/storage/format/voters.ts'
+import { UserError } from '../../runtime/system/user-error.ts'
 import { createDisk, type SimDisk } from './disk.ts'
 import { createNatsNetwork } from './nats-network.ts'
 import { createNetwork, type SimNetwork } from './network.ts'

@@ -3,7 +3,7 @@
  * call fail that touches the medium. The other functions change the disk from outside, such as a
  * power cut.
  */
-import type { Disk, FileStat, OpenMode } from '../../runtime/disk/disk.ts'
+import type { Disk, FileStat, OpenMode } from '../../runtime/system/disk/disk.ts'
 import { apply, type Change, writeTo } from './disk-content.ts'
 import {
   applyName,

@@ -8,15 +8,15 @@
  * are for its incarnation and not too old (N2, N3).
  */
 import { type Endpoint, type Lane, type Link, nothingDropped } from '../../transport/links/link.ts'
-import { natsLink } from '../../transport/links/nats.ts'
 import type {
   Connection,
   ConnectionState,
   NatsMessage,
   Subscribed,
   Wire,
-} from '../../transport/links/nats-connection.ts'
-import { kinds, type Prefix, prefixBytes, readPrefix } from '../../transport/links/prefix.ts'
+} from '../../transport/links/nats/connection.ts'
+import { natsLink } from '../../transport/links/nats/nats.ts'
+import { kinds, type Prefix, prefixBytes, readPrefix } from '../../transport/links/nats/prefix.ts'
 import { giveBack } from '../../transport/message-memory.ts'
 import { crc32c } from '../../transport/records/crc32c.ts'
 import { createGone } from './gone.ts'

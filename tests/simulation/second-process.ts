@@ -4,14 +4,14 @@
  * forgets to change `node.id`.
  */
 import type { MetadataImage } from '../../actors/metadata/image.ts'
-import { UserError } from '../../runtime/config/user-error.ts'
-import { beginLife, mortalClock, mortalDisk } from '../../runtime/mortal.ts'
+import { beginLife, mortalClock, mortalDisk } from '../../runtime/node/killable.ts'
 import {
   type NodeOptions,
   type NodeParts,
   type RunningNode,
   startNode,
-} from '../../runtime/node.ts'
+} from '../../runtime/node/node.ts'
+import { UserError } from '../../runtime/system/user-error.ts'
 import type { Formatted, SimNode } from './cluster.ts'
 import { createDisk } from './disk.ts'
 import type { SimNetwork } from './network.ts'

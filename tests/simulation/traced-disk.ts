@@ -1,5 +1,5 @@
 /** Reports each call that reads or changes the data or the names on a disk. */
-import type { Disk } from '../../runtime/disk/disk.ts'
+import type { Disk } from '../../runtime/system/disk/disk.ts'
 import type { Tell } from './trace.ts'
 
 type Fields = Record<string, unknown>

@@ -4,12 +4,12 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { InvariantError } from '../../actors/common/invariant.ts'
-import { nodeDisk } from '../../runtime/disk/node-disk.ts'
 import { entryFile } from '../../runtime/storage/files/entry-file.ts'
 import { createOpenFiles } from '../../runtime/storage/files/open-files.ts'
 import { createTailCache, emptyTail } from '../../runtime/storage/log/tail-cache.ts'
 import { indexOffset, OFFSET_ENTRY_BYTES } from '../../runtime/storage/segment/offset-index.ts'
 import { appendToSegment, createSegment } from '../../runtime/storage/segment/segment.ts'
+import { nodeDisk } from '../../runtime/system/disk/node-disk.ts'
 import { append, batchOf, logConfig, of, topicId, withStorage } from './support.ts'
 
 function breaks(rule: RegExp, act: () => void) {

@@ -1,8 +1,8 @@
 /** Removed folders are deleted one after the other, because syncs use the same threads. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { Disk } from '../../runtime/disk/disk.ts'
 import { createDeletions } from '../../runtime/storage/files/deletions.ts'
+import type { Disk } from '../../runtime/system/disk/disk.ts'
 import { fakeClock } from '../support/clock.ts'
 
 function slowDisk(clock: ReturnType<typeof fakeClock>) {

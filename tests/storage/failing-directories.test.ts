@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { StorageError } from '../../actors/ports/partition-log.ts'
-import { nodeDisk } from '../../runtime/disk/node-disk.ts'
+import { nodeDisk } from '../../runtime/system/disk/node-disk.ts'
 import { SystemError, withFaults } from '../support/disk.ts'
 import { append, batchOf, logConfig, of, refused, topicId, withStorage } from './support.ts'
 

@@ -1,5 +1,5 @@
 /** The disk of a process that dies at one of its calls: that call and all later ones fail. */
-import { nodeDisk } from '../../runtime/disk/node-disk.ts'
+import { nodeDisk } from '../../runtime/system/disk/node-disk.ts'
 import { type DiskCall, SystemError, withFaults } from '../support/disk.ts'
 
 /** These calls change nothing that the process could leave half done. */

@@ -1,8 +1,8 @@
 /** Logs in a process that has reached its limit of open files. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { Disk } from '../../runtime/disk/disk.ts'
-import { nodeDisk } from '../../runtime/disk/node-disk.ts'
+import type { Disk } from '../../runtime/system/disk/disk.ts'
+import { nodeDisk } from '../../runtime/system/disk/node-disk.ts'
 import { SystemError, withFaults } from '../support/disk.ts'
 import { append, batchOf, logConfig, topicId, withStorage } from './support.ts'
 

@@ -10,8 +10,8 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { nodeDisk } from '../../runtime/disk/node-disk.ts'
-import { thisProcess } from '../../runtime/disk/processes.ts'
+import { nodeDisk } from '../../runtime/system/disk/node-disk.ts'
+import { thisProcess } from '../../runtime/system/disk/processes.ts'
 
 const test = suite('the lock of a folder')
 

@@ -3,7 +3,7 @@
  * the file stays.
  */
 import { writeFileSync } from 'node:fs'
-import { nodeDisk } from '../../runtime/disk/node-disk.ts'
+import { nodeDisk } from '../../runtime/system/disk/node-disk.ts'
 import { withFaults } from '../support/disk.ts'
 
 export function forgetfulDisk() {

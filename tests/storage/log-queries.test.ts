@@ -1,6 +1,6 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { nodeDisk } from '../../runtime/disk/node-disk.ts'
+import { nodeDisk } from '../../runtime/system/disk/node-disk.ts'
 import { layout } from '../../transport/records/batch.ts'
 import { crc32c } from '../../transport/records/crc32c.ts'
 import { withFaults } from '../support/disk.ts'

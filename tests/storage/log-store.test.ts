@@ -4,9 +4,9 @@ import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'no
 import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { nodeDisk } from '../../runtime/disk/node-disk.ts'
 import { openDirectories } from '../../runtime/storage/directories.ts'
 import { writeMetaProperties } from '../../runtime/storage/files/meta-properties.ts'
+import { nodeDisk } from '../../runtime/system/disk/node-disk.ts'
 import { withFaults } from '../support/disk.ts'
 import {
   append,

@@ -3,7 +3,7 @@ import { readdirSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { nodeDisk } from '../../runtime/disk/node-disk.ts'
+import { nodeDisk } from '../../runtime/system/disk/node-disk.ts'
 import { withFaults } from '../support/disk.ts'
 import { forgetfulDisk } from './forgetful-disk.ts'
 import {

@@ -3,8 +3,8 @@ import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { Disk } from '../../runtime/disk/disk.ts'
-import { beginLife, mortalDisk } from '../../runtime/mortal.ts'
+import { beginLife, mortalDisk } from '../../runtime/node/killable.ts'
+import type { Disk } from '../../runtime/system/disk/disk.ts'
 
 test('the memory of a killed node is freed, even if the node was waiting for its disk', async () => {
   const life = beginLife()

@@ -10,8 +10,8 @@ import {
 import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { UserError } from '../../runtime/config/user-error.ts'
 import { openQuorumStore } from '../../runtime/storage/quorum/store.ts'
+import { UserError } from '../../runtime/system/user-error.ts'
 import { batchOf, readAll, until, withStorage } from './support.ts'
 
 const raft = { leaderEpoch: 1, nowMs: 0, origin: 'raft' } as const

@@ -12,7 +12,7 @@ import { join } from 'node:path'
 import fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { nodeDisk } from '../../runtime/disk/node-disk.ts'
+import { nodeDisk } from '../../runtime/system/disk/node-disk.ts'
 import { withFaults } from '../support/disk.ts'
 import {
   append,

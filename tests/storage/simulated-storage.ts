@@ -2,11 +2,11 @@
  * One node's storage, as in `withStorage`, but on a simulated disk and clock and with power cuts.
  */
 import type { LogConfig, LogStore } from '../../actors/ports/partition-log.ts'
-import { silentLogger } from '../../runtime/logging.ts'
-import { beginLife, type Life, mortalClock, mortalDisk } from '../../runtime/mortal.ts'
+import { beginLife, type Life, mortalClock, mortalDisk } from '../../runtime/node/killable.ts'
 import { openDirectories } from '../../runtime/storage/directories.ts'
 import { writeMetaProperties } from '../../runtime/storage/files/meta-properties.ts'
 import { openLogStore } from '../../runtime/storage/log-store.ts'
+import { silentLogger } from '../../runtime/system/logging.ts'
 import { createDisk } from '../simulation/disk.ts'
 import type { SeededRandom } from '../simulation/random.ts'
 import { createMachine, createScheduler } from '../simulation/scheduler.ts'

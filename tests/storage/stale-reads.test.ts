@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Log } from '../../actors/ports/partition-log.ts'
-import { nodeDisk } from '../../runtime/disk/node-disk.ts'
+import { nodeDisk } from '../../runtime/system/disk/node-disk.ts'
 import { withFaults } from '../support/disk.ts'
 import { append, batchOf, logConfig, of, readAll, topicId, withStorage } from './support.ts'
 

@@ -2,7 +2,7 @@
  * Watches the calls of a disk, and lets them fail, wait or return wrong bytes. The simulation has a
  * disk of its own, which also loses unsynced data (`tests/simulation/disk.ts`).
  */
-import type { Disk } from '../../runtime/disk/disk.ts'
+import type { Disk } from '../../runtime/system/disk/disk.ts'
 
 /** The calls that read or change the disk. */
 export type DiskCall = {

@@ -14,7 +14,7 @@ import type { MetadataDelta, MetadataImage, TopicView } from '../../actors/metad
 import type { Replicas } from '../../actors/replica/manager.ts'
 import type { PartitionView } from '../../actors/replica/types.ts'
 import type { Transaction } from '../../machines/transaction-rules.ts'
-import { silentLogger } from '../../runtime/logging.ts'
+import { silentLogger } from '../../runtime/system/logging.ts'
 import { LinkError } from '../../transport/links/link.ts'
 import type { Request, Response } from '../../transport/protocol/api.ts'
 import { type ErrorName, errorCodes, KafkaError } from '../../transport/protocol/errors.ts'

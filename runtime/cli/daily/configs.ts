@@ -6,7 +6,7 @@ import {
   describeConfigs,
   type Resource,
 } from '../../client/configs.ts'
-import { UserError } from '../../config/user-error.ts'
+import { UserError } from '../../system/user-error.ts'
 import { pairsOf } from '../pairs.ts'
 import { type CommonOptions, connected, show, warn } from './connected.ts'
 import { closest } from './names.ts'

@@ -1,8 +1,8 @@
 /** The frame of the daily commands: a client for the time of one command, and errors in one line. */
 import { KafkaError } from '../../../transport/protocol/errors.ts'
 import { type Client, openClient } from '../../client/client.ts'
-import { UserError } from '../../config/user-error.ts'
-import { printable } from '../../printable.ts'
+import { printable } from '../../system/printable.ts'
+import { UserError } from '../../system/user-error.ts'
 
 export type CommonOptions = {
   bootstrapServer?: string

@@ -1,6 +1,6 @@
 /** Finds topics and groups by the names that a user types: exact ones, or patterns with `*`. */
 import { nearest } from '../../config/edit-distance.ts'
-import { UserError } from '../../config/user-error.ts'
+import { UserError } from '../../system/user-error.ts'
 
 /** Fewer letters say little about what was meant. */
 const SHORTEST = 3

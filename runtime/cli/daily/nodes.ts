@@ -1,6 +1,6 @@
 /** `samsa nodes`: lists brokers and controllers. */
 import { describeCluster, type NodeDescription } from '../../client/nodes.ts'
-import { printable } from '../../printable.ts'
+import { printable } from '../../system/printable.ts'
 import { type CommonOptions, connected, show } from './connected.ts'
 import { table } from './table.ts'
 

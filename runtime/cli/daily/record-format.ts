@@ -1,6 +1,6 @@
 /** Prints a record by a template with the letters of kcat, such as `%p %o %k: %s\n`. */
 import type { ReceivedRecord } from '../../client/records.ts'
-import { UserError } from '../../config/user-error.ts'
+import { UserError } from '../../system/user-error.ts'
 import { unescaped } from './escapes.ts'
 
 type Part = (topic: string, record: ReceivedRecord) => Buffer

@@ -3,9 +3,9 @@ import { isUtf8 } from 'node:buffer'
 import * as v from 'valibot'
 import { fromJson } from '../../client/json.ts'
 import type { RecordToSend } from '../../client/produce.ts'
-import { UserError } from '../../config/user-error.ts'
-import { jsonRecord } from '../../kit/json-record.ts'
-import { check, isObject, name } from '../../kit/shape.ts'
+import { jsonRecord } from '../../embedded/kit/json-record.ts'
+import { check, isObject, name } from '../../embedded/kit/shape.ts'
+import { UserError } from '../../system/user-error.ts'
 import { inexactNumberIn, membersOf } from './json-members.ts'
 
 type Fields = Record<string, unknown>

@@ -1,6 +1,6 @@
 /** Tables for people: columns with plain padding, numbers to the right. */
 import pc from 'picocolors'
-import { printable } from '../../printable.ts'
+import { printable } from '../../system/printable.ts'
 
 export type Cell = string | number | null
 

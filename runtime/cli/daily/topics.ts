@@ -9,7 +9,7 @@ import {
   setPartitionCount,
   type TopicDescription,
 } from '../../client/topics.ts'
-import { printable } from '../../printable.ts'
+import { printable } from '../../system/printable.ts'
 import { pairsOf } from '../pairs.ts'
 import { type CommonOptions, connected, show } from './connected.ts'
 import { chosen } from './names.ts'

@@ -10,7 +10,7 @@
  */
 import { invariant, present } from '../../../actors/common/invariant.ts'
 import { nextOffset, storedOffset } from '../../../transport/records/batch.ts'
-import { joinPath } from '../../disk/disk.ts'
+import { joinPath } from '../../system/disk/disk.ts'
 import { DELETED_SUFFIX } from '../files/deletions.ts'
 import { closedFile } from '../files/open-files.ts'
 import { hideSegments } from '../log/drop-segments.ts'

@@ -5,7 +5,7 @@
  * for all logs of a directory. `leader-epoch-checkpoint` holds `epoch start-offset` for one log.
  */
 import type { TopicPartition } from '../../../actors/ports/partition-log.ts'
-import { type Disk, joinPath } from '../../disk/disk.ts'
+import { type Disk, joinPath } from '../../system/disk/disk.ts'
 import { MalformedFileError } from './small-files.ts'
 
 export const RECOVERY_POINTS = 'recovery-point-offset-checkpoint'

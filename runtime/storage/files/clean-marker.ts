@@ -2,7 +2,7 @@
  * `.kafka_cleanshutdown`: a clean stop writes this file last. The next run removes it, durably,
  * before it writes anything else (S3). It holds the broker epoch of the run that ended.
  */
-import { type Disk, joinPath } from '../../disk/disk.ts'
+import { type Disk, joinPath } from '../../system/disk/disk.ts'
 import { replaceFile } from './small-files.ts'
 
 export const CLEAN_MARKER = '.kafka_cleanshutdown'

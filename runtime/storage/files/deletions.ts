@@ -6,7 +6,7 @@
  */
 import type { Clock } from '../../../actors/ports/clock.ts'
 import type { Timer } from '../../../transport/timers.ts'
-import type { Disk } from '../../disk/disk.ts'
+import type { Disk } from '../../system/disk/disk.ts'
 
 export const DELETED_SUFFIX = '.deleted'
 

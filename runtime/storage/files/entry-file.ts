@@ -4,7 +4,7 @@
  * need not be complete on disk. Lookups read the file, so that its entries take no memory.
  */
 
-import type { Disk } from '../../disk/disk.ts'
+import type { Disk } from '../../system/disk/disk.ts'
 import { closedFile, type OpenFile, type OpenFiles } from './open-files.ts'
 
 const PENDING_ENTRIES = 32

@@ -3,7 +3,7 @@
  * used are closed, so thousands of idle logs have none open. A file whose sync is running stays
  * open.
  */
-import type { Disk } from '../../disk/disk.ts'
+import type { Disk } from '../../system/disk/disk.ts'
 
 export type OpenFile = {
   readonly disk: Disk

@@ -1,5 +1,5 @@
 /** `partition.metadata`: the topic id of the partition whose files are in this folder (KIP-516). */
-import { type Disk, joinPath } from '../../disk/disk.ts'
+import { type Disk, joinPath } from '../../system/disk/disk.ts'
 
 export const PARTITION_METADATA = 'partition.metadata'
 

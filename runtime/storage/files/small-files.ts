@@ -4,8 +4,8 @@
  * that is left after a crash can be deleted.
  */
 import type { Logger } from '../../../actors/ports/logger.ts'
-import { type Disk, joinPath } from '../../disk/disk.ts'
-import { naming } from '../../disk/naming.ts'
+import { type Disk, joinPath } from '../../system/disk/disk.ts'
+import { naming } from '../../system/disk/naming.ts'
 
 export const TEMPORARY = '.tmp'
 

@@ -5,7 +5,7 @@
  * A flush covers the records that were there when it began, except those that were truncated since
  * (S14).
  */
-import { joinPath } from '../../disk/disk.ts'
+import { joinPath } from '../../system/disk/disk.ts'
 import { formatEpochs, LEADER_EPOCHS } from '../files/checkpoints.ts'
 import { closedFile, type OpenFile } from '../files/open-files.ts'
 import { PARTITION_METADATA } from '../files/partition-metadata.ts'

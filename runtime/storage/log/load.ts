@@ -8,7 +8,7 @@ import {
   partitionLeaderEpoch,
   storedOffset,
 } from '../../../transport/records/batch.ts'
-import { joinPath } from '../../disk/disk.ts'
+import { joinPath } from '../../system/disk/disk.ts'
 import { CLEANED, finishSwaps, SWAP } from '../cleaner/swap.ts'
 import { readEpochs } from '../files/checkpoints.ts'
 import { DELETED_SUFFIX } from '../files/deletions.ts'

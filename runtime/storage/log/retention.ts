@@ -8,7 +8,7 @@
  */
 import { invariant } from '../../../actors/common/invariant.ts'
 import type { LogConfig } from '../../../actors/ports/partition-log.ts'
-import { ignoreOffline } from '../../disk/guarded-disk.ts'
+import { ignoreOffline } from '../../system/disk/guarded-disk.ts'
 import { dropProducerSnapshots } from '../producers/reload.ts'
 import { largestTimestamp, type Segment } from '../segment/segment.ts'
 import { dropSegments } from './drop-segments.ts'

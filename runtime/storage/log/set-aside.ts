@@ -7,7 +7,7 @@
  */
 import { batchSize, layout, MAGIC } from '../../../transport/records/batch.ts'
 import { UNPACKED_BYTES_MAX } from '../../../transport/records/compression.ts'
-import { joinPath } from '../../disk/disk.ts'
+import { joinPath } from '../../system/disk/disk.ts'
 import { partitionName } from '../files/checkpoints.ts'
 import { closedFile } from '../files/open-files.ts'
 import { TEMPORARY } from '../files/small-files.ts'

@@ -1,6 +1,6 @@
 /** Truncates a log at its end, together with its epochs, indexes, producers and cached records. */
 import { baseOffset, batchSize, nextOffset } from '../../../transport/records/batch.ts'
-import { joinPath } from '../../disk/disk.ts'
+import { joinPath } from '../../system/disk/disk.ts'
 import { abortCleaning } from '../cleaner/cleaning.ts'
 import { LEADER_EPOCHS } from '../files/checkpoints.ts'
 import { dropProducerSnapshots, loadProducers } from '../producers/reload.ts'

@@ -6,7 +6,7 @@
  * removed the batches before it, only the snapshot knows their producers.
  */
 import { nextOffset, storedOffset } from '../../../transport/records/batch.ts'
-import { joinPath } from '../../disk/disk.ts'
+import { joinPath } from '../../system/disk/disk.ts'
 import { keepUnreadable, MalformedFileError } from '../files/small-files.ts'
 import { firstSegment, type LogState, segmentIndexAt } from '../log/state.ts'
 import { findPosition, walkLog } from '../log/walk.ts'

@@ -7,7 +7,7 @@
  * its original offset (I1). Kafka can read the file: it uses the last entry of each producer.
  */
 import { crc32c } from '../../../transport/records/crc32c.ts'
-import { type Disk, joinPath } from '../../disk/disk.ts'
+import { type Disk, joinPath } from '../../system/disk/disk.ts'
 import { MalformedFileError, replaceFile } from '../files/small-files.ts'
 import type { LogState } from '../log/state.ts'
 import { offsetName } from '../segment/segment.ts'

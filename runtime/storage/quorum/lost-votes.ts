@@ -6,7 +6,7 @@
  * that counted has left its epoch on another node. The node may also have stood for the next epoch
  * without being heard. It is therefore safe two epochs above the highest one of all other nodes.
  */
-import { type Disk, joinPath } from '../../disk/disk.ts'
+import { type Disk, joinPath } from '../../system/disk/disk.ts'
 import { readEpochs } from '../files/checkpoints.ts'
 import { MalformedFileError } from '../files/small-files.ts'
 import { QUORUM_STATE, readQuorumState, writeQuorumState } from './quorum-state.ts'

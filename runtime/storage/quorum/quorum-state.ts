@@ -4,7 +4,7 @@
  * directory ids, but readers tolerate the one of the vote.
  */
 import type { QuorumState } from '../../../actors/ports/quorum-store.ts'
-import { type Disk, joinPath } from '../../disk/disk.ts'
+import { type Disk, joinPath } from '../../system/disk/disk.ts'
 import { MalformedFileError, replaceFile } from '../files/small-files.ts'
 
 export const QUORUM_STATE = 'quorum-state'

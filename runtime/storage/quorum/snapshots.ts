@@ -10,8 +10,8 @@ import type {
   SnapshotReader,
   SnapshotWriter,
 } from '../../../actors/ports/quorum-store.ts'
-import { UserError } from '../../config/user-error.ts'
-import { type Disk, joinPath } from '../../disk/disk.ts'
+import { type Disk, joinPath } from '../../system/disk/disk.ts'
+import { UserError } from '../../system/user-error.ts'
 import { closedFile, type OpenFiles } from '../files/open-files.ts'
 import { isWhole } from '../segment/read-batches.ts'
 import { walkBatches } from '../segment/walk.ts'

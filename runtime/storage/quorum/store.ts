@@ -13,9 +13,9 @@ import type { Clock } from '../../../actors/ports/clock.ts'
 import type { Logger } from '../../../actors/ports/logger.ts'
 import type { Log, LogConfig } from '../../../actors/ports/partition-log.ts'
 import type { QuorumStore, SnapshotWriter } from '../../../actors/ports/quorum-store.ts'
-import { UserError } from '../../config/user-error.ts'
-import { type Disk, joinPath } from '../../disk/disk.ts'
-import { silentLogger } from '../../logging.ts'
+import { type Disk, joinPath } from '../../system/disk/disk.ts'
+import { silentLogger } from '../../system/logging.ts'
+import { UserError } from '../../system/user-error.ts'
 import type { Directories } from '../directories.ts'
 import {
   formatOffsets,

@@ -16,7 +16,7 @@ import {
   NONE,
   nextOffset,
 } from '../../../transport/records/batch.ts'
-import { type Disk, joinPath } from '../../disk/disk.ts'
+import { type Disk, joinPath } from '../../system/disk/disk.ts'
 import {
   clearEntries,
   completeEntries,

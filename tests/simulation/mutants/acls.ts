@@ -37,7 +37,7 @@ export const aclMutants: Mutant[] = [
   {
     name: 'a broker that is stopped during its start serves waiting clients',
     rules: ['A3'],
-    patches: [instead('runtime/node.ts', 'mayServe', '() => true')],
+    patches: [instead('runtime/node/node.ts', 'mayServe', '() => true')],
     run,
   },
   {

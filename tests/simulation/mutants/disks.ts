@@ -21,7 +21,7 @@ export const diskMutants: Mutant[] = [
     rules: ['S8', 'scenario', 'error'],
     patches: [
       instead(
-        'runtime/format/check-formatted.ts',
+        'runtime/storage/format/check-formatted.ts',
         'readUnlessFailed',
         '(_, disk, path) => readMetaProperties(disk, path)',
       ),

@@ -60,7 +60,7 @@ export const edgeMutants: Mutant[] = [
     rules: ['S8', 'S6'],
     patches: [
       instead(
-        'runtime/disk/guarded-disk.ts',
+        'runtime/system/disk/guarded-disk.ts',
         'failed',
         '(cause) => failureOf(directory, disk, cause)',
       ),
@@ -88,20 +88,20 @@ export const edgeMutants: Mutant[] = [
   {
     name: 'a message that is a minute old is delivered',
     rules: ['N3'],
-    patches: [instead('transport/links/staleness.ts', 'isTooLate', '() => false')],
+    patches: [instead('transport/links/nats/staleness.ts', 'isTooLate', '() => false')],
     run: { scenario: 'reconnect-flushes-stale' },
   },
   {
     name: 'an unexpected answer is not counted',
     rules: ['N2', 'scenario'],
-    patches: [instead('transport/links/nats-lane.ts', 'isExpected', '() => true')],
+    patches: [instead('transport/links/nats/lane.ts', 'isExpected', '() => true')],
     run: { scenario: 'answers-come-twice' },
   },
   {
     name: 'a large message is not split',
     rules: ['N4', 'scenario'],
     patches: [
-      instead('transport/links/nats-sending.ts', 'bytesOfPart', '() => Number.POSITIVE_INFINITY'),
+      instead('transport/links/nats/sending.ts', 'bytesOfPart', '() => Number.POSITIVE_INFINITY'),
     ],
     run: { scenario: 'batch-above-payload-limit' },
   },
@@ -214,19 +214,19 @@ export const edgeMutants: Mutant[] = [
   {
     name: 'two processes with the same id keep running',
     rules: ['N6'],
-    patches: [instead('transport/links/namesakes.ts', 'isElder', '() => false')],
+    patches: [instead('transport/links/nats/namesakes.ts', 'isElder', '() => false')],
     run: { scenario: 'copied-configuration' },
   },
   {
     name: 'a broker counts as dead if one NATS server does not know it',
     rules: ['scenario'],
-    patches: [instead('transport/links/earshot.ts', 'isElsewhere', 'async () => false')],
+    patches: [instead('transport/links/nats/earshot.ts', 'isElsewhere', 'async () => false')],
     run: { scenario: 'route-split' },
   },
   {
     name: 'a node stays connected to an isolated NATS server',
     rules: ['scenario'],
-    patches: [instead('transport/links/earshot.ts', 'moveTo', '() => {}')],
+    patches: [instead('transport/links/nats/earshot.ts', 'moveTo', '() => {}')],
     run: { scenario: 'route-split' },
   },
   {

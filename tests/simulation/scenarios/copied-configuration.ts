@@ -1,4 +1,4 @@
-import { UserError } from '../../../runtime/config/user-error.ts'
+import { UserError } from '../../../runtime/system/user-error.ts'
 import { quietScript, type Scenario } from '../stage.ts'
 
 export const scenario: Scenario = {

@@ -2,8 +2,11 @@ import {
   METADATA_VERSION,
   METADATA_VERSION_MIN,
 } from '../../../actors/metadata/metadata-version.ts'
-import { BOOTSTRAP_CHECKPOINT, encodeBootstrap } from '../../../runtime/format/checkpoints.ts'
 import { replaceFile } from '../../../runtime/storage/files/small-files.ts'
+import {
+  BOOTSTRAP_CHECKPOINT,
+  encodeBootstrap,
+} from '../../../runtime/storage/format/checkpoints.ts'
 import { UpdateFeatures } from '../../../transport/schemas/57-update-features.ts'
 import { cutMetadata, quietScript, type Scenario, type Stage } from '../stage.ts'
 import { isHealthy, isReady } from '../world.ts'

@@ -1,0 +1,288 @@
+/**
+ * A whole cluster in this process: the nodes are connected by the link in memory, with real
+ * listeners and real disks. `samsa start` runs it, and tests start it.
+ */
+
+import type { Link } from '../../../transport/links/link.ts'
+import { memoryNetwork } from '../../../transport/links/memory/memory.ts'
+import { dialTcp } from '../../client/dial.ts'
+import type { NodeConfig } from '../../config/config.ts'
+import { formatNodes } from '../../storage/format/format.ts'
+import { backgroundClock, isFaked, systemClock } from '../../system/clock.ts'
+import { nodeDisk } from '../../system/disk/node-disk.ts'
+import { temporaryDisk } from '../../system/disk/temporary-disk.ts'
+import { silentLogger } from '../../system/logging.ts'
+import { printable } from '../../system/printable.ts'
+import { explained } from '../../system/system-errors.ts'
+import { type TemporaryFolder, temporaryFolder } from '../../system/temporary-folder.ts'
+import { UserError } from '../../system/user-error.ts'
+import { backgroundWorld, systemWorld } from '../../system/world.ts'
+import { brokersOf } from '../kit/brokers.ts'
+import { checkedCluster } from '../kit/checked.ts'
+import { controlsOf, registerClient } from '../kit/controls.ts'
+import { createKit, type Kit } from '../kit/kit.ts'
+import { ownDial } from '../kit/own-dial.ts'
+import { resetCluster } from '../kit/reset.ts'
+import { aclsOf } from '../kit/security/acl-rules.ts'
+import type { OwnLogin } from '../kit/security/own-login.ts'
+import { addAcls, securityStateOf } from '../kit/security/restore.ts'
+import type { Secured } from '../kit/security/secured.ts'
+import { withSeededPlacement } from '../kit/seeded-placement.ts'
+import { splitmix32 } from '../kit/splitmix.ts'
+import { checkOptions } from '../kit/start-options.ts'
+import { createTopics, type TopicsToCreate, withReplicas } from '../kit/topics.ts'
+import { clusterClosed } from './first-close.ts'
+import { claimFolder, electSurvivors } from './folder.ts'
+import { holdingProcess, isWithinTest } from './hold.ts'
+import { hostMember, type Member } from './member.ts'
+import { anyPort, type ClusterOptions, configOf, layout, namesFolders } from './options.ts'
+import type { Cluster } from './type.ts'
+
+const startTimeoutMs = 30_000
+const closeHandOverMs = 3_000
+
+/**
+ * Starts a Kafka cluster in this process, and resolves when clients can use it.
+ *
+ * @example
+ * const cluster = await startCluster({ brokers: 1 })
+ * const kafka = new Kafka({ brokers: cluster.brokers })
+ * // ...
+ * await cluster.close()
+ *
+ * @throws UserError with one line that says what to do
+ */
+export async function startCluster(options: ClusterOptions = {}): Promise<Cluster> {
+  checkOptions(options)
+  if (isFaked) {
+    throw new UserError('timers were faked before samsa was imported; import it first')
+  }
+  return holdingProcess(start(options)).catch((why: unknown) => Promise.reject(explained(why)))
+}
+
+async function start(given: ClusterOptions): Promise<Cluster> {
+  const secured =
+    given.security === undefined
+      ? undefined
+      : await (await import('../kit/security/secured.ts')).secured(given.security, given)
+  const options = { ...given, config: { ...secured?.config, ...given.config } }
+  const { log = silentLogger, inspect, kafkaVersion, apiVersions } = options
+  const offer =
+    (kafkaVersion ?? apiVersions) === undefined
+      ? undefined
+      : (await import('../kit/releases/offering.ts')).offering({ kafkaVersion, apiVersions })
+  const acls = aclsOf(options.acls ?? [])
+  const parts = layout(options)
+  const members: Member[] = []
+  const killMembers = () => {
+    for (const { node } of members) node.kill()
+  }
+  const { folder, temporary } = folderFor(options, killMembers)
+  const isKept = temporary === undefined || namesFolders(options)
+  const disk = isKept ? nodeDisk : temporaryDisk
+  const { seed = 1 } = options
+  const world = {
+    ...((options.keepAlive ?? !isWithinTest()) ? systemWorld : backgroundWorld),
+    disk,
+    random: withSeededPlacement(systemWorld.random, seed),
+    nodesInProcess: parts.length,
+  }
+  const draw = splitmix32(seed)
+  const chance = () => draw() / 2 ** 32
+  const network = memoryNetwork({ clock: backgroundClock, chance })
+  let login: OwnLogin = {}
+  const kit = createKit({
+    ...{ world, network, log, chance },
+    login: () => ({ ...login, dial: ownDial(members, login.dial ?? dialTcp) }),
+    bootstrapServers: () => addressesOf(members).join(','),
+    running: () =>
+      members
+        .filter((member) => member.address() !== undefined && member.node.isRunning())
+        .map(({ node }) => node.id),
+  })
+  try {
+    const configs = parts.map((part) => configOf(part, folder, options))
+    // Without a log, the user would not learn that a configuration has no effect.
+    const warn = (text: string) =>
+      options.log === undefined ? process.emitWarning(printable(text)) : log.warn({}, text)
+    for (const warning of new Set(configs.flatMap(({ warnings }) => warnings))) warn(warning)
+    const [first] = configs
+    if (first !== undefined && isSecured(first)) {
+      login = (await import('../kit/security/own-login.ts')).ownLoginTo(first)
+    }
+    const { brokers = 3, controllers = 0 } = options
+    const hasLostFolder = claimFolder(folder, { brokers, controllers }, warn)
+    const format = () =>
+      formatNodes(
+        configs,
+        { ignoreFormatted: true, disk, clusterId: options.clusterId },
+        systemClock.now(),
+      )
+    const { clusterId } = format()
+    let fail: (why: Error) => void = () => {}
+    const failed = new Promise<Error>((resolve) => {
+      fail = resolve
+    })
+    const linkTo = (self: Link['self'], onHandlerError: (api: string, error: unknown) => void) =>
+      network.link({ clusterId, self, onHandlerError })
+    const host = (config: NodeConfig) =>
+      hostMember(config, { linkTo, log, inspect, fail, offer, kit: kit.nodeKit(config.nodeId) })
+    members.push(...configs.map(host))
+    // Wait until all nodes have started or failed, so that a failure leaves nothing of the others
+    // behind.
+    const launched = await Promise.allSettled(members.map((member) => member.launch()))
+    for (const launch of launched) if (launch.status === 'rejected') throw launch.reason
+    await within(
+      startTimeoutMs,
+      Promise.all(members.map((member) => member.ready(options.brokers ?? 3))),
+      failed,
+    )
+    if (hasLostFolder) await electSurvivors(kit.client())
+    if (acls.length > 0) await addAcls(kit, acls)
+    await secured?.addUsers(kit)
+    await createTopics(kit.client(), options.topics ?? {}, kit.until)
+    const image = kit.image()
+    const topics = image === undefined ? {} : withReplicas(options.topics ?? {}, image)
+    /** A broker that joins later. It has no vote, so the metadata quorum stays as it is. */
+    const create = (id: number): Member => {
+      const config = configOf({ id, roles: 'broker', listeners: anyPort(options) }, folder, options)
+      configs.push(config)
+      format()
+      return host(config)
+    }
+    return clusterOf({ clusterId, members, create, kit, topics, failed, temporary, secured })
+  } catch (why) {
+    secured?.close()
+    kit.close()
+    killMembers()
+    temporary?.remove()
+    throw why
+  }
+}
+
+const isSecured = ({ listeners }: NodeConfig): boolean =>
+  [...listeners.protocols.values()].some((protocol) => protocol !== 'PLAINTEXT')
+
+type Folder = { folder: string; temporary: TemporaryFolder | undefined }
+
+/** @param beforeExit synchronously ends everything that uses a temporary folder */
+function folderFor({ dataDir }: ClusterOptions, beforeExit: () => void): Folder {
+  if (dataDir !== undefined) return { folder: dataDir, temporary: undefined }
+  const temporary = temporaryFolder(beforeExit)
+  return { folder: temporary.path, temporary }
+}
+
+type Assembled = {
+  clusterId: string
+  members: Member[]
+  create(id: number): Member
+  kit: Kit
+  topics: TopicsToCreate
+  failed: Promise<Error>
+  temporary: TemporaryFolder | undefined
+  secured: Secured | undefined
+}
+
+function clusterOf(assembled: Assembled): Cluster {
+  const { clusterId, members, create, kit, topics, failed, temporary, secured } = assembled
+  const nodes = members.map(({ node }) => node)
+  const growth = brokersOf({ members, nodes, create, kit })
+  const security = securityStateOf(kit.image())
+  let closing: Promise<void> | undefined
+  const close = () => {
+    secured?.close()
+    kit.close()
+    closing ??= holdingProcess(temporary ? killAll(members) : stopAll(members)).then(() => {
+      temporary?.remove()
+      clusterClosed()
+    })
+    return closing
+  }
+  const renew = async () => {
+    kit.checkOpen()
+    await growth.restore()
+    await resetCluster(kit, nodes, { topics, security })
+  }
+  let resetting = Promise.resolve()
+  let isAwaited = false
+  const cluster: Cluster = {
+    clusterId,
+    get bootstrapServers() {
+      return addressesOf(members).join(',')
+    },
+    get brokers() {
+      return addressesOf(members)
+    },
+    access(user = 'client') {
+      if (secured !== undefined) return secured.access(addressesOf(members), user)
+      throw new UserError("access: start the cluster with a `security`, such as 'SASL_SSL'")
+    },
+    nodes,
+    node: growth.find,
+    disk: (id) => kit.nodeKit(growth.find(id).id).disk,
+    addBroker: growth.add,
+    removeBroker: growth.remove,
+    ...controlsOf(kit),
+    reset() {
+      // Tests that run at the same time may ask for it together.
+      resetting = resetting.catch(() => {}).then(renew)
+      return holdingProcess(resetting)
+    },
+    get failed() {
+      // In a test, the cluster does not keep the process alive, but waiting for this promise does.
+      if (!isAwaited) void holdingProcess(Promise.race([failed, kit.closed]))
+      isAwaited = true
+      return failed
+    },
+    close,
+    [Symbol.asyncDispose]: close,
+  }
+  registerClient(cluster, kit)
+  return checkedCluster(cluster, growth.checkKnown)
+}
+
+const addressesOf = (members: readonly Member[]): string[] =>
+  members.flatMap((member) => member.address() ?? [])
+
+/** Data that is deleted anyway need not be closed cleanly. */
+async function killAll(members: Member[]): Promise<void> {
+  for (const { node } of members) node.kill()
+  await Promise.all(members.map((member) => member.launched()))
+}
+
+/**
+ * Controllers stop after all brokers, since the next start would wait for a broker that did not
+ * hand over.
+ */
+async function stopAll(members: Member[]): Promise<void> {
+  const controllers = members.filter(({ isController }) => isController)
+  const running = controllers.filter(({ node }) => node.isRunning())
+  const handOverMs = running.length > controllers.length / 2 ? closeHandOverMs : 0
+  // A node that fails does not keep the others from stopping.
+  const left = await Promise.allSettled(members.map((member) => member.leave(handOverMs)))
+  const stopped = await Promise.allSettled(members.map((member) => member.stop(0)))
+  for (const each of [...left, ...stopped]) if (each.status === 'rejected') throw each.reason
+}
+
+async function within(ms: number, done: Promise<unknown>, failed: Promise<Error>): Promise<void> {
+  let timer: ReturnType<typeof systemClock.setTimeout> | undefined
+  const late = new Promise<never>((_, reject) => {
+    timer = systemClock.setTimeout(() => {
+      const why = `the cluster was not ready within ${ms / 1_000} s`
+      reject(
+        new UserError(
+          `${why}; its log tells why (the option log, or --log-level info). If the machine was busy, start it again`,
+        ),
+      )
+    }, ms)
+  })
+  const broken = failed.then((why) => {
+    throw why
+  })
+  broken.catch(() => {})
+  try {
+    await Promise.race([done, late, broken])
+  } finally {
+    if (timer !== undefined) systemClock.clearTimeout(timer)
+  }
+}

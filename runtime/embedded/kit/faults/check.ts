@@ -1,0 +1,92 @@
+/** Finds faults that no request can meet, and effects that nobody would see. */
+import * as v from 'valibot'
+import { brokerTable } from '../../../../actors/broker/table.ts'
+import type { Api } from '../../../../transport/protocol/api.ts'
+import { type Node, nodeOf, type Struct } from '../../../../transport/protocol/schema.ts'
+import { UserError } from '../../../system/user-error.ts'
+import { check, flag, list, options, type Shape, satisfying, text } from '../shape.ts'
+import { fieldsThatName } from './fields.ts'
+import { effectFields, type FaultEffect, type FaultMatch } from './types.ts'
+
+function refuse(why: string): never {
+  throw new UserError(`fault: ${why}`)
+}
+
+const structShape = (struct: Struct): Shape =>
+  options(
+    Object.fromEntries(
+      Object.entries(struct).map(([name, field]) => [name, v.optional(fieldShape(nodeOf(field)))]),
+    ),
+    { what: 'field' },
+  )
+
+const fieldShape = (node: Node): Shape =>
+  Number.isFinite(node.nullableFrom) ? v.nullable(valueShape(node)) : valueShape(node)
+
+function valueShape(node: Node): Shape {
+  if (node.type === 'struct') return structShape(node.fields)
+  if (node.type === 'array') return list(fieldShape(node.of), 'a list')
+  if (node.type === 'boolean') return flag()
+  if (node.type === 'string' || node.type === 'uuid' || node.type === 'hash64') return text()
+  if (node.type === 'bytes' || node.type === 'records')
+    return satisfying('a Buffer', Buffer.isBuffer)
+  return satisfying('a number', node.type === 'float64' ? Number.isFinite : Number.isInteger)
+}
+
+/** Of several apis, each answer gets the fields that it has. */
+function checkAnswer(answer: object, apis: readonly Api[]): void {
+  const all: Struct = Object.assign({}, ...apis.map(({ response }) => response.struct))
+  for (const [name, value] of Object.entries(answer)) {
+    const structs = apis.map(({ response }) => response.struct).filter((each) => name in each)
+    for (const struct of structs.length > 0 ? structs : [all]) {
+      check(structShape(struct), { [name]: value }, 'fault: effect.answer')
+    }
+  }
+}
+
+function checkEffect(effect: FaultEffect): void {
+  const given = Object.entries(effect).flatMap(([name, value]) =>
+    value === undefined || value === false ? [] : [name],
+  )
+  if (given.every((name) => name === 'after')) {
+    const all = Object.keys(effectFields()).filter((name) => name !== 'after')
+    refuse(`this fault does nothing; give ${all.join(', ')}`)
+  }
+  const { disconnect, silent } = effect
+  const ofAnswer = ['answer', 'throttleMs']
+  const [cause, prevented] = disconnect
+    ? [
+        `disconnect: '${disconnect}'`,
+        [...ofAnswer, 'silent', ...(disconnect === 'before' ? ['error', 'after'] : [])],
+      ]
+    : ['silent', silent ? ofAnswer : []]
+  const lost = given.find((name) => prevented.includes(name))
+  if (lost !== undefined)
+    refuse(`${lost} has no effect together with ${cause}; leave one of them out`)
+}
+
+/** Call it with fields that have the right types. @throws UserError that names the field */
+export function checkFault(match: FaultMatch, effect: FaultEffect): void {
+  const { api, partition, topic } = match
+  if (partition !== undefined && topic === undefined) {
+    refuse(`partition: ${partition}: name its topic, too`)
+  }
+  checkEffect(effect)
+  const names: readonly string[] | undefined = api && [api].flat()
+  const apis = Array.from(brokerTable.values(), (handler) => handler.api).filter(
+    ({ name }) => names?.includes(name) ?? true,
+  )
+  if (apis.length === 0) refuse('api: name one at least, or leave it out for all')
+  const named = names?.join(' and ')
+  for (const filter of ['topic', 'group', 'transactionalId'] as const) {
+    const mayFit = ({ request }: Api) =>
+      fieldsThatName[filter].some((name) => name in request.struct)
+    if (match[filter] === undefined || apis.some(mayFit)) continue
+    refuse(`a fault cannot choose requests of ${named} by ${filter}; use clientId or when`)
+  }
+  const mayThrottle = apis.some(({ response }) => 'throttleTimeMs' in response.struct)
+  if (effect.throttleMs !== undefined && !mayThrottle) {
+    refuse(`throttleMs: answers of ${named} cannot tell a client to pause; use delayMs`)
+  }
+  if (typeof effect.answer === 'object') checkAnswer(effect.answer, apis)
+}

@@ -1,0 +1,175 @@
+/**
+ * The faults that a test has set for the requests of clients. Each request meets at most one fault: the
+ * first one set that fits and is not used up.
+ */
+
+import {
+  blockLater,
+  type Intercept,
+  type Intercepted,
+} from '../../../../actors/connection/intercept.ts'
+import type { Clock } from '../../../../actors/ports/clock.ts'
+import type { Logger } from '../../../../actors/ports/logger.ts'
+import type { Answer } from '../../../../actors/requests/handler.ts'
+import type { Api } from '../../../../transport/protocol/api.ts'
+import { completed } from '../../../client/message.ts'
+import { occurrences } from '../occurrences.ts'
+import { type Patience, patiently } from '../patience.ts'
+import { fitsClient, type Requests } from '../requests.ts'
+import { fetchedPartitions, isFetch } from './fetched.ts'
+import {
+  type Fields,
+  fieldsOf,
+  groupsOf,
+  type NameOf,
+  namesPartition,
+  transactionsOf,
+  wantedOf,
+} from './fields.ts'
+import { refusals } from './refusal.ts'
+import type { Fault, FaultEffect, FaultMatch } from './types.ts'
+
+type Ports = {
+  clock: Clock
+  log: Logger
+  /** A number in [0, 1). */
+  chance(): number
+  nameOf: NameOf
+  requests: Requests
+  /** Settles when the cluster is closed. */
+  closed?: Promise<void>
+}
+
+type Active = {
+  match: FaultMatch
+  effect: FaultEffect
+  /** How many requests have fitted. */
+  seen: number
+  met: ReturnType<typeof occurrences>
+  released: Promise<void>
+  release(): void
+}
+
+/** Within the fields that a test replaces, those that it leaves out get Kafka's defaults. */
+function withDefaults(change: Fields = {}, { response }: Api): Fields {
+  const all = Object.entries(completed(response.struct, change) as Fields)
+  return Object.fromEntries(all.filter(([name]) => change[name] !== undefined))
+}
+
+export type Faults = ReturnType<typeof createFaults>
+
+export function createFaults({ clock, log, chance, nameOf, requests, closed }: Ports) {
+  let active: Active[] = []
+  const fetched = fetchedPartitions()
+  const refuse = refusals(nameOf, fetched)
+
+  function fits({ match }: Active, asked: Intercepted, node: number): boolean {
+    const { api, topic, partition, group, transactionalId, clientId } = match
+    const fields = fieldsOf(asked.request)
+    const named = isFetch(asked) ? { topics: fetched.of(asked) } : fields
+    return (
+      (match.node === undefined || match.node === node) &&
+      (api === undefined || [api].flat().some((each) => each === asked.handler.api.name)) &&
+      (clientId === undefined || fitsClient(asked.asker.clientId, clientId)) &&
+      (topic === undefined || namesPartition(named, { topic, partition }, nameOf)) &&
+      (group === undefined || groupsOf(fields).includes(group)) &&
+      (transactionalId === undefined || transactionsOf(fields).includes(transactionalId)) &&
+      (match.when === undefined || match.when(requests.describe(asked, node)))
+    )
+  }
+
+  /** Counts the request for each fault that fits, until one takes it. */
+  function take(asked: Intercepted, node: number): Active | undefined {
+    for (const each of active) {
+      const { times = 1, nth = 1, chance: rate = 1 } = each.match
+      if ((times !== 'always' && each.met.count() >= times) || !fits(each, asked, node)) continue
+      each.seen++
+      if (each.seen >= nth && (rate >= 1 || chance() < rate)) return each
+    }
+    return undefined
+  }
+
+  async function waitFor({ effect: { hold, delayMs = 0 }, released }: Active): Promise<void> {
+    if (delayMs > 0) await new Promise<void>((resolve) => clock.setTimeout(resolve, delayMs))
+    if (hold) await released
+  }
+
+  async function meet(fault: Active, asked: Intercepted, node: number): Promise<Answer<Api>> {
+    const { effect, match } = fault
+    const { error, disconnect, after = false, silent, throttleMs } = effect
+    const { asker, handler, handle, request } = asked
+    const seen = effect.answer && requests.describe(asked, node)
+    const hangUp = (): undefined => asker.hangUp?.('injected fault') as undefined
+    const { clientId, connectionId } = asker
+    const fields = { fault: effect, node, api: handler.api.name, clientId, connectionId }
+    log.info(fields, 'injected fault')
+    // Later requests must not overtake this one.
+    blockLater(asked)
+    fault.met.note()
+    if (!after) await waitFor(fault)
+    if (disconnect === 'before') return hangUp()
+    const { topic, partition } = match
+    const wanted = topic === undefined ? undefined : wantedOf(topic, partition)
+    const given =
+      error === undefined ? await handle(request) : await refuse(asked, { error, wanted, after })
+    if (after) await waitFor(fault)
+    if (disconnect === 'after') return hangUp()
+    if (silent) return new Promise(() => {})
+    if (given === undefined) return undefined
+    const change = effect.answer
+    const changed =
+      typeof change === 'function'
+        ? change(given, seen ?? requests.describe(asked, node))
+        : { ...given, ...withDefaults(change, handler.api) }
+    return throttleMs === undefined ? changed : { ...changed, throttleTimeMs: throttleMs }
+  }
+
+  /** The error message if no request meets the fault in time. */
+  function unmet({ match: { api, topic, clientId } }: Active): string {
+    const asked = new Map<string, number>()
+    for (const each of requests.find()) asked.set(each.api, (asked.get(each.api) ?? 0) + 1)
+    const meant = [[api].flat().join(' or '), topic, clientId].filter(Boolean).join(', ')
+    const instead = [...asked].map(([name, times]) => `${name} (${times})`).join(', ')
+    return `no request (${meant}) met the fault; clients asked ${instead || 'nothing'}`
+  }
+
+  return {
+    intercept:
+      (node: number): Intercept =>
+      (asked) => {
+        requests.note(asked, node)
+        if (isFetch(asked)) fetched.note(asked)
+        const fault = active.length === 0 ? undefined : take(asked, node)
+        return fault === undefined ? asked.handle(asked.request) : meet(fault, asked, node)
+      },
+    add(match: FaultMatch, effect: FaultEffect): Fault {
+      let release = () => {}
+      const released = new Promise<void>((resolve) => {
+        release = resolve
+      })
+      const met = occurrences()
+      const fault: Active = { match, effect, seen: 0, met, released, release }
+      active.push(fault)
+      const used = (times = 1, patience?: Patience) =>
+        patiently(met.reached(times), () => unmet(fault), { ...patience, closed })
+      return {
+        get count() {
+          return met.count()
+        },
+        used,
+        reached: used,
+        release,
+        remove() {
+          active = active.filter((each) => each !== fault)
+          release()
+        },
+      }
+    },
+    /** Removes all faults, and releases what they hold. */
+    clear(): void {
+      const former = active
+      active = []
+      for (const { release } of former) release()
+    },
+  }
+}

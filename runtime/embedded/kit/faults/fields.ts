@@ -1,0 +1,150 @@
+/**
+ * Finds in any request which topics, groups and transactions it is about, and divides a request by
+ * topics and partitions. Kafka's apis name these fields differently.
+ */
+import type { Api, Request } from '../../../../transport/protocol/api.ts'
+
+/** A request, or a part of one, whose fields depend on its api. */
+export type Fields = Readonly<Record<string, unknown>>
+
+/** Whether this partition is meant. `partition` is undefined if the api names only topics. */
+export type Wanted = (topic: string, partition: number | undefined) => boolean
+export type NameOf = (topicId: string) => string | undefined
+
+/** An api that names only topics means all of their partitions. */
+export const wantedOf =
+  (topic: string, partition: number | undefined): Wanted =>
+  (name, index) =>
+    name === topic && (partition === undefined || (index ?? partition) === partition)
+
+export const allBut =
+  (wanted: Wanted): Wanted =>
+  (topic, partition) =>
+    !wanted(topic, partition)
+
+const topicLists = [
+  ...['topicData', 'topics', 'responses', 'topicPartitions'],
+  ...['v3AndBelowTopics', 'resultsByTopicV3AndBelow'],
+]
+const partitionLists = [
+  ...['partitionData', 'partitions', 'partitionResponses', 'partitionIndexes'],
+  'resultsByPartition',
+]
+const indexNames = ['index', 'partition', 'partitionIndex']
+
+const isFields = (value: unknown): value is Fields => typeof value === 'object' && value !== null
+
+const listIn = (of: Fields, names: readonly string[]): [string, readonly unknown[]] | undefined => {
+  const name = names.find((each) => Array.isArray(of[each]))
+  return name === undefined ? undefined : [name, of[name] as readonly unknown[]]
+}
+
+function topicOf(row: unknown, nameOf: NameOf): string {
+  if (typeof row === 'string') return row
+  if (!isFields(row)) return ''
+  const { name, topic = row.topicName, topicId } = row
+  if (typeof name === 'string' && name !== '') return name
+  if (typeof topic === 'string' && topic !== '') return topic
+  return typeof topicId === 'string' ? (nameOf(topicId) ?? '') : ''
+}
+
+function indexOf(row: unknown): number | undefined {
+  if (typeof row === 'number') return row
+  const name = isFields(row) ? indexNames.find((each) => typeof row[each] === 'number') : undefined
+  return isFields(row) && name !== undefined ? Number(row[name]) : undefined
+}
+
+function narrowTopic(row: unknown, wanted: Wanted, nameOf: NameOf): unknown[] {
+  const topic = topicOf(row, nameOf)
+  const partitions = isFields(row) ? listIn(row, partitionLists) : undefined
+  if (!isFields(row) || partitions === undefined) return wanted(topic, undefined) ? [row] : []
+  const [name, all] = partitions
+  const left = all.filter((each) => wanted(topic, indexOf(each)))
+  return left.length > 0 ? [{ ...row, [name]: left }] : []
+}
+
+/**
+ * Keeps only the topics and partitions that are wanted.
+ *
+ * @returns undefined if nothing is left, or if the message has no list of topics
+ */
+export function narrowed<T extends object>(of: T, wanted: Wanted, nameOf: NameOf): T | undefined {
+  const topics = listIn(of as Fields, topicLists)
+  if (topics === undefined) return undefined
+  const [name, all] = topics
+  const left = all.flatMap((row) => narrowTopic(row, wanted, nameOf))
+  return left.length > 0 ? { ...of, [name]: left } : undefined
+}
+
+/** Adds the topics of one answer to those of another one of the same api. */
+export function joined<T extends object>(answer: T, more: T, nameOf: NameOf): T {
+  const [name, all] = listIn(answer as Fields, topicLists) ?? []
+  const [, others] = listIn(more as Fields, topicLists) ?? []
+  if (name === undefined || all === undefined || others === undefined) return more
+  const rows = [...all]
+  for (const row of others) {
+    const at = rows.findIndex((each) => topicOf(each, nameOf) === topicOf(row, nameOf))
+    const same = rows[at]
+    const [list, partitions] = (isFields(row) && listIn(row, partitionLists)) || []
+    if (!isFields(same) || list === undefined || partitions === undefined) rows.push(row)
+    else rows[at] = { ...same, [list]: [...((same[list] ?? []) as unknown[]), ...partitions] }
+  }
+  return { ...answer, [name]: rows }
+}
+
+/** The topics that a request names; none if it asks for all. */
+export function topicsOf(request: Fields, nameOf: NameOf): string[] {
+  const nested = Array.isArray(request['groups']) ? request['groups'].filter(isFields) : []
+  const names = [request, ...nested].flatMap((each) =>
+    (listIn(each, topicLists)?.[1] ?? []).map((row) => topicOf(row, nameOf)),
+  )
+  return [...new Set(names)].filter((name) => name !== '')
+}
+
+/** Whether the request names this topic, and this partition of it if one is given. */
+export function namesPartition(
+  request: Fields,
+  { topic, partition }: { topic: string; partition: number | undefined },
+  nameOf: NameOf,
+): boolean {
+  if (partition === undefined) return topicsOf(request, nameOf).includes(topic)
+  return narrowed(request, wantedOf(topic, partition), nameOf) !== undefined
+}
+
+const GROUP_KEY = 0
+const TRANSACTION_KEY = 1
+
+function texts(...values: unknown[]): string[] {
+  return values.flat().flatMap((value) => {
+    if (isFields(value)) return texts(value['groupId'])
+    return typeof value === 'string' && value !== '' ? [value] : []
+  })
+}
+
+/** FindCoordinator names groups and transactions by the same fields. */
+const coordinatorKeys = ({ key, coordinatorKeys, keyType }: Fields, wanted: number) =>
+  (keyType ?? GROUP_KEY) === wanted && (key !== undefined || coordinatorKeys !== undefined)
+    ? texts(key, coordinatorKeys)
+    : []
+
+const groupFields = ['groupId', 'groups', 'groupsNames', 'groupIds']
+const transactionFields = ['transactionalId', 'transactionalIds', 'v3AndBelowTransactionalId']
+
+/** Requests of an api can name a topic, group or transaction only if they have one of these fields. */
+export const fieldsThatName = {
+  topic: [...topicLists, 'groups'],
+  group: [...groupFields, 'coordinatorKeys'],
+  transactionalId: [...transactionFields, 'coordinatorKeys'],
+}
+
+export const groupsOf = (request: Fields): string[] => [
+  ...texts(...groupFields.map((name) => request[name])),
+  ...coordinatorKeys(request, GROUP_KEY),
+]
+
+export const transactionsOf = (request: Fields): string[] => [
+  ...texts(...transactionFields.map((name) => request[name])),
+  ...coordinatorKeys(request, TRANSACTION_KEY),
+]
+
+export const fieldsOf = (request: Request<Api>): Fields => request as Fields

@@ -1,0 +1,61 @@
+/**
+ * The first request for the coordinator of a group creates `__consumer_offsets`, and that of a
+ * transaction `__transaction_state`. Kafka answers at once that there is no coordinator yet, and clients
+ * ask again after a pause: KafkaJS after 0.3 s. Tests begin with an empty cluster again and again, so
+ * here the answer waits until there is a coordinator.
+ */
+
+import type { BrokerHost } from '../../../actors/broker/types.ts'
+import type { Intercepted } from '../../../actors/connection/intercept.ts'
+import type { Clock } from '../../../actors/ports/clock.ts'
+import { maySee } from '../../../actors/security/authorizer/rights.ts'
+import { KafkaError } from '../../../transport/protocol/errors.ts'
+import { FindCoordinator } from '../../../transport/schemas/10-find-coordinator.ts'
+import { fieldsOf, groupsOf, transactionsOf } from './faults/fields.ts'
+
+/** If no broker can be the coordinator, the client learns so after this time. */
+const patienceMs = 1_000
+const lookEveryMs = 2
+
+type Coordinators = Pick<BrokerHost, 'groups' | 'transactions'>
+
+function succeeds(ask: () => unknown): boolean {
+  try {
+    ask()
+    return true
+  } catch (why) {
+    if (why instanceof KafkaError) return false
+    throw why
+  }
+}
+
+/** @param brokers the latest broker of each node, running or not */
+export function awaitingCoordinators(clock: Clock, brokers: () => readonly Coordinators[]) {
+  const isFound = (ask: (broker: Coordinators) => unknown): boolean =>
+    brokers().some((broker) => succeeds(() => ask(broker)))
+
+  return (asked: Intercepted): Intercepted => {
+    if (asked.handler.api !== FindCoordinator) return asked
+    const fields = fieldsOf(asked.request)
+    // A request that is refused creates no topic.
+    const { asker } = asked
+    const isAllowed =
+      groupsOf(fields).every((id) => maySee(asker, 'Group:Describe', id)) &&
+      transactionsOf(fields).every((id) => maySee(asker, 'TransactionalId:Describe', id))
+    const areFound = () =>
+      groupsOf(fields).every((id) => isFound(({ groups }) => groups.describeGroup(id, 0))) &&
+      transactionsOf(fields).every((id) => isFound(({ transactions }) => transactions.describe(id)))
+    if (!isAllowed || areFound()) return asked
+    return {
+      ...asked,
+      async handle(request) {
+        await asked.handle(request) // creates the topic
+        const deadline = clock.monotonic() + patienceMs
+        while (!areFound() && clock.monotonic() < deadline) {
+          await new Promise<void>((resolve) => void clock.setTimeout(resolve, lookEveryMs))
+        }
+        return asked.handle(request)
+      },
+    }
+  }
+}

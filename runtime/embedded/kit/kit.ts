@@ -1,0 +1,204 @@
+/**
+ * Everything that a test can do to an embedded cluster apart from starting and stopping its nodes. The
+ * faults are in the ports of the nodes: clock, disk, network and sockets, as in the simulation.
+ */
+
+import { blockLater, type Intercept } from '../../../actors/connection/intercept.ts'
+import type { MetadataImage } from '../../../actors/metadata/image.ts'
+import type { Logger } from '../../../actors/ports/logger.ts'
+import { asNode } from '../../../actors/requests/asker.ts'
+import type { MemoryNetwork } from '../../../transport/links/memory/memory.ts'
+import { type Client, openClient } from '../../client/client.ts'
+import type { NodeParts } from '../../node/node.ts'
+import { backgroundClock } from '../../system/clock.ts'
+import { UserError } from '../../system/user-error.ts'
+import type { World } from '../../system/world.ts'
+import { createFaults, type Faults } from './faults/faults.ts'
+import { type DiskFaults, faultyDisk } from './faulty-disk.ts'
+import { awaitingCoordinators } from './first-coordinator.ts'
+import { createGate, type Gate, gatedClock } from './gate.ts'
+import { type NetworkFaults, networkFaults } from './network.ts'
+import { type Requests, recordRequests } from './requests.ts'
+import type { OwnLogin } from './security/own-login.ts'
+import { type ShiftedClock, shiftedClock } from './shifted-clock.ts'
+import { type ClientSockets, clientSockets } from './sockets.ts'
+import { createUntil, type Until } from './until.ts'
+import { metadataWriter, type WriteMetadata } from './write-metadata.ts'
+
+export type NodeKit = {
+  world: World
+  intercept: Intercept
+  observe(parts: NodeParts): void
+  gate: Gate
+  disk: DiskFaults
+  /** @throws UserError if the cluster is closed */
+  checkOpen(): void
+  /** Silent, but not dead. */
+  freeze(): void
+  thaw(): void
+}
+
+export type Kit = {
+  /** Created when the node is first named. */
+  nodeKit(id: number): NodeKit
+  client(): Client
+  faults: Faults
+  requests: Requests
+  network: NetworkFaults
+  clock: ShiftedClock
+  /** Lets new requests of clients wait, except the kit's own. @returns a function that ends this */
+  pauseClients(): () => void
+  /** The newest image of all nodes. */
+  image(): MetadataImage | undefined
+  hasAuthorizer(): boolean
+  writeMetadata: WriteMetadata
+  until: Until
+  /** Settles when the cluster is closed. */
+  closed: Promise<void>
+  /** @throws UserError if the cluster is closed */
+  checkOpen(): void
+  close(): void
+}
+
+type Ports = {
+  world: World
+  network: MemoryNetwork
+  log: Logger
+  /** A number in [0, 1). */
+  chance(): number
+  bootstrapServers(): string
+  /** The brokers that run. */
+  running(): readonly number[]
+  /** How the kit's own client gets in. */
+  login(): OwnLogin
+}
+
+export function createKit({ world, network, log, chance, ...cluster }: Ports): Kit {
+  const clock = shiftedClock(world.clock)
+  /** The kit's own requests meet no faults and no ACLs, so other clients must not guess this id. */
+  const ownClientId = `samsa-test-kit-${world.random.uuid()}`
+  const observed = new Map<number, NodeParts>()
+  const image = () =>
+    [...observed.values()]
+      .map(({ loader }) => loader.image())
+      .reduce<MetadataImage | undefined>(
+        (newest, each) => (newest === undefined || each.offset > newest.offset ? each : newest),
+        undefined,
+      )
+  const awaitCoordinator = awaitingCoordinators(backgroundClock, () =>
+    [...observed.values()].flatMap(({ broker }) => broker?.host ?? []),
+  )
+  const nameOf = (topicId: string) => image()?.topicById(topicId)?.name
+  const requests = recordRequests(clock.steady.now, nameOf)
+  let isClosed = false
+  const checkOpen = () => {
+    if (isClosed) throw new UserError('the cluster is closed; start another one')
+  }
+  let endWaiting = () => {}
+  const closed = new Promise<void>((resolve) => {
+    endWaiting = resolve
+  })
+  const faults = createFaults({ clock: backgroundClock, log, chance, nameOf, requests, closed })
+  const sockets = new Map<number, ClientSockets>()
+  const nodes = new Map<number, NodeKit>()
+  let opened: Client | undefined
+  const client = (): Client => {
+    opened ??= openClient({
+      bootstrapServers: cluster.bootstrapServers(),
+      clientId: ownClientId,
+      // Records get the date of the cluster, since retention would delete older ones at once.
+      clock: { ...backgroundClock, now: clock.steady.now },
+      ...cluster.login(),
+    })
+    return opened
+  }
+  /** Settles when clients may go on. */
+  let pause: Promise<void> | undefined
+
+  /** The place of a node's interceptor, for all clients but the kit's own. */
+  function guarded(id: number, intercept: Intercept): Intercept {
+    return (asked) => {
+      if (asked.asker.clientId === ownClientId) {
+        if (asked.asker.authorizer !== undefined) Object.assign(asked.asker, asNode(id))
+        return asked.handle(asked.request)
+      }
+      if (pause === undefined) return intercept(asked)
+      blockLater(asked)
+      return pause.then(() => intercept(asked))
+    }
+  }
+
+  function troubleOf(id: number): string | undefined {
+    if (!cluster.running().includes(id)) return 'is dead'
+    if (nodes.get(id)?.gate.isFrozen()) return 'is frozen'
+    return sockets.get(id)?.isCutOff() ? 'is cut off from clients' : undefined
+  }
+
+  function create(id: number): NodeKit {
+    const gate = createGate()
+    const { disk, faults: diskFaults } = faultyDisk(world.disk, backgroundClock)
+    const { openListener } = world
+    const ofClients = clientSockets({ openListener, gate, clock: backgroundClock, chance })
+    sockets.set(id, ofClients)
+    const intercept = faults.intercept(id)
+    return {
+      world: {
+        ...world,
+        disk,
+        clock: gatedClock(clock.steady, gate),
+        dataClock: gatedClock(clock.data, gate),
+        openListener: ofClients.openListener,
+      },
+      intercept: guarded(id, (asked) => intercept(awaitCoordinator(asked))),
+      observe: (parts) => void observed.set(id, parts),
+      gate,
+      disk: diskFaults,
+      checkOpen,
+      freeze() {
+        gate.freeze()
+        network.freeze(id)
+      },
+      thaw() {
+        gate.thaw()
+        network.thaw(id)
+      },
+    }
+  }
+
+  return {
+    nodeKit(id) {
+      const known = nodes.get(id) ?? create(id)
+      nodes.set(id, known)
+      return known
+    },
+    client,
+    pauseClients() {
+      let resume = () => {}
+      pause = new Promise((resolve) => {
+        resume = resolve
+      })
+      return () => {
+        pause = undefined
+        resume()
+      }
+    },
+    faults,
+    requests,
+    network: networkFaults({ network, sockets }),
+    clock,
+    image,
+    hasAuthorizer: () =>
+      [...observed.values()].some(({ broker }) =>
+        broker?.host.config.text('authorizer.class.name'),
+      ),
+    writeMetadata: metadataWriter({ nodes: observed, running: cluster.running, closed }),
+    until: createUntil({ client, image, running: cluster.running, troubleOf, closed }),
+    closed,
+    checkOpen,
+    close() {
+      isClosed = true
+      endWaiting()
+      opened?.close()
+    },
+  }
+}

@@ -1,0 +1,112 @@
+/** The options with which each kind of client gets into a secured test cluster. */
+import type { SaslMechanism } from '../../../config/listeners.ts'
+import type { OwnCertificate } from './certificate.ts'
+
+export const passwords = { admin: 'admin-secret', client: 'client-secret' } as const
+export type ClusterUser = keyof typeof passwords
+
+type WithPassword<Name> = Name extends string
+  ? { mechanism: Name; username: string; password: string }
+  : never
+
+export type ClusterAccess = {
+  /** @example new Kafka(cluster.access().kafkajs) */
+  kafkajs: {
+    brokers: string[]
+    ssl?: { ca: string[]; key?: string; cert?: string }
+    sasl?:
+      | WithPassword<'plain' | 'scram-sha-256' | 'scram-sha-512'>
+      | { mechanism: 'oauthbearer'; oauthBearerProvider(): Promise<{ value: string }> }
+  }
+  /** For kcat, and for clients in Python, Node, Go and .NET that are made of librdkafka. */
+  librdkafka: Record<string, string>
+  /** The properties of Kafka's own clients and tools. */
+  java: Record<string, string>
+  /** With OAUTHBEARER. */
+  oauth?: {
+    /** Gives out tokens. The client id is the name of the user, the client secret its password. */
+    tokenEndpoint: string
+    /**
+     * A signed token of the user, valid for an hour unless the claims say otherwise.
+     * @example token({ exp: 0 }) // has expired
+     */
+    token(claims?: object): string
+  }
+}
+
+export type IdentityProvider = NonNullable<ClusterAccess['oauth']> & {
+  /** Lets brokers accept its tokens. */
+  config: Record<string, string>
+  close(): void
+}
+
+/** The options for one concern, such as TLS. */
+export type AccessPart = Omit<ClusterAccess, 'kafkajs'> & {
+  kafkajs: Omit<ClusterAccess['kafkajs'], 'brokers'>
+}
+
+const KAFKA = 'org.apache.kafka.common.security'
+export const plainModule = `${KAFKA}.plain.PlainLoginModule required`
+
+/** @param own the certificate of the client, if it shows one */
+export const byTls = (ca: string, own: OwnCertificate | undefined): AccessPart => ({
+  kafkajs: { ssl: { ca: [ca], ...(own && { key: own.key, cert: own.certificate }) } },
+  librdkafka: {
+    'ssl.ca.pem': ca,
+    ...(own && { 'ssl.key.pem': own.key, 'ssl.certificate.pem': own.certificate }),
+  },
+  java: { ...trustStoreOf(ca), ...(own && keyStoreOf(own)) },
+})
+
+export const trustStoreOf = (ca: string) => ({
+  'ssl.truststore.type': 'PEM',
+  'ssl.truststore.certificates': ca,
+})
+
+export const keyStoreOf = ({ key, certificate }: OwnCertificate) => ({
+  'ssl.keystore.type': 'PEM',
+  'ssl.keystore.key': key,
+  'ssl.keystore.certificate.chain': certificate,
+})
+
+export function byPassword(
+  name: Exclude<SaslMechanism, 'OAUTHBEARER'>,
+  username: ClusterUser,
+): AccessPart {
+  const password = passwords[username]
+  const mechanism = name.toLowerCase() as Lowercase<typeof name>
+  const module = name === 'PLAIN' ? plainModule : `${KAFKA}.scram.ScramLoginModule required`
+  return {
+    kafkajs: { sasl: { mechanism, username, password } },
+    librdkafka: { 'sasl.mechanisms': name, 'sasl.username': username, 'sasl.password': password },
+    java: {
+      'sasl.mechanism': name,
+      'sasl.jaas.config': `${module} username="${username}" password="${password}";`,
+    },
+  }
+}
+
+export function byToken(provider: IdentityProvider, user: ClusterUser): AccessPart {
+  const { tokenEndpoint } = provider
+  const token = (claims?: object) => provider.token({ sub: user, ...claims })
+  const endpoint = { 'sasl.oauthbearer.token.endpoint.url': tokenEndpoint }
+  return {
+    oauth: { tokenEndpoint, token },
+    kafkajs: {
+      sasl: { mechanism: 'oauthbearer', oauthBearerProvider: async () => ({ value: token() }) },
+    },
+    librdkafka: {
+      'sasl.mechanisms': 'OAUTHBEARER',
+      'sasl.oauthbearer.method': 'oidc',
+      'sasl.oauthbearer.client.id': user,
+      'sasl.oauthbearer.client.secret': passwords[user],
+      ...endpoint,
+    },
+    java: {
+      'sasl.mechanism': 'OAUTHBEARER',
+      'sasl.login.callback.handler.class': `${KAFKA}.oauthbearer.OAuthBearerLoginCallbackHandler`,
+      'sasl.jaas.config': `${KAFKA}.oauthbearer.OAuthBearerLoginModule required clientId="${user}" clientSecret="${passwords[user]}";`,
+      ...endpoint,
+    },
+  }
+}

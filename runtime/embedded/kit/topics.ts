@@ -1,0 +1,205 @@
+/** Lets a test manage topics without a client of its own. */
+import * as v from 'valibot'
+import type { MetadataImage } from '../../../actors/metadata/image.ts'
+import { errorCodes, errorName, KafkaError, refuse } from '../../../transport/protocol/errors.ts'
+import { CreateTopics } from '../../../transport/schemas/19-create-topics.ts'
+import { DeleteTopics } from '../../../transport/schemas/20-delete-topics.ts'
+import { DeleteRecords } from '../../../transport/schemas/21-delete-records.ts'
+import { ElectLeaders } from '../../../transport/schemas/43-elect-leaders.ts'
+import { AlterPartitionReassignments } from '../../../transport/schemas/45-alter-partition-reassignments.ts'
+import type { Client } from '../../client/client.ts'
+import { produce } from '../../client/produce.ts'
+import { type RecordToSend, recordList } from './record-options.ts'
+import {
+  either,
+  flag,
+  list,
+  named,
+  type Optional,
+  type OptionsOf,
+  oneOrList,
+  options,
+  ruled,
+  type Shape,
+  satisfying,
+  text,
+  tolerating,
+  whole,
+} from './shape.ts'
+import { partitionsOf, type Until } from './until.ts'
+
+/** Kafka's configurations. A list becomes a text with commas. */
+export function configuration(): Shape<Record<string, string | number | boolean>> {
+  const value = either('a text, a number or a boolean', text(), v.number(), flag())
+  const written = satisfying('a text', (given) => typeof given === 'bigint' || given instanceof URL)
+  return named(
+    tolerating(value, oneOrList(tolerating(value, written))),
+    "an object such as { 'retention.ms': 1000 }",
+  )
+}
+
+/** The message for one of Kafka's configurations that stands among the options. */
+export const belongsInConfig = (key: string): string | undefined =>
+  /^[\w-]+(\.[\w-]+)+$/.test(key)
+    ? `${key}: there is no such option; write config: { '${key}': ... }`
+    : undefined
+
+export const topicFields = () => ({
+  /** Absent: `num.partitions`. */
+  partitions: v.optional(whole(-1)),
+  /** Absent: `default.replication.factor`, which is 3 if there are so many brokers. */
+  replicationFactor: v.optional(whole(-1, 32_767)),
+  /**
+   * The brokers that have each partition, its leader first, in place of the two numbers.
+   * @example [[1, 2], [2, 3]]
+   */
+  replicas: v.optional(
+    ruled(
+      list(
+        v.pipe(list(whole(), 'a list of brokers'), v.maxLength(1_000, 'name each broker once')),
+        'a list for each partition, such as [[1, 2]]',
+      ),
+      (all) => (all.length === 0 ? 'name the brokers of one partition at least' : undefined),
+    ),
+  ),
+  /** @example { 'cleanup.policy': 'compact' } */
+  config: v.optional(configuration()),
+  /** The records that the topic contains from the beginning. */
+  records: v.optional(recordList()) as Optional<readonly RecordToSend[]>,
+})
+
+export const topicOptions = (): Shape<TopicOptions> =>
+  ruled(
+    options(topicFields(), { hint: belongsInConfig }),
+    ({ replicas, partitions = DEFAULT, replicationFactor = DEFAULT }) =>
+      replicas !== undefined && (partitions !== DEFAULT || replicationFactor !== DEFAULT)
+        ? 'replicas decides partitions and replicationFactor; leave those two out'
+        : undefined,
+  )
+export type TopicOptions = OptionsOf<typeof topicFields>
+
+export type TopicsToCreate = Readonly<Record<string, TopicOptions>>
+
+const DEFAULT = -1
+const PREFERRED = 0
+
+type Result = { errorCode: number; errorMessage?: string | null; name?: string | null }
+
+function check(results: readonly Result[]): void {
+  const failed = results.find(({ errorCode }) => errorCode !== errorCodes.NONE)
+  if (failed === undefined) return
+  const { name, errorMessage, errorCode } = failed
+  const code = errorName(errorCode)
+  throw new KafkaError(code, `${name ?? 'topic'}: ${errorMessage ?? code}`)
+}
+
+function placement({ partitions, replicationFactor, replicas }: TopicOptions) {
+  const numbers = {
+    numPartitions: partitions ?? DEFAULT,
+    replicationFactor: replicationFactor ?? DEFAULT,
+  }
+  if (replicas === undefined) return numbers
+  const assignments = replicas.map((ids, partitionIndex) => ({
+    partitionIndex,
+    brokerIds: [...ids],
+  }))
+  return { ...numbers, assignments }
+}
+
+/**
+ * The same topics, with their replicas where they are now. If a reset puts them there again, clients
+ * that stay connected find the leaders that they know.
+ */
+export const withReplicas = (topics: TopicsToCreate, image: MetadataImage): TopicsToCreate =>
+  Object.fromEntries(
+    Object.entries(topics).map(([name, { records = [], config = {} }]) => {
+      const found = image.topicByName(name)
+      const replicas = found && partitionsOf(found).map((partition) => partition.replicas)
+      return [name, { records, config, ...(replicas && { replicas }) }]
+    }),
+  )
+
+/** Creates all of them at once, and resolves when they contain their records. */
+export async function createTopics(
+  client: Client,
+  topics: TopicsToCreate,
+  until: Until,
+): Promise<void> {
+  const all = Object.entries(topics)
+  if (all.length === 0) return
+  const body = {
+    topics: all.map(([name, { config = {}, ...options }]) => ({
+      name,
+      ...placement(options),
+      configs: Object.entries(config).map(([key, value]) => ({ name: key, value: String(value) })),
+    })),
+    timeoutMs: client.requestTimeoutMs,
+  }
+  const created = await client.request(CreateTopics, body)
+  check(created.topics)
+  await Promise.all(
+    all.map(async ([name, { records = [] }]) => {
+      await until.topic(name)
+      await produce(client, name, records)
+    }),
+  )
+}
+
+export async function deleteTopics(client: Client, names: readonly string[]): Promise<void> {
+  if (names.length === 0) return
+  const topics = names.map((name) => ({ name }))
+  const timeoutMs = client.requestTimeoutMs
+  const { responses } = await client.request(DeleteTopics, { topics, timeoutMs })
+  check(responses)
+}
+
+/** Deletes the records of a partition before this offset, as `kafka-delete-records` does. */
+export async function deleteRecords(
+  client: Client,
+  { topic, partition, before }: { topic: string; partition: number; before: number },
+): Promise<void> {
+  const topics = [{ name: topic, partitions: [{ partitionIndex: partition, offset: before }] }]
+  const { topics: known } = await client.metadata([topic])
+  const found = known[0]?.partitions.find(({ partitionIndex }) => partitionIndex === partition)
+  const leader = found?.leaderId ?? refuse('UNKNOWN_TOPIC_OR_PARTITION', `${topic}-${partition}`)
+  const body = { topics, timeoutMs: client.requestTimeoutMs }
+  const answer = await client.request(DeleteRecords, body, { node: leader })
+  check(answer.topics.flatMap(({ partitions }) => partitions))
+}
+
+type Move = { topic: string; partition: number; to: number }
+
+/** Makes this node the leader of a partition. If it has no replica yet, it gets one first. */
+export async function moveLeader(
+  {
+    client,
+    image,
+    until,
+  }: { client: Client; image: () => MetadataImage | undefined; until: Until },
+  { topic, partition, to }: Move,
+): Promise<void> {
+  const state = image()?.topicByName(topic)?.partition(partition)
+  if (state === undefined) {
+    refuse('UNKNOWN_TOPIC_OR_PARTITION', `there is no partition ${topic}-${partition}`)
+  }
+  const timeoutMs = client.requestTimeoutMs
+  const { replicas } = state
+  if (replicas[0] !== to) {
+    const others = replicas.filter((id) => id !== to)
+    const wanted = [to, ...others].slice(0, replicas.length)
+    const partitions = [{ partitionIndex: partition, replicas: wanted }]
+    const body = { timeoutMs, topics: [{ name: topic, partitions }] }
+    const answer = await client.request(AlterPartitionReassignments, body)
+    check([answer, ...answer.responses.flatMap((each) => each.partitions)])
+    await until.moved(topic, partition, wanted)
+  }
+  if (image()?.topicByName(topic)?.partition(partition)?.leader === to) return
+  const topicPartitions = [{ topic, partitions: [partition] }]
+  const elected = await client.request(ElectLeaders, {
+    electionType: PREFERRED,
+    topicPartitions,
+    timeoutMs,
+  })
+  check([elected, ...elected.replicaElectionResults.flatMap((each) => each.partitionResult)])
+  await until.leader(topic, partition, { is: to })
+}

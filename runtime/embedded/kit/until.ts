@@ -1,0 +1,206 @@
+/** Waits for states of the cluster that clients cause or notice, in place of pauses in tests. */
+
+import * as v from 'valibot'
+import { TRANSACTION_TOPIC } from '../../../actors/coordinators/transaction/types.ts'
+import type { MetadataImage, PartitionState, TopicView } from '../../../actors/metadata/image.ts'
+import { KafkaError } from '../../../transport/protocol/errors.ts'
+import type { Client } from '../../client/client.ts'
+import { describeGroup } from '../../client/group-members.ts'
+import { groupLag } from '../../client/lag.ts'
+import { backgroundClock } from '../../system/clock.ts'
+import { coordinatorOf } from './group-coordinator.ts'
+import { whyLagging } from './lag.ts'
+import { type Patience, patienceFields, patiently } from './patience.ts'
+import { type OptionsOf, whole } from './shape.ts'
+
+export const leaderFields = () => ({
+  /** This node must be the leader. */
+  is: v.optional(whole()),
+  /** Another node than this one must be the leader. */
+  not: v.optional(whole()),
+  ...patienceFields(),
+})
+
+export type Until = {
+  /** Clients can use all running brokers: the controller has unfenced them. */
+  ready(patience?: Patience): Promise<void>
+  /** The topic exists, and each of its partitions has a leader. */
+  topic(name: string, patience?: Patience): Promise<void>
+  /** All replicas are in sync: of this topic, or of all topics. */
+  inSync(topic?: string, patience?: Patience): Promise<void>
+  /**
+   * The partition has a leader, which is one of these nodes or none of those.
+   * @returns its node id
+   * @example const leader = await cluster.until.leader('orders', 0, { not: 2 })
+   */
+  leader(topic: string, partition: number, wanted?: OptionsOf<typeof leaderFields>): Promise<number>
+  /**
+   * The group is in this state. 'Stable': all members have their partitions. 'Empty': it has no members. 'Dead':
+   * there is no such group. A share group is 'Stable' once it has fetched from all its partitions.
+   */
+  group(group: string, state: GroupState, patience?: Patience): Promise<void>
+  /** A reassignment is complete: exactly these nodes have replicas, in this order, and all are in sync. */
+  moved(
+    topic: string,
+    partition: number,
+    replicas: readonly number[],
+    patience?: Patience,
+  ): Promise<void>
+  /**
+   * The group has at most this many records left to read. Markers of transactions and aborted records do not count.
+   * While a leader does not answer, the lag is unknown.
+   */
+  lag(group: string, records: number, patience?: Patience): Promise<void>
+}
+
+export const groupStates = [
+  'PreparingRebalance',
+  'CompletingRebalance',
+  'Assigning',
+  'Reconciling',
+  'Stable',
+  'Empty',
+  'NotReady',
+  'Dead',
+] as const
+export type GroupState = (typeof groupStates)[number]
+
+type Ports = {
+  client(): Client
+  /** The newest image of all nodes. */
+  image(): MetadataImage | undefined
+  /** The brokers that run. */
+  running(): readonly number[]
+  /** Why clients cannot use this broker, such as 'is dead'. */
+  troubleOf(broker: number): string | undefined
+  /** Settles when the cluster is closed. */
+  closed: Promise<void>
+}
+
+const lookEveryMs = 5
+const UNKNOWN = 'in an unknown state'
+
+export const partitionsOf = (topic: TopicView): PartitionState[] =>
+  Array.from({ length: topic.partitionCount() }, (_, at) => topic.partition(at) ?? []).flat()
+
+export function createUntil({ client, image, running, troubleOf, closed }: Ports): Until {
+  /** @param look returns undefined while it is too early; asking may fail meanwhile */
+  function wait<T>(
+    look: () => T | undefined | Promise<T | undefined>,
+    why: () => string,
+    patience?: Patience,
+  ): Promise<T> {
+    let isOver = false
+    const looking = async (): Promise<T> => {
+      for (;;) {
+        const found = await look()
+        if (found !== undefined) return found
+        if (isOver) return new Promise(() => {})
+        await new Promise<void>((resolve) => backgroundClock.setTimeout(resolve, lookEveryMs))
+      }
+    }
+    return patiently(looking(), why, { ...patience, closed }).finally(() => {
+      isOver = true
+    })
+  }
+
+  const topicNamed = (name: string) => image()?.topicByName(name)
+  const leaderOf = (topic: string, partition: number) =>
+    topicNamed(topic)?.partition(partition)?.leader ?? -1
+
+  function lagging(topic: string | undefined): string[] {
+    const all = topic === undefined ? [...(image()?.topics() ?? [])] : [topicNamed(topic)]
+    return all.flatMap((each) => {
+      if (each === undefined) return [`there is no topic ${topic}`]
+      return partitionsOf(each)
+        .filter(({ isr, replicas }) => isr.length < replicas.length)
+        .map(({ partition, isr }) => `${each.name}-${partition} has only ${isr.join(', ')} in sync`)
+    })
+  }
+
+  const coordinator = (group: string) => coordinatorOf(group, image(), troubleOf)
+
+  const fenced = () => running().filter((id) => image()?.brokers().get(id)?.fenced !== false)
+
+  return {
+    ready: (patience) =>
+      wait(
+        () => (fenced().length === 0 ? null : undefined),
+        () => `brokers ${fenced().join(', ')} are fenced`,
+        patience,
+      ).then(() => {}),
+    topic: (name, patience) =>
+      wait(
+        () => {
+          const found = topicNamed(name)
+          return found && partitionsOf(found).every(({ leader }) => leader >= 0) ? null : undefined
+        },
+        () => `there is no topic ${name} with a leader for each partition`,
+        patience,
+      ).then(() => {}),
+    inSync: (topic, patience) =>
+      wait(
+        () => (lagging(topic).length === 0 ? null : undefined),
+        () => lagging(topic).join('; '),
+        patience,
+      ).then(() => {}),
+    async leader(topic, partition, wanted = {}) {
+      const { is, not, ...patience } = wanted
+      return wait(
+        () => {
+          const leader = leaderOf(topic, partition)
+          const isWanted = leader >= 0 && leader !== not && (is ?? leader) === leader
+          return isWanted ? leader : undefined
+        },
+        () => `the leader of ${topic}-${partition} is ${leaderOf(topic, partition)}`,
+        patience,
+      )
+    },
+    moved(topic, partition, replicas, patience) {
+      const state = () => topicNamed(topic)?.partition(partition)
+      const look = () => {
+        const { replicas: now = [], isr = [] } = state() ?? {}
+        const isDone = now.join() === replicas.join() && isr.length === now.length
+        return isDone ? null : undefined
+      }
+      const why = () => `${topic}-${partition} has replicas on ${state()?.replicas.join(', ')}`
+      return wait(look, why, patience).then(() => {})
+    },
+    async group(group, wanted, patience) {
+      let last = UNKNOWN
+      const look = async () => {
+        const state = await stateOf(client(), group)
+        // No broker lists the groups of a dead coordinator, but they still exist.
+        last = state === 'Dead' && !coordinator(group).isThere ? UNKNOWN : state
+        return last === wanted ? null : undefined
+      }
+      const why = () => `group ${group} is ${last}, not ${wanted}${coordinator(group).note}`
+      await wait(look, why, patience)
+    },
+    lag(group, records, patience) {
+      let last: string | undefined = 'has an unknown lag'
+      const look = async () => {
+        const hasTransactions = topicNamed(TRANSACTION_TOPIC) !== undefined
+        const found = await whyLagging(client(), { group, recordsMax: records, hasTransactions })
+        last = found && !coordinator(group).isThere ? 'has an unknown lag' : found
+        return last === undefined ? null : undefined
+      }
+      const why = () => `group ${group} ${last}${coordinator(group).note}`
+      return wait(look, why, patience).then(() => {})
+    },
+  }
+}
+
+async function stateOf(client: Client, group: string): Promise<string> {
+  const found = await describeGroup(client, group).catch((why: unknown) =>
+    why instanceof KafkaError && why.code === 'GROUP_ID_NOT_FOUND' ? 'Dead' : UNKNOWN,
+  )
+  if (typeof found === 'string') return found
+  if (found.type !== 'share' || found.state !== 'Stable') return found.state
+  // Kafka calls it stable from its first heartbeat on, but it skips records until its first fetch.
+  const lag = await groupLag(client, found).catch(() => undefined)
+  const hasStarted =
+    found.members.every(({ assigned }) => assigned.length > 0) &&
+    lag?.partitions.every(({ committed }) => committed !== null)
+  return hasStarted ? 'Stable' : 'waiting for its members to fetch'
+}

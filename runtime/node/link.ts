@@ -1,0 +1,93 @@
+/** Creates a node's link to the others: over NATS, or as the caller provides it. */
+import { readFileSync } from 'node:fs'
+import { InvariantError } from '../../actors/common/invariant.ts'
+import type { Clock } from '../../actors/ports/clock.ts'
+import type { Logger } from '../../actors/ports/logger.ts'
+import type { Endpoint, Link } from '../../transport/links/link.ts'
+import type { NatsOptions } from '../../transport/links/nats/servers.ts'
+import { KafkaError } from '../../transport/protocol/errors.ts'
+import type { NatsSettings, NodeConfig } from '../config/config.ts'
+import { UserError } from '../system/user-error.ts'
+
+export type LinkTo = (
+  self: Endpoint,
+  onHandlerError: (api: string, error: unknown) => void,
+  /** An older process answers for the same node id. */
+  onElder: () => void,
+) => Link
+
+/** The link from one node to the others. */
+export async function linkOf(
+  { node, link, log }: { node: NodeConfig; link: 'nats' | LinkTo; log: Logger },
+  clusterId: string,
+  self: Endpoint,
+  clock: Clock,
+  halt: (why: unknown) => void,
+): Promise<Link> {
+  const onHandlerError = (api: string, err: unknown) => {
+    if (err instanceof InvariantError) halt(err)
+    else if (err instanceof KafkaError) log.debug({ api, err }, 'a request was refused')
+    else log.error({ api, err }, 'a request of another node failed')
+  }
+  const onElder = () => {
+    const { nodeId } = self
+    halt(
+      new UserError(
+        `another process of cluster ${clusterId} runs as node ${nodeId}: end that one, or give this one a node.id and newly formatted log.dirs of its own`,
+      ),
+    )
+  }
+  if (link !== 'nats') return link(self, onHandlerError, onElder)
+  const [{ natsLink }, { RefusalError }, { AddressError }] = await Promise.all([
+    import('../../transport/links/nats/nats.ts'),
+    import('../../transport/links/nats/connection.ts'),
+    import('../../transport/links/nats/address.ts'),
+  ])
+  const made = orUserError(AddressError, 'nats.servers: ', () =>
+    natsLink({
+      clusterId,
+      self,
+      clock,
+      nats: natsOptionsOf(node.nats),
+      onHandlerError,
+      onElder,
+      onTrouble: (what) => log.warn({}, what),
+    }),
+  )
+  return {
+    ...made,
+    connect: () =>
+      made.connect().catch((why: unknown) => {
+        if (!(why instanceof RefusalError)) throw why
+        throw new UserError(`${why.message}; correct what nats.* says of this node`)
+      }),
+  }
+}
+
+function natsOptionsOf(settings: NatsSettings): NatsOptions {
+  const { servers, user, password, token, credsFile, tls } = settings
+  const { handshakeFirst } = tls
+  const files = defined({ caFile: tls.caFile, certFile: tls.certFile, keyFile: tls.keyFile })
+  return {
+    servers,
+    isSenderInSubject: settings.isSenderInSubject,
+    ...defined({ user, pass: password, token }),
+    ...(credsFile !== null && { creds: () => readFileSync(credsFile, 'utf8') }),
+    ...((handshakeFirst || Object.keys(files).length > 0) && { tls: { ...files, handshakeFirst } }),
+  }
+}
+
+function orUserError<T>(expected: new () => Error, before: string, work: () => T): T {
+  try {
+    return work()
+  } catch (why) {
+    if (why instanceof expected) throw new UserError(`${before}${why.message}`)
+    throw why
+  }
+}
+
+/** Leaves out null values. */
+const defined = <T extends Record<string, string | null>>(values: T) =>
+  Object.fromEntries(Object.entries(values).filter(([, value]) => value !== null)) as {
+    [K in keyof T]?: string
+  }

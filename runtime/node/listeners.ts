@@ -1,0 +1,255 @@
+/**
+ * The Kafka listeners of one node. They are bound before the broker registers, so that no client
+ * learns of a port that does not listen. A client that connects early waits until the broker
+ * serves.
+ */
+import type { InspectionEvent } from 'xstate'
+import { present } from '../../actors/common/invariant.ts'
+import type { LayeredConfig } from '../../actors/config/config.ts'
+import { type Budgets, type ClusterSize, createBudgets } from '../../actors/connection/budget.ts'
+import { hostConnections } from '../../actors/connection/connection.ts'
+import type { HandlerTable } from '../../actors/connection/dispatch.ts'
+import type { Intercept } from '../../actors/connection/intercept.ts'
+import { createUnread, type Unread, unreadBytesMax } from '../../actors/connection/unread.ts'
+import type { Logger } from '../../actors/ports/logger.ts'
+import type { QuotaPorts } from '../../actors/quota/meter.ts'
+import type { Authorizer } from '../../actors/security/authorizer/rights.ts'
+import type { ScramPorts } from '../../actors/security/scram.ts'
+import { createReceiving, type Receiving } from '../../transport/tcp/receiving.ts'
+import type { Accept, Address, Socket, SocketEvents } from '../../transport/tcp/socket.ts'
+import type { NodeConfig } from '../config/config.ts'
+import { securityOf } from '../config/listener-security.ts'
+import { type SecurityProtocol, securityProtocols } from '../config/listeners.ts'
+import { ownName, toldHost } from '../system/own-name.ts'
+import type { World } from '../system/world.ts'
+import { type ListenerQuotas, listenerQuotas } from './listener-quotas.ts'
+import { renewedHandshakes } from './renewed-handshakes.ts'
+import { saslListener } from './security/sasl-listener.ts'
+
+type Served<Host> = { table: HandlerTable<Host>; host: Host; authorizer?: Authorizer | undefined }
+
+export type BoundListener = {
+  name: string
+  protocol: SecurityProtocol
+  isController: boolean
+  advertised: Address
+  /** Where the socket listens, with the port that the operating system chose. */
+  bound: Address
+  /** Serves waiting and future clients. */
+  open(): void
+  /** Lets clients learn that this broker no longer leads anything, for at most `ms`. */
+  farewell(ms: number): Promise<void>
+  /** Answers all requests that have arrived, then closes, after `ms` in any case. */
+  drain(ms: number): Promise<void>
+  destroy(): void
+}
+
+export type ListenerPorts<BrokerHost, ControllerHost> = ScramPorts & {
+  node: NodeConfig
+  openListener: World['openListener']
+  config: LayeredConfig
+  quotas: QuotaPorts['quotas']
+  /** Absent: requests have the budgets of an empty cluster. */
+  clusterSize?: () => ClusterSize
+  log: Logger
+  /** Logs each request, if this is wanted. */
+  requests?: Logger
+  halt: (why: unknown) => void
+  inspect?: (event: InspectionEvent) => void
+  intercept?: Intercept
+  broker: Served<BrokerHost> | undefined
+  controller: Served<ControllerHost> | undefined
+}
+
+/**
+ * @param nameOfMachine advertised to clients if no host is configured
+ * @throws the operating system's error if a port is in use; no port stays bound then
+ */
+export async function openListeners<B, C>(
+  ports: ListenerPorts<B, C>,
+  nameOfMachine = ownName,
+): Promise<BoundListener[]> {
+  const { broker, controller, advertisedBroker, advertisedController } = ports.node.listeners
+  const bound: BoundListener[] = []
+  const { clock, log, config } = ports
+  const bytesMax = () => unreadBytesMax(config.int('fetch.max.bytes'))
+  const unread = createUnread({ clock, log, bytesMax })
+  const budgets = createBudgets(clock, ports.clusterSize)
+  const queuedMax = config.int('queued.max.request.bytes')
+  const receiving = queuedMax > 0 ? createReceiving({ clock, log, bytesMax: queuedMax }) : undefined
+  const shared = { ...ports, unread, budgets, receiving, nameOfMachine }
+  const ofBroker = { ...shared, quotasOf: listenerQuotas(ports, broker) }
+  const ofController = { ...shared, quotasOf: listenerQuotas(ports, controller) }
+  try {
+    for (const listener of broker) {
+      const told = advertisedBroker.find(({ name }) => name === listener.name) ?? listener
+      if (ports.broker) bound.push(await bind(ofBroker, listener, told, ports.broker, false))
+    }
+    for (const listener of controller) {
+      const told = advertisedController.find(({ name }) => name === listener.name) ?? listener
+      if (ports.controller)
+        bound.push(await bind(ofController, listener, told, ports.controller, true))
+    }
+  } catch (why) {
+    for (const { destroy } of bound) destroy()
+    throw why
+  }
+  return bound
+}
+
+type Named = { name: string; host: string; port: number }
+
+async function bind<Host>(
+  ports: Pick<
+    ListenerPorts<never, never>,
+    | 'clock'
+    | 'config'
+    | 'credentials'
+    | 'halt'
+    | 'inspect'
+    | 'intercept'
+    | 'log'
+    | 'node'
+    | 'openListener'
+    | 'random'
+    | 'requests'
+  > & {
+    unread: Unread
+    budgets: Budgets
+    receiving: Receiving | undefined
+    quotasOf: ListenerQuotas
+    nameOfMachine: () => Promise<string>
+  },
+  { name, host, port }: Named,
+  told: Named,
+  { table, authorizer, host: served }: Served<Host>,
+  isController: boolean,
+): Promise<BoundListener> {
+  const { clock, config, log, requests, halt, inspect, intercept, unread, nameOfMachine } = ports
+  const { listeners } = ports.node
+  const { protocol, mechanisms, tls, nameOfSubject } = securityOf({ config, listeners }, name)
+  const readTls = () =>
+    present(securityOf({ config, listeners }, name).tls, 'the protocol of a listener never changes')
+  const { meters, admission } = ports.quotasOf(name)
+  const connections = hostConnections({
+    table,
+    host: served,
+    authorizer,
+    listenerName: name,
+    clock,
+    log,
+    halt,
+    unread,
+    budgets: ports.budgets,
+    meters,
+    ...(requests && { requests }),
+    ...(inspect && { inspect }),
+    ...(intercept && { intercept }),
+    sasl: mechanisms && (await saslListener(mechanisms, ports)),
+  })
+  const door = openLater(connections.accept)
+  const listener = ports.openListener(
+    {
+      host,
+      port,
+      admission,
+      receiving: ports.receiving,
+      backlog: config.int('socket.listen.backlog.size'),
+      clock,
+      log,
+      handshakes: tls && (await renewedHandshakes(readTls, ports, nameOfSubject)),
+      limits: () => ({
+        requestBytesMax: config.int('socket.request.max.bytes'),
+        connectionsMax: config.int('max.connections'),
+        connectionsPerIpMax: (address) =>
+          ipOverrides(config.text('max.connections.per.ip.overrides') ?? '').get(address) ??
+          config.int('max.connections.per.ip'),
+        idleMs: config.int('connections.max.idle.ms'),
+      }),
+    },
+    door.accept,
+  )
+  const at = await listener.listen()
+  const destroy = () => void listener.close()
+  return {
+    name,
+    protocol,
+    isController,
+    advertised: {
+      host: await toldHost(told.host, nameOfMachine),
+      port: told.port === 0 ? at.port : told.port,
+    },
+    bound: { host, port: at.port },
+    open: door.open,
+    farewell: connections.farewell,
+    async drain(ms) {
+      listener.stopAccepting()
+      connections.drain()
+      await new Promise<void>((resolve) => {
+        const deadline = clock.monotonic() + ms
+        const look = () => {
+          if (connections.count() === 0 || clock.monotonic() >= deadline) resolve()
+          else clock.setTimeout(look, 10)
+        }
+        look()
+      })
+      await listener.close()
+    },
+    destroy,
+  }
+}
+
+/** Parses `host:connections,...`. */
+const ipOverrides = (text: string): Map<string, number> =>
+  new Map(
+    text
+      .split(',')
+      .filter((entry) => entry.includes(':'))
+      .map((entry) => {
+        const at = entry.lastIndexOf(':')
+        return [entry.slice(0, at).trim(), Number(entry.slice(at + 1))]
+      }),
+  )
+
+/** Keeps new sockets unread until the listener opens. */
+function openLater(accept: Accept): { accept: Accept; open(): void } {
+  type Waiting = { socket: Socket; events: SocketEvents | undefined; gone: boolean }
+  const waiting = new Set<Waiting>()
+  let isOpen = false
+  return {
+    accept(socket) {
+      if (isOpen) return accept(socket)
+      const early: Waiting = { socket, events: undefined, gone: false }
+      waiting.add(early)
+      socket.pause()
+      return {
+        frame: (frame) => early.events?.frame(frame),
+        frameBytesMax: () => early.events?.frameBytesMax?.(),
+        drained: () => early.events?.drained(),
+        malformed: (why) =>
+          early.events === undefined ? socket.destroy() : early.events.malformed(why),
+        closed() {
+          waiting.delete(early)
+          early.events?.closed()
+        },
+      }
+    },
+    open() {
+      isOpen = true
+      for (const early of waiting) {
+        early.events = accept(early.socket)
+        early.socket.resume()
+      }
+      waiting.clear()
+    },
+  }
+}
+
+/** The advertised addresses, as registrations contain them. */
+export const endpointsOf = (listeners: readonly BoundListener[]) =>
+  listeners.map(({ name, protocol, advertised: { host, port } }) => ({
+    name,
+    host,
+    port,
+    securityProtocol: securityProtocols.indexOf(protocol),
+  }))

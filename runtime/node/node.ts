@@ -1,0 +1,209 @@
+/**
+ * One node: its quorum replica, controller and broker, as `process.roles` says, on one base. It runs
+ * in a process of its own and reaches the others over NATS, or beside them over the link in memory.
+ */
+import type { Broker } from '../../actors/broker/broker.ts'
+import { brokerTable } from '../../actors/broker/table.ts'
+import type { BrokerHost } from '../../actors/broker/types.ts'
+import type { HandlerTable } from '../../actors/connection/dispatch.ts'
+import type { Intercept } from '../../actors/connection/intercept.ts'
+import type { Controller } from '../../actors/controller/controller.ts'
+import { controllerTable } from '../../actors/controller/table.ts'
+import type { MetadataLoader } from '../../actors/metadata/loader.ts'
+import type { HostedQuorum } from '../../actors/quorum/host.ts'
+import type { Endpoint } from '../../transport/links/link.ts'
+import { brokerAuthorizer } from './authorizers.ts'
+import { type BaseOptions, type NodeBase, openBase } from './base.ts'
+import { openBroker } from './broker.ts'
+import { joinControllers, type NodeController, openController } from './controller.ts'
+import { type BoundListener, openListeners } from './listeners.ts'
+import { type NodeMetadata, openMetadata } from './metadata.ts'
+
+export type NodeOptions = BaseOptions & {
+  /** Gets the parts of the node after they are created and before they start. */
+  observe?: (parts: NodeParts) => void
+  /** Sees the requests of clients before their handlers. */
+  intercept?: Intercept
+  /** Changes which apis and versions a broker offers to clients. */
+  offer?: (table: HandlerTable<BrokerHost>) => HandlerTable<BrokerHost>
+}
+
+/** The parts that the checker of a simulation looks at. It must not change them. */
+export type NodeParts = {
+  endpoint: Endpoint
+  quorum: HostedQuorum
+  loader: MetadataLoader
+  controller: Controller | undefined
+  broker: Broker | undefined
+}
+
+export type RunningNode = {
+  readonly nodeId: number
+  /** The advertised addresses, with the ports that the operating system chose. */
+  readonly listeners: { name: string; host: string; port: number }[]
+  /** Where they listen. Behind a port mapping, that is not what they advertise. */
+  readonly bound: { name: string; host: string; port: number }[]
+  /**
+   * Resolves when clients can use the node: a broker is unfenced and knows of this many unfenced
+   * brokers, including itself; a controller knows the leader. Rejects if the node ends before.
+   */
+  ready(brokers?: number): Promise<void>
+  /** Only the first part of `stop`: the broker hands over and ends, the controller continues. */
+  leave(handOverMs: number): Promise<void>
+  /**
+   * Controlled shutdown: hands over for at most `handOverMs`, then closes everything cleanly. A kill
+   * interrupts it. Rejects if the node fails meanwhile.
+   */
+  stop(handOverMs?: number): Promise<void>
+  /** Ends as after `kill -9`. */
+  kill(): void
+  /** Resolves with the reason if the node ends by itself; never rejects. */
+  readonly failed: Promise<Error>
+}
+
+/** Kafka's broker also limits its hand-over. Tests and Ctrl-C should not wait longer than this. */
+const shutdownDeadlineMs = 10_000
+const kafkaListenersDrainMs = 1_000
+
+/** @throws UserError with one line that says what to do */
+export async function startNode(options: NodeOptions): Promise<RunningNode> {
+  const base = await openBase(options)
+  const { life } = base
+  try {
+    return await startParts(base, options)
+  } catch (why) {
+    // If the node ended during the start, that is the reason. Close what was opened since, too.
+    const reason = life.isOver() ? await life.failed : why
+    life.kill()
+    life.tearDown()
+    throw reason
+  }
+}
+
+type Parts = {
+  metadata: NodeMetadata
+  controller: NodeController | undefined
+  broker: Broker | undefined
+  listeners: BoundListener[]
+}
+
+async function startParts(
+  base: NodeBase,
+  { observe, intercept, offer }: Pick<NodeOptions, 'observe' | 'intercept' | 'offer'>,
+): Promise<RunningNode> {
+  const { node, life, link, loggers, clock, halt } = base
+  let listeners: BoundListener[] = []
+  const metadata = await openMetadata(base)
+  const { quorum, loader, config } = metadata
+  const controller = node.roles.controller ? openController(base, metadata) : undefined
+  const broker = node.roles.broker ? await openBroker(base, metadata, () => listeners) : undefined
+  const parts = { endpoint: base.self, quorum, loader, controller: controller?.controller, broker }
+  observe?.(parts)
+  listeners = await openListeners({
+    ...{ node, clock, config, halt, openListener: base.openListener, ...base.inspect },
+    ...(intercept && { intercept }),
+    quotas: () => loader.image().quotas(),
+    clusterSize: () => loader.image(),
+    random: base.random,
+    credentials: () => loader.image().credentials(),
+    log: loggers.of('network'),
+    requests: loggers.of('request'),
+    broker: broker && {
+      table: offer?.(brokerTable) ?? brokerTable,
+      host: broker.host,
+      authorizer: brokerAuthorizer(base, loader),
+    },
+    controller: controller && {
+      table: controllerTable,
+      host: controller.host,
+      authorizer: controller.host.authorizer,
+    },
+  })
+  life.onKill(() => {
+    for (const { destroy } of listeners) destroy()
+  })
+  if (life.isOver()) throw await life.failed
+  if (controller) joinControllers(base, metadata, { controller: controller.controller, listeners })
+  // Over NATS, this waits for the server as long as necessary: a node may start before it.
+  await life.unlessHalted(link.connect())
+  await life.unlessHalted(quorum.start())
+  return serve(base, { metadata, controller, broker, listeners })
+}
+
+/** A broker that is stopped during its start has not caught up, so its ACLs may be outdated (A3). */
+const mayServe = (broker: Broker | undefined): boolean => broker?.state() !== 'shuttingDown'
+
+function serve(base: NodeBase, parts: Parts): RunningNode {
+  const { life } = base
+  const { metadata, broker, listeners } = parts
+  const { nodeId } = base.node
+  // Controllers serve at once, since their answers may explain why no broker serves.
+  for (const listener of listeners) if (listener.isController) listener.open()
+  const unfenced = broker?.start() ?? Promise.resolve()
+  const serving = unfenced.then(() => {
+    if (mayServe(broker)) for (const listener of listeners) listener.open()
+  })
+  serving.catch(() => {})
+  const knowsLeader = metadata.leader.known()
+  const shutdown = shutdownOf(base, parts)
+  return {
+    nodeId,
+    listeners: listeners.map(({ name, advertised: { host, port } }) => ({ name, host, port })),
+    bound: listeners.map(({ name, bound }) => ({ name, ...bound })),
+    ready: async (brokers = 1) => {
+      await life.untilOver(Promise.all([serving, knowsLeader]))
+      if (broker !== undefined) await life.untilOver(imageShows(metadata.loader, brokers))
+      if (life.isOver()) throw new Error(`node ${nodeId} ended before it served`)
+    },
+    leave: (handOverMs) => life.untilOver(shutdown.leave(handOverMs)),
+    async stop(handOverMs = shutdownDeadlineMs) {
+      if (!life.isOver()) await life.untilOver(shutdown.close(handOverMs))
+    },
+    kill: life.kill,
+    failed: life.failed,
+  }
+}
+
+/** The steps of a controlled shutdown. */
+function shutdownOf(base: NodeBase, { metadata, controller, broker, listeners }: Parts) {
+  /** A Kafka broker serves for this long after its hand-over. */
+  const farewellMs = metadata.config.int('broker.heartbeat.interval.ms')
+  let left: Promise<void> | undefined
+
+  function leave(handOverMs: number, farewell?: () => Promise<void>): Promise<void> {
+    left ??= broker?.shutdown(handOverMs, farewell) ?? Promise.resolve()
+    return left
+  }
+
+  async function farewell(): Promise<void> {
+    const ofBroker = listeners.filter(({ isController }) => !isController)
+    await Promise.all(ofBroker.map((listener) => listener.farewell(farewellMs)))
+  }
+
+  return {
+    leave: (handOverMs: number) => leave(handOverMs),
+    async close(handOverMs: number): Promise<void> {
+      const drainMs = Math.min(handOverMs, kafkaListenersDrainMs)
+      await leave(handOverMs, handOverMs > 0 ? farewell : undefined)
+      await Promise.all(listeners.map(({ drain }) => drain(drainMs)))
+      controller?.controller.stop()
+      await metadata.quorum.stop()
+      await metadata.store.closeCleanly()
+      base.directories.release()
+      base.life.end()
+    },
+  }
+}
+
+/** Resolves when the image shows this many unfenced brokers. */
+function imageShows(loader: Pick<MetadataLoader, 'listen'>, brokers: number): Promise<void> {
+  return new Promise((resolve) => {
+    let done = false
+    loader.listen((image) => {
+      if (done) return
+      const serving = [...image.brokers().values()].filter(({ fenced }) => !fenced)
+      done = serving.length >= brokers
+      if (done) resolve()
+    })
+  })
+}

@@ -1,0 +1,165 @@
+/**
+ * Finds the voters of the metadata quorum for a node whose disk does not name them yet. Any node
+ * knows the leader, and the leader knows all voters.
+ *
+ * The servers in Kafka's `controller.quorum.bootstrap.servers` are asked with DescribeQuorum
+ * (KIP-595, 853). A controller need not listen, so they may be unreachable. Therefore nodes are
+ * also asked over the link. It has a subject for each node id, but none for all nodes, and reports
+ * at once if nobody listens.
+ */
+import { connect } from 'node:net'
+import type { Clock } from '../../actors/ports/clock.ts'
+import type { Logger } from '../../actors/ports/logger.ts'
+import type { Link } from '../../transport/links/link.ts'
+import {
+  decodeResponse,
+  encodeRequest,
+  framed,
+  type Response,
+} from '../../transport/protocol/api.ts'
+import { DescribeQuorum } from '../../transport/schemas/55-describe-quorum.ts'
+import { frameReader } from '../../transport/tcp/frames.ts'
+
+const version = 2
+const attemptMs = 2_000
+const retryMs = 200
+const answerBytesMax = 1024 * 1024
+const linkAnswerMs = 1_000
+
+const askedAtOnce = 256
+/** The last round asks the ids up to 16,383. Then the first one follows again. */
+const linkRounds = 4
+/**
+ * Each round over the link asks the next ids, three times as many as all rounds before it. Most
+ * clusters have low ids, and any node can answer.
+ */
+const idsBelow = (round: number): number => (round < 0 ? 0 : askedAtOnce * 4 ** round)
+
+export type QuorumFinder = { ids(): readonly number[]; stop(): void }
+
+type Ports = {
+  clock: Clock
+  log: Logger
+  /** If absent, only the servers are asked. */
+  link?: Pick<Link, 'self' | 'isUp' | 'request'>
+}
+
+/**
+ * Asks at once, then one server after the other as long as the result is needed, since a controller
+ * may name a leader that has just died.
+ */
+export function findQuorum(servers: string[], { clock, log, link }: Ports): QuorumFinder {
+  const isWanted = servers.length > 0 || link !== undefined
+  let byAddress: readonly number[] = []
+  let byLink: readonly number[] = []
+  let attempts = 0
+  let rounds = 0
+  let state: 'idle' | 'asking' | 'stopped' = isWanted ? 'idle' : 'stopped'
+
+  const known = () => [...new Set([...byAddress, ...byLink])]
+
+  function found(ids: readonly number[]): void {
+    if (known().length === 0 && ids.length > 0) log.info({ ids }, 'nodes of the cluster found')
+  }
+
+  async function askServer(): Promise<void> {
+    const server = servers[attempts % servers.length]
+    if (server === undefined) return
+    attempts++
+    try {
+      const ids = await askOnce(server)
+      if (ids.length === 0) return
+      found(ids)
+      byAddress = ids
+    } catch (err) {
+      if (attempts > 1) return
+      log.info({ server, err }, 'this controller does not answer yet; trying again')
+    }
+  }
+
+  async function askLink(): Promise<void> {
+    if (link === undefined || !link.isUp()) return
+    const round = rounds++ % linkRounds
+    const ids = await nodesOver(link, idsBelow(round - 1), idsBelow(round))
+    if (ids.length === 0) return
+    found(ids)
+    byLink = ids
+    rounds = round
+  }
+
+  async function ask(): Promise<void> {
+    if (state !== 'idle') return
+    state = 'asking'
+    await Promise.all([askServer(), askLink()])
+    clock.setTimeout(() => {
+      if (state === 'asking') state = 'idle'
+    }, retryMs)
+  }
+  void ask()
+  return {
+    ids() {
+      void ask()
+      return known()
+    },
+    stop() {
+      state = 'stopped'
+    },
+  }
+}
+
+/** Returns those ids whose node is running. */
+async function nodesOver(link: NonNullable<Ports['link']>, from: number, below: number) {
+  const found: number[] = []
+  const ask = async (id: number) => {
+    if (id === link.self.nodeId) return
+    await link.request(id, 'namesakes', [], { timeoutMs: linkAnswerMs, lane: 'control' })
+    found.push(id)
+  }
+  for (let first = from; first < below && found.length === 0; first += askedAtOnce) {
+    await Promise.allSettled(Array.from({ length: askedAtOnce }, (_, at) => ask(first + at)))
+  }
+  return found
+}
+
+/** @throws the operating system's error, or that of a malformed answer */
+function askOnce(server: string): Promise<number[]> {
+  const at = server.lastIndexOf(':')
+  const host = server.slice(0, at).replace(/^\[|\]$/g, '')
+  const header = { correlationId: 1, clientId: 'samsa' }
+  const topic = { topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0 }] }
+  return new Promise((resolve, reject) => {
+    const reader = frameReader(answerBytesMax)
+    const socket = connect({ host, port: Number(server.slice(at + 1)), timeout: attemptMs })
+    const settle = (act: () => void) => {
+      socket.destroy()
+      act()
+    }
+    socket.on('error', (why) => settle(() => reject(why)))
+    socket.on('timeout', () => settle(() => reject(new Error(`${server} does not answer`))))
+    socket.on('close', () => reject(new Error(`${server} closed the connection`)))
+    socket.on('connect', () => {
+      const request = encodeRequest(DescribeQuorum, version, header, { topics: [topic] })
+      for (const chunk of framed(request)) socket.write(chunk)
+    })
+    socket.on('data', (chunk) => {
+      try {
+        reader.push(chunk)
+        const frame = reader.next()
+        if (frame === undefined) return
+        const answer = decodeResponse(DescribeQuorum, version, frame)
+        settle(() => resolve(idsIn(answer)))
+      } catch (why) {
+        settle(() => reject(why))
+      }
+    })
+  })
+}
+
+function idsIn({ topics }: Response<typeof DescribeQuorum>): number[] {
+  const partitions = topics.flatMap((topic) => topic.partitions)
+  const ids = partitions.flatMap(({ leaderId, currentVoters }) => [
+    leaderId,
+    ...currentVoters.map(({ replicaId }) => replicaId),
+  ])
+  return [...new Set(ids)].filter((id) => id >= 0)
+}

@@ -1,0 +1,65 @@
+/**
+ * Lets a listener use new certificates while it runs: those that an administrator names by
+ * `listener.name.<name>.ssl.keystore.location`, and those that replace the files.
+ */
+import { isDeepStrictEqual } from 'node:util'
+import type { Clock } from '../../actors/ports/clock.ts'
+import type { Logger } from '../../actors/ports/logger.ts'
+import type { Handshakes, NameOfSubject, TlsSettings } from '../../transport/tcp/tls.ts'
+import { misconfigured } from '../config/config-error.ts'
+
+/** Reading the files for each of many connections would hold up the others. */
+const LOOK_EVERY_MS = 1_000
+
+const wordsOf = (why: unknown): string => (why instanceof Error ? why.message : String(why))
+
+/**
+ * @param read the settings as they are now
+ * @throws ConfigError if they cannot be used
+ */
+export async function renewedHandshakes(
+  read: () => TlsSettings,
+  { clock, log }: { clock: Clock; log: Logger },
+  nameOfSubject?: NameOfSubject,
+): Promise<Handshakes> {
+  const { tlsHandshakes } = await import('../../transport/tcp/tls.ts')
+  let current = read()
+  let lookedAt = clock.monotonic()
+
+  function begin(): Handshakes {
+    try {
+      return tlsHandshakes(
+        current,
+        (address, why) => log.warn({ address, why }, 'connection closed: no TLS handshake'),
+        nameOfSubject,
+      )
+    } catch (why) {
+      return misconfigured(
+        `ssl.keystore.location: its key, its password or ssl.cipher.suites cannot be used: ${wordsOf(why)}`,
+      )
+    }
+  }
+  const handshakes = begin()
+
+  function look(): void {
+    if (clock.monotonic() - lookedAt < LOOK_EVERY_MS) return
+    lookedAt = clock.monotonic()
+    try {
+      const now = read()
+      if (isDeepStrictEqual(now, current)) return
+      handshakes.renew(now)
+      current = now
+      log.info({}, 'new connections get the new certificate')
+    } catch (why) {
+      log.error({ why: wordsOf(why) }, 'new certificate cannot be used; the old one stays')
+    }
+  }
+
+  return {
+    ...handshakes,
+    begin(accepted, secured) {
+      look()
+      handshakes.begin(accepted, secured)
+    },
+  }
+}

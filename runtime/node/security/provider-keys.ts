@@ -1,0 +1,93 @@
+/**
+ * The public keys of an identity provider (JWKS, RFC 7517), from a URL or a file.
+ *
+ * They are read again when they are old, and when a token names an unknown key. While the provider is down,
+ * the known keys stay valid. The remote key set of `jose` would refuse all logins then, and reads no files.
+ */
+import { readFile } from 'node:fs/promises'
+import { createLocalJWKSet, type JWTVerifyGetKey } from 'jose'
+import type { Clock } from '../../../actors/ports/clock.ts'
+import type { Logger } from '../../../actors/ports/logger.ts'
+import { misconfigured } from '../../config/config-error.ts'
+import type { KeySource } from '../../config/listener-sasl.ts'
+
+export type KeyPorts = { clock: Clock; log: Logger }
+
+const ANSWER_TIMEOUT_MS = 5_000
+const ANSWER_BYTES_MAX = 1024 * 1024
+const FILE_REFRESH_MS = 1_000
+
+/** @throws ConfigError if a file cannot be used. A provider may start later than the node. */
+export async function providerKeys(
+  source: KeySource,
+  { clock, log }: KeyPorts,
+): Promise<JWTVerifyGetKey> {
+  const { setting, url } = source
+  const isRemote = url.protocol.startsWith('http')
+  const refreshMs = isRemote ? source.refreshMs : FILE_REFRESH_MS
+  let keys = createLocalJWKSet({ keys: [] })
+  let readAt = Number.NEGATIVE_INFINITY
+  let reading: Promise<void> | undefined
+  let isFailing = false
+  let backoffMs = source.backoffMs
+  let notBefore = Number.NEGATIVE_INFINITY
+
+  async function read(): Promise<void> {
+    keys = createLocalJWKSet(JSON.parse(await textAt(url)))
+    readAt = clock.monotonic()
+    isFailing = false
+  }
+
+  /** Pauses grow while it is called often, so that clients cannot make this node flood the provider. */
+  async function refresh(): Promise<void> {
+    if (clock.monotonic() < notBefore) return
+    reading ??= read()
+      .catch((error: Error) => {
+        isFailing = true
+        log.warn({ setting, why: reasonOf(error) }, 'cannot read the keys of the identity provider')
+      })
+      .finally(() => {
+        const wasQuiet = clock.monotonic() - notBefore > source.backoffMsMax
+        backoffMs =
+          wasQuiet || !isRemote ? source.backoffMs : Math.min(backoffMs * 2, source.backoffMsMax)
+        notBefore = clock.monotonic() + backoffMs
+        reading = undefined
+      })
+    await reading
+  }
+
+  if (isRemote) void refresh()
+  else
+    await read().catch((error) =>
+      misconfigured(`${setting}: cannot read the keys (${reasonOf(error)})`),
+    )
+
+  return async (header, token) => {
+    if (clock.monotonic() - readAt >= refreshMs) {
+      const refreshed = refresh()
+      // A key may have been withdrawn. But logins must not wait for a provider that is down.
+      if (!isFailing) await refreshed
+    }
+    return keys(header, token).catch(() => refresh().then(() => keys(header, token)))
+  }
+}
+
+/** The message of a SyntaxError quotes the text, which may be a secret if the URL is wrong. */
+const reasonOf = ({ name, message, cause }: Error): string =>
+  name === 'SyntaxError' ? 'it is not JSON' : (cause as Error | undefined)?.message || message
+
+async function textAt(url: URL): Promise<string> {
+  if (url.protocol === 'file:') return readFile(url, 'utf8')
+  if (url.protocol === 'data:') return decodeURIComponent(url.href.slice(url.href.indexOf(',') + 1))
+  if (url.username || url.password) throw new Error('the URL must not contain a user or a password')
+  const { ok, status, body } = await fetch(url, { signal: AbortSignal.timeout(ANSWER_TIMEOUT_MS) })
+  const chunks: Uint8Array[] = []
+  let bytes = 0
+  for await (const chunk of body ?? []) {
+    bytes += chunk.length
+    if (bytes > ANSWER_BYTES_MAX) throw new Error(`the answer exceeds ${ANSWER_BYTES_MAX} bytes`)
+    chunks.push(chunk)
+  }
+  if (!ok) throw new Error(`HTTP status ${status}`)
+  return Buffer.concat(chunks).toString()
+}

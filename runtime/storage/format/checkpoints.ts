@@ -1,0 +1,144 @@
+/**
+ * The two snapshots that formatting writes. `bootstrap.checkpoint` holds the records that the first
+ * active controller appends to the empty log. `0-0.checkpoint` holds the first voters (KIP-853).
+ */
+import type { Voter } from '../../../actors/quorum/types.ts'
+import { batches, isControl } from '../../../transport/records/batch.ts'
+import {
+  type ControlRecord,
+  decodeControlRecord,
+  encodeControlRecord,
+} from '../../../transport/records/control.ts'
+import {
+  decodeMetadataRecord,
+  encodeMetadataRecord,
+  type MetadataRecord,
+} from '../../../transport/records/metadata.ts'
+import { encodeBatch, type NewRecord, records } from '../../../transport/records/records.ts'
+import { type Disk, joinPath } from '../../system/disk/disk.ts'
+import { nodeDisk } from '../../system/disk/node-disk.ts'
+import { UserError } from '../../system/user-error.ts'
+
+export const BOOTSTRAP_CHECKPOINT = 'bootstrap.checkpoint'
+export const VOTERS_CHECKPOINT = '00000000000000000000-0000000000.checkpoint'
+
+/** kraft.version 1 is the version with directory ids. */
+const KRAFT_VERSION = 1
+
+function batch(baseOffset: number, entries: NewRecord[], isControlBatch: boolean): Buffer {
+  return encodeBatch({ baseOffset, leaderEpoch: 0, records: entries, isControl: isControlBatch })
+}
+
+const control = (record: ControlRecord, timestamp: number): NewRecord => ({
+  ...encodeControlRecord(record),
+  timestamp,
+})
+
+const header = (lastContainedLogTimestamp: number): ControlRecord => ({
+  type: 'snapshotHeader',
+  version: 0,
+  lastContainedLogTimestamp,
+})
+const footer: ControlRecord = { type: 'snapshotFooter', version: 0 }
+
+/** @param nowMs the wall clock, for the timestamps in the batches */
+export function encodeBootstrap(content: MetadataRecord[], nowMs: number): Buffer {
+  const body = content.map((record) => ({
+    key: null,
+    value: encodeMetadataRecord(record),
+    timestamp: nowMs,
+  }))
+  return Buffer.concat([
+    batch(0, [control(header(0), nowMs)], true),
+    batch(1, body, false),
+    batch(1 + body.length, [control(footer, nowMs)], true),
+  ])
+}
+
+/**
+ * Kafka 4.4 formats without `bootstrap.checkpoint`: the first snapshot of the log holds the
+ * records. A log that has records needs neither of the two.
+ *
+ * @returns the records for an empty log; none if its snapshot has them
+ * @throws UserError if no file has them
+ */
+export function bootstrapOf(
+  { bootstrapPath, metadataPath }: { bootstrapPath: string; metadataPath: string },
+  isLogEmpty: boolean,
+  disk: Disk,
+): MetadataRecord[] {
+  if (disk.stat(bootstrapPath) !== undefined) return readBootstrap(bootstrapPath, disk)
+  const snapshot = joinPath(metadataPath, VOTERS_CHECKPOINT)
+  const isInSnapshot = disk.stat(snapshot) !== undefined && readBootstrap(snapshot, disk).length > 0
+  return isLogEmpty && !isInSnapshot ? readBootstrap(bootstrapPath, disk) : []
+}
+
+const REPLACE_BOOTSTRAP =
+  'copy it from another node, or from an empty folder that samsa format has prepared with the same options'
+
+/** @throws UserError if the file is missing or damaged */
+export function readBootstrap(path: string, disk: Disk = nodeDisk): MetadataRecord[] {
+  const bytes = disk.readFile(path)
+  if (bytes === undefined) throw new UserError(`${path} is missing; ${REPLACE_BOOTSTRAP}`)
+  const found: MetadataRecord[] = []
+  try {
+    for (const at of batches(bytes)) {
+      if (isControl(bytes, at)) continue
+      for (const { value } of records(bytes, at)) if (value) found.push(decodeMetadataRecord(value))
+    }
+  } catch (cause) {
+    const why = cause instanceof Error ? cause.message : cause
+    throw new UserError(`${path} cannot be read (${why}); ${REPLACE_BOOTSTRAP}`, { cause })
+  }
+  return found
+}
+
+export function encodeVoters(voters: Voter[], nowMs: number): Buffer {
+  const set: ControlRecord = {
+    type: 'kRaftVoters',
+    version: 0,
+    voters: voters.map(({ id, directoryId, endpoints, kraftVersion }) => ({
+      voterId: id,
+      voterDirectoryId: directoryId,
+      endpoints,
+      kRaftVersionFeature: {
+        minSupportedVersion: kraftVersion.min,
+        maxSupportedVersion: kraftVersion.max,
+      },
+    })),
+  }
+  const start: ControlRecord[] = [
+    header(nowMs),
+    { type: 'kRaftVersion', version: 0, kRaftVersion: KRAFT_VERSION },
+    set,
+  ]
+  return Buffer.concat([
+    batch(
+      0,
+      start.map((record) => control(record, nowMs)),
+      true,
+    ),
+    batch(start.length, [control(footer, nowMs)], true),
+  ])
+}
+
+/** The voters in a checkpoint; empty if it names none. */
+export function readVoters(bytes: Buffer): Voter[] {
+  for (const at of batches(bytes)) {
+    if (!isControl(bytes, at)) continue
+    for (const { key, value } of records(bytes, at)) {
+      const record = decodeControlRecord(key, value)
+      if (record?.type !== 'kRaftVoters') continue
+      return record.voters.map((voter) => ({
+        id: voter.voterId,
+        directoryId: voter.voterDirectoryId,
+        endpoints: voter.endpoints,
+        kraftVersion: {
+          min: voter.kRaftVersionFeature.minSupportedVersion,
+          max: voter.kRaftVersionFeature.maxSupportedVersion,
+        },
+      }))
+    }
+  }
+  return []
+}

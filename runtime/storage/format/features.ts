@@ -1,0 +1,100 @@
+/**
+ * The feature levels of a new cluster: from Kafka's, only those that Samsa has built.
+ *
+ * Kafka finalizes more features, such as eligible leader replicas. Each level changes what clients
+ * do, so a cluster promises none before it works.
+ */
+
+import { GROUP_VERSION } from '../../../actors/metadata/group-version.ts'
+import {
+  METADATA_VERSION,
+  metadataVersionNames,
+} from '../../../actors/metadata/metadata-version.ts'
+import { shareVersionFor } from '../../../actors/metadata/share-version.ts'
+import { STREAMS_VERSION } from '../../../actors/metadata/streams-version.ts'
+import { TRANSACTION_VERSION } from '../../../actors/metadata/transaction-version.ts'
+import type { MetadataRecord } from '../../../transport/records/metadata.ts'
+import { UserError } from '../../system/user-error.ts'
+
+const metadataVersion = 'metadata.version'
+/**
+ * The levels to choose from. `kraft.version` is stored in the voters' checkpoint, not in the
+ * records.
+ */
+const built: Record<string, readonly number[]> = {
+  [metadataVersion]: [...new Set(metadataVersionNames.values())],
+  'group.version': [0, 1],
+  'kraft.version': [1],
+  'share.version': [0, 1, 2],
+  'streams.version': [0, 1],
+  'transaction.version': [0, 1, 2],
+}
+
+/** The levels that come with a metadata.version, unless others are chosen. */
+const defaults = (metadataLevel: number): Record<string, number> => ({
+  'group.version': GROUP_VERSION,
+  'share.version': shareVersionFor(metadataLevel),
+  'streams.version': STREAMS_VERSION,
+  'transaction.version': TRANSACTION_VERSION,
+})
+
+/**
+ * @param releaseVersion for example 4.3, 4.4.0 or 4.4-IV1
+ * @param features `name=level`, as in `--feature`
+ * @throws UserError
+ */
+export function bootstrapRecords(
+  releaseVersion: string | undefined,
+  features: string[],
+): MetadataRecord[] {
+  const levels = new Map<string, number>()
+  if (releaseVersion !== undefined) levels.set(metadataVersion, levelOf(releaseVersion))
+  for (const feature of features) {
+    const { name, level } = checkedFeature(feature)
+    if ((levels.get(name) ?? level) !== level) {
+      throw new UserError(`--feature ${feature}: another level is chosen already; name one`)
+    }
+    levels.set(name, level)
+  }
+  const metadataLevel = levels.get(metadataVersion) ?? METADATA_VERSION
+  const others = Object.entries(defaults(metadataLevel)).flatMap(([name, byDefault]) => {
+    const level = levels.get(name) ?? byDefault
+    // Level 0 has no record, as in Kafka.
+    return level > 0 ? [featureLevel(name, level)] : []
+  })
+  return [featureLevel(metadataVersion, metadataLevel), ...others]
+}
+
+const featureLevel = (name: string, level: number): MetadataRecord => ({
+  type: 'FeatureLevelRecord',
+  name,
+  featureLevel: level,
+})
+
+/** Like Kafka, look at major and minor alone: 4.3.1 has the levels of 4.3. */
+function levelOf(releaseVersion: string): number {
+  const release = releaseVersion.replace(/^(\d+\.\d+)\.\d+/, '$1')
+  const level = metadataVersionNames.get(release)
+  if (level !== undefined) return level
+  const names = [...metadataVersionNames.keys()].join(', ')
+  throw new UserError(
+    `--release-version ${releaseVersion} is not available; choose one of ${names}`,
+  )
+}
+
+/** For features that are not built, only level 0 is accepted, which turns them off. */
+function checkedFeature(feature: string): { name: string; level: number } {
+  const [name = '', text = ''] = feature.split(/=(.*)/s)
+  const level = /^\d+$/.test(text) ? Number(text) : undefined
+  const levels = built[name]
+  if (levels === undefined) {
+    if (name !== 'eligible.leader.replicas.version') {
+      const names = Object.keys(built).join(', ')
+      throw new UserError(`--feature ${feature}: there is no such feature; choose among ${names}`)
+    }
+    if (level === 0) return { name, level }
+    throw new UserError(`--feature ${feature}: ${name} is not built yet; leave it out`)
+  }
+  if (level !== undefined && levels.includes(level)) return { name, level }
+  throw new UserError(`--feature ${feature}: choose ${name} from ${levels.join(', ')}`)
+}

@@ -1,0 +1,287 @@
+/**
+ * Prepares the log directories of nodes, like Kafka's storage tool: for one node at a time, or for
+ * all nodes of a cluster at once. In the second case the directory ids of the voters need not be
+ * given.
+ *
+ * `meta.properties` gets its name last, after all nodes have their voters. So directories count as
+ * not formatted if the formatting was interrupted. Directories of another cluster or node are never
+ * changed.
+ */
+
+import { existsSync, mkdirSync, readFileSync, realpathSync } from 'node:fs'
+import { basename, dirname, join } from 'node:path'
+import { present } from '../../../actors/common/invariant.ts'
+import type { Voter } from '../../../actors/quorum/types.ts'
+import type { NodeConfig } from '../../config/config.ts'
+import type { Disk } from '../../system/disk/disk.ts'
+import { nodeDisk } from '../../system/disk/node-disk.ts'
+import { systemRandom } from '../../system/random.ts'
+import { UserError } from '../../system/user-error.ts'
+import {
+  checkOwner,
+  META_DRAFT,
+  META_PROPERTIES,
+  type MetaProperties,
+  readMetaProperties,
+  writeMetaProperties,
+} from '../files/meta-properties.ts'
+import { replaceFile } from '../files/small-files.ts'
+import { listSnapshots, snapshotFileName } from '../quorum/snapshots.ts'
+import {
+  BOOTSTRAP_CHECKPOINT,
+  encodeBootstrap,
+  encodeVoters,
+  readVoters,
+  VOTERS_CHECKPOINT,
+} from './checkpoints.ts'
+import { bootstrapRecords } from './features.ts'
+import { scramUserRecord } from './scram-users.ts'
+import { parseInitialControllers, voterOf } from './voters.ts'
+
+export const METADATA_PARTITION = '__cluster_metadata-0'
+
+export type FormatOptions = {
+  clusterId?: string | undefined
+  standalone?: boolean
+  /** The text of `--initial-controllers`. false: the node joins existing voters. */
+  initialControllers?: string | false | undefined
+  ignoreFormatted?: boolean
+  releaseVersion?: string | undefined
+  features?: string[]
+  /** The texts of `--add-scram`. */
+  addScram?: string[]
+  /** The disk to which the folders are written. If absent: the disk of this process. */
+  disk?: Disk
+}
+
+export type Formatted = { clusterId: string; directories: string[] }
+
+type Directory = { path: string; meta: MetaProperties | undefined }
+type Target = { node: NodeConfig; directories: Directory[]; metadataDirectory: string }
+
+const uuidPattern = /^[A-Za-z0-9_-]{22}$/
+
+function targetOf(node: NodeConfig): Target {
+  const paths = new Set([node.metadataLogDir, ...node.logDirs])
+  const directories = [...paths].map((path) => ({ path, meta: readMetaProperties(nodeDisk, path) }))
+  for (const { path, meta } of directories) {
+    if (meta !== undefined) checkOwner(path, meta, node.nodeId)
+  }
+  return { node, directories, metadataDirectory: join(node.metadataLogDir, METADATA_PARTITION) }
+}
+
+/** The path without symbolic links. The folder need not exist yet. */
+function realPath(path: string): string {
+  if (existsSync(path)) return realpathSync(path)
+  const parent = dirname(path)
+  return parent === path ? path : join(realPath(parent), basename(path))
+}
+
+/**
+ * On several machines, property files may name the same folder. Here, a folder can belong to one
+ * node only.
+ */
+function checkFoldersApart(targets: Target[]): void {
+  const owners = new Map<string, number>()
+  for (const { node, directories } of targets) {
+    for (const { path } of directories) {
+      const owner = owners.get(realPath(path))
+      if (owner !== undefined) {
+        throw new UserError(
+          `nodes ${owner} and ${node.nodeId} both have ${path}; give each its own folder, or format each on its own machine with --initial-controllers`,
+        )
+      }
+      owners.set(realPath(path), node.nodeId)
+    }
+  }
+}
+
+export function checkClusterId(asked: string): void {
+  if (!uuidPattern.test(asked)) {
+    throw new UserError(`--cluster-id ${asked}: take one from samsa random-uuid`)
+  }
+}
+
+function clusterIdOf(targets: Target[], asked: string | undefined): string {
+  if (asked !== undefined) checkClusterId(asked)
+  const known = targets.flatMap(({ directories }) =>
+    directories.flatMap(({ path, meta }) => (meta ? [{ path, owner: meta.clusterId }] : [])),
+  )
+  const clusterId = asked ?? known[0]?.owner ?? systemRandom.uuid()
+  for (const { path, owner } of known) {
+    if (owner !== clusterId) {
+      throw new UserError(`${path} belongs to cluster ${owner}, not ${clusterId}`)
+    }
+  }
+  return clusterId
+}
+
+/**
+ * How the first voters are chosen; undefined with static voters, which are not stored in a file.
+ */
+type VoterChoice = 'typed' | 'standalone' | 'joining' | 'all' | undefined
+
+function choiceOf(targets: Target[], options: FormatOptions): VoterChoice {
+  const { standalone = false, initialControllers } = options
+  const isStatic = targets.some(({ node }) => node.staticVoters.length > 0)
+  if (standalone && initialControllers !== undefined) {
+    throw new UserError('--standalone and --initial-controllers exclude each other')
+  }
+  if (isStatic) {
+    if (standalone || typeof initialControllers === 'string') {
+      throw new UserError('controller.quorum.voters names the voters; remove it, or the option')
+    }
+    return undefined
+  }
+  if (typeof initialControllers === 'string') return 'typed'
+  if (initialControllers === false) return 'joining'
+  const [first, ...others] = targets
+  if (standalone) {
+    if (others.length > 0 || !first?.node.roles.controller) {
+      throw new UserError('--standalone is for one controller alone')
+    }
+    return 'standalone'
+  }
+  return others.length > 0 || first?.node.roles.controller ? 'all' : 'joining'
+}
+
+/**
+ * The voters in the newest snapshot of a metadata directory. Formatting also wrote a snapshot, but
+ * the first retention removes that one.
+ */
+export function votersKnownIn(metadataLogDir: string): Voter[] {
+  const path = join(metadataLogDir, METADATA_PARTITION)
+  const newest = existsSync(path) ? listSnapshots(nodeDisk, path).at(-1) : undefined
+  return newest === undefined ? [] : readVoters(readFileSync(join(path, snapshotFileName(newest))))
+}
+
+/** The voters that one of these nodes knows. */
+function votersInForce(targets: Target[]): Voter[] {
+  for (const { node, directories } of targets) {
+    const formatted = directories.some(({ path, meta }) => path === node.metadataLogDir && meta)
+    const voters = formatted ? votersKnownIn(node.metadataLogDir) : []
+    if (voters.length > 0) return voters
+  }
+  return []
+}
+
+/** By the path of the directory. */
+type DirectoryIds = Map<string, string>
+
+const idOf = (ids: DirectoryIds, path: string): string =>
+  present(ids.get(path), 'each log directory gets an id')
+
+function allControllers(targets: Target[], ids: DirectoryIds): Voter[] {
+  const inForce = votersInForce(targets)
+  // A node that is added later, or that has an empty disk, does not become a voter by formatting.
+  if (inForce.length > 0) return inForce
+  const controllers = targets.filter(({ node }) => node.roles.controller)
+  if (controllers.length === 0)
+    throw new UserError(
+      'none of these nodes is a controller; add a node with process.roles=controller',
+    )
+  if (controllers.some(({ directories }) => directories.some(({ meta }) => meta))) {
+    throw new UserError(
+      'some controllers are already formatted, without voters; format each of the others alone, with --no-initial-controllers if the cluster has run, otherwise with --initial-controllers',
+    )
+  }
+  return controllers.map(({ node }) => voterOf(node, idOf(ids, node.metadataLogDir)))
+}
+
+function typedVoters(targets: Target[], text: string, ids: DirectoryIds): Voter[] {
+  const name = targets[0]?.node.config.list('controller.listener.names')[0] ?? 'CONTROLLER'
+  const voters = parseInitialControllers(text, name)
+  for (const { node } of targets) {
+    const own = voters.find(({ id }) => id === node.nodeId)
+    if (own !== undefined) ids.set(node.metadataLogDir, own.directoryId)
+    else if (node.roles.controller) {
+      throw new UserError(
+        `--initial-controllers: add node ${node.nodeId}, or give --no-initial-controllers`,
+      )
+    }
+  }
+  return voters
+}
+
+function votersOf(targets: Target[], options: FormatOptions, ids: DirectoryIds): Voter[] {
+  const choice = choiceOf(targets, options)
+  if (choice === 'typed') return typedVoters(targets, options.initialControllers as string, ids)
+  if (choice === 'all') return allControllers(targets, ids)
+  if (choice !== 'standalone') return []
+  return targets.map(({ node }) => voterOf(node, idOf(ids, node.metadataLogDir)))
+}
+
+/**
+ * The directory id from an interrupted formatting. Some nodes may already know the voter by this
+ * id.
+ */
+const idInDraft = (path: string): string | undefined =>
+  readMetaProperties(nodeDisk, path, META_DRAFT)?.directoryId
+
+function acceptDraft(disk: Disk, path: string): void {
+  disk.rename(join(path, META_DRAFT), join(path, META_PROPERTIES))
+  disk.syncDirectory(path)
+}
+
+type Content = { bootstrap: Buffer; voters: Buffer | undefined }
+
+function writeCheckpoints(disk: Disk, { node, metadataDirectory }: Target, content: Content): void {
+  mkdirSync(node.metadataLogDir, { recursive: true })
+  replaceFile(disk, node.metadataLogDir, BOOTSTRAP_CHECKPOINT, content.bootstrap)
+  if (content.voters === undefined) return
+  mkdirSync(metadataDirectory, { recursive: true })
+  replaceFile(disk, metadataDirectory, VOTERS_CHECKPOINT, content.voters)
+}
+
+/**
+ * @param nodes all nodes of the cluster, unless the options name the voters
+ * @param nowMs the wall clock, for the timestamps in the checkpoints
+ * @throws UserError with one line that says what to do; then nothing was written
+ */
+export function formatNodes(nodes: NodeConfig[], options: FormatOptions, nowMs: number): Formatted {
+  const { disk = nodeDisk } = options
+  const nodeIds = nodes.map(({ nodeId }) => nodeId)
+  if (new Set(nodeIds).size < nodeIds.length) throw new UserError('two files have the same node.id')
+  const targets = nodes.map(targetOf)
+  checkFoldersApart(targets)
+  const clusterId = clusterIdOf(targets, options.clusterId)
+  const all = targets.flatMap((target) =>
+    target.directories.map((directory) => ({ target, directory })),
+  )
+  const formatted = all.find(({ directory }) => directory.meta !== undefined)
+  if (formatted !== undefined && !options.ignoreFormatted) {
+    const { path } = formatted.directory
+    throw new UserError(
+      `log directory ${path} is already formatted; use --ignore-formatted to leave it as it is`,
+    )
+  }
+  const fresh = all.filter(({ directory }) => directory.meta === undefined)
+  if (fresh.length === 0) return { clusterId, directories: [] }
+
+  const ids: DirectoryIds = new Map(
+    all.map(({ directory: { path, meta } }) => [
+      path,
+      meta?.directoryId ?? idInDraft(path) ?? systemRandom.uuid(),
+    ]),
+  )
+  const voters = votersOf(targets, options, ids)
+  const content: Content = {
+    bootstrap: encodeBootstrap(
+      [
+        ...bootstrapRecords(options.releaseVersion, options.features ?? []),
+        ...(options.addScram ?? []).map(scramUserRecord),
+      ],
+      nowMs,
+    ),
+    voters: voters.length === 0 ? undefined : encodeVoters(voters, nowMs),
+  }
+  for (const { target, directory } of fresh) {
+    const { path } = directory
+    const { nodeId, metadataLogDir } = target.node
+    if (path === metadataLogDir) writeCheckpoints(disk, target, content)
+    const directoryId = idOf(ids, path)
+    writeMetaProperties(disk, path, { clusterId, nodeId, directoryId }, META_DRAFT)
+  }
+  for (const { directory } of fresh) acceptDraft(disk, directory.path)
+  return { clusterId, directories: fresh.map(({ directory }) => directory.path) }
+}

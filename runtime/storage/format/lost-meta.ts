@@ -1,0 +1,75 @@
+/**
+ * Tells how to write a lost `meta.properties` again. Formatting would give the folder a new id, and the
+ * cluster would take its records for those of an empty disk (KIP-858).
+ */
+import { batches, isControl } from '../../../transport/records/batch.ts'
+import { decodeMetadataRecord } from '../../../transport/records/metadata.ts'
+import { records } from '../../../transport/records/records.ts'
+import { type Disk, joinPath } from '../../system/disk/disk.ts'
+import { UserError } from '../../system/user-error.ts'
+import { RECOVERY_POINTS } from '../files/checkpoints.ts'
+import {
+  META_DRAFT,
+  META_PROPERTIES,
+  type MetaProperties,
+  RESTORE_META,
+  readMetaProperties,
+} from '../files/meta-properties.ts'
+import { hasMetadataLog } from '../quorum/lost-votes.ts'
+import { METADATA_PARTITION } from './format.ts'
+
+type Owner = { nodeId: number; metadataLogDir: string }
+
+function* registrationsIn(bytes: Buffer) {
+  try {
+    for (const at of batches(bytes)) {
+      if (isControl(bytes, at)) continue
+      for (const { value } of records(bytes, at)) {
+        const record = value && decodeMetadataRecord(value)
+        if (record?.type === 'RegisterBrokerRecord') yield record
+      }
+    }
+  } catch {
+    // A torn end hides nothing that was committed.
+  }
+}
+
+/** The log directories in the broker's newest registration. */
+function registeredIds(disk: Disk, { nodeId, metadataLogDir }: Owner): string[] {
+  if (!hasMetadataLog(disk, metadataLogDir)) return []
+  const folder = joinPath(metadataLogDir, METADATA_PARTITION)
+  let newest = { brokerEpoch: -1, logDirs: [] as string[] }
+  for (const name of disk.readdir(folder).filter((each) => /\.(log|checkpoint)$/.test(each))) {
+    for (const record of registrationsIn(disk.readFile(joinPath(folder, name)) ?? Buffer.of())) {
+      if (record.brokerId === nodeId && record.brokerEpoch > newest.brokerEpoch) newest = record
+    }
+  }
+  return newest.logDirs
+}
+
+function idAdvice(ids: string[]): string {
+  if (ids.length > 0) {
+    return `The node has registered its log.dirs with directory.id=${ids.join(' and ')}`
+  }
+  return `A single controller finds its id as votedDirectoryId in ${METADATA_PARTITION}/quorum-state. One of several takes a new id from samsa random-uuid, and loses its vote`
+}
+
+const hasRun = (disk: Disk, path: string): boolean =>
+  hasMetadataLog(disk, path) || disk.stat(joinPath(path, RECOVERY_POINTS)) !== undefined
+
+/**
+ * @returns undefined if the directory is not formatted yet
+ * @throws UserError if the file is damaged, or missing although a node has run there
+ */
+export function metaOf(disk: Disk, path: string, owner: Owner): MetaProperties | undefined {
+  try {
+    const meta = readMetaProperties(disk, path)
+    const hasDraft = () => disk.stat(joinPath(path, META_DRAFT)) !== undefined
+    if (meta !== undefined || !hasRun(disk, path) || hasDraft()) return meta
+    const file = joinPath(path, META_PROPERTIES)
+    throw new UserError(`${file} is missing beside a log; ${RESTORE_META}`)
+  } catch (error) {
+    if (!(error instanceof UserError)) throw error
+    throw new UserError(`${error.message}. ${idAdvice(registeredIds(disk, owner))}`)
+  }
+}

@@ -1,0 +1,59 @@
+/**
+ * The clock of a real process. Tests may fake timers and dates while a cluster runs beside them, so
+ * this module keeps the real functions that it finds when it is loaded.
+ *
+ * `node:timers` has the real ones even if Jest or Vitest faked the globals before.
+ */
+import { performance } from 'node:perf_hooks'
+import timers from 'node:timers'
+import { runInNewContext } from 'node:vm'
+import type { Clock } from '../../actors/ports/clock.ts'
+import type { Timer } from '../../transport/timers.ts'
+
+/** The longest delay that Node supports. Longer ones would fire at once. */
+const longestMs = 2_147_483_647
+
+type NodeTimer = NodeJS.Timeout | NodeJS.Immediate
+
+const isTimeout = (timer: NodeTimer): timer is NodeJS.Timeout => 'refresh' in timer
+
+const { setTimeout, clearTimeout, setImmediate, clearImmediate } = timers
+const monotonic = performance.now.bind(performance)
+
+const isNative = (fn: () => number) => String(fn).includes('[native code]')
+const now: () => number = isNative(Date.now) ? Date.now : runInNewContext('Date.now')
+
+/**
+ * Sinon and Node's `mock.timers` also fake `node:timers`. If this module is loaded after that, its
+ * clock would stand still.
+ */
+export const isFaked = 'clock' in setTimeout || setTimeout.name.startsWith('bound #')
+
+/**
+ * Node's shortest timer takes a millisecond. Work in many slices would spend most of its time
+ * waiting, so use an immediate.
+ */
+const start = (fn: () => void, ms: number): NodeTimer =>
+  ms > 0 ? setTimeout(fn, Math.min(ms, longestMs)) : setImmediate(fn)
+
+export const systemClock: Clock = {
+  now: () => now(),
+  monotonic: () => monotonic(),
+  setTimeout: (fn, ms) => start(fn, ms) as unknown as Timer,
+  clearTimeout(given) {
+    const timer = given as unknown as NodeTimer
+    if (isTimeout(timer)) clearTimeout(timer)
+    else clearImmediate(timer)
+  },
+}
+
+/** The same clock, but its timers do not keep the process alive. */
+export const backgroundClock: Clock = {
+  ...systemClock,
+  setTimeout(fn, ms) {
+    const timer = start(fn, ms)
+    // An immediate without a reference would only run when the loop has other work.
+    if (isTimeout(timer)) timer.unref()
+    return timer as unknown as Timer
+  },
+}

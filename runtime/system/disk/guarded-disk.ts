@@ -1,0 +1,126 @@
+/**
+ * The disk of one log directory. The first failure takes the directory offline: from then on every
+ * call throws, so that a sync that succeeds later cannot hide one that failed (S6).
+ *
+ * If a call finds no free file descriptor, this is not a failure yet: other files are closed, and
+ * the call is repeated.
+ */
+import { StorageError } from '../../../actors/ports/partition-log.ts'
+import { fileErrorLine } from '../system-errors.ts'
+import type { Disk } from './disk.ts'
+
+export type GuardedDisk = Disk & {
+  failure(): StorageError | undefined
+  /** @param closeSome closes files that are not in use; returns whether there were any */
+  onTooManyOpenFiles(closeSome: () => boolean): void
+}
+
+/** @param onFailure called once, with the first failure, before it is thrown */
+export function guardDisk(
+  disk: Disk,
+  directory: string,
+  onFailure: (failure: StorageError) => void,
+): GuardedDisk {
+  let failure: StorageError | undefined
+  const closers: (() => boolean)[] = []
+
+  /** The call failed when it opened a file, so it has done nothing and can be repeated. */
+  const mayTryAgain = (cause: unknown): boolean =>
+    codeOf(cause) === 'EMFILE' && closers.some((closeSome) => closeSome())
+
+  function failed(cause: unknown): StorageError {
+    if (cause instanceof StorageError) return cause
+    if (failure === undefined) {
+      failure = failureOf(directory, disk, cause)
+      onFailure(failure)
+    }
+    return failure
+  }
+  function guarded<Args extends unknown[], T>(act: (...args: Args) => T) {
+    return (...args: Args): T => {
+      if (failure !== undefined) throw failure
+      for (;;) {
+        try {
+          return act(...args)
+        } catch (cause) {
+          if (!mayTryAgain(cause)) throw failed(cause)
+        }
+      }
+    }
+  }
+  function guardedLater<Args extends unknown[]>(act: (...args: Args) => Promise<void>) {
+    return async (...args: Args): Promise<void> => {
+      if (failure !== undefined) throw failure
+      for (let done = false; !done; ) {
+        try {
+          await act(...args)
+          done = true
+        } catch (cause) {
+          if (!mayTryAgain(cause)) throw failed(cause)
+        }
+      }
+      if (failure !== undefined) throw failure
+    }
+  }
+
+  return {
+    failure: () => failure,
+    onTooManyOpenFiles: (closeSome) => void closers.push(closeSome),
+    open: guarded(disk.open),
+    close: disk.close,
+    read: guarded(disk.read),
+    write: guarded(disk.write),
+    writev: guarded(disk.writev),
+    truncate: guarded(disk.truncate),
+    rename: guarded(disk.rename),
+    mkdir: guarded(disk.mkdir),
+    readdir: guarded(disk.readdir),
+    stat: guarded(disk.stat),
+    setModified: guarded(disk.setModified),
+    // No stored data depends on this call, so its failure takes no directory offline.
+    space: disk.space,
+    openFilesMax: disk.openFilesMax,
+    unlink: guarded(disk.unlink),
+    readFile: guarded(disk.readFile),
+    writeFile: guarded(disk.writeFile),
+    sync: guarded(disk.sync),
+    syncDirectory: guarded(disk.syncDirectory),
+    datasync: guardedLater(disk.datasync),
+    datasyncDirectory: guardedLater(disk.datasyncDirectory),
+    removeTree: guardedLater(disk.removeTree),
+    lock: disk.lock,
+  }
+}
+
+/** Describes the failure of a log directory: the reason from the system, and what to do. */
+export function failureOf(directory: string, disk: Disk, cause: unknown): StorageError {
+  if (cause instanceof StorageError) return cause
+  const why = reasonOf(cause, () => disk.stat(directory) !== undefined)
+  return new StorageError(directory, `log directory ${directory} failed: ${why}`, cause)
+}
+
+type SystemError = Error & { code?: string; path?: string }
+
+const codeOf = (cause: unknown) =>
+  cause instanceof Error ? (cause as SystemError).code : undefined
+
+function reasonOf(cause: unknown, isDirectoryThere: () => boolean): string {
+  if (!(cause instanceof Error)) return String(cause)
+  const { code, path, message }: SystemError = cause
+  if (code === 'ENOENT') {
+    return isDirectoryThere()
+      ? `${path}: No such file or directory; do not remove files while the node runs`
+      : 'No such file or directory; do not remove it while the node runs'
+  }
+  const line = fileErrorLine(code)
+  if (line === undefined) return message
+  return path !== undefined && isOfOneFile(code) ? `${path}: ${line}` : line
+}
+
+/** Other errors concern the whole disk or the process. */
+const isOfOneFile = (code: string | undefined) => code === 'EACCES' || code === 'EPERM'
+
+/** For work in the background: the listeners of the directory handle its failure. */
+export function ignoreOffline(error: unknown) {
+  if (!(error instanceof StorageError)) throw error
+}

@@ -1,0 +1,94 @@
+/**
+ * Where a node logs to: JSON lines for machines, short lines for people at a terminal.
+ *
+ * Written by a stream in this thread: pino's transports look for worker files that a bundle lacks.
+ * Most tests log nothing, so pino is loaded for the first logger, and colours for the first line.
+ */
+
+import { createRequire } from 'node:module'
+import type { DestinationStream } from 'pino'
+import type { Logger } from '../../actors/ports/logger.ts'
+import { systemClock } from './clock.ts'
+import { printable } from './printable.ts'
+
+const require = createRequire(import.meta.url)
+
+export type LogLevel = 'debug' | 'info' | 'warn' | 'error' | 'silent'
+
+export type LogOptions = {
+  level: LogLevel
+  /** JSON lines, or lines for people. */
+  json: boolean
+  /** Where lines go; each call is one whole line. */
+  write: (line: string) => void
+  /** On each line, such as `node`. */
+  fields?: Record<string, unknown>
+}
+
+/** Fields that every line of pino's has; the rest are ids and belong to the event. */
+const standard = new Set(['level', 'time', 'msg', 'err'])
+
+const shownLevels: Record<number, [name: string, colour: 'dim' | 'green' | 'yellow' | 'red']> = {
+  10: ['trace', 'dim'],
+  20: ['debug', 'dim'],
+  30: [' info', 'green'],
+  40: [' warn', 'yellow'],
+  50: ['error', 'red'],
+  60: ['fatal', 'red'],
+}
+
+function shown(value: unknown): string {
+  const isWord = typeof value === 'string' && /^[^\s"]+$/.test(value) && printable(value) === value
+  return isWord ? value : printable(JSON.stringify(value))
+}
+
+/** Only the frames get lines of their own, since the message may contain text of a user. */
+const shownStack = (stack: string): string =>
+  stack
+    .split(/\n(?= {4}at )/)
+    .map(printable)
+    .join('\n')
+
+/** `12:30:01.123  info  broker fenced  brokerId=2 from=unfenced to=fenced` */
+export function humanLine(json: string): string {
+  const pc = require('picocolors') as typeof import('picocolors')
+  const entry = JSON.parse(json) as Record<string, unknown>
+  const time = new Date(Number(entry['time'])).toISOString().slice(11, 23)
+  const [name, colour] = shownLevels[Number(entry['level'])] ?? [String(entry['level']), 'dim']
+  const fields = Object.entries(entry)
+    .filter(([name]) => !standard.has(name))
+    .map(([name, value]) => pc.dim(`${printable(name)}=`) + shown(value))
+  const error = entry['err'] as { message?: string; stack?: string } | undefined
+  const why = error === undefined ? [] : [shownStack(error.stack ?? error.message ?? '')]
+  return `${[pc.dim(time), pc[colour](name), printable(String(entry['msg'] ?? '')), ...fields, ...why].join('  ')}\n`
+}
+
+export function createLogger({ level, json, write, fields = {} }: LogOptions): Logger {
+  const { pino } = require('pino') as typeof import('pino')
+  const stream: DestinationStream = {
+    // JSON leaves some control characters as they are.
+    write: (line) => write(json ? `${printable(line.trimEnd())}\n` : humanLine(line)),
+  }
+  const timestamp = () => `,"time":${systemClock.now()}`
+  return pino({ level, base: null, timestamp }, stream).child(fields)
+}
+
+export const silentLogger: Logger = {
+  debug() {},
+  info() {},
+  warn() {},
+  error() {},
+  child: () => silentLogger,
+}
+
+/**
+ * Logs to a stream: readable lines where it is a terminal, JSON lines where it is not.
+ * @example startCluster({ log: streamLogger(process.stderr, { level: 'info' }) })
+ */
+export function streamLogger(
+  stream: { isTTY?: boolean; write(line: string): unknown },
+  options: { level: LogLevel; json?: boolean; fields?: Record<string, unknown> },
+): Logger {
+  const json = options.json ?? !stream.isTTY
+  return createLogger({ ...options, json, write: (line) => stream.write(line) })
+}

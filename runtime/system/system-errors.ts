@@ -1,0 +1,90 @@
+/**
+ * The operating system's errors in one line each: what is wrong in the system's own words, and what to
+ * do about it.
+ */
+import { StorageError } from '../../actors/ports/partition-log.ts'
+import { openFilesMax } from './disk/open-files-max.ts'
+import { UserError } from './user-error.ts'
+
+type SystemError = Error & { code?: string; port?: number; path?: string; address?: string }
+
+/** Enough for thousands of connections and partitions. */
+const OPEN_FILES_ENOUGH = 65_536
+
+const anotherFolder = 'or choose another folder'
+const space = 'free some space, then start again'
+
+/** Errors of files: the words that the system has for them, and what to do. */
+const fileErrors: Record<string, [words: string, remedy: () => string]> = {
+  EACCES: ['Permission denied', () => `run as its owner, ${anotherFolder}`],
+  EPERM: ['Operation not permitted', () => `run as its owner, ${anotherFolder}`],
+  EROFS: ['Read-only file system', () => `make it writable, ${anotherFolder}`],
+  ENOSPC: ['No space left on device', () => space],
+  EDQUOT: ['Disk quota exceeded', () => space],
+  EIO: ['Input/output error', () => 'check the disk and the log of the system'],
+  EMFILE: ['Too many open files', allowMoreFiles],
+  ENFILE: ['Too many open files in system', () => 'raise the limit with sysctl fs.file-max'],
+}
+
+function allowMoreFiles(): string {
+  const max = openFilesMax()
+  const raise =
+    max === undefined ? 'raise the limit' : `the limit of this process is ${max}; raise it`
+  return `${raise} with ulimit -n ${OPEN_FILES_ENOUGH}, or LimitNOFILE in a systemd unit`
+}
+
+/** Undefined for an error that is not known here. */
+export function fileErrorLine(code = ''): string | undefined {
+  const found = fileErrors[code]
+  return found && `${found[0]} (${code}); ${found[1]()}`
+}
+
+const isAboutProcess = (code: string) => code === 'EMFILE' || code === 'ENFILE'
+
+function systemErrorLine({ code = '', port, path, address }: SystemError): string | undefined {
+  if (code === 'EADDRINUSE') {
+    return `port ${port} is in use; stop what listens there, or choose another port (0: any free one)`
+  }
+  if (code === 'EADDRNOTAVAIL') {
+    return `this machine has no address ${address}; correct the host in listeners`
+  }
+  if (code === 'EACCES' && port !== undefined) {
+    return `no permission to listen on port ${port}; choose one above 1023`
+  }
+  if (code === 'EEXIST') return `${path} is in the way; choose another folder`
+  if (code === 'ENOTDIR') return `${path} leads through a file; choose another folder`
+  const line = fileErrorLine(code)
+  return line === undefined || path === undefined || isAboutProcess(code)
+    ? line
+    : `${path}: ${line}`
+}
+
+/** One line that says what a user can do; undefined for an error that is our own bug. */
+export function failureLine(error: unknown): string | undefined {
+  for (let at: unknown = error; at instanceof Error; at = at.cause) {
+    if (at instanceof UserError) return at.message
+    if (at instanceof StorageError) return isOfSystem(at) ? at.message : undefined
+    const line = systemErrorLine(at)
+    if (line !== undefined) return line
+  }
+  return undefined
+}
+
+/** A disk fails with errors of the system. Any other one is a bug in how it was called. */
+const isOfSystem = ({ cause }: StorageError): boolean =>
+  cause instanceof StorageError
+    ? isOfSystem(cause)
+    : cause === undefined || (cause instanceof Error && 'errno' in cause)
+
+/** For who embeds a cluster and sees nothing but the error: an error of the system says what to do. */
+export function explained(error: unknown): unknown {
+  if (error instanceof UserError || error instanceof StorageError) return error
+  const line = failureLine(error)
+  return line === undefined ? error : new UserError(line, { cause: systemErrorIn(error) })
+}
+
+function systemErrorIn(error: unknown): unknown {
+  let at = error
+  while (at instanceof Error && !('code' in at) && at.cause !== undefined) at = at.cause
+  return at
+}

@@ -1,0 +1,254 @@
+/**
+ * The link of an embedded cluster. It connects the nodes of one process by function calls.
+ *
+ * A message is never delivered before the call that sends it has returned. An answer arrives in its
+ * original chunks, so record batches are not copied. A request is small, so its chunks are joined.
+ * After a link has closed, new requests to it fail with 'noResponders', and open ones with
+ * 'timeout'.
+ */
+import { joined } from '../../joined.ts'
+import { heardTimes } from '../heard.ts'
+import {
+  type Dropped,
+  type Endpoint,
+  type Link,
+  type LinkClock,
+  LinkError,
+  type LinkHandler,
+  nothingDropped,
+  type ProbeVerdict,
+  type RequestOptions,
+} from '../link.ts'
+import { type OpenRequests, openRequests } from '../open-requests.ts'
+import { type Conditions, networkConditions } from './conditions.ts'
+import { pacedDeliveries } from './paced.ts'
+
+export type MemoryNetwork = Omit<Conditions, 'pass' | 'isCalm'> & {
+  link(of: MemoryLinkOptions): Link
+}
+
+export type MemoryLinkOptions = {
+  clusterId: string
+  self: Endpoint
+  /** Called if a handler fails. The sender of the request gets 'refused'. */
+  onHandlerError?: (api: string, error: unknown) => void
+}
+
+type Member = {
+  clusterId: string
+  self: Endpoint
+  handlers: Map<string, LinkHandler>
+  open: OpenRequests
+  dropped: Dropped
+  hear(from: Endpoint): void
+  handlerFailed(api: string, error: unknown): void
+}
+
+const defaultInFlightBytesMax = 256 * 1024 * 1024
+
+export type MemoryNetworkOptions = {
+  clock: LinkClock
+  inFlightBytesMax?: number
+  /** A number in [0, 1), which decides what is lost and how late it arrives. */
+  chance?: () => number
+}
+
+export function memoryNetwork(of: MemoryNetworkOptions): MemoryNetwork {
+  const { clock, inFlightBytesMax = defaultInFlightBytesMax, chance = () => 0 } = of
+  const deliver = pacedDeliveries(clock)
+  const members = new Map<number, Member>()
+  const { pass, isCalm, ...conditions } = networkConditions(clock, chance)
+
+  const isThere = (member: Member): boolean => members.get(member.self.nodeId) === member
+
+  const memberFor = (asker: Member, id: number): Member | undefined => {
+    const member = members.get(id)
+    return member?.clusterId === asker.clusterId ? member : undefined
+  }
+
+  function handOver(
+    asker: Member,
+    id: number,
+    to: number,
+    api: string,
+    message: Buffer[],
+    options: RequestOptions,
+  ): void {
+    if (!isThere(asker)) return
+    const asked = memberFor(asker, to)
+    const handler = asked?.handlers.get(api)
+    if (asked === undefined || handler === undefined) {
+      asker.open.fail(id, 'noResponders', `node ${to} does not serve ${api}`)
+      return
+    }
+    asked.hear(asker.self)
+    if (asker.open.peerOf(id) === undefined) {
+      asked.dropped.stale++
+      return
+    }
+    if (options.incarnationId !== undefined && options.incarnationId !== asked.self.incarnationId) {
+      asked.dropped.otherIncarnation++
+      asker.open.fail(id, 'noResponders', `node ${to} is another incarnation now`)
+      return
+    }
+    const refuse = (error: unknown): void => {
+      asked.handlerFailed(api, error)
+      back(asker, asked, () => asker.open.fail(id, 'refused', `${api} failed on node ${to}`))
+    }
+    const answer = (chunks: Buffer[]): void =>
+      back(asker, asked, () => {
+        if (!asker.open.answer(id, chunks, asked.self)) asker.dropped.unasked++
+      })
+    try {
+      const result = handler(joined(message), asker.self)
+      if (result instanceof Promise) result.then(answer, refuse)
+      else answer(result)
+    } catch (error) {
+      refuse(error)
+    }
+  }
+
+  function back(asker: Member, asked: Member, arrive: () => void): void {
+    if (!isThere(asked)) return
+    pass(asked.self.nodeId, asker.self.nodeId, () => {
+      if (!isThere(asker)) return
+      asker.hear(asked.self)
+      arrive()
+    })
+  }
+
+  function remove(member: Member): void {
+    if (!isThere(member)) return
+    const id = member.self.nodeId
+    members.delete(id)
+    for (const { open } of members.values()) {
+      open.failPeer(id, 'timeout', `node ${id} went away before it answered`)
+    }
+  }
+
+  return {
+    link: (options) =>
+      memoryLink(options, {
+        clock,
+        inFlightBytesMax,
+        deliver,
+        members,
+        handOver,
+        memberFor,
+        pass,
+        isCalm,
+        remove,
+      }),
+    ...conditions,
+  }
+}
+
+type Network = {
+  clock: LinkClock
+  inFlightBytesMax: number
+  deliver: ReturnType<typeof pacedDeliveries>
+  members: Map<number, Member>
+  handOver(
+    asker: Member,
+    id: number,
+    to: number,
+    api: string,
+    message: Buffer[],
+    options: RequestOptions,
+  ): void
+  memberFor(asker: Member, id: number): Member | undefined
+  pass: Conditions['pass']
+  isCalm: Conditions['isCalm']
+  remove(member: Member): void
+}
+
+function memoryLink(
+  { clusterId, self, onHandlerError }: MemoryLinkOptions,
+  network: Network,
+): Link {
+  const { clock, deliver, members } = network
+  const heard = heardTimes()
+  const listeners: ((up: boolean) => void)[] = []
+  const missing: ((nodeId: number) => void)[] = []
+  let state: 'new' | 'up' | 'closed' = 'new'
+  const member: Member = {
+    clusterId,
+    self,
+    handlers: new Map(),
+    open: openRequests(clock, network.inFlightBytesMax, (nodeId) => {
+      for (const listener of missing) listener(nodeId)
+    }),
+    dropped: nothingDropped(),
+    hear: (from) => heard.note(from, clock.monotonic()),
+    handlerFailed: onHandlerError ?? (() => {}),
+  }
+
+  return {
+    clusterId,
+    self,
+    dropped: member.dropped,
+    reconnectMs: 0,
+    async connect() {
+      if (state === 'closed') throw new LinkError('closed', 'this link was closed')
+      if (members.has(self.nodeId)) throw new Error(`node ${self.nodeId} is already connected`)
+      members.set(self.nodeId, member)
+      state = 'up'
+      for (const listener of listeners) listener(true)
+    },
+    serve(api, handler) {
+      if (member.handlers.has(api)) throw new Error(`${api} already has a handler`)
+      member.handlers.set(api, handler)
+    },
+    request(to, api, message, options) {
+      if (state !== 'up') return Promise.reject(notUp(state))
+      const bytes = sizeOf(message)
+      const send = (id: number) =>
+        deliver(() => {
+          const arrive = () => network.handOver(member, id, to, api, message, options)
+          network.pass(self.nodeId, to, arrive)
+        }, bytes)
+      return member.open.ask(to, bytes, options.timeoutMs, send, options.answeredBy)
+    },
+    probe(to, timeoutMs) {
+      if (state !== 'up') return Promise.resolve('unknown')
+      return new Promise<ProbeVerdict>((resolve) => {
+        deliver(() => {
+          const { pass, isCalm, memberFor } = network
+          // The timer is only necessary if the question or its answer may be late.
+          if (!isCalm()) clock.setTimeout(() => resolve('silent'), timeoutMs)
+          pass(self.nodeId, to.nodeId, () => {
+            const there = memberFor(member, to.nodeId)
+            const alive = there?.self.incarnationId === to.incarnationId
+            if (!alive) return resolve('noResponders')
+            there?.hear(self)
+            pass(to.nodeId, self.nodeId, () => {
+              member.hear(to)
+              resolve('alive')
+            })
+          })
+        }, 0)
+      })
+    },
+    lastHeard: heard.at,
+    onNobodyThere: (listener) => void missing.push(listener),
+    isUp: () => state === 'up',
+    onChange(listener) {
+      listeners.push(listener)
+    },
+    async close() {
+      if (state === 'closed') return
+      const wasUp = state === 'up'
+      state = 'closed'
+      network.remove(member)
+      member.open.failAll('closed', 'this link was closed')
+      if (wasUp) for (const listener of listeners) listener(false)
+    },
+  }
+}
+
+const sizeOf = (chunks: Buffer[]): number => chunks.reduce((sum, { length }) => sum + length, 0)
+
+const notUp = (state: 'new' | 'closed'): LinkError =>
+  state === 'closed'
+    ? new LinkError('closed', 'this link was closed')
+    : new LinkError('disconnected', 'this link is not connected yet')

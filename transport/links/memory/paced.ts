@@ -1,0 +1,47 @@
+/**
+ * Delivers messages as microtasks, which is the fastest way, but lets the event loop run after a
+ * certain number. Otherwise, nodes that answer each other without a pause would block all sockets
+ * and timers.
+ */
+import type { Timers } from '../../timers.ts'
+
+/**
+ * How much may be delivered before the event loop runs. A message costs one unit, and one more for
+ * each 4 KiB.
+ */
+const unitsPerTurn = 1024
+const bytesPerUnit = 4096
+
+type Delivery = { run: () => void; units: number }
+
+export function pacedDeliveries(timers: Timers) {
+  let spent = 0
+  let armed = false
+  let waiting: Delivery[] = []
+  const now = Promise.resolve()
+
+  function deliver(delivery: Delivery): void {
+    // Set the timer only when the limit is near, so that an idle link does not wake the process.
+    if (!armed && spent >= unitsPerTurn / 2) {
+      armed = true
+      timers.setTimeout(nextTurn, 0)
+    }
+    if (spent >= unitsPerTurn) {
+      waiting.push(delivery)
+      return
+    }
+    spent += delivery.units
+    now.then(delivery.run)
+  }
+
+  function nextTurn(): void {
+    armed = false
+    spent = 0
+    const due = waiting
+    waiting = []
+    for (const delivery of due) deliver(delivery)
+  }
+
+  return (run: () => void, bytes: number): void =>
+    deliver({ run, units: 1 + Math.floor(bytes / bytesPerUnit) })
+}

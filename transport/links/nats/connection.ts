@@ -1,0 +1,309 @@
+/**
+ * One connection to NATS. It reconnects forever, to any server that accepts it.
+ *
+ * While the connection is down, nothing is published, so that no message is sent late. Pings detect
+ * a half-open connection within seconds.
+ *
+ * The `nats` package has its own timers and sockets. So this file runs in real time, and never in
+ * the simulation.
+ */
+import type { NatsConnection, Status } from 'nats'
+import type { Timers } from '../../timers.ts'
+import { LinkError } from '../link.ts'
+import type { Dial } from './dial.ts'
+import type { ServerChoice } from './earshot.ts'
+import { destroySocket } from './private.ts'
+import { DialError } from './refusal.ts'
+import type { NodeConnection, Server, Servers } from './servers.ts'
+import { giveBackOnceWritten, publishAsIs } from './writing.ts'
+
+export type NatsMessage = {
+  subject: string
+  data: Buffer
+  reply: string
+  /** The server reports that nobody listens on the subject of the request. */
+  noResponders: boolean
+}
+
+export type Subscribed = { subject: string; deliver: (message: NatsMessage) => void }
+
+export type ConnectionState = {
+  clock: Timers
+  /** Shown in the server's monitoring. */
+  name: string
+  onChange: (up: boolean) => void
+  /** The server refuses the subscription, or has revoked it. The connection then forgets it. */
+  onRefused: (subscribed: Subscribed, why: string) => void
+  /** Writes a sentence to the log, for example which permission is missing. */
+  onTrouble: (what: string) => void
+}
+
+/** The interface that the link needs. The simulation has its own implementation. */
+export type Connection = {
+  subscribe(subject: string, deliver: (message: NatsMessage) => void): void
+  /** @throws RefusalError, LinkError */
+  connect(): Promise<void>
+  /**
+   * @param isLent the memory of the payload is given back once it has been sent
+   * @returns false if nothing was sent, because the connection is down or the payload too large
+   */
+  publish(subject: string, payload: readonly Buffer[], reply?: string, isLent?: boolean): boolean
+  /** The largest payload that the current server accepts. */
+  maxPayload(): number
+  isUp(): boolean
+  close(): Promise<void>
+}
+export type Connect = (state: ConnectionState) => Connection
+
+export type Wire = {
+  connect: Connect
+  /** If absent, there is only one server. */
+  servers?: ServerChoice & {
+    /** Returns a connection that stays at one server, even if the node moves to another. */
+    connectTo(server: number): Connect
+  }
+}
+
+/** The server was reached, but refuses the node. One of the two configurations is wrong. */
+export class RefusalError extends Error {}
+
+/**
+ * The longest pause between two rounds over all servers if one refuses the node. Somebody must
+ * change a configuration first.
+ */
+const refusedRedialMsMax = 1_000
+/** How long a reconnect takes, with the pause before it and the subscriptions. */
+export const reconnectMs = 100
+const firstRedialMs = 200
+/** How long a stale socket may take to close by itself. */
+const staleSocketMs = 200
+
+export function natsConnection(servers: Servers, state: ConnectionState): Connection {
+  const { clock, onChange, onRefused, onTrouble } = state
+  const subscriptions = new Set<Subscribed>()
+  const connection: NodeConnection = { at: undefined, leave, moveTo }
+  let current: NatsConnection | undefined
+  let underWay: Dial | undefined
+  let up = false
+  let closed = false
+
+  const closedError = () => new LinkError('closed', 'this link was closed before it was connected')
+
+  const change = (now: boolean): void => {
+    if (up === now || (now && closed)) return
+    up = now
+    onChange(now)
+  }
+
+  function leave(): void {
+    if (current === undefined || current.isClosed()) return
+    change(false)
+    destroySocket(current)
+  }
+
+  async function dial(server: Server): Promise<NatsConnection | DialError> {
+    underWay = servers.dial(server, state.name)
+    try {
+      return await underWay.connected
+    } catch (error) {
+      if (error instanceof DialError) return error
+      throw error
+    } finally {
+      underWay = undefined
+    }
+  }
+
+  /**
+   * Tries one server after another until one accepts the node. The first time, a refusal is thrown.
+   */
+  async function reach(isFirst: boolean): Promise<NatsConnection> {
+    for (let waitMs = Math.max(isFirst ? firstRedialMs : 0, servers.redialMs); ; ) {
+      const failed = new Map<Server, DialError>()
+      for (;;) {
+        const server = servers.next(new Set(failed.keys()))
+        if (server === undefined) break
+        const live = await dial(server)
+        if (closed) {
+          if (!(live instanceof DialError)) await live.close()
+          throw closedError()
+        }
+        if (live instanceof DialError) {
+          failed.set(server, live)
+          continue
+        }
+        servers.reached(connection, server, live.info?.connect_urls ?? [])
+        return live
+      }
+      const isRefused = complain(servers, failed, isFirst)
+      await new Promise<void>((resolve) => clock.setTimeout(resolve, waitMs))
+      if (closed) throw closedError()
+      if (isRefused) waitMs = Math.min(2 * waitMs, refusedRedialMsMax)
+    }
+  }
+
+  function listen(live: NatsConnection, subscribed: Subscribed): void {
+    subscribe(live, subscribed, (why) => {
+      subscriptions.delete(subscribed)
+      onRefused(subscribed, why)
+    })
+  }
+
+  async function watch(live: NatsConnection): Promise<void> {
+    for await (const status of live.status()) {
+      if (status.type === 'error') {
+        if (isWorthTelling(status)) onTrouble(describe(status))
+      } else if (status.type === 'staleConnection') {
+        if (live === current) change(false)
+        clock.setTimeout(() => destroySocket(live), staleSocketMs)
+      }
+    }
+  }
+
+  /** @returns whether the connection lasted until the server had taken the subscriptions */
+  function subscribeAll(live: NatsConnection): Promise<boolean> {
+    void watch(live)
+    for (const subscription of subscriptions) listen(live, subscription)
+    const flushed = live.flush().then(
+      () => true,
+      () => false,
+    )
+    return Promise.race([flushed, live.closed().then(() => false)])
+  }
+
+  /** Connects to one server after another, until `close` is called. */
+  async function stayConnected(opened: () => void): Promise<void> {
+    for (let isFirst = true; !closed; ) {
+      let live = await reach(isFirst)
+      current = live
+      if (await subscribeAll(live)) {
+        change(true)
+        isFirst = false
+        opened()
+        await live.closed()
+        // The node may have moved to another server meanwhile.
+        while (current !== undefined && current !== live) {
+          live = current
+          await live.closed()
+        }
+      }
+      current = undefined
+      change(false)
+      servers.lost(connection)
+    }
+    throw closedError()
+  }
+
+  /**
+   * Connects to the other server before it leaves this one, so that the node can always be reached.
+   */
+  async function moveTo(server: Server): Promise<void> {
+    const next = await dial(server)
+    if (next instanceof DialError) return
+    const isThere = await subscribeAll(next)
+    const old = current
+    if (!isThere || closed || old === undefined || old.isClosed()) return void (await next.close())
+    servers.reached(connection, server, next.info?.connect_urls ?? [])
+    change(false)
+    current = next
+    change(true)
+    await old.close()
+  }
+
+  return {
+    subscribe(subject, deliver) {
+      const subscribed = { subject, deliver }
+      subscriptions.add(subscribed)
+      if (current !== undefined && !current.isClosed()) listen(current, subscribed)
+    },
+    connect() {
+      servers.connections.add(connection)
+      return new Promise((resolve, reject) => {
+        let isOpen = false
+        const opened = () => {
+          isOpen = true
+          resolve()
+        }
+        stayConnected(opened).catch((why) => {
+          if (isOpen && !closed) onTrouble(`the NATS client gave up: ${why}`)
+          reject(why)
+        })
+      })
+    },
+    publish(subject, payload, reply, isLent = false) {
+      if (!up || current === undefined) return false
+      try {
+        if (isLent) giveBackOnceWritten(payload)
+        publishAsIs(current, subject, payload, reply)
+        return true
+      } catch (error) {
+        onTrouble(`cannot send to ${subject}: ${error instanceof Error ? error.message : error}`)
+        return false
+      }
+    },
+    maxPayload: () => current?.info?.max_payload ?? 1024 * 1024,
+    isUp: () => up,
+    async close() {
+      closed = true
+      servers.connections.delete(connection)
+      change(false)
+      underWay?.giveUp()
+      await current?.close()
+    },
+  }
+}
+
+/**
+ * Logs why no server accepted the node.
+ *
+ * @returns whether a server refuses it
+ * @throws RefusalError if a server refuses it the first time
+ */
+function complain(
+  servers: Servers,
+  failed: ReadonlyMap<Server, DialError>,
+  isFirst: boolean,
+): boolean {
+  for (const [server, { isRefusal, message }] of failed) {
+    if (!isRefusal) continue
+    const refusal = `NATS at ${server.shown} refuses us: ${message}`
+    if (isFirst) throw new RefusalError(refusal)
+    servers.complain('refused', `${refusal}; retrying`)
+    return true
+  }
+  const [first] = failed.values()
+  const yet = isFirst ? ' yet' : ''
+  servers.complain(
+    'unreached',
+    `cannot reach a NATS server at ${servers.shown}${yet} (${first?.message}); retrying`,
+  )
+  return false
+}
+
+function subscribe(
+  live: NatsConnection,
+  { subject, deliver }: Subscribed,
+  refused: (why: string) => void,
+): void {
+  live.subscribe(subject, {
+    callback(error, { subject: on, data, reply = '', headers }) {
+      if (error !== null) {
+        refused(error.message)
+        return
+      }
+      const noResponders = data.length === 0 && headers?.code === 503
+      const bytes = Buffer.from(data.buffer, data.byteOffset, data.length)
+      deliver({ subject: on, data: bytes, reply, noResponders })
+    },
+  })
+}
+
+/**
+ * Errors of subscriptions are reported by their callbacks, and wrong credentials by the next dial.
+ */
+const isWorthTelling = ({ data, permissionContext }: Status): boolean =>
+  permissionContext?.operation !== 'subscription' && !/^(AUTH|ACCOUNT)/.test(String(data))
+
+const describe = ({ data, permissionContext }: Status): string =>
+  permissionContext === undefined
+    ? `NATS reports ${String(data)}`
+    : `NATS does not permit ${permissionContext.operation} on ${permissionContext.subject}`

@@ -1,0 +1,112 @@
+/**
+ * One connection to one NATS server. It ends with its socket, and the caller decides which server
+ * is next. Only this file and `nats-private.ts` import `nats`.
+ *
+ * If a dial is given up, its socket is destroyed. nats.js would keep it. If the server was only
+ * slow and answers later, that socket would become a second connection.
+ */
+import { isIP } from 'node:net'
+import type { ConnectionOptions, NatsConnection } from 'nats'
+import type { Address, Credentials } from './address.ts'
+import { loadNats, type Transport } from './private.ts'
+import { readDirectly } from './reading.ts'
+import { DialError, reasonOf } from './refusal.ts'
+import { writeDirectly } from './writing.ts'
+
+export type TlsFiles = { caFile?: string; certFile?: string; keyFile?: string }
+
+export type DialOptions = {
+  /** Shown in the server's monitoring. */
+  name: string
+  credentials: Credentials
+  /** Returns the text of a `.creds` file. */
+  creds?: (() => string) | undefined
+  /** If undefined, TLS is used only if the server demands it. */
+  tls: (TlsFiles & { handshakeFirst?: boolean }) | undefined
+  /** The name in the server's certificate, if it is not the host. */
+  tlsName?: string | undefined
+}
+
+export type Dial = {
+  /** Rejects with DialError. */
+  connected: Promise<NatsConnection>
+  giveUp(): void
+}
+
+const pingIntervalMs = 1_000
+const dialTimeoutMs = 2_000
+
+export function dial(address: Address, options: DialOptions): Dial {
+  let transport: Transport | undefined
+  let isGivenUp = false
+  const giveUp = () => {
+    isGivenUp = true
+    if (transport !== undefined) endDial(transport)
+  }
+
+  async function connect(): Promise<NatsConnection> {
+    const nats = await loadNats()
+    const settings = settingsFor(address, options)
+    if (options.creds !== undefined) {
+      settings.authenticator = nats.credsAuthenticator(textOf(options.creds))
+    }
+    try {
+      const live = await nats.connect(settings, (made) => {
+        transport = made
+        if (isGivenUp) endDial(made)
+      })
+      readDirectly(live)
+      writeDirectly(live)
+      return live
+    } catch (error) {
+      const { reason, isRefusal } = reasonOf(error, {
+        demandsCertificate: transport?.serverInfo?.tls_verify === true,
+        hasCertificate: options.tls?.certFile !== undefined,
+        isSilent: transport?.socket !== undefined && transport.serverInfo === undefined,
+      })
+      giveUp()
+      throw new DialError(reason, isRefusal)
+    }
+  }
+  return { connected: connect(), giveUp }
+}
+
+function textOf(creds: () => string): Uint8Array {
+  try {
+    return new TextEncoder().encode(creds())
+  } catch (error) {
+    throw new DialError(`nats.creds.file: ${error instanceof Error ? error.message : error}`, true)
+  }
+}
+
+function endDial(transport: Transport): void {
+  transport.socket?.destroy()
+  // The transport may have no socket yet.
+  transport.peekInfo = () => {
+    transport.socket?.destroy()
+    return Promise.reject(new Error('this connection attempt was given up'))
+  }
+}
+
+function settingsFor(
+  { host, port }: Address,
+  { name, credentials, tls, tlsName = host }: DialOptions,
+): ConnectionOptions {
+  return {
+    servers: isIP(host) === 6 ? `[${host}]:${port}` : `${host}:${port}`,
+    name,
+    reconnect: false,
+    // Leave this to Node: the system's resolver knows /etc/hosts, and Node tries all addresses of a
+    // name.
+    resolve: false,
+    pingInterval: pingIntervalMs,
+    maxPingOut: 2,
+    timeout: dialTimeoutMs,
+    ...credentials,
+    // nats.js passes these options to Node's TLS. It compares a certificate with the name of the
+    // server, or with its address if it has no name.
+    ...(tls && {
+      tls: { ...tls, ...(isIP(tlsName) ? { host: tlsName } : { servername: tlsName }) },
+    }),
+  }
+}

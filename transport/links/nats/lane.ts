@@ -1,0 +1,233 @@
+/**
+ * One lane of the link over NATS. It has its own connection, its open requests, and the messages
+ * that are sent or received in parts.
+ *
+ * One subscription receives all answers, and the correlation id tells to which request they belong.
+ * While the connection is down, new requests fail at once. Open ones fail with 'timeout', because
+ * their answers may have been lost. Answers to other nodes are sent once the connection is up
+ * again: the other node does not notice the interruption, and waits until its deadline.
+ */
+import { giveBack } from '../../message-memory.ts'
+import { answers, isOfEar } from '../../subjects.ts'
+import {
+  type Dropped,
+  type Endpoint,
+  type Lane,
+  type LinkClock,
+  LinkError,
+  type LinkHandler,
+  senderKey,
+} from '../link.ts'
+import { openRequests } from '../open-requests.ts'
+import type { Connect, NatsMessage } from './connection.ts'
+import { joins } from './joins.ts'
+import { type Kind, kinds, type Prefix, prefixBytes, readPrefix } from './prefix.ts'
+import { refusedSubscriptions } from './refused.ts'
+import { natsSending } from './sending.ts'
+import type { Staleness } from './staleness.ts'
+
+export type LaneOptions = {
+  clusterId: string
+  self: Endpoint
+  clock: LinkClock
+  /** A connection that only probes peers has a name of its own. */
+  lane: Lane | `ear${number}`
+  connect: Connect
+  dropped: Dropped
+  /**
+   * @param byEar the sender used an additional connection to this node's server, not its own one
+   */
+  hear(from: Endpoint, byEar: boolean): void
+  nobodyThere(nodeId: number): void
+  staleness: Staleness
+  /**
+   * Called if a message looks too old. If the sender's clock has fallen behind, all its messages
+   * do.
+   */
+  onStale(from: Endpoint): void
+  handlerFailed(api: string, error: unknown): void
+  onChange(up: boolean): void
+  onTrouble(what: string): void
+}
+
+const mebibyte = 1024 * 1024
+const inFlightBytesMax = 64 * mebibyte
+const bounds = { messageBytesMax: 256 * mebibyte, joiningBytesMax: 512 * mebibyte }
+
+export type NatsLane = ReturnType<typeof natsLane>
+
+export function natsLane(options: LaneOptions) {
+  const { clusterId, self, clock, lane, dropped, onTrouble } = options
+  const answersHere = answers(clusterId, self.nodeId, self.incarnationId, lane)
+  const open = openRequests(clock, inFlightBytesMax, options.nobodyThere)
+  const arriving = joins(clock, bounds)
+  const refused = refusedSubscriptions({ clock, connection: () => connection, onTrouble })
+  const connection = options.connect({
+    clock,
+    name: `samsa ${clusterId} node ${self.nodeId} ${lane}`,
+    onTrouble,
+    onRefused: (subscribed, why) => refused.add(subscribed, why),
+    onChange(up) {
+      if (up) {
+        refused.askAgain()
+        sending.resume()
+      } else {
+        forgetAll('timeout', 'this node lost its connection to NATS')
+        sending.interrupt()
+      }
+      options.onChange(up)
+    },
+  })
+  const sending = natsSending({ self, clock, connection })
+  connection.subscribe(`${answersHere}.*`, receiveAnswer)
+
+  function forgetAll(failure: 'timeout' | 'closed', why: string): void {
+    open.failAll(failure, why)
+    arriving.clear()
+  }
+
+  /** Returns the message once all of its parts have arrived. */
+  function join(prefix: Prefix, bytes: Buffer): Buffer | undefined {
+    const { kind, from, total, offset, transfer, timeoutMs } = prefix
+    if (offset === 0 && bytes.length === total) return bytes
+    const key = `${senderKey(from)} ${kind} ${transfer}`
+    const renews = kind === kinds.answer
+    const added = arriving.add(key, { total, offset, bytes, timeoutMs, renews })
+    giveBack(bytes)
+    if (added === undefined) {
+      dropped.malformed++
+      return undefined
+    }
+    const credit = {
+      to: from,
+      subject: `${answers(clusterId, from.nodeId, from.incarnationId, lane)}.credit`,
+      correlationId: transfer,
+      timeoutMs,
+    }
+    sending.giveCredit(credit, added.received)
+    return added.whole
+  }
+
+  /** Any message is a sign of life, even if it is dropped afterwards. */
+  function accept(data: Buffer, byEar = false): Prefix | undefined {
+    const prefix = readPrefix(data)
+    if (prefix === undefined) dropped.malformed++
+    else options.hear(prefix.from, byEar)
+    return prefix
+  }
+
+  const isForUs = ({ incarnationId }: Prefix): boolean =>
+    incarnationId === null || incarnationId === self.incarnationId
+
+  /** A request of this node waits for this answer. */
+  const isExpected = ({ from, correlationId }: Prefix): boolean =>
+    open.peerOf(correlationId) === from.nodeId
+
+  function noteRoundTrip(prefix: Prefix): void {
+    const { kind, from, correlationId, sentAt } = prefix
+    const askedAt = open.askedAt(correlationId)
+    if (kind === kinds.credit || askedAt === undefined || !isExpected(prefix)) return
+    const now = clock.monotonic()
+    options.staleness.answered(senderKey(from), sentAt, now - askedAt, now)
+  }
+
+  function receiveAnswer({ subject, data, noResponders }: NatsMessage): void {
+    if (noResponders) {
+      const id = Number.parseInt(subject.slice(answersHere.length + 1), 36)
+      if (!open.fail(id, 'noResponders', 'NATS reports that no node serves this request'))
+        dropped.unasked++
+      return
+    }
+    const prefix = accept(data)
+    if (prefix === undefined) return
+    const { kind, from, correlationId: id } = prefix
+    noteRoundTrip(prefix)
+    if (!isForUs(prefix)) dropped.otherIncarnation++
+    else if (kind === kinds.credit) sending.credited(from.nodeId, id, prefix.total)
+    else if (!isExpected(prefix)) dropped.unasked++
+    else if (kind === kinds.refused) {
+      open.fail(id, 'refused', `node ${from.nodeId} failed to handle the request`)
+    } else if (kind === kinds.otherIncarnation) {
+      open.fail(id, 'noResponders', `node ${from.nodeId} is another incarnation now`)
+    } else if (kind === kinds.answer) {
+      const whole = join(prefix, data.subarray(prefixBytes))
+      if (whole === undefined) open.goesOn(id)
+      else open.answer(id, [whole], from)
+    }
+  }
+
+  function receiveRequest(
+    api: string,
+    handler: LinkHandler,
+    isLent: boolean,
+    { data, reply }: NatsMessage,
+  ): void {
+    const prefix = accept(data, api === 'alive' && isOfEar(reply))
+    if (prefix === undefined || prefix.kind !== kinds.request) return
+    const { from, correlationId, timeoutMs } = prefix
+    const to = { ...from, connection: prefix.connection }
+    // This is the process's own question to other processes with its id.
+    if (from.incarnationId === self.incarnationId) return
+    const now = clock.monotonic()
+    const answer = (kind: Kind, chunks: Buffer[]): void => {
+      const message = { kind, to, subject: reply, correlationId, timeoutMs, isLent }
+      sending.answer(message, chunks, now + timeoutMs)
+    }
+    if (!isForUs(prefix)) {
+      dropped.otherIncarnation++
+      answer(kinds.otherIncarnation, [])
+      return
+    }
+    if (options.staleness.isStale(senderKey(from), prefix.sentAt, timeoutMs, now)) {
+      dropped.stale++
+      options.onStale(from)
+      return
+    }
+    const message = join(prefix, data.subarray(prefixBytes))
+    if (message === undefined) return
+    const refuse = (error: unknown): void => {
+      options.handlerFailed(api, error)
+      answer(kinds.refused, [])
+    }
+    try {
+      const result = handler(message, from)
+      if (result instanceof Promise) {
+        result.then((chunks) => answer(kinds.answer, chunks), refuse)
+      } else answer(kinds.answer, result)
+    } catch (error) {
+      refuse(error)
+    }
+  }
+
+  return {
+    /** Call this before `connect`. */
+    serve(subject: string, api: string, handler: LinkHandler, isLent = false): void {
+      connection.subscribe(subject, (message) => receiveRequest(api, handler, isLent, message))
+    },
+    connect: connection.connect,
+    isUp: connection.isUp,
+    ask(
+      subject: string,
+      to: { nodeId: number; incarnationId: string | null },
+      chunks: Buffer[],
+      timeoutMs: number,
+      answeredBy?: (from: Endpoint) => void,
+    ): Promise<Buffer[]> {
+      if (!connection.isUp()) {
+        return Promise.reject(new LinkError('disconnected', 'this node is not connected to NATS'))
+      }
+      const bytes = chunks.reduce((sum, { length }) => sum + length, 0)
+      const leave = (correlationId: number): void => {
+        const reply = `${answersHere}.${correlationId.toString(36)}`
+        sending.send({ kind: kinds.request, to, subject, reply, correlationId, timeoutMs }, chunks)
+      }
+      return open.ask(to.nodeId, bytes, timeoutMs, leave, answeredBy)
+    },
+    async close(): Promise<void> {
+      refused.stop()
+      forgetAll('closed', 'this link was closed')
+      sending.stop()
+      await connection.close()
+    },
+  }
+}

@@ -1,0 +1,84 @@
+/**
+ * Detects another process with the same node id. Both get the requests to this id over NATS, and
+ * the quicker answer counts. So if a configuration was copied with its `node.id`, the new process
+ * would answer for the original node. For this reason, each process regularly asks whether another
+ * one has its id, and the younger one must end (N6).
+ *
+ * Only an answer proves that the other process is still alive. A process that stood still for
+ * longer than a broker's session, as in a suspended machine, may have been replaced meanwhile. Its
+ * age starts anew when it continues.
+ */
+import type { Timer } from '../../timers.ts'
+import type { Endpoint, LinkClock } from '../link.ts'
+
+const askEveryMs = 1_000
+/** The default of broker.session.timeout.ms. */
+const stillMsMax = 9_000
+/**
+ * The two ages come from two clocks, and with a delay. If they differ by less than this, the
+ * incarnation ids decide.
+ */
+const sameAgeMs = 100
+const ageBytes = 8
+
+export type Namesake = { from: Endpoint; answer: Buffer }
+
+type Ports = {
+  self: Endpoint
+  clock: LinkClock
+  /**
+   * Asks another process with this id. Rejects if there is none, or if it does not answer in time.
+   */
+  ask(timeoutMs: number): Promise<Namesake>
+  /** Called once, if an older process has the same id. */
+  onElder(elder: Endpoint): void
+}
+
+export function watchNamesakes({ self, clock, ask, onElder }: Ports) {
+  let bornAt = clock.monotonic()
+  let lookedAt = bornAt
+  let timer: Timer | undefined
+
+  function ageMs(): number {
+    const now = clock.monotonic()
+    if (timer !== undefined && now - lookedAt > stillMsMax) bornAt = now
+    return now - bornAt
+  }
+
+  function isElder({ from, answer }: Namesake): boolean {
+    if (answer.length < ageBytes) return false
+    const olderMs = answer.readDoubleBE() - ageMs()
+    if (Math.abs(olderMs) > sameAgeMs) return olderMs > 0
+    return from.incarnationId < self.incarnationId
+  }
+
+  function look(): void {
+    ageMs()
+    lookedAt = clock.monotonic()
+    timer = clock.setTimeout(look, askEveryMs)
+    ask(askEveryMs).then(
+      (namesake) => {
+        if (timer === undefined || !isElder(namesake)) return
+        stop()
+        onElder(namesake.from)
+      },
+      () => {},
+    )
+  }
+
+  function stop(): void {
+    if (timer !== undefined) clock.clearTimeout(timer)
+    timer = undefined
+  }
+
+  return {
+    start: look,
+    stop,
+    /** The answer to another process with this id. */
+    age(): Buffer[] {
+      const age = Buffer.alloc(ageBytes)
+      age.writeDoubleBE(ageMs())
+      return [age]
+    },
+  }
+}

@@ -1,0 +1,256 @@
+/**
+ * The link over NATS, for nodes that are separate processes, on one machine or on many.
+ *
+ * Control messages and bulk data have one connection each, so that a vote never waits behind a
+ * fetch. The link is up while both are. A request of a node to itself stays in the process, and
+ * needs no server.
+ */
+
+import { alive, inbox, namesakes } from '../../subjects.ts'
+import { heardTimes } from '../heard.ts'
+import {
+  type Endpoint,
+  type Lane,
+  type Link,
+  type LinkClock,
+  LinkError,
+  type LinkHandler,
+  nothingDropped,
+  type ProbeVerdict,
+} from '../link.ts'
+import { type Connect, natsConnection, reconnectMs, type Wire } from './connection.ts'
+import { natsEars } from './ears.ts'
+import { watchEarshot } from './earshot.ts'
+import { type LaneOptions, natsLane } from './lane.ts'
+import { type Namesake, watchNamesakes } from './namesakes.ts'
+import { withSenders } from './senders.ts'
+import { type NatsOptions, natsServers } from './servers.ts'
+import { staleness } from './staleness.ts'
+import { askSelf } from './to-self.ts'
+
+export type NatsLinkOptions = {
+  clusterId: string
+  self: Endpoint
+  clock: LinkClock
+  nats: NatsOptions | Wire
+  /** Called if a handler fails. The sender of the request gets 'refused'. */
+  onHandlerError?: (api: string, error: unknown) => void
+  /** Called if an older process has the same node id. This process must end. */
+  onElder?: (elder: Endpoint) => void
+  /** Writes a sentence about the connection to the log. */
+  onTrouble?: (what: string) => void
+}
+
+const clockTimeoutMs = 1_000
+const earRedialMs = 1_000
+const laneNames: Lane[] = ['control', 'bulk']
+
+function wireTo(nats: NatsOptions, options: NatsLinkOptions): Wire {
+  const { clusterId, self, clock, onTrouble = () => {} } = options
+  const senders = { clusterId, senderId: nats.isSenderInSubject ? self.nodeId : undefined }
+  const servers = natsServers(nats, { clock, tell: onTrouble })
+  return {
+    connect: withSenders((state) => natsConnection(servers, state), senders),
+    servers: {
+      ...servers.choice,
+      connectTo(index) {
+        const only = { ...nats, servers: nats.servers.slice(index, index + 1) }
+        const connect: Connect = (state) =>
+          natsConnection(natsServers(only, { clock, tell() {}, redialMs: earRedialMs }), state)
+        return withSenders(connect, senders)
+      },
+    },
+  }
+}
+
+/** With one server, there is no other one at which a peer could be found. */
+const onlyServer = (connect: Connect) => ({
+  names: [],
+  current: () => -1,
+  goTo() {},
+  connectTo: () => connect,
+})
+
+/** @throws AddressError */
+export function natsLink(options: NatsLinkOptions): Link {
+  const { clusterId, self, clock, nats } = options
+  const nothing = () => {}
+  const {
+    onHandlerError: handlerFailed = nothing,
+    onElder = nothing,
+    onTrouble = nothing,
+  } = options
+  const wire = 'connect' in nats ? nats : wireTo(nats, options)
+  const { servers = onlyServer(wire.connect) } = wire
+  const heard = heardTimes()
+  const dropped = nothingDropped()
+  const ages = staleness()
+  /** Incarnations whose clocks are being compared with this node's. */
+  const asked = new Set<string>()
+  const handlers = new Map<string, LinkHandler>()
+  const listeners: ((up: boolean) => void)[] = []
+  const missing: ((nodeId: number) => void)[] = []
+  let state: 'new' | 'open' | 'closed' = 'new'
+  let up = false
+  let downs = 0
+
+  const openLane = (
+    lane: Lane | `ear${number}`,
+    connect: Connect,
+    of: Pick<LaneOptions, 'hear' | 'nobodyThere' | 'onChange' | 'onTrouble'>,
+  ) =>
+    natsLane({
+      clusterId,
+      self,
+      clock,
+      lane,
+      connect,
+      dropped,
+      staleness: ages,
+      onStale,
+      handlerFailed,
+      ...of,
+    })
+  const ofNode = {
+    hear(from: Endpoint, byEar: boolean) {
+      const now = clock.monotonic()
+      heard.note(from, now)
+      // A message over an ear does not show that the servers of the two nodes reach each other.
+      if (!byEar) earshot.heard(from, now)
+    },
+    onTrouble,
+    onChange: laneChanged,
+    nobodyThere(nodeId: number) {
+      for (const listener of missing) listener(nodeId)
+    },
+  }
+  const lanes = {
+    control: openLane('control', wire.connect, ofNode),
+    bulk: openLane('bulk', wire.connect, ofNode),
+  }
+  const ears = natsEars({
+    clusterId,
+    clock,
+    open: (server) =>
+      openLane(`ear${server}`, servers.connectTo(server), {
+        hear: (from) => heard.note(from, clock.monotonic()),
+        onTrouble() {},
+        onChange() {},
+        nobodyThere() {},
+      }),
+    isUp: () => up,
+    onRefused: (why) => onTrouble(`${why instanceof Error ? why.message : why}`),
+  })
+  const earshot = watchEarshot({
+    self,
+    clock,
+    servers,
+    isUp: () => up,
+    listenAt: ears.listenAt,
+    tell: onTrouble,
+    isHeard: async (peer, timeoutMs, server) =>
+      server === undefined
+        ? (await ask(peer, timeoutMs)) === 'alive'
+        : ears.hears(server, peer, timeoutMs),
+  })
+  const others = watchNamesakes({ self, clock, ask: askNamesake, onElder })
+
+  async function askNamesake(timeoutMs: number): Promise<Namesake> {
+    let from = self
+    const to = { nodeId: self.nodeId, incarnationId: null }
+    const subject = namesakes(clusterId, self.nodeId)
+    const answer = await lanes.control.ask(subject, to, [], timeoutMs, (namesake) => {
+      from = namesake
+    })
+    return { from, answer: Buffer.concat(answer) }
+  }
+
+  /** Asks the node for an answer, which shows how much its clock differs now. */
+  function onStale({ nodeId, incarnationId }: Endpoint): void {
+    if (asked.has(incarnationId)) return
+    asked.add(incarnationId)
+    const subject = alive(clusterId, nodeId, incarnationId)
+    const done = () => void asked.delete(incarnationId)
+    lanes.control.ask(subject, { nodeId, incarnationId }, [], clockTimeoutMs).then(done, done)
+  }
+
+  function laneChanged(): void {
+    const now = lanes.control.isUp() && lanes.bulk.isUp()
+    if (now === up) return
+    up = now
+    if (!up) downs++
+    for (const listener of listeners) listener(up)
+  }
+
+  async function ask(to: Endpoint, timeoutMs: number): Promise<ProbeVerdict> {
+    const downsBefore = downs
+    const subject = alive(clusterId, to.nodeId, to.incarnationId)
+    try {
+      await lanes.control.ask(subject, to, [], timeoutMs)
+      return 'alive'
+    } catch (error) {
+      if (!up || downs !== downsBefore || !(error instanceof LinkError)) return 'unknown'
+      if (error.failure === 'noResponders') return 'noResponders'
+      return error.failure === 'timeout' ? 'silent' : 'unknown'
+    }
+  }
+
+  return {
+    clusterId,
+    self,
+    dropped,
+    reconnectMs,
+    async connect() {
+      if (state !== 'new') throw new LinkError('closed', 'this link was connected before')
+      state = 'open'
+      lanes.control.serve(alive(clusterId, self.nodeId, self.incarnationId), 'alive', () => [])
+      lanes.control.serve(namesakes(clusterId, self.nodeId), 'namesakes', others.age)
+      await Promise.all(laneNames.map((lane) => lanes[lane].connect()))
+      if ((state as string) !== 'open') return
+      others.start()
+      earshot.start()
+    },
+    serve(api, handler, isLent) {
+      if (handlers.has(api)) throw new Error(`${api} already has a handler`)
+      handlers.set(api, handler)
+      for (const lane of laneNames) {
+        lanes[lane].serve(inbox(clusterId, self.nodeId, api, lane), api, handler, isLent)
+      }
+    },
+    request(to, api, message, { timeoutMs, lane, incarnationId = null, answeredBy }) {
+      if (state === 'closed') return Promise.reject(new LinkError('closed', 'this link was closed'))
+      if (to === self.nodeId) {
+        if (incarnationId === null || incarnationId === self.incarnationId) {
+          answeredBy?.(self)
+          return askSelf({ self, clock, handlers, handlerFailed }, { api, message, timeoutMs })
+        }
+        const gone = `node ${to} is another incarnation now`
+        return Promise.reject(new LinkError('noResponders', gone))
+      }
+      earshot.asked(to)
+      const subject = inbox(clusterId, to, api, lane)
+      return lanes[lane].ask(subject, { nodeId: to, incarnationId }, message, timeoutMs, answeredBy)
+    },
+    async probe(to, timeoutMs) {
+      earshot.asked(to.nodeId)
+      const askedAt = clock.monotonic()
+      const verdict = await ask(to, timeoutMs)
+      if (verdict !== 'noResponders' || wire.servers === undefined) return verdict
+      if (await earshot.isElsewhere(to, timeoutMs)) return 'silent'
+      return (heard.at(to) ?? 0) > askedAt ? 'alive' : verdict
+    },
+    lastHeard: heard.at,
+    onNobodyThere: (listener) => void missing.push(listener),
+    isUp: () => up,
+    onChange(listener) {
+      listeners.push(listener)
+    },
+    async close() {
+      if (state === 'closed') return
+      state = 'closed'
+      others.stop()
+      earshot.stop()
+      await Promise.all(laneNames.map((lane) => lanes[lane].close()))
+    },
+  }
+}

@@ -1,0 +1,60 @@
+/**
+ * Handles subscriptions that the NATS server refuses, or ends when it revokes a permission. The
+ * client library then forgets them, and the server does not report when it would accept them. So
+ * the node asks again until it does.
+ */
+import type { Timer, Timers } from '../../timers.ts'
+import type { Connection, Subscribed } from './connection.ts'
+
+type Ports = {
+  clock: Timers
+  connection: () => Pick<Connection, 'isUp' | 'subscribe'>
+  onTrouble: (what: string) => void
+}
+
+const firstWaitMs = 500
+const longestWaitMs = 5_000
+
+export function refusedSubscriptions({ clock, connection, onTrouble }: Ports) {
+  const refused = new Set<Subscribed>()
+  let timer: Timer | undefined
+
+  function askAgain(): void {
+    const wanted = [...refused]
+    refused.clear()
+    for (const { subject, deliver } of wanted) connection().subscribe(subject, deliver)
+  }
+
+  /**
+   * A refusal arrives after one round trip. If there is none since the last attempt, all are
+   * granted.
+   */
+  function wait(ms: number): void {
+    timer = clock.setTimeout(() => {
+      const isUp = connection().isUp()
+      if (isUp && refused.size === 0) {
+        timer = undefined
+        onTrouble('NATS accepts all subscriptions again')
+        return
+      }
+      if (isUp) askAgain()
+      wait(Math.min(2 * ms, longestWaitMs))
+    }, ms)
+  }
+
+  return {
+    /** Only the first of several refusals is logged. */
+    add(subscribed: Subscribed, why: string): void {
+      refused.add(subscribed)
+      if (timer !== undefined) return
+      onTrouble(
+        `NATS refuses the subscription to ${subscribed.subject} (${why}); retrying until it accepts`,
+      )
+      wait(firstWaitMs)
+    },
+    askAgain,
+    stop(): void {
+      if (timer !== undefined) clock.clearTimeout(timer)
+    },
+  }
+}
