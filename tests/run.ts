@@ -9,7 +9,7 @@
  *   npm test -- --table           how long each took
  *   npm test -- --node24          what meets sockets, files and packers also on Node 24, where it is installed; so with CI=true
  *
- * Walks through charts (`-- paths/`) show in one table what they covered, and name what they did not.
+ * Walks through charts (`-- charts/`) show in one table what they covered, and name what they did not.
  * A suite that passed shows only its lines that begin with SKIP or TOLD.
  * Ends with `N passed, N failed`, and `, N skipped` where something was.
  */
@@ -80,10 +80,12 @@ const isOncePlayed = (name: string): boolean =>
  * Suites whose result can depend on the Node version: sockets, files, processes, package installs.
  */
 const meetsNode = (name: string): boolean =>
-  /^tests\/(cli|cluster|config|connection|format|links|protocol|quorum|storage)\//.test(name)
+  /^tests\/unit\/(transport|actors\/(connection|quorum)|runtime\/(cli|config|node|storage|embedded\/cluster))\//.test(
+    name,
+  )
 
 /** These suites import all files of a folder while they run. */
-const needsSources = (name: string): boolean => /^tests\/paths\/(every-chart|silence)\./.test(name)
+const needsSources = (name: string): boolean => /^tests\/charts\/(every-chart|silence)\./.test(name)
 
 function phaseOf(name: string): Phase {
   if (isOncePlayed(name)) return 'simulation'

@@ -3,8 +3,8 @@
  * questions are about all of them in random order. Fails above 2 µs.
  */
 import type { AclRule } from '../../runtime/index.ts'
-import { deciding } from '../acls/deciding.ts'
-import { seededRandom } from '../simulation/random.ts'
+import { seededRandom } from '../simulation/world/random.ts'
+import { deciding } from '../unit/actors/security/authorizer/deciding.ts'
 
 const count = 10_000
 /** Rounds are short, so that few of them are interrupted by another process. */

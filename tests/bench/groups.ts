@@ -4,7 +4,7 @@
  * The log is in memory, and commits at once. With Node 24: `node tests/bench/groups.ts [kind]`.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type CrowdMember, crowd, type Kind } from '../group/crowd.ts'
+import { type CrowdMember, crowd, type Kind } from '../unit/actors/coordinators/group/crowd.ts'
 import { median } from './statistics.ts'
 
 const MEMBERS = 1_000

@@ -75,7 +75,7 @@ const program = new Command('npm run bench --')
     'after',
     `
 Needs Java 17 and Maven (Kafka's jars are fetched once) and Go (the load generator and a NATS server
-are built once): tests/peers/install.sh brings what is missing.
+are built once): tests/support/peers/install.sh brings what is missing.
 
   npm run bench -- --embedded --quick
   npm run bench -- --workload produce-100 kill-leader --heat warm
@@ -111,7 +111,7 @@ function need(command: string, args: string[], what: string): void {
   try {
     execFileSync(command, args, { stdio: 'ignore' })
   } catch {
-    refuse(`${what} is missing: tests/peers/install.sh brings it`)
+    refuse(`${what} is missing: tests/support/peers/install.sh brings it`)
   }
 }
 
@@ -121,7 +121,9 @@ async function prepare(): Promise<void> {
   if (!existsSync(join(kafkaLibs, `kafka_2.13-${kafkaVersion}.jar`))) {
     need('mvn', ['--version'], 'Maven')
     say(`fetching the jars of Apache Kafka ${kafkaVersion}`)
-    execFileSync(join(root, 'tests/peers/kafka.sh'), { stdio: ['ignore', 'ignore', 'inherit'] })
+    execFileSync(join(root, 'tests/support/peers/kafka.sh'), {
+      stdio: ['ignore', 'ignore', 'inherit'],
+    })
   }
   say('building Samsa and what Go builds')
   execFileSync('npm', ['run', 'build', '--silent'], {

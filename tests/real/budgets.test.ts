@@ -22,8 +22,13 @@ import { DeleteGroups } from '../../transport/schemas/42-delete-groups.ts'
 import { ListTransactions } from '../../transport/schemas/66-list-transactions.ts'
 import { ConsumerGroupHeartbeat } from '../../transport/schemas/68-consumer-group-heartbeat.ts'
 import { apisByName } from '../../transport/schemas/all.ts'
-import { type Fields, naming, oneRecord, requestOf } from '../acls/requests.ts'
-import { handlers } from '../acls/trials.ts'
+import {
+  type Fields,
+  naming,
+  oneRecord,
+  requestOf,
+} from '../unit/actors/security/authorizer/requests.ts'
+import { handlers } from '../unit/actors/security/authorizer/trials.ts'
 import { type Peer, peerAt } from './differential/peer.ts'
 import { type Filling, flood, type List, listsOf } from './support/floods.ts'
 import { eventually } from './support/processes.ts'

@@ -37,7 +37,7 @@ const languages: Record<string, Language> = {
   go: {
     peers: ['go-control'],
     file: 'orders_test.go',
-    // `tests/peers/clients.sh` has compiled it from the page.
+    // `tests/support/peers/clients.sh` has compiled it from the page.
     command: `'${join(clientFolder('go'), 'control-of-docs')}' -test.v -test.timeout 100s`,
     passed: /^PASS$/,
   },

@@ -13,6 +13,8 @@ import { writeClientFiles } from '../../runtime/cli/client-files.ts'
 import { saslMechanisms } from '../../runtime/config/listeners.ts'
 import type { Cluster, ClusterOptions } from '../../runtime/index.ts'
 import { CreateDelegationToken } from '../../transport/schemas/38-create-delegation-token.ts'
+import { type LogLine, loggedTo } from '../support/logger.ts'
+import { clientFolder, skipUnless } from '../support/peers.ts'
 import {
   admin,
   clientOf,
@@ -21,9 +23,7 @@ import {
   scramCluster,
   type User,
   untilLogin,
-} from '../security/support.ts'
-import { type LogLine, loggedTo } from '../support/logger.ts'
-import { clientFolder, skipUnless } from '../support/peers.ts'
+} from '../unit/actors/security/support.ts'
 import { confluentKafkajs, program } from './clients/suite.ts'
 import { java } from './support/kafka-tools.ts'
 import { run } from './support/processes.ts'

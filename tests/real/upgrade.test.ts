@@ -40,7 +40,12 @@ async function startWriter(bootstrap: string) {
 if (skipUnless('javac', 'java-clients', 'kafka-jars')) {
   test('the command of the manual upgrades the features, which stay at their old levels until then', async () => {
     const dataDir = mkdtempSync(join(tmpdir(), 'samsa-upgrade-'))
-    await run('tar', ['-xzf', join(root, 'tests/cluster/fixtures/64f73fd.tgz'), '-C', dataDir])
+    await run('tar', [
+      '-xzf',
+      join(root, 'tests/unit/runtime/embedded/cluster/fixtures/64f73fd.tgz'),
+      '-C',
+      dataDir,
+    ])
     const cluster = await startCluster({ dataDir })
     const features = async (...args: string[]) => {
       const server = ['--bootstrap-server', cluster.bootstrapServers]

@@ -6,9 +6,9 @@
  */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { drawScript } from './draw.ts'
-import { createPool } from './pool.ts'
-import type { Told } from './told.ts'
+import { drawScript } from './draw/draw.ts'
+import { createPool } from './runner/pool.ts'
+import type { Told } from './runner/told.ts'
 
 const isCi = process.env['CI'] === 'true'
 const countInCi = 100

@@ -4,18 +4,18 @@
  * it and the command that replays it.
  */
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs'
-import { coverageTable } from './coverage.ts'
-import { drawScript } from './draw.ts'
-import { type Options, parseOptions } from './options.ts'
-import { createPool } from './pool.ts'
-import { createTally, reportFailure } from './report.ts'
+import { drawScript } from './draw/draw.ts'
+import { coverageTable } from './faults/coverage.ts'
+import { type Options, parseOptions } from './runner/options.ts'
+import { createPool } from './runner/pool.ts'
+import { createTally, reportFailure } from './runner/report.ts'
+import { shrink } from './runner/shrink.ts'
+import { type Told, tell } from './runner/told.ts'
 import { playScenario } from './scenarios.ts'
-import { parseScript, type Script } from './script.ts'
-import { shrink } from './shrink.ts'
 import { play, type Result } from './simulate.ts'
-import { type Told, tell } from './told.ts'
-import type { TraceEvent } from './trace.ts'
-import { lineOf } from './trace-lines.ts'
+import { parseScript, type Script } from './world/script.ts'
+import type { TraceEvent } from './world/trace.ts'
+import { lineOf } from './world/trace-lines.ts'
 
 type Listen = (event: TraceEvent) => void
 

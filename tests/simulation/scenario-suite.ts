@@ -5,9 +5,9 @@
  */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { playAside } from './aside.ts'
+import { playAside } from './runner/aside.ts'
+import type { Tried } from './runner/tried.ts'
 import { scenarioNames, scenariosEntry } from './scenarios.ts'
-import type { Tried } from './tried.ts'
 
 const only = process.env['ONLY']
 export const suites = 8

@@ -1,10 +1,10 @@
 /** The named scenarios. Each is a file in `scenarios/`. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
-import { parseScript } from './script.ts'
 import { play, type Result } from './simulate.ts'
-import { enact, type Scenario } from './stage.ts'
-import type { TraceEvent } from './trace.ts'
+import { parseScript } from './world/script.ts'
+import { enact, type Scenario } from './world/stage.ts'
+import type { TraceEvent } from './world/trace.ts'
 
 const folder = new URL('./scenarios/', import.meta.url)
 
@@ -29,10 +29,10 @@ export function scenariosEntry(names: readonly string[]): string {
       ? `tellTried(await play(parseScript(JSON.stringify(script${index}))))`
       : `tellTried(await enact(scenario${index}))`
   return [
-    `import { parseScript } from './script.ts'`,
+    `import { parseScript } from './world/script.ts'`,
     `import { play } from './simulate.ts'`,
-    `import { enact } from './stage.ts'`,
-    `import { tellTried } from './tried.ts'`,
+    `import { enact } from './world/stage.ts'`,
+    `import { tellTried } from './runner/tried.ts'`,
     ...names.map(imported),
     ...names.map(played),
     'process.exit()',

@@ -3,14 +3,21 @@
  * no rule may be broken (safety). Then all faults end, and the cluster must recover in time
  * (liveness).
  */
-import { uncompacted } from './cleanup.ts'
-import { type DrawOptions, drawScript } from './draw.ts'
-import { areMoved } from './reassignment-checker.ts'
-import type { Action, Fault, Operation, Script } from './script.ts'
-import type { TraceEvent } from './trace.ts'
-import type { MessageFault } from './ways.ts'
-import { type Clients, createClients } from './workload.ts'
-import { createWorld, haveEqualImages, isHealthy, isReady, statesOf, type World } from './world.ts'
+import { uncompacted } from './checkers/cleanup.ts'
+import { areMoved } from './checkers/reassignment.ts'
+import { type Clients, createClients } from './clients/workload.ts'
+import { type DrawOptions, drawScript } from './draw/draw.ts'
+import type { Action, Fault, Operation, Script } from './world/script.ts'
+import type { TraceEvent } from './world/trace.ts'
+import type { MessageFault } from './world/ways.ts'
+import {
+  createWorld,
+  haveEqualImages,
+  isHealthy,
+  isReady,
+  statesOf,
+  type World,
+} from './world/world.ts'
 
 export type SimulationOptions = DrawOptions & { onTrace?: (event: TraceEvent) => void }
 

@@ -1,11 +1,11 @@
 /** Whole nodes in a simulated cluster: the same seed gives the same history. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { drawScript } from './draw.ts'
-import { createPool } from './pool.ts'
-import { createMachine, createScheduler } from './scheduler.ts'
-import { parseScript } from './script.ts'
+import { drawScript } from './draw/draw.ts'
+import { createPool } from './runner/pool.ts'
 import { play, type Result, simulate } from './simulate.ts'
+import { createMachine, createScheduler } from './world/scheduler.ts'
+import { parseScript } from './world/script.ts'
 
 const calm = { meanMs: {}, lossRate: 0, repeatRate: 0, delayMs: 0.3, stallRate: 0 }
 

@@ -1,6 +1,6 @@
 /**
  * Watches the calls of a disk, and lets them fail, wait or return wrong bytes. The simulation has a
- * disk of its own, which also loses unsynced data (`tests/simulation/disk.ts`).
+ * disk of its own, which also loses unsynced data (`tests/simulation/world/disk.ts`).
  */
 import type { Disk } from '../../runtime/system/disk/disk.ts'
 

@@ -2,7 +2,7 @@
  * Checks for software that some suites need besides Node, and reports missing programs.
  *
  * A suite that skips prints a line `SKIP <reason>`. The runner counts it, and with CI=true it is a
- * failure. `tests/peers/install.sh` installs all of them.
+ * failure. `tests/support/peers/install.sh` installs all of them.
  */
 
 import { spawnSync } from 'node:child_process'
@@ -14,12 +14,12 @@ import { fileURLToPath } from 'node:url'
 const root = fileURLToPath(new URL('../..', import.meta.url))
 
 /**
- * The Kafka release that we compare with. `tests/peers/kafka.sh` and its pom contain the same
+ * The Kafka release that we compare with. `tests/support/peers/kafka.sh` and its pom contain the same
  * version.
  */
 export const kafkaVersion = '4.4.0'
 
-/** Kafka's own jars, as downloaded by `tests/peers/kafka.sh`. */
+/** Kafka's own jars, as downloaded by `tests/support/peers/kafka.sh`. */
 export const kafkaLibs =
   process.env['KAFKA_LIBS'] ??
   join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), `kafka-${kafkaVersion}`)
@@ -47,7 +47,7 @@ type Installed =
   | 'pytest'
   | 'python'
 
-/** Where `tests/peers/clients.sh` installs the clients of the client matrix. */
+/** Where `tests/support/peers/clients.sh` installs the clients of the client matrix. */
 export const clientFolder = (name: Installed): string =>
   join(process.env['KAFKA_CLIENTS'] ?? join(root, '.cache/clients'), name)
 
@@ -103,6 +103,6 @@ export function skipOneUnless(name: string, peers: Peer[]): boolean {
   const missing = peers.filter((peer) => !found[peer]())
   if (missing.length === 0) return true
   const what = name === '' ? '' : `${name}: `
-  console.log(`SKIP ${what}needs ${missing.join(', ')}: tests/peers/install.sh brings it`)
+  console.log(`SKIP ${what}needs ${missing.join(', ')}: tests/support/peers/install.sh brings it`)
   return false
 }

@@ -5,7 +5,7 @@ import { Fetch } from '../../../transport/schemas/01-fetch.ts'
 import { CreateTopics } from '../../../transport/schemas/19-create-topics.ts'
 import { DescribeClientQuotas } from '../../../transport/schemas/48-describe-client-quotas.ts'
 import { AlterClientQuotas } from '../../../transport/schemas/49-alter-client-quotas.ts'
-import { entryOf, filterOf, type Names, type Values } from '../../quota/support.ts'
+import { entryOf, filterOf, type Names, type Values } from '../../unit/actors/quota/support.ts'
 import type { Peer } from './peer.ts'
 import { makeTopic, type Scenario, scenario } from './scenario.ts'
 

@@ -1,6 +1,6 @@
 /** Runs `kafka-streams-groups` and `kafka-groups` on a group with two members. */
 import { StreamsGroupTopologyDescriptionUpdate } from '../../../transport/schemas/93-streams-group-topology-description-update.ts'
-import { description } from '../../streams/requests.ts'
+import { description } from '../../unit/actors/coordinators/group/streams/requests.ts'
 import { manyTools } from '../support/many-tools.ts'
 import type { Peer } from './peer.ts'
 import { application } from './streams.ts'

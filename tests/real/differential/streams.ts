@@ -9,7 +9,7 @@ import { OffsetDelete } from '../../../transport/schemas/47-offset-delete.ts'
 import { StreamsGroupHeartbeat } from '../../../transport/schemas/88-streams-group-heartbeat.ts'
 import { StreamsGroupDescribe } from '../../../transport/schemas/89-streams-group-describe.ts'
 import { StreamsGroupTopologyDescriptionUpdate } from '../../../transport/schemas/93-streams-group-topology-description-update.ts'
-import { followAnswers } from '../../streams/member.ts'
+import { followAnswers } from '../../unit/actors/coordinators/group/streams/member.ts'
 import {
   counting,
   description,
@@ -20,7 +20,7 @@ import {
   keepAlive,
   noTasks,
   topologyOf,
-} from '../../streams/requests.ts'
+} from '../../unit/actors/coordinators/group/streams/requests.ts'
 import { coordinated } from './groups.ts'
 import type { Peer } from './peer.ts'
 import { makeTopic, ready, type Scenario, scenario } from './scenario.ts'

@@ -5,7 +5,7 @@
 import type { Handler } from '../../../actors/requests/handler.ts'
 import type { Api, Request } from '../../../transport/protocol/api.ts'
 import { absentOf, type Node, nodeOf, placeOf } from '../../../transport/protocol/schema.ts'
-import { type Fields, requestOf } from '../../acls/requests.ts'
+import { type Fields, requestOf } from '../../unit/actors/security/authorizer/requests.ts'
 
 /** The names of the fields that lead to a list. */
 type Path = readonly string[]

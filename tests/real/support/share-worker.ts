@@ -2,7 +2,7 @@
 import { type Client, openClient } from '../../../runtime/client/client.ts'
 import { askCoordinator } from '../../../runtime/client/groups.ts'
 import { ShareGroupHeartbeat } from '../../../transport/schemas/76-share-group-heartbeat.ts'
-import { type RawMember, rawMember } from '../../share/member.ts'
+import { type RawMember, rawMember } from '../../unit/actors/share-partition/member.ts'
 import { eventually } from './processes.ts'
 
 const identity = { groupId: 'jobs', memberId: 'd29ya2VyLW9mLWpvYnMtMQ' }

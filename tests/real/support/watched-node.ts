@@ -6,10 +6,10 @@ import { readFileSync } from 'node:fs'
 import { STANDARD_AUTHORIZER } from '../../../runtime/config/authorizer.ts'
 import { type Api, encodeRequest, framed, type Request } from '../../../transport/protocol/api.ts'
 import { ApiVersions } from '../../../transport/schemas/18-api-versions.ts'
-import { requestOf } from '../../acls/requests.ts'
-import { client } from '../../connection/support.ts'
 import { freePorts } from '../../support/ports.ts'
 import { samsaArgs } from '../../support/samsa.ts'
+import { client } from '../../unit/actors/connection/support.ts'
+import { requestOf } from '../../unit/actors/security/authorizer/requests.ts'
 import { last, sleep, start } from './processes.ts'
 
 export type WatchedNode = Awaited<ReturnType<typeof startWatched>>

@@ -1,6 +1,6 @@
 /** Compares the costs of operations in patched code. */
-import { compareCosts } from '../cost.ts'
-import { tellTried } from '../tried.ts'
+import { compareCosts } from '../checkers/cost.ts'
+import { tellTried } from '../runner/tried.ts'
 
 const seed = 0
 await compareCosts(() => {}).then(

@@ -3,7 +3,7 @@
  * file is loaded into a separate process. The production code does not know of it. Each mutant breaks a
  * rule, and the simulation must name this rule.
  */
-import type { FaultMix } from '../draw.ts'
+import type { FaultMix } from '../draw/draw.ts'
 import type { SimulationOptions } from '../simulate.ts'
 
 export type Mutant = {

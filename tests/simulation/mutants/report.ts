@@ -3,7 +3,7 @@
  */
 import Table from 'cli-table3'
 import { Command } from 'commander'
-import { whole } from '../options.ts'
+import { whole } from '../runner/options.ts'
 import { mutants } from './catalogue.ts'
 import { enough, isCaught, type MutantOutcome, runMutant } from './run-mutant.ts'
 

@@ -1,7 +1,7 @@
 /** Runs a mutant in a separate process, and returns the rule that caught it, if any did. */
-import { playAside } from '../aside.ts'
+import { playAside } from '../runner/aside.ts'
+import type { Tried } from '../runner/tried.ts'
 import { scenariosEntry } from '../scenarios.ts'
-import type { Tried } from '../tried.ts'
 import type { Mutant, Seeds } from './mutant.ts'
 
 export type MutantOutcome = {

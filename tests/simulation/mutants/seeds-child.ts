@@ -2,9 +2,10 @@
  * Plays seeds with patched code until a rule is broken. With `twice`, each seed is played twice,
  * and both histories must be the same.
  */
+
+import { Violation } from '../checkers/violation.ts'
+import { tellTried } from '../runner/tried.ts'
 import { simulate } from '../simulate.ts'
-import { tellTried } from '../tried.ts'
-import { Violation } from '../violation.ts'
 import type { MutantRun, Seeds } from './mutant.ts'
 
 type Asked = { run: MutantRun | { twice: MutantRun }; seeds: Seeds }

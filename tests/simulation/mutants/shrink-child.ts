@@ -3,11 +3,11 @@
  * before and after, the rules that they broke, and the hashes of the smaller history, also after
  * its script was written and parsed again.
  */
-import { drawScript } from '../draw.ts'
-import { parseScript, type Script } from '../script.ts'
-import { shrink } from '../shrink.ts'
+import { drawScript } from '../draw/draw.ts'
+import { shrink } from '../runner/shrink.ts'
+import { tell } from '../runner/told.ts'
 import { play, simulate } from '../simulate.ts'
-import { tell } from '../told.ts'
+import { parseScript, type Script } from '../world/script.ts'
 import type { MutantRun, Seeds } from './mutant.ts'
 
 export type ShrinkTold = {

@@ -1,6 +1,6 @@
-import { fetchFrom } from '../asker.ts'
-import { NoAnswerError } from '../client.ts'
-import { quietScript, type Scenario } from '../stage.ts'
+import { fetchFrom } from '../clients/asker.ts'
+import { NoAnswerError } from '../clients/client.ts'
+import { quietScript, type Scenario } from '../world/stage.ts'
 
 export const scenario: Scenario = {
   lesson:

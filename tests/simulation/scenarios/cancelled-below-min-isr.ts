@@ -1,5 +1,5 @@
-import { reassign } from '../asker.ts'
-import { quietScript, type Scenario } from '../stage.ts'
+import { reassign } from '../clients/asker.ts'
+import { quietScript, type Scenario } from '../world/stage.ts'
 
 const replicas = [1, 2, 3]
 

@@ -1,9 +1,9 @@
 import { errorCodes } from '../../../transport/protocol/errors.ts'
-import type { Client } from '../client.ts'
-import { createMember, type Member, type MemberEvents } from '../group-member.ts'
-import { groupRequests } from '../group-requests.ts'
-import { findCoordinator } from '../lone-member.ts'
-import { quietScript, type Scenario } from '../stage.ts'
+import type { Client } from '../clients/client.ts'
+import { createMember, type Member, type MemberEvents } from '../clients/group-member.ts'
+import { groupRequests } from '../clients/group-requests.ts'
+import { findCoordinator } from '../clients/lone-member.ts'
+import { quietScript, type Scenario } from '../world/stage.ts'
 
 const groups = ['head', 'middle', 'tail']
 const partitions = 6

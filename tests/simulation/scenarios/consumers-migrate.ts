@@ -1,6 +1,6 @@
-import { consumerTimes } from '../draw-workload.ts'
-import { createGroups } from '../groups.ts'
-import { quietScript, type Scenario } from '../stage.ts'
+import { createGroups } from '../clients/groups.ts'
+import { consumerTimes } from '../draw/workload.ts'
+import { quietScript, type Scenario } from '../world/stage.ts'
 
 const group = 'migrating'
 const script = quietScript(849, { partitions: 6, config: consumerTimes })

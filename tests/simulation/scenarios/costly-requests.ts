@@ -4,8 +4,8 @@ import { encodeBatch } from '../../../transport/records/records.ts'
 import { Produce } from '../../../transport/schemas/00-produce.ts'
 import { DescribeGroups } from '../../../transport/schemas/15-describe-groups.ts'
 import { DescribeConfigs } from '../../../transport/schemas/32-describe-configs.ts'
-import { NO_TOPIC_ID } from '../client.ts'
-import { quietScript, type Scenario, type Stage } from '../stage.ts'
+import { NO_TOPIC_ID } from '../clients/client.ts'
+import { quietScript, type Scenario, type Stage } from '../world/stage.ts'
 
 const MIB = 1024 * 1024
 const errorsOf = (answers: { errorCode: number }[]) =>

@@ -1,7 +1,7 @@
-import type { SimNode } from '../cluster.ts'
-import { METADATA } from '../quorum-checker.ts'
-import { quietScript, type Scenario, type Stage } from '../stage.ts'
-import { must } from '../violation.ts'
+import { METADATA } from '../checkers/quorum.ts'
+import { must } from '../checkers/violation.ts'
+import type { SimNode } from '../world/cluster.ts'
+import { quietScript, type Scenario, type Stage } from '../world/stage.ts'
 
 /** Gives a batch in the middle of a log the magic 3. @returns all bytes from that batch on */
 function damage(stage: Stage, node: SimNode, log: string): Buffer {

@@ -1,6 +1,6 @@
-import type { SimNode } from '../cluster.ts'
-import { METADATA } from '../quorum-checker.ts'
-import { cutMetadata, quietScript, type Scenario, type Stage } from '../stage.ts'
+import { METADATA } from '../checkers/quorum.ts'
+import type { SimNode } from '../world/cluster.ts'
+import { cutMetadata, quietScript, type Scenario, type Stage } from '../world/stage.ts'
 
 const snapshotsOf = ({ disk, directory }: SimNode) =>
   disk

@@ -1,6 +1,6 @@
-import { produceTo } from '../asker.ts'
-import { quietScript, type Scenario } from '../stage.ts'
-import { remove } from '../topic-lives.ts'
+import { produceTo } from '../clients/asker.ts'
+import { remove } from '../clients/topic-lives.ts'
+import { quietScript, type Scenario } from '../world/stage.ts'
 
 const topic = 'again'
 const replicas = [1, 2, 3]

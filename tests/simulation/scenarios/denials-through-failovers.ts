@@ -1,7 +1,7 @@
-import { withAuthorizer } from '../acls.ts'
-import { fetchFrom } from '../asker.ts'
-import { cutMetadata, quietScript, type Scenario, type Stage } from '../stage.ts'
-import { must } from '../violation.ts'
+import { must } from '../checkers/violation.ts'
+import { withAuthorizer } from '../clients/acls.ts'
+import { fetchFrom } from '../clients/asker.ts'
+import { cutMetadata, quietScript, type Scenario, type Stage } from '../world/stage.ts'
 
 const quiet = quietScript(801, { controllers: 3, config: { ...withAuthorizer, ...cutMetadata } })
 

@@ -1,5 +1,5 @@
-import { DiskError } from '../disk.ts'
-import { quietScript, type Scenario } from '../stage.ts'
+import { DiskError } from '../world/disk.ts'
+import { quietScript, type Scenario } from '../world/stage.ts'
 
 export const scenario: Scenario = {
   lesson:

@@ -1,5 +1,5 @@
-import { fetchFrom } from '../asker.ts'
-import { quietScript, type Scenario } from '../stage.ts'
+import { fetchFrom } from '../clients/asker.ts'
+import { quietScript, type Scenario } from '../world/stage.ts'
 
 export const scenario: Scenario = {
   lesson:

@@ -1,6 +1,6 @@
 import { errorCodes } from '../../../transport/protocol/errors.ts'
-import { ledByAnother, startTransactor } from '../lone-transactor.ts'
-import { quietScript, type Scenario } from '../stage.ts'
+import { ledByAnother, startTransactor } from '../clients/lone-transactor.ts'
+import { quietScript, type Scenario } from '../world/stage.ts'
 
 const topic = 'fresh'
 

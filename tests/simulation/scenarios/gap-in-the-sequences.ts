@@ -1,6 +1,6 @@
 import { errorCodes } from '../../../transport/protocol/errors.ts'
-import { produceTo, takeProducerId } from '../raw-produce.ts'
-import { quietScript, type Scenario } from '../stage.ts'
+import { produceTo, takeProducerId } from '../clients/raw-produce.ts'
+import { quietScript, type Scenario } from '../world/stage.ts'
 
 export const scenario: Scenario = {
   lesson:

@@ -1,9 +1,9 @@
 import { errorCodes } from '../../../transport/protocol/errors.ts'
-import type { SimNode } from '../cluster.ts'
-import { setQuota, watchRate } from '../quotas.ts'
-import { produceTo } from '../raw-produce.ts'
-import { cutMetadata, quietScript, type Scenario, type Stage } from '../stage.ts'
-import { must } from '../violation.ts'
+import { must } from '../checkers/violation.ts'
+import { setQuota, watchRate } from '../clients/quotas.ts'
+import { produceTo } from '../clients/raw-produce.ts'
+import type { SimNode } from '../world/cluster.ts'
+import { cutMetadata, quietScript, type Scenario, type Stage } from '../world/stage.ts'
 
 const perSecond = 1_000
 const batchBytes = 500

@@ -1,9 +1,9 @@
 import { errorCodes } from '../../../transport/protocol/errors.ts'
-import type { SimNode } from '../cluster.ts'
-import { groupRequests } from '../group-requests.ts'
-import { findCoordinator, joinAlone } from '../lone-member.ts'
-import { produceTo } from '../raw-produce.ts'
-import { quietScript, type Scenario } from '../stage.ts'
+import { groupRequests } from '../clients/group-requests.ts'
+import { findCoordinator, joinAlone } from '../clients/lone-member.ts'
+import { produceTo } from '../clients/raw-produce.ts'
+import type { SimNode } from '../world/cluster.ts'
+import { quietScript, type Scenario } from '../world/stage.ts'
 
 /** The next call of this method runs, and then throws an unexpected error. */
 function throwOnce<Name extends string>(

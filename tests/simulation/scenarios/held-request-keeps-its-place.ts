@@ -2,9 +2,9 @@ import { createFaults, type Faults } from '../../../runtime/embedded/kit/faults/
 import { recordRequests } from '../../../runtime/embedded/kit/requests.ts'
 import { silentLogger } from '../../../runtime/system/logging.ts'
 import { errorCodes } from '../../../transport/protocol/errors.ts'
-import { produceTo, takeProducerId } from '../raw-produce.ts'
-import { quietScript, type Scenario } from '../stage.ts'
-import type { World } from '../world.ts'
+import { produceTo, takeProducerId } from '../clients/raw-produce.ts'
+import { quietScript, type Scenario } from '../world/stage.ts'
+import type { World } from '../world/world.ts'
 
 function faultsOf({ cluster }: World): Faults {
   const clock = cluster.node(1).machine

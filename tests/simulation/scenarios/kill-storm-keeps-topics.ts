@@ -1,5 +1,5 @@
-import { NoAnswerError } from '../client.ts'
-import { quietScript, type Scenario } from '../stage.ts'
+import { NoAnswerError } from '../clients/client.ts'
+import { quietScript, type Scenario } from '../world/stage.ts'
 
 const kills = 200
 /**

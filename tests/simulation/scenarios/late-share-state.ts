@@ -1,5 +1,5 @@
-import { processAndLeave, shareScript } from '../share-stage.ts'
-import type { Scenario } from '../stage.ts'
+import { processAndLeave, shareScript } from '../world/share-stage.ts'
+import type { Scenario } from '../world/stage.ts'
 
 export const scenario: Scenario = {
   lesson:

@@ -1,6 +1,6 @@
 import { errorCodes } from '../../../transport/protocol/errors.ts'
-import { latestOffsetAt } from '../asker.ts'
-import { quietScript, type Scenario } from '../stage.ts'
+import { latestOffsetAt } from '../clients/asker.ts'
+import { quietScript, type Scenario } from '../world/stage.ts'
 
 export const scenario: Scenario = {
   lesson:

@@ -6,9 +6,9 @@ import { CreateDelegationToken } from '../../../transport/schemas/38-create-dele
 import { ExpireDelegationToken } from '../../../transport/schemas/40-expire-delegation-token.ts'
 import { DescribeUserScramCredentials } from '../../../transport/schemas/50-describe-user-scram-credentials.ts'
 import { AlterUserScramCredentials } from '../../../transport/schemas/51-alter-user-scram-credentials.ts'
-import { loginAddressOf, type SimNode } from '../cluster.ts'
-import { cutMetadata, quietScript, type Scenario, type Stage } from '../stage.ts'
-import { must } from '../violation.ts'
+import { must } from '../checkers/violation.ts'
+import { loginAddressOf, type SimNode } from '../world/cluster.ts'
+import { cutMetadata, quietScript, type Scenario, type Stage } from '../world/stage.ts'
 
 const [scram] = scramMechanisms
 const sessionMs = 4_000

@@ -1,9 +1,9 @@
 import { batches } from '../../../transport/records/batch.ts'
 import { decodeMetadataRecord } from '../../../transport/records/metadata.ts'
 import { records } from '../../../transport/records/records.ts'
-import { METADATA } from '../quorum-checker.ts'
-import { quietScript, type Scenario, type Stage } from '../stage.ts'
-import type { World } from '../world.ts'
+import { METADATA } from '../checkers/quorum.ts'
+import { quietScript, type Scenario, type Stage } from '../world/stage.ts'
+import type { World } from '../world/world.ts'
 
 /** These voters win the elections, one after the other. */
 const candidates = [4, 5, 5]

@@ -1,6 +1,6 @@
-import { workers } from '../share-group.ts'
-import { shareScript } from '../share-stage.ts'
-import type { Scenario } from '../stage.ts'
+import { workers } from '../clients/share-group.ts'
+import { shareScript } from '../world/share-stage.ts'
+import type { Scenario } from '../world/stage.ts'
 
 export const scenario: Scenario = {
   lesson:

@@ -1,6 +1,6 @@
-import { startLateReader } from '../late-reader.ts'
-import { startTransactor } from '../lone-transactor.ts'
-import { quietScript, type Scenario } from '../stage.ts'
+import { startLateReader } from '../clients/late-reader.ts'
+import { startTransactor } from '../clients/lone-transactor.ts'
+import { quietScript, type Scenario } from '../world/stage.ts'
 
 export const scenario: Scenario = {
   lesson:

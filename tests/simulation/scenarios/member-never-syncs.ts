@@ -1,9 +1,9 @@
 import type { Response } from '../../../transport/protocol/api.ts'
 import { errorCodes } from '../../../transport/protocol/errors.ts'
 import type { JoinGroup } from '../../../transport/schemas/11-join-group.ts'
-import { groupRequests, type Identity, rebalanceTimeoutMs } from '../group-requests.ts'
-import { findCoordinator } from '../lone-member.ts'
-import { quietScript, type Scenario, type Stage } from '../stage.ts'
+import { groupRequests, type Identity, rebalanceTimeoutMs } from '../clients/group-requests.ts'
+import { findCoordinator } from '../clients/lone-member.ts'
+import { quietScript, type Scenario, type Stage } from '../world/stage.ts'
 
 type Joined = Response<typeof JoinGroup>
 

@@ -1,6 +1,6 @@
-import type { SimNode } from '../cluster.ts'
-import { METADATA } from '../quorum-checker.ts'
-import { quietScript, type Scenario, type Stage } from '../stage.ts'
+import { METADATA } from '../checkers/quorum.ts'
+import type { SimNode } from '../world/cluster.ts'
+import { quietScript, type Scenario, type Stage } from '../world/stage.ts'
 
 const voters = [4, 5, 6, 7, 8]
 

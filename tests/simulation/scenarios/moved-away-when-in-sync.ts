@@ -1,5 +1,5 @@
-import type { Message } from '../network.ts'
-import { quietScript, type Scenario } from '../stage.ts'
+import type { Message } from '../world/network.ts'
+import { quietScript, type Scenario } from '../world/stage.ts'
 
 const [leader, newcomer] = [5, 4]
 const replicas = [leader, 2, 3]

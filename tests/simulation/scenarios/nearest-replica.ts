@@ -1,6 +1,6 @@
 import { rackAware } from '../../../actors/replica/nearest.ts'
-import { readNear } from '../near-reader.ts'
-import { quietScript, type Scenario } from '../stage.ts'
+import { readNear } from '../clients/near-reader.ts'
+import { quietScript, type Scenario } from '../world/stage.ts'
 
 export const scenario: Scenario = {
   lesson:

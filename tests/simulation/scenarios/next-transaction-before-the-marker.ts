@@ -1,5 +1,5 @@
-import { startTransactor } from '../lone-transactor.ts'
-import { quietScript, type Scenario } from '../stage.ts'
+import { startTransactor } from '../clients/lone-transactor.ts'
+import { quietScript, type Scenario } from '../world/stage.ts'
 
 const lostMs = 3_000
 

@@ -1,7 +1,7 @@
-import { NoAnswerError } from '../client.ts'
-import { groupRequests } from '../group-requests.ts'
-import { startTransactor } from '../lone-transactor.ts'
-import { quietScript, type Scenario } from '../stage.ts'
+import { NoAnswerError } from '../clients/client.ts'
+import { groupRequests } from '../clients/group-requests.ts'
+import { startTransactor } from '../clients/lone-transactor.ts'
+import { quietScript, type Scenario } from '../world/stage.ts'
 
 const id = 'teller'
 const patienceMs = 120_000

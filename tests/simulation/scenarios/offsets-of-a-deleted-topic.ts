@@ -1,8 +1,8 @@
 import { errorCodes } from '../../../transport/protocol/errors.ts'
-import { groupRequests } from '../group-requests.ts'
-import { findCoordinator } from '../lone-member.ts'
-import { quietScript, type Scenario } from '../stage.ts'
-import { make, remove, write } from '../topic-lives.ts'
+import { groupRequests } from '../clients/group-requests.ts'
+import { findCoordinator } from '../clients/lone-member.ts'
+import { make, remove, write } from '../clients/topic-lives.ts'
+import { quietScript, type Scenario } from '../world/stage.ts'
 
 const groupId = 'readers'
 const topic = 'again'

@@ -1,5 +1,5 @@
-import { METADATA } from '../quorum-checker.ts'
-import { quietScript, type Scenario } from '../stage.ts'
+import { METADATA } from '../checkers/quorum.ts'
+import { quietScript, type Scenario } from '../world/stage.ts'
 
 export const scenario: Scenario = {
   lesson:

@@ -1,5 +1,5 @@
-import { DiskError } from '../disk.ts'
-import { quietScript, type Scenario, type Stage } from '../stage.ts'
+import { DiskError } from '../world/disk.ts'
+import { quietScript, type Scenario, type Stage } from '../world/stage.ts'
 
 type Kind = { operation: 'read' | 'write' | 'sync'; code: string }
 

@@ -1,4 +1,4 @@
-import { quietScript, type Scenario } from '../stage.ts'
+import { quietScript, type Scenario } from '../world/stage.ts'
 
 const script = quietScript(40, {
   controllers: 3,

@@ -1,9 +1,9 @@
 import { errorCodes } from '../../../transport/protocol/errors.ts'
 import { batches, nextOffset } from '../../../transport/records/batch.ts'
 import { Fetch } from '../../../transport/schemas/01-fetch.ts'
-import { checkWhole, fetchRequest } from '../consumer.ts'
-import { quietScript, type Scenario } from '../stage.ts'
-import { staleReads } from '../stale-reads.ts'
+import { checkWhole, fetchRequest } from '../clients/consumer.ts'
+import { staleReads } from '../faults/stale-reads.ts'
+import { quietScript, type Scenario } from '../world/stage.ts'
 
 const records = 40
 

@@ -1,6 +1,6 @@
 import { replaceFile } from '../../../runtime/storage/files/small-files.ts'
-import type { SimNode } from '../cluster.ts'
-import { quietScript, type Scenario, type Stage } from '../stage.ts'
+import type { SimNode } from '../world/cluster.ts'
+import { quietScript, type Scenario, type Stage } from '../world/stage.ts'
 
 const script = quietScript(49, {
   config: { 'metadata.log.max.record.bytes.between.snapshots': '500' },

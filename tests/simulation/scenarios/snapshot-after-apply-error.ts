@@ -1,7 +1,7 @@
 import type { MutableImage } from '../../../actors/metadata/create-image.ts'
-import { deleteTopic } from '../asker.ts'
-import { METADATA } from '../quorum-checker.ts'
-import { quietScript, type Scenario } from '../stage.ts'
+import { METADATA } from '../checkers/quorum.ts'
+import { deleteTopic } from '../clients/asker.ts'
+import { quietScript, type Scenario } from '../world/stage.ts'
 
 export const scenario: Scenario = {
   lesson:

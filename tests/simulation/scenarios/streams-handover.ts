@@ -1,5 +1,5 @@
-import { quietScript, type Scenario } from '../stage.ts'
-import { streamsConfig } from '../streams-groups.ts'
+import { streamsConfig } from '../clients/streams-groups.ts'
+import { quietScript, type Scenario } from '../world/stage.ts'
 
 const group = 'application'
 const script = quietScript(71, { partitions: 8, config: streamsConfig })

@@ -1,7 +1,7 @@
 import { errorCodes } from '../../../transport/protocol/errors.ts'
-import { startTransactor } from '../lone-transactor.ts'
-import { quietScript, type Scenario } from '../stage.ts'
-import { must } from '../violation.ts'
+import { must } from '../checkers/violation.ts'
+import { startTransactor } from '../clients/lone-transactor.ts'
+import { quietScript, type Scenario } from '../world/stage.ts'
 
 const timeoutMs = 1_000
 

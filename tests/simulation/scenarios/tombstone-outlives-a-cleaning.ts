@@ -1,9 +1,9 @@
 import { errorCodes } from '../../../transport/protocol/errors.ts'
 import { batches } from '../../../transport/records/batch.ts'
 import { records } from '../../../transport/records/records.ts'
-import type { SimNode } from '../cluster.ts'
-import { produceTo } from '../raw-produce.ts'
-import { quietScript, type Scenario } from '../stage.ts'
+import { produceTo } from '../clients/raw-produce.ts'
+import type { SimNode } from '../world/cluster.ts'
+import { quietScript, type Scenario } from '../world/stage.ts'
 
 const topic = 'compacted'
 const key = 'k'

@@ -1,6 +1,6 @@
-import { fetchFrom } from '../asker.ts'
-import { quietScript, type Scenario } from '../stage.ts'
-import { make, remove, write } from '../topic-lives.ts'
+import { fetchFrom } from '../clients/asker.ts'
+import { make, remove, write } from '../clients/topic-lives.ts'
+import { quietScript, type Scenario } from '../world/stage.ts'
 
 export const scenario: Scenario = {
   lesson:

@@ -1,8 +1,8 @@
 import { errorName } from '../../../transport/protocol/errors.ts'
 import { CreateTopics } from '../../../transport/schemas/19-create-topics.ts'
-import { setQuota, watchRate } from '../quotas.ts'
-import { quietScript, type Scenario, type Stage } from '../stage.ts'
-import { must } from '../violation.ts'
+import { must } from '../checkers/violation.ts'
+import { setQuota, watchRate } from '../clients/quotas.ts'
+import { quietScript, type Scenario, type Stage } from '../world/stage.ts'
 
 const numPartitions = 3
 

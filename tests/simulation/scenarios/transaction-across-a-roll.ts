@@ -1,8 +1,8 @@
 import { errorCodes } from '../../../transport/protocol/errors.ts'
-import { uncompacted } from '../cleanup.ts'
-import { produceTo } from '../raw-produce.ts'
-import { quietScript, type Scenario } from '../stage.ts'
-import { createTransactionalProducer } from '../transactional-producer.ts'
+import { uncompacted } from '../checkers/cleanup.ts'
+import { produceTo } from '../clients/raw-produce.ts'
+import { createTransactionalProducer } from '../clients/transactional-producer.ts'
+import { quietScript, type Scenario } from '../world/stage.ts'
 
 const compacted = (name: string) => ({
   name,

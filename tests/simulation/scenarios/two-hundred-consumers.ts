@@ -1,6 +1,6 @@
-import { createGroups } from '../groups.ts'
-import { quietScript, type Scenario, type Stage } from '../stage.ts'
-import { must } from '../violation.ts'
+import { must } from '../checkers/violation.ts'
+import { createGroups } from '../clients/groups.ts'
+import { quietScript, type Scenario, type Stage } from '../world/stage.ts'
 
 const group = 'crowd'
 /** Each partition is checked throughout the ten minutes, so more of them would cost too much. */

@@ -1,4 +1,4 @@
-import { quietScript, type Scenario } from '../stage.ts'
+import { quietScript, type Scenario } from '../world/stage.ts'
 
 export const scenario: Scenario = {
   lesson:

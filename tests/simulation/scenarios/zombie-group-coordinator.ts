@@ -1,7 +1,7 @@
 import { errorCodes } from '../../../transport/protocol/errors.ts'
-import { groupRequests } from '../group-requests.ts'
-import { findCoordinator, joinAlone } from '../lone-member.ts'
-import { quietScript, type Scenario } from '../stage.ts'
+import { groupRequests } from '../clients/group-requests.ts'
+import { findCoordinator, joinAlone } from '../clients/lone-member.ts'
+import { quietScript, type Scenario } from '../world/stage.ts'
 
 const groupId = 'readers'
 const lostMs = 40_000

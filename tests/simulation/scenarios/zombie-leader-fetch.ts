@@ -2,9 +2,9 @@ import { errorCodes } from '../../../transport/protocol/errors.ts'
 import { encodeBatch } from '../../../transport/records/records.ts'
 import { Produce } from '../../../transport/schemas/00-produce.ts'
 import { Fetch } from '../../../transport/schemas/01-fetch.ts'
-import { NO_TOPIC_ID } from '../client.ts'
-import { fetchRequest } from '../consumer.ts'
-import { quietScript, type Scenario, type Stage } from '../stage.ts'
+import { NO_TOPIC_ID } from '../clients/client.ts'
+import { fetchRequest } from '../clients/consumer.ts'
+import { quietScript, type Scenario, type Stage } from '../world/stage.ts'
 
 const from = { topic: 'first', partition: 0, offset: 0 }
 

@@ -1,9 +1,9 @@
 import { SHARE_STATE_TOPIC } from '../../../actors/coordinators/share-state/types.ts'
-import { ACCEPT, type Delivery } from '../share-checker.ts'
-import { workers } from '../share-group.ts'
-import { shareRequests } from '../share-requests.ts'
-import { processAndLeave, shareScript } from '../share-stage.ts'
-import type { Scenario } from '../stage.ts'
+import { ACCEPT, type Delivery } from '../checkers/share.ts'
+import { workers } from '../clients/share-group.ts'
+import { shareRequests } from '../clients/share-requests.ts'
+import { processAndLeave, shareScript } from '../world/share-stage.ts'
+import type { Scenario } from '../world/stage.ts'
 
 const script = shareScript(72, { 'group.share.record.lock.duration.ms': '20000' })
 // The leader of the partition is not the share coordinator.

@@ -9,7 +9,7 @@ import { createInterface } from 'node:readline'
 
 export const bootstrap = process.argv[2]
 
-/** A package that `tests/peers/` installed outside the project; NODE_PATH names its folder. */
+/** A package that `tests/support/peers/` installed outside the project; NODE_PATH names its folder. */
 export function peer(name) {
   const about = join(process.env.NODE_PATH, name, 'package.json')
   const { version } = JSON.parse(readFileSync(about, 'utf8'))

@@ -1,0 +1,110 @@
+/**
+ * How a topic loses records by itself, and the checks of compaction: the last value of each key stays (S9), and the
+ * others go (L8). The key is derived from the value, so a value determines its key.
+ */
+
+import { SWAP } from '../../../runtime/storage/cleaner/swap.ts'
+import { batches } from '../../../transport/records/batch.ts'
+import { records } from '../../../transport/records/records.ts'
+import type { SimCluster, SimNode } from '../world/cluster.ts'
+import type { TopicSpec } from '../world/script.ts'
+import { type Logs, type LogView, viewUsed } from './logs.ts'
+import { must } from './violation.ts'
+
+/**
+ * `keeps`: all records stay. `deletes`: retention removes old or excess records. `compacts`: a
+ * later value of the same key replaces earlier ones.
+ */
+export type Cleanup = 'keeps' | 'deletes' | 'compacts'
+
+export function cleanupFor({ configs }: Pick<TopicSpec, 'configs'>): Cleanup {
+  if (configs['cleanup.policy'] === 'compact') return 'compacts'
+  const isBounded = ['retention.ms', 'retention.bytes'].some((name) => configs[name] !== undefined)
+  return isBounded ? 'deletes' : 'keeps'
+}
+
+const keys = 5
+
+/** There are few keys, so that most values are superseded. */
+export function keyOfValue(value: string): string {
+  const [label] = value.split('-x', 1)
+  let sum = 0
+  for (const character of label!) sum += character.charCodeAt(0)
+  return `key-${sum % keys}`
+}
+
+type Acked = { base: number; values: string[] }
+
+/** Cleaned segments that are complete but do not have their final names yet. */
+function* promisedIn({ disk }: SimNode, folder: string): Generator<Buffer> {
+  for (const name of disk.names(folder)) {
+    if (name.endsWith(`.log${SWAP}`)) yield disk.file(`${folder}/${name}`)!.data
+  }
+}
+
+/**
+ * S9: for each acknowledged record, the log has a value of its key at the same offset or a later
+ * one.
+ */
+export function checkLastValues(
+  node: SimNode,
+  view: LogView | undefined,
+  { topic, partition, acked }: { topic: string; partition: number; acked: readonly Acked[] },
+): void {
+  const last = new Map<string, number>()
+  function note(bytes: Buffer): void {
+    for (const at of batches(bytes)) {
+      for (const { key, offset } of records(bytes, at)) last.set(String(key), offset)
+    }
+  }
+  if (view !== undefined) for (const bytes of promisedIn(node, view.folder)) note(bytes)
+  for (const { file, position, size } of view?.entries ?? []) {
+    note(node.disk.file(file)!.data.subarray(position, position + size))
+  }
+  for (const { base, values } of acked) {
+    for (const [index, value] of values.entries()) {
+      const key = keyOfValue(value)
+      const offset = base + index
+      must((last.get(key) ?? -1) >= offset, 'S9', 'the last value of each key stays', () => ({
+        node: node.id,
+        partition: `${topic}-${partition}`,
+        key,
+        value: value.slice(0, 40),
+        offset,
+        last: last.get(key),
+      }))
+    }
+  }
+}
+
+/**
+ * L8, for idle partitions: the replicas that hold two values of a key outside their last segment. It looks at topics
+ * whose `min.cleanable.dirty.ratio` is 0, since others may stay dirty.
+ */
+export function uncompacted(cluster: SimCluster, logs: Logs): object[] {
+  const found: object[] = []
+  for (const node of cluster.nodes) {
+    for (const row of node.parts?.broker?.host.replicas.rows() ?? []) {
+      const view = viewUsed(logs, node, row)
+      if (view === undefined || row.log?.config().minCleanableDirtyRatio !== 0) continue
+      const repeated = repeatedKey(node, view)
+      if (repeated !== undefined) found.push({ node: node.id, log: view.name, ...repeated })
+    }
+  }
+  return found
+}
+
+function repeatedKey({ disk }: SimNode, { entries }: LogView) {
+  const first = new Map<string, number>()
+  for (const { file, position, size, marker } of entries) {
+    if (file === entries.at(-1)?.file) break
+    if (marker !== undefined) continue
+    const bytes = disk.file(file)!.data.subarray(position, position + size)
+    for (const record of records(bytes, 0)) {
+      const key = String(record.key)
+      if (first.has(key)) return { key, offsets: [first.get(key), record.offset] }
+      first.set(key, record.offset)
+    }
+  }
+  return undefined
+}

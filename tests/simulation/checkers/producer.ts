@@ -1,0 +1,223 @@
+/**
+ * The rules of idempotent producers: I1 to I5, and P17, checked with the batches on each disk. The
+ * sequence numbers of a producer have no gaps in a log, and a retry of one of its last five batches
+ * is recognised.
+ */
+import { OFFSETS_TOPIC } from '../../../actors/coordinators/group/types.ts'
+import type { Partition } from '../../../actors/replica/partition.ts'
+import { errorCodes } from '../../../transport/protocol/errors.ts'
+import type { SimCluster, SimNode } from '../world/cluster.ts'
+import { type Entry, type Logs, type LogView, viewUsed } from './logs.ts'
+import { METADATA } from './quorum.ts'
+import { must } from './violation.ts'
+
+type Batch = { sequence: number; base: number; last: number }
+type Kept = { epoch: number; lastSequence: number; batches: Batch[] }
+
+/** A batch as its producer sends it. */
+export type Attempt = {
+  topicId: string
+  topic: string
+  partition: number
+  producerId: number
+  producerEpoch: number
+  sequence: number
+}
+
+export type Owner = { acks: number; topic: string; topicId: string | undefined; partition: number }
+
+export type ProducerChecker = {
+  /**
+   * @param leaderStart for a copy, the log start of the replica that had the batch first. Only what
+   * both logs hold is checked
+   */
+  appended(view: LogView, entry: Entry, leaderStart: number | undefined): void
+  /** The log is empty and no longer knows any producer. */
+  restarted(view: LogView): void
+  truncated(view: LogView): void
+  /**
+   * A producer got this id, for one partition only. The topic id is absent if the topic is never
+   * deleted.
+   */
+  given(producerId: number, owner: Owner): void
+  /** A batch is being sent to a broker. @returns a function to call with the error in the answer */
+  sent(attempt: Attempt, nodeId: number): (error: number) => void
+  /** The `acks` of the producer with this id. */
+  acksOf(producerId: number): number | undefined
+  /** After each step. */
+  step(): void
+  sometimes(): void
+}
+
+const batchesKept = 5
+const sequences = 2 ** 31
+
+export function checkProducers(
+  cluster: SimCluster,
+  logs: Logs,
+  isCompacted: (view: LogView) => boolean,
+): ProducerChecker {
+  const known = new WeakMap<LogView, Map<number, Kept>>()
+  /** All batches that a log ever held, except for truncated ones. Deleted segments still count. */
+  const histories = new WeakMap<LogView, Entry[]>()
+  const owners = new Map<number, Owner>()
+  const cut = new Set<LogView>()
+  let turn = 0
+
+  function of(view: LogView): Map<number, Kept> {
+    const found = known.get(view) ?? new Map<number, Kept>()
+    known.set(view, found)
+    return found
+  }
+
+  function take(kept: Map<number, Kept>, entry: Entry): void {
+    const { producerId, producerEpoch: epoch, sequence, base, last, marker } = entry
+    const before = kept.get(producerId)
+    const batches = before?.epoch === epoch ? before.batches : []
+    if (marker !== undefined) {
+      const lastSequence = before?.epoch === epoch ? before.lastSequence : -1
+      kept.set(producerId, { epoch, lastSequence, batches })
+      return
+    }
+    const lastSequence = (sequence + last - base) % sequences
+    batches.push({ sequence, base, last })
+    if (batches.length > batchesKept) batches.shift()
+    kept.set(producerId, { epoch, lastSequence, batches })
+  }
+
+  function check(simNode: SimNode, row: Partition): void {
+    const { id: node } = simNode
+    const view = viewUsed(logs, simNode, row)
+    const { log } = row
+    if (log === undefined || view === undefined) return
+    const kept = of(view)
+    const held = log.producers()
+    const details = () => ({ node, log: view.name, held, kept: [...kept] })
+    // Producers whose batches were deleted may still be known, or not.
+    const first = view.entries[0]?.base ?? view.end
+    const isWhole = first === 0 && !isCompacted(view)
+    const ids = new Set(held.map(({ producerId }) => producerId))
+    for (const [id, { batches }] of kept) {
+      const isThere = (batches.at(-1)?.base ?? -1) >= first
+      must(ids.has(id) || !isThere, 'I4', 'the state of producers matches the batches', details)
+    }
+    for (const { producerId, epoch, lastSequence, lastOffset } of held) {
+      const own = kept.get(producerId)
+      if (own === undefined && !isWhole) continue
+      must(
+        own?.epoch === epoch &&
+          own.lastSequence === lastSequence &&
+          (own.batches.at(-1)?.last ?? -1) === lastOffset,
+        'I4',
+        'the state of producers matches the batches',
+        details,
+      )
+    }
+  }
+
+  return {
+    appended(view, entry, leaderStart) {
+      if (view.name === METADATA) return
+      if (entry.producerId < 0) return
+      const kept = of(view)
+      const { producerId, producerEpoch, sequence } = entry
+      const last = kept.get(producerId)
+      const details = () => ({ node: view.nodeId, log: view.name, last, entry })
+      const owner = owners.get(producerId)
+      must(
+        owner === undefined || isHome(owner, view),
+        'P17',
+        'a batch is stored only under the topic id to which it was sent',
+        () => ({ owner, topicId: view.topicId, ...details() }),
+      )
+      must(
+        last === undefined || producerEpoch >= last.epoch,
+        'I3',
+        'a batch with an older producer epoch is refused',
+        details,
+      )
+      // Like Kafka, a leader accepts any sequence number from a producer that its log does not
+      // know, since earlier batches may have been refused or deleted. This replica may still know
+      // the producer.
+      const isShared =
+        leaderStart === undefined ||
+        (last?.batches.at(-1)?.base ?? -1) >= Math.max(view.entries[0]!.base, leaderStart)
+      // A group coordinator writes the offsets of a transaction without counting them.
+      const isCounted = entry.marker === undefined && !view.name.startsWith(`${OFFSETS_TOPIC}-`)
+      if (last !== undefined && isShared && isCounted) {
+        const wanted = last.epoch < producerEpoch ? 0 : (last.lastSequence + 1) % sequences
+        must(sequence >= wanted, 'I1', 'a batch is stored at most once', details)
+        must(
+          sequence === wanted || isCompacted(view),
+          'I2',
+          'a batch after a gap in the sequence numbers is refused',
+          details,
+        )
+      }
+      take(kept, entry)
+      const history = histories.get(view) ?? []
+      histories.set(view, history)
+      history.push(entry)
+    },
+    restarted(view) {
+      known.delete(view)
+      histories.delete(view)
+    },
+    truncated(view) {
+      if (view.name === METADATA) return
+      const history = (histories.get(view) ?? []).filter(({ last }) => last < view.end)
+      const kept = new Map<number, Kept>()
+      for (const entry of history) take(kept, entry)
+      histories.set(view, history)
+      known.set(view, kept)
+      cut.add(view)
+    },
+    given(producerId, owner) {
+      must(!owners.has(producerId), 'I5', 'a producer id is handed out once', () => ({
+        producerId,
+      }))
+      owners.set(producerId, owner)
+    },
+    sent({ topicId, topic, partition, producerId, producerEpoch, sequence }, nodeId) {
+      const find = () => {
+        const view = logs.viewOf(nodeId, { topicId, topic, partition })
+        const kept = view && known.get(view)?.get(producerId)
+        if (kept?.epoch !== producerEpoch) return undefined
+        return kept.batches.find((batch) => batch.sequence === sequence)
+      }
+      const before = find()
+      return (error) => {
+        if (error !== errorCodes.OUT_OF_ORDER_SEQUENCE_NUMBER || before === undefined) return
+        must(
+          find()?.base !== before.base,
+          'I1',
+          'a retry of one of the last five batches gets the offset of the first',
+          () => ({ nodeId, topic, partition, producerId, sequence, before }),
+        )
+      }
+    },
+    acksOf: (producerId) => owners.get(producerId)?.acks,
+    step() {
+      for (const view of cut) {
+        const node = cluster.node(view.nodeId)
+        for (const row of node.parts?.broker?.host.replicas.rows() ?? []) {
+          if (!row.removed && viewUsed(logs, node, row) === view) check(node, row)
+        }
+      }
+      cut.clear()
+    },
+    sometimes() {
+      const { nodes } = cluster
+      const node = nodes[turn++ % nodes.length]!
+      if (node.parts?.broker?.state() !== 'running') return
+      for (const row of node.parts.broker.host.replicas.rows()) {
+        check(node, row)
+      }
+    },
+  }
+}
+
+/** A log that has lost its topic id belongs to no topic, and nobody reads it. */
+const isHome = ({ topic, topicId, partition }: Owner, view: LogView): boolean =>
+  view.name === `${topic}-${partition}` &&
+  (topicId === undefined || view.topicId === undefined || topicId === view.topicId)

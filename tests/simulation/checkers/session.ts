@@ -1,0 +1,140 @@
+/**
+ * The sessions of brokers, checked with the heartbeats that arrived: N7, M6. The leader does not
+ * fence a running process that it heard within the session, whatever a probe reports about that
+ * process or an earlier one. It fences a broker that it has not heard, if it was the active
+ * controller for long enough. A process may be taken for dead if a server reports during the whole
+ * grace period that nobody listens there.
+ */
+import type { Endpoint } from '../../../transport/links/link.ts'
+import { BrokerHeartbeat } from '../../../transport/schemas/63-broker-heartbeat.ts'
+import type { SimCluster, SimNode } from '../world/cluster.ts'
+import type { KnownBroker } from './metadata.ts'
+import { must } from './violation.ts'
+
+export type SessionChecker = {
+  /** A request is about to be handled. */
+  delivered(from: Endpoint, to: number, api: string): void
+  /** The record at this offset fenced a broker that had not asked for it. */
+  fenced(broker: KnownBroker, offset: number): void
+  sometimes(): void
+}
+
+/** When an incarnation was last heard, and when its last silence of a whole session ended. */
+type Heard = { at: number; silentUntil: number }
+type Term = {
+  since: number
+  heard: Map<string, Heard>
+  /** Since when the controller was active and committed records at each check. */
+  ableSince: number
+  highWatermark: number
+  /** When the high watermark last rose. */
+  roseAt: number
+  /** The ends of the log as it grew, each with a time at which the log was still shorter. */
+  ends: { end: number; after: number }[]
+  lookedAt: number
+}
+
+/** broker.session.timeout.ms, reduced since the clock of the controller may run fast. */
+const sessionMs = 9_000 * 0.85
+/**
+ * The usual limit for the time from a decision to its commit, which grows if the log waits for a
+ * disk. A broker that was silent at the decision may be heard again by then.
+ */
+const commitMs = 30_000
+/** The session on the slowest clock, the grace period after a stalled event loop, and a commit. */
+const fencedMsMax = 9_000 / 0.9 + 4_000
+/** A working controller commits something twice a second. */
+const idleMsMax = 1_500
+
+export function checkSessions(cluster: SimCluster, nowMs: () => number): SessionChecker {
+  /** By the leader's node id and epoch. */
+  const terms = new Map<string, Term>()
+
+  function termOf(id: number, epoch: number): Term {
+    const key = `${id}@${epoch}`
+    const now = nowMs()
+    const known = terms.get(key) ?? {
+      since: now,
+      heard: new Map<string, Heard>(),
+      ableSince: now,
+      highWatermark: -1,
+      roseAt: now,
+      ends: [],
+      lookedAt: now,
+    }
+    terms.set(key, known)
+    return known
+  }
+
+  /** M6: an active controller fences the brokers that it has not heard in time. */
+  function checkTracked({ id: node, parts, machine }: SimNode): void {
+    const led = parts?.quorum.rpc.leadership()
+    if (led === undefined) return
+    const term = termOf(node, led.epoch)
+    const now = nowMs()
+    const highWatermark = led.highWatermark()
+    if (highWatermark > term.highWatermark) Object.assign(term, { highWatermark, roseAt: now })
+    const end = parts!.quorum.endOffset()
+    if (end > (term.ends.at(-1)?.end ?? -1)) term.ends.push({ end, after: term.lookedAt })
+    term.lookedAt = now
+    const isAble = parts!.controller!.isActive() && now - term.roseAt < idleMsMax
+    if (!isAble || machine.isPaused()) term.ableSince = now
+    for (const { id, incarnationId, fenced } of parts!.loader.image().brokers().values()) {
+      const heardAt = Math.max(term.ableSince, term.heard.get(incarnationId)?.at ?? term.since)
+      must(
+        fenced || now - heardAt < fencedMsMax,
+        'M6',
+        'a controller tracks the session of every unfenced broker from its activation on',
+        () => ({ id, incarnationId, by: node, epoch: led.epoch, ms: now - heardAt }),
+      )
+    }
+  }
+
+  return {
+    delivered({ incarnationId }, to, api) {
+      const led = cluster.node(to).parts?.quorum.rpc.leadership()
+      if (led === undefined) return
+      const { since, heard } = termOf(to, led.epoch)
+      if (api !== BrokerHeartbeat.name) return
+      const at = nowMs()
+      const before = heard.get(incarnationId) ?? {
+        at: since,
+        silentUntil: Number.NEGATIVE_INFINITY,
+      }
+      const isBack = at - before.at >= sessionMs
+      heard.set(incarnationId, { at, silentUntil: isBack ? at : before.silentUntil })
+    },
+    sometimes() {
+      for (const node of cluster.nodes) checkTracked(node)
+    },
+    fenced({ id, incarnationId }, offset) {
+      const { parts, running, machine, isStopping } = cluster.node(id)
+      const isAlive = running !== undefined && parts?.endpoint.incarnationId === incarnationId
+      if (!isAlive || isStopping || machine.isPaused()) return
+      const [leader] = cluster.nodes
+        .flatMap(({ id: node, parts: nodeParts }) => {
+          const led = nodeParts?.quorum.rpc.leadership()
+          return led === undefined ? [] : [{ node, ...led }]
+        })
+        .sort((a, b) => b.epoch - a.epoch)
+      // An earlier leader made this decision.
+      if (leader === undefined || offset < leader.epochStartOffset) return
+      const { since, heard, ends } = termOf(leader.node, leader.epoch)
+      const now = nowMs()
+      const decidedAt = ends.find(({ end }) => end > offset)?.after ?? now
+      const decidedMs = Math.max(commitMs, now - decidedAt)
+      const { at, silentUntil } = heard.get(incarnationId) ?? {
+        at: since,
+        silentUntil: Number.NEGATIVE_INFINITY,
+      }
+      must(
+        now - at >= sessionMs ||
+          now - silentUntil < decidedMs ||
+          cluster.network.gone.wasBelieved(leader.node, incarnationId, decidedMs),
+        'N7',
+        'a running broker that is heard within its session is not fenced',
+        () => ({ id, incarnationId, offset, by: leader.node, epoch: leader.epoch, ms: now - at }),
+      )
+    },
+  }
+}

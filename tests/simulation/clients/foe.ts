@@ -1,0 +1,97 @@
+/**
+ * The common part of clients that send requests which must be refused. Each names the expected
+ * error codes, and repeats its request until it gets one of them or its time is over.
+ */
+import { type ErrorName, errorCodes } from '../../../transport/protocol/errors.ts'
+import { must } from '../checkers/violation.ts'
+import type { Tell } from '../world/trace.ts'
+import { type Client, NoAnswerError } from './client.ts'
+
+export type Foe = {
+  client: Client
+  topic: string
+  partition: number
+  isOver(): boolean
+  /**
+   * Repeats the request until the answer is one of the expected errors.
+   *
+   * @throws Violation of the rule for any other answer, unless it only means to try again;
+   * OverError when the time is over
+   */
+  refused(rule: string, what: string, expected: readonly ErrorName[], ask: Ask): Promise<void>
+  /** Repeats the request until it succeeds. @throws OverError when the time is over */
+  accepted(ask: Ask): Promise<void>
+}
+
+/** Sends one request. @returns its error code */
+export type Ask = () => Promise<number>
+
+/** The client has to end, since its time is over. */
+export class OverError extends Error {}
+
+/**
+ * Errors after which a client asks again later, or asks another broker. Some of them come from a
+ * former leader that appended records which are never committed.
+ */
+const notNow: readonly ErrorName[] = [
+  'NOT_LEADER_OR_FOLLOWER',
+  'UNKNOWN_TOPIC_OR_PARTITION',
+  'KAFKA_STORAGE_ERROR',
+  'NOT_ENOUGH_REPLICAS',
+  'NOT_ENOUGH_REPLICAS_AFTER_APPEND',
+  'REQUEST_TIMED_OUT',
+  'OFFSET_NOT_AVAILABLE',
+  'NOT_COORDINATOR',
+  'COORDINATOR_LOAD_IN_PROGRESS',
+  'COORDINATOR_NOT_AVAILABLE',
+]
+const pauseMs = 200
+const nameOf = new Map<number, string>(
+  Object.entries(errorCodes).map(([name, code]) => [code, name]),
+)
+
+export type FoePorts = {
+  client: Client
+  topic: string
+  partition: number
+  isOver(): boolean
+  note: Tell
+}
+
+export function createFoe({ note, ...of }: FoePorts): Foe {
+  const { client, isOver } = of
+
+  /** @returns the name of the error. Undefined if no answer came */
+  async function answerOf(ask: Ask): Promise<string | undefined> {
+    if (isOver()) throw new OverError('its time is over')
+    try {
+      const error = await ask()
+      return nameOf.get(error) ?? String(error)
+    } catch (why) {
+      if (!(why instanceof NoAnswerError)) throw why
+      return undefined
+    }
+  }
+
+  return {
+    ...of,
+    async refused(rule, what, expected, ask) {
+      const mayBe: readonly string[] = [...expected, ...notNow]
+      for (;;) {
+        const error = await answerOf(ask)
+        must(error === undefined || mayBe.includes(error), rule, `${what} is refused`, () => ({
+          ...{ topic: of.topic, partition: of.partition, client: client.name },
+          ...{ error, expected },
+        }))
+        if ((expected as readonly unknown[]).includes(error)) {
+          note('foe refused', { client: client.name, asked: what, error })
+          return
+        }
+        await client.sleep(pauseMs)
+      }
+    },
+    async accepted(ask) {
+      while ((await answerOf(ask)) !== 'NONE') await client.sleep(pauseMs)
+    },
+  }
+}

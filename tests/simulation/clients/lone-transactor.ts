@@ -1,0 +1,133 @@
+/** A transactional producer that scenarios lead by the hand. Each request is repeated until it is answered for good. */
+import { errorCodes, errorName, isRetriable } from '../../../transport/protocol/errors.ts'
+import type { SimNode } from '../world/cluster.ts'
+import type { Stage } from '../world/stage.ts'
+import { type Client, NoAnswerError } from './client.ts'
+import { findCoordinatorOf } from './locator.ts'
+import {
+  type ProducerName,
+  type TransactionProtocol,
+  transactionRequests,
+  unnamed,
+} from './transaction-requests.ts'
+
+const topic = 'first'
+const patienceMs = 30_000
+const retryMs = 20
+
+export type LoneTransactor = {
+  client: Client
+  ask: ReturnType<typeof transactionRequests>
+  self(): ProducerName
+  coordinator(): Promise<string>
+  /** Sends one record to a partition of `first`. @returns the error */
+  write(partition: number, value: string): Promise<number>
+  /** @returns the error */
+  end(isCommit: boolean): Promise<number>
+}
+
+export type LoneOptions = { id: string; protocol: TransactionProtocol; timeoutMs?: number }
+
+export async function startTransactor(
+  stage: Stage,
+  { id, protocol, timeoutMs = 60_000 }: LoneOptions,
+): Promise<LoneTransactor> {
+  const client = stage.client(`${id} at ${Math.round(stage.scheduler.now())}`)
+  const ask = transactionRequests(client, id, protocol)
+  const sequences = new Map<number, number>()
+  let self = unnamed
+
+  async function insist<A extends { error: number }>(request: () => Promise<A>): Promise<A> {
+    for (;;) {
+      try {
+        const answer = await request()
+        if (!isRetriable(errorName(answer.error))) return answer
+      } catch (why) {
+        if (!(why instanceof NoAnswerError)) throw why
+      }
+      await client.sleep(retryMs)
+    }
+  }
+
+  async function coordinator(): Promise<string> {
+    for (;;) {
+      const at = await findCoordinatorOf(client, 'transaction', id).catch(() => undefined)
+      if (at !== undefined) return at
+      await client.sleep(retryMs)
+    }
+  }
+
+  const given = await stage.within(
+    patienceMs,
+    'the producer gets its epoch',
+    insist(async () => {
+      const answer = await ask.init(await coordinator(), timeoutMs, unnamed)
+      return { error: answer.errorCode, ...answer }
+    }),
+  )
+  stage.require(given.error === errorCodes.NONE, 'the producer gets its epoch', given)
+  self = { producerId: given.producerId, producerEpoch: given.producerEpoch }
+
+  return {
+    client,
+    ask,
+    self: () => self,
+    coordinator,
+    async write(partition, value) {
+      const producer = self
+      const baseSequence = sequences.get(partition) ?? 0
+      sequences.set(partition, baseSequence + 1)
+      if (protocol === 'classic') {
+        const { error } = await insist(async () => ({
+          error: await ask.addPartitions(await coordinator(), producer, topic, [partition]),
+        }))
+        if (error !== errorCodes.NONE) return error
+      }
+      const { error } = await insist(() => {
+        const leader = stage.partition(topic, partition).leader
+        const batch = { topic, partition, baseSequence, values: [value] }
+        return ask.produce(client.addressOf(Math.max(1, leader)), producer, batch)
+      })
+      return error
+    },
+    async end(isCommit) {
+      const producer = self
+      const { error, producer: next } = await insist(async () =>
+        ask.end(await coordinator(), producer, isCommit),
+      )
+      if (error === errorCodes.NONE) {
+        self = next
+        if (protocol === 'raising') sequences.clear()
+      }
+      return error
+    },
+  }
+}
+
+/**
+ * Creates a topic whose partitions have one leader, and adds them to the transaction. The leader is not the
+ * coordinator, so its verifications cross the network.
+ */
+export async function ledByAnother(
+  stage: Stage,
+  { ask, self, coordinator }: LoneTransactor,
+  name: string,
+  count: number,
+): Promise<SimNode> {
+  const at = await stage.within(patienceMs, 'there is a coordinator', coordinator())
+  const { nodes } = stage.cluster
+  const leader = nodes.find(({ address }) => address !== at)!
+  const replicas = [leader, ...nodes.filter((node) => node !== leader)].map(({ id }) => id)
+  const partitions = Array.from({ length: count }, (_, index) => index)
+  const created = stage.createTopic(
+    name,
+    count,
+    partitions.map(() => replicas),
+  )
+  await stage.within(patienceMs, 'the topic exists', created)
+  await stage.pass(1_000)
+  const adding = ask.addPartitions(at, self(), name, partitions)
+  const error = await stage.within(patienceMs, 'the partitions are added', adding)
+  stage.require(error === errorCodes.NONE, 'the partitions are added', { error })
+  return leader
+}

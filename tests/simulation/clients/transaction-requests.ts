@@ -1,0 +1,162 @@
+/**
+ * Single requests of a transactional producer, in the versions of both protocols. With `classic` (KIP-98), the
+ * producer adds partitions and groups to its transaction itself. With `raising` (KIP-890), brokers add them, and
+ * each end raises the epoch.
+ */
+import { errorCodes } from '../../../transport/protocol/errors.ts'
+import { encodeBatch } from '../../../transport/records/records.ts'
+import { Produce } from '../../../transport/schemas/00-produce.ts'
+import { InitProducerId } from '../../../transport/schemas/22-init-producer-id.ts'
+import { AddPartitionsToTxn } from '../../../transport/schemas/24-add-partitions-to-txn.ts'
+import { AddOffsetsToTxn } from '../../../transport/schemas/25-add-offsets-to-txn.ts'
+import { EndTxn } from '../../../transport/schemas/26-end-txn.ts'
+import { TxnOffsetCommit } from '../../../transport/schemas/28-txn-offset-commit.ts'
+import type { SeededRandom } from '../world/random.ts'
+import { type Client, NO_TOPIC_ID } from './client.ts'
+
+export type TransactionProtocol = 'classic' | 'raising'
+
+/** A producer as it names itself in its requests. */
+export type ProducerName = { producerId: number; producerEpoch: number }
+
+export const unnamed: ProducerName = { producerId: -1, producerEpoch: -1 }
+
+/** The newest versions need the id. */
+export type NamedTopic = { topic: string; topicId?: string }
+
+export type PartitionBatch = { partition: number; baseSequence: number; values: readonly string[] }
+
+export type KeyOf = (value: string) => string
+
+export type Produced = { error: number; baseOffset: number }
+
+/** The same offset for each of these partitions. */
+export type GroupOffsets = NamedTopic & { group: string; partitions: number[]; offset: number }
+
+export type Versions = Record<'init' | 'add' | 'addGroup' | 'produce' | 'commit' | 'end', number>
+
+const usual: Record<TransactionProtocol, Versions> = {
+  classic: { init: 4, add: 3, addGroup: 3, produce: 11, commit: 4, end: 3 },
+  raising: { init: 4, add: 3, addGroup: 3, produce: 12, commit: 5, end: 5 },
+}
+
+/** Any versions that belong to the protocol. */
+export function drawVersions(protocol: TransactionProtocol, random: SeededRandom): Versions {
+  const from = (least: number, most: number) => least + random.below(most - least + 1)
+  if (protocol === 'raising') {
+    return { ...usual.raising, init: from(3, 5), produce: from(12, 13), commit: from(5, 6) }
+  }
+  const [init, add, addGroup] = [from(0, 5), from(0, 3), from(0, 4)]
+  return { init, add, addGroup, produce: from(3, 11), commit: from(0, 4), end: from(0, 4) }
+}
+
+const timeoutMs = 3_000
+/** Older producers cannot ask for their next epoch. They begin anew. */
+const NAMES_ITSELF_SINCE = 3
+
+/** OPERATION_NOT_ATTEMPTED only says that another partition has an error. */
+const firstError = (errors: number[]): number =>
+  errors.find(
+    (error) => error !== errorCodes.NONE && error !== errorCodes.OPERATION_NOT_ATTEMPTED,
+  ) ?? errorCodes.NONE
+
+export type TransactionRequests = ReturnType<typeof transactionRequests>
+
+export function transactionRequests(
+  client: Client,
+  transactionalId: string,
+  protocol: TransactionProtocol,
+  { versions = usual[protocol], keyOf }: { versions?: Versions; keyOf?: KeyOf | undefined } = {},
+) {
+  /** Sends one request. @returns the result of each batch */
+  async function produceAll(
+    at: string,
+    producer: ProducerName,
+    { topic: name, topicId = NO_TOPIC_ID }: NamedTopic,
+    batches: readonly PartitionBatch[],
+  ): Promise<Produced[]> {
+    const partitionData = batches.map((batch) => ({
+      index: batch.partition,
+      records: encoded(producer, batch, client.machine.now(), keyOf),
+    }))
+    const topicData = [{ name, topicId, partitionData }]
+    const message = { transactionalId, acks: -1, timeoutMs, topicData }
+    const answer = await client.request(at, Produce, versions.produce, message, timeoutMs + 2_000)
+    const { partitionResponses } = answer.responses[0]!
+    return partitionResponses.map(({ errorCode: error, baseOffset }) => ({ error, baseOffset }))
+  }
+
+  return {
+    init: (at: string, transactionTimeoutMs: number, producer: ProducerName) =>
+      client.request(at, InitProducerId, versions.init, {
+        transactionalId,
+        transactionTimeoutMs,
+        ...(versions.init < NAMES_ITSELF_SINCE ? unnamed : producer),
+        enable2Pc: false,
+        keepPreparedTxn: false,
+      }),
+    async addPartitions(at: string, producer: ProducerName, name: string, partitions: number[]) {
+      const answer = await client.request(at, AddPartitionsToTxn, versions.add, {
+        transactions: [],
+        v3AndBelowTransactionalId: transactionalId,
+        v3AndBelowProducerId: producer.producerId,
+        v3AndBelowProducerEpoch: producer.producerEpoch,
+        v3AndBelowTopics: [{ name, partitions }],
+      })
+      const { resultsByPartition } = answer.resultsByTopicV3AndBelow[0]!
+      return firstError(resultsByPartition.map(({ partitionErrorCode }) => partitionErrorCode))
+    },
+    async addGroup(at: string, producer: ProducerName, groupId: string) {
+      const message = { transactionalId, ...producer, groupId }
+      return (await client.request(at, AddOffsetsToTxn, versions.addGroup, message)).errorCode
+    },
+    produceAll,
+    produce: async (at: string, producer: ProducerName, batch: NamedTopic & PartitionBatch) =>
+      (await produceAll(at, producer, batch, [batch]))[0]!,
+    async commitOffsets(at: string, producer: ProducerName, of: GroupOffsets): Promise<number> {
+      const { group: groupId, topic: name, topicId = NO_TOPIC_ID, offset } = of
+      const partitions = of.partitions.map((partitionIndex) => ({
+        partitionIndex,
+        committedOffset: offset,
+        committedLeaderEpoch: -1,
+        committedMetadata: null,
+      }))
+      const { topics } = await client.request(at, TxnOffsetCommit, versions.commit, {
+        transactionalId,
+        groupId,
+        ...producer,
+        generationIdOrMemberEpoch: -1,
+        memberId: '',
+        groupInstanceId: null,
+        topics: [{ name, topicId, partitions }],
+      })
+      return firstError(topics[0]!.partitions.map(({ errorCode }) => errorCode))
+    },
+    /** @returns the error, and the producer as it begins its next transaction */
+    async end(at: string, producer: ProducerName, committed: boolean) {
+      const message = { transactionalId, ...producer, committed }
+      const answer = await client.request(at, EndTxn, versions.end, message)
+      const { errorCode: error, producerId, producerEpoch } = answer
+      return { error, producer: protocol === 'classic' ? producer : { producerId, producerEpoch } }
+    },
+  }
+}
+
+const encoded = (
+  producer: ProducerName,
+  batch: PartitionBatch,
+  timestamp: number,
+  keyOf?: KeyOf,
+): Buffer =>
+  encodeBatch({
+    baseOffset: 0,
+    leaderEpoch: -1,
+    ...producer,
+    baseSequence: batch.baseSequence,
+    isTransactional: true,
+    records: batch.values.map((value) => ({
+      key: keyOf ? Buffer.from(keyOf(value)) : null,
+      value: Buffer.from(value),
+      timestamp,
+    })),
+  })

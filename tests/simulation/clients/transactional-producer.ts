@@ -1,0 +1,337 @@
+/**
+ * One process of a transactional producer. It writes to several partitions and commits offsets, and then
+ * commits or aborts. If a batch fails for good, it aborts and takes a new epoch, as Kafka's clients do. It can no
+ * longer be used after another process with its transactional id has fenced it.
+ *
+ * It is less patient than those clients: it may send EndTxn while batches and offsets are in flight, and its
+ * first batches while AddPartitionsToTxn is. It may miss answers of its coordinator, and repeat an old EndTxn.
+ */
+import { errorCodes, errorName, isRetriable } from '../../../transport/protocol/errors.ts'
+import type { TransactionPlan, TransactionRound } from '../world/script.ts'
+import { type Client, NoAnswerError } from './client.ts'
+import { createLocator, findCoordinatorOf } from './locator.ts'
+import {
+  drawVersions,
+  type KeyOf,
+  type NamedTopic,
+  type ProducerName,
+  type TransactionProtocol,
+  transactionRequests,
+  unnamed,
+} from './transaction-requests.ts'
+import { type Batch, deliver } from './transactional-batches.ts'
+
+export type PlannedTransaction = TransactionPlan & {
+  /** Each value begins with this name and a `-`. */
+  name: string
+  /** Each value ends with this. */
+  padding?: string
+  topic: NamedTopic
+  group: string
+  /** The first round commits this offset, and each later round a higher one. */
+  firstOffset: number
+}
+
+/** `unknown`: the producer asked for the commit, and never learned the result. */
+export type TransactionOutcome = 'committed' | 'aborted' | 'unknown'
+
+export type TransactionEvents = {
+  sending(partition: number, values: readonly string[]): (baseOffset: number | undefined) => void
+  /** The errors of batches that were in flight together for the first time; undefined without an answer. */
+  flown(partition: number, errors: (number | undefined)[]): void
+  /** @returns a function to call if the offset is stored, with whether a lost request may still arrive */
+  committingOffset(partitions: number[], offset: number): (hasStray: boolean) => void
+  ending(isCommit: boolean): void
+  ended(outcome: TransactionOutcome): void
+  /** A request was refused for good, so the transaction cannot be committed. */
+  refused(what: string, error: number): void
+}
+
+export type TransactionalProducer = {
+  /** Gets its epoch. From then on, older processes are fenced. @returns false if it was stopped */
+  init(): Promise<boolean>
+  name(): ProducerName
+  perform(transaction: PlannedTransaction, events: TransactionEvents): Promise<void>
+  /** Ends the process without a word. */
+  die(): void
+  /** False if it died or was fenced. */
+  isUsable(): boolean
+}
+
+export type TransactionalOptions = {
+  transactionalId: string
+  protocol: TransactionProtocol
+  transactionTimeoutMs: number
+  /** The producer looks up its leaders at the start. */
+  topic: string
+  /** If absent, records have no key. */
+  keyOf?: KeyOf
+  /** The share of its coordinator's answers that get lost. */
+  lossRate?: number
+}
+
+const retryMs = 50
+/** delivery.timeout.ms */
+const deliveryTimeoutMs = 10_000
+
+/** The request may succeed later, perhaps at another broker. */
+const mayPass = ({ error }: Answer): boolean => isRetriable(errorName(error))
+
+type Answer = { error: number }
+
+/** A transaction that is being performed. */
+type Running = PlannedTransaction & {
+  producer: ProducerName
+  events: TransactionEvents
+  /** The partitions that the producer has added, and the group. */
+  added: Set<number | 'group'>
+  /** A request got no answer, so it may arrive at any time. */
+  hasStray: boolean
+  isEnded: boolean
+}
+
+export function createTransactionalProducer(
+  client: Client,
+  options: TransactionalOptions,
+): TransactionalProducer {
+  const { transactionalId, protocol, transactionTimeoutMs, topic, keyOf, lossRate = 0 } = options
+  const locator = createLocator(client)
+  const versions = drawVersions(protocol, client.random)
+  const ask = transactionRequests(client, transactionalId, protocol, { versions, keyOf })
+  const sequences = new Map<number, number>()
+  let self: ProducerName = unnamed
+  let coordinator: string | undefined
+  let groupCoordinator: string | undefined
+  let isDead = false
+  let isFenced = false
+
+  /**
+   * Repeats a request until it is answered for good.
+   *
+   * @returns undefined if the process died or the deadline passed; and the number of tries
+   */
+  async function insist<A extends Answer>(
+    request: () => Promise<A | undefined>,
+    goesOn = () => true,
+  ): Promise<{ answer: A | undefined; tries: number }> {
+    for (let tries = 1; !isDead && (tries === 1 || goesOn()); tries++) {
+      try {
+        const answer = await request()
+        if (isDead) break
+        if (answer !== undefined && !mayPass(answer)) return { answer, tries }
+      } catch (why) {
+        if (!(why instanceof NoAnswerError)) throw why
+      }
+      await client.sleep(retryMs)
+    }
+    return { answer: undefined, tries: 0 }
+  }
+
+  /** Asks the coordinator, and looks for it again after each failure. */
+  async function coordinated<A extends Answer>(
+    request: (at: string) => Promise<A>,
+  ): Promise<A | undefined> {
+    const at = coordinator ?? (await findCoordinatorOf(client, 'transaction', transactionalId))
+    coordinator = undefined
+    if (at === undefined) return undefined
+    const answer = await request(at)
+    const isRight = !mayPass(answer) || answer.error === errorCodes.CONCURRENT_TRANSACTIONS
+    if (isRight) coordinator = at
+    return client.random.chance(lossRate) ? undefined : answer
+  }
+
+  /** @param from the producer that takes its next epoch; `unnamed` begins anew */
+  async function init(from: ProducerName): Promise<boolean> {
+    const { answer } = await insist(() =>
+      coordinated(async (at) => {
+        const {
+          errorCode: error,
+          producerId,
+          producerEpoch,
+        } = await ask.init(at, transactionTimeoutMs, from)
+        return { error, producer: { producerId, producerEpoch } }
+      }),
+    )
+    if (answer?.error !== errorCodes.NONE) {
+      isFenced = answer !== undefined
+      return false
+    }
+    self = answer.producer
+    sequences.clear()
+    return true
+  }
+
+  /** @returns whether the requests that begin now may still be repeated */
+  function patience(running: Running): () => boolean {
+    const deadline = client.machine.monotonic() + deliveryTimeoutMs
+    return () => !isDead && !running.isEnded && client.machine.monotonic() < deadline
+  }
+
+  /** @returns whether the partitions and the group of a round belong to the transaction now */
+  async function join(running: Running, round: TransactionRound): Promise<boolean> {
+    const { producer, topic, group, added } = running
+    const goesOn = patience(running)
+    const isFine = async (request: (at: string) => Promise<number>): Promise<boolean> => {
+      const asked = insist(() => coordinated(async (at) => ({ error: await request(at) })), goesOn)
+      return (await asked).answer?.error === errorCodes.NONE
+    }
+    const missing = round.partitions.filter((partition) => !added.has(partition))
+    const add = (at: string) => ask.addPartitions(at, producer, topic.topic, missing)
+    if (missing.length > 0 && !(await isFine(add))) return false
+    for (const partition of missing) added.add(partition)
+    if (round.offsets.length === 0 || added.has('group')) return true
+    added.add('group')
+    return isFine((at) => ask.addGroup(at, producer, group))
+  }
+
+  /** @returns whether all batches are stored */
+  function write(running: Running, round: TransactionRound, index: number): Promise<boolean> {
+    const { name, padding = '', producer, topic, events } = running
+    const lanes = round.partitions.map((partition) =>
+      round.batches.map((length, batch): Batch => {
+        const baseSequence = sequences.get(partition) ?? 0
+        sequences.set(partition, baseSequence + length)
+        const values = Array.from(
+          { length },
+          (_, at) => `${name}-${partition}.${index}.${batch}.${at}${padding}`,
+        )
+        const done = events.sending(partition, values)
+        return { partition, baseSequence, values, tries: 0, done }
+      }),
+    )
+    const refused = (error: number) => events.refused('Produce', error)
+    const goesOn = patience(running)
+    const { flown } = events
+    return deliver({ client, locator, ask, producer, topic, goesOn, flown, refused }, lanes)
+  }
+
+  async function commitOffsets(running: Running, partitions: number[], offset: number) {
+    if (partitions.length === 0) return true
+    const { producer, topic, group, events } = running
+    const stored = events.committingOffset(partitions, offset)
+    const { answer, tries } = await insist(async () => {
+      const at = groupCoordinator ?? (await findCoordinatorOf(client, 'group', group))
+      groupCoordinator = undefined
+      if (at === undefined) return undefined
+      const error = await ask.commitOffsets(at, producer, { ...topic, group, partitions, offset })
+      if (error === errorCodes.NONE) groupCoordinator = at
+      return { error }
+    }, patience(running))
+    running.hasStray ||= tries > 1
+    if (answer?.error === errorCodes.NONE) stored(running.hasStray)
+    else if (answer !== undefined) events.refused('TxnOffsetCommit', answer.error)
+    return answer?.error === errorCodes.NONE
+  }
+
+  /** @returns whether all batches and offsets of a round are stored */
+  async function send(running: Running, index: number): Promise<boolean> {
+    const round = running.rounds[index]!
+    const written = await Promise.all([
+      write(running, round, index),
+      commitOffsets(running, round.offsets, running.firstOffset + index),
+    ])
+    return !written.includes(false)
+  }
+
+  async function finish(running: Running, isCommit: boolean): Promise<void> {
+    if (isDead) return
+    running.events.ending(isCommit)
+    const outcome = await end(isCommit)
+    running.events.ended(outcome)
+    running.isEnded = true
+    // In the classic protocol, such a copy would end the next transaction.
+    const { repeatMs, producer } = running
+    if (repeatMs === undefined || protocol === 'classic' || isFenced) return
+    void client
+      .sleep(repeatMs)
+      .then(() => once((at) => ask.end(at, producer, isCommit), coordinator))
+  }
+
+  /** Sends a request whose result does not matter. @returns whether it was answered */
+  async function once(request: (at: string) => Promise<unknown>, at: string | undefined) {
+    try {
+      if (at !== undefined && !isDead) await request(at)
+      return true
+    } catch (why) {
+      if (!(why instanceof NoAnswerError)) throw why
+      return false
+    }
+  }
+
+  /** Brings a topic into the transaction that may be deleted before the end. */
+  async function touch(running: Running, topic: string): Promise<void> {
+    const { producer, group } = running
+    const requests = [once((at) => ask.addPartitions(at, producer, topic, [0]), coordinator)]
+    if (running.added.has('group')) {
+      const offsets = { topic, group, partitions: [0], offset: 0 }
+      requests.push(once((at) => ask.commitOffsets(at, producer, offsets), groupCoordinator))
+    }
+    if ((await Promise.all(requests)).includes(false)) running.hasStray = true
+  }
+
+  /** Sends the last round and EndTxn at about the same time. */
+  async function race(running: Running, overtakeMs: number): Promise<boolean> {
+    const last = running.rounds.length - 1
+    const [isComplete] = await Promise.all([
+      client.sleep(Math.max(0, -overtakeMs)).then(() => send(running, last)),
+      client.sleep(Math.max(0, overtakeMs)).then(() => finish(running, running.end === 'commit')),
+    ])
+    return isComplete
+  }
+
+  /** Performs the rounds and the end. @returns whether everything is stored */
+  async function work(running: Running): Promise<boolean> {
+    const { rounds, overtakeMs, eagerMs, touches, end: wanted, holdMs } = running
+    let isComplete = true
+    for (let index = 0; isComplete && index < rounds.length; index++) {
+      const joined = protocol === 'raising' || join(running, rounds[index]!)
+      // Later in an epoch, such a batch could become part of the transaction before.
+      if (eagerMs !== undefined && sequences.size === 0 && index === 0 && protocol === 'classic') {
+        const sent = client.sleep(eagerMs).then(() => send(running, index))
+        isComplete = !(await Promise.all([joined, sent])).includes(false)
+      } else if (!(await joined)) isComplete = false
+      else if (overtakeMs !== undefined && index > 0 && index === rounds.length - 1) {
+        return race(running, overtakeMs)
+      } else isComplete = await send(running, index)
+    }
+    if (isComplete && touches !== undefined && protocol === 'classic') await touch(running, touches)
+    if (holdMs > 0) await client.sleep(holdMs)
+    if (wanted === 'none') isDead = true
+    await finish(running, wanted === 'commit' && isComplete)
+    return isComplete
+  }
+
+  async function end(isCommit: boolean): Promise<TransactionOutcome> {
+    const { answer, tries } = await insist(() => coordinated((at) => ask.end(at, self, isCommit)))
+    if (answer?.error === errorCodes.NONE) {
+      self = answer.producer
+      return isCommit ? 'committed' : 'aborted'
+    }
+    isFenced = answer !== undefined
+    // The transaction timed out, so the coordinator has aborted it.
+    const isRefused = answer?.error === errorCodes.INVALID_TXN_STATE || tries === 1
+    return !isCommit || isRefused ? 'aborted' : 'unknown'
+  }
+
+  return {
+    async init() {
+      await locator.refresh(topic)
+      return init(unnamed)
+    },
+    name: () => self,
+    async perform(transaction, events) {
+      const running: Running = {
+        ...{ ...transaction, events, producer: self },
+        ...{ added: new Set(), hasStray: false, isEnded: false },
+      }
+      const isComplete = await work(running)
+      if (protocol === 'raising') sequences.clear()
+      // A request with an unknown outcome may still arrive. The new epoch makes brokers refuse it.
+      else if ((!isComplete || running.hasStray) && !isFenced) await init(self)
+    },
+    die() {
+      isDead = true
+    },
+    isUsable: () => !isDead && !isFenced,
+  }
+}

@@ -1,0 +1,248 @@
+/**
+ * The transactional producers of a simulated cluster, and the consumers that read only what they committed. Each
+ * transactional id has one process at a time, or several if one replaces another that still runs.
+ */
+
+import type { PartitionOf } from '../checkers/logs.ts'
+import { roundsMax } from '../draw/transactions.ts'
+import type {
+  TransactionPlan as Plan,
+  TransactionOperation,
+  TransactorSpec,
+} from '../world/script.ts'
+import type { World } from '../world/world.ts'
+import { type Client, NoAnswerError } from './client.ts'
+import { createConsumer } from './consumer.ts'
+import { groupRequests } from './group-requests.ts'
+import {
+  createTransactionalProducer,
+  type PlannedTransaction,
+  type TransactionalProducer,
+  type TransactionEvents,
+  type TransactionOutcome,
+} from './transactional-producer.ts'
+
+export type Transactions = {
+  begin(partitions: readonly PartitionOf[]): void
+  perform(operation: TransactionOperation): void
+  /** Commits one more transaction with each id, and waits until its offsets are stable. */
+  probe(): { missing(): string[] }
+  /** Every transaction is over, and all records are read. */
+  areOver(): boolean
+  open(): object[]
+  check(): void
+  stop(): void
+}
+
+type Process = {
+  id: string
+  producer: TransactionalProducer
+  ready: Promise<void>
+  isBusy: boolean
+}
+
+type Transactor = TransactorSpec & {
+  processes: Process[]
+  transactions: number
+}
+
+const transactionTimeoutMs = 5_000
+const offsetsEveryMs = 700
+const retryMs = 200
+const lossRate = 0.05
+
+export function createTransactions(
+  specs: readonly TransactorSpec[],
+  topic: string,
+  { checker, client, cluster, fail, trace }: World,
+): Transactions {
+  const transactors: Transactor[] = specs.map((spec) => ({
+    ...spec,
+    processes: [],
+    transactions: 0,
+  }))
+  const { transactions } = checker
+  let partitions: readonly PartitionOf[] = []
+  let isStopped = false
+  let sends = 0
+
+  function guarded(check: () => void): void {
+    try {
+      check()
+    } catch (why) {
+      fail(why)
+    }
+  }
+
+  const consumer = createConsumer(
+    (name) => client(`committed ${name}`),
+    {
+      consumed: ({ offset, value, topicId, partition }) =>
+        guarded(() => transactions.read({ topicId, topic, partition }, offset, value)),
+      reset: () => {},
+      saw: () => {},
+    },
+    'read_committed',
+  )
+
+  /** Starts a process, which fences the others with the same transactional id. */
+  function start(transactor: Transactor): Process {
+    const { name, protocol, processes } = transactor
+    const id = transactor.changesId === true ? `${name}/${processes.length}` : name
+    const producer = createTransactionalProducer(client(`${name}/${processes.length}`), {
+      transactionalId: id,
+      protocol,
+      transactionTimeoutMs,
+      topic,
+      lossRate,
+    })
+    const ready = producer.init().then((isReady) => {
+      if (!isReady) return
+      trace.note('transactional producer ready', { transactionalId: id, ...producer.name() })
+      guarded(() => transactions.took(id, producer.name()))
+    })
+    const process: Process = { id, producer, ready, isBusy: false }
+    processes.push(process)
+    return process
+  }
+
+  function eventsOf({ id, producer }: Process, name: string) {
+    const self = producer.name()
+    const tracked = transactions.began(name, id, self)
+    let result: TransactionOutcome = 'unknown'
+    const events: TransactionEvents = {
+      sending(partition, values) {
+        const { topicId } = partitions[partition]!
+        const send = {
+          producer: name,
+          order: sends++,
+          topicId,
+          topic,
+          partition,
+          values: [...values],
+        }
+        return (baseOffset) => {
+          if (baseOffset === undefined) checker.partitions.unknown(send)
+          else guarded(() => checker.partitions.acked(send, baseOffset))
+        }
+      },
+      flown: (partition, errors) => guarded(() => tracked.flown(partition, errors)),
+      committingOffset: tracked.committingOffset,
+      ending: tracked.ending,
+      refused: (request, error) => trace.note('transaction refused', { name, request, error }),
+      ended(outcome) {
+        result = outcome
+        trace.note('transaction ended', { name, producer: self, outcome })
+        guarded(() => tracked.ended(outcome))
+      },
+    }
+    return { events, outcome: () => result }
+  }
+
+  /** The administrator adds a number to the names of its topics. */
+  const presentName = (prefix: string): string =>
+    [...(cluster.newestImage()?.topics() ?? [])].findLast(({ name }) => name.startsWith(prefix))
+      ?.name ?? prefix
+
+  async function transact(transactor: Transactor, operation: Plan): Promise<TransactionOutcome> {
+    const last = transactor.processes.at(-1)
+    const process = last?.producer.isUsable() === true ? last : start(transactor)
+    if (process.isBusy) return 'unknown'
+    process.isBusy = true
+    await process.ready
+    const { producer } = process
+    const number = transactor.transactions++
+    const name = `${transactor.name}.${number}`
+    const { events, outcome } = eventsOf(process, name)
+    const planned: PlannedTransaction = {
+      ...{ ...operation, name, group: transactor.name, firstOffset: number * roundsMax },
+      topic: { topic, topicId: partitions[0]!.topicId },
+      ...(operation.touches !== undefined && { touches: presentName(operation.touches) }),
+    }
+    if (producer.isUsable()) await producer.perform(planned, events)
+    process.isBusy = false
+    return outcome()
+  }
+
+  /** Asks for the offsets that the transactions of an id have committed. @returns whether all are stable */
+  async function look(own: Client, { name }: Transactor): Promise<boolean> {
+    const ask = groupRequests(own)
+    const all = partitions.map(({ partition }) => partition)
+    try {
+      const at = await ask.find(name)
+      if (at === undefined) return false
+      const answered = transactions.fetchingOffsets(name, at)
+      const { offsets } = await ask.offsets(at, name, topic, all)
+      for (const [partition, offset] of offsets) guarded(() => answered(partition, offset))
+      return offsets.size === all.length
+    } catch (why) {
+      if (!(why instanceof NoAnswerError)) throw why
+      return false
+    }
+  }
+
+  async function watchOffsets(transactor: Transactor): Promise<void> {
+    const own = client(`offsets of ${transactor.name}`)
+    while (!isStopped) {
+      await own.sleep(offsetsEveryMs)
+      await look(own, transactor)
+    }
+  }
+
+  return {
+    begin(all) {
+      partitions = all
+      if (transactors.length === 0) return
+      for (const partition of partitions) consumer.read(partition)
+      for (const transactor of transactors) {
+        if (transactor.changesId !== true) watchOffsets(transactor).catch(fail)
+      }
+    },
+    perform(operation) {
+      const transactor = transactors.find(({ name }) => name === operation.producer)
+      if (transactor === undefined) return
+      if (operation.do === 'transact') transact(transactor, operation).catch(fail)
+      else if (operation.do === 'replaceTransactor') start(transactor)
+      else transactor.processes.at(-1)?.producer.die()
+    },
+    probe() {
+      const missing = new Set(transactors.map(({ name }) => name))
+      const all = partitions.map(({ partition }) => partition)
+      for (const transactor of transactors) {
+        const offsets = transactor.changesId === true ? [] : all
+        const rounds = [{ partitions: all, batches: [1], offsets }]
+        const plan: Plan = { rounds, end: 'commit', holdMs: 0 }
+        const own = client(`probe of ${transactor.name}`)
+        const insist = async () => {
+          while (!isStopped && (await transact(transactor, plan)) !== 'committed') {
+            await own.sleep(retryMs)
+          }
+          while (!isStopped && offsets.length > 0 && !(await look(own, transactor))) {
+            await own.sleep(retryMs)
+          }
+          missing.delete(transactor.name)
+        }
+        insist().catch(fail)
+      }
+      return { missing: () => [...missing] }
+    },
+    areOver: () =>
+      transactors.every(({ processes }) => processes.every(({ isBusy }) => !isBusy)) &&
+      transactions.open().length === 0 &&
+      partitions.every((partition) => {
+        const leader = cluster
+          .newestImage()
+          ?.topicByName(topic)
+          ?.partition(partition.partition)?.leader
+        const view = leader === undefined ? undefined : checker.logs.viewOf(leader, partition)
+        return view !== undefined && consumer.position(partition) >= view.end
+      }),
+    open: transactions.open,
+    check: transactions.end,
+    stop() {
+      isStopped = true
+      consumer.stop()
+      for (const { processes } of transactors) for (const { producer } of processes) producer.die()
+    },
+  }
+}

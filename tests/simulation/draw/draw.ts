@@ -1,0 +1,241 @@
+/**
+ * Draws a script from a seed: a cluster, topics, producers, and a mix of faults. Each kind of event
+ * has a random stream of its own, so that a change to one kind does not change the others.
+ */
+
+import { rackAware } from '../../../actors/replica/nearest.ts'
+import { cleanupFor } from '../checkers/cleanup.ts'
+import { withAuthorizer } from '../clients/acls.ts'
+import { demandingWorkers, shareConfig, workers } from '../clients/share-group.ts'
+import { streamsConfig } from '../clients/streams-groups.ts'
+import { type SeededRandom, seededRandom } from '../world/random.ts'
+import {
+  type Action,
+  GROWING,
+  type GroupSpec,
+  type ProducerSpec,
+  type Script,
+  type Timed,
+  type TopicSpec,
+} from '../world/script.ts'
+import type { MessageFault } from '../world/ways.ts'
+import { drawFaults, type FaultName, faultNames } from './faults.ts'
+import { drawNats, drawShape, type ShapeOptions } from './shape.ts'
+import { drawTransactions } from './transactions.ts'
+import {
+  consumerGroups,
+  consumerTimes,
+  drawAdmin,
+  drawBalances,
+  drawBounded,
+  drawCompacted,
+  drawDeletions,
+  drawGrowth,
+  drawLives,
+  drawMembers,
+  drawParts,
+  drawRecreated,
+  drawSends,
+  GROWER,
+  type Parts,
+  RECREATOR,
+} from './workload.ts'
+
+export type FaultMix = {
+  /** The mean time between two faults of a kind, ms. Absent kinds do not happen. */
+  meanMs: Partial<Record<FaultName, number>>
+  lossRate: number
+  repeatRate: number
+  delayMs: number
+  stallRate: number
+}
+
+/**
+ * Replaces what the seed draws: how often a fault happens in a simulated minute, or its
+ * probability.
+ */
+export type FaultRates = Partial<Record<FaultName | MessageFault, number>>
+
+export type DrawOptions = ShapeOptions &
+  Parts & {
+    seed: number
+    /** The length of the phase with faults. */
+    faultyMs: number
+    mix?: FaultMix
+    rates?: FaultRates
+    /** The mean time between two batches of a producer. */
+    sendEveryMs?: number
+    /** The partitions of transactions have one replica, which is away now and then. If absent, the seed decides. */
+    isLedgerThin?: boolean
+  }
+
+export function drawScript(options: DrawOptions): Script {
+  const { seed, faultyMs, sendEveryMs } = options
+  const random = seededRandom(seed).fork('script')
+  const mix = options.mix ?? withRates(drawMix(random.fork('mix')), options.rates ?? {})
+  const shape = drawShape(options, random.fork('shape'))
+  const maxPayload = options.nats ?? (options.mix === undefined ? drawNats(random.fork('nats')) : 0)
+  if (maxPayload > 0) shape.nats = { maxPayload }
+  const racks = random.fork('racks')
+  const isRackAware = options.mix === undefined && racks.chance(1 / 3)
+  if (isRackAware) shape.config['replica.selector.class'] = rackAware
+  const workload = random.fork('workload')
+  const topics: TopicSpec[] = [
+    { name: 'first', partitions: 1 + workload.below(4), configs: {} },
+    { name: 'second', partitions: 1 + workload.below(3), configs: {} },
+  ]
+  const epochs = random.fork('epochs')
+  const producers = Array.from({ length: 2 }, (_, index): ProducerSpec => {
+    const raised = epochs.chance(0.4) ? { epochEvery: 5 + epochs.below(20) } : {}
+    return { name: `producer-${index}`, acks: -1, inFlightMax: 1 + workload.below(5), ...raised }
+  })
+  const parts = drawParts(random.fork('parts'), options)
+  const changesAcls = parts.has('acls') && (options.workload !== undefined || seed % 2 === 0)
+  if (changesAcls) Object.assign(shape.config, withAuthorizer)
+  if (parts.has('retention')) topics.push(drawBounded(random.fork('bounded')))
+  if (parts.has('compaction')) topics.push(drawCompacted(random.fork('compacted')))
+  const balances = random.fork('balances')
+  if (parts.has('compaction') && balances.chance(0.5)) topics.push(drawBalances(balances))
+  const transacting = random.fork('transactions')
+  const ledger = parts.has('transactions')
+    ? drawTransactions({
+        shape,
+        faultyMs,
+        isMixGiven: options.mix !== undefined || options.rates !== undefined,
+        isThin: options.isLedgerThin,
+        random: transacting,
+      })
+    : undefined
+  if (ledger !== undefined) topics.push(ledger.topic)
+  if (parts.has('loose')) {
+    producers.push({ name: 'loose-1', acks: 1, inFlightMax: 1 + workload.below(5) })
+    producers.push({ name: 'loose-0', acks: 0, inFlightMax: 1 })
+  }
+  const recreated = parts.has('recreate') ? drawRecreated(random.fork('recreated')) : []
+  if (recreated.length > 0) producers.push({ name: RECREATOR, acks: -1, inFlightMax: 5 })
+  const groups = parts.has('groups')
+    ? topics
+        .slice(0, 2)
+        .map(({ name }): GroupSpec => ({ id: `group-${name}`, topic: name, isDemanding: true }))
+    : []
+  // Share groups make a history much longer, so only half of the seeds that draw them get them.
+  const isChosen = options.workload !== undefined || random.fork('has shares').chance(0.5)
+  const hasShares = parts.has('shares') && isChosen
+  if (hasShares) Object.assign(shape.config, shareConfig)
+  const grows = hasShares && random.fork('grows').chance(0.7)
+  if (grows) topics.push({ name: GROWING, partitions: 1, configs: {} })
+  const removesGroups = hasShares || parts.has('groups')
+  if (removesGroups) shape.config['offsets.retention.check.interval.ms'] = '5000'
+  const mayHaveConsumers =
+    options.workload !== undefined || random.fork('has consumers').chance(0.5)
+  if (parts.has('consumers') && mayHaveConsumers) {
+    groups.push(...consumerGroups)
+    Object.assign(shape.config, consumerTimes)
+  }
+  const { meanMs, ...network } = mix
+  const faults = random.fork('faults')
+  const actions: Timed<Action>[] = [
+    ...producers.flatMap((producer, index) =>
+      drawSends({
+        producer,
+        topics: producer.name === RECREATOR ? recreated : topics,
+        faultyMs,
+        random: random.fork(producer.name),
+        index,
+        sendEveryMs,
+      }),
+    ),
+    ...recreated.flatMap((topic) =>
+      drawLives({ topic, faultyMs, random: random.fork(topic.name) }),
+    ),
+    ...(parts.has('admin')
+      ? drawAdmin({ topics, shape, faultyMs, random: random.fork('admin') })
+      : []),
+    ...(parts.has('retention')
+      ? drawDeletions({
+          // Leave out topics that a group reads, since its offsets would be out of range.
+          topics: topics.filter(
+            (topic) =>
+              cleanupFor(topic) === 'deletes' || (topic.name === 'second' && groups.length === 0),
+          ),
+          faultyMs,
+          random: random.fork('deletions'),
+        })
+      : []),
+    ...(ledger?.actions ?? []),
+    ...drawMembers({ groups, faultyMs, random: random.fork('groups') }),
+    ...drawMembers({ groups: hasShares ? [workers] : [], faultyMs, random: random.fork('shares') }),
+    ...(grows ? drawGrowth(faultyMs, random.fork('growth')) : []),
+    ...faultNames.flatMap((name) =>
+      drawFaults(name, {
+        shape,
+        topics,
+        faultyMs,
+        meanMs: ledger?.without.includes(name) ? undefined : meanMs[name],
+        random: faults.fork(name),
+      }),
+    ),
+  ]
+  const streams = random.fork('streams')
+  const hasStreams = parts.has('streams') && (options.workload !== undefined || streams.chance(0.4))
+  const streamsGroups = hasStreams ? [{ id: 'application', topic: 'first', isDemanding: true }] : []
+  if (hasStreams) Object.assign(shape.config, streamsConfig)
+  actions.push(...drawMembers({ groups: streamsGroups, faultyMs, random: streams }))
+  actions.sort((a, b) => a.at - b.at)
+  if (grows) producers.push({ name: GROWER, acks: -1, inFlightMax: 5 })
+  const nearest = isRackAware ? { nearest: 1 + racks.below(shape.brokers) } : {}
+  return {
+    seed,
+    shape,
+    workload: {
+      topics,
+      producers,
+      groups,
+      ...(ledger && { transactors: ledger.transactors }),
+      ...(hasShares && { shareGroup: grows ? demandingWorkers : workers }),
+      ...(removesGroups && { removesGroups }),
+      ...nearest,
+      ...(hasStreams && { streamsGroups }),
+      ...(changesAcls && { changesAcls }),
+    },
+    network,
+    faultyMs,
+    actions,
+  }
+}
+
+/**
+ * Draws a different subset of the faults for each seed. Most seeds lack most faults, so that every
+ * combination gets its turn.
+ */
+function drawMix(random: SeededRandom): FaultMix {
+  const meanMs: FaultMix['meanMs'] = {}
+  const pace = random.pick([700, 2_000, 3_000])
+  for (const name of faultNames) {
+    if (random.chance(0.4)) meanMs[name] = pace * random.between(1, 7)
+  }
+  const isQuiet = random.chance(0.3)
+  return {
+    meanMs,
+    lossRate: isQuiet || random.chance(0.5) ? 0 : random.between(0, 0.2),
+    repeatRate: isQuiet || random.chance(0.6) ? 0 : random.between(0, 0.3),
+    delayMs: random.chance(0.6) ? 0.3 : random.exponential(10),
+    stallRate: isQuiet || random.chance(0.6) ? 0 : random.between(0, 0.005),
+  }
+}
+
+function withRates(mix: FaultMix, rates: FaultRates): FaultMix {
+  const meanMs = { ...mix.meanMs }
+  for (const name of faultNames) {
+    const rate = rates[name]
+    if (rate === 0) delete meanMs[name]
+    else if (rate !== undefined) meanMs[name] = 60_000 / rate
+  }
+  return {
+    ...mix,
+    meanMs,
+    lossRate: rates.loss ?? mix.lossRate,
+    repeatRate: rates.repeat ?? mix.repeatRate,
+    stallRate: rates.stall ?? mix.stallRate,
+  }
+}

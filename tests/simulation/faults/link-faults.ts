@@ -1,0 +1,120 @@
+/**
+ * Faults between nodes: links that are cut or slow, late messages, permissions that are revoked, and NATS servers
+ * that stop, lose their route, close a connection or learn of a subscription late. Both kinds of
+ * simulated links support all of them. Over the production link a node has two connections, which
+ * may be at different servers.
+ */
+import type { SimNode } from '../world/cluster.ts'
+import type { Message } from '../world/network.ts'
+import type { Target } from '../world/script.ts'
+import type { FaultPorts, Performed } from './faults.ts'
+
+export type LinkFaultPorts = Pick<FaultPorts, 'cluster'> & {
+  find(target: Target): SimNode | undefined
+  lasting(ms: number, end: () => void): true
+}
+
+type LinkFaultName =
+  | 'isolate'
+  | 'oneWay'
+  | 'halves'
+  | 'serverRestart'
+  | 'serverLoss'
+  | 'routeSplit'
+  | 'slowConsumer'
+  | 'revoked'
+  | 'slowLink'
+  | 'delay'
+
+type Way = readonly [from: number, to: number]
+
+export function createLinkFaults(ports: LinkFaultPorts): Pick<Performed, LinkFaultName> {
+  const { cluster, find, lasting } = ports
+  const { nodes, network } = cluster
+  const findAll = (targets: readonly Target[]) =>
+    nodes.filter((node) => targets.some((target) => find(target) === node))
+
+  const waysOf = (from: readonly SimNode[], to: readonly SimNode[]): Way[] =>
+    from.flatMap((a) => to.filter((b) => b !== a).map((b) => [a.id, b.id] as const))
+  const both = (ways: Way[]): Way[] => ways.flatMap(([a, b]) => [[a, b] as const, [b, a] as const])
+
+  function cut(ways: readonly Way[], ms: number): boolean {
+    if (ways.length === 0) return false
+    for (const [a, b] of ways) network.cut(a, b)
+    return lasting(ms, () => {
+      for (const [a, b] of ways) network.mend(a, b)
+    })
+  }
+
+  const delays = new Set<{ from: number; what: string; held: Message[] }>()
+
+  function isDelayed(message: Message): boolean {
+    const found = [...delays].find(
+      ({ from, what }) => from === message.from && what === message.what,
+    )
+    found?.held.push(message)
+    return found !== undefined
+  }
+
+  return {
+    delay({ node: target, what, forMs }) {
+      const node = find(target)
+      if (node === undefined) return false
+      const delay = { from: node.id, what, held: [] as Message[] }
+      delays.add(delay)
+      network.intercept = isDelayed
+      return lasting(forMs, () => {
+        delays.delete(delay)
+        if (delays.size === 0) network.intercept = undefined
+        for (const { deliver } of delay.held) deliver()
+      })
+    },
+    isolate({ node: target, forMs }) {
+      const node = find(target)
+      return node !== undefined && cut(both(waysOf([node], nodes)), forMs)
+    },
+    oneWay: ({ from, to, forMs }) => cut(waysOf(findAll(from), findAll(to)), forMs),
+    halves({ nodes: targets, forMs }) {
+      const left = findAll(targets)
+      const right = nodes.filter((node) => !left.includes(node))
+      return cut(both(waysOf(left, right)), forMs)
+    },
+    serverRestart({ forMs, gapMs = 0 }) {
+      network.gapMsMax = gapMs
+      network.serverDown()
+      return lasting(forMs, () => network.serverUp())
+    },
+    serverLoss({ server, forMs }) {
+      network.loseServer(server)
+      return lasting(forMs, () => network.restoreServer(server))
+    },
+    routeSplit({ forMs }) {
+      network.split(true)
+      return lasting(forMs, () => network.split(false))
+    },
+    slowConsumer({ node: target }) {
+      const node = find(target)
+      if (node?.end === undefined) return false
+      network.expel(node.id)
+      return true
+    },
+    // The server reports this only to the node itself, and does not report when the permission is
+    // back.
+    revoked({ node: target, what, forMs }) {
+      const node = find(target)
+      if (node === undefined) return false
+      if (what === 'publish') return cut(waysOf([node], nodes), forMs)
+      network.revoke(node.id)
+      return lasting(forMs, () => network.grant(node.id))
+    },
+    slowLink({ node: target, bytesPerS, forMs }) {
+      const node = find(target)
+      if (node === undefined) return false
+      const ways = both(waysOf([node], nodes))
+      for (const [a, b] of ways) network.narrow(a, b, bytesPerS)
+      return lasting(forMs, () => {
+        for (const [a, b] of ways) network.widen(a, b)
+      })
+    },
+  }
+}

@@ -1,0 +1,165 @@
+/**
+ * Starts a second process beside a running node. It uses the same directories, which it must not
+ * get, or only the same node id. The latter happens if an operator copies a configuration and
+ * forgets to change `node.id`.
+ */
+import type { MetadataImage } from '../../../actors/metadata/image.ts'
+import { beginLife, mortalClock, mortalDisk } from '../../../runtime/node/killable.ts'
+import {
+  type NodeOptions,
+  type NodeParts,
+  type RunningNode,
+  startNode,
+} from '../../../runtime/node/node.ts'
+import { UserError } from '../../../runtime/system/user-error.ts'
+import { must, Violation } from '../checkers/violation.ts'
+import type { Formatted, SimNode } from '../world/cluster.ts'
+import { createDisk } from '../world/disk.ts'
+import type { SimNetwork } from '../world/network.ts'
+import type { SeededRandom } from '../world/random.ts'
+import { createMachine, type Scheduler } from '../world/scheduler.ts'
+import type { SimSockets } from '../world/sockets.ts'
+import type { Trace } from '../world/trace.ts'
+import { loggerOf } from '../world/traced-log.ts'
+
+/** A second process with the same node id and with directories of its own. */
+export type Namesake = {
+  /** Set when the process has assembled its node. */
+  parts: NodeParts | undefined
+  /** The error with which it ended by itself. Undefined if it runs, or was ended from outside. */
+  endedBy: unknown
+  end(): void
+}
+
+type Ports = {
+  scheduler: Scheduler
+  random: SeededRandom
+  trace: Trace
+  sockets: SimSockets
+  network: SimNetwork
+  clusterId: string
+  configOf(node: Formatted): NodeOptions['node']
+  format(node: Formatted): void
+  newestImage(): MetadataImage | undefined
+}
+
+export function createSecondProcesses(ports: Ports) {
+  const { scheduler, random, trace, sockets, network, clusterId, configOf, format } = ports
+  let namesakes = 0
+  const living = new Set<{ id: number; namesake: Namesake }>()
+  // When the session of the first process has ended, the second one may register in its place, with
+  // an empty disk. The fault `wipe` already plays that, so end the second process here. The first
+  // process will notice later.
+  scheduler.onStep(() => {
+    for (const { id, namesake } of living) {
+      const known = ports.newestImage()?.brokers().get(id)
+      if (known && known.incarnationId === namesake.parts?.endpoint.incarnationId) namesake.end()
+    }
+  })
+
+  async function startTwin(node: SimNode): Promise<unknown> {
+    const { machine, disk, id } = node
+    const life = beginLife()
+    let spoke: string | undefined
+    const none = (what: string) => (): never => {
+      spoke = what
+      throw new Error(`a second process has no ${what}`)
+    }
+    try {
+      const running = await startNode({
+        node: configOf(node),
+        link: none('link'),
+        log: loggerOf(trace, { node: id, twin: true }),
+        world: {
+          clock: mortalClock(machine, life),
+          disk: mortalDisk(disk, life),
+          random: random.fork(`node ${id} twin`),
+          openListener: none('listener'),
+        },
+      })
+      running.kill()
+    } catch (why) {
+      const isRefused = spoke === undefined && why instanceof UserError
+      must(isRefused, 'S13', 'a data directory has one process', () => ({ id, why: String(why) }))
+      return why
+    } finally {
+      life.end()
+    }
+    throw new Violation('S13', 'a data directory has one process', { id })
+  }
+
+  function startNamesake(beside: SimNode): Namesake {
+    const { id, isBroker, isController, directory: path } = beside
+    const number = ++namesakes
+    const chance = random.fork(`namesake ${number}`)
+    const machine = createMachine(scheduler, trace.detail, id)
+    const disk = createDisk(machine, chance.fork('disk'))
+    const node: Formatted = {
+      id,
+      isBroker,
+      isController,
+      address: `namesake-${number}:9092`,
+      machine,
+      disk,
+      directories: [{ path, id: chance.uuid() }],
+    }
+    format(node)
+    const life = beginLife()
+    const namesake: Namesake = { parts: undefined, endedBy: undefined, end }
+    const row = { id, namesake }
+    let running: RunningNode | undefined
+    function end(): void {
+      if (life.isOver()) return
+      beside.namesakes.delete(end)
+      living.delete(row)
+      running?.kill()
+      life.end()
+      trace.note('namesake ended', { node: id, number })
+    }
+    beside.namesakes.add(end)
+    living.add(row)
+    trace.note('namesake starts', { node: id, number })
+    const ended = (why: unknown) => {
+      if (life.isOver()) return
+      namesake.endedBy = why
+      trace.note('namesake ended by itself', { node: id, number, why: String(why) })
+      end()
+    }
+    startNode({
+      node: configOf(node),
+      link(self, onHandlerError, onElder) {
+        const link = network.link({
+          clusterId,
+          self,
+          machine,
+          onHandlerError,
+          onElder,
+          isNamesake: true,
+        })
+        life.onEnd(() => void link.close())
+        return link
+      },
+      log: loggerOf(trace, { node: id, namesake: number }),
+      world: {
+        clock: mortalClock(machine, life),
+        disk: mortalDisk(disk, life),
+        random: chance.fork('node'),
+        openListener(listenerOptions, accept) {
+          const listener = sockets.listenerFor(id, machine)(listenerOptions, accept)
+          life.onEnd(() => void listener.close())
+          return listener
+        },
+      },
+      observe(parts) {
+        namesake.parts = parts
+      },
+    }).then((started) => {
+      if (life.isOver()) return started.kill()
+      running = started
+      void started.failed.then(ended)
+    }, ended)
+    return namesake
+  }
+
+  return { startTwin, startNamesake }
+}

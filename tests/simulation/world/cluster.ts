@@ -1,0 +1,427 @@
+/**
+ * The simulated cluster: complete production nodes on simulated machines. A machine outlives its
+ * node. It keeps the disk, and its node may crash, restart or pause.
+ */
+
+import type { Intercept } from '../../../actors/connection/intercept.ts'
+import type { MetadataImage } from '../../../actors/metadata/image.ts'
+import { nodeConfig } from '../../../runtime/config/config.ts'
+import { beginLife, mortalClock, mortalDisk } from '../../../runtime/node/killable.ts'
+import { type NodeParts, type RunningNode, startNode } from '../../../runtime/node/node.ts'
+import { writeMetaProperties } from '../../../runtime/storage/files/meta-properties.ts'
+import { replaceFile } from '../../../runtime/storage/files/small-files.ts'
+import {
+  BOOTSTRAP_CHECKPOINT,
+  encodeBootstrap,
+  encodeVoters,
+  VOTERS_CHECKPOINT,
+} from '../../../runtime/storage/format/checkpoints.ts'
+import { bootstrapRecords } from '../../../runtime/storage/format/features.ts'
+import { voterOf } from '../../../runtime/storage/format/voters.ts'
+import { UserError } from '../../../runtime/system/user-error.ts'
+import { createSecondProcesses, type Namesake } from '../faults/second-process.ts'
+import { createDisk, type SimDisk } from './disk.ts'
+import { createNatsNetwork } from './nats-network.ts'
+import { createNetwork, type SimNetwork } from './network.ts'
+import type { SeededRandom } from './random.ts'
+import { createMachine, type Machine, type Scheduler } from './scheduler.ts'
+import { createSockets, type SimSockets } from './sockets.ts'
+import type { Trace } from './trace.ts'
+import { tracedCharts } from './traced-charts.ts'
+import { tracedDisk } from './traced-disk.ts'
+import { loggerOf } from './traced-log.ts'
+
+export type SimNode = {
+  readonly id: number
+  readonly isBroker: boolean
+  readonly isController: boolean
+  readonly address: string
+  readonly machine: Machine
+  readonly disk: SimDisk
+  /** The first log directory, which also holds the metadata log. */
+  readonly directory: string
+  /** The directory id from the latest formatting. A wiped disk gets a new one. */
+  readonly directoryId: string
+  /** `log.dirs` */
+  readonly directories: readonly SimLogDirectory[]
+  /** Log directories that failed in this life. The node has to continue without them. */
+  readonly offline: Set<string>
+  running: RunningNode | undefined
+  /** Ends the node, also while it starts. Undefined if nothing runs. */
+  end: (() => void) | undefined
+  parts: NodeParts | undefined
+  /** How often the node was started. */
+  lives: number
+  /** Since when the node runs without a pause. */
+  awakeSinceMs: number
+  /** The disk failed in this life, so the node has to end. */
+  isStricken: boolean
+  /**
+   * Set while the node may refuse to start, because a file that it needs is missing. Called with
+   * the error; the next start has to succeed.
+   */
+  refused: ((why: unknown) => void) | undefined
+  /** Ends the other processes with the same node id. */
+  readonly namesakes: Set<() => void>
+  /** The error of the latest life that ended by itself. */
+  endedBy: unknown
+  /** The node was asked to stop in this life, so it asks to be fenced. */
+  isStopping: boolean
+  /** The disk lost data, and the broker has not registered since. */
+  isSuspect: boolean
+}
+
+/** The parts of a node that determine its configuration and its directories. */
+export type Formatted = Pick<
+  SimNode,
+  'id' | 'isBroker' | 'isController' | 'address' | 'machine' | 'disk' | 'directories'
+>
+
+export type SimLogDirectory = { readonly path: string; id: string }
+
+export type SimCluster = {
+  /** Steps between the requests of clients and their handlers, on nodes that start later. */
+  intercept: ((node: number) => Intercept) | undefined
+  readonly nodes: readonly SimNode[]
+  readonly network: SimNetwork
+  readonly sockets: SimSockets
+  readonly clusterId: string
+  /** The nodes use the production link, over a simulated NATS server. */
+  readonly isOverNats: boolean
+  node(id: number): SimNode
+  start(node: SimNode): void
+  kill(node: SimNode): void
+  stop(node: SimNode): void
+  /**
+   * Starts a second process of a running node, with the same configuration and directories.
+   *
+   * @returns the error with which it refuses to start
+   * @throws Violation if it starts
+   */
+  startTwin(node: SimNode): Promise<unknown>
+  /**
+   * Starts a second process with the same node id, but with its own directories, disk and machine,
+   * as if somebody had copied the configuration. It ends together with the current life of the
+   * node. This works only over the production link.
+   */
+  startNamesake(node: SimNode): Namesake
+  /** @param chance decides which of the unsynced data survives */
+  powerCut(node: SimNode, chance?: SeededRandom): void
+  /**
+   * Replaces the disk by an empty one, formatted for the same voters. A former voter is no longer a
+   * voter, since a voter is a node id together with a directory id (KIP-853).
+   */
+  wipe(node: SimNode): void
+  /** Replaces a log directory other than the first by an empty, formatted one. */
+  replaceDirectory(node: SimNode, path: string): void
+  /**
+   * The newest image that any node ever had, also a node that died since. It shows what is
+   * committed by now.
+   */
+  newestImage(): MetadataImage | undefined
+}
+
+export type ClusterShape = {
+  brokers: number
+  /** If 0, the brokers are also the controllers. */
+  controllers: number
+  /** The number of log directories of each broker. If absent, each has one. */
+  directories?: number[]
+  config: Record<string, string>
+  /** `name=level`, for features that do not have the newest level. */
+  features?: string[]
+  /** Use the production link over a simulated NATS server. If absent, use simulated links. */
+  nats?: { maxPayload: number }
+}
+
+/** Each broker has a rack of its own if consumers may read from followers. */
+export const rackOf = (nodeId: number): string => `rack-${nodeId}`
+
+export type ClusterPorts = {
+  scheduler: Scheduler
+  random: SeededRandom
+  trace: Trace
+  /** A node ended by itself, or could not start. */
+  onFailure(node: SimNode, why: unknown): void
+  /** A node is assembled and starts now. */
+  onStarting(node: SimNode, parts: NodeParts): void
+}
+
+/** A broker that finds no controller for too long ends, as its configuration demands. */
+const foundNoController = (why: unknown): boolean =>
+  why instanceof UserError &&
+  /\((initial\.broker\.registration|log\.dir\.failure)\.timeout\.ms\)/.test(why.message)
+
+const first = '/data'
+const metadataPartition = `${first}/__cluster_metadata-0`
+const pathOf = (index: number) => (index === 0 ? first : `${first}-${index + 1}`)
+
+export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimCluster {
+  const { scheduler, random, trace } = ports
+  const chance = random.fork('network')
+  const network =
+    shape.nats === undefined
+      ? createNetwork(scheduler, chance, trace)
+      : createNatsNetwork(shape.nats.maxPayload, scheduler, chance, trace)
+  const sockets = createSockets(scheduler, random.fork('sockets'), trace.detail)
+  const ids = random.fork('ids')
+  const clusterId = ids.uuid()
+  const { brokers, controllers } = shape
+  const nodes = Array.from({ length: brokers + controllers }, (_, index) => {
+    const id = index + 1
+    const machine = createMachine(scheduler, trace.detail, id)
+    const directories = Array.from(
+      { length: shape.directories?.[index] ?? 1 },
+      (_, at): SimLogDirectory => ({ path: pathOf(at), id: ids.uuid() }),
+    )
+    const node: SimNode = {
+      id,
+      isBroker: id <= brokers,
+      isController: controllers === 0 || id > brokers,
+      address: `node-${id}:9092`,
+      machine,
+      disk: createDisk(machine, random.fork(`disk ${id}`)),
+      directory: first,
+      get directoryId() {
+        return directories[0]!.id
+      },
+      directories,
+      offline: new Set(),
+      running: undefined,
+      end: undefined,
+      parts: undefined,
+      lives: 0,
+      awakeSinceMs: 0,
+      isStricken: false,
+      refused: undefined,
+      namesakes: new Set(),
+      endedBy: undefined,
+      isStopping: false,
+      isSuspect: false,
+    }
+    return node
+  })
+
+  const founders = nodes
+    .filter(({ isController }) => isController)
+    .map((node) => ({ node, directoryId: node.directoryId }))
+
+  const configOf = ({ id, isBroker, isController, address, directories }: Formatted) => {
+    const roles = [isBroker ? 'broker' : [], isController ? 'controller' : []].flat().join(',')
+    const withLogins =
+      'sasl.enabled.mechanisms' in shape.config ? `,SASL_PLAINTEXT://${loginAddressOf(id)}` : ''
+    return nodeConfig(
+      new Map([
+        ['process.roles', roles],
+        ['node.id', String(id)],
+        ['controller.listener.names', 'CONTROLLER'],
+        ['log.dirs', directories.map(({ path }) => path).join()],
+        ...(isBroker ? [['listeners', `PLAINTEXT://${address}${withLogins}`] as const] : []),
+        ...('replica.selector.class' in shape.config ? [['broker.rack', rackOf(id)] as const] : []),
+        ...Object.entries(shape.config),
+      ]),
+    )
+  }
+
+  function formatDirectory({ disk, id: nodeId }: Formatted, { path, id }: SimLogDirectory): void {
+    disk.mkdir(path)
+    writeMetaProperties(disk, path, { clusterId, nodeId, directoryId: id })
+    disk.syncDirectory('')
+    disk.syncDirectory(path)
+  }
+
+  function format(node: Formatted): void {
+    const { disk, directories } = node
+    const nowMs = node.machine.now()
+    disk.mkdir(metadataPartition)
+    replaceFile(
+      disk,
+      first,
+      BOOTSTRAP_CHECKPOINT,
+      encodeBootstrap(bootstrapRecords(undefined, shape.features ?? []), nowMs),
+    )
+    const content = encodeVoters(
+      founders.map(({ node: voter, directoryId }) => voterOf(configOf(voter), directoryId)),
+      nowMs,
+    )
+    replaceFile(disk, metadataPartition, VOTERS_CHECKPOINT, content)
+    for (const directory of directories) formatDirectory(node, directory)
+  }
+  for (const node of nodes) format(node)
+
+  function ended(node: SimNode): void {
+    node.running = undefined
+    node.end = undefined
+    node.parts = undefined
+    node.isStricken = false
+    node.isStopping = false
+    node.offline.clear()
+    node.disk.processEnded()
+    for (const end of [...node.namesakes]) end()
+  }
+
+  /** The node ended by itself, which is correct if its disk failed. */
+  function failed(node: SimNode, isCurrent: boolean, why: unknown): void {
+    const { isStricken, refused } = node
+    node.endedBy = why
+    if (isCurrent) ended(node)
+    if (isCurrent && refused !== undefined && !isStricken) {
+      node.refused = undefined
+      trace.note('refused to start', { node: node.id, why: String(why) })
+      refused(why)
+    } else if (isCurrent && isStricken) trace.note('stopped by its disk', { node: node.id })
+    else if (isCurrent && foundNoController(why)) {
+      trace.note('found no controller', { node: node.id })
+      // Start the node again, as a service manager does.
+      scheduler.after(1_000, () => {
+        if (node.end === undefined) start(node)
+      })
+    } else ports.onFailure(node, why)
+  }
+
+  function start(node: SimNode): void {
+    const { machine, disk } = node
+    const { detail } = trace
+    const number = ++node.lives
+    node.awakeSinceMs = scheduler.now()
+    trace.note('start', { node: node.id, life: number })
+    // A node that is still starting has no `kill` yet, so end the clock, the disk and the sockets
+    // that it uses.
+    const life = beginLife()
+    let running: RunningNode | undefined
+    const end = () => {
+      running?.kill()
+      life.end()
+    }
+    node.end = end
+    const isCurrent = () => node.end === end
+    const starting = startNode({
+      node: configOf(node),
+      link(self, onHandlerError, onElder) {
+        const link = network.link({ clusterId, self, machine, onHandlerError, onElder })
+        life.onEnd(() => void link.close())
+        return link
+      },
+      log: loggerOf(trace, { node: node.id }),
+      ...(detail && { inspect: tracedCharts(detail, node.id) }),
+      world: {
+        clock: mortalClock(machine, life),
+        disk: mortalDisk(detail ? tracedDisk(disk, detail, node.id) : disk, life),
+        random: random.fork(`node ${node.id} life ${number}`),
+        openListener(listenerOptions, accept) {
+          const listener = sockets.listenerFor(node.id, machine)(listenerOptions, accept)
+          life.onEnd(() => void listener.close())
+          return listener
+        },
+      },
+      ...(cluster.intercept && { intercept: cluster.intercept(node.id) }),
+      observe(parts) {
+        if (!isCurrent()) return
+        node.parts = parts
+        ports.onStarting(node, parts)
+      },
+    })
+    starting.then(
+      (started) => {
+        if (!isCurrent()) return started.kill()
+        running = started
+        node.running = started
+        node.refused = undefined
+        void started.failed.then((why) => {
+          failed(node, isCurrent(), why)
+        })
+      },
+      (why: unknown) => {
+        if (!isCurrent()) return
+        failed(node, true, why)
+      },
+    )
+  }
+
+  function kill(node: SimNode): void {
+    trace.note('kill', { node: node.id, life: node.lives })
+    const { end } = node
+    ended(node)
+    end?.()
+  }
+
+  let newest: MetadataImage | undefined
+  function newestImage(): MetadataImage | undefined {
+    for (const { parts } of nodes) {
+      const image = parts?.loader.image()
+      if (image !== undefined && image.offset > (newest?.offset ?? -1)) newest = image
+    }
+    return newest
+  }
+
+  const seconds = createSecondProcesses({
+    scheduler,
+    random,
+    trace,
+    sockets,
+    network,
+    clusterId,
+    configOf,
+    format,
+    newestImage,
+  })
+
+  const cluster: SimCluster = {
+    intercept: undefined,
+    nodes,
+    network,
+    sockets,
+    clusterId,
+    isOverNats: shape.nats !== undefined,
+    node: (id) => nodes[id - 1]!,
+    start,
+    kill,
+    startTwin: seconds.startTwin,
+    startNamesake: seconds.startNamesake,
+    stop(node) {
+      trace.note('stop', { node: node.id, life: node.lives })
+      const { running, end } = node
+      node.isStopping = running !== undefined
+      void running?.stop().then(
+        () => {
+          if (node.end !== end) return
+          ended(node)
+          trace.note('stopped', { node: node.id })
+        },
+        (why: unknown) => {
+          // Ignore the error of a node that was killed while it stopped.
+          if (node.end === end) failed(node, true, why)
+        },
+      )
+    },
+    newestImage,
+    wipe(node) {
+      kill(node)
+      node.isSuspect = node.isBroker
+      node.disk.wipe()
+      for (const directory of node.directories) directory.id = ids.uuid()
+      format(node)
+      trace.note('wipe', { node: node.id, directoryId: node.directoryId })
+    },
+    replaceDirectory(node, path) {
+      kill(node)
+      node.isSuspect = node.isBroker
+      node.disk.wipe(path)
+      const directory = node.directories.find((each) => each.path === path)!
+      directory.id = ids.uuid()
+      formatDirectory(node, directory)
+      trace.note('replaceDirectory', { node: node.id, ...directory })
+    },
+    powerCut(node, chance = random.fork(`power ${node.id} ${node.lives}`)) {
+      kill(node)
+      // The quorum counts only synced data. Only a broker has to report that it may have lost data.
+      node.isSuspect = node.isBroker
+      const { lost } = node.disk.powerCut(chance)
+      trace.note('powerCut', { node: node.id, lost })
+    },
+  }
+  return cluster
+}
+
+/** The second listener of a broker, if the cluster has `sasl.enabled.mechanisms`. */
+export const loginAddressOf = (nodeId: number): string => `node-${nodeId}:9093`

@@ -1,0 +1,487 @@
+/**
+ * Runs the production link for NATS on a simulated server. Prefixes, message parts, credit and
+ * deadlines are those of real clusters. Only the server and the connections to it are simulated. As
+ * in NATS, the messages of one connection stay in order, unless one is lost, late or repeated.
+ *
+ * A client notices late that its server is gone. It sends the messages that were published in the
+ * meantime after the reconnect, however old they are by then. A handler may only get messages that
+ * are for its incarnation and not too old (N2, N3).
+ */
+import {
+  type Endpoint,
+  type Lane,
+  type Link,
+  nothingDropped,
+} from '../../../transport/links/link.ts'
+import type {
+  Connection,
+  ConnectionState,
+  NatsMessage,
+  Subscribed,
+  Wire,
+} from '../../../transport/links/nats/connection.ts'
+import { natsLink } from '../../../transport/links/nats/nats.ts'
+import {
+  kinds,
+  type Prefix,
+  prefixBytes,
+  readPrefix,
+} from '../../../transport/links/nats/prefix.ts'
+import { giveBack } from '../../../transport/message-memory.ts'
+import { crc32c } from '../../../transport/records/crc32c.ts'
+import { createGone } from '../checkers/gone.ts'
+import { must } from '../checkers/violation.ts'
+import type { LinkOptions, SimNetwork } from './network.ts'
+import type { SeededRandom } from './random.ts'
+import type { Machine, Scheduler } from './scheduler.ts'
+import { type Connected, createServers, notConnected, servers } from './servers.ts'
+import type { Trace } from './trace.ts'
+import { createWays, delayOf, networkDefaults, queueMsMax, strikes } from './ways.ts'
+
+type Publication = {
+  from: Peer
+  subject: string
+  payload: Buffer
+  reply: string
+  prefix: Prefix
+  what: string
+  at: number
+}
+
+/** How long a message took: in true time, and by the clocks of its sender and its receiver. */
+type Took = { trueMs: number; toldMs: number }
+
+/** The server uses a subscription only if it is granted. */
+type Subscription = Subscribed & { isGranted: boolean }
+
+type Peer = Connected & {
+  incarnationId: string
+  /** The connection belongs to a second process with the same node id. */
+  isNamesake: boolean
+  machine: Machine
+  state: ConnectionState
+  /** The subscriptions that the client library knows. */
+  subscriptions: Subscription[]
+  /** Whether the client considers itself connected. */
+  isUp: boolean
+  isClosed: boolean
+  lane: Lane
+  /** Messages that were published after the server went away and before the client noticed. */
+  unsent: Publication[]
+  /** When the last message that it published arrives. */
+  lastAt: number
+  opened: (() => void) | undefined
+}
+
+/**
+ * The tolerance for deadlines. They are estimated from the fastest message of a recent period
+ * (`whileMs`) and from the clocks of two machines.
+ */
+const lateMs = 200
+const whileMs = 60_000
+/** A message that took no longer than this shows how far two clocks are apart. */
+const promptMs = 100
+
+const matches = (pattern: string, subject: string): boolean =>
+  pattern.endsWith('.*')
+    ? subject.startsWith(pattern.slice(0, -1)) && !subject.includes('.', pattern.length - 1)
+    : pattern === subject
+
+export function createNatsNetwork(
+  maxPayload: number,
+  scheduler: Scheduler,
+  random: SeededRandom,
+  trace: Trace,
+): SimNetwork {
+  const peers = new Set<Peer>()
+  const links = new Map<number, Link>()
+  /** Incarnations of sender and receiver → how long their fastest recent request took. */
+  const quickest = new Map<string, Took & { at: number }>()
+  /**
+   * The same key → how long the last prompt message took by the two clocks, which shows how far
+   * they are apart.
+   */
+  const prompt = new Map<string, number>()
+  const ways = createWays(scheduler.now)
+  const gone = createGone(scheduler.now)
+  const between = createServers({
+    scheduler,
+    random,
+    network: () => network,
+    clients: () => peers,
+    disconnect,
+    enterLater,
+  })
+  /** Reply subject → name of the request. */
+  const asked = new Map<string, string>()
+  let carried = 0
+  /** The message that is being delivered. */
+  let current: { peer: Peer; publication: Publication } | undefined
+
+  function whatIsIt(subject: string, reply: string, { kind }: Prefix): string {
+    if (kind === kinds.credit) return 'credit'
+    if (kind !== kinds.request) return `${asked.get(subject) ?? 'unknown'} answer`
+    const name = subject.split('.').slice(4)
+    if (name[0] === 'bulk') name.shift()
+    const what = name[0] === 'alive' ? 'probe' : name.join('.')
+    asked.set(reply, what)
+    return what
+  }
+
+  const delay = () => delayOf(network, random)
+
+  const isAlone = ({ nodeId, incarnationId }: Peer): boolean =>
+    [...peers].every((peer) => peer.nodeId !== nodeId || peer.incarnationId === incarnationId)
+
+  function send(publication: Publication): void {
+    const { from, subject, payload, what } = publication
+    // Only the sender itself would get this message, and ignore it. Return before a random number
+    // is drawn, since that would change what happens to other messages.
+    if (what === 'namesakes' && isAlone(from)) return
+    const to = Number(subject.split('.')[3])
+    const fields = { id: ++carried, from: from.nodeId, to, api: what, bytes: payload.length }
+    const lost = (why: string) => trace.detail?.('message', { event: 'lost', ...fields, why })
+    trace.detail?.('message', { event: 'sent', ...fields })
+    const arrive = () => {
+      if (between.areDown()) return lost('server')
+      if (network.isCut(from.nodeId, to)) return lost('cut')
+      const heard = [...peers].flatMap((peer) =>
+        between.hears(peer, from)
+          ? peer.subscriptions
+              .filter((each) => each.isGranted && matches(each.subject, subject))
+              .map(({ deliver }) => ({ peer, deliver }))
+          : [],
+      )
+      trace.mix('nats', from.nodeId, to, what, crc32c(payload, 0, payload.length))
+      trace.detail?.('message', { event: 'arrived', ...fields })
+      for (const { peer, deliver } of heard) {
+        const { losses } = peer
+        peer.machine.whenAwake(() => {
+          if (peer.losses === losses) hand(deliver, peer, publication)
+        })
+      }
+      if (what === 'probe' && !from.isNamesake) {
+        const { incarnationId } = publication.prefix
+        if (heard.length > 0) gone.heard(from.nodeId, incarnationId!)
+        else if (from.only === undefined) gone.refused(from.nodeId, incarnationId!)
+      }
+      if (heard.length === 0 && publication.reply !== '') noResponders(publication)
+    }
+    const once = () => {
+      const queueMs = network.queueMs(from.nodeId, to, from.lane, payload.length)
+      if (queueMs > queueMsMax) return lost('queue')
+      const late = queueMs + delay()
+      // Messages of one connection stay in order, except for repeated and very late ones.
+      const at = late > 100 ? scheduler.now() + late : Math.max(from.lastAt, scheduler.now() + late)
+      if (late <= 100) from.lastAt = at
+      scheduler.after(at - scheduler.now(), arrive)
+    }
+    const { intercept } = network
+    if (
+      intercept?.({
+        from: from.nodeId,
+        to,
+        what,
+        bytes: payload.subarray(prefixBytes),
+        deliver: once,
+        alter(bytes) {
+          publication.payload = Buffer.concat([payload.subarray(0, prefixBytes), bytes])
+        },
+      })
+    ) {
+      trace.detail?.('message', { event: 'held', ...fields })
+      return
+    }
+    if (strikes('loss', network, random)) return void lost('chance')
+    once()
+    if (strikes('repeat', network, random)) scheduler.after(delay(), arrive)
+  }
+
+  function hand(
+    deliver: (message: NatsMessage) => void,
+    peer: Peer,
+    publication: Publication,
+  ): void {
+    if (peer.isClosed) return
+    const { subject, payload: data, reply } = publication
+    noteQuickest(peer, publication)
+    notePrompt(peer, publication)
+    if (!peer.isNamesake) gone.heard(peer.nodeId, publication.prefix.from.incarnationId)
+    current = { peer, publication }
+    deliver({ subject, data, reply, noResponders: false })
+    current = undefined
+  }
+
+  const tookFor = ({ machine }: Peer, { at, prefix }: Publication): Took => ({
+    trueMs: scheduler.now() - at,
+    toldMs: machine.monotonic() - prefix.sentAt,
+  })
+
+  /**
+   * A receiver that never heard from a sender cannot tell how old its messages are. It can only
+   * compare them with each other.
+   */
+  function noteQuickest(peer: Peer, publication: Publication): void {
+    const { kind, from, incarnationId } = publication.prefix
+    if (kind !== kinds.request) return
+    if (incarnationId !== null && incarnationId !== peer.incarnationId) return
+    const pair = `${from.incarnationId} ${peer.incarnationId}`
+    const took = tookFor(peer, publication)
+    const known = quickest.get(pair)
+    const now = scheduler.now()
+    if (known === undefined || known.at < now - whileMs || took.toldMs <= known.toldMs) {
+      quickest.set(pair, { ...took, at: now })
+    }
+  }
+
+  function notePrompt(peer: Peer, publication: Publication): void {
+    const { trueMs, toldMs } = tookFor(peer, publication)
+    const { incarnationId } = publication.prefix.from
+    if (trueMs <= promptMs) prompt.set(`${incarnationId} ${peer.incarnationId}`, toldMs)
+  }
+
+  function noResponders({ from, reply }: Publication): void {
+    scheduler.after(delay(), () => {
+      if (!from.isConnected) return
+      const message = { subject: reply, data: Buffer.alloc(0), reply: '', noResponders: true }
+      from.machine.whenAwake(() => {
+        if (from.isClosed) return
+        for (const { subject, deliver, isGranted } of from.subscriptions) {
+          if (isGranted && matches(subject, reply)) deliver(message)
+        }
+      })
+    })
+  }
+
+  /**
+   * When the client library learns that the server refused a subscription, it forgets that
+   * subscription. After a reconnect it asks for the remaining ones.
+   */
+  function ask(peer: Peer, subscriptions: Subscription[]): void {
+    const isGranted = !network.isRevoked(peer.nodeId)
+    for (const each of subscriptions) each.isGranted = isGranted
+    if (isGranted) return
+    const { losses } = peer
+    scheduler.after(delay(), () => {
+      peer.machine.whenAwake(() => {
+        if (peer.losses !== losses || peer.isClosed) return
+        peer.subscriptions = peer.subscriptions.filter((each) => !subscriptions.includes(each))
+        for (const each of subscriptions) peer.state.onRefused(each, 'permissions violation')
+      })
+    })
+  }
+
+  function setUp(peer: Peer, up: boolean): void {
+    if (peer.isUp === up) return
+    peer.isUp = up
+    peer.state.onChange(up)
+  }
+
+  function enter(peer: Peer): void {
+    if (peer.isClosed || peer.isConnected || between.areDown()) return
+    if (peer.only !== undefined && !between.runs(peer.only)) return
+    between.enter(peer)
+    // Both connections of a node use the same server.
+    const other = homesOf(peer).find((each) => each !== peer && each.isConnected)
+    if (peer.only === undefined && other !== undefined) peer.server = other.server
+    ask(peer, [...peer.subscriptions])
+    setUp(peer, false)
+    for (const publication of peer.unsent.splice(0)) send(publication)
+    peer.machine.setTimeout(() => {
+      if (peer.isClosed || !peer.isConnected) return
+      setUp(peer, true)
+      peer.opened?.()
+    }, 0)
+  }
+
+  const homesOf = ({ incarnationId }: Endpoint): Peer[] =>
+    [...peers].filter((peer) => peer.incarnationId === incarnationId && peer.only === undefined)
+
+  /** The servers between which a node may choose. */
+  function serversFor(options: LinkOptions): NonNullable<Wire['servers']> {
+    return {
+      names: Array.from({ length: servers }, (_, index) => `server ${index}`),
+      current: () => homesOf(options.self)[0]?.server ?? 0,
+      goTo(server) {
+        for (const peer of homesOf(options.self)) {
+          if (!peer.isUp || !peer.isConnected || !between.runs(server)) continue
+          peer.losses++
+          peer.server = server
+          setUp(peer, false)
+          setUp(peer, true)
+        }
+      },
+      connectTo: (server) => (state) => connectionOf(options, state, server),
+    }
+  }
+
+  function enterLater(peer: Peer): void {
+    scheduler.after(network.reconnectMs(peer.nodeId), () => enter(peer))
+  }
+
+  function disconnect(peer: Peer, noticeMsMax: number): void {
+    const noticeMs = noticeMsMax === 0 ? 0 : random.between(0, noticeMsMax)
+    peer.isConnected = false
+    peer.losses++
+    if (!peer.isNamesake && peer.only === undefined) gone.forget(peer.nodeId)
+    peer.machine.setTimeout(() => {
+      if (peer.isConnected) return
+      setUp(peer, false)
+      enterLater(peer)
+    }, noticeMs)
+  }
+
+  function connectionOf(
+    { self, machine, isNamesake = false }: LinkOptions,
+    state: ConnectionState,
+    only?: number,
+  ): Connection {
+    const peer: Peer = {
+      ...self,
+      isNamesake,
+      machine,
+      state,
+      lane: state.name.endsWith(' bulk') ? 'bulk' : 'control',
+      ...notConnected,
+      only,
+      subscriptions: [],
+      isUp: false,
+      isClosed: false,
+      unsent: [],
+      lastAt: 0,
+      opened: undefined,
+    }
+    return {
+      subscribe(subject, deliver) {
+        const subscription = { subject, deliver, isGranted: false }
+        peer.subscriptions.push(subscription)
+        if (peer.isConnected) ask(peer, [subscription])
+      },
+      connect: () =>
+        new Promise<void>((resolve) => {
+          peers.add(peer)
+          peer.opened = resolve
+          scheduler.after(delay(), () => enter(peer))
+        }),
+      publish(subject, chunks, reply = '', isLent = false) {
+        if (!peer.isUp) return false
+        const payload = Buffer.concat(chunks)
+        if (isLent) for (const chunk of chunks) giveBack(chunk)
+        if (payload.length > maxPayload) {
+          state.onTrouble(`${subject}: ${payload.length} bytes, more than ${maxPayload}`)
+          return false
+        }
+        const prefix = readPrefix(payload)!
+        const what = whatIsIt(subject, reply, prefix)
+        const publication: Publication = {
+          from: peer,
+          subject,
+          payload,
+          reply,
+          prefix,
+          what,
+          at: scheduler.now(),
+        }
+        if (peer.isConnected) send(publication)
+        else peer.unsent.push(publication)
+        return true
+      },
+      maxPayload: () => maxPayload,
+      isUp: () => peer.isUp,
+      async close() {
+        peer.isClosed = true
+        peers.delete(peer)
+        setUp(peer, false)
+      },
+    }
+  }
+
+  function checkHandedOver(self: Endpoint, api: string): void {
+    if (current === undefined) return
+    const { peer, publication } = current
+    const { from, incarnationId, timeoutMs } = publication.prefix
+    const took = tookFor(peer, publication)
+    const pair = `${from.incarnationId} ${self.incarnationId}`
+    const least = quickest.get(pair)!
+    // A deadline depends on the sender's clock. Answers report the current time of that clock, even
+    // if it drifts.
+    const senderMs = publication.from.machine.monotonic() - publication.prefix.sentAt
+    // No node can know how far the clocks drifted apart since the last prompt message.
+    const lastKnownMs = took.toldMs - (prompt.get(pair) ?? least.toldMs)
+    // The clocks may have drifted apart. So a message is too old only if all of these measures say
+    // so.
+    const [trueMs, toldMs] = [took.trueMs - least.trueMs, took.toldMs - least.toldMs]
+    const overMs = Math.min(trueMs, toldMs, senderMs, lastKnownMs) - timeoutMs
+    const details = () => ({
+      node: self.nodeId,
+      api,
+      for: incarnationId,
+      self,
+      took,
+      senderMs,
+      lastKnownMs,
+      least,
+      timeoutMs,
+    })
+    try {
+      must(
+        incarnationId === null || incarnationId === self.incarnationId,
+        'N2',
+        'a message for another incarnation is dropped',
+        details,
+      )
+      must(overMs <= lateMs, 'N3', 'a message that is older than its deadline is dropped', details)
+    } catch (why) {
+      network.onViolation(why)
+    }
+  }
+
+  function link(options: LinkOptions): Link {
+    const { clusterId, self, machine, onHandlerError, onElder, isNamesake } = options
+    const made = natsLink({
+      clusterId,
+      self,
+      clock: machine,
+      nats: {
+        connect: (state) => connectionOf(options, state),
+        servers: serversFor(options),
+      },
+      onHandlerError,
+      onElder,
+    })
+    if (isNamesake) return made
+    links.set(self.nodeId, made)
+    return {
+      ...made,
+      serve(api, handler) {
+        made.serve(api, (message, from) => {
+          checkHandedOver(self, api)
+          if (current?.publication.from.isNamesake) return handler(message, from)
+          network.onDelivery(from, self.nodeId, api, message.length)
+          const checked = (chunks: Buffer[]): Buffer[] => {
+            network.onAnswer(self, from, api, message, Buffer.concat(chunks))
+            return chunks
+          }
+          const answer = handler(message, from)
+          return answer instanceof Promise ? answer.then(checked) : checked(answer)
+        })
+      },
+    }
+  }
+
+  const network: SimNetwork = {
+    ...ways,
+    gone,
+    ...networkDefaults(random),
+    ...between.faults,
+    revoke(nodeId) {
+      ways.revoke(nodeId)
+      for (const peer of peers) {
+        if (peer.nodeId === nodeId && peer.isConnected) ask(peer, [...peer.subscriptions])
+      }
+    },
+    link,
+    dropped: (nodeId) => links.get(nodeId)?.dropped ?? nothingDropped(),
+  }
+  return network
+}

@@ -1,0 +1,238 @@
+/**
+ * A history before it is played: the cluster, the work of its clients, the behaviour of its links,
+ * and each fault and operation with its time. A seed draws a script, `--shrink` makes one smaller,
+ * and a named scenario is one that was written by hand or kept. Playing a script only draws the
+ * durations of messages, syncs and timeouts, from the script's seed.
+ */
+
+import type { TransactionProtocol } from '../clients/transaction-requests.ts'
+import type { ClientFaultName } from '../faults/client-faults.ts'
+import type { Damage } from '../faults/damage.ts'
+import type { ZombieFault } from '../faults/zombie-faults.ts'
+import type { ClusterShape } from './cluster.ts'
+import type { NetworkFaults } from './ways.ts'
+
+/**
+ * A node by its id, or by its role at the time of the action: `controller`, or `leader of first-0`.
+ */
+export type Target = number | string
+
+/** `as` is the name under which the fault was drawn, if that consists of several actions. */
+export type Fault = { as?: string } & (
+  | {
+      do: 'kill' | 'powerCut' | 'wipe' | 'stop' | 'pause' | 'isolate' | 'clientCut'
+      node: Target
+      forMs: number
+    }
+  /** No message gets from the nodes in `from` to those in `to`. */
+  | { do: 'oneWay'; from: Target[]; to: Target[]; forMs: number }
+  /** Messages of this kind from this node arrive only when the time is over. */
+  | { do: 'delay'; node: Target; what: string; forMs: number }
+  /** Separates these nodes from all others. */
+  | { do: 'halves'; nodes: Target[]; forMs: number }
+  /**
+   * All servers of the links restart. After a reconnect, it takes up to `gapMs` until the server
+   * knows the subscriptions of a node.
+   */
+  | { do: 'serverRestart'; forMs: number; gapMs?: number }
+  /** One of the servers stops. */
+  | { do: 'serverLoss'; server: number; forMs: number }
+  /**
+   * The route between the servers breaks, so that a message reaches only nodes at the same server.
+   */
+  | { do: 'routeSplit'; forMs: number }
+  /** The server closes the connections of the node and drops the messages that wait for it. */
+  | { do: 'slowConsumer'; node: Target }
+  /** The node loses the permission to publish, or to subscribe. */
+  | { do: 'revoked'; node: Target; what: 'publish' | 'subscribe'; forMs: number }
+  /** Slows the link of the node in both directions. */
+  | { do: 'slowLink'; node: Target; bytesPerS: number; forMs: number }
+  | { do: 'slowSync'; node: Target; syncMs: number; forMs: number }
+  | { do: 'clockStep'; node: Target; byMs: number }
+  /** The clocks of the node run faster than true time by this factor. */
+  | { do: 'clockDrift'; node: Target; rate: number; forMs: number }
+  | { do: 'reset' }
+  /** Another process starts with the directories of a running node. */
+  | { do: 'secondProcess'; node: Target }
+  /** Another process starts with the same node id and with directories of its own. */
+  | { do: 'namesake'; node: Target; forMs: number }
+  /**
+   * Calls of this kind fail in one of the log directories. If it is the first one, the node ends.
+   * Otherwise the node continues with the others, and restarts when the time is over.
+   */
+  | {
+      do: 'diskError'
+      node: Target
+      /** An index, modulo the number of the node's directories. */
+      directory: number
+      operation: 'read' | 'write' | 'sync'
+      code: 'EIO' | 'ENOSPC' | 'EROFS'
+      /** The share of the data that is written before the error. */
+      share: number
+      forMs: number
+    }
+  /** The node is killed, and restarts with an empty directory in place of this one. */
+  | { do: 'replaceDirectory'; node: Target; directory: number; forMs: number }
+  /** The node is killed, and restarts with damaged data on its disk. */
+  | ({ do: 'bitFlip'; node: Target; forMs: number } & Damage)
+  /** The node is killed, and restarts with one of its small files missing or empty. */
+  | { do: 'fileLost'; node: Target; how: 'missing' | 'empty'; seed: number; forMs: number }
+  /**
+   * The node stops cleanly and restarts. Later it is killed, and restarts with the content that its
+   * disk had at the clean stop. The copy of a voter leaves out the directory with the metadata log,
+   * since an old vote breaks an assumption of Raft.
+   */
+  | { do: 'oldCopy'; node: Target; afterMs: number; forMs: number }
+  /**
+   * Reads of partition logs sometimes return old data. If the node reads again at once, it gets the
+   * current data. The node keeps running.
+   */
+  | { do: 'staleRead'; node: Target; seed: number; forMs: number }
+  | ZombieFault
+  /** Clients that behave badly, see client-faults.ts. */
+  | { do: ClientFaultName; node: Target; forMs: number }
+  /** A client sends invalid requests. Their bytes come from this seed. */
+  | { do: 'hostile'; node: Target; seed: number; forMs: number }
+)
+
+/** One batch. `label` makes its values unique. */
+export type Produce = {
+  do: 'produce'
+  producer: string
+  label: number
+  topic: string
+  partition: number
+  bytes: number[]
+}
+/** A number after the name distinguishes the topics that are created and deleted. */
+export type AdminOperation =
+  | { do: 'createTopic' | 'createPartitions'; topic: string; partitions: number }
+  | { do: 'deleteTopic'; topic: string }
+  | { do: 'alterConfig'; topic: string; key: string; value: string }
+  | { do: 'electLeader'; topic: string; partition: number }
+  /** Deletes this share of the records that were read so far. */
+  | { do: 'deleteRecords'; topic: string; partition: number; share: number }
+  /** null cancels a current reassignment. */
+  | { do: 'reassign'; topic: string; partition: number; replicas: number[] | null }
+export type GroupOperation = {
+  do: 'joinGroup' | 'leaveGroup' | 'killMember'
+  group: string
+  member: string
+}
+/** Requests of a transaction that are in flight together. */
+export type TransactionRound = {
+  partitions: number[]
+  /** The number of records in each batch, for each of the partitions. */
+  batches: number[]
+  /** The round also commits an offset for these partitions. */
+  offsets: number[]
+}
+export type TransactionPlan = {
+  /** Each round begins when the one before is acknowledged. */
+  rounds: TransactionRound[]
+  /** EndTxn is sent this long after the last of several rounds has begun; if negative, before it. */
+  overtakeMs?: number
+  /** The first batches of an epoch are sent this long after AddPartitionsToTxn, without its answer. */
+  eagerMs?: number
+  /** A copy of EndTxn arrives this long after the end. */
+  repeatMs?: number
+  /** Before its end, the transaction also adds this topic, and an offset for it. */
+  touches?: string
+  /** `none`: the producer dies before it ends the transaction. */
+  end: 'commit' | 'abort' | 'none'
+  /** The producer waits for this time before it ends the transaction. */
+  holdMs: number
+}
+export type TransactionOperation =
+  | ({ do: 'transact'; producer: string } & TransactionPlan)
+  /** Starts another process with the same transactional id, or kills the newest one. */
+  | { do: 'replaceTransactor' | 'killTransactor'; producer: string }
+export type Growth = { do: 'growTopic'; partitions: number }
+export type Operation = Produce | Growth | AdminOperation | GroupOperation | TransactionOperation
+
+/**
+ * The names of topics that are deleted and created again begin with this. Records are sent to them
+ * by topic id.
+ */
+export const RECREATED = 'again-'
+
+/** This topic begins with one partition, and gets more while a share group reads it. */
+export const GROWING = 'growing'
+
+/** The topic of transactional producers. Others write to it, too. */
+export const LEDGER = 'ledger'
+
+/** If a script has this compacted topic, a transactional producer writes to it. */
+export const BALANCES = 'balances'
+
+export type Action = Fault | Operation
+export type Timed<A> = A & { at: number }
+
+export type TopicSpec = {
+  name: string
+  partitions: number
+  configs: Record<string, string>
+  /** The replicas of each partition. If absent, the controller places them. */
+  replicas?: number[][]
+}
+export type ProducerSpec = {
+  name: string
+  acks: -1 | 0 | 1
+  inFlightMax: number
+  /** The producer raises its epoch after this many records. If absent, never. */
+  epochEvery?: number
+}
+export type TransactorSpec = {
+  /** The transactional id, and the group whose offsets it commits. */
+  name: string
+  protocol: TransactionProtocol
+  /** Each process takes a new transactional id, so no partition knows its producer. */
+  changesId?: boolean
+}
+export type GroupSpec = {
+  id: string
+  topic: string
+  /**
+   * Makes it a consumer group of KIP-848. 'plain' members only send heartbeats. 'varied' ones commit,
+   * and some are static or use a regular expression. With 'migrating', half of them are classic.
+   */
+  members?: 'plain' | 'varied' | 'migrating'
+  /** The group's clients do all that the protocol allows. Those of scenarios are predictable. */
+  isDemanding?: boolean
+}
+export type Workload = {
+  topics: TopicSpec[]
+  streamsGroups?: GroupSpec[]
+  producers: ProducerSpec[]
+  groups: GroupSpec[]
+  /** Producers that write to the topic `ledger` in transactions. */
+  transactors?: TransactorSpec[]
+  shareGroup?: GroupSpec
+  /** A client creates groups, and deletes them or their offsets. */
+  removesGroups?: boolean
+  /** Consumers in the rack of this broker read the first partition of each topic (KIP-392). */
+  nearest?: number
+  /** Clients create and delete ACLs, and check that they hold. The nodes need an authorizer. */
+  changesAcls?: boolean
+}
+
+export type Script = {
+  seed: number
+  shape: ClusterShape
+  workload: Workload
+  /** The behaviour of all links during the phase with faults. */
+  network: NetworkFaults
+  /** The length of the phase with faults. */
+  faultyMs: number
+  /** Ordered by time, which counts from the moment when the topics exist. */
+  actions: Timed<Action>[]
+}
+
+/** @throws Error with one line that names the missing field */
+export function parseScript(text: string): Script {
+  const script = JSON.parse(text) as Partial<Script>
+  for (const name of ['seed', 'shape', 'workload', 'network', 'faultyMs', 'actions'] as const) {
+    if (script?.[name] === undefined) throw new Error(`a script has ${name}`)
+  }
+  return script as Script
+}

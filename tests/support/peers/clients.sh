@@ -1,0 +1,118 @@
+#!/usr/bin/env bash
+# The clients that tests/real/client-matrix.test.ts tries: each in the newest release of its major
+# version, below .cache/clients. install.sh calls this, after it has installed the Debian packages.
+#
+#   clients.sh            installs what is missing; takes a second when all is here
+#   clients.sh --renew    removes the clients first, to get their newest releases
+#
+# KAFKA_CLIENTS names another folder for them, here and for the suites.
+set -euo pipefail
+
+root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../../.." && pwd)
+programs="$root/tests/real/clients/matrix"
+clients="${KAFKA_CLIENTS:-$root/.cache/clients}"
+mkdir -p "$clients"
+clients=$(cd "$clients" && pwd)
+if [ "${1:-}" = --renew ]; then rm -rf "${clients:?}"/*; fi
+
+# Every client is built aside and moved when it is complete, so a folder that exists is whole.
+install_client() {
+  local name=$1
+  if [ -e "$clients/$name" ]; then return; fi
+  echo "installing $name" >&2
+  rm -rf "$clients/.$name"
+  mkdir -p "$clients/.$name"
+  "install_$name" "$clients/.$name" >&2
+  mv "$clients/.$name" "$clients/$name"
+}
+
+# librdkafka's client for Node ships as a download that not every machine reaches, so it is compiled.
+# node-gyp would download Node's headers, too, unless they lie beside the program.
+# It is compiled without OpenSSL: Node 24 has a newer one than Debian 12, and both in one process crash at its end.
+install_confluent_node() {
+  local prefix header package="$1/node_modules/@confluentinc/kafka-javascript"
+  prefix=$(node -p 'require("node:path").resolve(process.execPath, "../..")')
+  for header in "$prefix"/include "$prefix"/node_modules/node-*/include "$prefix"/../node-*/include; do
+    if [ -e "$header/node/node.h" ]; then export npm_config_nodedir=${header%/include}; fi
+  done
+  echo '{ "private": true }' > "$1/package.json"
+  npm install --prefix "$1" --no-audit --no-fund --loglevel=error --ignore-scripts \
+    @confluentinc/kafka-javascript@1
+  sed -i "s/opts = '';/opts = '--disable-ssl --disable-curl --disable-gssapi';/" "$package/util/configure.js"
+  grep -q disable-ssl "$package/util/configure.js"
+  CKJS_LINKING=dynamic npm_config_build_from_source=true npm rebuild --prefix "$1" --loglevel=error
+}
+
+# A virtual environment holds absolute paths, so the packages go to a plain folder.
+install_packages() {
+  python3 -m venv "$1/venv"
+  "$1/venv/bin/pip" install --quiet --target "$1/packages" "${@:2}"
+  rm -r "$1/venv"
+}
+install_python() {
+  install_packages "$1" 'confluent-kafka>=2,<3' 'aiokafka[lz4,snappy,zstd]>=0.12,<1'
+}
+install_kafka_python() { install_packages "$1" 'kafka-python[lz4,snappy,zstd]>=3,<4'; }
+install_pytest() { install_packages "$1" 'pytest>=9,<10'; }
+
+# Go before 1.21, such as Debian 12's, does not fetch the release that a module asks for by itself.
+use_newer_go() {
+  local release folder
+  if [ -n "$(go env GOTOOLCHAIN)" ]; then return; fi
+  release=$(sed -n 's/^go //p' "$programs/go/go.mod")
+  folder=$(go mod download -json "golang.org/toolchain@v0.0.1-go$release.linux-$(go env GOARCH)" |
+    sed -n 's/^.*"Dir": "\(.*\)".*$/\1/p')
+  chmod -R +x "$folder/bin" "$folder/pkg/tool"
+  export PATH="$folder/bin:$PATH"
+}
+
+# What the Go programs are built from: those of the client matrix, and those of the documentation.
+go_of_docs() { sed -n '/^```go$/,/^```$/ { /^```/d; p }' "$root/docs/$1.md"; }
+go_sources() { cat "$programs"/go/* && go_of_docs clients && go_of_docs control; }
+
+install_go() {
+  cp "$programs"/go/* "$1"
+  mkdir "$1/hello" "$1/control"
+  go_of_docs clients > "$1/hello/main.go"
+  go_of_docs control > "$1/control/orders_test.go"
+  (
+    use_newer_go
+    cd "$1"
+    go get github.com/twmb/franz-go@latest github.com/twmb/franz-go/pkg/kadm@latest \
+      github.com/IBM/sarama@latest github.com/segmentio/kafka-go@latest ||
+      echo "the newest releases need a newer Go: taking those that go.mod names"
+    go build -o clients .
+    go build -o hello-of-docs ./hello
+    go test -c -o control-of-docs ./control
+  )
+  go_sources > "$1/built-from"
+}
+
+install_java() {
+  mvn --quiet --file "$root/tests/peers/java-clients.xml" dependency:copy-dependencies \
+    -Drelease="$2" -Dclient="$3" -DoutputDirectory="$1" "${@:4}"
+}
+install_java_2() { install_java "$1" 2.1.1 kafka-clients; }
+install_java_4() { install_java "$1" 4.4.0 kafka-streams; }
+install_junit() {
+  local console=junit-platform-console-standalone
+  install_java "$1" 6.0.1 "$console" -Dgroup=org.junit.platform -DincludeArtifactIds="$console"
+}
+# The newest release that Maven Central has the file connectors of.
+install_connect() {
+  install_java "$1/libs" 4.3.1 connect-runtime
+  install_java "$1/plugins" 4.3.1 connect-file -DincludeArtifactIds=connect-file
+}
+
+# Our part of these programs may have changed since they were built.
+if ! go_sources | cmp -s - "$clients/go/built-from"; then rm -rf "$clients/go"; fi
+
+# Its makefiles work with one job only, so the others are installed meanwhile.
+install_client confluent_node &
+for name in python kafka_python pytest java_2 java_4 junit connect go; do install_client "$name"; done
+wait $!
+
+# TLS and SCRAM need OpenSSL. The librdkafka of the Python client contains one that it keeps to itself, so the
+# Node client loads that library for logins.
+install_librdkafka() { cp "$clients"/python/packages/confluent_kafka.libs/librdkafka-*.so.1 "$1/librdkafka.so.1"; }
+install_client librdkafka

@@ -1,0 +1,47 @@
+#!/usr/bin/env bash
+# Brings what some suites need beside Node: NATS, openssl, iproute2, kcat, librdkafka's Python client,
+# foreman, Java, Go, Kafka's jars, Node 24 with @platformatic/kafka, and by clients.sh the clients of the
+# client matrix. On Debian and Ubuntu by apt (as root, or by sudo); elsewhere it says what to install.
+# Suites whose software is missing skip themselves.
+set -euo pipefail
+
+root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../../.." && pwd)
+packages=(nats-server openssl iproute2 kcat python3-confluent-kafka ruby-foreman maven)
+# For the clients that are compiled here: a Java program, and librdkafka inside a package for Node.
+packages+=(python3-venv g++ make libsasl2-dev libzstd-dev liblz4-dev zlib1g-dev libssl-dev libcurl4-openssl-dev)
+# Often here already, and newer than the system's.
+command -v javac >/dev/null || packages+=(default-jdk-headless)
+command -v go >/dev/null || packages+=(golang-go)
+command -v git >/dev/null || packages+=(git)
+# Debian's Node has its headers in another package; others bring them along.
+if [ "$(command -v node)" = /usr/bin/node ] && [ ! -e /usr/include/node/node.h ]; then
+  packages+=(libnode-dev)
+fi
+
+as_root() { if [ "$(id -u)" -eq 0 ]; then "$@"; else sudo "$@"; fi; }
+
+missing=()
+if command -v apt-get >/dev/null; then
+  for package in "${packages[@]}"; do
+    dpkg-query -W -f '${Status}' "$package" 2>/dev/null | grep -q 'ok installed' || missing+=("$package")
+  done
+  if [ ${#missing[@]} -gt 0 ]; then
+    as_root apt-get update -qq
+    as_root env DEBIAN_FRONTEND=noninteractive \
+      apt-get install -y -qq --no-install-recommends "${missing[@]}"
+  fi
+else
+  echo "no apt here; install by hand: ${packages[*]}" >&2
+fi
+
+"$root/tests/peers/kafka.sh" >/dev/null
+
+# Not among the project's dependencies: a package named node would shadow the node of every script.
+peers="$root/.cache/peers"
+if [ ! -e "$peers/node_modules/node/bin/node" ] || [ ! -e "$peers/node_modules/@platformatic/kafka" ]; then
+  mkdir -p "$peers"
+  [ -e "$peers/package.json" ] || echo '{ "private": true }' > "$peers/package.json"
+  npm install --prefix "$peers" --no-audit --no-fund --loglevel=error node@24 @platformatic/kafka@2
+fi
+"$root/tests/peers/clients.sh"
+echo "all peers are here"

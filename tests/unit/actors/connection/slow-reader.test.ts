@@ -1,0 +1,94 @@
+/**
+ * A client that reads a large response slowly: each part that it has read counts as read, and as
+ * activity.
+ */
+import { connect } from 'node:net'
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import { tcpListener } from '../../../../transport/tcp/listener.ts'
+import type { Socket } from '../../../../transport/tcp/socket.ts'
+import { until, within } from '../../transport/links/patience.ts'
+import { clock } from './support.ts'
+
+const mebibyte = 1024 * 1024
+const answerBytes = 48 * mebibyte
+
+/**
+ * Sends one large response to each client that connects, as Fetch does: one chunk for each
+ * partition.
+ */
+async function sending(idleMs: number) {
+  let socket: Socket | undefined
+  let isDone = false
+  const limits = () => ({
+    requestBytesMax: mebibyte,
+    connectionsMax: 10,
+    connectionsPerIpMax: () => 10,
+    idleMs,
+  })
+  const options = { host: '127.0.0.1', port: 0, clock, limits, log: { warn() {} } }
+  const listener = tcpListener(options, (accepted) => {
+    socket = accepted
+    const answer = Array.from({ length: 48 }, () => Buffer.alloc(mebibyte))
+    accepted.write(answer, () => {
+      isDone = true
+    })
+    return { frame() {}, drained() {}, malformed() {}, closed() {} }
+  })
+  const { port } = await listener.listen()
+  const client = connect(port, '127.0.0.1')
+  client.on('error', () => {})
+  let read = 0
+  client.on('data', (bytes) => {
+    read += bytes.length
+  })
+  client.pause()
+  await until(() => socket !== undefined)
+  return {
+    unsentBytes: () => socket!.unsentBytes(),
+    read: () => read,
+    isDone: () => isDone,
+    async readUpTo(bytes: number) {
+      client.resume()
+      await until(() => read >= bytes || client.destroyed)
+      client.pause()
+    },
+    async close() {
+      client.destroy()
+      await within('the listener closes', listener.close())
+    },
+  }
+}
+
+test('the part of a response that was read no longer counts as unsent', async () => {
+  const { unsentBytes, readUpTo, close } = await sending(600_000)
+  assert.ok(unsentBytes() > answerBytes / 2)
+  await readUpTo(answerBytes / 2)
+  await until(() => unsentBytes() <= answerBytes / 2)
+  await close()
+})
+
+test('a response is done when the operating system has taken all of it, or its client disconnected', async () => {
+  const patient = await sending(600_000)
+  assert.is(patient.isDone(), false)
+  await patient.readUpTo(answerBytes)
+  await until(patient.isDone)
+  await patient.close()
+
+  const rash = await sending(600_000)
+  assert.is(rash.isDone(), false)
+  await rash.close()
+  await until(rash.isDone)
+})
+
+test('a client that continues reading is not idle', async () => {
+  const { read, readUpTo, close } = await sending(300)
+  for (let mebibytes = 2; mebibytes <= 48; mebibytes += 2) {
+    await readUpTo(mebibytes * mebibyte)
+    await new Promise((resolve) => setTimeout(resolve, 50))
+  }
+  assert.is(read(), answerBytes)
+  await close()
+})
+
+test.run()

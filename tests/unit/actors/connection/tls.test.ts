@@ -1,0 +1,134 @@
+/** Encrypted connections: who gets in, and that the limits of the listener hold before the handshake, too. */
+
+import { X509Certificate } from 'node:crypto'
+import { once } from 'node:events'
+import { setTimeout } from 'node:timers/promises'
+import { connect } from 'node:tls'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { createAuthority } from '../../../../runtime/embedded/kit/security/certificate.ts'
+import { FindCoordinator } from '../../../../transport/schemas/10-find-coordinator.ts'
+import { Heartbeat } from '../../../../transport/schemas/12-heartbeat.ts'
+import { type Client, correlationOf, serve, until } from './support.ts'
+
+const authority = createAuthority()
+const own = authority.issue('broker')
+const billing = authority.issue('billing')
+const tls = { key: own.key, cert: own.certificate }
+const test = suite('TLS')
+
+const find = (client: Client, key = 'group') =>
+  client.ask(FindCoordinator, 3, 7, { key, keyType: 0, coordinatorKeys: [] })
+
+test('requests are answered, small and large ones', async () => {
+  const served = await serve({}, { tls: { ...tls, clientAuth: 'none' } })
+  const client = await served.client(() =>
+    connect({ port: served.port, ca: authority.certificate }),
+  )
+  find(client, 'x'.repeat(30_000))
+  assert.is(correlationOf(await client.next()), 7)
+  assert.is(served.host.askers[0]?.principal, 'User:ANONYMOUS')
+  await served.close()
+})
+
+for (const [what, certificate, outcome] of [
+  ['the certificate of a client names it', billing, 'User:CN=billing'],
+  ['a client without a certificate gets in if it is only requested', undefined, 'User:ANONYMOUS'],
+  ['a certificate of another authority is refused', createAuthority().issue('billing'), undefined],
+] as const) {
+  test(what, async () => {
+    const settings = { ...tls, ca: authority.certificate, clientAuth: 'requested' } as const
+    const served = await serve({}, { tls: settings })
+    const shown = certificate && { key: certificate.key, cert: certificate.certificate }
+    const client = await served.client(() =>
+      connect({ port: served.port, ca: authority.certificate, ...shown }),
+    )
+    find(client)
+    const answer = await client.next()
+    if (outcome === undefined) assert.is(answer, 'closed')
+    assert.is(served.host.askers[0]?.principal, outcome)
+    await served.close()
+  })
+}
+
+test('cipher suites have their names of Java', async () => {
+  const suites = ['TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384', 'TLS_AES_128_GCM_SHA256']
+  const served = await serve({}, { tls: { ...tls, suites, clientAuth: 'none' } })
+  for (const [maxVersion, name] of [
+    ['TLSv1.2', 'ECDHE-ECDSA-AES256-GCM-SHA384'],
+    ['TLSv1.3', 'TLS_AES_128_GCM_SHA256'],
+  ] as const) {
+    const socket = connect({ port: served.port, ca: authority.certificate, maxVersion })
+    await once(socket, 'secureConnect')
+    assert.is(socket.getCipher().name, name)
+    socket.destroy()
+  }
+  await served.close()
+})
+
+test('with suites of TLS 1.2 alone, no suite of TLS 1.3 is offered', async () => {
+  const suites = ['TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384']
+  const served = await serve({}, { tls: { ...tls, suites, clientAuth: 'none' } })
+  const socket = connect({ port: served.port, ca: authority.certificate })
+  await once(socket, 'secureConnect')
+  assert.is(socket.getCipher().name, 'ECDHE-ECDSA-AES256-GCM-SHA384')
+  socket.destroy()
+  await served.close()
+})
+
+test('the certificates of a test cluster are valid whatever the date is', () => {
+  for (const pem of [authority.certificate, own.certificate]) {
+    const { validFrom, validTo } = new X509Certificate(pem)
+    assert.equal(
+      [validFrom, validTo].map((date) => new Date(date).getUTCFullYear()),
+      [1970, 9999],
+    )
+  }
+})
+
+test('a client without TLS is cut off, with a reason in the log', async () => {
+  const served = await serve({}, { tls: { ...tls, clientAuth: 'none' } })
+  const client = await served.client()
+  find(client)
+  assert.is(await client.next(), 'closed')
+  await until(() => served.lines.length > 0 && served.listener.connections() === 0)
+  assert.match(JSON.stringify(served.lines), 'no TLS handshake')
+  await served.close()
+})
+
+test('silent clients count before their handshake, and do not hold up the end', async () => {
+  const served = await serve({ connectionsMax: 1 }, { tls: { ...tls, clientAuth: 'none' } })
+  await served.client()
+  await until(() => served.listener.connections() === 1)
+  const second = await served.client()
+  assert.is(await second.next(), 'closed')
+  await served.listener.close()
+  assert.is(served.listener.connections(), 0)
+})
+
+test('requests of all sizes arrive whole and in order, also after the client was muted', async () => {
+  const served = await serve({}, { tls: { ...tls, clientAuth: 'none' } })
+  const client = await served.client(() =>
+    connect({ port: served.port, ca: authority.certificate }),
+  )
+  const keys = Array.from({ length: 600 }, (_, at) => `${at} `.repeat((at * 997) % 8_000))
+  client.ask(Heartbeat, 0, 0, {
+    groupId: 'held',
+    generationId: 1,
+    memberId: '',
+    groupInstanceId: null,
+  })
+  for (const key of keys)
+    client.ask(FindCoordinator, 3, 1, { key, keyType: 0, coordinatorKeys: [] })
+  await until(() => served.host.held.length === 1)
+  // The connection is muted once 256 requests wait behind the held one.
+  await setTimeout(100)
+  served.host.held[0]?.()
+  await until(() => served.host.begun.length > keys.length)
+  assert.ok(keys.every((key, at) => served.host.begun[at + 1] === `find ${key}`))
+  client.socket.end()
+  await until(() => served.connections.count() === 0)
+  await served.close()
+})
+
+test.run()

@@ -1,0 +1,85 @@
+/**
+ * Feature levels change only to levels that every node supports. One invalid level refuses the
+ * request.
+ */
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import { errorName } from '../../../../transport/protocol/errors.ts'
+import { UpdateFeatures } from '../../../../transport/schemas/57-update-features.ts'
+import { active, registration, setMetadataVersion, type World } from './world.ts'
+
+const supported = [
+  { name: 'metadata.version', minVersion: 29, maxVersion: 33 },
+  { name: 'group.version', minVersion: 0, maxVersion: 1 },
+  { name: 'kraft.version', minVersion: 0, maxVersion: 1 },
+]
+
+async function withBroker(max: number): Promise<World> {
+  const it = await active()
+  Object.assign(it.host, { supportedFeatures: () => supported })
+  const features = [
+    ...registration(7).features,
+    { name: 'group.version', minSupportedVersion: 0, maxSupportedVersion: max },
+  ]
+  await it.register(7, { features })
+  return it
+}
+
+async function update(it: World, levels: Record<string, number>, upgradeType = 1) {
+  const answer = await it.ask(UpdateFeatures, {
+    timeoutMs: 1_000,
+    featureUpdates: Object.entries(levels).map(([feature, maxVersionLevel]) => ({
+      feature,
+      maxVersionLevel,
+      allowDowngrade: false,
+      upgradeType,
+    })),
+    validateOnly: false,
+  })
+  return errorName(answer.errorCode)
+}
+
+test('a feature level is raised by an upgrade and lowered by a downgrade', async () => {
+  const it = await withBroker(1)
+  assert.is(await update(it, { 'group.version': 1 }, 2), 'INVALID_UPDATE_VERSION')
+  assert.is(await update(it, { 'group.version': 1 }, 3), 'INVALID_UPDATE_VERSION')
+  assert.is(await update(it, { 'group.version': 1 }), 'NONE')
+  assert.is(it.committed().features().get('group.version'), 1)
+  assert.is(await update(it, { 'group.version': 0 }), 'INVALID_UPDATE_VERSION')
+  assert.is(await update(it, { 'group.version': 0 }, 2), 'NONE')
+  assert.not.ok(it.committed().features().has('group.version'))
+})
+
+test('metadata.version is upgraded from 4.3 to 4.4, and downgraded only if no metadata can be lost', async () => {
+  const it = await withBroker(1)
+  const level = () => it.committed().features().get('metadata.version')
+  await setMetadataVersion(it, 30)
+  assert.is(await update(it, { 'metadata.version': 31 }), 'NONE')
+  assert.is(await update(it, { 'metadata.version': 30 }), 'INVALID_UPDATE_VERSION')
+  assert.is(await update(it, { 'metadata.version': 30 }, 2), 'NONE')
+  assert.is(level(), 30)
+  assert.is(await update(it, { 'metadata.version': 33 }), 'NONE')
+  for (const lower of [32, 30]) {
+    assert.is(await update(it, { 'metadata.version': lower }, 2), 'INVALID_UPDATE_VERSION')
+  }
+  assert.is(level(), 33)
+})
+
+test('a level that a node does not support refuses the whole request', async () => {
+  const it = await withBroker(0)
+  const before = it.records().length
+  for (const levels of [
+    { 'group.version': 1 },
+    { 'metadata.version': 34 },
+    { 'metadata.version': 29 },
+    { 'kraft.version': 1 },
+    { 'no.such': 1 },
+    { 'metadata.version': 33, 'group.version': 2 },
+  ] as Record<string, number>[]) {
+    assert.is(await update(it, levels, 2), 'INVALID_UPDATE_VERSION')
+  }
+  assert.is(await update(it, { 'group.version': 0 }, 9), 'INVALID_UPDATE_VERSION')
+  assert.is(it.records().length, before)
+})
+
+test.run()

@@ -1,0 +1,172 @@
+/** A large group of any of the three newer kinds, at a coordinator whose log is in memory. */
+import { consumerGroupHeartbeat } from '../../../../../actors/apis/68-consumer-group-heartbeat.ts'
+import { shareGroupHeartbeat } from '../../../../../actors/apis/76-share-group-heartbeat.ts'
+import { streamsGroupHeartbeat } from '../../../../../actors/apis/88-streams-group-heartbeat.ts'
+import type { BrokerHost } from '../../../../../actors/broker/types.ts'
+import type { Listed } from '../../../../../actors/coordinators/group/consumer/partitions.ts'
+import { askingItself } from '../../../../../actors/requests/asker.ts'
+import type { Handler } from '../../../../../actors/requests/handler.ts'
+import { silentLogger } from '../../../../../runtime/system/logging.ts'
+import {
+  type Api,
+  decodeRequest,
+  encodeRequest,
+  encodeResponse,
+  peekRequestHeader,
+  type Request,
+  type Response,
+} from '../../../../../transport/protocol/api.ts'
+import { errorName } from '../../../../../transport/protocol/errors.ts'
+import { ConsumerGroupHeartbeat } from '../../../../../transport/schemas/68-consumer-group-heartbeat.ts'
+import { ShareGroupHeartbeat } from '../../../../../transport/schemas/76-share-group-heartbeat.ts'
+import { StreamsGroupHeartbeat } from '../../../../../transport/schemas/88-streams-group-heartbeat.ts'
+import { consumer } from './consumers.ts'
+import { followAnswers } from './streams/member.ts'
+import { joining, keepAlive, topologyOf } from './streams/requests.ts'
+import { broker, world } from './support.ts'
+
+export type Kind = 'consumer' | 'share' | 'streams'
+export type Terms = {
+  topics: string[]
+  instanceId: string | null
+  rackId: string | null
+  assignor: string | null
+}
+
+/** Its heartbeats throw if they are refused. */
+export type CrowdMember = {
+  /** Joins, or confirms the last assignment. */
+  beat(): Promise<unknown>
+  /** A heartbeat that reports nothing. */
+  keepAlive(): Promise<unknown>
+  leave(memberEpoch?: number): Promise<unknown>
+  /** The names of its partitions or active tasks. */
+  owned(): string[]
+}
+
+type Send = <A extends Api>(
+  handler: Handler<BrokerHost>,
+  api: A,
+) => (request: Request<A>) => Promise<Response<A>>
+
+const namesOf = (listed: Listed) =>
+  listed.flatMap(({ topicId, partitions }) => partitions.map((one) => `${topicId} ${one}`))
+
+const members: Record<Kind, (send: Send, memberId: string, terms: Terms) => CrowdMember> = {
+  consumer(send, memberId, { topics, assignor, ...terms }) {
+    const it = consumer(send(consumerGroupHeartbeat, ConsumerGroupHeartbeat), memberId, {
+      ...terms,
+      subscribedTopicNames: topics,
+      serverAssignor: assignor,
+    })
+    return {
+      beat: () => (it.generationId === 0 ? it.join() : it.confirm()),
+      keepAlive: it.beat,
+      leave: it.leave,
+      owned: () => namesOf(it.assigned),
+    }
+  },
+  share(send, memberId, { topics, rackId }) {
+    const ask = send(shareGroupHeartbeat, ShareGroupHeartbeat)
+    let epoch = 0
+    let assigned: Listed = []
+    async function beat(memberEpoch = epoch) {
+      const subscribedTopicNames = memberEpoch === 0 ? topics : null
+      const answer = await ask({
+        groupId: 'g',
+        memberId,
+        memberEpoch,
+        rackId,
+        subscribedTopicNames,
+      })
+      epoch = answer.memberEpoch
+      assigned = answer.assignment?.topicPartitions ?? assigned
+    }
+    return { beat, keepAlive: beat, leave: () => beat(-1), owned: () => namesOf(assigned) }
+  },
+  streams(send, memberId, { topics, instanceId }) {
+    const topology = topologyOf(...topics.map((name) => ({ sourceTopics: [name] })))
+    const it = followAnswers(send(streamsGroupHeartbeat, StreamsGroupHeartbeat), {
+      ...joining('g', memberId, topology),
+      instanceId,
+      processId: instanceId ?? memberId,
+    })
+    return {
+      beat: it.beat,
+      keepAlive: () => it.beat(keepAlive('g', memberId, it.epoch)),
+      leave: (memberEpoch = -1) => it.beat({ memberEpoch }),
+      owned: () =>
+        namesOf(it.tasks.activeTasks.map((of) => ({ ...of, topicId: of.subtopologyId }))),
+    }
+  },
+}
+
+type Options = {
+  topics: number
+  partitions: number
+  /** Wraps each piece of the coordinator's work: a heartbeat from bytes to bytes, or a timer. */
+  around?: <T>(work: () => T) => T
+}
+
+const features = new Map(
+  Object.entries({ 'group.version': 1, 'share.version': 2, 'streams.version': 1 }),
+)
+
+export async function crowd(
+  kind: Kind,
+  { topics, partitions, around = (work) => work() }: Options,
+) {
+  const on = world()
+  const log = on.logs[0]!
+  const { setTimeout } = on.clock
+  on.clock.setTimeout = (work, ms) => setTimeout(() => around(work), ms)
+  const names = Array.from({ length: topics }, (_, i) => `topic-${i}`)
+  for (const name of names) {
+    const id = Buffer.from(name.padEnd(16)).toString('base64url')
+    on.topics.set(name, { id, partitions: partitions / topics })
+  }
+
+  async function start() {
+    const started = broker(on, log.leader, { 'group.share.max.size': 1_000 })
+    // A real image finds a topic by its id at once, while the image of the tests searches.
+    const image = started.host.image()
+    const byId = new Map(Array.from(image.topics(), (topic) => [topic.id, topic]))
+    Object.assign(image, { topicById: (id: string) => byId.get(id), features: () => features })
+    await started.hear()
+    return started
+  }
+
+  let current = await start()
+  const asker = askingItself(1, 1)
+  const send: Send = (handler, api) => async (request) => {
+    const frame = Buffer.concat(encodeRequest(api, 1, { correlationId: 1, clientId: 'c' }, request))
+    const answer = around(() => {
+      const decoded = decodeRequest(api, peekRequestHeader(frame), frame)
+      const found = handler.answer(decoded, asker, current.host, silentLogger)
+      encodeResponse(api, 1, 1, found as Response<typeof api>)
+      return found as Response<typeof api> & { errorCode: number }
+    })
+    if (current.failures.length > 0) throw current.failures[0]
+    if (answer.errorCode !== 0) throw new Error(errorName(answer.errorCode))
+    return answer
+  }
+  const usual = { topics: names, instanceId: null, rackId: null, assignor: null }
+  return {
+    ...{ clock: on.clock, brokers: on.brokers, log, names },
+    member: (id: string, terms: Partial<Terms> = {}) =>
+      members[kind](send, id, { ...usual, ...terms }),
+    state: () => current.groups.listGroups([], [])[0]?.groupState,
+    /** In each round, a second passes and all members send a heartbeat. */
+    async rounds(count: number, all: CrowdMember[]) {
+      for (let round = 0; round < count; round++) {
+        await on.clock.advance(1_000)
+        for (const member of all) await member.beat()
+      }
+    },
+    async failOver() {
+      log.moveTo(3 - log.leader, 'committed')
+      await current.hear()
+      current = await start()
+    },
+  }
+}

@@ -1,0 +1,101 @@
+/** A share group at a group coordinator. The share coordinators answer when the test says so. */
+import { deleteGroups } from '../../../../../actors/apis/42-delete-groups.ts'
+import { shareGroupHeartbeat } from '../../../../../actors/apis/76-share-group-heartbeat.ts'
+import { shareGroupDescribe } from '../../../../../actors/apis/77-share-group-describe.ts'
+import { alterShareGroupOffsets } from '../../../../../actors/apis/91-92-change-share-group-offsets.ts'
+import type { Request } from '../../../../../transport/protocol/api.ts'
+import { type ErrorName, errorName, KafkaError } from '../../../../../transport/protocol/errors.ts'
+import { DeleteGroups } from '../../../../../transport/schemas/42-delete-groups.ts'
+import { ShareGroupHeartbeat } from '../../../../../transport/schemas/76-share-group-heartbeat.ts'
+import { ShareGroupDescribe } from '../../../../../transport/schemas/77-share-group-describe.ts'
+import { AlterShareGroupOffsets } from '../../../../../transport/schemas/91-alter-share-group-offsets.ts'
+import { broker, type Settings, world } from './support.ts'
+
+export const groupId = 'workers'
+
+export async function shareGroupStage(settings: Settings = {}) {
+  const on = world()
+  const log = on.logs[0]!
+  const calls: string[] = []
+  const open: ((error: ErrorName | undefined, only: RegExp) => void)[] = []
+  /** Whether the persister may repeat each initialization. */
+  const wanted: (() => boolean)[] = []
+  const call = (line: string) =>
+    new Promise<void>((resolve, reject) => {
+      calls.push(line)
+      open.push((error, only) =>
+        error && only.test(line) ? reject(new KafkaError(error, line)) : resolve(),
+      )
+    })
+  on.persister = {
+    initialize({ partition }, { stateEpoch, startOffset }, isWanted = () => true) {
+      wanted.push(isWanted)
+      return call(`initialize ${partition} at ${startOffset} in epoch ${stateEpoch}`)
+    },
+    delete: ({ partition }) => call(`delete ${partition}`),
+  }
+  const actors: { getSnapshot(): { status: string } }[] = []
+  on.inspect = ({ type, actorRef }) => {
+    if (type === '@xstate.actor') actors.push(actorRef)
+  }
+  let it = broker(on, 1, settings)
+  await it.hear()
+  const epochs = new Map<string, number>()
+
+  async function beat(memberId: string, more: Partial<Request<typeof ShareGroupHeartbeat>> = {}) {
+    const usual = {
+      memberEpoch: epochs.get(memberId) ?? 0,
+      rackId: null,
+      subscribedTopicNames: null,
+    }
+    const request = { groupId, memberId, ...usual, ...more }
+    const answer = await it.ask(shareGroupHeartbeat, ShareGroupHeartbeat, 1, request)
+    if (answer.errorCode === 0) epochs.set(memberId, answer.memberEpoch)
+    const partitions = answer.assignment?.topicPartitions.flatMap((topic) => topic.partitions)
+    return { ...answer, error: errorName(answer.errorCode), partitions }
+  }
+
+  return {
+    ...{ on, log, calls, wanted, beat },
+    coordinator: () => it,
+    runningActors: () => actors.filter((actor) => actor.getSnapshot().status === 'active').length,
+    join: (memberId: string, subscribedTopicNames = ['audit']) =>
+      beat(memberId, { memberEpoch: 0, subscribedTopicNames }),
+    leave: (memberId: string) => beat(memberId, { memberEpoch: -1 }),
+    /** The share coordinators answer all open calls. Those that match `only` get the error. */
+    async finish(error?: ErrorName, only = /./) {
+      await on.clock.advance(0)
+      for (const answer of open.splice(0)) answer(error, only)
+      await on.clock.advance(0)
+    },
+    async describe() {
+      const request = { groupIds: [groupId], includeAuthorizedOperations: false }
+      return (await it.ask(shareGroupDescribe, ShareGroupDescribe, 1, request)).groups[0]!
+    },
+    async alter(startOffset: number) {
+      const topics = [{ topicName: 'audit', partitions: [{ partitionIndex: 0, startOffset }] }]
+      const answer = await it.ask(alterShareGroupOffsets, AlterShareGroupOffsets, 0, {
+        groupId,
+        topics,
+      })
+      return errorName(answer.errorCode)
+    },
+    async deleteGroup() {
+      const { results } = await it.ask(deleteGroups, DeleteGroups, 2, { groupsNames: [groupId] })
+      return errorName(results[0]!.errorCode)
+    },
+    async grow(partitions: number) {
+      const topic = Object.assign(on.topics.get('audit')!, { partitions })
+      await it.hear({ changedPartitions: new Map([[topic.id, new Set([partitions - 1])]]) })
+    },
+    /** Another broker loads the group. */
+    async failOver() {
+      log.moveTo(log.leader + 1, 'committed')
+      await it.hear()
+      it = broker(on, log.leader, settings)
+      await it.hear()
+    },
+  }
+}
+
+export type ShareGroupStage = Awaited<ReturnType<typeof shareGroupStage>>

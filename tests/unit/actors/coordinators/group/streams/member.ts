@@ -1,0 +1,31 @@
+/** A member of a streams group that sends a heartbeat when a test says so, and obeys the answer. */
+import { tasksIn } from '../../../../../../actors/coordinators/group/streams/tasks.ts'
+import type { Response } from '../../../../../../transport/protocol/api.ts'
+import { errorCodes } from '../../../../../../transport/protocol/errors.ts'
+import type { StreamsGroupHeartbeat } from '../../../../../../transport/schemas/88-streams-group-heartbeat.ts'
+import { type Heartbeat, keepAlive, noTasks } from './requests.ts'
+
+export type Answer = Response<typeof StreamsGroupHeartbeat>
+
+export function followAnswers(send: (request: Heartbeat) => Promise<Answer>, join: Heartbeat) {
+  const { groupId, memberId, instanceId } = join
+  let endpointInformationEpoch = 0
+  const member = {
+    epoch: 0,
+    tasks: noTasks,
+    /** Joins at epoch 0; otherwise reports the tasks of the last assignment. */
+    async beat(more: Partial<Heartbeat> = {}): Promise<Answer> {
+      const usual =
+        member.epoch === 0
+          ? join
+          : { ...keepAlive(groupId, memberId, member.epoch), ...member.tasks, instanceId }
+      const answer = await send({ ...usual, endpointInformationEpoch, ...more })
+      if (answer.errorCode !== errorCodes.NONE) return answer
+      member.epoch = answer.memberEpoch
+      member.tasks = tasksIn(answer) ?? member.tasks
+      endpointInformationEpoch = answer.endpointInformationEpoch
+      return answer
+    },
+  }
+  return member
+}

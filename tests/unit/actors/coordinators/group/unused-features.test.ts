@@ -1,0 +1,58 @@
+/** The answers to requests about features that are not built, in every offered version. */
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import { describeAcls } from '../../../../../actors/apis/29-31-acls.ts'
+import { consumerGroupDescribe } from '../../../../../actors/apis/69-consumer-group-describe.ts'
+import { shareGroupDescribe } from '../../../../../actors/apis/77-share-group-describe.ts'
+import { brokerTable } from '../../../../../actors/broker/table.ts'
+import { errorName } from '../../../../../transport/protocol/errors.ts'
+import { DescribeAcls } from '../../../../../transport/schemas/29-describe-acls.ts'
+import { ConsumerGroupDescribe } from '../../../../../transport/schemas/69-consumer-group-describe.ts'
+import { ShareGroupDescribe } from '../../../../../transport/schemas/77-share-group-describe.ts'
+import { settle } from './members.ts'
+import { broker as brokerOf, coordinated, world } from './support.ts'
+
+const wanted = { resourceTypeFilter: 2, patternTypeFilter: 3, operation: 3, permissionType: 3 }
+const anybody = { resourceNameFilter: null, principalFilter: null, hostFilter: null }
+
+test('without an authorizer, requests about ACLs get SECURITY_DISABLED', async () => {
+  for (const version of [1, 2, 3]) {
+    const answer = await brokerOf(world()).ask(describeAcls, DescribeAcls, version, {
+      ...wanted,
+      ...anybody,
+    })
+    assert.is(errorName(answer.errorCode), 'SECURITY_DISABLED')
+    assert.match(answer.errorMessage!, 'No Authorizer is configured')
+  }
+})
+
+test('a classic group is neither a consumer nor a share group', async () => {
+  const { broker, clock } = await coordinated()
+  await settle(broker, () => clock.advance(1), 1)
+  const request = { groupIds: ['g', 'none'], includeAuthorizedOperations: false }
+  const consumer = await broker.ask(consumerGroupDescribe, ConsumerGroupDescribe, 1, request)
+  const share = await broker.ask(shareGroupDescribe, ShareGroupDescribe, 1, request)
+  const told = [...consumer.groups, ...share.groups]
+  assert.equal(
+    told.map(({ errorCode }) => errorName(errorCode)),
+    Array(4).fill('GROUP_ID_NOT_FOUND'),
+  )
+  assert.equal(
+    told.map(({ errorMessage }) => errorMessage),
+    [
+      'Group g is not a consumer group.',
+      'Group none not found.',
+      'Group g is not a share group.',
+      'Group none not found.',
+    ],
+  )
+})
+
+test('apis that need a missing feature are not advertised', () => {
+  const switches = {
+    GetTelemetrySubscriptions: 71,
+  }
+  for (const [name, key] of Object.entries(switches)) assert.not(brokerTable.has(key), name)
+})
+
+test.run()

@@ -1,0 +1,121 @@
+/** The leader asks the coordinator before the first batch of a transaction (KIP-890). */
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import { layeredConfig } from '../../../../../actors/config/layered-config.ts'
+import { permissions } from '../../../../../actors/coordinators/transaction/first-batch.ts'
+import type { Joiner } from '../../../../../actors/coordinators/transaction/join.ts'
+import type { Partition } from '../../../../../actors/replica/partition.ts'
+import type { Request } from '../../../../../transport/protocol/api.ts'
+import { type ErrorName, errorCodes } from '../../../../../transport/protocol/errors.ts'
+import type { AddPartitionsToTxn } from '../../../../../transport/schemas/24-add-partitions-to-txn.ts'
+import { fakeClock } from '../../../../support/clock.ts'
+import { batchOf } from '../../replica/rig.ts'
+
+const producer = { producerId: 7, producerEpoch: 4 }
+const records = batchOf(['a'], { ...producer, baseSequence: 0, isTransactional: true })
+const partitionOf = (partition: number, role = 'leader') =>
+  ({
+    topic: 'orders',
+    partition,
+    role,
+    log: { startVerification: () => ({ mustAsk: true }) },
+  }) as unknown as Partition
+
+type Asked = Request<typeof AddPartitionsToTxn>
+
+/** A leader whose coordinator answers as the test says. */
+function leader(answer: (attempt: number) => ErrorName | Promise<ErrorName>, coordinator = 1) {
+  const clock = fakeClock()
+  const asked: Asked[] = []
+  const host = {
+    clock,
+    config: layeredConfig(new Map()),
+    transactions: { partitionFor: () => 0 },
+    image: () => ({ topicByName: () => ({ partition: () => ({ leader: coordinator }) }) }),
+    async askBroker(_: number, __: unknown, request: Asked) {
+      asked.push(request)
+      const partitionErrorCode = errorCodes[await answer(asked.length)]
+      const resultsByTransaction = request.transactions.map(({ transactionalId, topics }) => ({
+        transactionalId,
+        topicResults: topics.map(({ name, partitions }) => ({
+          name,
+          resultsByPartition: partitions.map((partitionIndex) => ({
+            partitionIndex,
+            partitionErrorCode,
+          })),
+        })),
+      }))
+      return { throttleTimeMs: 0, errorCode: 0, resultsByTransaction, resultsByTopicV3AndBelow: [] }
+    },
+  } as unknown as Joiner
+  return { host, clock, asked }
+}
+
+const errorsOf = async (asking: ReturnType<typeof permissions>) =>
+  Array.from((await asking)!, ([index, { code }]) => [index, code])
+
+test('all partitions of a request are added at once', async () => {
+  const { host, asked } = leader(() => 'NONE')
+  const appending = [0, 1, 2].map((index) => ({ partition: partitionOf(index), records }))
+  const permission = { transactionalId: 't', verifyOnly: false }
+  assert.equal(await errorsOf(permissions(host, permission, appending)), [])
+  assert.is(asked.length, 1)
+  assert.equal(asked[0]!.transactions, [
+    {
+      ...{ transactionalId: 't', ...producer, verifyOnly: false },
+      topics: [{ name: 'orders', partitions: [0, 1, 2] }],
+    },
+  ])
+})
+
+test('batches outside of transactions need no permission', () => {
+  const { host } = leader(() => 'NONE')
+  const appending = [{ partition: partitionOf(0), records: batchOf(['a']) }]
+  assert.is(permissions(host, { transactionalId: 't', verifyOnly: false }, appending), undefined)
+})
+
+test('the end of the last transaction is awaited for 100 ms, but only when partitions are added', async () => {
+  const cases: [boolean, number, ErrorName[]][] = [
+    [false, 3, []],
+    [false, 99, ['CONCURRENT_TRANSACTIONS']],
+    [true, 3, ['CONCURRENT_TRANSACTIONS']],
+  ]
+  for (const [verifyOnly, free, expected] of cases) {
+    const { host, clock } = leader((attempt) =>
+      attempt < free ? 'CONCURRENT_TRANSACTIONS' : 'NONE',
+    )
+    const appending = [{ partition: partitionOf(0), records }]
+    const asking = permissions(host, { transactionalId: 't', verifyOnly }, appending)
+    await clock.advance(200)
+    assert.equal(
+      (await errorsOf(asking)).map(([, code]) => code),
+      expected,
+    )
+  }
+})
+
+test('without a coordinator, producers get an error that they retry', async () => {
+  const errors: ErrorName[] = ['NOT_COORDINATOR', 'COORDINATOR_LOAD_IN_PROGRESS']
+  for (const error of errors) {
+    const { host } = leader(() => error)
+    const appending = [{ partition: partitionOf(0), records }]
+    const asking = permissions(host, { transactionalId: 't', verifyOnly: true }, appending)
+    assert.equal(await errorsOf(asking), [[0, 'NOT_ENOUGH_REPLICAS']])
+  }
+})
+
+test('a partition that was not led during the verification is refused', async () => {
+  const { host, asked } = leader(() => 'NONE')
+  const appending = [partitionOf(0), partitionOf(1, 'follower')].map((partition) => ({
+    partition,
+    records,
+  }))
+  const asking = permissions(host, { transactionalId: 't', verifyOnly: true }, appending)
+  assert.equal(await errorsOf(asking), [[1, 'NOT_LEADER_OR_FOLLOWER']])
+  assert.equal(asked[0]!.transactions[0]!.topics, [{ name: 'orders', partitions: [0] }])
+  // A large request is appended in slices, so the role may change even if nobody is asked.
+  const alone = permissions(host, { transactionalId: 't', verifyOnly: true }, appending.slice(1))
+  assert.equal(await errorsOf(alone), [[0, 'NOT_LEADER_OR_FOLLOWER']])
+})
+
+test.run()

@@ -1,0 +1,62 @@
+/** The rates of new connections, on a fake clock. */
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import { waitingMax } from '../../../../actors/quota/connection-rate.ts'
+import { listenerQuotas } from '../../../../runtime/node/listener-quotas.ts'
+import { quotaWorld } from './support.ts'
+
+function broker(properties: Record<string, string> = {}) {
+  const world = quotaWorld(properties)
+  const quotasOf = listenerQuotas(world, ['PLAINTEXT', 'A', 'B'])
+  function listener(name: string) {
+    const { admission } = quotasOf(name)
+    function dial(count: number, address = '192.0.2.1') {
+      const outcome = { admitted: 0, closed: 0 }
+      for (let index = 0; index < count; index++) {
+        admission.ask(address, (isAdmitted) => outcome[isAdmitted ? 'admitted' : 'closed']++)
+      }
+      return outcome
+    }
+    return { dial, close: admission.refuseWaiting }
+  }
+  return { ...world, listener }
+}
+
+test('above the broker’s rate, connections wait in turn, except at the inter-broker listener', async () => {
+  const { listener, clock } = broker({ 'max.connection.creation.rate': '1' })
+  assert.is(listener('A').dial(6).admitted, 6)
+  const late = listener('B').dial(7)
+  assert.is(listener('PLAINTEXT').dial(50).admitted, 50)
+  for (const admitted of [4, 5, 6, 7]) {
+    assert.equal(late, { admitted, closed: 0 })
+    await clock.advance(1_000)
+  }
+})
+
+test('a listener has its own rate and a bounded queue, which closes with it', () => {
+  const { listener, clock } = broker({ 'listener.name.a.max.connection.creation.rate': '1' })
+  const limited = listener('A')
+  const flood = limited.dial(10 + waitingMax + 5)
+  assert.equal(flood, { admitted: 10, closed: 5 })
+  assert.is(listener('B').dial(50).admitted, 50)
+  limited.close()
+  assert.is(flood.closed, waitingMax + 5)
+  assert.is(clock.pendingTimers(), 0)
+})
+
+test('above its own rate, an address is held and closed, and delays nobody', async () => {
+  const { listener, clock, set } = broker()
+  set({ ip: null }, { connection_creation_rate: 1 })
+  set({ ip: '0:0:0:0:0:0:0:1' }, { connection_creation_rate: 2 })
+  const { dial } = listener('A')
+  const flood = dial(15)
+  assert.equal(flood, { admitted: 10, closed: 0 })
+  assert.is(dial(10, '192.0.2.2').admitted, 10)
+  assert.is(dial(30, '::1').admitted, 20)
+  await clock.advance(1_000)
+  assert.equal(flood, { admitted: 10, closed: 5 })
+  await clock.advance(10_000)
+  assert.is(dial(10).admitted, 10)
+})
+
+test.run()

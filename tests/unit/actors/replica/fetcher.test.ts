@@ -1,0 +1,307 @@
+/** The follower's side of a fetch session, with answers that are late, lost or overtaken. */
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { InvariantError, invariant } from '../../../../actors/common/invariant.ts'
+import type { Log } from '../../../../actors/ports/partition-log.ts'
+import { createFetcher, type FetcherPorts } from '../../../../actors/replica/fetcher.ts'
+import { newPartition, type Partition } from '../../../../actors/replica/partition.ts'
+import type { FetchedData, Taken } from '../../../../actors/replica/take-answer.ts'
+import { silentLogger } from '../../../../runtime/system/logging.ts'
+import { errorCodes } from '../../../../transport/protocol/errors.ts'
+import { type FakeClock, fakeClock } from '../../../support/clock.ts'
+
+const test = suite('fetcher')
+
+type Request = Parameters<FetcherPorts['send']>[0]
+type Answer = Awaited<ReturnType<FetcherPorts['send']>>
+type Sent = { request: Request; answer(of: Answer): void; lose(): void }
+
+const replicaOf = (name: string): Partition => {
+  const log = {
+    endOffset: () => 5,
+    startOffset: () => 0,
+    latestEpoch: () => 0,
+    config: () => ({ flushMessages: Number.MAX_SAFE_INTEGER }),
+  } as unknown as Log
+  const partition = newPartition({ topic: name, partition: 0 }, name, log, 0)
+  partition.context = { ...partition.context, leader: 1, leaderEpoch: 0 }
+  return partition
+}
+
+const dataOf = (highWatermark: number): FetchedData => ({
+  partitionIndex: 0,
+  errorCode: 0,
+  highWatermark,
+  lastStableOffset: highWatermark,
+  logStartOffset: 0,
+  abortedTransactions: null,
+  preferredReadReplica: -1,
+  records: null,
+  divergingEpoch: { epoch: -1, endOffset: -1 },
+  currentLeader: { leaderId: -1, leaderEpoch: -1 },
+  snapshotId: { endOffset: -1, epoch: -1 },
+})
+
+const partOf = (topicId: string, data: FetchedData): Answer['responses'] => [
+  { topic: '', topicId, partitions: [data] },
+]
+
+const answerOf = (highWatermarks: Record<string, number>, more: Partial<Answer> = {}): Answer => ({
+  throttleTimeMs: 0,
+  errorCode: 0,
+  sessionId: 7,
+  responses: Object.entries(highWatermarks).flatMap(([topicId, highWatermark]) =>
+    partOf(topicId, dataOf(highWatermark)),
+  ),
+  nodeEndpoints: [],
+  ...more,
+})
+
+function fetcherOf(...replicas: Partition[]) {
+  const clock: FakeClock = fakeClock()
+  const sent: Sent[] = []
+  const told = new Map<string, number>()
+  const halted: unknown[] = []
+  const verdict = { of: (_: Partition): Taken => 'nothingNew' }
+  const retries: boolean[] = []
+  const fetcher = createFetcher({
+    leaderId: 1,
+    nodeId: 2,
+    clock,
+    log: silentLogger,
+    settings: {
+      waitMsMax: 500,
+      minBytes: 1,
+      partitionBytesMax: 1_000_000,
+      responseBytesMax: 10_000_000,
+      backoffMsMax: 1_000,
+      timeoutMs: 3_000,
+    },
+    brokerEpoch: () => 9,
+    send: (request) =>
+      new Promise((resolve, reject) => {
+        sent.push({ request, answer: resolve, lose: () => reject(new Error('no answer')) })
+      }),
+    find: ({ topicId }) => replicas.find((each) => each.topicId === topicId),
+    take: (partition, data, _, isRetry) => {
+      retries.push(isRetry)
+      invariant(data.highWatermark >= 0, 'offsets are not negative')
+      told.set(partition.topic, data.highWatermark)
+      return verdict.of(partition)
+    },
+    idle: () => {},
+    halt: (why) => halted.push(why),
+  })
+  const settled = () => clock.advance(0)
+  return { clock, fetcher, halted, retries, sent, settled, told, verdict }
+}
+
+/** The session exists, and an incremental fetch waits at the leader. */
+async function parked(...replicas: Partition[]) {
+  const of = fetcherOf(...replicas)
+  of.fetcher.add(replicas[0]!)
+  await of.settled()
+  of.sent[0]!.answer(answerOf({ [replicas[0]!.topicId]: 0 }))
+  await of.settled()
+  assert.is(of.sent.length, 2)
+  assert.equal([of.sent[1]!.request.sessionId, of.sent[1]!.request.sessionEpoch], [7, 1])
+  return of
+}
+
+test('the answer to an overtaken fetch counts, since the leader does not repeat it', async () => {
+  const [orders, bills] = [replicaOf('orders'), replicaOf('bills')]
+  const { fetcher, sent, settled, told } = await parked(orders, bills)
+  fetcher.add(bills)
+  await settled()
+  assert.is(sent.length, 3, 'the next fetch does not wait for the parked one')
+  sent[1]!.answer(answerOf({ orders: 5 }))
+  await settled()
+  assert.is(told.get('orders'), 5)
+  assert.is(sent.length, 3)
+})
+
+test('bounds in an answer with known records count, since the leader does not repeat them', async () => {
+  const [orders, bills, notes] = [replicaOf('orders'), replicaOf('bills'), replicaOf('notes')]
+  const { fetcher, sent, settled, told } = await parked(orders, bills, notes)
+  fetcher.add(bills)
+  await settled()
+  fetcher.add(notes)
+  await settled()
+  assert.is(sent.length, 4, 'three fetches are on their way')
+  // The records of the first answer are appended. The second answer contains them, too.
+  orders.log!.endOffset = () => 6
+  sent[2]!.answer(answerOf({ orders: 6 }))
+  await settled()
+  assert.is(told.get('orders'), 6)
+})
+
+test('an overtaken fetch does not affect partitions that were named again since', async () => {
+  const [orders, bills] = [replicaOf('orders'), replicaOf('bills')]
+  const { fetcher, sent, settled, told } = await parked(orders, bills)
+  fetcher.remove(orders)
+  fetcher.add(orders)
+  await settled()
+  assert.is(sent.length, 3)
+  sent[1]!.answer(answerOf({ orders: 3 }))
+  await settled()
+  assert.is(told.get('orders'), 0)
+})
+
+test('if the answer to an overtaken fetch is lost, the session starts again', async () => {
+  const [orders, bills] = [replicaOf('orders'), replicaOf('bills')]
+  const { fetcher, sent, settled } = await parked(orders, bills)
+  fetcher.add(bills)
+  await settled()
+  sent[2]!.answer(answerOf({ bills: 2 }))
+  await settled()
+  sent[1]!.lose()
+  await settled()
+  sent[3]!.answer(answerOf({}))
+  await settled()
+  const { sessionEpoch, topics } = sent[4]!.request
+  assert.is(sessionEpoch, 0)
+  assert.equal(topics.map(({ topicId }) => topicId).sort(), ['bills', 'orders'])
+})
+
+test('answers in the wrong order lose nothing', async () => {
+  const [orders, bills] = [replicaOf('orders'), replicaOf('bills')]
+  const { fetcher, sent, settled, told } = await parked(orders, bills)
+  fetcher.add(bills)
+  await settled()
+  sent[2]!.answer(answerOf({ bills: 2, orders: 5 }))
+  await settled()
+  sent[1]!.answer(answerOf({ orders: 4 }))
+  await settled()
+  assert.is(told.get('orders'), 5, 'the newest word stands')
+  sent[3]!.answer(answerOf({}))
+  await settled()
+  assert.is(sent[4]!.request.sessionEpoch, 0)
+})
+
+test('the empty answer to an interrupted fetch changes nothing', async () => {
+  const [orders, bills] = [replicaOf('orders'), replicaOf('bills')]
+  const { fetcher, sent, settled } = await parked(orders, bills)
+  fetcher.add(bills)
+  await settled()
+  sent[2]!.answer(answerOf({ bills: 2 }))
+  sent[1]!.answer(answerOf({}))
+  await settled()
+  sent[3]!.answer(answerOf({}))
+  await settled()
+  assert.equal([sent[4]!.request.sessionId, sent[4]!.request.sessionEpoch], [7, 4])
+})
+
+test('an answer and a new partition in one turn cause one fetch', async () => {
+  const [orders, bills] = [replicaOf('orders'), replicaOf('bills')]
+  const { fetcher, sent, settled } = await parked(orders, bills)
+  sent[1]!.answer(answerOf({}))
+  fetcher.add(bills)
+  await settled()
+  assert.is(sent.length, 3)
+  assert.is(sent[2]!.request.sessionEpoch, 2)
+})
+
+test('a leader that refuses every fetch is asked with pauses', async () => {
+  const orders = replicaOf('orders')
+  const { clock, fetcher, sent } = fetcherOf(orders)
+  fetcher.add(orders)
+  for (let i = 0; i < 200; i++) {
+    await clock.advance(10)
+    sent.at(-1)!.answer(answerOf({}, { errorCode: -1, sessionId: 0 }))
+  }
+  assert.ok(sent.length < 30, `${sent.length} fetches in 2 s`)
+  fetcher.stop()
+})
+
+test('a partition with an error leaves the session, even if its answer restarted fetching', async () => {
+  const orders = replicaOf('orders')
+  const { clock, fetcher, sent, settled, verdict } = await parked(orders)
+  verdict.of = () => {
+    fetcher.remove(orders)
+    fetcher.add(orders)
+    return 'retry'
+  }
+  sent[1]!.answer(answerOf({ orders: 1 }))
+  await settled()
+  const { topics, forgottenTopicsData } = sent[2]!.request
+  assert.equal(topics, [])
+  assert.equal(forgottenTopicsData, [{ topic: '', topicId: 'orders', partitions: [0] }])
+  sent[2]!.answer(answerOf({}))
+  await clock.advance(1_000)
+  assert.equal(
+    sent[3]!.request.topics.map(({ topicId }) => topicId),
+    ['orders'],
+  )
+  fetcher.stop()
+})
+
+test('a session that ended without partitions is not continued', async () => {
+  const orders = replicaOf('orders')
+  const { fetcher, sent, settled } = await parked(orders)
+  fetcher.remove(orders)
+  await settled()
+  sent.at(-1)!.answer(answerOf({}, { sessionId: 0 }))
+  await settled()
+  const before = sent.length
+  fetcher.add(orders)
+  await settled()
+  assert.is(sent.length, before + 1)
+  assert.is(sent.at(-1)!.request.sessionEpoch, 0)
+})
+
+test('a partition that is removed while the session starts also leaves the session', async () => {
+  const [orders, bills] = [replicaOf('orders'), replicaOf('bills')]
+  const { fetcher, sent, settled } = fetcherOf(orders, bills)
+  fetcher.add(orders)
+  fetcher.add(bills)
+  await settled()
+  fetcher.remove(bills)
+  sent[0]!.answer(answerOf({ orders: 0, bills: 0 }))
+  await settled()
+  assert.equal(sent[1]!.request.forgottenTopicsData, [
+    { topic: '', topicId: 'bills', partitions: [0] },
+  ])
+  fetcher.stop()
+})
+
+test('only records that were refused before count as the leader’s own', async () => {
+  const orders = replicaOf('orders')
+  const { clock, fetcher, retries, sent, verdict } = await parked(orders)
+  const answers = [
+    { errorCode: errorCodes.NOT_LEADER_OR_FOLLOWER },
+    { records: Buffer.alloc(1) },
+    { records: Buffer.alloc(1) },
+  ]
+  verdict.of = () => 'retry'
+  for (const data of answers) {
+    sent.at(-1)!.answer(answerOf({}, { responses: partOf('orders', { ...dataOf(0), ...data }) }))
+    await clock.advance(1)
+    sent.at(-1)!.answer(answerOf({}))
+    await clock.advance(1_000)
+  }
+  assert.equal(retries.slice(-3), [false, false, true])
+  fetcher.stop()
+})
+
+test('a broken invariant ends the node, and does not count as a failed fetch', async () => {
+  const orders = replicaOf('orders')
+  const { halted, sent, settled } = await parked(orders)
+  sent[1]!.answer(answerOf({ orders: -1 }))
+  await settled()
+  assert.ok(halted[0] instanceof InvariantError)
+  assert.is(sent.length, 2)
+})
+
+test('without a session, a partition that got records is named after those that got none', async () => {
+  const replicas = [replicaOf('busy'), replicaOf('starved')]
+  const { fetcher, sent, settled, verdict } = fetcherOf(...replicas)
+  verdict.of = ({ topic }) => (topic === 'busy' ? 'progressed' : 'nothingNew')
+  for (const replica of replicas) fetcher.add(replica)
+  await settled()
+  sent[0]!.answer(answerOf({ busy: 0, starved: 0 }, { sessionId: 0 }))
+  await settled()
+  const named = sent.map(({ request }) => request.topics.map(({ topicId }) => topicId).join())
+  assert.equal(named, ['busy,starved', 'starved,busy'])
+})
+
+test.run()

@@ -1,0 +1,106 @@
+/** Requests that are under way, and nodes that are away, while ACLs change. */
+import assert from 'node:assert/strict'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { suite } from 'uvu'
+import { openClient } from '../../../../../runtime/client/client.ts'
+import type { AclRule, Cluster } from '../../../../../runtime/index.ts'
+import { errorName } from '../../../../../transport/protocol/errors.ts'
+import { Fetch } from '../../../../../transport/schemas/01-fetch.ts'
+import { DescribeAcls } from '../../../../../transport/schemas/29-describe-acls.ts'
+import { allAcls } from '../../../../support/authorizer.ts'
+import { freePorts, isFree } from '../../../../support/ports.ts'
+import { withCluster } from '../../../runtime/embedded/kit/support.ts'
+import { withQueue } from '../../share-partition/queue.ts'
+import { type Fields, naming, requestOf } from './requests.ts'
+
+const test = suite('changes of ACLs')
+const reads: AclRule[] = [{ allow: 'Read', topic: 'orders' }]
+const withOrders = { brokers: 1, acls: reads, topics: { orders: { partitions: 1 } } }
+
+function fetcherOf({ bootstrapServers }: Cluster) {
+  const client = openClient({ bootstrapServers })
+  return async (fields: Fields) => {
+    const request = requestOf(Fetch, 12, { ...naming('orders', undefined, ''), ...fields })
+    const { sessionId, responses } = await client.request(Fetch, request, { upTo: 12 })
+    const [found] = responses.flatMap(({ partitions }) => partitions)
+    return {
+      sessionId,
+      outcome: found && [errorName(found.errorCode), Boolean(found.records?.length)],
+    }
+  }
+}
+
+test('a fetch session loses an idle partition with the right, and gets it back', () =>
+  withCluster(withOrders, async (cluster) => {
+    const fetch = fetcherOf(cluster)
+    const { sessionId } = await fetch({ sessionEpoch: 0 })
+    const next = async (sessionEpoch: number) =>
+      (await fetch({ sessionId, sessionEpoch, topics: [] })).outcome
+    assert.equal(await next(1), undefined)
+    await cluster.setAcls([])
+    assert.deepEqual(await next(2), ['TOPIC_AUTHORIZATION_FAILED', false])
+    await cluster.produce('orders', [{ value: 'a' }])
+    await cluster.setAcls(reads)
+    assert.deepEqual(await next(3), ['NONE', true])
+  }))
+
+test('a waiting fetch gets no record that is written after its right was removed', () =>
+  withCluster(withOrders, async (cluster) => {
+    const waiting = fetcherOf(cluster)({ maxWaitMs: 60_000, minBytes: 1 })
+    while (cluster.requests({ api: 'Fetch' }).length === 0) await sleep(5)
+    await cluster.setAcls([])
+    await cluster.produce('orders', [{ value: 'a' }])
+    assert.deepEqual((await waiting).outcome, ['TOPIC_AUTHORIZATION_FAILED', false])
+  }))
+
+for (const resource of ['topic', 'group']) {
+  test(`a waiting ShareFetch locks no record after the right on its ${resource} was removed`, () => {
+    const cluster = { acls: [], config: { 'allow.everyone.if.no.acl.found': true } }
+    return withQueue({ cluster }, async ({ cluster, add, member }) => {
+      const a = member('a')
+      await add(1)
+      assert.equal(await a.take(), '0-0#1')
+      const waiting = a.take({ maxWaitMs: 1_000 })
+      while (cluster.requests({ api: 'ShareFetch' }).length < 2) await sleep(5)
+      await cluster.setAcls([{ deny: 'Read', [resource]: 'jobs' }])
+      await add(1)
+      assert.equal(await waiting, '')
+      assert.equal(await a.peek(), `${resource.toUpperCase()}_AUTHORIZATION_FAILED`)
+      await cluster.setAcls([])
+      assert.equal(await member('b').take(), '1-1#1')
+    })
+  })
+}
+
+test('a controller that has not caught up allows nothing by its old ACLs (A3)', async () => {
+  // The other two nodes take the next ports.
+  let port = 0
+  do [port = 0] = await freePorts(1)
+  while (!(await isFree(port + 1)) || !(await isFree(port + 2)))
+  const config = {
+    listeners: `PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:${port}`,
+    'allow.everyone.if.no.acl.found': true,
+  }
+  await withCluster({ acls: [], config }, async (cluster) => {
+    const client = openClient({ bootstrapServers: `127.0.0.1:${port}` })
+    async function answerAfter(passing: string): Promise<string> {
+      for (; ; await sleep(10)) {
+        const error = await client.request(DescribeAcls, allAcls).then(
+          ({ errorCode }) => errorName(errorCode),
+          () => 'no answer',
+        )
+        if (error !== passing) return error
+      }
+    }
+    cluster.node(1).kill()
+    await cluster.setAcls([{ deny: 'Describe', cluster: true }])
+    cluster.partition([[1], [2, 3]])
+    const started = cluster.node(1).start()
+    assert.equal(await answerAfter('no answer'), 'NOT_CONTROLLER')
+    cluster.heal()
+    await started
+    assert.equal(await answerAfter('NOT_CONTROLLER'), 'CLUSTER_AUTHORIZATION_FAILED')
+  })
+})
+
+test.run()

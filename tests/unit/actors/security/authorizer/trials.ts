@@ -1,0 +1,237 @@
+/**
+ * Tries the rows of the table on a running cluster, ours or Kafka's. Each set of rights has a user
+ * of its own, so all ACLs are created once, and no request waits for a change.
+ */
+import { setTimeout as sleep } from 'node:timers/promises'
+import { brokerTable } from '../../../../../actors/broker/table.ts'
+import { controllerTable } from '../../../../../actors/controller/table.ts'
+import { patternTypes, permissionTypes } from '../../../../../actors/metadata/acls.ts'
+import {
+  CLUSTER_NAME,
+  operationCodes,
+  partsOf,
+  type Resource,
+  type Right,
+  resources,
+} from '../../../../../actors/security/authorizer/rights.ts'
+import { type Client, openClient } from '../../../../../runtime/client/client.ts'
+import { STANDARD_AUTHORIZER } from '../../../../../runtime/config/authorizer.ts'
+import { startCluster } from '../../../../../runtime/index.ts'
+import { errorName } from '../../../../../transport/protocol/errors.ts'
+import { nodeOf } from '../../../../../transport/protocol/schema.ts'
+import { CreateTopics } from '../../../../../transport/schemas/19-create-topics.ts'
+import { apisByName } from '../../../../../transport/schemas/all.ts'
+import { config } from '../../../../real/differential/config.ts'
+import { type Plain, plain, symbols } from '../../../../real/differential/normalise.ts'
+import { freePorts } from '../../../../support/ports.ts'
+import { type Fields, naming, requestOf } from './requests.ts'
+import { type Row, table } from './table.ts'
+
+export const handlers = {
+  broker: [...brokerTable.values()],
+  controller: [...controllerTable.values()],
+}
+type Listener = keyof typeof handlers
+export type Ports = Record<Listener, number>
+
+/** A user has only these rights, or all rights but these. */
+type User = { has: 'only' | 'all but'; rights: Right[] }
+const nameOf = ({ has, rights }: User) => [has, ...rights].join('_').replace(/\W/g, '')
+
+/** Rights on the cluster that would make up for a missing one in any row. */
+const broader: Partial<Record<Right, Right[]>> = {
+  'Topic:Create': ['Cluster:Create'],
+  'Topic:Describe': ['Cluster:Delete'],
+  'Topic:Delete': ['Cluster:Delete'],
+}
+
+const usersOf = ({ needs, or }: Row): User[] => [
+  ...needs.map(
+    (right): User => ({
+      has: 'all but',
+      rights: [right, ...(broader[right] ?? []), ...(or ? [or] : [])],
+    }),
+  ),
+  { has: 'only', rights: needs },
+  ...(or ? [{ has: 'only' as const, rights: [...needs.slice(0, -1), or] }] : []),
+]
+const users = new Map(table.flatMap(usersOf).map((user) => [nameOf(user), user]))
+
+/** Each type has other names, so a check of the wrong name fails. */
+const prefixes: Partial<Record<Resource, string>> = {
+  Topic: 'topic-',
+  Group: 'group-',
+  TransactionalId: 'txn-',
+  User: 'User:owner-',
+}
+
+function aclsOf(user: User) {
+  const acl = (right: Right, permissionType: number) => {
+    const [resource, operation] = partsOf(right)
+    return {
+      resourceType: resources[resource].code,
+      resourceName: prefixes[resource] ?? (resource === 'Cluster' ? CLUSTER_NAME : '*'),
+      resourcePatternType: resource in prefixes ? patternTypes.prefixed : patternTypes.literal,
+      principal: `User:${nameOf(user)}`,
+      host: '*',
+      operation: operationCodes[operation],
+      permissionType,
+    }
+  }
+  if (user.has === 'only') return user.rights.map((right) => acl(right, permissionTypes.allow))
+  return [
+    ...Object.keys(resources).map((type) => acl(`${type}:All` as Right, permissionTypes.allow)),
+    ...user.rights.map((right) => acl(right, permissionTypes.deny)),
+  ]
+}
+
+const logins = ['admin', 'ann', ...users.keys()].map((name) => `user_${name}="secret"`).join(' ')
+const jaas = `org.apache.kafka.common.security.plain.PlainLoginModule required ${logins};`
+
+/** Kafka's nodes use the listeners without a login, as ANONYMOUS. */
+export const trialConfig = {
+  ...config,
+  'authorizer.class.name': STANDARD_AUTHORIZER,
+  'super.users': 'User:admin; User:ANONYMOUS',
+  'controller.listener.names': 'CONTROLLER,OPERATORS',
+  'listener.security.protocol.map':
+    'PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,USERS:SASL_PLAINTEXT,OPERATORS:SASL_PLAINTEXT',
+  'sasl.enabled.mechanisms': 'PLAIN',
+  'listener.name.users.plain.sasl.jaas.config': jaas,
+  'listener.name.operators.plain.sasl.jaas.config': jaas,
+  'delegation.token.secret.key': 'key',
+  'share.coordinator.state.topic.num.partitions': '1',
+  'share.coordinator.state.topic.replication.factor': '1',
+  'share.coordinator.state.topic.min.isr': '1',
+}
+
+export async function trialListeners() {
+  const [broker = 0, controller = 0] = await freePorts(2)
+  const listeners = [`USERS://127.0.0.1:${broker}`, `OPERATORS://127.0.0.1:${controller}`]
+  return { ports: { broker, controller }, listeners }
+}
+
+export async function startOurs() {
+  const { ports, listeners: more } = await trialListeners()
+  const listeners = ['PLAINTEXT://127.0.0.1:0', 'CONTROLLER://127.0.0.1:0', ...more].join()
+  return {
+    ports,
+    cluster: await startCluster({ brokers: 1, config: { ...trialConfig, listeners } }),
+  }
+}
+
+type Trial = { on: Listener; version: number; user: User }
+
+function* trialsOf(row: Row): Generator<Trial> {
+  for (const on of row.on ? [row.on] : (['broker', 'controller'] as const)) {
+    const [lowest, highest] = handlers[on].find(({ api }) => api.name === row.api)?.versions ?? [
+      0, -1,
+    ]
+    for (
+      let version = row.since ?? lowest;
+      version <= Math.min(row.until ?? highest, highest);
+      version++
+    ) {
+      for (const user of usersOf(row)) yield { on, version, user }
+    }
+  }
+}
+
+const errorsIn = (answer: unknown): string[] =>
+  Array.from(JSON.stringify(answer).matchAll(/"(?:e|partitionE)rrorCode":(-?\d+)/g), ([, code]) =>
+    errorName(Number(code)),
+  ).filter((name) => name !== 'NONE')
+
+function fits({ hides, says, error }: Row, { has, rights }: User, answer: unknown): boolean {
+  if (hides !== undefined) return JSON.stringify(answer).includes(hides) === (has === 'only')
+  if (says !== undefined) return says.test(JSON.stringify(answer)) !== (has === 'only')
+  const denials = [...new Set(errorsIn(answer))].filter((name) => name.includes('AUTHORIZATION'))
+  return (
+    denials.join() === (has === 'only' ? '' : (error ?? resources[partsOf(rights[0]!)[0]].error))
+  )
+}
+
+function connections(ports: Ports) {
+  const clients = new Map<string, Client>()
+  function clientOf(username: string, on: Listener = 'broker'): Client {
+    const credentials = { mechanism: 'PLAIN', username, password: 'secret' } as const
+    const client =
+      clients.get(on + username) ??
+      openClient({ bootstrapServers: `127.0.0.1:${ports[on]}`, credentials })
+    clients.set(on + username, client)
+    return client
+  }
+  return {
+    clientOf,
+    async createTopic(name: string): Promise<string | undefined> {
+      const topics = [{ name, numPartitions: 1, replicationFactor: 1 }]
+      const answer = await clientOf('admin').request(CreateTopics, { topics, timeoutMs: 30_000 })
+      return answer.topics[0]?.topicId
+    },
+    /** Repeats a request of the administrator until it succeeds with an answer that contains `text`. */
+    async prepare(name: string, fields: Fields, text = ''): Promise<Fields> {
+      const { api, versions } = handlers.broker.find((each) => each.api.name === name)!
+      const version = versions[1]
+      for (let tries = 0; ; tries++) {
+        const answer = await clientOf('admin').request(api, requestOf(api, version, fields), {
+          upTo: version,
+        })
+        const shown = JSON.stringify(answer)
+        if (errorsIn(answer).length === 0 && shown.includes(text)) return answer
+        if (tries === 600) throw new Error(`${name} does not succeed: ${shown}`)
+        await sleep(50)
+      }
+    },
+    close() {
+      for (const client of clients.values()) client.close()
+    },
+  }
+}
+
+/** Creates the ACLs, and the topic, groups, transaction and token that answers may show. */
+async function populate({ prepare, createTopic }: ReturnType<typeof connections>) {
+  await prepare('CreateAcls', { creations: [...users.values()].flatMap(aclsOf) })
+  await prepare('CreateDelegationToken', naming('', undefined, ''))
+  const topicId = await createTopic('topic-known')
+  const known = { ...naming('topic-known', topicId, 'group-known'), transactionalId: 'txn-known' }
+  // A broker that has the topic has replayed the ACLs and the token before it.
+  await prepare('ListOffsets', known)
+  for (const keyType of [0, 1]) await prepare('FindCoordinator', { ...known, keyType })
+  await prepare('OffsetCommit', { ...known, memberId: '' })
+  await prepare('AddPartitionsToTxn', { ...known, ...(await prepare('InitProducerId', known)) })
+  for (const list of ['ListGroups', 'ListTransactions']) await prepare(list, known)
+  return topicId
+}
+
+export async function openTrials(ports: Ports) {
+  const connected = connections(ports)
+  const { clientOf, createTopic, prepare, close } = connected
+  const knownId = await populate(connected)
+  let count = 0
+
+  async function fieldsFor({ topic, after }: Row): Promise<Fields> {
+    const name = topic === undefined ? 'topic-known' : `topic-${count}`
+    const id =
+      topic === undefined ? knownId : topic === 'existing' ? await createTopic(name) : undefined
+    const fields = naming(name, id, `group-${count++}`)
+    if (after !== undefined) await prepare(after.api, { ...fields, ...after.fields }, after.text)
+    return fields
+  }
+
+  /** @returns the trials that contradict the row, and the answers that refuse a request */
+  async function run(row: Row) {
+    const api = apisByName.get(row.api)!
+    const wrong: string[] = []
+    const refusals: Record<string, Plain> = {}
+    for (const { on, version, user } of trialsOf(row)) {
+      const request = requestOf(api, version, { ...(await fieldsFor(row)), ...row.fields })
+      const answer = await clientOf(nameOf(user), on).request(api, request, { upTo: version })
+      const title = `${row.api} v${version} on a ${on} with ${user.has} ${user.rights}`
+      if (!fits(row, user, answer)) wrong.push(`${title}: ${JSON.stringify(answer)}`)
+      if (user.has === 'only' || (row.hides ?? row.says) !== undefined) continue
+      refusals[title] = plain(nodeOf(api.response.struct), answer, symbols(ports[on]))
+    }
+    return { wrong, refusals }
+  }
+  return { run, clientOf, close }
+}

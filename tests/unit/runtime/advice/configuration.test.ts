@@ -1,0 +1,125 @@
+/** A node starts once the advice about its property file, its ports and its NATS server is followed. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import * as assert from 'uvu/assert'
+import { nodeConfig } from '../../../../runtime/config/config.ts'
+import { UserError } from '../../../../runtime/system/user-error.ts'
+import { start } from '../../../real/support/processes.ts'
+import { realSuite } from '../../../real/support/real-suite.ts'
+import { freePorts } from '../../../support/ports.ts'
+import { samsaArgs } from '../../../support/samsa.ts'
+import { hasNatsServer, natsServer } from '../../transport/links/nats-server.ts'
+
+const test = realSuite('advice about configurations')
+
+type Properties = Map<string, string>
+
+const sound = {
+  'process.roles': 'broker,controller',
+  'node.id': '1',
+  listeners: 'PLAINTEXT://127.0.0.1:0',
+  'controller.listener.names': 'CONTROLLER',
+}
+
+/** Does what the words say, as a reader who knows nothing else. */
+function follow(message: string, properties: Properties): void {
+  const subject = message.slice(0, message.indexOf(':'))
+  const append = (name: string, item = '') =>
+    properties.set(name, [properties.get(name) ?? [], item].flat().join())
+  const ways: [RegExp, (name: string, value: string) => void][] = [
+    [/remove (?:it|this line)/, () => properties.delete(subject)],
+    [/remove (\w+\.[\w.]+)/, (name) => properties.delete(name)],
+    [/set the map to (\S+)/, (value) => properties.set(subject, value)],
+    [/set ([\w.]+)=(\S+)/, (name, value) => properties.set(name, value.replace('port', '1'))],
+    [/add (\w+:PLAINTEXT)/, (item) => append(subject, item)],
+    [/(\w+) is not a controller listener; add it to (\S+)/, (item, name) => append(name, item)],
+    [/[:;] (?:use|write|name one, such as) (\S+)$/, (value) => properties.set(subject, value)],
+  ]
+  const way = ways.find(([words]) => words.test(message))
+  assert.ok(way, `no advice in: ${message}`)
+  const [, first = '', second = ''] = way[0].exec(message) ?? []
+  way[1](first, second)
+}
+
+function refusalOf(properties: Properties): string | undefined {
+  try {
+    nodeConfig(properties)
+    return undefined
+  } catch (why) {
+    if (why instanceof UserError) return why.message
+    throw why
+  }
+}
+
+const mistakes: Record<string, string>[] = [
+  { 'broker.id': '2' },
+  { 'nats.servers': '' },
+  { listeners: 'INSIDE://127.0.0.1:0,CONTROLLER://127.0.0.1:0' },
+  { listeners: 'PLAINTEXT://127.0.0.1:0', 'process.roles': 'controller' },
+  { 'advertised.listeners': 'PLAINTEXT://0.0.0.0:1' },
+  { 'security.inter.broker.protocol': 'SASL_PLAINTEXT' },
+  { 'create.topic.policy.class.name': 'com.example.Policy' },
+  { 'remote.log.storage.system.enable': 'true' },
+  { 'authorizer.class.name': 'kafka.security.authorizer.AclAuthorizer' },
+  {
+    'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+    'super.users': 'admin',
+  },
+]
+for (const mistake of mistakes) {
+  test(`the advice for ${JSON.stringify(mistake)} leads to a valid file`, () => {
+    const properties = new Map(Object.entries({ ...sound, ...mistake }))
+    const told: string[] = []
+    for (let message = refusalOf(properties); message; message = refusalOf(properties)) {
+      assert.ok(!told.includes(message) && told.length < 3, [...told, message].join('\n'))
+      told.push(message)
+      follow(message, properties)
+    }
+    assert.not.equal(told, [])
+  })
+}
+
+if (hasNatsServer()) {
+  test('a first start gets past a port in use and a wrong NATS password', async () => {
+    const folder = mkdtempSync(join(tmpdir(), 'samsa-advice-'))
+    const nats = await natsServer(undefined, 'authorization { user: node, password: right }')
+    const [port = 0] = await freePorts(1)
+    const squatter = createServer().listen(port, '127.0.0.1')
+    const file = join(folder, '1.properties')
+    const properties = {
+      ...sound,
+      listeners: `PLAINTEXT://127.0.0.1:${port}`,
+      'log.dirs': join(folder, 'unused'),
+      'nats.servers': nats.url,
+      'nats.user': 'node',
+      'nats.password': 'wrong',
+    }
+    const lines = Object.entries(properties).map(([name, value]) => `${name}=${value}\n`)
+    writeFileSync(file, lines.join(''))
+    const args = ['node', file, '--format-with', file, '--override', `log.dirs=${folder}/data`]
+    const node = () => start(process.execPath, [...samsaArgs, ...args])
+    const advices = [
+      ['choose another port (0: any free one)', 'listeners=PLAINTEXT://127.0.0.1:0'],
+      ['correct what nats.* says', 'nats.password=right'],
+    ] as const
+    try {
+      for (const [words, override] of advices) {
+        const refused = node()
+        assert.is(await refused.exited, 1)
+        assert.match(refused.errors.at(-1) ?? '', words)
+        args.push('--override', override)
+      }
+      const running = node()
+      await running.line(/^ready/)
+      await running.stop()
+    } finally {
+      squatter.close()
+      await nats.stop()
+      rmSync(folder, { recursive: true })
+    }
+  })
+}
+
+test.run()

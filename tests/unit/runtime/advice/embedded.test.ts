@@ -1,0 +1,227 @@
+/** The advice that an embedded cluster gives about its folder works, and loses no record. */
+import {
+  copyFileSync,
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  rmSync,
+  statSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { openClient } from '../../../../runtime/client/client.ts'
+import { describeCluster } from '../../../../runtime/client/nodes.ts'
+import {
+  type Cluster,
+  type ClusterOptions,
+  startCluster,
+  UserError,
+} from '../../../../runtime/index.ts'
+import { type LogLine, loggedTo, loggerTo } from '../../../support/logger.ts'
+import {
+  damagedBootstrap,
+  damagedSnapshot,
+  lostMeta,
+  lostVote,
+  metadataOf,
+  voteIn,
+} from './damage.ts'
+
+const test = suite('advice of embedded clusters')
+
+const scratch = mkdtempSync(join(tmpdir(), 'samsa-advice-'))
+const clusterId = 'MkU3OEVBNTcwNTJENDM2Qg'
+const records = ['a', 'b', 'c'].map((value, partition) => ({ value, partition }))
+
+/** `alone` has its only replica on the last node. */
+test.before(async () => {
+  for (const brokers of [1, 3]) {
+    const alone = { replicas: [[brokers]], records: [{ value: 'only here' }] }
+    const topics = { orders: { partitions: 3, records }, alone }
+    const dataDir = join(scratch, String(brokers))
+    await (await startCluster({ dataDir, brokers, clusterId, topics })).close()
+  }
+})
+test.after(() => rmSync(scratch, { recursive: true }))
+
+/** A copy of the folder of a cluster that has run. */
+function stopped(brokers: 1 | 3) {
+  const dataDir = mkdtempSync(join(scratch, 'copy-'))
+  cpSync(join(scratch, String(brokers)), dataDir, { recursive: true })
+  const logged: LogLine[] = []
+  const options = { dataDir, brokers, log: loggedTo(logged) }
+  return { options, logged, dataDir, node: (id: number) => join(dataDir, `node-${id}`) }
+}
+
+async function refusal(options: ClusterOptions): Promise<string> {
+  const outcome = await startCluster(options).then(
+    (cluster) => cluster.close(),
+    (why) => why,
+  )
+  assert.instance(outcome, UserError)
+  return outcome.message
+}
+
+const texts = async (cluster: Cluster, topic: string) =>
+  (await cluster.records(topic)).map((record) => record.text())
+
+async function hasAllRecords(cluster: Cluster): Promise<void> {
+  assert.equal(await texts(cluster, 'orders'), ['a', 'b', 'c'])
+  assert.equal(await texts(cluster, 'alone'), ['only here'])
+}
+
+/** Without node 1, the cluster decides something only if both other nodes vote. */
+async function stillVotes(cluster: Cluster): Promise<void> {
+  await cluster.node(1).stop()
+  await cluster.createTopic('later', { replicationFactor: 1 })
+}
+
+test('a damaged quorum-state is written anew, above all epochs, and its node votes on', async () => {
+  const { options, node, logged } = stopped(3)
+  const before = voteIn(node(1)).leaderEpoch
+  lostVote.cause(node(3))
+  await using cluster = await startCluster(options)
+  assert.ok(logged.some(({ message }) => /node-3.*quorum-state.*written anew/.test(message)))
+  assert.ok(voteIn(node(3)).leaderEpoch > before + 1)
+  await hasAllRecords(cluster)
+  await stillVotes(cluster)
+})
+
+test('a cluster also starts if all its nodes have lost their quorum-state', async () => {
+  for (const brokers of [1, 3] as const) {
+    const { options, node } = stopped(brokers)
+    for (let id = 1; id <= brokers; id++) rmSync(metadataOf(node(id), 'quorum-state'))
+    await using cluster = await startCluster(options)
+    await hasAllRecords(cluster)
+  }
+})
+
+test('a folder in use is not repaired, and can be used when its holder has stopped', async () => {
+  const { options, node } = stopped(1)
+  const holder = await startCluster(options)
+  lostVote.cause(node(1))
+  assert.match(await refusal(options), `in use by process ${process.pid}: stop it`)
+  assert.throws(() => voteIn(node(1)))
+  await holder.close()
+  await using cluster = await startCluster(options)
+  await hasAllRecords(cluster)
+})
+
+for (const [name, damage] of Object.entries({
+  'damaged snapshot': damagedSnapshot,
+  'damaged bootstrap.checkpoint': damagedBootstrap,
+  'lost meta.properties': lostMeta(clusterId, 3),
+})) {
+  test(`the advice for a ${name} keeps all records and the vote`, async () => {
+    const { options, node } = stopped(3)
+    damage.cause(node(3))
+    damage.follow(await refusal(options), node(3), [node(1), node(2)])
+    await using cluster = await startCluster(options)
+    await hasAllRecords(cluster)
+    await stillVotes(cluster)
+  })
+}
+
+test('the snapshot of another node replaces the one with which a shortened log begins', async () => {
+  const { options, node } = stopped(3)
+  const config = {
+    'metadata.log.max.record.bytes.between.snapshots': 1,
+    'metadata.log.segment.ms': 1,
+    'metadata.max.retention.bytes': 1,
+  }
+  {
+    await using cluster = await startCluster({ ...options, config })
+    const isShortened = (id: number) =>
+      !readdirSync(metadataOf(node(id))).some((name) => /^0{20}.*\.(log|checkpoint)$/.test(name))
+    for (let round = 0; ![1, 2, 3].every(isShortened); round++) {
+      assert.ok(round < 20, 'retention has removed the beginning of the metadata log')
+      await cluster.createTopic(`filler-${round}`)
+      await cluster.clock.advance('2m')
+    }
+    await cluster.node(3).stop()
+  }
+  damagedSnapshot.cause(node(3))
+  damagedSnapshot.follow(await refusal(options), node(3), [node(1)])
+  await using cluster = await startCluster(options)
+  await hasAllRecords(cluster)
+  await stillVotes(cluster)
+})
+
+for (const id of [1, 2, 3]) {
+  test(`an empty folder replaces the lost one of node ${id}, without a vote`, async () => {
+    const { options, node } = stopped(3)
+    rmSync(node(id), { recursive: true })
+    assert.match(await refusal(options), `${node(id)} is missing; put it back. If it is lost, make`)
+    mkdirSync(node(id))
+    {
+      await using cluster = await startCluster(options)
+      assert.equal(await texts(cluster, 'orders'), ['a', 'b', 'c'])
+      await cluster.until.inSync('orders')
+      const client = openClient({ bootstrapServers: cluster.brokers })
+      const { nodes } = await describeCluster(client).finally(client.close)
+      assert.is(nodes.find((each) => each.node === id)?.quorum, 'observer')
+    }
+    const second = node((id % 3) + 1)
+    rmSync(second, { recursive: true })
+    mkdirSync(second)
+    assert.match(await refusal(options), 'the other nodes cannot elect a controller')
+  })
+}
+
+test('the message names the options that a folder was made with', async () => {
+  const { options, dataDir } = stopped(1)
+  assert.match(await refusal({ dataDir }), 'start it with --brokers 1 --controllers 0')
+  rmSync(join(dataDir, 'embedded.properties'))
+  assert.match(await refusal(options), 'write the lines brokers=N and controllers=N')
+  writeFileSync(join(dataDir, 'embedded.properties'), 'brokers=1\ncontrollers=0\n')
+  await using cluster = await startCluster(options)
+  await hasAllRecords(cluster)
+})
+
+test('the records of a folder that was set aside can be read in a new topic', async () => {
+  const { options, node, logged } = stopped(1)
+  truncateSync(join(node(1), 'alone-0/partition.metadata'))
+  {
+    await using cluster = await startCluster(options)
+    await cluster.produce('alone', [{ value: 'written since' }])
+    await cluster.createTopic('rescued', { replicas: [[1]] })
+  }
+  const warning = logged.find(({ message }) => message.includes('copy the .log files'))
+  const aside = String(warning?.fields['keptAs'])
+  for (const name of readdirSync(aside).filter((each) => each.endsWith('.log'))) {
+    copyFileSync(join(aside, name), join(node(1), 'rescued-0', name))
+  }
+  await using cluster = await startCluster(options)
+  assert.equal(await texts(cluster, 'rescued'), ['only here'])
+  assert.equal(await texts(cluster, 'alone'), ['written since'])
+})
+
+test('a single controller whose log has lost its end serves again once that is accepted', async () => {
+  const { options, node } = stopped(1)
+  const file = metadataOf(node(1), '00000000000000000000.log')
+  let tell = (_: string) => {}
+  const log = loggerTo(({ level, message }) => level === 'error' && tell(message))
+  await using cluster = await startCluster({ ...options, log })
+  await cluster.node(1).stop()
+  truncateSync(file, statSync(file).size - 5)
+  const advice = new Promise<string>((resolve) => {
+    tell = resolve
+  })
+  const waiting = cluster
+    .node(1)
+    .start()
+    .catch(() => {})
+  assert.match(await advice, 'remove recovery-point-offset-checkpoint from __cluster_metadata-0')
+  cluster.node(1).kill()
+  await waiting
+  rmSync(metadataOf(node(1), 'recovery-point-offset-checkpoint'))
+  await cluster.node(1).start()
+  await hasAllRecords(cluster)
+})
+
+test.run()

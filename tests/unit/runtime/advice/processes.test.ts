@@ -1,0 +1,89 @@
+/** The advice of `samsa node` about its folders works while the other nodes run, and loses no record. */
+import { appendFileSync, cpSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import * as assert from 'uvu/assert'
+import { type Client, openClient } from '../../../../runtime/client/client.ts'
+import { describeCluster } from '../../../../runtime/client/nodes.ts'
+import { produce } from '../../../../runtime/client/produce.ts'
+import { records } from '../../../../runtime/client/records.ts'
+import { combined, type ProcessCluster, startProcesses } from '../../../real/support/clusters.ts'
+import { run, start } from '../../../real/support/processes.ts'
+import { realSuite } from '../../../real/support/real-suite.ts'
+import { samsaArgs } from '../../../support/samsa.ts'
+import { hasNatsServer } from '../../transport/links/nats-server.ts'
+import { damagedBootstrap, damagedSnapshot, lostMeta, lostVote, voteIn } from './damage.ts'
+
+const test = realSuite('advice of nodes in processes')
+
+const clusterId = 'AAAAAAAAQACAAAAAAAAAAQ'
+let cluster: ProcessCluster
+let client: Client
+const folder = (id: number) => join(cluster.folder, `data-${id}`)
+const ready = (id: number) => cluster.node(id).program!.line(/^ready/, 60_000)
+
+test.before(async () => {
+  cluster = await startProcesses(combined(3), { 'default.replication.factor': '3' })
+  await Promise.all([1, 2, 3].map(ready))
+  client = openClient({ bootstrapServers: cluster.bootstrap })
+  await produce(client, 'orders', [{ value: 'acknowledged' }])
+})
+test.after(async () => {
+  client.close()
+  await cluster.close()
+})
+
+/** The last line of a node that does not start. */
+async function refusal(id: number, ...args: string[]): Promise<string> {
+  const program = start(process.execPath, [...samsaArgs, 'node', cluster.node(id).file, ...args])
+  assert.is(await program.exited, 1)
+  return program.errors.at(-1) ?? ''
+}
+
+/** @returns the node's part in the metadata quorum */
+async function serveAgain(id: number): Promise<string | null | undefined> {
+  cluster.node(id).start()
+  await ready(id)
+  const texts = (await records(client, 'orders')).map((record) => record.text())
+  assert.equal(texts, ['acknowledged'])
+  const { nodes } = await describeCluster(client)
+  return nodes.find(({ node }) => node === id)?.quorum
+}
+
+async function formatAsAdvised(id: number): Promise<void> {
+  const message = await refusal(id)
+  const [, command = ''] = /run samsa (format .*) to join a cluster/.exec(message) ?? []
+  const filled: Record<string, string> = { FILE: cluster.node(id).file, ID: clusterId }
+  const args = command.split(' ').map((word) => filled[word] ?? word)
+  await run(process.execPath, [...samsaArgs, ...args])
+}
+
+test('a voter with four damaged files is led through their repair, and stays a voter', async () => {
+  await cluster.node(1).kill()
+  const damages = [lostMeta(clusterId, 1), damagedSnapshot, damagedBootstrap, lostVote]
+  const before = voteIn(folder(1)).leaderEpoch
+  for (const { cause } of damages) cause(folder(1))
+  for (const { follow } of damages) follow(await refusal(1), folder(1), [folder(2), folder(3)])
+  assert.ok(voteIn(folder(1)).leaderEpoch > before)
+  assert.match((await serveAgain(1)) ?? '', /^(voter|leader)$/)
+})
+
+test('a folder in use is refused; a further one is formatted, and a copy is left out', async () => {
+  assert.match(await refusal(2), `in use by process ${cluster.node(2).program?.child.pid}: stop it`)
+  await cluster.node(2).stop()
+  const copy = `${folder(2)}-copy`
+  cpSync(folder(2), copy, { recursive: true })
+  const withCopy = await refusal(2, '--override', `log.dirs=${folder(2)},${copy}`)
+  assert.match(withCopy, 'name only the one there that the node used last')
+  appendFileSync(cluster.node(2).file, `log.dirs=${folder(2)},${folder(2)}-more\n`)
+  await formatAsAdvised(2)
+  assert.match((await serveAgain(2)) ?? '', /^(voter|leader)$/)
+})
+
+test('a controller with a new disk serves again, and has no vote', async () => {
+  await cluster.node(3).kill()
+  rmSync(folder(3), { recursive: true })
+  await formatAsAdvised(3)
+  assert.is(await serveAgain(3), 'observer')
+})
+
+if (hasNatsServer()) test.run()

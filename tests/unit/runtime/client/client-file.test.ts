@@ -1,0 +1,119 @@
+/** Files for `--command-config`, as people write and save them. */
+import { execFileSync } from 'node:child_process'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { openClient } from '../../../../runtime/client/client.ts'
+import { readClientFile } from '../../../../runtime/client/client-file.ts'
+import { type Cluster, startCluster, UserError } from '../../../../runtime/index.ts'
+import { CreateDelegationToken } from '../../../../transport/schemas/38-create-delegation-token.ts'
+import { skipUnless } from '../../../support/peers.ts'
+
+const test = suite('client property files')
+
+if (skipUnless('openssl')) {
+  const folder = mkdtempSync(join(tmpdir(), 'samsa-client-'))
+  const at = (name: string) => join(folder, name)
+  const openssl = (...args: string[]) => execFileSync('openssl', args, { stdio: 'pipe' })
+  const windows = (text: string) => Buffer.from(`\ufeff${text.replaceAll('\n', '\r\n')}`, 'utf16le')
+  let cluster: Cluster
+  test.before(async () => {
+    cluster = await startCluster({ brokers: 1, security: 'SSL' })
+    const { librdkafka } = cluster.access()
+    for (const name of ['ca', 'key', 'certificate']) {
+      writeFileSync(at(name), librdkafka[`ssl.${name}.pem`] ?? '')
+    }
+    writeFileSync(at('ca.txt'), windows(librdkafka['ssl.ca.pem'] ?? ''))
+    writeFileSync(at('secrets'), '\ufeffstore=changeit \r\n')
+    const passout = ['-passout', 'pass:changeit']
+    openssl(
+      'pkcs12',
+      '-export',
+      '-in',
+      at('certificate'),
+      '-inkey',
+      at('key'),
+      '-out',
+      at('store'),
+      ...passout,
+    )
+    openssl('pkcs8', '-topk8', '-in', at('key'), '-out', at('locked'), ...passout)
+  })
+  test.after(async () => {
+    await cluster.close()
+    rmSync(folder, { recursive: true })
+  })
+
+  test('a misspelt property causes a warning, and a running cluster is not to be started', async () => {
+    const file = at('misspelt.properties')
+    const others = 'acks=all\nssl.key.location=\nschema.registry.ssl.truststore.location=ca'
+    writeFileSync(file, `security.protocol=SSL\nssl.truststore.locaton=${at('ca')}\n${others}`)
+    const { warnings, security } = readClientFile(file)
+    assert.equal(warnings, [
+      `${file}:2: ssl.truststore.locaton: unknown configuration; did you mean ssl.truststore.location?`,
+    ])
+    const client = openClient({ ...security, bootstrapServers: cluster.bootstrapServers })
+    const refusal = await client.request(CreateDelegationToken, {}).catch(String)
+    client.close()
+    assert.match(String(refusal), /name its authority in ssl.truststore.location$/)
+  })
+
+  const ssl = `security.protocol=SSL\nssl.truststore.location=${at('ca')}\n`
+  const store = `${ssl}ssl.keystore.location=${at('store')}\nssl.keystore.password=changeit\n`
+  const files = `${ssl}ssl.key.location=${at('locked')}\nssl.certificate.location=${at('certificate')}\n`
+  const provider = `config.providers=file
+config.providers.file.class=org.apache.kafka.common.config.provider.FileConfigProvider
+ssl.keystore.password=\${file:${at('secrets')}:store}\n`
+  function read(content: string | Buffer) {
+    writeFileSync(at('client.properties'), content)
+    return readClientFile(at('client.properties'))
+  }
+
+  for (const [what, content] of [
+    ['a store without an extension', store],
+    ['blanks after the values', store.replaceAll('\n', ' \t\n')],
+    ['files in UTF-16', windows(`${store}ssl.truststore.location=${at('ca.txt')}`)],
+    ['a password from config.providers', store + provider],
+    ["librdkafka's names of files", `${files}ssl.key.password=changeit`],
+  ] as const) {
+    test(`a client gets in with ${what}`, async () => {
+      const { security, warnings } = read(content)
+      const client = openClient({ bootstrapServers: cluster.bootstrapServers, ...security })
+      // Even a refusal of a token names the user who asked for it.
+      const { principalName } = await client.request(CreateDelegationToken, {})
+      client.close()
+      assert.equal([principalName, warnings], ['client', []])
+    })
+  }
+
+  for (const [content, why] of [
+    [
+      `${store}ssl.keystore.password=guess`,
+      ':5: ssl.keystore.password: the password was incorrect',
+    ],
+    [`${store}ssl.keystore.password="changeit"`, 'the quotes are part of the value'],
+    [`${store}ssl.keystore.password=`, 'ssl.keystore.password: set it to the password'],
+    [`${store}ssl.keystore.location=C:\\keys\\store`, 'a single backslash is lost'],
+    [`${store}ssl.cipher.suites=NONE_SUCH`, 'ssl.cipher.suites'],
+    [`${store}ssl.enabled.protocols=TLS`, 'write TLSv1.2, TLSv1.3 or both'],
+    [`${files}ssl.key.password=guess`, 'ssl.key.password'],
+    [files, 'ssl.key.password: set it'],
+    [`${ssl}ssl.key.location=${at('key')}`, 'a key and its certificate belong together'],
+    [`${ssl}ssl.keystore.location=${at('ca')}`, "check the client's key"],
+    [
+      'security.protocol=SASL_SSL\nsasl.mechanism=PLAIN\nsasl.jaas.config=a.M required',
+      ':3: sasl.jaas.config: end it',
+    ],
+  ] as const) {
+    test(`refused in one line: ${why}`, () => {
+      assert.throws(
+        () => read(content),
+        (error: Error) => error instanceof UserError && error.message.includes(why),
+      )
+    })
+  }
+}
+
+test.run()

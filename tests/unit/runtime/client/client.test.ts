@@ -1,0 +1,148 @@
+/** How the client copes with brokers that are old, silent, away, or no brokers at all. */
+import { createServer, type Server } from 'node:net'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { type Client, type ClientOptions, openClient } from '../../../../runtime/client/client.ts'
+import { produce } from '../../../../runtime/client/produce.ts'
+import { records } from '../../../../runtime/client/records.ts'
+import { createTopic, deleteTopics } from '../../../../runtime/client/topics.ts'
+import { type Cluster, startCluster } from '../../../../runtime/index.ts'
+
+const test = suite('client')
+
+async function withClient(
+  options: Parameters<typeof startCluster>[0],
+  work: (client: Client, cluster: Cluster) => Promise<void>,
+  clientOptions: Partial<ClientOptions> = {},
+): Promise<void> {
+  const cluster = await startCluster(options)
+  const client = openClient({ ...clientOptions, bootstrapServers: cluster.bootstrapServers })
+  try {
+    await work(client, cluster)
+  } finally {
+    client.close()
+    await cluster.close()
+  }
+}
+
+const failureOf = (work: Promise<unknown>): Promise<string> =>
+  work.then(
+    () => 'no failure',
+    (why: unknown) => String(why),
+  )
+
+/** A server that is no Kafka broker. */
+async function withServer(
+  answer: string | undefined,
+  work: (address: string) => Promise<void>,
+): Promise<void> {
+  const server: Server = createServer((socket) => {
+    socket.on('error', () => {})
+    if (answer === undefined) socket.end()
+    else socket.write(answer)
+  })
+  const port = await new Promise<number>((resolve) => {
+    server.listen(0, '127.0.0.1', () => {
+      const address = server.address()
+      resolve(typeof address === 'object' && address !== null ? address.port : 0)
+    })
+  })
+  try {
+    await work(`127.0.0.1:${port}`)
+  } finally {
+    server.close()
+  }
+}
+
+for (const kafkaVersion of ['2.8', '3.9'] as const) {
+  test(`brokers of Kafka ${kafkaVersion} are asked in their versions`, async () => {
+    await withClient({ brokers: 1, kafkaVersion }, async (client) => {
+      await createTopic(client, { topic: 'old', partitions: 2 })
+      await produce(client, 'old', [{ key: 'a', value: '1' }])
+      const [record] = await records(client, 'old')
+      assert.is(record?.text(), '1')
+    })
+  })
+}
+
+test('a silent broker does not hold up what another one can answer', async () => {
+  const work = async (client: Client, cluster: Cluster) => {
+    await client.metadata()
+    cluster.node(1).freeze()
+    const answers = await Promise.all([client.metadata(), client.metadata()])
+    assert.is(answers.length, 2)
+    cluster.node(1).thaw()
+  }
+  // After this time, the client would ask another broker anyway. The suite ends long before.
+  await withClient({ brokers: 2 }, work, { requestTimeoutMs: 3_600_000 })
+})
+
+test('a batch is stored once although its answer was lost', async () => {
+  await withClient({ brokers: 1 }, async (client, cluster) => {
+    await produce(client, 'once', [{ value: 'first' }])
+    const fault = cluster.fault({ api: 'Produce', times: 1 }, { disconnect: 'after' })
+    const [written] = await produce(client, 'once', [{ value: 'second' }])
+    await fault.used()
+    assert.is(written?.offset, 1)
+    const found = await records(client, 'once')
+    assert.equal(
+      found.map((record) => record.text()),
+      ['first', 'second'],
+    )
+  })
+})
+
+test('a topic that was deleted and created again takes records from its beginning', async () => {
+  await withClient({ brokers: 1 }, async (client) => {
+    for (const values of [['a', 'b'], ['c']]) {
+      await createTopic(client, { topic: 'again', partitions: 1 })
+      for (const value of values) await produce(client, 'again', [{ value }])
+      const found = await records(client, 'again')
+      assert.equal(
+        found.map((record) => record.text()),
+        values,
+      )
+      await deleteTopics(client, ['again'])
+    }
+  })
+})
+
+test('writing waits for the only broker to come back', async () => {
+  await withClient({ brokers: 1 }, async (client, cluster) => {
+    await produce(client, 'waiting', [{ value: 'a' }])
+    cluster.node(1).kill()
+    const writing = produce(client, 'waiting', [{ value: 'b' }])
+    await cluster.node(1).start()
+    const [written] = await writing
+    assert.is(written?.offset, 1)
+  })
+})
+
+test('records follow a leader that moves', async () => {
+  await withClient({ brokers: 3 }, async (client, cluster) => {
+    await createTopic(client, { topic: 'moving', partitions: 1, replicationFactor: 3 })
+    await produce(client, 'moving', [{ value: 'a' }])
+    cluster.node(await cluster.until.leader('moving', 0)).kill()
+    await produce(client, 'moving', [{ value: 'b' }])
+    const found = await records(client, 'moving')
+    assert.equal(
+      found.map((record) => record.text()),
+      ['a', 'b'],
+    )
+  })
+})
+
+test('errors name the address and the probable cause', async () => {
+  const asked = (bootstrapServers: string) => failureOf(openClient({ bootstrapServers }).metadata())
+  assert.match(await asked('127.0.0.1:1'), '127.0.0.1:1: connection refused')
+  await withServer('HTTP/1.1 400 Bad Request\r\n\r\n', async (address) => {
+    assert.match(await asked(address), `${address}: this is no Kafka broker`)
+  })
+  await withServer(undefined, async (address) => {
+    assert.match(await asked(address), 'its listener may expect TLS or SASL')
+  })
+  assert.throws(() => openClient({ bootstrapServers: 'localhost' }), 'write host:port')
+  assert.throws(() => openClient({ bootstrapServers: '' }), 'missing')
+})
+
+test.run()

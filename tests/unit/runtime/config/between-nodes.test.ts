@@ -1,0 +1,94 @@
+/** The ways into a node that are not meant for clients are as safe as its configuration says. */
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { nodeConfig } from '../../../../runtime/config/config.ts'
+import { parseProperties } from '../../../../runtime/config/properties.ts'
+
+const test = suite('security between nodes')
+
+const base = [
+  'process.roles=broker,controller',
+  'node.id=1',
+  'log.dirs=/d',
+  'controller.listener.names=CONTROLLER',
+]
+const propertiesOf = (lines: string[]) => parseProperties([...base, ...lines].join('\n'))
+const node = (...lines: string[]) => nodeConfig(propertiesOf(lines))
+const map = 'listener.security.protocol.map='
+const withTls = 'nats.tls.ca.file=/ca.pem'
+const withLogin = ['nats.user=node1', 'nats.password=secret']
+
+for (const protocol of ['SSL', 'SASL_PLAINTEXT', 'SASL_SSL']) {
+  test(`beside ${protocol}, a controller listener needs a protocol`, () => {
+    const listeners = `listeners=${protocol}://:9092,CONTROLLER://:9093`
+    const advised = `${protocol}:${protocol},CONTROLLER:${protocol}`
+    assert.throws(
+      () => node(listeners),
+      new RegExp(`take it out of listeners, or set the map to ${advised} `),
+    )
+    assert.equal(node(`listeners=${protocol}://:9092`).listeners.controller, [])
+    const { protocols } = node(listeners, map + advised, withTls, ...withLogin).listeners
+    assert.is(protocols.get('CONTROLLER'), protocol)
+  })
+}
+
+const inner = `${map}INNER:SASL_SSL,PLAINTEXT:PLAINTEXT`
+for (const [setting, lines, otherwise] of [
+  [
+    'security.inter.broker.protocol',
+    ['security.inter.broker.protocol=SASL_SSL'],
+    'security.inter.broker.protocol=PLAINTEXT',
+  ],
+  [
+    'inter.broker.listener.name',
+    ['listeners=PLAINTEXT://:9092,INNER://:9094', inner, 'inter.broker.listener.name=inner'],
+    'inter.broker.listener.name=PLAINTEXT',
+  ],
+  [
+    'controller.listener.names',
+    ['listeners=PLAINTEXT://:9092,INNER://:9094', inner, 'controller.listener.names=INNER'],
+    'controller.listener.names=NATS,INNER',
+  ],
+  [
+    'controller.listener.names',
+    ['process.roles=broker', inner, 'controller.listener.names=INNER'],
+    'controller.listener.names=NATS,INNER',
+  ],
+] as const) {
+  test(`NATS must be as safe as ${setting} says, with ${lines[0]}`, () => {
+    assert.throws(() => node(...lines), new RegExp(`^${setting}: .*set nats.tls.ca.file`))
+    assert.throws(() => node(...lines, withTls), /set nats.user and nats.password/)
+    assert.not.throws(() => node(...lines, withTls, ...withLogin))
+    assert.not.throws(() => node(...lines, otherwise))
+    assert.not.throws(() => nodeConfig(propertiesOf([...lines]), 'memory'))
+  })
+}
+
+test('the advice to do without TLS between nodes opens no port to everybody', () => {
+  const listeners = 'listeners=SSL://:9092,CONTROLLER://:9093'
+  const lines = [listeners, `${map}SSL:SSL,CONTROLLER:SSL`]
+  assert.throws(() => node(...lines, 'inter.broker.listener.name=SSL'), /or remove this line$/)
+  assert.throws(() => node(...lines), /or begin this list with a name .* such as NATS$/)
+  const { protocols, controller } = node(
+    ...lines,
+    'controller.listener.names=NATS,CONTROLLER',
+  ).listeners
+  assert.equal([...protocols.values()], ['SSL', 'SSL'])
+  assert.is(controller[0]?.port, 9093)
+})
+
+test('if nodes need certificates for their listener, they need a login at NATS', () => {
+  const lines = ['listeners=SSL://:9092', 'inter.broker.listener.name=SSL', withTls]
+  assert.not.throws(() => node(...lines))
+  assert.throws(() => node(...lines, 'ssl.client.auth=required'), /set nats.user/)
+  assert.not.throws(() => node(...lines, 'ssl.client.auth=required', ...withLogin))
+})
+
+test('there are warnings if only NATS on another machine lacks TLS and a login', () => {
+  const lines = ['listeners=SASL_SSL://:9092', 'nats.servers=nats://nats.example.org:4222']
+  assert.match(node(...lines).warnings.join(), /set nats.tls.ca.file,.*set nats.user/)
+  assert.equal(node(...lines, withTls, ...withLogin).warnings, [])
+  assert.equal(node('listeners=SASL_SSL://:9092').warnings, [])
+})
+
+test.run()

@@ -1,0 +1,215 @@
+/** A node refuses wrong settings of TLS and logins in one line that names the setting. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { nodeConfig } from '../../../../runtime/config/config.ts'
+import { securityOf } from '../../../../runtime/config/listener-security.ts'
+import { parseProperties } from '../../../../runtime/config/properties.ts'
+
+const test = suite('security of listeners')
+const folder = mkdtempSync(join(tmpdir(), 'samsa-security-'))
+const file = join(folder, 'store')
+writeFileSync(file, 'a store')
+test.after(() => rmSync(folder, { recursive: true }))
+
+function security(protocol: string, lines: string[]) {
+  const node = ['process.roles=broker', 'node.id=1', 'log.dirs=/d', `listeners=${protocol}://:9092`]
+  return securityOf(nodeConfig(parseProperties([...node, ...lines].join('\n'))), protocol)
+}
+const plainWith = (passwords: Record<string, string>) => [
+  { name: 'PLAIN', sessionMsMax: 0, users: new Map(Object.entries(passwords)) },
+]
+const plainModule = 'org.apache.kafka.common.security.plain.PlainLoginModule'
+const prefix = 'listener.name.sasl_ssl.'
+const users = `${prefix}plain.sasl.jaas.config=${plainModule} required user_a="1" user_b="2";`
+
+test('a configuration of the listener comes before that of the node', () => {
+  const { mechanisms, tls } = security('SASL_SSL', [
+    'sasl.enabled.mechanisms=GSSAPI',
+    `${prefix}sasl.enabled.mechanisms=PLAIN`,
+    users,
+    'ssl.keystore.type=PEM',
+    `ssl.keystore.location=${folder}/missing`,
+    `${prefix}ssl.keystore.location=${file}`,
+    'ssl.enabled.protocols=TLSv1.3',
+  ])
+  assert.equal(mechanisms, plainWith({ a: '1', b: '2' }))
+  assert.is(String(tls?.key), 'a store')
+  assert.is(tls?.minVersion, 'TLSv1.3')
+})
+
+const pem = ['ssl.keystore.type=PEM', `ssl.keystore.location=${file}`]
+const plain = ['sasl.enabled.mechanisms=PLAIN', users]
+for (const [what, lines, why] of [
+  ['Kerberos, the default,', [], /^sasl.enabled.mechanisms: GSSAPI is not offered/],
+  [
+    'a login without users',
+    ['sasl.enabled.mechanisms=PLAIN'],
+    /^listener.name.sasl_ssl.plain.sasl.jaas.config: set it to .*PlainLoginModule/,
+  ],
+  ['TLS without a certificate', plain, /^ssl.keystore.location: set it to the file/],
+  [
+    "Java's own format",
+    [...plain, `ssl.keystore.location=${file}`],
+    /^ssl.keystore.type: JKS cannot be read.*keytool -importkeystore/,
+  ],
+  [
+    'a file that is missing',
+    [...plain, 'ssl.keystore.type=PEM', `ssl.keystore.location=${folder}/missing`],
+    /^ssl.keystore.location: cannot read .*missing/,
+  ],
+] as const) {
+  test(`refused: ${what}`, () => {
+    assert.throws(
+      () => security('SASL_SSL', [...lines]),
+      (error: Error) => why.test(error.message),
+    )
+  })
+}
+
+const oauth = ['sasl.enabled.mechanisms=OAUTHBEARER']
+const ofOauth = `${prefix}oauthbearer.`
+const keys = `${ofOauth}sasl.oauthbearer.jwks.endpoint.url=file:/keys.json`
+const unsigned = `${ofOauth}sasl.jaas.config=a.Module required unsecuredLoginStringClaim_sub="a";`
+const handler = `${ofOauth}sasl.server.callback.handler.class`
+for (const [what, lines, why] of [
+  ['no keys', [], /^sasl.oauthbearer.jwks.endpoint.url: set it.*unsigned tokens/],
+  [
+    'no keys for the validating handler',
+    [
+      unsigned,
+      `${handler}=org.apache.kafka.common.security.oauthbearer.OAuthBearerValidatorCallbackHandler`,
+    ],
+    /jwks.endpoint.url: set it/,
+  ],
+  ['a plug-in', [unsigned, `${handler}=org.example.Handler`], /handler.class: Java classes/],
+  ['a path in place of a URL', [keys.replace('file:', '')], /url: write a URL/],
+  ['no issuer', [keys], /expected.issuer: .*allow.unverified.issuer=true/],
+  ['no audience', [keys, 'sasl.oauthbearer.allow.unverified.issuer=true'], /expected.audience: /],
+  [
+    'a wrong number',
+    [unsigned, `${ofOauth}connections.max.reauth.ms=1h`],
+    /connections.max.reauth.ms/,
+  ],
+] as const) {
+  test(`OAUTHBEARER is refused with ${what}`, () => {
+    assert.throws(() => security('SASL_SSL', [...pem, ...oauth, ...lines]), why)
+  })
+}
+
+test('each mechanism may have sessions of its own length', () => {
+  const { mechanisms = [] } = security('SASL_SSL', [
+    ...pem,
+    'sasl.enabled.mechanisms=SCRAM-SHA-256,SCRAM-SHA-512',
+    'connections.max.reauth.ms=1000',
+    `${prefix}scram-sha-512.connections.max.reauth.ms=5000`,
+  ])
+  assert.equal(
+    mechanisms.map(({ sessionMsMax }) => sessionMsMax),
+    [1_000, 5_000],
+  )
+})
+
+test('the first mapping rule that matches the whole subject names the user', () => {
+  const mapping = (rules: string) =>
+    security('SSL', [...pem, `ssl.principal.mapping.rules=${rules}`]).nameOfSubject
+  const rules = 'RULE:^CN=(.*?),OU=Apps$/$1/L, RULE:(?i)cn=([^,]*),o=(.*)/$1@$2/U,RULE:CN=x/y/'
+  const subjects = ['CN=Billing,OU=Apps', 'CN=ann,O=Acme', 'CN=xx']
+  assert.equal(
+    subjects.map((subject) => mapping(rules)?.(subject)),
+    ['billing', 'ANN@ACME', undefined],
+  )
+  assert.is(mapping(`${rules},DEFAULT`)?.('CN=xx'), 'CN=xx')
+  for (const wrong of ['RULE:CN=(.*)/$1', 'RULE:(/x/', 'default', 'RULE:\\\\p{Alpha}/x/']) {
+    assert.throws(() => mapping(wrong), /^ssl.principal.mapping.rules: Invalid rule/)
+  }
+})
+
+test('names of users may contain dots and hyphens', () => {
+  const { mechanisms } = security('SASL_SSL', [
+    ...[...pem, 'sasl.enabled.mechanisms=PLAIN'],
+    `${prefix}plain.sasl.jaas.config=${plainModule} required user_my-app="1" user_a.b="2";`,
+  ])
+  assert.equal(mechanisms, plainWith({ 'my-app': '1', 'a.b': '2' }))
+})
+
+test('a listener with a login asks for certificates only if it is itself configured so', () => {
+  const auth = (protocol: string, ...lines: string[]) =>
+    security(protocol, [...pem, ...plain, ...lines]).tls?.clientAuth
+  assert.is(auth('SSL', 'ssl.client.auth=required'), 'required')
+  assert.is(auth('SASL_SSL', 'ssl.client.auth=required'), 'none')
+  assert.is(auth('SASL_SSL', `${prefix}ssl.client.auth=required`), 'required')
+})
+
+test('a misspelt value for one listener is refused like one for all', () => {
+  const why = /listener\.name\.ssl\.ssl\.client\.auth/
+  assert.throws(
+    () => security('SSL', [...pem, 'listener.name.ssl.ssl.client.auth=REQUIRED']),
+    (error: Error) => why.test(error.message),
+  )
+})
+
+for (const [what, lines, why, advice] of [
+  [
+    'a principal builder with ACLs',
+    [
+      'authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+      'principal.builder.class=org.example.Names',
+    ],
+    /^principal.builder.class: .*remove it/,
+    'principal.builder.class=',
+  ],
+  [
+    'a TLS engine that checks clients',
+    ['ssl.client.auth=required', 'ssl.engine.factory.class=org.example.Engine'],
+    /^ssl.engine.factory.class: .*remove it/,
+    'ssl.engine.factory.class=',
+  ],
+  [
+    "a provider's way to check clients",
+    ['ssl.client.auth=required', 'ssl.trustmanager.algorithm=Spiffe'],
+    /^ssl.trustmanager.algorithm: Spiffe .*remove it/,
+    'ssl.trustmanager.algorithm=PKIX',
+  ],
+  [
+    'the password of a trust store whose location is misspelt',
+    ['ssl.client.auth=required', `ssl.trustore.location=${file}`, 'ssl.truststore.password=a'],
+    /^ssl.truststore.location: set it .*public authority/,
+    'ssl.truststore.certificates=text',
+  ],
+  [
+    'an empty location of the trust store',
+    ['ssl.client.auth=requested', 'ssl.truststore.location='],
+    /^ssl.truststore.location: set it .*public authority/,
+    'ssl.truststore.certificates=text',
+  ],
+  [
+    'a trust store that inline certificates would hide',
+    ['ssl.truststore.certificates=text', `listener.name.ssl.ssl.truststore.location=${file}`],
+    /truststore.location: ssl.truststore.certificates is set, too/,
+    'listener.name.ssl.ssl.truststore.location=',
+  ],
+  [
+    'a key store that an inline key would hide',
+    ['ssl.keystore.key=text', 'ssl.keystore.certificate.chain=text'],
+    /^ssl.keystore.location: ssl.keystore.key is set, too/,
+    'listener.name.ssl.ssl.keystore.key=',
+  ],
+] as const) {
+  test(`refused, until the advice is followed: ${what}`, () => {
+    assert.throws(() => security('SSL', [...pem, ...lines]), why)
+    assert.ok(security('SSL', [...pem, ...lines, advice]).tls)
+  })
+}
+
+test('only the module of PLAIN has users, as in Kafka', () => {
+  const other = `${prefix}plain.sasl.jaas.config=org.example.Ldap required user_a="1";`
+  assert.throws(
+    () => security('SASL_SSL', [...pem, ...plain, other]),
+    /set it to .*PlainLoginModule/,
+  )
+})
+
+test.run()

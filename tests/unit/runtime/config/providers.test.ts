@@ -1,0 +1,111 @@
+/** Values that a property file takes from the environment, other files and folders of secrets. */
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { describeBrokerConfigs } from '../../../../actors/config/describe.ts'
+import { nodeConfig, withListeners } from '../../../../runtime/config/config.ts'
+import { ConfigError } from '../../../../runtime/config/config-error.ts'
+import { parseProperties } from '../../../../runtime/config/properties.ts'
+
+const test = suite('configuration providers')
+
+const folder = mkdtempSync(join(tmpdir(), 'samsa-providers-'))
+const secrets = join(folder, 'secrets')
+const file = join(folder, 'secrets.properties')
+test.before(() => {
+  mkdirSync(join(secrets, 'not-a-file'), { recursive: true })
+  writeFileSync(join(secrets, 'rack'), 'r7')
+  writeFileSync(file, 'nats=hunter2\nrack=r8\nparts=many\n')
+  Object.assign(process.env, { SAMSA_TEST_PARTITIONS: '6', SAMSA_OTHER: 'x' })
+})
+test.after(() => {
+  rmSync(folder, { recursive: true, force: true })
+  delete process.env.SAMSA_TEST_PARTITIONS
+  delete process.env.SAMSA_OTHER
+})
+
+const kafkas = 'org.apache.kafka.common.config.provider'
+const providers = `
+process.roles=broker
+node.id=4
+log.dirs=/data/4
+config.providers=env,file,dir
+config.providers.env.class=${kafkas}.EnvVarConfigProvider
+config.providers.env.param.allowlist.pattern=SAMSA_TEST_.*
+config.providers.file.class=${kafkas}.FileConfigProvider
+config.providers.dir.class=${kafkas}.DirectoryConfigProvider
+config.providers.dir.param.allowed.paths=${secrets}
+`
+const read = (text: string) => nodeConfig(parseProperties(`${providers}${text}\n`))
+function refused(text: string): string {
+  try {
+    read(text)
+  } catch (error) {
+    assert.instance(error, ConfigError)
+    return (error as Error).message
+  }
+  return 'accepted'
+}
+
+test('values come from the environment, a property file and a folder of files', () => {
+  const { config, nats, warnings } = read(
+    `num.partitions=\${env:SAMSA_TEST_PARTITIONS}\nbroker.rack=a-\${dir:${secrets}:rack}-\${file:${file}:rack}
+nats.user=me\nnats.password=\${file:${file}:nats}`,
+  )
+  assert.is(config.int('num.partitions'), 6)
+  assert.is(config.text('broker.rack'), 'a-r7-r8')
+  assert.is(nats.password, 'hunter2')
+  assert.equal(warnings, [])
+})
+
+test('a reference stays as it is written if its provider may not read it or does not exist', () => {
+  const { config, warnings } = read(
+    `broker.rack=\${env:SAMSA_OTHER}\nssl.protocol=\${dir:${folder}:rack}\nssl.provider=\${vault:a:b}`,
+  )
+  // biome-ignore lint/suspicious/noTemplateCurlyInString: the reference itself
+  assert.is(config.text('broker.rack'), '${env:SAMSA_OTHER}')
+  assert.is(warnings.length, 3)
+  assert.match(warnings[0]!, 'SAMSA_OTHER} has no value')
+})
+
+test('a reference without a value never becomes the name of a folder', () => {
+  assert.match(refused('log.dirs=/data/$' + '{env:NOT_SET_AT_ALL}'), 'has no value')
+  const plain = 'process.roles=broker\nnode.id=1\nlog.dirs=$' + '{env:HOME}'
+  assert.throws(() => nodeConfig(parseProperties(plain)), 'see config.providers')
+})
+
+test('the error about an invalid value does not show it, since it may be a secret', () => {
+  const message = refused(`num.partitions=\${file:${file}:parts}`)
+  assert.match(message, `num.partitions: the value of \${file:${file}:parts} is not valid here`)
+  assert.not.match(message, 'many')
+})
+
+test('a provider that cannot work is refused', () => {
+  const set = (key: string, value: string) => refused(`config.providers.${key}=${value}`)
+  assert.match(set('env.class', 'com.example.Vault'), 'com.example.Vault is not available')
+  assert.match(set('env.param.allowlist.pattern', '('), 'not a regular expression')
+  assert.match(set('dir.param.allowed.paths', 'relative'), 'not absolute')
+  assert.match(set('dir.param.allowed.paths', '/no/such/folder'), 'does not exist')
+  assert.match(refused('broker.rack=$' + '{file:/no/such/file:key}'), 'cannot read /no/such/file')
+})
+
+test('described configurations hide passwords, and show other values wherever they come from', () => {
+  const { config } = read(
+    `ssl.key.password=\${file:${file}:nats}\nbroker.rack=\${file:${file}:rack}`,
+  )
+  const of = (name: string) => describeBrokerConfigs(config).find((one) => one.name === name)!
+  assert.is(of('broker.rack').value, 'r8')
+  assert.is(of('ssl.key.password').value, null)
+  assert.is(of('ssl.key.password').synonyms[0]!.value, null)
+})
+
+test('a secret that looks like a reference is not replaced', () => {
+  writeFileSync(join(secrets, 'odd'), '$' + '{env:SAMSA_TEST_PARTITIONS}')
+  const node = read(`broker.rack=\${dir:${secrets}:odd}`)
+  const again = withListeners(node, 'PLAINTEXT://127.0.0.1:9092')
+  assert.is(again.config.text('broker.rack'), '$' + '{env:SAMSA_TEST_PARTITIONS}')
+})
+
+test.run()

@@ -1,0 +1,71 @@
+/** The first consumers of a cluster, before there is a coordinator for them. */
+import assert from 'node:assert/strict'
+import { suite } from 'uvu'
+import { errorName } from '../../../../../transport/protocol/errors.ts'
+import { FindCoordinator } from '../../../../../transport/schemas/10-find-coordinator.ts'
+import { eventually } from '../../../../real/support/processes.ts'
+import { dialRaw } from '../../../../real/support/raw.ts'
+import { consuming, kafkaOf, withCluster } from './support.ts'
+
+const test = suite('the first coordinators')
+const topics = { orders: { records: [{ value: 'a book' }] } }
+
+test('a consumer finds its coordinator at once, also after a reset', async () => {
+  await withCluster({ topics }, async (cluster) => {
+    for (const group of ['billing', 'shipping']) {
+      const kafka = kafkaOf(cluster)
+      const { values, stop } = await consuming(kafka, group, 'orders', { retries: 0 })
+      await cluster.until.lag(group, 0)
+      assert.deepEqual(values, ['a book'])
+      assert.equal(cluster.requests({ api: 'FindCoordinator' }).length, 1)
+      await stop()
+      await cluster.reset()
+    }
+  })
+})
+
+test('a test chooses the coordinator before the first consumer starts', async () => {
+  await withCluster({ topics }, async (cluster) => {
+    for (const node of [2, 3]) {
+      await cluster.moveCoordinator('billing', node)
+      const client = await dialRaw(cluster.brokers[0] ?? '')
+      const asked = { key: 'billing', keyType: 0, coordinatorKeys: [] }
+      // The broker that is asked may learn of the new leader a moment later.
+      await eventually(
+        `broker ${node} is the coordinator`,
+        () => client.send(FindCoordinator, 1, asked),
+        ({ nodeId }) => nodeId === node,
+      )
+      client.socket.destroy()
+      await cluster.reset()
+    }
+  })
+})
+
+test('a transaction finds its coordinator at once', async () => {
+  await withCluster({ topics }, async (cluster) => {
+    const producer = kafkaOf(cluster).producer({
+      transactionalId: 'billing',
+      retry: { retries: 0 },
+    })
+    await producer.connect()
+    const transaction = await producer.transaction()
+    await transaction.send({ topic: 'orders', messages: [{ value: 'a lamp' }] })
+    await transaction.commit()
+    await producer.disconnect()
+    assert.equal((await cluster.records('orders', { isolation: 'read_committed' })).length, 2)
+  })
+})
+
+test('a client learns that no broker can be the coordinator', async () => {
+  const config = { 'offsets.topic.replication.factor': 2 }
+  await withCluster({ brokers: 1, config }, async (cluster) => {
+    const client = await dialRaw(cluster.bootstrapServers)
+    const asked = { key: 'billing', keyType: 0, coordinatorKeys: [] }
+    const { errorCode } = await client.send(FindCoordinator, 1, asked)
+    assert.equal(errorName(errorCode), 'COORDINATOR_NOT_AVAILABLE')
+    client.socket.destroy()
+  })
+})
+
+test.run()

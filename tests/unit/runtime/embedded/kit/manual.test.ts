@@ -1,0 +1,50 @@
+/** Runs each call that the tables of `docs/testing.md` recommend. */
+import assert from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
+import { suite } from 'uvu'
+import { type Cluster, startCluster } from '../../../../../runtime/index.ts'
+import { consuming, kafkaOf } from './support.ts'
+
+const page = readFileSync(new URL('../../../../../docs/testing.md', import.meta.url), 'utf8')
+const [, tables = ''] =
+  /^## What a test can make happen\n([\s\S]+?)^### The same leaders/m.exec(page) ?? []
+/** A row may need several calls, such as `kill` and `start`. */
+const rows = tables
+  .split('\n')
+  .filter((line) => line.startsWith('|'))
+  .flatMap((row) => {
+    const calls = [...row.matchAll(/`((?:const .+? = )?(?:await )?cluster\..+?)`/g)]
+    return calls.length === 0 ? [] : [calls.map(([, call]) => call).join('; ')]
+  })
+
+const test = suite('the calls of the manual')
+let cluster: Cluster
+
+test.before(async () => {
+  const records = Array.from({ length: 100 }, (_, at) => ({ value: String(at) }))
+  const config = { 'broker.session.timeout.ms': 3_000, 'broker.heartbeat.interval.ms': 300 }
+  cluster = await startCluster({ config, topics: { orders: { partitions: 1, records } } })
+})
+test.before.each(async () => {
+  await cluster.reset()
+  await cluster.moveLeader('orders', 0, 1)
+})
+test.after(() => cluster.close())
+
+const AsyncFunction = (async () => {}).constructor as FunctionConstructor
+const perform = (body: string) => AsyncFunction('cluster', body)(cluster) as Promise<void>
+
+test('there are some', () => assert.ok(rows.length > 25, `only ${rows.length}`))
+
+for (const row of rows) {
+  test(row, async () => {
+    const needsGroup = /until\.(lag|group)|moveCoordinator/.test(row)
+    const { stop } = needsGroup
+      ? await consuming(kafkaOf(cluster), 'billing', 'orders')
+      : { stop: async () => {} }
+    await perform(row)
+    await stop()
+  })
+}
+
+test.run()

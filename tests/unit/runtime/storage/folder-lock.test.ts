@@ -1,0 +1,151 @@
+/**
+ * Which processes hold the lock of a folder: zombies do not, processes of other containers and
+ * Kafka do. The tests use pid namespaces as containers. For Kafka they use a program that locks the
+ * file like Java.
+ */
+import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
+import { existsSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { nodeDisk } from '../../../../runtime/system/disk/node-disk.ts'
+import { thisProcess } from '../../../../runtime/system/disk/processes.ts'
+
+const test = suite('the lock of a folder')
+
+const namespaceOptions = ['--pid', '--fork', '--kill-child', '--mount-proc']
+const canUnshare = spawnSync('unshare', [...namespaceOptions, 'true']).status === 0
+const hasPerl = spawnSync('perl', ['-e', '1']).status === 0
+
+let folder = ''
+let path = ''
+const children: ChildProcess[] = []
+test.before.each(() => {
+  folder = mkdtempSync(join(tmpdir(), 'samsa-test-'))
+  path = join(folder, '.lock')
+})
+test.after.each(() => {
+  for (const child of children.splice(0)) child.kill('SIGKILL')
+  rmSync(folder, { recursive: true })
+})
+
+/** Takes the lock in another process, which prints `taken` or the holder. */
+const takeIt = () => [
+  process.execPath,
+  '--import',
+  'tsx',
+  '--input-type=module',
+  '-e',
+  `import { nodeDisk } from './runtime/disk/node-disk.ts'
+   const lock = nodeDisk.lock(${JSON.stringify(path)})
+   console.log(typeof lock === 'string' ? lock : 'taken')
+   setInterval(() => {}, 1000)`,
+]
+
+async function begin([command, ...args]: string[]): Promise<{
+  child: ChildProcess
+  output: string
+}> {
+  const child = spawn(command!, args, { stdio: ['ignore', 'pipe', 'inherit'] })
+  children.push(child)
+  const output = await new Promise<string>((resolve, reject) => {
+    child.stdout!.once('data', (text: Buffer) => resolve(text.toString().trim()))
+    child.once('exit', (code) => reject(new Error(`it ended with ${code}`)))
+  })
+  return { child, output }
+}
+
+/** Ends a process, and waits for its children, since they have the same output. */
+async function end(child: ChildProcess) {
+  const ended = new Promise((resolve) => child.once('close', resolve))
+  child.kill('SIGKILL')
+  await ended
+}
+
+function isFree(): boolean {
+  const lock = nodeDisk.lock(path)
+  if (typeof lock === 'string') return false
+  lock.release()
+  return true
+}
+
+if (process.platform === 'linux') {
+  test('a zombie process does not hold the lock', async () => {
+    // The shell becomes a program that never reads the exit code of its child.
+    const shell = ['sh', '-c', '"$@" & echo $!; exec sleep 100', 'sh', ...takeIt()]
+    const { output } = await begin(shell)
+    const pid = Number(output)
+    while (!existsSync(path)) await sleep(20)
+    assert.is(nodeDisk.lock(path), `process ${pid}`)
+    process.kill(pid, 'SIGKILL')
+    while (!isZombie(pid)) await sleep(5)
+    assert.ok(isFree())
+  })
+}
+
+const isZombie = (pid: number) =>
+  spawnSync('ps', ['-o', 'stat=', '-p', String(pid)], { encoding: 'utf8' }).stdout.startsWith('Z')
+
+if (canUnshare) {
+  const inContainer = () => ['unshare', ...namespaceOptions, ...takeIt()]
+
+  test('a process of another container holds the lock until it ends', async () => {
+    const first = await begin(inContainer())
+    assert.is(first.output, 'taken')
+    assert.match(String(nodeDisk.lock(path)), /^process \d+ of host /)
+    const second = await begin(inContainer())
+    assert.match(second.output, /^process \d+ of host /)
+    await end(first.child)
+    while (!isFree()) await sleep(5)
+  })
+
+  test('a container sees that a process outside holds the lock', async () => {
+    const lock = nodeDisk.lock(path)
+    assert.type(lock, 'object')
+    assert.match((await begin(inContainer())).output, /^process \d+ of host /)
+  })
+}
+
+if (process.platform === 'linux' && hasPerl) {
+  /** Locks a file like Java's FileChannel.tryLock. */
+  const lockAsKafka = `
+    open(my $file, "+>>", shift) or die;
+    my $range = pack("ssx4qqlx4", 1, 0, 0, 0, 0);
+    $| = 1;
+    print fcntl($file, 6, $range) ? "taken" : "refused";
+    sleep 100`
+
+  test('a Kafka that uses the folder holds the lock, whatever the file contains', async () => {
+    const ended = spawnSync('true').pid
+    writeFileSync(path, JSON.stringify({ pid: ended, started: '' }))
+    const kafka = await begin(['perl', '-e', lockAsKafka, path])
+    assert.is(kafka.output, 'taken')
+    assert.is(nodeDisk.lock(path), `process ${kafka.child.pid}`)
+    await end(kafka.child)
+    assert.ok(isFree())
+  })
+
+  test('a killed process that has not closed its files yet does not hold the lock', async () => {
+    const ended = spawnSync('true').pid
+    writeFileSync(path, JSON.stringify({ ...thisProcess(), pid: ended }))
+    const lastThread = `open(my $file, "<", shift); flock($file, 2); $| = 1; print "taken";
+      select(undef, undef, undef, 0.3)`
+    await begin(['perl', '-e', lastThread, path])
+    assert.ok(isFree())
+  })
+
+  test('Kafka cannot take the lock while Samsa holds it, but it can afterwards', async () => {
+    const lock = nodeDisk.lock(path)
+    if (typeof lock === 'string') throw new Error(lock)
+    await sleep(500)
+    assert.is((await begin(['perl', '-e', lockAsKafka, path])).output, 'refused')
+    lock.release()
+    assert.not(existsSync(path))
+    assert.is((await begin(['perl', '-e', lockAsKafka, path])).output, 'taken')
+    assert.ok(statSync(path).isFile())
+  })
+}
+
+test.run()

@@ -1,0 +1,77 @@
+/**
+ * One node's storage, as in `withStorage`, but on a simulated disk and clock and with power cuts.
+ */
+import type { LogConfig, LogStore } from '../../../../actors/ports/partition-log.ts'
+import { beginLife, type Life, mortalClock, mortalDisk } from '../../../../runtime/node/killable.ts'
+import { openDirectories } from '../../../../runtime/storage/directories.ts'
+import { writeMetaProperties } from '../../../../runtime/storage/files/meta-properties.ts'
+import { openLogStore } from '../../../../runtime/storage/log-store.ts'
+import { silentLogger } from '../../../../runtime/system/logging.ts'
+import { createDisk } from '../../../simulation/world/disk.ts'
+import type { SeededRandom } from '../../../simulation/world/random.ts'
+import { createMachine, createScheduler } from '../../../simulation/world/scheduler.ts'
+import { clusterId, countingRandom } from './support.ts'
+
+const folder = '/data'
+
+export type SimulatedStorage = ReturnType<typeof simulatedStorage>
+
+export function simulatedStorage(chance: SeededRandom, config: LogConfig) {
+  const scheduler = createScheduler()
+  const machine = createMachine(scheduler)
+  const disk = createDisk(machine, chance.fork('disk'))
+  disk.mkdir(folder)
+  writeMetaProperties(disk, folder, { clusterId, nodeId: 1, directoryId: chance.uuid() })
+  disk.syncAll()
+  let life: Life | undefined
+
+  /** Lets time pass until the work is done. */
+  async function until<T>(work: Promise<T>): Promise<T> {
+    let isDone = false
+    const done = () => {
+      isDone = true
+    }
+    work.then(done, done)
+    await scheduler.run(() => isDone, 60_000)
+    return work
+  }
+
+  /** Like kill -9: the page cache stays. */
+  async function kill() {
+    // Finish everything that needs no time, so that none of it continues after the end.
+    await scheduler.run(() => true, 0)
+    life?.end()
+    disk.processEnded()
+  }
+
+  return {
+    /** The base offset of the log's last segment. */
+    activeSegmentOffset: () =>
+      Math.max(
+        ...[...disk.files()].map((path) => Number(/-\d+\/(\d{20})\.log$/.exec(path)?.[1] ?? 0)),
+      ),
+    clock: machine,
+    until,
+    pass: (ms: number) => scheduler.run(() => false, ms),
+    start(): Promise<LogStore> {
+      life = beginLife()
+      const mortal = mortalDisk(disk, life)
+      return until(
+        openLogStore({
+          directories: openDirectories({ disk: mortal, logDirs: [folder], nodeId: 1, clusterId }),
+          clock: mortalClock(machine, life),
+          random: countingRandom(),
+          logger: silentLogger,
+          configOf: () => config,
+          openFilesMax: 50,
+          tailBytesMax: 2000,
+        }),
+      )
+    },
+    kill,
+    async cutPower() {
+      await kill()
+      disk.powerCut(chance.fork('power'))
+    },
+  }
+}

@@ -1,0 +1,74 @@
+/** The newest records are kept without copies, and each network frame counts once. */
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import {
+  createTailCache,
+  emptyTail,
+  findInTail,
+} from '../../../../runtime/storage/log/tail-cache.ts'
+import { giveBack, roomFor } from '../../../../transport/message-memory.ts'
+import { append, batchOf, logConfig, of, topicId, withStorage } from './support.ts'
+
+/** Slices for `count` batches of 1,000 bytes, all from one frame. */
+function frame(count: number): Buffer[] {
+  const bytes = Buffer.allocUnsafeSlow(count * 1_000)
+  return Array.from({ length: count }, (_, i) => bytes.subarray(i * 1_000, (i + 1) * 1_000))
+}
+
+test('a slice of a frame is kept without a copy', () => {
+  const cache = createTailCache(1e6)
+  const tail = emptyTail()
+  const [, slice] = frame(10)
+  cache.push(tail, 0, 1, slice!)
+  assert.is(tail.entries[findInTail(tail, 0)]!.bytes, slice)
+})
+
+test('all slices of a frame together count with the size of the frame', () => {
+  const cache = createTailCache(26_000)
+  const tails = Array.from({ length: 20 }, emptyTail)
+  for (const [i, slice] of frame(20).entries()) cache.push(tails[i]!, 0, 1, slice)
+  assert.ok(tails.every((tail) => findInTail(tail, 0) === 0))
+})
+
+test('a small slice counts with the whole frame that it keeps in memory', () => {
+  const cache = createTailCache(25_000)
+  const tail = emptyTail()
+  for (let offset = 0; offset < 5; offset++) cache.push(tail, offset, offset + 1, frame(10)[0]!)
+  assert.is(findInTail(tail, 2), -1)
+  assert.is(tail.entries.length - tail.head, 2)
+})
+
+test('if the slice that counted with the frame is gone, the next slice counts with it', () => {
+  const cache = createTailCache(5_000)
+  const tail = emptyTail()
+  const [first, second] = frame(10)
+  cache.push(tail, 0, 1, first!)
+  cache.push(tail, 1, 2, second!)
+  assert.is(findInTail(tail, 1), -1)
+})
+
+test('the records that a follower reads do not change until it gives them back; then their frame is reused', async () => {
+  await withStorage(async ({ start }) => {
+    const log = (await start()).create(of, topicId, logConfig)
+    const frames = new Set<ArrayBufferLike>()
+    const produce = (text: string) => {
+      const batch = batchOf([text.repeat(100_000)])
+      const frame = roomFor(batch.length)
+      batch.copy(frame)
+      frames.add(frame.buffer)
+      append(log, frame)
+      giveBack(frame)
+    }
+    produce('a')
+    const read = log.read(0, 1e6, 1, true)
+    const before = Buffer.from(read)
+    for (let i = 0; i < 100; i++) produce('b')
+    assert.ok(frames.size < 60, 'frames that nobody reads are used again')
+    assert.ok(read.equals(before))
+    giveBack(read)
+    for (let i = 0; i < 100; i++) produce('c')
+    assert.not(read.equals(before))
+  })
+})
+
+test.run()

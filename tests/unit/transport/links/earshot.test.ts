@@ -1,0 +1,114 @@
+/**
+ * Nodes on several NATS servers, some of which have no route to each other: where the nodes move,
+ * and how fast.
+ */
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { watchEarshot } from '../../../../transport/links/nats/earshot.ts'
+import { fakeClock } from '../../../support/clock.ts'
+
+const test = suite('nodes on servers without a route')
+
+type World = {
+  /** The server of each node. */
+  at: number[]
+  /** Pairs of servers without a route. */
+  broken: [number, number][]
+  dead?: number[]
+  /** Nodes that know only their current server. */
+  tied?: number[]
+}
+
+const everyRoute: [number, number][] = [
+  [0, 1],
+  [0, 2],
+  [1, 2],
+]
+
+/**
+ * Simulates half a minute, in which every node sends a request to every other one each 100 ms.
+ * @returns the moves in order
+ */
+async function play({ at, broken, dead = [], tied = [] }: World): Promise<string[]> {
+  const clock = fakeClock()
+  const moves: string[] = []
+  const names = ['a', 'b', 'c']
+  const endpoint = (nodeId: number) => ({ nodeId, incarnationId: `${nodeId}` })
+  const isRoute = (one: number, other: number) =>
+    !broken.some((pair) => pair.includes(one) && pair.includes(other) && one !== other)
+  const hears = (from: number, node: number) => !dead.includes(node) && isRoute(from, at[node]!)
+  const watches = at.map((_, self) => {
+    const watch = watchEarshot({
+      self: endpoint(self),
+      clock,
+      servers: {
+        names: tied.includes(self) ? [names[at[self]!]!] : names,
+        current: () => at[self]!,
+        goTo(server) {
+          moves.push(`${self} to ${names[server]}`)
+          at[self] = server
+        },
+      },
+      isUp: () => true,
+      listenAt() {},
+      isHeard: async ({ nodeId }, _, server = at[self]!) => hears(server, nodeId),
+      tell() {},
+    })
+    for (const peer of at.keys()) watch.heard(endpoint(peer), clock.monotonic())
+    watch.start()
+    return watch
+  })
+  for (let ms = 0; ms < 30_000; ms += 100) {
+    for (const [self, watch] of watches.entries()) {
+      for (const peer of at.keys()) {
+        if (peer === self || dead.includes(self)) continue
+        watch.asked(peer)
+        if (hears(at[self]!, peer)) watch.heard(endpoint(peer), clock.monotonic())
+      }
+    }
+    await clock.advance(100)
+  }
+  for (const watch of watches) watch.stop()
+  return moves
+}
+
+const everybodyHears = ({ at, broken }: World): boolean =>
+  at.every((one) =>
+    at.every(
+      (other) =>
+        one === other || !broken.some((pair) => pair.includes(one) && pair.includes(other)),
+    ),
+  )
+
+test('a node that is alone moves to the others', async () => {
+  assert.equal(await play({ at: [0, 1, 1], broken: [[0, 1]] }), ['0 to b'])
+  assert.equal(await play({ at: [1, 0, 1], broken: [[0, 1]] }), ['1 to b'])
+})
+
+test('of two groups of equal size, one stays and the other moves to it', async () => {
+  assert.equal(await play({ at: [0, 1], broken: [[0, 1]] }), ['1 to a'])
+  assert.equal(await play({ at: [1, 0, 0, 1], broken: everyRoute }), ['1 to b', '2 to b'])
+})
+
+test('if the group that should move cannot, the other group moves', async () => {
+  assert.equal(await play({ at: [0, 1], broken: [[0, 1]], tied: [1] }), ['0 to b'])
+})
+
+test('no node moves because of a dead node, or of a broken route that no node needs', async () => {
+  assert.equal(await play({ at: [0, 1, 1], broken: [], dead: [0] }), [])
+  assert.equal(await play({ at: [0, 0, 2], broken: [[0, 1]] }), [])
+})
+
+test('after any routes break, all nodes soon reach each other, with few moves', async () => {
+  for (let seed = 0; seed < 3 ** 4 * 8; seed++) {
+    const at = [0, 1, 2, 3].map((node) => Math.floor(seed / 3 ** node) % 3)
+    const broken = everyRoute.filter((_, index) => (Math.floor(seed / 81) >> index) % 2 === 1)
+    const world = { at, broken }
+    const before = `${at} ${JSON.stringify(broken)}`
+    const moves = await play(world)
+    assert.ok(everybodyHears(world), `${before}: ${moves}`)
+    assert.ok(moves.length <= 4, `${before}: ${moves}`)
+  }
+})
+
+test.run()

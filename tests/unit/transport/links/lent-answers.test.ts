@@ -1,0 +1,64 @@
+/** The memory of an answer is reused after it was sent to the NATS server, and not before. */
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { systemClock } from '../../../../runtime/system/clock.ts'
+import type { Link } from '../../../../transport/links/link.ts'
+import { natsLink } from '../../../../transport/links/nats/nats.ts'
+import { giveBack, roomFor } from '../../../../transport/message-memory.ts'
+import { hasNatsServer, type NatsServer, natsServer } from './nats-server.ts'
+import { within } from './patience.ts'
+
+const test = suite('lent answers')
+const bytes = 300 * 1024
+const requests = 400
+const atOnce = 30
+
+if (hasNatsServer()) {
+  let server: NatsServer
+  let links: Link[] = []
+
+  test.before(async () => {
+    server = await natsServer()
+  })
+  test.after(async () => {
+    await Promise.all(links.map((link) => link.close()))
+    await server.stop()
+  })
+
+  test('each answer arrives unchanged, although many answers share few buffers', async () => {
+    links = [1, 2].map((nodeId) =>
+      natsLink({
+        clusterId: 'AAAAAAAAQACAAAAAAAAAAQ',
+        self: { nodeId, incarnationId: Buffer.alloc(16, nodeId).toString('base64url') },
+        clock: systemClock,
+        nats: { servers: [server.url] },
+      }),
+    )
+    const [asked, asker] = links as [Link, Link]
+    const used = new Set<ArrayBufferLike>()
+    const answer = (message: Buffer) => {
+      const room = roomFor(bytes)
+      used.add(room.buffer)
+      return [room.fill(message)]
+    }
+    asked.serve('Fetch', answer, true)
+    await within('both connect', Promise.all(links.map((link) => link.connect())))
+    let next = 0
+    const ask = async () => {
+      while (next < requests) {
+        const content = Buffer.alloc(1, next++)
+        const options = { timeoutMs: 10_000, lane: 'bulk' } as const
+        const chunks = await asker.request(1, 'Fetch', [content], options)
+        assert.ok(
+          Buffer.concat(chunks).equals(Buffer.alloc(bytes, content)),
+          `answer ${content[0]}`,
+        )
+        for (const chunk of chunks) giveBack(chunk)
+      }
+    }
+    await Promise.all(Array.from({ length: atOnce }, ask))
+    assert.ok(used.size < requests / 4, `${used.size} buffers`)
+  })
+}
+
+test.run()

@@ -1,0 +1,63 @@
+/**
+ * The memory of large messages is reused: never for two messages at once, and never if it belongs
+ * to others.
+ */
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import { giveBack, hold, roomFor } from '../../../../transport/message-memory.ts'
+
+const kibibyte = 1024
+const isSame = (a: Buffer, b: Buffer) => a.buffer === b.buffer
+
+test('returned memory is used for the next message that fits', () => {
+  const first = roomFor(1_000 * kibibyte)
+  assert.not(isSame(roomFor(1_000 * kibibyte), first), 'it is still in use')
+  giveBack(first.subarray(100, 200))
+  const small = roomFor(100 * kibibyte)
+  assert.not(isSame(small, first), 'a small message would keep all of it in use')
+  const second = roomFor(900 * kibibyte)
+  assert.ok(isSame(second, first))
+  assert.is(second.length, 900 * kibibyte)
+})
+
+test('two returned parts of one message free its memory only once', () => {
+  const message = roomFor(100 * kibibyte)
+  giveBack(message.subarray(0, 10))
+  giveBack(message.subarray(10))
+  const next = roomFor(100 * kibibyte)
+  assert.ok(isSame(next, message))
+  assert.not(isSame(roomFor(100 * kibibyte), next))
+})
+
+test('memory is reused after its last holder has returned it', () => {
+  const message = roomFor(100 * kibibyte)
+  hold(message.subarray(10, 20))
+  giveBack(message)
+  assert.not(isSame(roomFor(100 * kibibyte), message))
+  giveBack(message.subarray(10, 20))
+  assert.ok(isSame(roomFor(100 * kibibyte), message))
+})
+
+test('memory that was not reserved here is not reused', () => {
+  const foreign = Buffer.alloc(100 * kibibyte)
+  giveBack(foreign)
+  assert.not(isSame(roomFor(100 * kibibyte), foreign))
+})
+
+test('the amount of memory that is kept is limited', () => {
+  const messages = Array.from({ length: 20 }, () => roomFor(4_000 * kibibyte))
+  for (const message of messages) giveBack(message)
+  const again = messages.map(() => roomFor(4_000 * kibibyte))
+  const known = new Set(messages.map(({ buffer }) => buffer))
+  assert.is(again.filter(({ buffer }) => known.has(buffer)).length, 2)
+})
+
+test('memory that no longer fits any message is dropped for memory that does', () => {
+  const small = Array.from({ length: 200 }, () => roomFor(64 * kibibyte))
+  for (const message of small) giveBack(message)
+  const large = roomFor(1_000 * kibibyte)
+  giveBack(large)
+  assert.ok(isSame(roomFor(1_000 * kibibyte), large))
+})
+
+test.run()

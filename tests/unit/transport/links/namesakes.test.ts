@@ -1,0 +1,74 @@
+/**
+ * Of two processes with one node id, the older one stays, unless it was paused for so long that it
+ * may have been replaced.
+ */
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import { watchNamesakes } from '../../../../transport/links/nats/namesakes.ts'
+import { fakeClock } from '../../../support/clock.ts'
+
+function processOf(incarnationId: string, other: () => ReturnType<typeof processOf> | undefined) {
+  const clock = fakeClock()
+  const self = { nodeId: 1, incarnationId }
+  const one = { clock, self, isStill: false, hasToGo: false, age: () => watch.age() }
+  const watch = watchNamesakes({
+    self,
+    clock,
+    async ask() {
+      const asked = other()
+      if (asked === undefined || asked.isStill) throw new Error('nobody answers')
+      return { from: asked.self, answer: Buffer.concat(asked.age()) }
+    },
+    onElder: () => {
+      one.hasToGo = true
+    },
+  })
+  watch.start()
+  return one
+}
+
+function pair() {
+  const first = processOf('first', () => second)
+  let second: typeof first | undefined
+  return {
+    first,
+    startSecond() {
+      second = processOf('a second', () => first)
+      return second
+    },
+  }
+}
+
+test('the younger process has to stop', async () => {
+  const { first, startSecond } = pair()
+  await first.clock.advance(5_000)
+  const second = startSecond()
+  await Promise.all([first, second].map(({ clock }) => clock.advance(2_000)))
+  assert.equal([first.hasToGo, second.hasToGo], [false, true])
+})
+
+test('a process that was paused for longer than a session has to stop if it was replaced', async () => {
+  const { first, startSecond } = pair()
+  await first.clock.advance(60_000)
+  first.isStill = true
+  const second = startSecond()
+  await second.clock.advance(20_000)
+  first.isStill = false
+  await first.clock.stall(20_000)
+  await second.clock.advance(2_000)
+  assert.equal([first.hasToGo, second.hasToGo], [true, false])
+})
+
+test('a process that was paused for less than a session stays', async () => {
+  const { first, startSecond } = pair()
+  await first.clock.advance(60_000)
+  first.isStill = true
+  const second = startSecond()
+  await second.clock.advance(5_000)
+  first.isStill = false
+  await first.clock.stall(5_000)
+  await second.clock.advance(2_000)
+  assert.equal([first.hasToGo, second.hasToGo], [false, true])
+})
+
+test.run()

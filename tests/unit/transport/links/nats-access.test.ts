@@ -1,0 +1,264 @@
+/** Authentication at NATS servers, and the effects of their permissions. */
+import { randomBytes } from 'node:crypto'
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import { systemClock } from '../../../../runtime/system/clock.ts'
+import { LinkError } from '../../../../transport/links/link.ts'
+import { RefusalError } from '../../../../transport/links/nats/connection.ts'
+import { natsLink } from '../../../../transport/links/nats/nats.ts'
+import type { NatsOptions } from '../../../../transport/links/nats/servers.ts'
+import { freePorts } from '../../../support/ports.ts'
+import { hasNatsServer, natsServer } from './nats-server.ts'
+import { until } from './patience.ts'
+
+const clusterId = 'AAAAAAAAQACAAAAAAAAAAQ'
+
+const users = `authorization {
+  users: [
+    { user: one, password: first, permissions: { publish: ["samsa.>"], subscribe: ["samsa.*.node.1.>"] } }
+    { user: two, password: second, permissions: { publish: ["samsa.>"], subscribe: ["samsa.*.node.2.>"] } }
+  ]
+}`
+
+function node(nodeId: number, nats: NatsOptions, troubles: string[] = []) {
+  const incarnationId = randomBytes(16).toString('base64url')
+  const link = natsLink({
+    clusterId,
+    self: { nodeId, incarnationId },
+    clock: systemClock,
+    nats,
+    onTrouble: (what) => troubles.push(what),
+  })
+  link.serve('Who', () => [Buffer.from(`node ${nodeId}`)])
+  return link
+}
+
+if (hasNatsServer()) {
+  test('a node needs only subjects below its own id', async () => {
+    const server = await natsServer(undefined, users)
+    const servers = [server.url]
+    const troubles: string[] = []
+    const one = node(1, { servers, user: 'one', pass: 'first' }, troubles)
+    const two = node(2, { servers, user: 'two', pass: 'second' }, troubles)
+    await Promise.all([one.connect(), two.connect()])
+    const options = { timeoutMs: 5_000, lane: 'control' } as const
+    assert.is(String(await one.request(2, 'Who', [Buffer.from('?')], options)), 'node 2')
+    assert.is(await two.probe(one.self, 5_000), 'alive')
+    assert.equal(troubles, [])
+    await Promise.all([one.close(), two.close()])
+    await server.stop()
+  })
+
+  test('a node without permission for another node’s subjects reports this, and does not answer for that node', async () => {
+    const server = await natsServer(undefined, users)
+    const servers = [server.url]
+    const troubles: string[] = []
+    const impostor = node(2, { servers, user: 'one', pass: 'first' }, troubles)
+    const one = node(1, { servers, user: 'one', pass: 'first' })
+    await Promise.all([impostor.connect(), one.connect()])
+    const asked = one.request(2, 'Who', [], { timeoutMs: 5_000, lane: 'control' })
+    await asked.then(
+      () => assert.unreachable(),
+      (error) => {
+        assert.instance(error, LinkError)
+        assert.is(error.failure, 'noResponders')
+      },
+    )
+    assert.ok(troubles.some((what) => what.includes('samsa.')))
+    await Promise.all([impostor.close(), one.close()])
+    await server.stop()
+  })
+
+  test('a missing permission is used as soon as the server grants it', async () => {
+    const revoked = users.replace('samsa.*.node.2.>', 'samsa.*.node.9.>')
+    const server = await natsServer(undefined, revoked)
+    const servers = [server.url]
+    const one = node(1, { servers, user: 'one', pass: 'first' })
+    const two = node(2, { servers, user: 'two', pass: 'second' })
+    await Promise.all([one.connect(), two.connect()])
+    assert.is(await one.probe(two.self, 5_000), 'noResponders')
+    await server.kill()
+    server.configure(users)
+    await server.start()
+    await until(async () => one.isUp() && (await one.probe(two.self, 5_000)) === 'alive')
+    await Promise.all([one.close(), two.close()])
+    await server.stop()
+  })
+
+  test('a permission that is revoked and granted again needs no new connection', async () => {
+    const server = await natsServer(undefined, users)
+    const servers = [server.url]
+    const troubles: string[] = []
+    const one = node(1, { servers, user: 'one', pass: 'first' })
+    const two = node(2, { servers, user: 'two', pass: 'second' }, troubles)
+    await Promise.all([one.connect(), two.connect()])
+    const changes: boolean[] = []
+    two.onChange((up) => changes.push(up))
+    server.configure(users.replace('samsa.*.node.2.>', 'samsa.*.node.9.>'))
+    server.reload()
+    await until(async () => (await one.probe(two.self, 5_000)) === 'noResponders')
+    server.configure(users)
+    server.reload()
+    await until(async () => (await one.probe(two.self, 5_000)) === 'alive')
+    await until(() => troubles.filter((what) => what.includes('again')).length === 2)
+    for (const lane of ['control', 'bulk'] as const) {
+      assert.is(String(await one.request(2, 'Who', [], { timeoutMs: 5_000, lane })), 'node 2')
+    }
+    assert.is(troubles.length, 4, `one line per lane for each change, not ${troubles}`)
+    assert.equal(changes, [])
+    await Promise.all([one.close(), two.close()])
+    await server.stop()
+  })
+
+  test('wrong credentials are reported at once', async () => {
+    const server = await natsServer(undefined, users)
+    const wrong = node(1, { servers: [server.url], user: 'one', pass: 'guessed' })
+    await wrong.connect().then(
+      () => assert.unreachable(),
+      (error) => assert.match(error.message, 'refuses us'),
+    )
+    await wrong.close()
+    await server.stop()
+  })
+
+  test('each address may contain the credentials for its own server', async () => {
+    const byUser = await natsServer(
+      undefined,
+      'authorization { user: "us@er", password: "p:a/s,s" }',
+    )
+    const byToken = await natsServer(undefined, 'authorization { token: "s3cr3t" }')
+    const troubles: string[] = []
+    const servers = [
+      byUser.url.replace('//', '//us%40er:p%3Aa%2Fs%2Cs@'),
+      byToken.url.replace('//', '//s3cr3t@'),
+    ]
+    const one = node(1, { servers }, troubles)
+    await one.connect()
+    // The link may be up at the other server before the next look at it.
+    const changes: boolean[] = []
+    one.onChange((up) => changes.push(up))
+    await byUser.kill()
+    await until(() => changes.includes(false) && one.isUp())
+    await one.close()
+    assert.equal(troubles, [])
+    await Promise.all([byUser.stop(), byToken.stop()])
+  })
+
+  test('messages never contain the credentials of an address', async () => {
+    const server = await natsServer(undefined, users)
+    const troubles: string[] = []
+    const wrong = node(1, { servers: [server.url.replace('//', '//one:guessed@')] }, troubles)
+    const why = await wrong.connect().catch((error) => error)
+    assert.is(why.message, `NATS at ${server.url} refuses us: Authorization Violation`)
+    await wrong.close()
+    await server.stop()
+    const refusedNode = node(1, { servers: [server.url.replace('//', '//one:guessed@')] }, troubles)
+    const ended = refusedNode.connect().catch(() => {})
+    await until(() => troubles.length > 0)
+    await refusedNode.close()
+    await ended
+    assert.not.match(troubles.join(), 'guessed')
+  })
+
+  test('wrong credentials are reported even if other servers of the cluster are unreachable', async () => {
+    const [route = 0, elsewhere = 0] = await freePorts(2)
+    const cluster = (more: string) =>
+      `${users}\ncluster { name: c, listen: "127.0.0.1:${route}", ${more} }`
+    // The server advertises an address that does not exist here, as if it were behind a firewall.
+    const server = await natsServer(
+      undefined,
+      `client_advertise: "127.0.0.1:${elsewhere}"\n${cluster('')}`,
+    )
+    const wrong = node(1, {
+      servers: [server.url, `nats://127.0.0.1:${elsewhere}`],
+      user: 'one',
+      pass: 'x',
+    })
+    const why = await wrong.connect().catch((error) => error)
+    assert.instance(why, RefusalError)
+    assert.match(why.message, 'refuses us: Authorization Violation')
+    await wrong.close()
+    await server.stop()
+  })
+
+  test('a server that refuses the node is reported before it is needed', async () => {
+    const server = await natsServer(undefined, users)
+    const other = await natsServer(undefined, users.replace('first', 'another'))
+    const troubles: string[] = []
+    const servers = [server.url, other.url]
+    const one = node(1, { servers, user: 'one', pass: 'first' }, troubles)
+    await one.connect()
+    await until(() => troubles.length > 0)
+    assert.equal(troubles, [`NATS at ${other.url} refuses us: Authorization Violation`])
+    await one.close()
+    await Promise.all([server.stop(), other.stop()])
+  })
+
+  test('a node finds the other servers of a cluster when its only known server dies', async () => {
+    const [first = 0, second = 0] = await freePorts(2)
+    const cluster = (at: number) =>
+      `cluster { name: c, listen: "127.0.0.1:${at}", routes: ["nats-route://127.0.0.1:${first}"] }`
+    const known = await natsServer(undefined, cluster(first))
+    const other = await natsServer(undefined, cluster(second))
+    const one = node(1, { servers: [known.url] })
+    const two = node(2, { servers: [other.url] })
+    await Promise.all([one.connect(), two.connect()])
+    await until(async () => (await one.probe(two.self, 1_000)) === 'alive')
+    await new Promise((resolve) => setTimeout(resolve, 1_500)) // a server announces new ones late
+    await known.kill()
+    await until(async () => one.isUp() && (await one.probe(two.self, 1_000)) === 'alive')
+    await Promise.all([one.close(), two.close()])
+    await Promise.all([known.stop(), other.stop()])
+  })
+
+  test('a changed password is reported once, and the node retries until it is accepted', async () => {
+    const server = await natsServer(undefined, users)
+    const troubles: string[] = []
+    const one = node(1, { servers: [server.url], user: 'one', pass: 'first' }, troubles)
+    await one.connect()
+    server.configure(users.replace('first', 'changed'))
+    server.reload()
+    await until(() => !one.isUp())
+    await new Promise((resolve) => setTimeout(resolve, 2_000))
+    const refusal = `NATS at ${server.url} refuses us: Authorization Violation; retrying`
+    assert.equal(troubles, [refusal])
+    server.configure(users)
+    server.reload()
+    await until(() => one.isUp())
+    assert.equal(troubles, [refusal, `connected to NATS at ${server.url}`])
+    await one.close()
+    await server.stop()
+  })
+
+  test('a changed password on several servers is reported once, too', async () => {
+    const all = [await natsServer(undefined, users), await natsServer(undefined, users)]
+    const troubles: string[] = []
+    const servers = all.map(({ url }) => url)
+    const one = node(1, { servers, user: 'one', pass: 'first' }, troubles)
+    await one.connect()
+    for (const server of all) {
+      server.configure(users.replace('first', 'changed'))
+      server.reload()
+    }
+    await until(() => !one.isUp())
+    await new Promise((resolve) => setTimeout(resolve, 4_000))
+    assert.is(troubles.length, 1, troubles.join('\n'))
+    assert.match(troubles[0]!, 'refuses us: Authorization Violation; retrying')
+    await one.close()
+    await Promise.all(all.map((server) => server.stop()))
+  })
+
+  test('no password is sent to a server without TLS if its address demands TLS', async () => {
+    const server = await natsServer(undefined, users)
+    const servers = [server.url.replace('nats:', 'tls:')]
+    const trusting = node(1, { servers, user: 'one', pass: 'first' })
+    await trusting.connect().then(
+      () => assert.unreachable('the password went in the clear'),
+      (error) => assert.match(error.message, 'offers no TLS'),
+    )
+    await trusting.close()
+    await server.stop()
+  })
+}
+
+test.run()

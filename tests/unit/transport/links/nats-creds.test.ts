@@ -1,0 +1,95 @@
+/**
+ * NATS servers that identify users by signed tokens: a node sends the `.creds` file of its user.
+ */
+import { randomBytes } from 'node:crypto'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { systemClock } from '../../../../runtime/system/clock.ts'
+import { RefusalError } from '../../../../transport/links/nats/connection.ts'
+import { natsLink } from '../../../../transport/links/nats/nats.ts'
+import { createAccounts } from '../../../support/nats-accounts.ts'
+import { hasNatsServer, type NatsServer, natsServer } from './nats-server.ts'
+import { until, within } from './patience.ts'
+
+const test = suite('credentials files of NATS')
+
+const clusterId = 'AAAAAAAAQACAAAAAAAAAAQ'
+const accounts = createAccounts()
+const credsOf = (nodeId: number) =>
+  accounts.creds({
+    publish: [`samsa.${clusterId}.node.*.>`],
+    subscribe: [`samsa.${clusterId}.node.${nodeId}.>`],
+  })
+
+function node(nodeId: number, server: NatsServer, creds: () => string) {
+  const troubles: string[] = []
+  const link = natsLink({
+    clusterId,
+    self: { nodeId, incarnationId: randomBytes(16).toString('base64url') },
+    clock: systemClock,
+    nats: { servers: [server.url], creds },
+    onTrouble: (what) => troubles.push(what),
+  })
+  return { link, troubles }
+}
+
+/** Returns the reason why the node does not start. */
+async function refusal(server: NatsServer, creds: () => string): Promise<string> {
+  const { link, troubles } = node(1, server, creds)
+  const why = await within(
+    'the start ends',
+    link.connect().then(
+      () => assert.unreachable('the server accepted it'),
+      (error) => error,
+    ),
+  )
+  await link.close()
+  assert.instance(why, RefusalError)
+  assert.equal(troubles, [])
+  return why.message
+}
+
+if (hasNatsServer()) {
+  test('nodes reach each other, each with the permissions of its token', async () => {
+    const server = await natsServer(undefined, accounts.config)
+    const [first, second] = [credsOf(1), credsOf(2)]
+    const one = node(1, server, () => first)
+    const two = node(2, server, () => second)
+    await Promise.all([one.link.connect(), two.link.connect()])
+    assert.is(await one.link.probe(two.link.self, 5_000), 'alive')
+    assert.equal([...one.troubles, ...two.troubles], [])
+    await Promise.all([one.link.close(), two.link.close()])
+    await server.stop()
+  })
+
+  test('a renewed credentials file is used from the next connection on', async () => {
+    const server = await natsServer(undefined, accounts.config)
+    let creds = credsOf(1)
+    const one = node(1, server, () => creds)
+    await one.link.connect()
+    const renewed = createAccounts()
+    await server.kill()
+    await until(() => !one.link.isUp())
+    server.configure(renewed.config)
+    await server.start()
+    await until(() => one.troubles.some((what) => what.includes('refuses us')))
+    creds = renewed.creds()
+    await until(() => one.link.isUp())
+    await one.link.close()
+    await server.stop()
+  })
+
+  test('a token of another operator, a missing file and a damaged one are refused', async () => {
+    const server = await natsServer(undefined, accounts.config)
+    const foreign = createAccounts().creds()
+    assert.match(await refusal(server, () => foreign), 'refuses us: Authorization Violation')
+    const missing = await refusal(server, () => {
+      throw new Error('ENOENT: no such file or directory, open /nowhere/user.creds')
+    })
+    assert.match(missing, /nats\.creds\.file: .*\/nowhere\/user\.creds/)
+    assert.match(await refusal(server, () => 'a password'), 'nats.creds.file: it holds no')
+    await server.stop()
+  })
+}
+
+test.run()

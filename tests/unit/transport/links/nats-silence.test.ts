@@ -1,0 +1,171 @@
+/**
+ * A scripted NATS server that falls silent, or goes away at a bad moment. A connection attempt that
+ * the client has given up must have no effect when the server answers again.
+ */
+import { createServer, type Socket } from 'node:net'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { systemClock } from '../../../../runtime/system/clock.ts'
+import { LinkError } from '../../../../transport/links/link.ts'
+import { natsConnection } from '../../../../transport/links/nats/connection.ts'
+import { natsServers } from '../../../../transport/links/nats/servers.ts'
+import { until, within } from './patience.ts'
+
+const test = suite('a NATS server that is silent')
+
+const info = `INFO ${JSON.stringify({ server_id: 'scripted', version: '2.9.10', headers: true, max_payload: 1_048_576 })}\r\n`
+
+/**
+ * Sends INFO to each new connection unless it is silent, and later to all that still wait. Answers
+ * each PING.
+ */
+async function scriptedServer() {
+  const dialled: Socket[] = []
+  let speaks = true
+  let answersPings = true
+  let endsAt: string | undefined
+  const greeted = new WeakSet<Socket>()
+  const greet = (socket: Socket) => {
+    if (greeted.has(socket)) return
+    greeted.add(socket)
+    socket.write(info)
+  }
+  const server = createServer((socket) => {
+    dialled.push(socket)
+    socket.on('error', () => {})
+    socket.on('data', (chunk) => {
+      if (endsAt !== undefined && chunk.includes(endsAt)) {
+        endsAt = undefined
+        socket.destroy()
+        return
+      }
+      for (const _ of String(chunk).matchAll(/PING\r\n/g))
+        if (answersPings) socket.write('PONG\r\n')
+    })
+    if (speaks) greet(socket)
+  })
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
+  const address = server.address()
+  if (address === null || typeof address === 'string') throw new Error('the server has no port')
+  return {
+    url: `nats://127.0.0.1:${address.port}`,
+    dialled,
+    open: () => dialled.filter((socket) => !socket.destroyed),
+    /** Closes the next connection that sends these words. */
+    endAt(words: string) {
+      endsAt = words
+    },
+    /** Stops answering PINGs, as if PONGs waited behind other messages. */
+    beBusy() {
+      answersPings = false
+    },
+    tell(words: string) {
+      for (const socket of dialled) socket.write(words)
+    },
+    fallSilent() {
+      speaks = false
+    },
+    speakAgain() {
+      speaks = true
+      for (const socket of dialled) greet(socket)
+    },
+    close() {
+      for (const socket of dialled) socket.destroy()
+      server.close()
+    },
+  }
+}
+
+let server: Awaited<ReturnType<typeof scriptedServer>>
+let connection: ReturnType<typeof natsConnection>
+let changes: boolean[]
+
+test.before.each(async () => {
+  server = await scriptedServer()
+  changes = []
+  connection = natsConnection(
+    natsServers({ servers: [server.url] }, { clock: systemClock, tell() {} }),
+    {
+      clock: systemClock,
+      name: 'silence',
+      onChange: (up) => changes.push(up),
+      onRefused() {},
+      onTrouble: () => {},
+    },
+  )
+  connection.subscribe('note', () => {})
+})
+test.after.each(async () => {
+  await within('the connection closes', connection.close())
+  server.close()
+})
+
+test('an abandoned connection attempt has no later effect', async () => {
+  await connection.connect()
+  server.fallSilent()
+  server.dialled[0]!.destroy()
+  await until(() => server.dialled.length === 3) // the second attempt got no answer
+  server.speakAgain()
+  await until(() => connection.isUp())
+  await until(() => server.open().length === 1)
+  server.dialled[1]!.destroy()
+  await new Promise((resolve) => setTimeout(resolve, 200))
+  assert.equal(changes, [true, false, true])
+  assert.is(server.dialled.length, 3)
+})
+
+test('a connection that is closed while it connects stays closed', async () => {
+  await connection.connect()
+  server.fallSilent()
+  server.dialled[0]!.destroy()
+  await until(() => server.dialled.length === 2)
+  await connection.close()
+  server.speakAgain()
+  await until(() => server.open().length === 0)
+  assert.equal(changes, [true, false])
+})
+
+test('if a server goes away while a node connects, the node tries again', async () => {
+  server.endAt('SUB')
+  await within('it connects', connection.connect())
+  assert.is(connection.isUp(), true)
+  assert.is(server.dialled.length, 2)
+})
+
+test('a busy server that still sends messages is not considered dead', async () => {
+  await connection.connect()
+  server.beBusy()
+  const end = performance.now() + 5_000
+  while (performance.now() < end) {
+    server.tell('MSG note 1 7\r\nrecords\r\n')
+    await new Promise((resolve) => setTimeout(resolve, 100))
+  }
+  assert.equal(changes, [true])
+})
+
+test('a server that sends nothing any more is considered dead', async () => {
+  await connection.connect()
+  server.beBusy()
+  await until(() => changes.includes(false))
+})
+
+test('a connection can be closed before the server has accepted its subscriptions', async () => {
+  server.endAt('SUB')
+  server.fallSilent()
+  const connected = connection.connect()
+  await until(() => server.dialled.length === 1)
+  server.speakAgain()
+  server.fallSilent()
+  await until(() => server.dialled.length === 2)
+  await connection.close()
+  const outcome = await within(
+    'connecting ends',
+    connected.then(
+      () => undefined,
+      (why) => why,
+    ),
+  )
+  assert.instance(outcome, LinkError)
+})
+
+test.run()

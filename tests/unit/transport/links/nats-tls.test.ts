@@ -1,0 +1,165 @@
+/** TLS to a NATS server: accepted certificates, and the messages for refused ones. */
+import { randomBytes } from 'node:crypto'
+import { readFileSync } from 'node:fs'
+import { type AddressInfo, connect } from 'node:net'
+import { createServer as createTlsServer } from 'node:tls'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { systemClock } from '../../../../runtime/system/clock.ts'
+import { RefusalError } from '../../../../transport/links/nats/connection.ts'
+import { natsLink } from '../../../../transport/links/nats/nats.ts'
+import type { NatsOptions } from '../../../../transport/links/nats/servers.ts'
+import { type Authority, createAuthority } from '../../../support/certificates.ts'
+import { skipUnless } from '../../../support/peers.ts'
+import { hasNatsServer, natsServer } from './nats-server.ts'
+import { until, within } from './patience.ts'
+
+const test = suite('TLS to a NATS server')
+
+let authority: Authority
+test.before(() => {
+  authority = createAuthority()
+})
+test.after(() => authority.remove())
+
+type Demand = { names?: string; days?: number; more?: string; users?: string }
+
+/** Connects to a server with this certificate. @returns the reason for a refusal, or 'connected' */
+async function outcome(
+  { names = 'IP:127.0.0.1', days, more = '', users = '' }: Demand,
+  tls: NatsOptions['tls'],
+  scheme = 'tls://127.0.0.1',
+): Promise<string> {
+  const { certFile, keyFile } = authority.issue(names, days)
+  const config = `tls { cert_file: "${certFile}", key_file: "${keyFile}", ${more} }\n${users}`
+  const server = await natsServer(undefined, config)
+  const servers = [server.url.replace('nats://127.0.0.1', scheme)]
+  const troubles: string[] = []
+  const link = natsLink({
+    clusterId: 'AAAAAAAAQACAAAAAAAAAAQ',
+    self: { nodeId: 1, incarnationId: randomBytes(16).toString('base64url') },
+    clock: systemClock,
+    nats: { servers, ...(tls && { tls }) },
+    onTrouble: (what) => troubles.push(what),
+  })
+  const ended = link.connect().then(
+    () => 'connected',
+    (why) => {
+      assert.instance(why, RefusalError)
+      return String(why.message)
+    },
+  )
+  try {
+    const how = await within('connecting ends', ended)
+    assert.equal(troubles, [])
+    return how
+  } finally {
+    await link.close()
+    await server.stop()
+  }
+}
+
+if (hasNatsServer() && skipUnless('openssl')) {
+  test('the certificate may name the host or the IP address of the server', async () => {
+    const trusting = { caFile: authority.caFile }
+    assert.is(await outcome({ names: 'IP:127.0.0.1' }, trusting), 'connected')
+    assert.is(await outcome({ names: 'DNS:localhost' }, trusting, 'tls://localhost'), 'connected')
+  })
+
+  test('a certificate for another host is refused', async () => {
+    const trusting = { caFile: authority.caFile }
+    const byAddress = await outcome({ names: 'DNS:localhost' }, trusting)
+    assert.match(byAddress, /refuses us: .*127\.0\.0\.1 is not in the cert's list/)
+    const byName = await outcome({ names: 'DNS:nats1' }, trusting, 'tls://localhost')
+    assert.match(byName, /localhost.* is not in the cert's altnames: DNS:nats1/)
+  })
+
+  test('a certificate of an unknown authority is refused', async () => {
+    assert.match(await outcome({}, undefined), 'is not signed by a CA that this node trusts')
+    const another = createAuthority()
+    const why = await outcome({}, { caFile: another.caFile })
+    another.remove()
+    assert.match(why, 'is not signed by a CA that this node trusts')
+  })
+
+  test('an expired certificate is refused', async () => {
+    assert.match(
+      await outcome({ days: -1 }, { caFile: authority.caFile }),
+      'certificate has expired',
+    )
+  })
+
+  test('if a server demands a client certificate, the message says so', async () => {
+    const { caFile } = authority
+    const more = `ca_file: "${caFile}", verify: true`
+    const own = authority.issue('DNS:node1')
+    assert.is(await outcome({ more }, { caFile, ...own }), 'connected')
+    assert.match(await outcome({ more }, { caFile }), 'it demands a client certificate')
+    const stranger = createAuthority()
+    const others = await outcome({ more }, { caFile, ...stranger.issue('DNS:node1') })
+    stranger.remove()
+    assert.match(others, 'does not accept the certificate in nats.tls.cert.file')
+    const expired = await outcome({ more }, { caFile, ...authority.issue('DNS:node1', -1) })
+    assert.match(expired, 'does not accept the certificate in nats.tls.cert.file')
+  })
+
+  test('a server may identify its users by their certificates (verify_and_map)', async () => {
+    const { caFile } = authority
+    const more = `ca_file: "${caFile}", verify_and_map: true`
+    const known = { ...authority.issue('DNS:node1'), caFile }
+    const users = 'authorization { users: [{ user: "node1" }] }'
+    assert.is(await outcome({ more, users }, known), 'connected')
+    const unknown = { ...authority.issue('DNS:node2'), caFile }
+    assert.match(await outcome({ more, users }, unknown), 'refuses us: ')
+  })
+
+  test('a server may begin with TLS before its INFO (handshake_first)', async () => {
+    const server = await natsServer()
+    const { certFile, keyFile } = authority.issue('IP:127.0.0.1')
+    const begin = createTlsServer(
+      { cert: readFileSync(certFile), key: readFileSync(keyFile) },
+      (near) => {
+        const far = connect(Number(new URL(server.url).port), '127.0.0.1')
+        far.once('data', (info) => {
+          near.write(String(info).replace('{', '{"tls_required":true,'))
+          far.pipe(near)
+        })
+        near.pipe(far)
+        for (const socket of [near, far]) socket.on('error', () => socket.destroy())
+      },
+    )
+    await new Promise<void>((resolve) => begin.listen(0, '127.0.0.1', resolve))
+    const { port } = begin.address() as AddressInfo
+    const troubles: string[] = []
+    const node = (handshakeFirst: boolean) =>
+      natsLink({
+        clusterId: 'AAAAAAAAQACAAAAAAAAAAQ',
+        self: { nodeId: 1, incarnationId: randomBytes(16).toString('base64url') },
+        clock: systemClock,
+        nats: {
+          servers: [`tls://127.0.0.1:${port}`],
+          tls: { caFile: authority.caFile, handshakeFirst },
+        },
+        onTrouble: (what) => troubles.push(what),
+      })
+    const configured = node(true)
+    await configured.connect()
+    await configured.close()
+    assert.equal(troubles, [])
+
+    const unconfigured = node(false)
+    const ended = unconfigured.connect().catch(() => {})
+    await until(() => troubles.length > 0)
+    assert.match(troubles[0]!, 'set nats.tls.handshake.first=true')
+    await unconfigured.close()
+    await ended
+    begin.close()
+    await server.stop()
+  })
+
+  test('the message names a missing file', async () => {
+    assert.match(await outcome({}, { caFile: '/nowhere/ca.pem' }), '/nowhere/ca.pem')
+  })
+}
+
+test.run()

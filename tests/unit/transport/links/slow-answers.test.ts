@@ -1,0 +1,221 @@
+/**
+ * Large answers over a slow connection: an answer that keeps arriving may exceed its deadline, and
+ * one that stops is a timeout. Also answers during a reconnect.
+ */
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import type { Link, LinkError } from '../../../../transport/links/link.ts'
+import type { Connect, NatsMessage } from '../../../../transport/links/nats/connection.ts'
+import { natsLink } from '../../../../transport/links/nats/nats.ts'
+import { type FakeClock, fakeClock } from '../../../support/clock.ts'
+
+const test = suite('answers over a slow connection')
+
+const mebibyte = 1024 * 1024
+const bytesPerMs = (2 * mebibyte) / 1000
+
+/**
+ * A simulated server with limited bandwidth: everything that a connection sends is delivered in
+ * order.
+ */
+function narrowServer(clock: FakeClock) {
+  type Subscription = { name: string; subject: string; deliver: (message: NatsMessage) => void }
+  const subscriptions = new Set<Subscription>()
+  const connections = new Map<string, { brokeAt: number; change(up: boolean): void }>()
+  const server = {
+    isLost: (_: string, __: number) => false,
+    /**
+     * Breaks one connection and loses everything on its way to it. @returns a function that
+     * connects again
+     */
+    disconnect(name: string): () => void {
+      const connection = connections.get(name)!
+      connection.brokeAt = clock.monotonic()
+      connection.change(false)
+      return () => connection.change(true)
+    },
+  }
+  const connect: Connect = ({ name, onChange }) => {
+    let isUp = false
+    let freeAt = 0
+    const change = (up: boolean) => {
+      isUp = up
+      onChange(up)
+    }
+    return {
+      subscribe: (subject, deliver) => void subscriptions.add({ name, subject, deliver }),
+      async connect() {
+        connections.set(name, { brokeAt: -1, change })
+        change(true)
+      },
+      publish(subject, chunks, reply = '') {
+        if (!isUp) return false
+        const data = Buffer.concat(chunks)
+        if (server.isLost(subject, data.length)) return true
+        const sentAt = clock.monotonic()
+        freeAt = Math.max(freeAt, sentAt) + data.length / bytesPerMs
+        clock.setTimeout(() => {
+          for (const { name: to, subject: of, deliver } of [...subscriptions]) {
+            const isFor = of.endsWith('.*') ? subject.startsWith(of.slice(0, -1)) : of === subject
+            const isThere = (connections.get(to)?.brokeAt ?? -1) < sentAt
+            if (isFor && isThere) deliver({ subject, data, reply, noResponders: false })
+          }
+        }, freeAt - clock.monotonic())
+        return true
+      },
+      maxPayload: () => mebibyte,
+      isUp: () => isUp,
+      async close() {
+        isUp = false
+      },
+    }
+  }
+  return { server, connect }
+}
+
+const linking =
+  (clock: FakeClock, connect: Connect) =>
+  (nodeId: number, run = 1): Link =>
+    natsLink({
+      clusterId: 'cluster',
+      self: { nodeId, incarnationId: Buffer.alloc(16, 16 * run + nodeId).toString('base64url') },
+      clock,
+      nats: { connect },
+    })
+
+async function asking(bytes: number, isLost?: (subject: string, length: number) => boolean) {
+  const clock = fakeClock()
+  const { server, connect } = narrowServer(clock)
+  if (isLost) server.isLost = isLost
+  const link = linking(clock, connect)
+  const [leader, follower] = [link(1), link(2)]
+  leader.serve('Fetch', () => [Buffer.alloc(bytes, 7)])
+  await Promise.all([leader.connect(), follower.connect()])
+  const began = clock.monotonic()
+  let outcome: string | undefined
+  let tookMs = 0
+  follower.request(1, 'Fetch', [Buffer.alloc(100)], { timeoutMs: 3_000, lane: 'bulk' }).then(
+    (answer) => {
+      outcome = `${Buffer.concat(answer).length} bytes`
+      tookMs = clock.monotonic() - began
+    },
+    (error: unknown) => {
+      outcome = (error as LinkError).failure
+      tookMs = clock.monotonic() - began
+    },
+  )
+  await clock.advance(20_000)
+  await Promise.all([leader.close(), follower.close()])
+  return { outcome, tookMs }
+}
+
+test('an answer may take longer than its deadline as long as parts of it arrive', async () => {
+  const { outcome, tookMs } = await asking(10 * mebibyte)
+  assert.is(outcome, `${10 * mebibyte} bytes`)
+  assert.ok(tookMs > 5_000, `${tookMs} ms`)
+})
+
+test('an answer with a lost part ends one deadline after the last part', async () => {
+  let parts = 0
+  const { outcome, tookMs } = await asking(
+    10 * mebibyte,
+    (_, length) => length > mebibyte / 2 && ++parts === 5,
+  )
+  assert.is(outcome, 'timeout')
+  assert.ok(tookMs > 4_000 && tookMs < 9_000, `${tookMs} ms`)
+})
+
+/** A leader with answers of 10 MiB, and a follower that has received a part of one. */
+async function amidAnAnswer() {
+  const clock = fakeClock()
+  const { server, connect } = narrowServer(clock)
+  const link = linking(clock, connect)
+  const [leader, follower, restarted] = [link(1), link(2), link(2, 2)]
+  const answer = [Buffer.alloc(10 * mebibyte, 7)]
+  leader.serve('Fetch', () => answer)
+  await Promise.all([leader.connect(), follower.connect()])
+  const fetch = (by: Link) =>
+    by.request(1, 'Fetch', [Buffer.alloc(100)], { timeoutMs: 3_000, lane: 'bulk' })
+  let isFirstAnswered = false
+  fetch(follower).then(
+    () => {
+      isFirstAnswered = true
+    },
+    () => {},
+  )
+  await clock.advance(1_000)
+  return {
+    clock,
+    server,
+    isFirstAnswered: () => isFirstAnswered,
+    follower,
+    restarted,
+    async isAnsweredSoon(asker: Link): Promise<boolean> {
+      let answered = false
+      fetch(asker).then(
+        () => {
+          answered = true
+        },
+        () => {},
+      )
+      await clock.advance(8_000)
+      await Promise.all([leader, follower, restarted].map((each) => each.close()))
+      return answered
+    },
+  }
+}
+
+test('a node that was killed during a large answer gets the next one right after its restart', async () => {
+  const { server, follower, restarted, isAnsweredSoon } = await amidAnAnswer()
+  server.isLost = (subject) => subject.includes(follower.self.incarnationId)
+  await restarted.connect()
+  assert.ok(await isAnsweredSoon(restarted))
+})
+
+test('a node that lost its connection during a large answer gets the next one after it reconnects', async () => {
+  const { server, follower, isAnsweredSoon } = await amidAnAnswer()
+  server.disconnect('samsa cluster node 2 bulk')()
+  assert.ok(await isAnsweredSoon(follower))
+})
+
+test('a large answer is sent again if its sender reconnects', async () => {
+  const { clock, server, isFirstAnswered } = await amidAnAnswer()
+  const reconnect = server.disconnect('samsa cluster node 1 bulk')
+  await clock.advance(100)
+  reconnect()
+  await clock.advance(8_000)
+  assert.ok(isFirstAnswered())
+})
+
+test('an answer that is ready while the connection is down is sent after the reconnect', async () => {
+  const clock = fakeClock()
+  const { server, connect } = narrowServer(clock)
+  const link = linking(clock, connect)
+  const [leader, follower] = [link(1), link(2)]
+  let append = () => {}
+  leader.serve(
+    'Fetch',
+    () =>
+      new Promise((resolve) => {
+        append = () => resolve([Buffer.from('records')])
+      }),
+  )
+  await Promise.all([leader.connect(), follower.connect()])
+  let answer = ''
+  follower.request(1, 'Fetch', [], { timeoutMs: 3_000, lane: 'bulk' }).then(
+    (records) => {
+      answer = String(records)
+    },
+    () => {},
+  )
+  await clock.advance(100)
+  const reconnect = server.disconnect('samsa cluster node 1 bulk')
+  append()
+  await clock.advance(100)
+  reconnect()
+  await clock.advance(100)
+  assert.is(answer, 'records')
+  await Promise.all([leader.close(), follower.close()])
+})
+
+test.run()
