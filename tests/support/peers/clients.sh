@@ -89,7 +89,7 @@ install_go() {
 }
 
 install_java() {
-  mvn --quiet --file "$root/tests/peers/java-clients.xml" dependency:copy-dependencies \
+  mvn --quiet --file "$root/tests/support/peers/java-clients.xml" dependency:copy-dependencies \
     -Drelease="$2" -Dclient="$3" -DoutputDirectory="$1" "${@:4}"
 }
 install_java_2() { install_java "$1" 2.1.1 kafka-clients; }

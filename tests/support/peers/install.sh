@@ -34,7 +34,7 @@ else
   echo "no apt here; install by hand: ${packages[*]}" >&2
 fi
 
-"$root/tests/peers/kafka.sh" >/dev/null
+"$root/tests/support/peers/kafka.sh" >/dev/null
 
 # Not among the project's dependencies: a package named node would shadow the node of every script.
 peers="$root/.cache/peers"
@@ -43,5 +43,5 @@ if [ ! -e "$peers/node_modules/node/bin/node" ] || [ ! -e "$peers/node_modules/@
   [ -e "$peers/package.json" ] || echo '{ "private": true }' > "$peers/package.json"
   npm install --prefix "$peers" --no-audit --no-fund --loglevel=error node@24 @platformatic/kafka@2
 fi
-"$root/tests/peers/clients.sh"
+"$root/tests/support/peers/clients.sh"
 echo "all peers are here"
