@@ -23,7 +23,7 @@ export const diskMutants: Mutant[] = [
       instead(
         'runtime/storage/format/check-formatted.ts',
         'readUnlessFailed',
-        '(_, disk, path) => readMetaProperties(disk, path)',
+        '(node, disk, path) => metaOf(disk, path, node)',
       ),
     ],
     run: { scenario: 'one-directory-of-three-fails' },
