@@ -30,7 +30,6 @@ import {
   magic,
 } from '../../transport/records/batch.ts'
 import { Produce } from '../../transport/schemas/00-produce.ts'
-import type { BrokerHost } from '../broker/types.ts'
 import { invariant } from '../common/invariant.ts'
 import { permissions, writerError } from '../coordinators/transaction/first-batch.ts'
 import { transactionVersion } from '../metadata/transaction-version.ts'
@@ -47,7 +46,8 @@ import {
   nodeEndpoints,
   noLeader,
   tellsLeader,
-} from './located.ts'
+} from './common/located.ts'
+import type { BrokerHost } from './hosts/broker.ts'
 
 type Answer = Response<typeof Produce>
 type TopicAnswer = Answer['responses'][number]

@@ -14,7 +14,6 @@
 import type { Request, Response } from '../../transport/protocol/api.ts'
 import { errorCodes } from '../../transport/protocol/errors.ts'
 import { Fetch } from '../../transport/schemas/01-fetch.ts'
-import type { BrokerHost } from '../broker/types.ts'
 import type { Fetched, FetchOptions, TopicCheck } from '../replica/fetch.ts'
 import type { FetchWish } from '../replica/partition.ts'
 import { empty } from '../replica/read.ts'
@@ -22,7 +21,7 @@ import type { FetchedPartition } from '../replica/read-partition.ts'
 import type { Asker } from '../requests/handler.ts'
 import { handler } from '../requests/handler.ts'
 import { may, maySee } from '../security/authorizer/rights.ts'
-import { levelOf } from './isolation-level.ts'
+import { levelOf } from './common/isolation-level.ts'
 import {
   type CurrentLeader,
   currentLeader,
@@ -30,7 +29,8 @@ import {
   nodeEndpoints,
   noLeader,
   tellsLeader,
-} from './located.ts'
+} from './common/located.ts'
+import type { BrokerHost } from './hosts/broker.ts'
 
 type FetchRequest = Request<typeof Fetch>
 type FetchResponse = Response<typeof Fetch>

@@ -18,7 +18,6 @@ import { type ErrorName, errorCodes, errorName, refuse } from '../../transport/p
 import { ZERO_UUID } from '../../transport/protocol/schema.ts'
 import { Metadata } from '../../transport/schemas/03-metadata.ts'
 import { CreateTopics } from '../../transport/schemas/19-create-topics.ts'
-import type { BrokerHost } from '../broker/types.ts'
 import { invariant } from '../common/invariant.ts'
 import type { LayeredConfig } from '../config/config.ts'
 import { createOffsetsTopic } from '../coordinators/group/offsets-topic.ts'
@@ -27,9 +26,10 @@ import type { BrokerState, TopicView } from '../metadata/image.ts'
 import { isValidTopicName } from '../metadata/topic-names.ts'
 import { type Asker, handler } from '../requests/handler.ts'
 import { authorizedOperations, may, mayCreateTopic, maySee } from '../security/authorizer/rights.ts'
-import { clusterOperations, notAsked } from './authorized-operations.ts'
-import { endpointOf, isInternal } from './located.ts'
-import { isReachable, offlineReplicas, usableLeader } from './topic-metadata.ts'
+import { clusterOperations, notAsked } from './common/authorized-operations.ts'
+import { endpointOf, isInternal } from './common/located.ts'
+import { isReachable, offlineReplicas, usableLeader } from './common/topic-metadata.ts'
+import type { BrokerHost } from './hosts/broker.ts'
 
 type MetadataRequest = Request<typeof Metadata>
 type MetadataResponse = Response<typeof Metadata>

@@ -9,10 +9,10 @@
  */
 import { type ErrorName, KafkaError } from '../../transport/protocol/errors.ts'
 import { OffsetCommit } from '../../transport/schemas/08-offset-commit.ts'
-import type { BrokerHost } from '../broker/types.ts'
 import { handler } from '../requests/handler.ts'
-import { errorsInOrder } from './errors-in-order.ts'
-import { offsetsAnswer, offsetsIn } from './offsets-to-commit.ts'
+import { errorsInOrder } from './common/errors-in-order.ts'
+import { offsetsAnswer, offsetsIn } from './common/offsets-to-commit.ts'
+import type { BrokerHost } from './hosts/broker.ts'
 
 const TOPIC_IDS_SINCE = 10
 

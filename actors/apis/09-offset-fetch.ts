@@ -12,12 +12,12 @@ import type { Request, Response } from '../../transport/protocol/api.ts'
 import { type ErrorName, errorCodes, KafkaError } from '../../transport/protocol/errors.ts'
 import { ZERO_UUID } from '../../transport/protocol/schema.ts'
 import { OffsetFetch } from '../../transport/schemas/09-offset-fetch.ts'
-import type { BrokerHost } from '../broker/types.ts'
-import { andThen, answerEach } from '../connection/budget.ts'
 import type { FetchedOffset } from '../coordinators/group/commit-offsets.ts'
-import { isOfTopic } from '../coordinators/group/offsets.ts'
+import { isOfTopic } from '../coordinators/group/common/offsets.ts'
+import { andThen, answerEach } from '../requests/budget.ts'
 import { handler } from '../requests/handler.ts'
 import { demand, may, maySee, type Requester } from '../security/authorizer/rights.ts'
+import type { BrokerHost } from './hosts/broker.ts'
 
 const TOP_LEVEL_ERROR_SINCE = 2
 const SEVERAL_GROUPS_SINCE = 8

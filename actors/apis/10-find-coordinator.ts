@@ -11,7 +11,6 @@
 import type { Request, Response } from '../../transport/protocol/api.ts'
 import { type ErrorName, errorCodes, KafkaError, refuse } from '../../transport/protocol/errors.ts'
 import { FindCoordinator } from '../../transport/schemas/10-find-coordinator.ts'
-import type { BrokerHost } from '../broker/types.ts'
 import { createOffsetsTopic } from '../coordinators/group/offsets-topic.ts'
 import { OFFSETS_TOPIC } from '../coordinators/group/types.ts'
 import { createShareStateTopic } from '../coordinators/share-state/state-topic.ts'
@@ -20,6 +19,7 @@ import { createTransactionTopic } from '../coordinators/transaction/transaction-
 import { TRANSACTION_TOPIC } from '../coordinators/transaction/types.ts'
 import { handler } from '../requests/handler.ts'
 import { demand, type Requester } from '../security/authorizer/rights.ts'
+import type { BrokerHost } from './hosts/broker.ts'
 
 const SEVERAL_SINCE = 4
 const SHARE_SINCE = 6

@@ -10,9 +10,9 @@
 import type { Response } from '../../transport/protocol/api.ts'
 import { errorCodes } from '../../transport/protocol/errors.ts'
 import { JoinGroup } from '../../transport/schemas/11-join-group.ts'
-import type { BrokerHost } from '../broker/types.ts'
 import type { JoinOutcome } from '../coordinators/group/classic/members.ts'
 import { type Asker, handler } from '../requests/handler.ts'
+import type { BrokerHost } from './hosts/broker.ts'
 
 export const joinGroup = handler<typeof JoinGroup, BrokerHost>(
   JoinGroup,

@@ -8,8 +8,8 @@
 import type { Response } from '../../transport/protocol/api.ts'
 import { type ErrorName, errorCodes } from '../../transport/protocol/errors.ts'
 import { Heartbeat } from '../../transport/schemas/12-heartbeat.ts'
-import type { BrokerHost } from '../broker/types.ts'
 import { handler } from '../requests/handler.ts'
+import type { BrokerHost } from './hosts/broker.ts'
 
 export const heartbeat = handler<typeof Heartbeat, BrokerHost>(
   Heartbeat,

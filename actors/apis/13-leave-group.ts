@@ -8,9 +8,9 @@
 import type { Request, Response } from '../../transport/protocol/api.ts'
 import { errorCodes } from '../../transport/protocol/errors.ts'
 import { LeaveGroup } from '../../transport/schemas/13-leave-group.ts'
-import type { BrokerHost } from '../broker/types.ts'
 import { invariant } from '../common/invariant.ts'
 import { handler } from '../requests/handler.ts'
+import type { BrokerHost } from './hosts/broker.ts'
 
 const SEVERAL_SINCE = 3
 

@@ -8,10 +8,10 @@
 import type { Response } from '../../transport/protocol/api.ts'
 import { errorCodes, refuse } from '../../transport/protocol/errors.ts'
 import { SyncGroup } from '../../transport/schemas/14-sync-group.ts'
-import type { BrokerHost } from '../broker/types.ts'
 import type { SyncOutcome } from '../coordinators/group/classic/members.ts'
 import { syncError } from '../coordinators/group/classic/syncing.ts'
 import { handler } from '../requests/handler.ts'
+import type { BrokerHost } from './hosts/broker.ts'
 
 export const syncGroup = handler<typeof SyncGroup, BrokerHost>(
   SyncGroup,

@@ -6,12 +6,12 @@
  */
 import { errorCodes, KafkaError } from '../../transport/protocol/errors.ts'
 import { DescribeGroups } from '../../transport/schemas/15-describe-groups.ts'
-import type { BrokerHost } from '../broker/types.ts'
-import { andThen, answerEach } from '../connection/budget.ts'
 import { undescribed } from '../coordinators/group/classic/describe-groups.ts'
 import type { GroupCoordinator } from '../coordinators/group/types.ts'
+import { andThen, answerEach } from '../requests/budget.ts'
 import { handler } from '../requests/handler.ts'
 import { authorizedOperations, may } from '../security/authorizer/rights.ts'
+import type { BrokerHost } from './hosts/broker.ts'
 
 export const describeGroups = handler<typeof DescribeGroups, BrokerHost>(
   DescribeGroups,

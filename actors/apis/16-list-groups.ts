@@ -6,9 +6,9 @@
  */
 import { errorCodes } from '../../transport/protocol/errors.ts'
 import { ListGroups } from '../../transport/schemas/16-list-groups.ts'
-import type { BrokerHost } from '../broker/types.ts'
 import { handler } from '../requests/handler.ts'
 import { maySee } from '../security/authorizer/rights.ts'
+import type { BrokerHost } from './hosts/broker.ts'
 
 export const listGroups = handler<typeof ListGroups, BrokerHost>(
   ListGroups,

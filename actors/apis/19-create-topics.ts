@@ -11,12 +11,12 @@ import type { Request, Response } from '../../transport/protocol/api.ts'
 import { type ErrorName, errorCodes } from '../../transport/protocol/errors.ts'
 import { CreateTopics } from '../../transport/schemas/19-create-topics.ts'
 import { type CreatedTopic, createTopics as decide, failedTopic } from '../controller/topics.ts'
-import type { ControllerHost } from '../controller/types.ts'
 import { handler } from '../requests/handler.ts'
 import { mayCreateTopic, maySee, type Requester } from '../security/authorizer/rights.ts'
 import { warnOfNoEffect } from './44-incremental-alter-configs.ts'
-import { splitAllowed } from './allowed-topics.ts'
-import { forwarded } from './forwarded.ts'
+import { splitAllowed } from './common/allowed-topics.ts'
+import { forwarded } from './common/forwarded.ts'
+import type { ControllerHost } from './hosts/controller.ts'
 
 type Asked = Request<typeof CreateTopics>
 const versions = [2, 7] as const

@@ -11,10 +11,10 @@ import { ZERO_UUID } from '../../transport/protocol/schema.ts'
 import { DeleteTopics } from '../../transport/schemas/20-delete-topics.ts'
 import { type Cluster, errorOf } from '../controller/cluster.ts'
 import { deleteTopics as decide, type TopicToDelete } from '../controller/topics.ts'
-import type { ControllerHost } from '../controller/types.ts'
 import { handler } from '../requests/handler.ts'
 import { denialOf, may, maySee, type Requester } from '../security/authorizer/rights.ts'
-import { forwarded } from './forwarded.ts'
+import { forwarded } from './common/forwarded.ts'
+import type { ControllerHost } from './hosts/controller.ts'
 
 type Asked = Request<typeof DeleteTopics>
 const versions = [1, 6] as const

@@ -11,10 +11,10 @@ import type { Producer } from '../../machines/transaction-rules.ts'
 import type { Response } from '../../transport/protocol/api.ts'
 import { type ErrorName, errorCodes, refuse } from '../../transport/protocol/errors.ts'
 import { InitProducerId } from '../../transport/schemas/22-init-producer-id.ts'
-import type { BrokerHost } from '../broker/types.ts'
 import { handler } from '../requests/handler.ts'
 import { demand } from '../security/authorizer/rights.ts'
-import { producerError } from './producer-error.ts'
+import { producerError } from './common/producer-error.ts'
+import type { BrokerHost } from './hosts/broker.ts'
 
 type Answer = Response<typeof InitProducerId>
 

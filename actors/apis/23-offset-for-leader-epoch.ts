@@ -9,11 +9,11 @@ import type { Request, Response } from '../../transport/protocol/api.ts'
 import { type ErrorName, errorCodes } from '../../transport/protocol/errors.ts'
 import { ZERO_UUID } from '../../transport/protocol/schema.ts'
 import { OffsetForLeaderEpoch } from '../../transport/schemas/23-offset-for-leader-epoch.ts'
-import type { BrokerHost } from '../broker/types.ts'
 import { checkLeaderEpoch, endOfEpoch } from '../replica/read.ts'
 import { handler } from '../requests/handler.ts'
 import { may, maySee } from '../security/authorizer/rights.ts'
-import { locate } from './located.ts'
+import { locate } from './common/located.ts'
+import type { BrokerHost } from './hosts/broker.ts'
 
 const NO_EPOCH = -1
 

@@ -4,10 +4,10 @@
  */
 import { type ErrorName, errorCodes } from '../../transport/protocol/errors.ts'
 import { AddOffsetsToTxn } from '../../transport/schemas/25-add-offsets-to-txn.ts'
-import type { BrokerHost } from '../broker/types.ts'
 import { OFFSETS_TOPIC } from '../coordinators/group/types.ts'
 import { handler } from '../requests/handler.ts'
-import { producerError } from './producer-error.ts'
+import { producerError } from './common/producer-error.ts'
+import type { BrokerHost } from './hosts/broker.ts'
 
 /** Old producers know this error by another name. */
 const FENCED_SINCE = 2

@@ -8,12 +8,12 @@
 import type { Request, Response } from '../../transport/protocol/api.ts'
 import { type ErrorName, errorCodes } from '../../transport/protocol/errors.ts'
 import { WriteTxnMarkers } from '../../transport/schemas/27-write-txn-markers.ts'
-import type { BrokerHost } from '../broker/types.ts'
-import { checkEntries } from '../connection/budget.ts'
 import { OFFSETS_TOPIC } from '../coordinators/group/types.ts'
 import { endMarker } from '../coordinators/transaction/end-marker.ts'
+import { checkEntries } from '../requests/budget.ts'
 import { handler } from '../requests/handler.ts'
 import { demand, maySee } from '../security/authorizer/rights.ts'
+import type { BrokerHost } from './hosts/broker.ts'
 
 type Marker = Request<typeof WriteTxnMarkers>['markers'][number]
 type Result = Response<typeof WriteTxnMarkers>['markers'][number]

@@ -9,14 +9,14 @@
  */
 import { type ErrorName, KafkaError, refuse } from '../../transport/protocol/errors.ts'
 import { TxnOffsetCommit } from '../../transport/schemas/28-txn-offset-commit.ts'
-import type { BrokerHost } from '../broker/types.ts'
 import { coordinatorError } from '../coordinators/base/log.ts'
 import { OFFSETS_TOPIC } from '../coordinators/group/types.ts'
 import { askForOne, writerError } from '../coordinators/transaction/first-batch.ts'
 import { handler } from '../requests/handler.ts'
 import { demand } from '../security/authorizer/rights.ts'
-import { errorsInOrder } from './errors-in-order.ts'
-import { offsetsAnswer, offsetsIn } from './offsets-to-commit.ts'
+import { errorsInOrder } from './common/errors-in-order.ts'
+import { offsetsAnswer, offsetsIn } from './common/offsets-to-commit.ts'
+import type { BrokerHost } from './hosts/broker.ts'
 
 const LOADING_SINCE = 2
 const ABORTABLE_SINCE = 4

@@ -13,11 +13,11 @@ import { CreateAcls } from '../../transport/schemas/30-create-acls.ts'
 import { DeleteAcls } from '../../transport/schemas/31-delete-acls.ts'
 import { createAcls as create, deleteAcls as remove } from '../controller/acls.ts'
 import { errorOf, noError } from '../controller/cluster.ts'
-import type { ControllerHost } from '../controller/types.ts'
 import type { Acl } from '../metadata/acls.ts'
 import { handler } from '../requests/handler.ts'
 import { selectAcls } from '../security/authorizer/filter.ts'
-import { forwarded } from './forwarded.ts'
+import { forwarded } from './common/forwarded.ts'
+import type { ControllerHost } from './hosts/controller.ts'
 
 type Host = Pick<ControllerHost, 'config' | 'image'>
 type Pattern = Response<typeof DescribeAcls>['resources'][number]

@@ -18,15 +18,15 @@ import {
   describeGroupConfigs,
   topicConfigDescriber,
 } from '../config/describe.ts'
-import { andThen, answerEach } from '../connection/budget.ts'
 import { noSuchTopic } from '../controller/cluster.ts'
 import { resourceTypes } from '../metadata/apply.ts'
 import type { ConfigResource, MetadataImage } from '../metadata/image.ts'
 import { isValidTopicName } from '../metadata/topic-names.ts'
+import { andThen, answerEach } from '../requests/budget.ts'
 import { type Asker, type Handler, handler } from '../requests/handler.ts'
 import { demand } from '../security/authorizer/rights.ts'
-import { BROKER_LOGGER, describeLoggers, type LoggersHost } from './broker-loggers.ts'
-import { configRight } from './config-rights.ts'
+import { BROKER_LOGGER, describeLoggers, type LoggersHost } from './common/broker-loggers.ts'
+import { configRight } from './common/config-rights.ts'
 
 type Host = LoggersHost & {
   readonly config: LayeredConfig

@@ -7,17 +7,17 @@
  */
 import { AlterConfigs } from '../../transport/schemas/33-alter-configs.ts'
 import { legacyAlterConfigs as decide } from '../controller/configs.ts'
-import type { ControllerHost } from '../controller/types.ts'
 import { handler } from '../requests/handler.ts'
 import { accepted, electWhereNowAllowed, warnOfNoEffect } from './44-incremental-alter-configs.ts'
-import { alterSome } from './alter-some.ts'
-import { refuseForbidden } from './config-rights.ts'
+import { alterSome } from './common/alter-some.ts'
+import { refuseForbidden } from './common/config-rights.ts'
 import {
   ALTER_TIMEOUT_MS,
   alterThrough,
   type ConfigForwarder,
   failedConfigs,
-} from './forwarded-configs.ts'
+} from './common/forwarded-configs.ts'
+import type { ControllerHost } from './hosts/controller.ts'
 
 const versions = [0, 2] as const
 

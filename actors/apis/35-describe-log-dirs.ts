@@ -7,8 +7,8 @@
 import type { Response } from '../../transport/protocol/api.ts'
 import { errorCodes } from '../../transport/protocol/errors.ts'
 import { DescribeLogDirs } from '../../transport/schemas/35-describe-log-dirs.ts'
-import type { BrokerHost } from '../broker/types.ts'
 import { handler } from '../requests/handler.ts'
+import type { BrokerHost } from './hosts/broker.ts'
 
 type Directory = Response<typeof DescribeLogDirs>['results'][number]
 type Topic = Directory['topics'][number]

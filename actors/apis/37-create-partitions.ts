@@ -8,11 +8,11 @@ import type { ErrorName } from '../../transport/protocol/errors.ts'
 import { CreatePartitions } from '../../transport/schemas/37-create-partitions.ts'
 import { errorOf } from '../controller/cluster.ts'
 import { createPartitions as decide } from '../controller/topics.ts'
-import type { ControllerHost } from '../controller/types.ts'
 import { handler } from '../requests/handler.ts'
 import { may } from '../security/authorizer/rights.ts'
-import { splitAllowed } from './allowed-topics.ts'
-import { forwarded } from './forwarded.ts'
+import { splitAllowed } from './common/allowed-topics.ts'
+import { forwarded } from './common/forwarded.ts'
+import type { ControllerHost } from './hosts/controller.ts'
 
 const versions = [0, 3] as const
 

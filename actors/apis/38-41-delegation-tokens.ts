@@ -12,13 +12,13 @@ import { RenewDelegationToken } from '../../transport/schemas/39-renew-delegatio
 import { ExpireDelegationToken } from '../../transport/schemas/40-expire-delegation-token.ts'
 import { DescribeDelegationToken } from '../../transport/schemas/41-describe-delegation-token.ts'
 import { createToken, expireToken, renewToken } from '../controller/delegation-tokens.ts'
-import type { ControllerHost } from '../controller/types.ts'
 import type { DelegationToken } from '../metadata/credentials.ts'
 import { ANONYMOUS } from '../requests/asker.ts'
 import { type Asker, handler } from '../requests/handler.ts'
 import { demand, maySee } from '../security/authorizer/rights.ts'
 import { hmacOf, requiredTokenSecret } from '../security/tokens.ts'
-import { forwarded } from './forwarded.ts'
+import { forwarded } from './common/forwarded.ts'
+import type { ControllerHost } from './hosts/controller.ts'
 
 type Creation = Request<typeof CreateDelegationToken>
 type Principal = { principalType: string; principalName: string }

@@ -7,10 +7,10 @@
  */
 import { type ErrorName, errorCodes, KafkaError } from '../../transport/protocol/errors.ts'
 import { DeleteGroups } from '../../transport/schemas/42-delete-groups.ts'
-import type { BrokerHost } from '../broker/types.ts'
 import type { GroupCoordinator } from '../coordinators/group/types.ts'
 import { handler } from '../requests/handler.ts'
 import { may } from '../security/authorizer/rights.ts'
+import type { BrokerHost } from './hosts/broker.ts'
 
 export const deleteGroups = handler<typeof DeleteGroups, BrokerHost>(
   DeleteGroups,

@@ -10,9 +10,9 @@ import { type ErrorName, errorCodes } from '../../transport/protocol/errors.ts'
 import { ElectLeaders } from '../../transport/schemas/43-elect-leaders.ts'
 import { errorOf } from '../controller/cluster.ts'
 import { electLeaders as decide } from '../controller/reassignments.ts'
-import type { ControllerHost } from '../controller/types.ts'
 import { type Asker, handler } from '../requests/handler.ts'
-import { forwarded } from './forwarded.ts'
+import { forwarded } from './common/forwarded.ts'
+import type { ControllerHost } from './hosts/controller.ts'
 
 const versions = [0, 2] as const
 

@@ -16,18 +16,18 @@ import { configOperations } from '../config/types.ts'
 import { incrementalAlterConfigs as decide } from '../controller/configs.ts'
 import type { Controller } from '../controller/controller.ts'
 import { electionsPerRun, uncleanRecords } from '../controller/elections.ts'
-import type { ControllerHost } from '../controller/types.ts'
 import type { Logger } from '../ports/logger.ts'
 import { handler } from '../requests/handler.ts'
-import { alterSome } from './alter-some.ts'
-import { alterWithLoggers, type LoggersHost } from './broker-loggers.ts'
-import { refuseForbidden } from './config-rights.ts'
+import { alterSome } from './common/alter-some.ts'
+import { alterWithLoggers, type LoggersHost } from './common/broker-loggers.ts'
+import { refuseForbidden } from './common/config-rights.ts'
 import {
   ALTER_TIMEOUT_MS,
   alterThrough,
   type ConfigForwarder,
   failedConfigs,
-} from './forwarded-configs.ts'
+} from './common/forwarded-configs.ts'
+import type { ControllerHost } from './hosts/controller.ts'
 
 const versions = [0, 1] as const
 const BROKER = 4

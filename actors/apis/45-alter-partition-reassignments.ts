@@ -10,9 +10,9 @@ import type { ErrorName } from '../../transport/protocol/errors.ts'
 import { AlterPartitionReassignments } from '../../transport/schemas/45-alter-partition-reassignments.ts'
 import { errorOf, noError } from '../controller/cluster.ts'
 import { alterReassignments as decide } from '../controller/reassignments.ts'
-import type { ControllerHost } from '../controller/types.ts'
 import { handler } from '../requests/handler.ts'
-import { forwarded } from './forwarded.ts'
+import { forwarded } from './common/forwarded.ts'
+import type { ControllerHost } from './hosts/controller.ts'
 
 const versions = [0, 1] as const
 

@@ -8,9 +8,9 @@ import type { ErrorName } from '../../transport/protocol/errors.ts'
 import { ListPartitionReassignments } from '../../transport/schemas/46-list-partition-reassignments.ts'
 import { errorOf, noError } from '../controller/cluster.ts'
 import { listReassignments as decide } from '../controller/reassignments.ts'
-import type { ControllerHost } from '../controller/types.ts'
 import { handler } from '../requests/handler.ts'
-import { forwarded } from './forwarded.ts'
+import { forwarded } from './common/forwarded.ts'
+import type { ControllerHost } from './hosts/controller.ts'
 
 const versions = [0, 0] as const
 

@@ -9,13 +9,13 @@ import type { Request, Response } from '../../transport/protocol/api.ts'
 import { type ErrorName, errorCodes, refuse } from '../../transport/protocol/errors.ts'
 import { DescribeClientQuotas } from '../../transport/schemas/48-describe-client-quotas.ts'
 import { AlterClientQuotas } from '../../transport/schemas/49-alter-client-quotas.ts'
-import type { BrokerHost } from '../broker/types.ts'
 import { errorOf } from '../controller/cluster.ts'
 import { alterQuotas } from '../controller/quotas.ts'
-import type { ControllerHost } from '../controller/types.ts'
 import { entityTypes, type QuotaEntity, quotaRows } from '../metadata/quotas.ts'
 import { handler } from '../requests/handler.ts'
-import { forwarded } from './forwarded.ts'
+import { forwarded } from './common/forwarded.ts'
+import type { BrokerHost } from './hosts/broker.ts'
+import type { ControllerHost } from './hosts/controller.ts'
 
 const matchTypes = { exact: 0, default: 1, specified: 2 }
 

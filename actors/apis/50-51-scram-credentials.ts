@@ -11,11 +11,11 @@ import { DescribeUserScramCredentials } from '../../transport/schemas/50-describ
 import { AlterUserScramCredentials } from '../../transport/schemas/51-alter-user-scram-credentials.ts'
 import { errorOf, noError } from '../controller/cluster.ts'
 import { alterCredentials } from '../controller/scram-credentials.ts'
-import type { ControllerHost } from '../controller/types.ts'
 import { type Credentials, scramKey } from '../metadata/credentials.ts'
 import { handler } from '../requests/handler.ts'
 import { scramMechanisms } from '../security/scram-keys.ts'
-import { forwarded } from './forwarded.ts'
+import { forwarded } from './common/forwarded.ts'
+import type { ControllerHost } from './hosts/controller.ts'
 
 const versions = [0, 0] as const
 

@@ -9,8 +9,8 @@
 import { errorCodes } from '../../transport/protocol/errors.ts'
 import { AlterPartition } from '../../transport/schemas/56-alter-partition.ts'
 import { alterPartitions as decide } from '../controller/alter-partition.ts'
-import type { ControllerHost } from '../controller/types.ts'
 import { handler } from '../requests/handler.ts'
+import type { ControllerHost } from './hosts/controller.ts'
 
 export const alterPartition = handler<typeof AlterPartition, ControllerHost>(
   AlterPartition,

@@ -11,9 +11,9 @@ import { type ErrorName, errorCodes } from '../../transport/protocol/errors.ts'
 import { UpdateFeatures } from '../../transport/schemas/57-update-features.ts'
 import { errorOf, noError } from '../controller/cluster.ts'
 import { updateFeatures as decide } from '../controller/features.ts'
-import type { ControllerHost } from '../controller/types.ts'
 import { handler } from '../requests/handler.ts'
-import { forwarded } from './forwarded.ts'
+import { forwarded } from './common/forwarded.ts'
+import type { ControllerHost } from './hosts/controller.ts'
 
 const versions = [0, 2] as const
 

@@ -19,11 +19,11 @@ import { errorCodes, KafkaError, refuse } from '../../transport/protocol/errors.
 import { decodeRecord } from '../../transport/protocol/record.ts'
 import { Envelope } from '../../transport/schemas/58-envelope.ts'
 import { DefaultPrincipalData } from '../../transport/schemas/records/principal.ts'
-import { answerBytesMax } from '../connection/budget.ts'
 import type { Controller } from '../controller/controller.ts'
-import type { ControllerHost } from '../controller/types.ts'
 import { isNode } from '../requests/asker.ts'
+import { answerBytesMax } from '../requests/budget.ts'
 import { type Asker, type Handler, handler } from '../requests/handler.ts'
+import type { ControllerHost } from './hosts/controller.ts'
 
 const versionBytes = 2
 

@@ -12,11 +12,11 @@
 import type { Request, Response } from '../../transport/protocol/api.ts'
 import { type ErrorName, errorCodes, refuse } from '../../transport/protocol/errors.ts'
 import { DescribeCluster } from '../../transport/schemas/60-describe-cluster.ts'
-import type { ControllerHost } from '../controller/types.ts'
 import type { BrokerEndpoint, MetadataImage } from '../metadata/image.ts'
 import type { Random } from '../ports/random.ts'
 import { type Asker, handler } from '../requests/handler.ts'
-import { clusterOperations, notAsked } from './authorized-operations.ts'
+import { clusterOperations, notAsked } from './common/authorized-operations.ts'
+import type { ControllerHost } from './hosts/controller.ts'
 
 type Asked = Request<typeof DescribeCluster>
 type Answer = Response<typeof DescribeCluster>

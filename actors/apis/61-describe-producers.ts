@@ -7,13 +7,13 @@ import type { Response } from '../../transport/protocol/api.ts'
 import { type ErrorName, errorCodes } from '../../transport/protocol/errors.ts'
 import { ZERO_UUID } from '../../transport/protocol/schema.ts'
 import { DescribeProducers } from '../../transport/schemas/61-describe-producers.ts'
-import type { BrokerHost } from '../broker/types.ts'
-import { andThen, answerEach } from '../connection/budget.ts'
 import { isValidTopicName } from '../metadata/topic-names.ts'
 import { checkLeaderEpoch } from '../replica/read.ts'
+import { andThen, answerEach } from '../requests/budget.ts'
 import { handler } from '../requests/handler.ts'
 import { may } from '../security/authorizer/rights.ts'
-import { locate } from './located.ts'
+import { locate } from './common/located.ts'
+import type { BrokerHost } from './hosts/broker.ts'
 
 type PartitionAnswer = Response<typeof DescribeProducers>['topics'][number]['partitions'][number]
 

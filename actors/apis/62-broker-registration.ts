@@ -11,8 +11,8 @@
 import { errorCodes } from '../../transport/protocol/errors.ts'
 import { BrokerRegistration } from '../../transport/schemas/62-broker-registration.ts'
 import { registerBroker } from '../controller/brokers.ts'
-import type { ControllerHost } from '../controller/types.ts'
 import { handler } from '../requests/handler.ts'
+import type { ControllerHost } from './hosts/controller.ts'
 
 export const brokerRegistration = handler<typeof BrokerRegistration, ControllerHost>(
   BrokerRegistration,

@@ -11,8 +11,8 @@ import { errorCodes } from '../../transport/protocol/errors.ts'
 import { BrokerHeartbeat } from '../../transport/schemas/63-broker-heartbeat.ts'
 import { reportOfflineDirectories } from '../controller/brokers.ts'
 import { reportCordonedDirectories } from '../controller/cordoned.ts'
-import type { ControllerHost } from '../controller/types.ts'
 import { handler } from '../requests/handler.ts'
+import type { ControllerHost } from './hosts/controller.ts'
 
 export const brokerHeartbeat = handler<typeof BrokerHeartbeat, ControllerHost>(
   BrokerHeartbeat,

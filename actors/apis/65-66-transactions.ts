@@ -8,12 +8,12 @@
 import { type ErrorName, errorCodes, KafkaError } from '../../transport/protocol/errors.ts'
 import { DescribeTransactions } from '../../transport/schemas/65-describe-transactions.ts'
 import { ListTransactions } from '../../transport/schemas/66-list-transactions.ts'
-import type { BrokerHost } from '../broker/types.ts'
 import { compileRegex, type Regex } from '../common/regex.ts'
-import { andThen, answerEach } from '../connection/budget.ts'
 import type { DescribedTransaction } from '../coordinators/transaction/types.ts'
+import { andThen, answerEach } from '../requests/budget.ts'
 import { handler } from '../requests/handler.ts'
 import { demand, maySee, type Requester } from '../security/authorizer/rights.ts'
+import type { BrokerHost } from './hosts/broker.ts'
 
 const states = new Set([
   'Empty',

@@ -2,8 +2,8 @@
 import { errorCodes } from '../../transport/protocol/errors.ts'
 import { AllocateProducerIds } from '../../transport/schemas/67-allocate-producer-ids.ts'
 import { allocateProducerIds as decide } from '../controller/brokers.ts'
-import type { ControllerHost } from '../controller/types.ts'
 import { handler } from '../requests/handler.ts'
+import type { ControllerHost } from './hosts/controller.ts'
 
 export const allocateProducerIds = handler<typeof AllocateProducerIds, ControllerHost>(
   AllocateProducerIds,

@@ -7,13 +7,13 @@
  */
 import { errorCodes, refuse } from '../../transport/protocol/errors.ts'
 import { ConsumerGroupHeartbeat } from '../../transport/schemas/68-consumer-group-heartbeat.ts'
-import type { BrokerHost } from '../broker/types.ts'
 import { AWAY_EPOCH, JOIN_EPOCH } from '../coordinators/group/consumer/group.ts'
 import type { Heartbeat, Outcome } from '../coordinators/group/consumer/heartbeat.ts'
 import { offeredAssignors } from '../coordinators/group/consumer/target.ts'
 import { groupVersion } from '../metadata/group-version.ts'
 import { handler } from '../requests/handler.ts'
 import { demand } from '../security/authorizer/rights.ts'
+import type { BrokerHost } from './hosts/broker.ts'
 
 const OWN_MEMBER_ID_SINCE = 1
 

@@ -6,8 +6,7 @@
  * - The client must be allowed to describe all assigned topics.
  */
 import { ConsumerGroupDescribe } from '../../transport/schemas/69-consumer-group-describe.ts'
-import type { BrokerHost } from '../broker/types.ts'
-import { answerEach } from '../connection/budget.ts'
+import { existingGroup } from '../coordinators/group/common/namespace.ts'
 import {
   type Listed,
   listOf,
@@ -16,10 +15,11 @@ import {
   union,
 } from '../coordinators/group/consumer/partitions.ts'
 import { assignorOf } from '../coordinators/group/consumer/target.ts'
-import { existingGroup } from '../coordinators/group/namespace.ts'
+import { answerEach } from '../requests/budget.ts'
 import { handler } from '../requests/handler.ts'
 import { checkConsumerGroupsEnabled } from './68-consumer-group-heartbeat.ts'
-import { describedGroup, refusedGroups } from './described-groups.ts'
+import { describedGroup, refusedGroups } from './common/described-groups.ts'
+import type { BrokerHost } from './hosts/broker.ts'
 
 const memberTypes = { classic: 0, consumer: 1 }
 

@@ -6,8 +6,8 @@
 import { ControllerRegistration } from '../../transport/schemas/70-controller-registration.ts'
 import { registerController } from '../controller/brokers.ts'
 import { errorOf, noError } from '../controller/cluster.ts'
-import type { ControllerHost } from '../controller/types.ts'
 import { handler } from '../requests/handler.ts'
+import type { ControllerHost } from './hosts/controller.ts'
 
 export const controllerRegistration = handler<typeof ControllerRegistration, ControllerHost>(
   ControllerRegistration,

@@ -9,8 +9,8 @@
 import { errorCodes } from '../../transport/protocol/errors.ts'
 import { AssignReplicasToDirs } from '../../transport/schemas/73-assign-replicas-to-dirs.ts'
 import { assignToDirectories } from '../controller/assign-directories.ts'
-import type { ControllerHost } from '../controller/types.ts'
 import { handler } from '../requests/handler.ts'
+import type { ControllerHost } from './hosts/controller.ts'
 
 export const assignReplicasToDirs = handler<typeof AssignReplicasToDirs, ControllerHost>(
   AssignReplicasToDirs,

@@ -6,9 +6,9 @@
  */
 import { errorCodes, refuse } from '../../transport/protocol/errors.ts'
 import { ListConfigResources } from '../../transport/schemas/74-list-config-resources.ts'
-import type { BrokerHost } from '../broker/types.ts'
 import type { ConfigResource, MetadataImage } from '../metadata/image.ts'
 import { handler } from '../requests/handler.ts'
+import type { BrokerHost } from './hosts/broker.ts'
 
 const TOPIC = 2
 const BROKER = 4

@@ -5,12 +5,12 @@
 import type { Request } from '../../transport/protocol/api.ts'
 import { refuse } from '../../transport/protocol/errors.ts'
 import { ShareGroupHeartbeat } from '../../transport/schemas/76-share-group-heartbeat.ts'
-import type { BrokerHost } from '../broker/types.ts'
 import { errorOf, noError } from '../controller/cluster.ts'
 import { type Beaten, JOINING, LEAVING } from '../coordinators/group/share/heartbeat.ts'
 import { checkShareGroupsEnabled } from '../metadata/share-version.ts'
 import { handler } from '../requests/handler.ts'
 import { demand } from '../security/authorizer/rights.ts'
+import type { BrokerHost } from './hosts/broker.ts'
 
 /** The length of a uuid with dashes. */
 const MEMBER_ID_LENGTH_MAX = 36

@@ -1,10 +1,10 @@
 /** ShareGroupDescribe v1 (KIP-932): the state, epochs, members and assignments of share groups. */
 import { ShareGroupDescribe } from '../../transport/schemas/77-share-group-describe.ts'
-import type { BrokerHost } from '../broker/types.ts'
-import { answerEach } from '../connection/budget.ts'
 import { checkShareGroupsEnabled } from '../metadata/share-version.ts'
+import { answerEach } from '../requests/budget.ts'
 import { handler } from '../requests/handler.ts'
-import { describedGroup, refusedGroups } from './described-groups.ts'
+import { describedGroup, refusedGroups } from './common/described-groups.ts'
+import type { BrokerHost } from './hosts/broker.ts'
 
 const own = { assignorName: '' }
 

@@ -9,7 +9,6 @@
 import type { Request, Response } from '../../transport/protocol/api.ts'
 import { errorCodes, refuse } from '../../transport/protocol/errors.ts'
 import { ShareFetch } from '../../transport/schemas/78-share-fetch.ts'
-import type { BrokerHost } from '../broker/types.ts'
 import { empty } from '../replica/read.ts'
 import { type Asker, handler } from '../requests/handler.ts'
 import type { Fetched } from '../share-partition/fetch.ts'
@@ -30,7 +29,8 @@ import {
   shareAnswer,
   shareNeeds,
   shareRefusal,
-} from './share-requests.ts'
+} from './common/share-requests.ts'
+import type { BrokerHost } from './hosts/broker.ts'
 
 type Asked = Request<typeof ShareFetch>
 

@@ -7,7 +7,6 @@
  */
 import { errorCodes, refuse } from '../../transport/protocol/errors.ts'
 import { ShareAcknowledge } from '../../transport/schemas/79-share-acknowledge.ts'
-import type { BrokerHost } from '../broker/types.ts'
 import { handler } from '../requests/handler.ts'
 import { INITIAL_EPOCH } from '../share-partition/sessions.ts'
 import {
@@ -17,7 +16,8 @@ import {
   shareAnswer,
   shareNeeds,
   shareRefusal,
-} from './share-requests.ts'
+} from './common/share-requests.ts'
+import type { BrokerHost } from './hosts/broker.ts'
 
 export const shareAcknowledge = handler<typeof ShareAcknowledge, BrokerHost>(
   ShareAcknowledge,

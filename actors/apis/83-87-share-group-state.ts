@@ -12,11 +12,11 @@ import { ReadShareGroupState } from '../../transport/schemas/84-read-share-group
 import { WriteShareGroupState } from '../../transport/schemas/85-write-share-group-state.ts'
 import { DeleteShareGroupState } from '../../transport/schemas/86-delete-share-group-state.ts'
 import { ReadShareGroupStateSummary } from '../../transport/schemas/87-read-share-group-state-summary.ts'
-import type { BrokerHost } from '../broker/types.ts'
 import type { Outcome, StateRequest, StateResponse } from '../coordinators/share-state/remote.ts'
 import type { ReadState, SharePartitionKey } from '../coordinators/share-state/types.ts'
 import { handler } from '../requests/handler.ts'
-import { namesPartitions } from './located.ts'
+import { namesPartitions } from './common/located.ts'
+import type { BrokerHost } from './hosts/broker.ts'
 
 const needs = { 'Cluster:ClusterAction': true } as const
 

@@ -7,12 +7,12 @@
  */
 import { errorCodes } from '../../transport/protocol/errors.ts'
 import { StreamsGroupHeartbeat } from '../../transport/schemas/88-streams-group-heartbeat.ts'
-import type { BrokerHost } from '../broker/types.ts'
 import { BLANK_ANSWER } from '../coordinators/group/streams/heartbeat.ts'
 import { allTopics, checkTopicNames } from '../coordinators/group/streams/topology.ts'
 import { checkStreamsEnabled } from '../metadata/streams-version.ts'
 import { handler } from '../requests/handler.ts'
 import { demand } from '../security/authorizer/rights.ts'
+import type { BrokerHost } from './hosts/broker.ts'
 
 export const streamsGroupHeartbeat = handler<typeof StreamsGroupHeartbeat, BrokerHost>(
   StreamsGroupHeartbeat,

@@ -5,12 +5,12 @@
  * - v1 can include the topology description (KIP-1331).
  */
 import { StreamsGroupDescribe } from '../../transport/schemas/89-streams-group-describe.ts'
-import type { BrokerHost } from '../broker/types.ts'
-import { answerEach } from '../connection/budget.ts'
 import { allTopics } from '../coordinators/group/streams/topology.ts'
 import { checkStreamsEnabled } from '../metadata/streams-version.ts'
+import { answerEach } from '../requests/budget.ts'
 import { handler } from '../requests/handler.ts'
-import { describedGroup, refusedGroups } from './described-groups.ts'
+import { describedGroup, refusedGroups } from './common/described-groups.ts'
+import type { BrokerHost } from './hosts/broker.ts'
 
 const absent = {
   topology: null,

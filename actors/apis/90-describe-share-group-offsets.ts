@@ -11,8 +11,6 @@ import { errorCodes, KafkaError } from '../../transport/protocol/errors.ts'
 import { ZERO_UUID } from '../../transport/protocol/schema.ts'
 import { ListOffsets } from '../../transport/schemas/02-list-offsets.ts'
 import { DescribeShareGroupOffsets } from '../../transport/schemas/90-describe-share-group-offsets.ts'
-import type { BrokerHost } from '../broker/types.ts'
-import { answerEach } from '../connection/budget.ts'
 import { errorOf, noError } from '../controller/cluster.ts'
 import { noState } from '../coordinators/share-state/requests.ts'
 import {
@@ -21,8 +19,10 @@ import {
   UNKNOWN,
 } from '../coordinators/share-state/types.ts'
 import { checkShareGroupsEnabled } from '../metadata/share-version.ts'
+import { answerEach } from '../requests/budget.ts'
 import { type Asker, handler } from '../requests/handler.ts'
 import { demand, denialOf, may, maySee } from '../security/authorizer/rights.ts'
+import type { BrokerHost } from './hosts/broker.ts'
 
 type Wanted = Request<typeof DescribeShareGroupOffsets>['groups'][number]
 type Asked = { host: BrokerHost; asker: Asker; groupId: string }

@@ -9,13 +9,13 @@ import { type ErrorName, refuse } from '../../transport/protocol/errors.ts'
 import { ZERO_UUID } from '../../transport/protocol/schema.ts'
 import { AlterShareGroupOffsets } from '../../transport/schemas/91-alter-share-group-offsets.ts'
 import { DeleteShareGroupOffsets } from '../../transport/schemas/92-delete-share-group-offsets.ts'
-import type { BrokerHost } from '../broker/types.ts'
 import { errorOf, noError } from '../controller/cluster.ts'
 import type { Starts } from '../coordinators/group/share/state.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import { checkShareGroupsEnabled } from '../metadata/share-version.ts'
 import { type Asker, handler } from '../requests/handler.ts'
 import { denialOf, may } from '../security/authorizer/rights.ts'
+import type { BrokerHost } from './hosts/broker.ts'
 
 const unknown = (message: string) => errorOf('UNKNOWN_TOPIC_OR_PARTITION', message)
 

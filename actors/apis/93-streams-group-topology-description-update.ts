@@ -4,9 +4,9 @@
  */
 import { errorCodes } from '../../transport/protocol/errors.ts'
 import { StreamsGroupTopologyDescriptionUpdate as Update } from '../../transport/schemas/93-streams-group-topology-description-update.ts'
-import type { BrokerHost } from '../broker/types.ts'
 import { checkStreamsEnabled } from '../metadata/streams-version.ts'
 import { handler } from '../requests/handler.ts'
+import type { BrokerHost } from './hosts/broker.ts'
 
 export const streamsGroupTopologyDescriptionUpdate = handler<typeof Update, BrokerHost>(
   Update,

@@ -9,9 +9,9 @@ import type { ErrorName } from '../../transport/protocol/errors.ts'
 import { UnregisterController } from '../../transport/schemas/94-unregister-controller.ts'
 import { unregisterController as decide } from '../controller/brokers.ts'
 import { errorOf, noError } from '../controller/cluster.ts'
-import type { ControllerHost } from '../controller/types.ts'
 import { handler } from '../requests/handler.ts'
-import { forwarded } from './forwarded.ts'
+import { forwarded } from './common/forwarded.ts'
+import type { ControllerHost } from './hosts/controller.ts'
 
 const versions = [0, 0] as const
 

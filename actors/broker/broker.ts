@@ -10,12 +10,15 @@ import type { InspectionEvent } from 'xstate'
 import type { Link } from '../../transport/links/link.ts'
 import { WriteTxnMarkers } from '../../transport/schemas/27-write-txn-markers.ts'
 import { featuresOf } from '../apis/18-api-versions.ts'
+import type { BrokerHost } from '../apis/hosts/broker.ts'
+import { betweenBrokers, serveBrokers } from '../apis/tables/broker.ts'
 import type { LayeredConfig } from '../config/config.ts'
 import type { GroupCoordinator } from '../coordinators/group/types.ts'
 import { createShareCoordinator } from '../coordinators/share-state/coordinator.ts'
 import { createShareStateTopic } from '../coordinators/share-state/state-topic.ts'
 import type { Persister } from '../coordinators/share-state/types.ts'
 import { createTransactionCoordinator } from '../coordinators/transaction/coordinator.ts'
+import { createProducerIds } from '../coordinators/transaction/producer-ids.ts'
 import type {
   BrokerEndpoint,
   ConfigResource,
@@ -34,10 +37,7 @@ import { createShares } from '../share-partition/manager.ts'
 import { createAskBroker } from './ask-broker.ts'
 import { type ControllerLeader, createControllerChannel } from './controller-channel.ts'
 import { hostLifecycle } from './lifecycle.ts'
-import { createProducerIds } from './producer-ids.ts'
 import { createSuccession } from './succession.ts'
-import { betweenBrokers, serveBrokers } from './table.ts'
-import type { BrokerHost } from './types.ts'
 
 export type BrokerPorts = {
   nodeId: number

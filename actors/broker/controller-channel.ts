@@ -30,8 +30,8 @@ import { DefaultPrincipalData } from '../../transport/schemas/records/principal.
 import { addressBytes } from '../common/addresses.ts'
 import { FORWARDED_ATTEMPT_MS, FORWARDED_MS } from '../controller/forwarded-once.ts'
 import type { Clock } from '../ports/clock.ts'
-import type { ControllerChannel } from '../ports/controller-channel.ts'
 import type { LeaderAndEpoch } from '../quorum/types.ts'
+import type { ControllerChannel } from '../requests/controller-channel.ts'
 import type { Asker } from '../requests/handler.ts'
 
 /** The leader of the metadata quorum, as this node knows it. */

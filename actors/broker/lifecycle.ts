@@ -13,9 +13,9 @@ import { hostChart } from '../hosting/host-chart.ts'
 import { outerState } from '../hosting/outer-state.ts'
 import type { BrokerEndpoint, MetadataImage } from '../metadata/image.ts'
 import type { Clock } from '../ports/clock.ts'
-import type { ControllerChannel } from '../ports/controller-channel.ts'
 import type { Logger } from '../ports/logger.ts'
 import type { LogDirectory } from '../ports/partition-log.ts'
+import type { ControllerChannel } from '../requests/controller-channel.ts'
 import { createDirectoryReports } from './directory-reports.ts'
 
 export type LifecyclePorts = {

@@ -30,12 +30,18 @@ import { InvariantError } from '../common/invariant.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Logger } from '../ports/logger.ts'
 import type { Meter, Meters } from '../quota/meter.ts'
+import {
+  type Budget,
+  type Budgets,
+  createBudgets,
+  openBudget,
+  SLICE_MS,
+} from '../requests/budget.ts'
 import type { createDeparture } from '../requests/departure.ts'
+import { type HandlerTable, offers } from '../requests/dispatch.ts'
 import type { Asker, Handler } from '../requests/handler.ts'
 import type { Authorizer } from '../security/authorizer/rights.ts'
 import type { Login, SaslListener } from '../security/login.ts'
-import { type Budget, type Budgets, createBudgets, openBudget, SLICE_MS } from './budget.ts'
-import { type HandlerTable, offers } from './dispatch.ts'
 import { noteRequest, type Rhythm } from './farewell.ts'
 import type { Intercept } from './intercept.ts'
 import { admits, noteLogin, takeBareToken } from './logging-in.ts'

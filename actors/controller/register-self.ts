@@ -9,8 +9,8 @@ import type { Timer } from '../../transport/timers.ts'
 import type { MetadataListener } from '../metadata/image.ts'
 import { metadataVersion, REGISTERS_CONTROLLERS } from '../metadata/metadata-version.ts'
 import type { Clock } from '../ports/clock.ts'
-import type { ControllerChannel } from '../ports/controller-channel.ts'
 import type { Logger } from '../ports/logger.ts'
+import type { ControllerChannel } from '../requests/controller-channel.ts'
 
 const requestTimeoutMs = 30_000
 const retryMs = 1_000

@@ -10,7 +10,7 @@ import type {
   InputFrom,
   StateValueFrom,
 } from 'xstate'
-import type { Environment } from '../coordinators/group/environment.ts'
+import type { Environment } from '../coordinators/group/common/environment.ts'
 import { type ActionsOf, hostChart } from './host-chart.ts'
 
 type Decision<Chart extends AnyStateMachine> = {

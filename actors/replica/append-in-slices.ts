@@ -12,7 +12,7 @@ import {
   isSliceOver,
   type Later,
   nextSlice,
-} from '../connection/budget.ts'
+} from '../requests/budget.ts'
 import type { AppendResult } from './types.ts'
 
 type Steps<Batch, Written> = {

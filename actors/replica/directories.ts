@@ -8,8 +8,8 @@ import { errorName } from '../../transport/protocol/errors.ts'
 import { AssignReplicasToDirs } from '../../transport/schemas/73-assign-replicas-to-dirs.ts'
 import type { Timer } from '../../transport/timers.ts'
 import type { Clock } from '../ports/clock.ts'
-import type { ControllerChannel } from '../ports/controller-channel.ts'
 import type { Logger } from '../ports/logger.ts'
+import type { ControllerChannel } from '../requests/controller-channel.ts'
 import type { Partition } from './partition.ts'
 
 type Ports = {

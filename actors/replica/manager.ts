@@ -9,7 +9,6 @@ import { invariant } from '../common/invariant.ts'
 import type { Config } from '../config/config.ts'
 import type { MetadataDelta, MetadataImage } from '../metadata/image.ts'
 import type { Clock } from '../ports/clock.ts'
-import type { ControllerChannel } from '../ports/controller-channel.ts'
 import type { Logger } from '../ports/logger.ts'
 import type {
   LogDirectory,
@@ -18,6 +17,7 @@ import type {
   TopicPartition,
 } from '../ports/partition-log.ts'
 import type { Random } from '../ports/random.ts'
+import type { ControllerChannel } from '../requests/controller-channel.ts'
 import { createAlterPartitions } from './alter-partition.ts'
 import { type Appending, createAppends } from './append.ts'
 import { hostReplicaCharts } from './charts.ts'

@@ -1,7 +1,7 @@
 /** The partitions of a broker, as handlers and coordinators use them. */
 import type { ErrorName } from '../../transport/protocol/errors.ts'
-import type { Budget } from '../connection/budget.ts'
 import type { RecordError, TopicPartition, VerificationGuard } from '../ports/partition-log.ts'
+import type { Budget } from '../requests/budget.ts'
 import type { Departure } from '../requests/departure.ts'
 
 /** The result of one partition's append. If acks=all timed out, the outcome is unknown. */

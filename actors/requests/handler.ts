@@ -10,11 +10,11 @@
 import type { Api, Request, Response } from '../../transport/protocol/api.ts'
 import { type ErrorName, KafkaError } from '../../transport/protocol/errors.ts'
 import { InvariantError } from '../common/invariant.ts'
-import { type Budget, checkEntries } from '../connection/budget.ts'
 import type { Logger } from '../ports/logger.ts'
 import { type Room, StorageError } from '../ports/partition-log.ts'
 import { CLUSTER_NAME, demand, type Requester, type Right } from '../security/authorizer/rights.ts'
 import type { Login } from '../security/login.ts'
+import { type Budget, checkEntries } from './budget.ts'
 import type { Departure } from './departure.ts'
 
 /** The sender of a request: its header, principal and connection. */

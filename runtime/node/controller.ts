@@ -1,11 +1,11 @@
 /** The controller role of a node. */
 import { featuresOf } from '../../actors/apis/18-api-versions.ts'
+import type { ControllerHost } from '../../actors/apis/hosts/controller.ts'
+import { serveController } from '../../actors/apis/tables/controller.ts'
 import { createControllerChannel } from '../../actors/broker/controller-channel.ts'
 import { watchBrokers } from '../../actors/controller/broker-watch.ts'
 import { type Controller, hostController } from '../../actors/controller/controller.ts'
 import { registerSelf } from '../../actors/controller/register-self.ts'
-import { serveController } from '../../actors/controller/table.ts'
-import type { ControllerHost } from '../../actors/controller/types.ts'
 import { createMutationQuotas } from '../../actors/quota/mutations.ts'
 import { bootstrapOf } from '../storage/format/checkpoints.ts'
 import { controllerAuthorizer } from './authorizers.ts'

@@ -2,15 +2,16 @@
  * One node: its quorum replica, controller and broker, as `process.roles` says, on one base. It runs
  * in a process of its own and reaches the others over NATS, or beside them over the link in memory.
  */
+
+import type { BrokerHost } from '../../actors/apis/hosts/broker.ts'
+import { brokerTable } from '../../actors/apis/tables/broker.ts'
+import { controllerTable } from '../../actors/apis/tables/controller.ts'
 import type { Broker } from '../../actors/broker/broker.ts'
-import { brokerTable } from '../../actors/broker/table.ts'
-import type { BrokerHost } from '../../actors/broker/types.ts'
-import type { HandlerTable } from '../../actors/connection/dispatch.ts'
 import type { Intercept } from '../../actors/connection/intercept.ts'
 import type { Controller } from '../../actors/controller/controller.ts'
-import { controllerTable } from '../../actors/controller/table.ts'
 import type { MetadataLoader } from '../../actors/metadata/loader.ts'
 import type { HostedQuorum } from '../../actors/quorum/host.ts'
+import type { HandlerTable } from '../../actors/requests/dispatch.ts'
 import type { Endpoint } from '../../transport/links/link.ts'
 import { brokerAuthorizer } from './authorizers.ts'
 import { type BaseOptions, type NodeBase, openBase } from './base.ts'

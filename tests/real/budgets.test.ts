@@ -5,7 +5,7 @@
  * and `VERBOSE=1` prints each cost.
  */
 import * as assert from 'uvu/assert'
-import { budgets } from '../../actors/connection/budget.ts'
+import { budgets } from '../../actors/requests/budget.ts'
 import { type Api, decodeResponse } from '../../transport/protocol/api.ts'
 import { errorName } from '../../transport/protocol/errors.ts'
 import { ZERO_UUID } from '../../transport/protocol/schema.ts'

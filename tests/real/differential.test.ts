@@ -6,7 +6,7 @@
  */
 
 import * as assert from 'uvu/assert'
-import { brokerTable } from '../../actors/broker/table.ts'
+import { brokerTable } from '../../actors/apis/tables/broker.ts'
 import { startCluster } from '../../runtime/embedded/cluster/cluster.ts'
 import type { Cluster } from '../../runtime/embedded/cluster/type.ts'
 import { ApiVersions } from '../../transport/schemas/18-api-versions.ts'

@@ -2,7 +2,7 @@
 import type { Request } from '../../../transport/protocol/api.ts'
 import { errorName } from '../../../transport/protocol/errors.ts'
 import { CreateTopics } from '../../../transport/schemas/19-create-topics.ts'
-import type { BrokerHost } from '../../broker/types.ts'
+import type { BrokerHost } from '../../apis/hosts/broker.ts'
 import { InvariantError } from '../../common/invariant.ts'
 import { askingItself } from '../../requests/asker.ts'
 

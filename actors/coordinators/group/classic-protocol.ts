@@ -10,8 +10,8 @@ import { joinGroup } from './classic/join-group.ts'
 import { leaveGroup } from './classic/leave-group.ts'
 import type { Waiting } from './classic/members.ts'
 import { heartbeat, syncGroup } from './classic/sync-group.ts'
+import { findGroup } from './common/namespace.ts'
 import * as migrating from './consumer/classic-members.ts'
-import { findGroup } from './namespace.ts'
 import type { GroupCoordinator } from './types.ts'
 
 type ClassicProtocol = Pick<

@@ -8,12 +8,12 @@
 import { type ErrorName, refuse } from '../../../transport/protocol/errors.ts'
 import { LONG_MAX, ZERO_UUID } from '../../../transport/protocol/schema.ts'
 import { newGroup } from './classic/members.ts'
-import type { Environment } from './environment.ts'
-import type { Fetcher, OffsetRules } from './group-kind.ts'
+import type { Environment } from './common/environment.ts'
+import type { Fetcher, OffsetRules } from './common/group-kind.ts'
+import { type CommittedOffset, isOfTopic, type OffsetKey } from './common/offsets.ts'
+import type { Shard } from './common/shard.ts'
 import type { Group } from './kinds.ts'
 import { offsetRecord } from './offset-records.ts'
-import { type CommittedOffset, isOfTopic, type OffsetKey } from './offsets.ts'
-import type { Shard } from './shard.ts'
 
 export type OffsetToCommit = OffsetKey & {
   topicId: string

@@ -2,9 +2,9 @@
 
 import { classicGroups } from './classic/kind.ts'
 import type { Group as ClassicGroup } from './classic/members.ts'
+import type { Environment } from './common/environment.ts'
 import type { ConsumerGroup } from './consumer/group.ts'
 import { consumerGroups } from './consumer/kind.ts'
-import type { Environment } from './environment.ts'
 import type { ShareGroup } from './share/group.ts'
 import { shareGroups } from './share/kind.ts'
 import type { StreamsGroup } from './streams/group.ts'

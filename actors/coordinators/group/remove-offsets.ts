@@ -8,14 +8,14 @@ import { type ErrorName, KafkaError, refuse } from '../../../transport/protocol/
 import { ZERO_UUID } from '../../../transport/protocol/schema.ts'
 import type { KeyValue } from '../base/log.ts'
 import type { Slices } from '../base/shard.ts'
-import { countUncommitted, onceCommitted } from './change.ts'
 import { isDeleted, offsetRulesOf } from './commit-offsets.ts'
-import type { Environment } from './environment.ts'
-import type { OffsetRules } from './group-kind.ts'
+import { countUncommitted, onceCommitted } from './common/change.ts'
+import type { Environment } from './common/environment.ts'
+import type { OffsetRules } from './common/group-kind.ts'
+import type { CommittedOffset, OffsetKey } from './common/offsets.ts'
+import type { Shard } from './common/shard.ts'
 import type { Group } from './kinds.ts'
 import { offsetTombstone } from './offset-records.ts'
-import type { CommittedOffset, OffsetKey } from './offsets.ts'
-import type { Shard } from './shard.ts'
 
 /** The tombstones of one batch stay far below the default of `max.message.bytes`. */
 const BATCH_BYTES_MAX = 512 * 1024

@@ -12,11 +12,11 @@ import {
   offsetRulesOf,
   taken,
 } from './commit-offsets.ts'
-import type { Environment } from './environment.ts'
-import { TXN_GROUP_ERRORS_SINCE } from './member-epochs.ts'
+import type { Environment } from './common/environment.ts'
+import { TXN_GROUP_ERRORS_SINCE } from './common/member-epochs.ts'
+import type { PendingOffset } from './common/pending-offsets.ts'
+import type { Shard } from './common/shard.ts'
 import { offsetRecord } from './offset-records.ts'
-import type { PendingOffset } from './pending-offsets.ts'
-import type { Shard } from './shard.ts'
 
 export type TransactionalCommit = CommitRequest & {
   apiVersion: number

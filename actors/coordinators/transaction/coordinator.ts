@@ -6,7 +6,6 @@
  */
 import type { InspectionEvent } from 'xstate'
 import { isDecided } from '../../../machines/transaction-rules.ts'
-import type { ProducerIds } from '../../broker/producer-ids.ts'
 import type { Config } from '../../config/config.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
 import { transactionVersion } from '../../metadata/transaction-version.ts'
@@ -19,6 +18,7 @@ import { type Entry, newEntry, type Shard } from './entry.ts'
 import { type Environment, shardOf } from './environment.ts'
 import { type Host, hostTransactions } from './host.ts'
 import { createMarkers, type MarkerPorts } from './markers.ts'
+import type { ProducerIds } from './producer-ids.ts'
 import { readTransactionRecord } from './records.ts'
 import { addPartitions, endTransaction, initProducer, verifyPartitions } from './requests.ts'
 import {

@@ -1,13 +1,13 @@
 /** Shared by the parts of a transaction coordinator: ports, partitions and charts. */
 import { NONE, needsProducerId } from '../../../machines/transaction-rules.ts'
 import { refuse } from '../../../transport/protocol/errors.ts'
-import type { ProducerIds } from '../../broker/producer-ids.ts'
 import type { Config } from '../../config/config.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { Logger } from '../../ports/logger.ts'
 import type { CoordinatedTopic } from '../base/topic.ts'
 import type { Place, Shard } from './entry.ts'
 import type { Host } from './host.ts'
+import type { ProducerIds } from './producer-ids.ts'
 
 export type Environment = {
   config: Config

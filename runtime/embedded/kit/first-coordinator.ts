@@ -5,7 +5,7 @@
  * here the answer waits until there is a coordinator.
  */
 
-import type { BrokerHost } from '../../../actors/broker/types.ts'
+import type { BrokerHost } from '../../../actors/apis/hosts/broker.ts'
 import type { Intercepted } from '../../../actors/connection/intercept.ts'
 import type { Clock } from '../../../actors/ports/clock.ts'
 import { maySee } from '../../../actors/security/authorizer/rights.ts'

@@ -4,9 +4,9 @@
  */
 
 import { prefixOf } from '../../../actors/coordinators/base/prefix.ts'
+import { readKey, readValue } from '../../../actors/coordinators/group/common/records.ts'
 import { pushTo } from '../../../actors/coordinators/group/consumer/assignors/pools.ts'
 import { readOffsetRecord } from '../../../actors/coordinators/group/offset-records.ts'
-import { readKey, readValue } from '../../../actors/coordinators/group/records.ts'
 import { records } from '../../../transport/records/records.ts'
 import {
   ConsumerGroupCurrentMemberAssignmentKey as CurrentKey,

@@ -28,7 +28,7 @@ export const consumerGroupMutants: Mutant[] = [
     rules: ['G10'],
     patches: [
       instead(
-        'actors/coordinators/group/change.ts',
+        'actors/coordinators/group/common/change.ts',
         'onceCommitted',
         '(_shard, _groupId, answer) => answer',
       ),
@@ -38,7 +38,9 @@ export const consumerGroupMutants: Mutant[] = [
   {
     name: 'a commit with any older member epoch is accepted',
     rules: ['G11'],
-    patches: [instead('actors/coordinators/group/member-epochs.ts', 'wasOwned', '() => true')],
+    patches: [
+      instead('actors/coordinators/group/common/member-epochs.ts', 'wasOwned', '() => true'),
+    ],
     run,
   },
   {

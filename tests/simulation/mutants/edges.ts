@@ -19,13 +19,13 @@ export const edgeMutants: Mutant[] = [
   {
     name: 'a request may have any number of entries',
     rules: ['scenario'],
-    patches: [instead('actors/connection/budget.ts', 'checkEntries', '() => {}')],
+    patches: [instead('actors/requests/budget.ts', 'checkEntries', '() => {}')],
     run: { scenario: 'costly-requests' },
   },
   {
     name: 'a costly request is done in one piece',
     rules: ['scenario'],
-    patches: [instead('actors/connection/budget.ts', 'isSliceOver', '() => false')],
+    patches: [instead('actors/requests/budget.ts', 'isSliceOver', '() => false')],
     run: { scenario: 'costly-requests' },
   },
   {

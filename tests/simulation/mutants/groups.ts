@@ -128,7 +128,7 @@ export const groupMutants: Mutant[] = [
   {
     name: 'a committed offset belongs to the name of a topic, not to its id',
     rules: ['G8', 'scenario'],
-    patches: [instead('actors/coordinators/group/offsets.ts', 'isOfTopic', '() => true')],
+    patches: [instead('actors/coordinators/group/common/offsets.ts', 'isOfTopic', '() => true')],
     run: { scenario: 'offsets-of-a-deleted-topic' },
   },
   {

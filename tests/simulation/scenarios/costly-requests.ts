@@ -1,4 +1,4 @@
-import { budgets } from '../../../actors/connection/budget.ts'
+import { budgets } from '../../../actors/requests/budget.ts'
 import { errorName } from '../../../transport/protocol/errors.ts'
 import { encodeBatch } from '../../../transport/records/records.ts'
 import { Produce } from '../../../transport/schemas/00-produce.ts'

@@ -8,8 +8,8 @@ import { type GroupState, group as groupChart } from '../../../../machines/group
 import { type ErrorName, errorCodes } from '../../../../transport/protocol/errors.ts'
 import { invariant } from '../../../common/invariant.ts'
 import { hostChart } from '../../../hosting/host-chart.ts'
-import type { Environment as Common } from '../environment.ts'
-import { findGroup } from '../namespace.ts'
+import type { Environment as Common } from '../common/environment.ts'
+import { findGroup } from '../common/namespace.ts'
 import type { Call, Environment, JoinCall, Place, SyncCall } from './environment.ts'
 import {
   answerCurrentGeneration,

@@ -8,9 +8,9 @@ import type { Request } from '../../../../transport/protocol/api.ts'
 import { refuse } from '../../../../transport/protocol/errors.ts'
 import type { JoinGroup } from '../../../../transport/schemas/11-join-group.ts'
 import type { Asker } from '../../../requests/handler.ts'
-import { changeNow } from '../change.ts'
-import { findGroup, mayReplace, replaceGroup } from '../namespace.ts'
-import type { Shard } from '../shard.ts'
+import { changeNow } from '../common/change.ts'
+import { findGroup, mayReplace, replaceGroup } from '../common/namespace.ts'
+import type { Shard } from '../common/shard.ts'
 import type { Environment, JoinCall, Place } from './environment.ts'
 import {
   copyOfProtocol,

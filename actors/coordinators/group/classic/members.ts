@@ -9,7 +9,7 @@ import type { GroupState, group as groupChart, Roster } from '../../../../machin
 import type { ErrorName } from '../../../../transport/protocol/errors.ts'
 import { refuse } from '../../../../transport/protocol/errors.ts'
 import { invariant } from '../../../common/invariant.ts'
-import type { Deadline } from '../deadlines.ts'
+import type { Deadline } from '../common/deadlines.ts'
 
 export type Protocol = { name: string; metadata: Buffer }
 

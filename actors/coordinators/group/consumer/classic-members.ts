@@ -9,12 +9,12 @@ import type { JoinGroup } from '../../../../transport/schemas/11-join-group.ts'
 import type { Heartbeat } from '../../../../transport/schemas/12-heartbeat.ts'
 import type { SyncGroup } from '../../../../transport/schemas/14-sync-group.ts'
 import type { Asker } from '../../../requests/handler.ts'
-import { change, changeNow, onceCommitted } from '../change.ts'
 import { MEMBER_ID_FIRST_SINCE, termsOf } from '../classic/join-group.ts'
 import type { Leaver, Left } from '../classic/leave-group.ts'
 import type { JoinOutcome, SyncOutcome } from '../classic/members.ts'
 import { checkGeneration, checkProtocol } from '../classic/sync-group.ts'
-import { findGroup } from '../namespace.ts'
+import { change, changeNow, onceCommitted } from '../common/change.ts'
+import { findGroup } from '../common/namespace.ts'
 import {
   PROTOCOL_TYPE,
   readClassicTerms,

@@ -3,9 +3,9 @@ import type { Request } from '../../../../transport/protocol/api.ts'
 import { refuse } from '../../../../transport/protocol/errors.ts'
 import type { ConsumerGroupHeartbeat } from '../../../../transport/schemas/68-consumer-group-heartbeat.ts'
 import type { Asker } from '../../../requests/handler.ts'
-import { change } from '../change.ts'
-import type { Environment } from '../environment.ts'
-import { type Changing, claimGroup, existingGroup, findGroup } from '../namespace.ts'
+import { change } from '../common/change.ts'
+import type { Environment } from '../common/environment.ts'
+import { type Changing, claimGroup, existingGroup, findGroup } from '../common/namespace.ts'
 import {
   AWAY_EPOCH,
   type ConsumerGroup,

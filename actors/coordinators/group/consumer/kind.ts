@@ -6,9 +6,9 @@
  */
 import type { Asker } from '../../../requests/handler.ts'
 import { prefixOf } from '../../base/prefix.ts'
-import type { Environment } from '../environment.ts'
-import type { GroupKind } from '../group-kind.ts'
-import { memberEpochOffsets } from '../member-epochs.ts'
+import type { Environment } from '../common/environment.ts'
+import type { GroupKind } from '../common/group-kind.ts'
+import { memberEpochOffsets } from '../common/member-epochs.ts'
 import { PROTOCOL_TYPE } from './embedded-protocol.ts'
 import { type ConsumerGroup, type Member, stateOf, topicsOf } from './group.ts'
 import { type Heartbeat, heartbeat, type Outcome } from './heartbeat.ts'

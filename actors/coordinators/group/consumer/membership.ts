@@ -2,8 +2,8 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import { refuse } from '../../../../transport/protocol/errors.ts'
-import { existingMember } from '../member-epochs.ts'
-import { dropPlan } from '../planning.ts'
+import { existingMember } from '../common/member-epochs.ts'
+import { dropPlan } from '../common/planning.ts'
 import {
   AWAY_EPOCH,
   type ConsumerGroup,

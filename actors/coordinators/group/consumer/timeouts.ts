@@ -1,5 +1,5 @@
 /** Removes members that send no heartbeats, or that hold up a rebalance. */
-import { changeInBackground } from '../change.ts'
+import { changeInBackground } from '../common/change.ts'
 import { isServed, type Member, type Place } from './group.ts'
 import { removeMembers } from './membership.ts'
 

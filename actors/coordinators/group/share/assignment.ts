@@ -1,9 +1,9 @@
 /** The epochs of a share group, its target assignment, and how a member reaches its target. */
 
-import type { Change } from '../change.ts'
+import type { Change } from '../common/change.ts'
+import { storeTargets, takePlan } from '../common/planning.ts'
+import type { Steps } from '../common/steps.ts'
 import { isSameTarget } from '../consumer/partitions.ts'
-import { storeTargets, takePlan } from '../planning.ts'
-import type { Steps } from '../steps.ts'
 import {
   type Member,
   noPartitions,

@@ -2,11 +2,11 @@
 
 import type { Actor } from 'xstate'
 import type { shareGroup } from '../../../../machines/share-group.ts'
-import { type Deadlines, deadlines } from '../deadlines.ts'
-import type { Environment } from '../environment.ts'
-import type { Planning } from '../planning.ts'
-import type { Shard } from '../shard.ts'
-import { NO_TOPICS_HASH } from '../topic-hashes.ts'
+import { type Deadlines, deadlines } from '../common/deadlines.ts'
+import type { Environment } from '../common/environment.ts'
+import type { Planning } from '../common/planning.ts'
+import type { Shard } from '../common/shard.ts'
+import { NO_TOPICS_HASH } from '../common/topic-hashes.ts'
 
 /** Topic id → sorted partitions. It is replaced, never changed. */
 export type Partitions = ReadonlyMap<string, readonly number[]>

@@ -3,10 +3,10 @@
 import type { Request, Response } from '../../../../transport/protocol/api.ts'
 import { refuse } from '../../../../transport/protocol/errors.ts'
 import type { ShareGroupHeartbeat } from '../../../../transport/schemas/76-share-group-heartbeat.ts'
-import { type Change, change, changeInBackground } from '../change.ts'
+import { type Change, change, changeInBackground } from '../common/change.ts'
+import type { Environment } from '../common/environment.ts'
+import { claimGroup, existingGroup, findGroup } from '../common/namespace.ts'
 import { isSameTarget, listOfTarget } from '../consumer/partitions.ts'
-import type { Environment } from '../environment.ts'
-import { claimGroup, existingGroup, findGroup } from '../namespace.ts'
 import { assign, msUntilAssignment, raiseEpoch, reconcile } from './assignment.ts'
 import {
   firstEpoch,

@@ -4,12 +4,12 @@
  */
 
 import type { Slices } from '../../base/shard.ts'
-import { changeInBackground, onceCommitted } from '../change.ts'
+import { changeInBackground, onceCommitted } from '../common/change.ts'
+import type { Environment } from '../common/environment.ts'
+import type { GroupKind } from '../common/group-kind.ts'
+import { existingGroup, findGroup } from '../common/namespace.ts'
+import type { Shard } from '../common/shard.ts'
 import { listOfTarget } from '../consumer/partitions.ts'
-import type { Environment } from '../environment.ts'
-import type { GroupKind } from '../group-kind.ts'
-import { existingGroup, findGroup } from '../namespace.ts'
-import type { Shard } from '../shard.ts'
 import { type ShareGroup, stateOf } from './group.ts'
 import { type Heartbeat, heartbeat, renewSession } from './heartbeat.ts'
 import { chartOf, tell } from './host.ts'

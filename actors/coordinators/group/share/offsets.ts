@@ -1,8 +1,8 @@
 /** Alters and deletes the start offsets of an empty share group. All reject with a KafkaError. */
 import { refuse } from '../../../../transport/protocol/errors.ts'
-import { changeNow, onceCommitted } from '../change.ts'
-import type { Environment } from '../environment.ts'
-import { claimGroup, existingGroup, findGroup } from '../namespace.ts'
+import { changeNow, onceCommitted } from '../common/change.ts'
+import type { Environment } from '../common/environment.ts'
+import { claimGroup, existingGroup, findGroup } from '../common/namespace.ts'
 import { raiseEpoch } from './assignment.ts'
 import { firstEpoch, newGroup, noteDeleted, type Place } from './group.ts'
 import { chartOf, tell } from './host.ts'

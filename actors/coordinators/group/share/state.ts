@@ -7,7 +7,7 @@
 import { KafkaError, refuse } from '../../../../transport/protocol/errors.ts'
 import type { TopicView } from '../../../metadata/image.ts'
 import { type SharePartitionKey, UNKNOWN } from '../../share-state/types.ts'
-import { type Change, change, changeNow, onceCommitted } from '../change.ts'
+import { type Change, change, changeNow, onceCommitted } from '../common/change.ts'
 import { raiseEpoch } from './assignment.ts'
 import { ascending, newTopicState, type Place, subscribedTopics, type TopicState } from './group.ts'
 import { topicsRecord } from './records.ts'

@@ -8,9 +8,9 @@
 import type { Request } from '../../../../transport/protocol/api.ts'
 import { refuse } from '../../../../transport/protocol/errors.ts'
 import type { StreamsGroupTopologyDescriptionUpdate } from '../../../../transport/schemas/93-streams-group-topology-description-update.ts'
-import type { Environment } from '../environment.ts'
-import { existingMember } from '../member-epochs.ts'
-import { existingGroup } from '../namespace.ts'
+import type { Environment } from '../common/environment.ts'
+import { existingMember } from '../common/member-epochs.ts'
+import { existingGroup } from '../common/namespace.ts'
 import type { Changing } from './group.ts'
 import { checkNotBlank, invalid } from './request.ts'
 

@@ -5,7 +5,7 @@
 import { errorName } from '../../../../transport/protocol/errors.ts'
 import { CreateTopics } from '../../../../transport/schemas/19-create-topics.ts'
 import { InvariantError } from '../../../common/invariant.ts'
-import type { ControllerChannel } from '../../../ports/controller-channel.ts'
+import type { ControllerChannel } from '../../../requests/controller-channel.ts'
 import type { Asker } from '../../../requests/handler.ts'
 import { mayCreateTopic } from '../../../security/authorizer/rights.ts'
 import type { Changing, Place } from './group.ts'

@@ -6,9 +6,9 @@
 import { consumerMember, type MemberState } from '../../../../machines/consumer-member.ts'
 import { refuse } from '../../../../transport/protocol/errors.ts'
 import { decide } from '../../../hosting/decide.ts'
-import { changeInBackground } from '../change.ts'
-import { existingMember } from '../member-epochs.ts'
-import { dropPlan } from '../planning.ts'
+import { changeInBackground } from '../common/change.ts'
+import { existingMember } from '../common/member-epochs.ts'
+import { dropPlan } from '../common/planning.ts'
 import {
   type Changing,
   type Member,

@@ -8,7 +8,7 @@
  *
  * Like Kafka 4.4's, it assigns no warm-up tasks and does not look at racks or client tags.
  */
-import { each, type Steps } from '../steps.ts'
+import { each, type Steps } from '../common/steps.ts'
 import { addTo, type Role, type TaskId, type Tasks, taskId } from './tasks.ts'
 
 export const STICKY = 'sticky'

@@ -1,6 +1,6 @@
 /** Finds faults that no request can meet, and effects that nobody would see. */
 import * as v from 'valibot'
-import { brokerTable } from '../../../../actors/broker/table.ts'
+import { brokerTable } from '../../../../actors/apis/tables/broker.ts'
 import type { Api } from '../../../../transport/protocol/api.ts'
 import { type Node, nodeOf, type Struct } from '../../../../transport/protocol/schema.ts'
 import { UserError } from '../../../system/user-error.ts'

@@ -4,7 +4,7 @@
  * nodes are not affected, because they do not use the listeners.
  */
 import type { Features } from '../../../../actors/apis/18-api-versions.ts'
-import { type HandlerTable, handlerTable } from '../../../../actors/connection/dispatch.ts'
+import { type HandlerTable, handlerTable } from '../../../../actors/requests/dispatch.ts'
 import type { Answer, Handler, Versions } from '../../../../actors/requests/handler.ts'
 import type { Api, Response } from '../../../../transport/protocol/api.ts'
 import { ApiVersions } from '../../../../transport/schemas/18-api-versions.ts'

@@ -2,7 +2,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { produce } from '../../../../actors/apis/00-produce.ts'
-import { budgets, createBudgets, openBudget } from '../../../../actors/connection/budget.ts'
+import { budgets, createBudgets, openBudget } from '../../../../actors/requests/budget.ts'
 import { errorCodes } from '../../../../transport/protocol/errors.ts'
 import { ZERO_UUID } from '../../../../transport/protocol/schema.ts'
 import { layout } from '../../../../transport/records/batch.ts'

@@ -1,8 +1,8 @@
 /** Requests between brokers: nobody waits for the answer of a process that has ended. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import type { BrokerHost } from '../../../../actors/apis/hosts/broker.ts'
 import { createAskBroker } from '../../../../actors/broker/ask-broker.ts'
-import type { BrokerHost } from '../../../../actors/broker/types.ts'
 import type { BrokerState, MetadataImage } from '../../../../actors/metadata/image.ts'
 import { memoryNetwork } from '../../../../transport/links/memory/memory.ts'
 import { serveApi } from '../../../../transport/links/rpc.ts'

@@ -3,6 +3,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { compileRegex } from '../../../../actors/common/regex.ts'
 import { estimatedSize } from '../../../../actors/common/regex-size.ts'
+import type { Intercept } from '../../../../actors/connection/intercept.ts'
 import {
   answerEach,
   type Budgets,
@@ -11,8 +12,7 @@ import {
   type Later,
   openBudget,
   SLICE_MS,
-} from '../../../../actors/connection/budget.ts'
-import type { Intercept } from '../../../../actors/connection/intercept.ts'
+} from '../../../../actors/requests/budget.ts'
 import {
   decodeRequest,
   encodeRequest,

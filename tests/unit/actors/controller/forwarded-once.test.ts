@@ -1,9 +1,9 @@
 /** M9: a forwarded change is executed once, even if several copies of its request arrive. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import type { ControllerHost } from '../../../../actors/apis/hosts/controller.ts'
+import { serveController } from '../../../../actors/apis/tables/controller.ts'
 import { FORWARDED_MS, forwardedOnce } from '../../../../actors/controller/forwarded-once.ts'
-import { serveController } from '../../../../actors/controller/table.ts'
-import type { ControllerHost } from '../../../../actors/controller/types.ts'
 import { memoryNetwork } from '../../../../transport/links/memory/memory.ts'
 import { call } from '../../../../transport/links/rpc.ts'
 import { errorCodes } from '../../../../transport/protocol/errors.ts'

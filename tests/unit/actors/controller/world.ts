@@ -3,10 +3,10 @@
  * it.
  */
 import * as assert from 'uvu/assert'
+import type { ControllerHost } from '../../../../actors/apis/hosts/controller.ts'
+import { controllerTable } from '../../../../actors/apis/tables/controller.ts'
 import { layeredConfig } from '../../../../actors/config/layered-config.ts'
 import { hostController } from '../../../../actors/controller/controller.ts'
-import { controllerTable } from '../../../../actors/controller/table.ts'
-import type { ControllerHost } from '../../../../actors/controller/types.ts'
 import { createImage, type MutableImage } from '../../../../actors/metadata/create-image.ts'
 import { createReplay } from '../../../../actors/metadata/replay.ts'
 import type { Random } from '../../../../actors/ports/random.ts'

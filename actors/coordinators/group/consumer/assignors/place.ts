@@ -4,7 +4,7 @@
  */
 
 import { invariant } from '../../../../common/invariant.ts'
-import { each, type Steps } from '../../steps.ts'
+import { each, type Steps } from '../../common/steps.ts'
 import { pushTo, type Taker } from './pools.ts'
 
 export type Slot = {

@@ -2,7 +2,7 @@
  * The input and output of assignors, and their first step: topics with the same subscribers form a
  * pool, whose partitions are interchangeable. Most groups have one pool.
  */
-import type { Steps } from '../../steps.ts'
+import type { Steps } from '../../common/steps.ts'
 
 /** Topic id → partitions in ascending order. */
 export type Assignment = ReadonlyMap<string, readonly number[]>

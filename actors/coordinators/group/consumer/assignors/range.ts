@@ -3,7 +3,7 @@
  * partitions are divided alike, so that one member can join their records. Without racks, each
  * member gets consecutive partitions.
  */
-import type { Steps } from '../../steps.ts'
+import type { Steps } from '../../common/steps.ts'
 import { place, type Slot } from './place.ts'
 import {
   type Assignor,

@@ -2,7 +2,7 @@
  * The uniform assignor gives all members about as many partitions, and moves few of them. It first
  * decides how many partitions of each pool a member gets, and then which ones (`place.ts`).
  */
-import { each, type Steps } from '../../steps.ts'
+import { each, type Steps } from '../../common/steps.ts'
 import { place, type Slot } from './place.ts'
 import {
   type Assignor,

@@ -2,7 +2,7 @@
 import { consumerGroupHeartbeat } from '../../../../../actors/apis/68-consumer-group-heartbeat.ts'
 import { shareGroupHeartbeat } from '../../../../../actors/apis/76-share-group-heartbeat.ts'
 import { streamsGroupHeartbeat } from '../../../../../actors/apis/88-streams-group-heartbeat.ts'
-import type { BrokerHost } from '../../../../../actors/broker/types.ts'
+import type { BrokerHost } from '../../../../../actors/apis/hosts/broker.ts'
 import type { Listed } from '../../../../../actors/coordinators/group/consumer/partitions.ts'
 import { askingItself } from '../../../../../actors/requests/asker.ts'
 import type { Handler } from '../../../../../actors/requests/handler.ts'

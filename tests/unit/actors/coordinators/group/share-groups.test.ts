@@ -2,13 +2,13 @@
 
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { brokerTable } from '../../../../../actors/broker/table.ts'
+import { brokerTable } from '../../../../../actors/apis/tables/broker.ts'
+import { advance } from '../../../../../actors/coordinators/group/common/steps.ts'
 import {
   noPartitions,
   type Partitions,
 } from '../../../../../actors/coordinators/group/share/group.ts'
 import { assignSimply } from '../../../../../actors/coordinators/group/share/simple-assignor.ts'
-import { advance } from '../../../../../actors/coordinators/group/steps.ts'
 import { splitmix32 } from '../../../../../runtime/embedded/kit/splitmix.ts'
 import { errorName } from '../../../../../transport/protocol/errors.ts'
 import { authorizerOf } from '../../../../support/authorizer.ts'

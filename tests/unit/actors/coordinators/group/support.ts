@@ -6,10 +6,10 @@
 
 import * as assert from 'uvu/assert'
 import type { InspectionEvent } from 'xstate'
-import type { BrokerHost } from '../../../../../actors/broker/types.ts'
+import type { BrokerHost } from '../../../../../actors/apis/hosts/broker.ts'
 import { layeredConfig } from '../../../../../actors/config/layered-config.ts'
+import type { CoordinatorPorts } from '../../../../../actors/coordinators/group/common/environment.ts'
 import { createGroupCoordinator } from '../../../../../actors/coordinators/group/coordinator.ts'
-import type { CoordinatorPorts } from '../../../../../actors/coordinators/group/environment.ts'
 import { OFFSETS_TOPIC } from '../../../../../actors/coordinators/group/types.ts'
 import { createAclTable } from '../../../../../actors/metadata/acls.ts'
 import { createCredentials } from '../../../../../actors/metadata/credentials.ts'

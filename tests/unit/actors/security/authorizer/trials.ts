@@ -3,8 +3,8 @@
  * of its own, so all ACLs are created once, and no request waits for a change.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { brokerTable } from '../../../../../actors/broker/table.ts'
-import { controllerTable } from '../../../../../actors/controller/table.ts'
+import { brokerTable } from '../../../../../actors/apis/tables/broker.ts'
+import { controllerTable } from '../../../../../actors/apis/tables/controller.ts'
 import { patternTypes, permissionTypes } from '../../../../../actors/metadata/acls.ts'
 import {
   CLUSTER_NAME,

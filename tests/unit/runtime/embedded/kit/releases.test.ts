@@ -1,7 +1,7 @@
 /** `kafkaVersion`: what clients learn of the cluster, and which requests it accepts. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { brokerTable } from '../../../../../actors/broker/table.ts'
+import { brokerTable } from '../../../../../actors/apis/tables/broker.ts'
 import { offering } from '../../../../../runtime/embedded/kit/releases/offering.ts'
 import { releaseOf } from '../../../../../runtime/embedded/kit/releases/release.ts'
 import { type ClusterOptions, startCluster } from '../../../../../runtime/index.ts'

@@ -1,9 +1,0 @@
-/** The field in which answers list the operations that a client may perform on a resource (KIP-430). */
-import { authorizedOperations, may, type Requester } from '../security/authorizer/rights.ts'
-
-/** Int.MIN_VALUE: the client did not request the authorized operations. */
-export const notAsked = -2_147_483_648
-
-/** A client that may not describe the cluster learns of none. */
-export const clusterOperations = (who: Requester): number =>
-  may(who, 'Cluster:Describe') ? authorizedOperations(who, 'Cluster') : 0

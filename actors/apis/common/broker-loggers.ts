@@ -1,0 +1,115 @@
+/**
+ * The loggers of this node as configurations of type BROKER_LOGGER (KIP-412). DescribeConfigs lists
+ * them, and IncrementalAlterConfigs changes their levels. A node does this for its own loggers
+ * only.
+ */
+import type { Request } from '../../../transport/protocol/api.ts'
+import { KafkaError, refuse } from '../../../transport/protocol/errors.ts'
+import type { IncrementalAlterConfigs } from '../../../transport/schemas/44-incremental-alter-configs.ts'
+import { configSources, type DescribedConfig } from '../../config/describe.ts'
+import { configOperations as operations } from '../../config/types.ts'
+import { errorOf, noError } from '../../controller/cluster.ts'
+import type { LogLevels } from '../../ports/logger.ts'
+import { demand, type Requester, type Right } from '../../security/authorizer/rights.ts'
+import { type AlterAnswer, alterSome } from './alter-some.ts'
+
+export const BROKER_LOGGER = 8
+
+export type LoggersHost = {
+  readonly nodeId: number
+  /** If absent, the node has no loggers whose levels can change. */
+  readonly logLevels?: LogLevels
+}
+
+const levelNames = ['FATAL', 'ERROR', 'WARN', 'INFO', 'DEBUG', 'TRACE']
+const ROOT = 'root'
+/** DescribeConfigs then gives no type. */
+const UNKNOWN_TYPE = 0
+
+function checkNode(resourceName: string, nodeId: number): void {
+  if (!/^[+-]?\d+$/.test(resourceName)) {
+    refuse('INVALID_REQUEST', `Node id must be an integer, but it is: ${resourceName}`)
+  }
+  if (Number(resourceName) !== nodeId) {
+    refuse(
+      'INVALID_REQUEST',
+      `Unexpected broker id, expected ${nodeId}, but received ${resourceName}`,
+    )
+  }
+}
+
+export function describeLoggers(host: LoggersHost, resourceName: string): DescribedConfig[] {
+  if (resourceName === '') refuse('INVALID_REQUEST', 'Broker id must not be empty')
+  checkNode(resourceName, host.nodeId)
+  return Array.from(host.logLevels?.all() ?? [], ([name, value]) => ({
+    name,
+    value,
+    readOnly: false,
+    configSource: configSources.dynamicBrokerLogger,
+    isSensitive: false,
+    synonyms: [],
+    configType: UNKNOWN_TYPE,
+  }))
+}
+
+type Altering = Request<typeof IncrementalAlterConfigs>
+type Resource = Altering['resources'][number]
+type Change = Resource['configs'][number]
+
+function checkChange({ name, configOperation, value }: Change, levels: LogLevels | undefined) {
+  if (configOperation !== operations.set && configOperation !== operations.delete) {
+    const operation = ['SET', 'DELETE', 'APPEND', 'SUBTRACT'][configOperation] ?? configOperation
+    refuse(
+      'INVALID_REQUEST',
+      `${operation} operation is not allowed for the BROKER_LOGGER resource`,
+    )
+  }
+  if (!levels?.all().has(name)) refuse('INVALID_CONFIG', `Logger ${name} does not exist!`)
+  if (configOperation === operations.delete) {
+    if (name !== ROOT) return
+    refuse('INVALID_REQUEST', `Removing the log level of the ${ROOT} logger is not allowed`)
+  }
+  if (!levelNames.includes(value ?? '')) {
+    refuse(
+      'INVALID_CONFIG',
+      `Cannot set the log level of ${name} to ${value} as it is not a supported log level. ` +
+        `Valid log levels are ${levelNames.join(', ')}`,
+    )
+  }
+}
+
+/** As in Kafka, brokers and controllers ask for different rights. */
+type Asking = { host: LoggersHost; asker: Requester; right: Right }
+
+/** Checks all changes of a resource before it makes the first one. */
+function alterLoggers(resource: Resource, { host, asker, right }: Asking, validateOnly: boolean) {
+  try {
+    demand(asker, right)
+    checkNode(resource.resourceName, host.nodeId)
+    for (const change of resource.configs) checkChange(change, host.logLevels)
+    if (validateOnly) return noError
+    for (const { name, configOperation, value } of resource.configs) {
+      if (configOperation === operations.set) host.logLevels?.set(name, value ?? '')
+      else host.logLevels?.unset(name)
+    }
+    return noError
+  } catch (error) {
+    if (error instanceof KafkaError) return errorOf(error.code, error.message)
+    throw error
+  }
+}
+
+/** @param alterOthers alters the other resources; not called if there are none */
+export const alterWithLoggers = (
+  request: Altering,
+  asking: Asking,
+  alterOthers: (rest: Altering) => Promise<AlterAnswer>,
+): Promise<AlterAnswer> =>
+  alterSome<Resource, Altering>(
+    request,
+    (resource) =>
+      resource.resourceType === BROKER_LOGGER
+        ? alterLoggers(resource, asking, request.validateOnly)
+        : undefined,
+    alterOthers,
+  )

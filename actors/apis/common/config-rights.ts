@@ -1,0 +1,30 @@
+/** The rights on configurations. Topics and groups have their own; all others belong to the cluster. */
+
+import { errorOf } from '../../controller/cluster.ts'
+import { resourceTypes } from '../../metadata/apply.ts'
+import {
+  CLUSTER_NAME,
+  denialOf,
+  may,
+  type Requester,
+  type Right,
+} from '../../security/authorizer/rights.ts'
+import type { NamedResource } from './alter-some.ts'
+
+export function configRight(
+  operation: 'DescribeConfigs' | 'AlterConfigs',
+  { resourceType, resourceName }: NamedResource,
+): [right: Right, name: string] {
+  const type = resourceTypes.get(resourceType)
+  if (type === 'topic') return [`Topic:${operation}`, resourceName]
+  if (type === 'group') return [`Group:${operation}`, resourceName]
+  return [`Cluster:${operation}`, CLUSTER_NAME]
+}
+
+/** For `alterSome`: refuses the resources that the requester may not alter. */
+export const refuseForbidden = (who: Requester) => (resource: NamedResource) => {
+  const [right, name] = configRight('AlterConfigs', resource)
+  if (may(who, right, name)) return undefined
+  const { error, message } = denialOf(right)
+  return errorOf(error, message)
+}

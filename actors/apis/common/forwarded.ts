@@ -1,0 +1,46 @@
+/**
+ * The broker's part in an api that the active controller decides. The request is forwarded in an
+ * Envelope with the client's principal and address (KIP-590), and the answer is returned unchanged.
+ * The controller's handler declares and checks the rights.
+ * If the timeout is 0 or less, the broker refuses the request itself, except for the few apis where
+ * Kafka does not.
+ */
+import type { Api, Request, Response } from '../../../transport/protocol/api.ts'
+import { type ErrorName, refuse } from '../../../transport/protocol/errors.ts'
+import type { ControllerChannel } from '../../requests/controller-channel.ts'
+import { type Asker, type Handler, handler, type Versions } from '../../requests/handler.ts'
+
+export type Forwarder = { readonly controller: Pick<ControllerChannel, 'forward'> }
+
+/** ListPartitionReassignments and UpdateFeatures. */
+const untimed: ReadonlySet<number> = new Set([46, 57])
+
+const timeoutMsMin = 1_000
+const timeoutMsDefault = 30_000
+
+/** @param timeoutMs the timeout in the client's request; omitted if the api has none */
+export const forwarded = <A extends Api>(
+  api: A,
+  versions: Versions,
+  failed: (
+    request: Request<A>,
+    error: ErrorName,
+    message: string | null,
+    asker: Asker,
+  ) => Response<A>,
+  timeoutMs: (request: Request<A>) => number = () => timeoutMsDefault,
+): Handler<Forwarder> =>
+  handler<A, Forwarder>(
+    api,
+    { versions, needs: {} },
+    (request, asker, host) => {
+      const askedMs = timeoutMs(request)
+      if (askedMs <= 0 && !untimed.has(api.key))
+        refuse(
+          'REQUEST_TIMED_OUT',
+          `the request allows only ${askedMs} ms; choose a longer timeout`,
+        )
+      return host.controller.forward(api, request, asker, Math.max(timeoutMsMin, askedMs))
+    },
+    failed,
+  )

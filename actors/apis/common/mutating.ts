@@ -1,0 +1,27 @@
+/** Applies `controller_mutation_rate` to an api that creates or deletes partitions (KIP-599). */
+import type { Controller } from '../../controller/controller.ts'
+import type { Handler } from '../../requests/handler.ts'
+import type { ControllerHost } from '../hosts/controller.ts'
+
+/**
+ * @param strictSince the first version that knows THROTTLING_QUOTA_EXCEEDED. Older requests
+ * succeed, and their connection is muted afterwards.
+ */
+export const mutating = (
+  inner: Handler<ControllerHost>,
+  { strictSince }: { strictSince: number },
+): Handler<ControllerHost> => ({
+  ...inner,
+  answer(request, asker, host, log) {
+    const quota = host.mutationQuotaOf(asker, { isStrict: asker.apiVersion >= strictSince })
+    if (quota === undefined) return inner.answer(request, asker, host, log)
+    const controller: Controller = {
+      ...host.controller,
+      write: (decide) =>
+        host.controller.write((cluster) => decide({ ...cluster, chargePartitions: quota.charge })),
+    }
+    return Promise.resolve(inner.answer(request, asker, { ...host, controller }, log)).then(
+      (answer) => ({ ...answer, throttleTimeMs: quota.throttleMs() }),
+    )
+  },
+})

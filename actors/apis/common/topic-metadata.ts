@@ -1,0 +1,35 @@
+/** Shared by Metadata and DescribeTopicPartitions: reachable leaders and offline replicas. */
+import type { ErrorName } from '../../../transport/protocol/errors.ts'
+import { isOnlineDirectory } from '../../metadata/directory-ids.ts'
+import type { BrokerState, MetadataImage, PartitionState } from '../../metadata/image.ts'
+import { endpointOf, isAlive } from './located.ts'
+
+/** The broker is alive, and clients of this listener can reach it. */
+export const isReachable = (broker: BrokerState | undefined, listenerName: string): boolean =>
+  isAlive(broker) && endpointOf(broker, listenerName) !== undefined
+
+/** Replicas whose broker is not reachable, or whose log directory is offline. */
+export function offlineReplicas(
+  { replicas, directories }: PartitionState,
+  image: MetadataImage,
+  listenerName: string,
+): number[] {
+  return replicas.filter((id, place) => {
+    const broker = image.brokers().get(id)
+    if (broker === undefined || !isReachable(broker, listenerName)) return true
+    const directory = directories[place]
+    if (directory === undefined || broker.logDirs.length === 0) return false
+    return !isOnlineDirectory(directory, broker.logDirs)
+  })
+}
+
+/** The leader, if clients of this listener can reach it; otherwise -1 and an error. */
+export function usableLeader(
+  { leader }: PartitionState,
+  image: MetadataImage,
+  listenerName: string,
+): { leaderId: number; error: ErrorName } {
+  const broker = image.brokers().get(leader)
+  if (isReachable(broker, listenerName)) return { leaderId: leader, error: 'NONE' }
+  return { leaderId: -1, error: isAlive(broker) ? 'LISTENER_NOT_FOUND' : 'LEADER_NOT_AVAILABLE' }
+}

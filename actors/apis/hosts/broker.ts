@@ -1,0 +1,45 @@
+/** The interface between a broker and the handlers of its listeners. */
+
+import type { AskBroker } from '../../broker/ask-broker.ts'
+import type { Succession } from '../../broker/succession.ts'
+import type { LayeredConfig } from '../../config/config.ts'
+import type { GroupCoordinator } from '../../coordinators/group/types.ts'
+import type { ShareCoordinator } from '../../coordinators/share-state/coordinator.ts'
+import type { ProducerIds } from '../../coordinators/transaction/producer-ids.ts'
+import type { TransactionCoordinator } from '../../coordinators/transaction/types.ts'
+import type { MetadataImage } from '../../metadata/image.ts'
+import type { Clock } from '../../ports/clock.ts'
+import type { Logger, LogLevels } from '../../ports/logger.ts'
+import type { Random } from '../../ports/random.ts'
+import type { Replicas } from '../../replica/manager.ts'
+import type { ControllerChannel } from '../../requests/controller-channel.ts'
+import type { Shares } from '../../share-partition/manager.ts'
+import type { Features } from '../18-api-versions.ts'
+
+export type BrokerHost = Features & {
+  readonly nodeId: number
+  readonly clusterId: string
+  readonly config: LayeredConfig
+  readonly clock: Clock
+  readonly random: Random
+  readonly log: Logger
+  /** If absent, the node has no loggers whose levels can change. */
+  readonly logLevels?: LogLevels
+  image(): MetadataImage
+  /** -1 before the registration. */
+  brokerEpoch(): number
+  /** The active controller as this node knows it; -1 if unknown. */
+  activeControllerId(): number
+  readonly controller: ControllerChannel
+  readonly replicas: Replicas
+  readonly groups: GroupCoordinator
+  readonly transactions: TransactionCoordinator
+  readonly shareState: ShareCoordinator
+  /** The share partitions that this broker leads, and their sessions. */
+  readonly shares: Shares
+  /** Asks another broker, or this one. */
+  readonly askBroker: AskBroker
+  readonly producerIds: ProducerIds
+  /** Await this before telling clients about these leaders. */
+  readonly succession: Succession
+}

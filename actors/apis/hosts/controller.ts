@@ -1,0 +1,28 @@
+/** The interface between a controller and its handlers, over the link and on a listener. */
+
+import type { LayeredConfig } from '../../config/config.ts'
+import type { Controller } from '../../controller/controller.ts'
+import type { MetadataImage } from '../../metadata/image.ts'
+import type { Logger, LogLevels } from '../../ports/logger.ts'
+import type { QuorumHost } from '../../quorum/rpc.ts'
+import type { MutationQuotas } from '../../quota/mutations.ts'
+import type { Authorizer } from '../../security/authorizer/rights.ts'
+import type { Features } from '../18-api-versions.ts'
+
+export type ControllerHost = Features &
+  QuorumHost & {
+    readonly nodeId: number
+    readonly clusterId: string
+    readonly config: LayeredConfig
+    readonly log: Logger
+    readonly controller: Controller
+    readonly mutationQuotaOf: MutationQuotas
+    /** Checks clients, also those whose requests a broker forwards. */
+    readonly authorizer?: Authorizer | undefined
+    /** If absent, the node has no loggers whose levels can change. */
+    readonly logLevels?: LogLevels
+    /** The committed state, which all nodes share. */
+    image(): MetadataImage
+    /** The leader of the metadata quorum; -1 if unknown. */
+    activeControllerId(): number
+  }

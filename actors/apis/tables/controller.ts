@@ -1,0 +1,114 @@
+/**
+ * The requests that a controller answers, on its listener and over the link. Requests of clients
+ * that brokers forward come in an Envelope. Requests of the nodes themselves have their own
+ * subjects.
+ */
+
+import type { Link } from '../../../transport/links/link.ts'
+import { serveApi } from '../../../transport/links/rpc.ts'
+import type { Api, Request, Response } from '../../../transport/protocol/api.ts'
+import { forwardedOnce } from '../../controller/forwarded-once.ts'
+import type { Clock } from '../../ports/clock.ts'
+import { askingNode } from '../../requests/asker.ts'
+import { type HandlerTable, handlerTable } from '../../requests/dispatch.ts'
+import type { Handler } from '../../requests/handler.ts'
+import { saslAuthenticate, saslHandshake } from '../17-36-sasl.ts'
+import { apiVersions } from '../18-api-versions.ts'
+import { createTopics } from '../19-create-topics.ts'
+import { deleteTopics } from '../20-delete-topics.ts'
+import { createAcls, deleteAcls, describeAcls } from '../29-31-acls.ts'
+import { describeConfigs } from '../32-describe-configs.ts'
+import { alterConfigs } from '../33-alter-configs.ts'
+import { createPartitions } from '../37-create-partitions.ts'
+import {
+  createDelegationToken,
+  describeDelegationToken,
+  expireDelegationToken,
+  renewDelegationToken,
+} from '../38-41-delegation-tokens.ts'
+import { electLeaders } from '../43-elect-leaders.ts'
+import { incrementalAlterConfigs } from '../44-incremental-alter-configs.ts'
+import { alterPartitionReassignments } from '../45-alter-partition-reassignments.ts'
+import { listPartitionReassignments } from '../46-list-partition-reassignments.ts'
+import { alterClientQuotas } from '../48-49-client-quotas.ts'
+import {
+  alterUserScramCredentials,
+  describeUserScramCredentials,
+} from '../50-51-scram-credentials.ts'
+import { describeQuorum } from '../55-describe-quorum.ts'
+import { alterPartition } from '../56-alter-partition.ts'
+import { updateFeatures } from '../57-update-features.ts'
+import { envelope } from '../58-envelope.ts'
+import { describeClusterControllers } from '../60-describe-cluster.ts'
+import { brokerRegistration } from '../62-broker-registration.ts'
+import { brokerHeartbeat } from '../63-broker-heartbeat.ts'
+import { unregisterBroker } from '../64-unregister-broker.ts'
+import { allocateProducerIds } from '../67-allocate-producer-ids.ts'
+import { controllerRegistration } from '../70-controller-registration.ts'
+import { assignReplicasToDirs } from '../73-assign-replicas-to-dirs.ts'
+import { unregisterController } from '../94-unregister-controller.ts'
+import { mutating } from '../common/mutating.ts'
+import type { ControllerHost } from '../hosts/controller.ts'
+
+/** Requests of clients that brokers forward in an Envelope. */
+const forwardable: HandlerTable<ControllerHost> = handlerTable<ControllerHost>([
+  mutating(createTopics, { strictSince: 6 }),
+  mutating(deleteTopics, { strictSince: 5 }),
+  createAcls,
+  deleteAcls,
+  alterConfigs,
+  mutating(createPartitions, { strictSince: 3 }),
+  createDelegationToken,
+  renewDelegationToken,
+  expireDelegationToken,
+  alterUserScramCredentials,
+  electLeaders,
+  incrementalAlterConfigs,
+  alterPartitionReassignments,
+  listPartitionReassignments,
+  alterClientQuotas,
+  describeQuorum,
+  updateFeatures,
+  unregisterBroker,
+  unregisterController,
+])
+
+/** Requests of the nodes themselves. */
+const ofNodes: Handler<ControllerHost>[] = [
+  alterPartition,
+  envelope(() => forwardable),
+  brokerRegistration,
+  brokerHeartbeat,
+  allocateProducerIds,
+  controllerRegistration,
+  assignReplicasToDirs,
+]
+
+/** Requests on a controller listener. */
+export const controllerTable: HandlerTable<ControllerHost> = handlerTable<ControllerHost>([
+  ...forwardable.values(),
+  ...ofNodes,
+  describeAcls,
+  saslHandshake,
+  saslAuthenticate,
+  describeDelegationToken,
+  describeUserScramCredentials,
+  describeConfigs,
+  describeClusterControllers,
+  // Kafka's tools may also ask controllers about features that are not built.
+  apiVersions<ControllerHost>(() => controllerTable.values()),
+])
+
+/** Serves the requests of nodes. Call it before the link connects. */
+export function serveController(link: Link, host: ControllerHost, clock: Clock): void {
+  const once = forwardedOnce(clock)
+  for (const handler of ofNodes) {
+    serveApi(link, handler.api, handler.versions, (request: Request<Api>, called) => {
+      const decide = () => {
+        const answer = handler.answer(request, askingNode(called, 'CONTROLLER'), host, host.log)
+        return answer as Response<Api> | Promise<Response<Api>>
+      }
+      return called.requestId === undefined ? decide() : once(called.from, called.requestId, decide)
+    })
+  }
+}

@@ -1,0 +1,56 @@
+/** Serves the quorum's APIs on this node's link, in their latest versions. */
+
+import { serveApi } from '../../../transport/links/rpc.ts'
+import type { Api, Request, Response } from '../../../transport/protocol/api.ts'
+import { refuse } from '../../../transport/protocol/errors.ts'
+import { Vote } from '../../../transport/schemas/52-vote.ts'
+import { BeginQuorumEpoch } from '../../../transport/schemas/53-begin-quorum-epoch.ts'
+import { EndQuorumEpoch } from '../../../transport/schemas/54-end-quorum-epoch.ts'
+import { FetchSnapshot } from '../../../transport/schemas/59-fetch-snapshot.ts'
+import { UpdateRaftVoter } from '../../../transport/schemas/82-update-raft-voter.ts'
+import { fetchVersion, MetadataFetch } from '../../quorum/fetch-wire.ts'
+import type { QuorumRpc } from '../../quorum/rpc.ts'
+import { serveFetch } from '../../quorum/serve-fetch.ts'
+import { askingNode } from '../../requests/asker.ts'
+import type { Handler } from '../../requests/handler.ts'
+import { vote } from '../52-vote.ts'
+import { beginQuorumEpoch } from '../53-begin-quorum-epoch.ts'
+import { endQuorumEpoch } from '../54-end-quorum-epoch.ts'
+import { fetchSnapshot } from '../59-fetch-snapshot.ts'
+import { updateRaftVoter } from '../82-update-raft-voter.ts'
+
+type Served = { readonly rpc: QuorumRpc; committed(offset: number): Promise<void> }
+
+export function serveQuorum(quorum: Served): void {
+  const { replica, leadership } = quorum.rpc
+  const { link, logger } = replica
+  const host = { quorum }
+
+  function ready(api: string): void {
+    if (!replica.running())
+      refuse(
+        'BROKER_NOT_AVAILABLE',
+        `${api}: the metadata quorum replica of this node is not running`,
+      )
+  }
+
+  function serve<A extends Api>(api: A, of: Handler<typeof host>): void {
+    const [, latest] = of.versions
+    serveApi(link, api, [latest, latest], (request: Request<A>, called) => {
+      ready(api.name)
+      const answer = of.answer(request, askingNode(called, 'CONTROLLER'), host, logger)
+      return answer as Response<A> | Promise<Response<A>>
+    })
+  }
+
+  serve(Vote, vote)
+  serve(BeginQuorumEpoch, beginQuorumEpoch)
+  serve(EndQuorumEpoch, endQuorumEpoch)
+  serve(FetchSnapshot, fetchSnapshot)
+  serve(UpdateRaftVoter, updateRaftVoter)
+  const fetch = serveFetch(replica, leadership)
+  serveApi(link, MetadataFetch, [fetchVersion, fetchVersion], (request, { from }) => {
+    ready(MetadataFetch.name)
+    return fetch(request, from)
+  })
+}

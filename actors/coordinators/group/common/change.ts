@@ -1,0 +1,127 @@
+/**
+ * Changes a group and its records together, or not at all.
+ *
+ * An operation edits the group through a `Change`, and sees its own edits at once. Its records are
+ * appended as one batch. If the operation is refused or the append fails, the edits are undone, so
+ * that memory always equals the log. A client gets its answer when the group's records are
+ * committed, so that it never acts on a state that the next coordinator does not have.
+ */
+import { KafkaError } from '../../../../transport/protocol/errors.ts'
+import type { KeyValue } from '../../base/log.ts'
+import type { Environment } from './environment.ts'
+import type { Shard } from './shard.ts'
+
+export type Change = {
+  write(record: KeyValue): void
+  set<K, V>(map: Map<K, V>, key: K, value: V): void
+  delete<K, V>(map: Map<K, V>, key: K): void
+  assign<T extends object>(target: T, values: Partial<T>): void
+  /** Registers how to undo any other edit. */
+  onUndo(undo: () => void): void
+  /** Runs after the append has succeeded. Timers are started and ended here. */
+  afterwards(act: () => void): void
+}
+
+/** A background change that could not be appended is repeated after this time, as in Kafka. */
+const RETRY_MS = 500
+
+function journal() {
+  const records: KeyValue[] = []
+  const undos: (() => void)[] = []
+  const effects: (() => void)[] = []
+  const edits: Change = {
+    write: (record) => void records.push(record),
+    set(map, key, value) {
+      undos.push(restorer(map, key))
+      map.set(key, value)
+    },
+    delete(map, key) {
+      undos.push(restorer(map, key))
+      map.delete(key)
+    },
+    assign(target, values) {
+      const before: typeof values = {}
+      for (const name in values) before[name] = target[name]
+      undos.push(() => Object.assign(target, before))
+      Object.assign(target, values)
+    },
+    onUndo: (undo) => void undos.push(undo),
+    afterwards: (act) => void effects.push(act),
+  }
+  return { records, undos, effects, edits }
+}
+
+function restorer<K, V>(map: Map<K, V>, key: K): () => void {
+  const before = map.get(key)
+  return before === undefined ? () => map.delete(key) : () => map.set(key, before)
+}
+
+/** Changes the group without waiting for the commit. @throws KafkaError if nothing was changed */
+export function changeNow<T>(shard: Shard, groupId: string, operate: (c: Change) => T): T {
+  const { records, undos, effects, edits } = journal()
+  let result: T
+  try {
+    result = operate(edits)
+    if (records.length > 0) append(shard, groupId, records)
+  } catch (error) {
+    for (const undo of undos.reverse()) undo()
+    throw error
+  }
+  for (const act of effects) act()
+  return result
+}
+
+function append(shard: Shard, groupId: string, records: KeyValue[]): void {
+  shard.log.write({
+    records,
+    apply: () => countUncommitted(shard, groupId, 1),
+    committed: () => countUncommitted(shard, groupId, -1),
+  })
+}
+
+export function countUncommitted({ uncommitted }: Shard, groupId: string, by: 1 | -1): void {
+  const batches = (uncommitted.get(groupId) ?? 0) + by
+  if (batches === 0) uncommitted.delete(groupId)
+  else uncommitted.set(groupId, batches)
+}
+
+/** Holds an answer back until the group's changes are committed. Rejects with a KafkaError. */
+export function onceCommitted<T>(shard: Shard, groupId: string, answer: T): T | Promise<T> {
+  if (!shard.uncommitted.has(groupId)) return answer
+  return new Promise((resolve, reject) => {
+    shard.log.whenAllCommitted((error) => {
+      if (error === 'NONE') resolve(answer)
+      else
+        reject(new KafkaError(error, `the state of group ${groupId} is not replicated; try again`))
+    })
+  })
+}
+
+/** Changes the group for a client. Throws a KafkaError, or rejects with one. */
+export const change = <T>(
+  shard: Shard,
+  groupId: string,
+  operate: (c: Change) => T,
+): T | Promise<T> => onceCommitted(shard, groupId, changeNow(shard, groupId, operate))
+
+/**
+ * Changes the group for a timer. The operation is repeated until it is appended, so it must check
+ * that its reason still holds.
+ */
+export function changeInBackground(
+  env: Environment,
+  { shard, groupId }: { shard: Shard; groupId: string },
+  operate: (c: Change) => void,
+): void {
+  if (shard.phase === 'closed') return
+  try {
+    changeNow(shard, groupId, operate)
+  } catch (error) {
+    if (!(error instanceof KafkaError)) {
+      env.halt(error)
+      return
+    }
+    env.log.warn({ groupId, error: error.code }, 'a change of a group was not stored; trying again')
+    env.clock.setTimeout(() => changeInBackground(env, { shard, groupId }, operate), RETRY_MS)
+  }
+}

@@ -1,0 +1,48 @@
+/** The ports and services that the coordinator gives to all kinds of groups. */
+
+import type { InspectionEvent } from 'xstate'
+import type { Config } from '../../../config/config.ts'
+import type { GroupConfig } from '../../../config/group-config.ts'
+import type { MetadataImage } from '../../../metadata/image.ts'
+import type { Clock } from '../../../ports/clock.ts'
+import type { Logger } from '../../../ports/logger.ts'
+import type { Random } from '../../../ports/random.ts'
+import type { ReplicaManager } from '../../../replica/types.ts'
+import type { Slices } from '../../base/shard.ts'
+import type { Persister } from '../../share-state/types.ts'
+import type { Group } from '../kinds.ts'
+import type { GroupKind } from './group-kind.ts'
+import type { Shard } from './shard.ts'
+
+export type CoordinatorPorts = {
+  nodeId: number
+  config: Config
+  clock: Clock
+  random: Random
+  log: Logger
+  replicas: ReplicaManager
+  /** Reaches the state of share groups. */
+  persister: Pick<Persister, 'initialize' | 'delete'>
+  image: () => MetadataImage
+  /** Called after a broken invariant, to end the node. */
+  halt: (why: unknown) => void
+  inspect?: (event: InspectionEvent) => void
+}
+
+export type Environment = CoordinatorPorts & {
+  /** @throws KafkaError if the group cannot be served here now */
+  shardFor(groupId: string): Shard
+  /** The shard of a group in any phase, if this broker leads its partition. */
+  findShard(groupId: string): Shard | undefined
+  /** Runs a task on every loaded shard, in slices between which the event loop runs. */
+  inSlices(task: (shard: Shard) => Slices): void
+  kindOf(group: Group): GroupKind<Group>
+  kindOfRecord(type: number): GroupKind<Group> | undefined
+  groupConfig(groupId: string): GroupConfig
+  /** Changes when one of the topics is created or deleted, or gets other partitions or racks. */
+  metadataHash(topicNames: Iterable<string>): string
+  /** Rises when a hash may have changed, so that heartbeats need not compute it. */
+  metadataVersion(): number
+  /** Rises when topics are created or deleted. */
+  topicsVersion(): number
+}

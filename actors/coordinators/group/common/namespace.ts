@@ -1,0 +1,104 @@
+/** Groups of all kinds share one namespace. These functions find, create and list them. */
+import type { Response } from '../../../../transport/protocol/api.ts'
+import { refuse } from '../../../../transport/protocol/errors.ts'
+import type { ListGroups } from '../../../../transport/schemas/16-list-groups.ts'
+import type { Group, GroupsByType } from '../kinds.ts'
+import type { Change } from './change.ts'
+import type { Environment } from './environment.ts'
+import type { GroupType } from './group-kind.ts'
+import type { Shard } from './shard.ts'
+
+export type ListedGroup = Response<typeof ListGroups>['groups'][number]
+type Served = keyof GroupsByType
+
+/** Returns undefined also if a group of another kind has the id. */
+export function findGroup<T extends Served>(
+  shard: Shard,
+  groupId: string,
+  type: T,
+): GroupsByType[T] | undefined {
+  const group = shard.groups.get(groupId)
+  return group?.type === type ? (group as GroupsByType[T]) : undefined
+}
+
+export const whyNotFound = (shard: Shard, groupId: string, type: GroupType): string =>
+  shard.groups.has(groupId)
+    ? `Group ${groupId} is not a ${type} group.`
+    : `Group ${groupId} not found.`
+
+/** @throws KafkaError GROUP_ID_NOT_FOUND */
+export const existingGroup = <T extends Served>(
+  shard: Shard,
+  groupId: string,
+  type: T,
+): GroupsByType[T] =>
+  findGroup(shard, groupId, type) ?? refuse('GROUP_ID_NOT_FOUND', whyNotFound(shard, groupId, type))
+
+/** A new group takes the id and the offsets of an empty group of these kinds. */
+const replaceable: Record<GroupType, GroupType[]> = {
+  classic: ['consumer', 'streams'],
+  consumer: ['classic'],
+  streams: ['classic'],
+  share: [],
+}
+
+export const mayReplace = (env: Environment, old: Group, type: GroupType): boolean =>
+  replaceable[type].includes(old.type) && env.kindOf(old).isEmpty(old)
+
+export type Changing = { env: Environment; shard: Shard; c: Change }
+
+/** Adds a new group. @throws KafkaError GROUP_ID_NOT_FOUND if another kind keeps the id */
+export function claimGroup<G extends Group>(changing: Changing, group: G): G {
+  const { env, shard } = changing
+  const old = shard.groups.get(group.groupId)
+  if (old !== undefined && !mayReplace(env, old, group.type)) {
+    refuse('GROUP_ID_NOT_FOUND', whyNotFound(shard, group.groupId, group.type))
+  }
+  replaceGroup(changing, group)
+  return group
+}
+
+/** Deletes the group that has this id, if any. The caller writes the records of the new one. */
+export function replaceGroup({ env, shard, c }: Changing, group: Group): void {
+  const old = shard.groups.get(group.groupId)
+  if (old !== undefined) {
+    const kind = env.kindOf(old)
+    for (const record of kind.tombstones(old)) c.write(record)
+    c.afterwards(() => kind.stop(shard, old))
+  }
+  c.set(shard.groups, group.groupId, group)
+}
+
+/**
+ * The group of a replayed record that is no tombstone. It replaces a group of another kind: after
+ * compaction, offsets may come first in the log, and they create a classic group.
+ */
+export function replayedGroup<T extends Served>(
+  shard: Shard,
+  { groupId, type }: { groupId: string; type: T },
+  create: () => GroupsByType[T],
+): GroupsByType[T] {
+  const group = findGroup(shard, groupId, type) ?? create()
+  shard.groups.set(groupId, group)
+  return group
+}
+
+/** Compares names regardless of case. An empty filter lets all groups pass. */
+export function* listGroups(
+  env: Environment,
+  shard: Shard,
+  filters: { states: string[]; types: string[] },
+): Generator<ListedGroup> {
+  const [hasState, hasType] = [matcher(filters.states), matcher(filters.types)]
+  for (const group of shard.groups.values()) {
+    if (!hasType(group.type)) continue
+    const { protocolType, groupState } = env.kindOf(group).listed(group)
+    if (!hasState(groupState)) continue
+    yield { groupId: group.groupId, protocolType, groupState, groupType: group.type }
+  }
+}
+
+function matcher(filter: string[]): (name: string) => boolean {
+  const wanted = new Set(filter.map((name) => name.toLowerCase()))
+  return (name) => wanted.size === 0 || wanted.has(name.toLowerCase())
+}

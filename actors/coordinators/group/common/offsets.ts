@@ -1,0 +1,141 @@
+/**
+ * The committed offsets of the groups in one partition of `__consumer_offsets`.
+ *
+ * Each offset has two values: the last appended one, which deletion and expiry must see, and the
+ * last committed one, which clients may read (G4). They differ only while a write waits for the
+ * high watermark.
+ */
+import { ZERO_UUID } from '../../../../transport/protocol/schema.ts'
+import { invariant } from '../../../common/invariant.ts'
+
+export type CommittedOffset = {
+  offset: number
+  leaderEpoch: number // -1 if unknown
+  metadata: string
+  commitTimestampMs: number
+  expireTimestampMs: number | null // only OffsetCommit up to v4 sets one
+  topicId: string
+}
+
+type Cell = {
+  appended: CommittedOffset | null
+  committed: CommittedOffset | null
+  waiting: number
+  /** The place of the last value in the order of all commits. */
+  order: number
+  /** The same for the committed value. */
+  committedOrder: number
+}
+export type OffsetKey = { topic: string; partition: number }
+
+export type Offsets = {
+  /**
+   * Adds an appended value, or null for a tombstone. @returns a function to call when it is
+   * committed
+   */
+  append(groupId: string, key: OffsetKey, value: CommittedOffset | null): () => void
+  /** Adds a committed value while the log is loaded. */
+  replay(groupId: string, key: OffsetKey, value: CommittedOffset | null): void
+  committed(groupId: string, key: OffsetKey): CommittedOffset | null
+  allCommitted(groupId: string): Iterable<[OffsetKey, CommittedOffset]>
+  appended(groupId: string, key: OffsetKey): CommittedOffset | null
+  /** @param topics limits the result to these */
+  allAppended(groupId: string, topics?: ReadonlySet<string>): Iterable<[OffsetKey, CommittedOffset]>
+  /** All groups with offsets, appended or committed. */
+  groups(): Iterable<string>
+  /** Takes the next place in the order of commits, for an offset that counts later. */
+  takeOrder(): number
+  /** Adds the offset of a committed transaction, unless a later one is known. */
+  settle(groupId: string, key: OffsetKey, value: CommittedOffset, order: number): void
+}
+
+/**
+ * If a topic was deleted and created again, the old offsets do not belong to the new topic (G8).
+ */
+export const isOfTopic = (offset: { topicId: string }, topicId: string): boolean =>
+  offset.topicId === topicId || offset.topicId === ZERO_UUID || topicId === ZERO_UUID
+
+export function offsets(): Offsets {
+  const byGroup = new Map<string, Map<string, Map<number, Cell>>>()
+  let lastOrder = 0
+
+  const find = (groupId: string, { topic, partition }: OffsetKey) =>
+    byGroup.get(groupId)?.get(topic)?.get(partition)
+
+  function cellFor(groupId: string, { topic, partition }: OffsetKey): Cell {
+    const topics = byGroup.get(groupId) ?? new Map<string, Map<number, Cell>>()
+    byGroup.set(groupId, topics)
+    const partitions = topics.get(topic) ?? new Map<number, Cell>()
+    topics.set(topic, partitions)
+    const cell = partitions.get(partition) ?? {
+      appended: null,
+      committed: null,
+      waiting: 0,
+      order: 0,
+      committedOrder: 0,
+    }
+    partitions.set(partition, cell)
+    return cell
+  }
+
+  function dropIfVoid(groupId: string, { topic, partition }: OffsetKey, cell: Cell) {
+    if (cell.waiting > 0 || cell.appended !== null || cell.committed !== null) return
+    const topics = byGroup.get(groupId)
+    const partitions = topics?.get(topic)
+    if (topics === undefined || partitions?.get(partition) !== cell) return
+    partitions.delete(partition)
+    if (partitions.size === 0) topics.delete(topic)
+    if (topics.size === 0) byGroup.delete(groupId)
+  }
+
+  function* all(groupId: string, side: 'appended' | 'committed', topics?: ReadonlySet<string>) {
+    for (const [topic, partitions] of byGroup.get(groupId) ?? []) {
+      if (topics?.has(topic) === false) continue
+      for (const [partition, cell] of partitions) {
+        const value = cell[side]
+        if (value !== null) yield [{ topic, partition }, value] as [OffsetKey, CommittedOffset]
+      }
+    }
+  }
+
+  return {
+    append(groupId, key, value) {
+      const cell = cellFor(groupId, key)
+      cell.appended = value
+      const order = ++lastOrder
+      cell.order = order
+      cell.waiting++
+      return () => {
+        invariant(cell.waiting > 0, 'an append is committed once', { groupId, ...key })
+        cell.waiting--
+        cell.committed = value
+        cell.committedOrder = order
+        dropIfVoid(groupId, key, cell)
+      }
+    },
+    replay(groupId, key, value) {
+      const cell = cellFor(groupId, key)
+      cell.appended = value
+      cell.committed = value
+      cell.order = ++lastOrder
+      cell.committedOrder = lastOrder
+      dropIfVoid(groupId, key, cell)
+    },
+    takeOrder: () => ++lastOrder,
+    settle(groupId, key, value, order) {
+      const cell = cellFor(groupId, key)
+      if (cell.committedOrder > order) return
+      // Readers get this value until a later one is committed.
+      cell.committed = value
+      cell.committedOrder = order
+      if (cell.order > order) return
+      cell.appended = value
+      cell.order = order
+    },
+    committed: (groupId, key) => find(groupId, key)?.committed ?? null,
+    allCommitted: (groupId) => all(groupId, 'committed'),
+    appended: (groupId, key) => find(groupId, key)?.appended ?? null,
+    allAppended: (groupId, topics) => all(groupId, 'appended', topics),
+    groups: () => byGroup.keys(),
+  }
+}

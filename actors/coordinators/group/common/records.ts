@@ -1,0 +1,41 @@
+/**
+ * The frame of all records in `__consumer_offsets`. Keys and values begin with an int16: in the key
+ * it is the record type, in the value the version.
+ */
+import {
+  type Content,
+  decodeRecord,
+  encodeRecord,
+  type RecordType,
+} from '../../../../transport/protocol/record.ts'
+import type { Struct } from '../../../../transport/protocol/schema.ts'
+import type { KeyValue } from '../../base/log.ts'
+import { prefixOf, withPrefix } from '../../base/prefix.ts'
+
+export type Numbered = RecordType<Struct, number>
+
+export const keyOf = <T extends Numbered>(type: T, key: Content<T>): Buffer =>
+  withPrefix(type.key, encodeRecord(type, 0, key))
+
+export const storedValue = <T extends Numbered>(type: T, value: Content<T>, version = 0): Buffer =>
+  withPrefix(version, encodeRecord(type, version, value))
+
+/** A record whose value has version 0. */
+export const recordOf = <T extends Numbered>(
+  key: Buffer,
+  type: T,
+  value: Content<T>,
+): KeyValue => ({
+  key,
+  value: storedValue(type, value),
+})
+
+export const tombstoneOf = (key: Buffer): KeyValue => ({ key, value: null })
+
+/** @throws KafkaError */
+export const readKey = <T extends Numbered>(type: T, key: Buffer): Content<T> =>
+  decodeRecord(type, 0, key, 2)
+
+/** @throws KafkaError */
+export const readValue = <T extends Numbered>(type: T, value: Buffer): Content<T> =>
+  decodeRecord(type, prefixOf(value), value, 2)

@@ -1,0 +1,82 @@
+/**
+ * Producer ids for idempotent producers. They come in blocks from the controller (KIP-730). The
+ * next block is requested before the current one is used up, so that clients seldom wait.
+ *
+ * If a block is lost with an answer or with this process, nobody ever uses it (I5).
+ */
+import { errorName, KafkaError, refuse } from '../../../transport/protocol/errors.ts'
+import { AllocateProducerIds } from '../../../transport/schemas/67-allocate-producer-ids.ts'
+import type { ControllerChannel } from '../../requests/controller-channel.ts'
+
+type Ports = { nodeId: number; brokerEpoch(): number; controller: ControllerChannel }
+type Block = { next: number; end: number; prefetchFrom: number }
+
+export type ProducerIds = {
+  /** @throws KafkaError COORDINATOR_LOAD_IN_PROGRESS if the controller sends no block in time */
+  next(): number | Promise<number>
+}
+
+const TIMEOUT_MS = 5_000
+/** Which share of a block is used before the next one is requested. */
+const PREFETCH_AT = 0.9
+
+export function createProducerIds({ nodeId, brokerEpoch, controller }: Ports): ProducerIds {
+  let current: Block = { next: 0, end: 0, prefetchFrom: 0 }
+  let following: Block | undefined
+  let asking: Promise<void> | undefined
+
+  async function ask(): Promise<void> {
+    try {
+      const { errorCode, producerIdStart, producerIdLen } = await controller.call(
+        AllocateProducerIds,
+        0,
+        { brokerId: nodeId, brokerEpoch: brokerEpoch() },
+        TIMEOUT_MS,
+      )
+      if (errorCode !== 0)
+        refuse(errorName(errorCode), 'the controller refused to allocate producer ids')
+      following = {
+        next: producerIdStart,
+        end: producerIdStart + producerIdLen,
+        prefetchFrom: producerIdStart + Math.floor(producerIdLen * PREFETCH_AT),
+      }
+    } finally {
+      asking = undefined
+    }
+  }
+
+  function prefetch(): Promise<void> {
+    asking ??= ask()
+    return asking
+  }
+
+  function take(): number | undefined {
+    if (current.next >= current.end && following !== undefined) {
+      current = following
+      following = undefined
+    }
+    if (current.next >= current.end) return undefined
+    const id = current.next++
+    // Ignore a failure here: the next client that needs the block requests it again.
+    if (current.next >= current.prefetchFrom && following === undefined) prefetch().catch(() => {})
+    return id
+  }
+
+  async function takeLater(): Promise<number> {
+    for (;;) {
+      try {
+        await prefetch()
+      } catch (cause) {
+        throw new KafkaError(
+          'COORDINATOR_LOAD_IN_PROGRESS',
+          'the controller has not allocated producer ids to this broker yet',
+          cause,
+        )
+      }
+      const id = take()
+      if (id !== undefined) return id
+    }
+  }
+
+  return { next: () => take() ?? takeLater() }
+}

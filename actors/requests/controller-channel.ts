@@ -1,0 +1,21 @@
+/** The way from a node to the active controller. */
+import type { Api, Request, Response } from '../../transport/protocol/api.ts'
+import type { Asker } from './handler.ts'
+
+/** Sends to the active controller, and finds a new one until the deadline. */
+export type ControllerChannel = {
+  /** Sends as this broker itself: BrokerHeartbeat, AlterPartition, AllocateProducerIds, ... */
+  call<A extends Api>(
+    api: A,
+    version: number,
+    request: Request<A>,
+    timeoutMs: number,
+  ): Promise<Response<A>>
+  /** Sends for a client, in an Envelope with its principal. */
+  forward<A extends Api>(
+    api: A,
+    request: Request<A>,
+    asker: Asker,
+    timeoutMs: number,
+  ): Promise<Response<A>>
+}
