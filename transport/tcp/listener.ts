@@ -10,14 +10,13 @@
 import { once } from 'node:events'
 import { createServer, type Socket as NetSocket, type Server } from 'node:net'
 import type { LinkClock } from '../links/link.ts'
-import { fileDescriptorOf } from './file-descriptor.ts'
 import { FrameError, frameReader } from './frames.ts'
+import { fileDescriptorOf, unsentBytes } from './handle.ts'
 import { idleSweep } from './idle-sweep.ts'
 import { decryptInto, readingInto } from './reading-into.ts'
 import { FREE_BYTES, type Receiving, type Sender } from './receiving.ts'
 import type { Accept, Address, Admission, Listener, Socket, SocketEvents } from './socket.ts'
 import type { Handshakes } from './tls.ts'
-import { unsentBytes } from './unsent.ts'
 
 export type ListenerLimits = {
   requestBytesMax: number // socket.request.max.bytes
@@ -217,10 +216,8 @@ function connect(accepted: NetSocket, of: Admitted, accept: Accept): Row {
     buffer: reader.room,
     callback: (bytes: number, room: Uint8Array) => received(() => reader.filled(room, bytes)),
   }
-  const net = isEncrypted ? accepted : readingInto(accepted, onread)
-  if (isEncrypted && !decryptInto(net, onread)) {
-    net.on('data', (bytes) => received(() => reader.push(bytes)))
-  }
+  const direct = isEncrypted ? decryptInto(accepted, onread) : readingInto(accepted, onread)
+  const net = direct ?? accepted.on('data', (bytes) => received(() => reader.push(bytes))).resume()
   const row: Row = {
     net,
     address,

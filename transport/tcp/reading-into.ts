@@ -4,41 +4,52 @@
  *
  * Node offers this (`onread`) only for sockets that are created with it, not for those that a
  * server accepts or a library creates. So this module moves the handle of such a socket to a new
- * one.
+ * one. That uses private parts of Node, so each function reports if they are missing, and its caller
+ * then listens to 'data' events.
  */
 import { type OnReadOpts, Socket, type SocketConstructorOpts } from 'node:net'
-
-type Handled = { _handle: object | null }
+import { type Handle, handleOf } from './handle.ts'
 
 /**
- * @param given a socket with empty buffers. It ends, but its 'close' event does not mean that the
- * connection ended.
+ * @param given a socket with empty buffers. If a new socket is returned, this one ends, but its 'close'
+ * event does not mean that the connection ended.
+ * @returns undefined if this release of Node cannot move the handle. Read from `given` as usual then.
  */
-export function readingInto(given: Socket, onread: OnReadOpts): Socket {
-  const { _handle: handle } = given as unknown as Handled
-  ;(given as unknown as Handled)._handle = null
+export function readingInto(given: Socket, onread: OnReadOpts): Socket | undefined {
+  const handle = handleOf(given)
+  if (typeof handle?.useUserBuffer !== 'function') return undefined
+  const socket = socketWith(handle, onread)
+  if (socket === undefined) return undefined
+  Object.assign(given, { _handle: null })
   given.destroy()
-  return new Socket({ handle, onread } as SocketConstructorOpts)
+  return socket
+}
+
+function socketWith(handle: Handle, onread: OnReadOpts): Socket | undefined {
+  try {
+    const socket = new Socket({ handle, onread } as SocketConstructorOpts)
+    return handleOf(socket) === handle ? socket : undefined
+  } catch {
+    return undefined // Node refuses the option
+  }
 }
 
 type Reader = { buffer(): Uint8Array; callback: OnReadOpts['callback'] }
-type Decrypting = { _handle: { useUserBuffer?(buffer: Uint8Array): void } | null }
 
 /**
  * The handle of a TLS socket cannot be moved, so this sets the fields that `onread` would have set.
  *
- * @returns false if it changed nothing, because bytes are buffered or this release of Node lacks the fields
+ * @returns undefined if it changed nothing, because bytes are buffered or this release of Node lacks the fields
  */
-export function decryptInto(socket: Socket, { buffer, callback }: Reader): boolean {
-  const { _handle: handle } = socket as unknown as Decrypting
+export function decryptInto(socket: Socket, { buffer, callback }: Reader): Socket | undefined {
+  const handle = handleOf(socket)
   const [current, next, filled] = ['kBuffer', 'kBufferGen', 'kBufferCb'].map((name) =>
     Object.getOwnPropertySymbols(socket).find(({ description }) => description === name),
   )
   if (!current || !next || !filled || !handle?.useUserBuffer || socket.readableLength > 0)
-    return false
+    return undefined
   const first = buffer()
   Object.assign(socket, { [current]: first, [next]: buffer, [filled]: callback })
   handle.useUserBuffer(first)
-  socket.resume()
-  return true
+  return socket.resume()
 }

@@ -15,7 +15,7 @@ import type { ServerChoice } from './earshot.ts'
 import { destroySocket } from './private.ts'
 import { DialError } from './refusal.ts'
 import type { NodeConnection, Server, Servers } from './servers.ts'
-import { giveBackOnceWritten, publishAsIs } from './writing.ts'
+import { publish } from './writing.ts'
 
 export type NatsMessage = {
   subject: string
@@ -232,8 +232,7 @@ export function natsConnection(servers: Servers, state: ConnectionState): Connec
     publish(subject, payload, reply, isLent = false) {
       if (!up || current === undefined) return false
       try {
-        if (isLent) giveBackOnceWritten(payload)
-        publishAsIs(current, subject, payload, reply)
+        publish(current, subject, payload, reply, isLent)
         return true
       } catch (error) {
         onTrouble(`cannot send to ${subject}: ${error instanceof Error ? error.message : error}`)

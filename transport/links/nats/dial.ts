@@ -1,6 +1,6 @@
 /**
  * One connection to one NATS server. It ends with its socket, and the caller decides which server
- * is next. Only this file and `nats-private.ts` import `nats`.
+ * is next. Only this file and `private.ts` import `nats`.
  *
  * If a dial is given up, its socket is destroyed. nats.js would keep it. If the server was only
  * slow and answers later, that socket would become a second connection.
@@ -36,6 +36,8 @@ export type Dial = {
 const pingIntervalMs = 1_000
 const dialTimeoutMs = 2_000
 
+const GIVEN_UP = 'this connection attempt was given up'
+
 export function dial(address: Address, options: DialOptions): Dial {
   let transport: Transport | undefined
   let isGivenUp = false
@@ -55,6 +57,11 @@ export function dial(address: Address, options: DialOptions): Dial {
         transport = made
         if (isGivenUp) endDial(made)
       })
+      if (isGivenUp) {
+        // Without its private parts, nats.js cannot stop a dial before it has ended.
+        await live.close()
+        throw new Error(GIVEN_UP)
+      }
       readDirectly(live)
       writeDirectly(live)
       return live
@@ -84,7 +91,7 @@ function endDial(transport: Transport): void {
   // The transport may have no socket yet.
   transport.peekInfo = () => {
     transport.socket?.destroy()
-    return Promise.reject(new Error('this connection attempt was given up'))
+    return Promise.reject(new Error(GIVEN_UP))
   }
 }
 

@@ -1,6 +1,9 @@
 /**
  * The private parts of nats.js that Samsa uses. Because of them, `package.json` names one exact
  * version. Other files use these parts only through this one.
+ *
+ * An override in a user's project can install another version. So this file checks that the parts
+ * exist, and the link uses the slower public interface where they do not.
  */
 import type { Socket } from 'node:net'
 import type { ConnectionOptions, credsAuthenticator, NatsConnection } from 'nats'
@@ -35,8 +38,30 @@ export type Transport = {
   setupHandlers(): void
 }
 
-export const protocolOf = (connection: NatsConnection): Protocol =>
-  (connection as unknown as { protocol: Protocol }).protocol
+type Shape = { readonly [name: string]: Shape | 'boolean' | 'function' | 'number' | 'object' }
+
+const protocolShape: Shape = {
+  connected: 'boolean',
+  infoReceived: 'boolean',
+  outbound: { buffers: 'object', size: 'function', reset: 'function' },
+  parser: { state: 'number', parse: 'function' },
+  heartbeats: { pendings: 'object', _reset: 'function' },
+  transport: { isClosed: 'boolean', setupHandlers: 'function' },
+  flushPending: 'function',
+  sendCommand: 'function',
+}
+
+const hasShape = (value: unknown, shape: Shape): boolean =>
+  Object.entries(shape).every(([name, kind]) => {
+    const part: unknown = Reflect.get(Object(value), name)
+    return typeof kind === 'string' ? typeof part === kind : hasShape(part, kind)
+  })
+
+/** @returns undefined if this version of nats.js lacks one of the parts */
+export function protocolOf(connection: NatsConnection): Protocol | undefined {
+  const { protocol } = connection as { protocol?: Protocol }
+  return hasShape(protocol, protocolShape) ? protocol : undefined
+}
 
 type Library = {
   connect(
@@ -51,17 +76,26 @@ type OwnOptions = { samsaOnTransport?: (transport: Transport) => void }
 
 let library: Promise<Library> | undefined
 
-/** Loads nats.js. Its `connect` also reports the transport, before the dial has ended. */
+/** Loads nats.js. If possible, its `connect` also reports the transport, before the dial has ended. */
 export function loadNats(): Promise<Library> {
-  library ??= load()
+  library ??= loadPrivate().catch(loadPublic)
   return library
 }
 
-async function load(): Promise<Library> {
+async function loadPublic(): Promise<Library> {
+  const { connect, credsAuthenticator } = await import('nats')
+  return { connect: (options) => connect(options), credsAuthenticator }
+}
+
+/** @throws if nats.js lacks these files or their exports */
+async function loadPrivate(): Promise<Library> {
   const [base, { NodeTransport }] = await Promise.all([
     import('nats/lib/src/nats-base-client.js'),
     import('nats/lib/src/node_transport.js'),
   ])
+  const { prototype } = NodeTransport
+  const used = [base.setTransportFactory, base.NatsConnectionImpl.connect, prototype.peekInfo]
+  if (used.some((part) => typeof part !== 'function')) throw new Error('nats.js has changed')
   class ReportingTransport extends NodeTransport {
     serverInfo?: ServerInfo
     override connect(...[to, options]: Parameters<InstanceType<typeof NodeTransport>['connect']>) {
@@ -89,6 +123,7 @@ async function load(): Promise<Library> {
  * reads nothing.
  */
 export function destroySocket(connection: NatsConnection): void {
-  const { connected, transport } = protocolOf(connection)
-  if (connected) transport?.socket?.destroy()
+  const protocol = protocolOf(connection)
+  if (protocol === undefined) connection.close().catch(() => {})
+  else if (protocol.connected) protocol.transport?.socket?.destroy()
 }

@@ -7,7 +7,8 @@
  * everything else that the server has to send. On a slow line, this can take longer than nats.js
  * waits.
  *
- * nats.js reads connections with TLS itself. Its parser gets complete messages in this case, too.
+ * nats.js reads the socket itself if there is TLS, or if Node cannot move the socket's handle. Its
+ * parser then still gets complete messages. If nats.js lacks the private parts, it does all the work.
  */
 import type { Socket } from 'node:net'
 import type { NatsConnection } from 'nats'
@@ -18,29 +19,33 @@ import { betweenMessages, type Protocol, protocolOf } from './private.ts'
 /** @param connection a new one, without subscriptions */
 export function readDirectly(connection: NatsConnection): void {
   const protocol = protocolOf(connection)
+  if (protocol === undefined) return
   const { parser, transport } = protocol
   if (parser.state !== betweenMessages || transport?.socket === undefined) return
-  const reader = wholeTo(protocol)
-  if (!isQuiet(transport.socket)) return
+  const reader = passWholeMessages(protocol)
+  if (!canTakeOver(transport.socket)) return
+  const socket = takeOver(transport.socket, reader)
+  if (socket === undefined) return
+  // The old socket closes in a later turn, which nats.js must not take for the end of the connection.
   transport.socket.removeAllListeners()
-  transport.socket = takeOver(transport.socket, reader)
+  transport.socket = socket
   transport.setupHandlers()
 }
 
 /** From now on, the parser gets complete messages only. */
-function wholeTo({ parser, heartbeats }: Protocol): MessageReader {
+function passWholeMessages({ parser, heartbeats }: Protocol): MessageReader {
   const { room, filled, push } = messageReader(parser.parse.bind(parser))
-  const heard = () => {
+  const noteAlive = () => {
     if (heartbeats.pendings.length > 0) heartbeats._reset()
   }
   parser.parse = (bytes) => {
-    heard()
+    noteAlive()
     push(bytes)
   }
   return {
     room,
     filled(into, bytes) {
-      heard()
+      noteAlive()
       filled(into, bytes)
     },
     push: parser.parse,
@@ -48,20 +53,20 @@ function wholeTo({ parser, heartbeats }: Protocol): MessageReader {
 }
 
 /** Node has no bytes of this socket in its buffers, and there is no TLS. */
-const isQuiet = (socket: Socket): boolean =>
+const canTakeOver = (socket: Socket): boolean =>
   !('encrypted' in socket) &&
   !socket.destroyed &&
   socket.readableLength === 0 &&
   socket.writableLength === 0
 
-function takeOver(given: Socket, reader: MessageReader): Socket {
+function takeOver(given: Socket, reader: MessageReader): Socket | undefined {
   const socket = readingInto(given, {
     buffer: reader.room,
     callback(bytes, room) {
       try {
         reader.filled(room, bytes)
       } catch (error) {
-        socket.destroy(error as Error)
+        socket?.destroy(error as Error)
       }
       return true
     },

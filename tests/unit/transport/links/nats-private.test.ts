@@ -1,0 +1,63 @@
+/** The link uses the private parts of nats.js and Node where they exist, and notices where they do not. */
+import type { NatsConnection } from 'nats'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { dial } from '../../../../transport/links/nats/dial.ts'
+import { protocolOf } from '../../../../transport/links/nats/private.ts'
+import { publish } from '../../../../transport/links/nats/writing.ts'
+import { changeSocketOption } from '../../../support/changed-internals.ts'
+import { hasNatsServer, type NatsServer, natsServer } from './nats-server.ts'
+import { within } from './patience.ts'
+
+const test = suite('the private parts of nats.js')
+let server: NatsServer
+let connection: NatsConnection
+
+async function connect() {
+  const port = Number(new URL(server.url).port)
+  const address = { host: '127.0.0.1', port, isSecure: false, credentials: {}, shown: server.url }
+  connection = await dial(address, { name: 'test', credentials: {}, tls: undefined }).connected
+}
+
+/** @returns how many bytes came through the socket's 'data' events */
+async function echoLargeMessage(): Promise<number> {
+  let copied = 0
+  protocolOf(connection)!.transport!.socket!.on('data', ({ length }) => (copied += length))
+  const payload = Buffer.alloc(500_000, 'samsa')
+  const messages = connection.subscribe('echo')[Symbol.asyncIterator]()
+  publish(connection, 'echo', [payload], undefined, false)
+  const { value } = await within('the message comes back', messages.next())
+  assert.ok(payload.equals(value.data))
+  return copied
+}
+
+test.before(async () => {
+  server = await natsServer()
+})
+test.after.each(() => connection.close())
+test.after(() => server.stop())
+
+test('with the installed versions, messages are written and read without a copy', async () => {
+  await connect()
+  connection.publish = () => assert.unreachable('the slower way was taken')
+  assert.is(await echoLargeMessage(), 0)
+})
+
+test('nats.js reads the socket itself if Node cannot move its handle', async () => {
+  const undo = changeSocketOption('ignored')
+  await connect().finally(undo)
+  assert.ok((await echoLargeMessage()) > 500_000)
+})
+
+test('one missing part is enough to leave the others alone', async () => {
+  await connect()
+  const protocol = protocolOf(connection)!
+  const without = (changed: object) =>
+    protocolOf({ protocol: Object.assign(Object.create(protocol), changed) } as never)
+  assert.ok(without({}))
+  assert.is(without({ sendCommand: undefined }), undefined)
+  assert.is(without({ outbound: [] }), undefined)
+  assert.is(without({ heartbeats: { pendings: 0, _reset() {} } }), undefined)
+})
+
+if (hasNatsServer()) test.run()
