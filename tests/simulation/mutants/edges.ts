@@ -214,19 +214,19 @@ export const edgeMutants: Mutant[] = [
   {
     name: 'two processes with the same id keep running',
     rules: ['N6'],
-    patches: [instead('transport/links/nats/namesakes.ts', 'isElder', '() => false')],
+    patches: [instead('transport/links/nats/duplicate-id.ts', 'isElder', '() => false')],
     run: { scenario: 'copied-configuration' },
   },
   {
     name: 'a broker counts as dead if one NATS server does not know it',
     rules: ['scenario'],
-    patches: [instead('transport/links/nats/earshot.ts', 'isElsewhere', 'async () => false')],
+    patches: [instead('transport/links/nats/route-watch.ts', 'isElsewhere', 'async () => false')],
     run: { scenario: 'route-split' },
   },
   {
     name: 'a node stays connected to an isolated NATS server',
     rules: ['scenario'],
-    patches: [instead('transport/links/nats/earshot.ts', 'moveTo', '() => {}')],
+    patches: [instead('transport/links/nats/route-watch.ts', 'moveTo', '() => {}')],
     run: { scenario: 'route-split' },
   },
   {

@@ -8,9 +8,9 @@
 import { isIP } from 'node:net'
 import type { ConnectionOptions, NatsConnection } from 'nats'
 import type { Address, Credentials } from './address.ts'
+import { DialError, reasonOf } from './dial-errors.ts'
 import { loadNats, type Transport } from './private.ts'
 import { readDirectly } from './reading.ts'
-import { DialError, reasonOf } from './refusal.ts'
 import { writeDirectly } from './writing.ts'
 
 export type TlsFiles = { caFile?: string; certFile?: string; keyFile?: string }

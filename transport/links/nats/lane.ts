@@ -20,9 +20,9 @@ import {
 } from '../link.ts'
 import { openRequests } from '../open-requests.ts'
 import type { Connect, NatsMessage } from './connection.ts'
-import { joins } from './joins.ts'
 import { type Kind, kinds, type Prefix, prefixBytes, readPrefix } from './prefix.ts'
-import { refusedSubscriptions } from './refused.ts'
+import { joins } from './reassembly.ts'
+import { refusedSubscriptions } from './refused-subscriptions.ts'
 import { natsSending } from './sending.ts'
 import type { Staleness } from './staleness.ts'
 

@@ -19,10 +19,10 @@ import {
   type ProbeVerdict,
 } from '../link.ts'
 import { type Connect, natsConnection, reconnectMs, type Wire } from './connection.ts'
-import { natsEars } from './ears.ts'
-import { watchEarshot } from './earshot.ts'
+import { type Namesake, watchNamesakes } from './duplicate-id.ts'
 import { type LaneOptions, natsLane } from './lane.ts'
-import { type Namesake, watchNamesakes } from './namesakes.ts'
+import { natsEars } from './probe-connections.ts'
+import { watchEarshot } from './route-watch.ts'
 import { withSenders } from './senders.ts'
 import { type NatsOptions, natsServers } from './servers.ts'
 import { staleness } from './staleness.ts'

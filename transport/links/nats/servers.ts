@@ -18,7 +18,7 @@ import {
   parseAddresses,
 } from './address.ts'
 import { type Dial, dial, type TlsFiles } from './dial.ts'
-import type { ServerChoice } from './earshot.ts'
+import type { ServerChoice } from './route-watch.ts'
 
 /** Samsa's `nats.*` configuration. */
 export type NatsOptions = {

@@ -3,9 +3,6 @@ import * as assert from 'uvu/assert'
 import { systemClock } from '../../../../runtime/system/clock.ts'
 import type { Link } from '../../../../transport/links/link.ts'
 import { memoryNetwork } from '../../../../transport/links/memory/memory.ts'
-import { hasNatsServer } from './nats-server.ts'
-import { natsSuite } from './nats-suite.ts'
-import { until } from './patience.ts'
 import {
   clusterId,
   connected,
@@ -16,7 +13,10 @@ import {
   soon,
   text,
   uuid,
-} from './promises.ts'
+} from './contract.ts'
+import { hasNatsServer } from './nats-server.ts'
+import { natsSuite } from './nats-suite.ts'
+import { until } from './patience.ts'
 
 function memorySuite(): () => void {
   const test = suite('the link in memory')

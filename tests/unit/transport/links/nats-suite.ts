@@ -5,8 +5,6 @@ import * as assert from 'uvu/assert'
 import { systemClock } from '../../../../runtime/system/clock.ts'
 import type { Link } from '../../../../transport/links/link.ts'
 import { natsLink } from '../../../../transport/links/nats/nats.ts'
-import { type NatsServer, natsServer } from './nats-server.ts'
-import { until, within } from './patience.ts'
 import {
   bulk,
   clusterId,
@@ -18,7 +16,9 @@ import {
   soon,
   text,
   uuid,
-} from './promises.ts'
+} from './contract.ts'
+import { type NatsServer, natsServer } from './nats-server.ts'
+import { until, within } from './patience.ts'
 
 /**
  * A small limit tests that all messages are split. Behaviour of servers is tested only with the

@@ -4,7 +4,7 @@
  */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { watchEarshot } from '../../../../transport/links/nats/earshot.ts'
+import { watchEarshot } from '../../../../transport/links/nats/route-watch.ts'
 import { fakeClock } from '../../../support/clock.ts'
 
 const test = suite('nodes on servers without a route')

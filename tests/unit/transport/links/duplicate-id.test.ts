@@ -4,7 +4,7 @@
  */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { watchNamesakes } from '../../../../transport/links/nats/namesakes.ts'
+import { watchNamesakes } from '../../../../transport/links/nats/duplicate-id.ts'
 import { fakeClock } from '../../../support/clock.ts'
 
 function processOf(incarnationId: string, other: () => ReturnType<typeof processOf> | undefined) {
