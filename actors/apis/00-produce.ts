@@ -32,6 +32,7 @@ import {
 import { Produce } from '../../transport/schemas/00-produce.ts'
 import { invariant } from '../common/invariant.ts'
 import { permissions, writerError } from '../coordinators/transaction/first-batch.ts'
+import { isInternal } from '../metadata/topic-names.ts'
 import { transactionVersion } from '../metadata/transaction-version.ts'
 import type { Appending } from '../replica/append.ts'
 import type { AppendResult } from '../replica/types.ts'
@@ -39,7 +40,6 @@ import { type Asker, handler } from '../requests/handler.ts'
 import { demand, may } from '../security/authorizer/rights.ts'
 import {
   currentLeader,
-  isInternal,
   type Located,
   locate,
   nameOf,

@@ -10,11 +10,12 @@ import type { Request, Response } from '../../transport/protocol/api.ts'
 import { type ErrorName, errorCodes, KafkaError, refuse } from '../../transport/protocol/errors.ts'
 import { ZERO_UUID } from '../../transport/protocol/schema.ts'
 import { DeleteRecords } from '../../transport/schemas/21-delete-records.ts'
+import { isInternal } from '../metadata/topic-names.ts'
 import { StorageError } from '../ports/partition-log.ts'
 import { checkLeaderEpoch } from '../replica/read.ts'
 import { handler } from '../requests/handler.ts'
 import { may } from '../security/authorizer/rights.ts'
-import { isInternal, locate, namesPartitions } from './common/located.ts'
+import { locate, namesPartitions } from './common/located.ts'
 import type { BrokerHost } from './hosts/broker.ts'
 
 type Wanted = Request<typeof DeleteRecords>['topics'][number]['partitions'][number]

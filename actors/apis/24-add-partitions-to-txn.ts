@@ -8,12 +8,12 @@
 import type { Request, Response } from '../../transport/protocol/api.ts'
 import { type ErrorName, errorCodes, KafkaError } from '../../transport/protocol/errors.ts'
 import { AddPartitionsToTxn } from '../../transport/schemas/24-add-partitions-to-txn.ts'
+import { isInternal } from '../metadata/topic-names.ts'
 import type { TopicPartition } from '../ports/partition-log.ts'
 import { checkEntries } from '../requests/budget.ts'
 import { type Asker, handler } from '../requests/handler.ts'
 import { demand, may } from '../security/authorizer/rights.ts'
 import { errorsInOrder } from './common/errors-in-order.ts'
-import { isInternal } from './common/located.ts'
 import { producerError } from './common/producer-error.ts'
 import type { BrokerHost } from './hosts/broker.ts'
 

@@ -7,6 +7,7 @@
  */
 import { ConsumerGroupDescribe } from '../../transport/schemas/69-consumer-group-describe.ts'
 import { existingGroup } from '../coordinators/group/common/namespace.ts'
+import type { ConsumerGroup } from '../coordinators/group/consumer/group.ts'
 import {
   type Listed,
   listOf,
@@ -47,7 +48,7 @@ const topicsIn = ({ members }: ReturnType<typeof describe>): string[] =>
     .map(({ topicName }) => topicName)
 
 function describe(host: BrokerHost, groupId: string) {
-  const group = existingGroup(host.groups.shardFor(groupId), groupId, 'consumer')
+  const group = existingGroup<ConsumerGroup>(host.groups.shardFor(groupId), groupId, 'consumer')
   const named = (listed: Listed) => ({
     topicPartitions: listed.flatMap(({ topicId, partitions }) => {
       const topicName = host.image().topicById(topicId)?.name

@@ -1,4 +1,4 @@
-/** Kafka's rule for the names of topics. */
+/** Kafka's rule for the names of topics, and the names of its internal ones. */
 const LENGTH_MAX = 249
 
 /** Why a topic cannot have this name; undefined if it can. */
@@ -13,3 +13,7 @@ export function topicNameFault(name: string): string | undefined {
 }
 
 export const isValidTopicName = (name: string): boolean => topicNameFault(name) === undefined
+
+const internalTopics = new Set(['__consumer_offsets', '__transaction_state', '__share_group_state'])
+
+export const isInternal = (topic: string): boolean => internalTopics.has(topic)

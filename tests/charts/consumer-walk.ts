@@ -50,7 +50,7 @@ export function walkConsumers(
         subscribe,
         () => leave(random.pick([-1, -2])),
       ])()
-      holds(findGroup(on.broker.groups.shardFor('g'), 'g', 'consumer')!)
+      holds(findGroup<ConsumerGroup>(on.broker.groups.shardFor('g'), 'g', 'consumer')!)
     }
     await members[0]!.join()
     await enter(on.broker)

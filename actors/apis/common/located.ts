@@ -74,6 +74,3 @@ export function nodeEndpoints(host: Host, leaderIds: Iterable<number>, listenerN
     return [{ nodeId: id, host: endpoint.host, port: endpoint.port, rack: broker.rack }]
   })
 }
-
-const internalTopics = new Set(['__consumer_offsets', '__transaction_state', '__share_group_state'])
-export const isInternal = (topic: string): boolean => internalTopics.has(topic)

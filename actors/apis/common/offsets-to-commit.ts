@@ -1,6 +1,6 @@
 /** Reads the topics of OffsetCommit and TxnOffsetCommit requests, and builds their answers. */
 import { type ErrorName, errorCodes } from '../../../transport/protocol/errors.ts'
-import type { OffsetToCommit } from '../../coordinators/group/commit-offsets.ts'
+import type { OffsetToCommit } from '../../coordinators/group/common/offsets.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
 import { may, type Requester } from '../../security/authorizer/rights.ts'
 

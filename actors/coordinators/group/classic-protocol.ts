@@ -12,6 +12,7 @@ import type { Waiting } from './classic/members.ts'
 import { heartbeat, syncGroup } from './classic/sync-group.ts'
 import { findGroup } from './common/namespace.ts'
 import * as migrating from './consumer/classic-members.ts'
+import type { ConsumerGroup } from './consumer/group.ts'
 import type { GroupCoordinator } from './types.ts'
 
 type ClassicProtocol = Pick<
@@ -24,7 +25,7 @@ export function classicProtocol(env: Environment): ClassicProtocol {
   function locate(groupId: string) {
     checkName(groupId)
     const shard = env.shardFor(groupId)
-    const group = findGroup(shard, groupId, 'consumer')
+    const group = findGroup<ConsumerGroup>(shard, groupId, 'consumer')
     return { shard, place: group?.members.size ? { env, shard, group } : undefined }
   }
 

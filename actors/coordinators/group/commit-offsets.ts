@@ -10,27 +10,15 @@ import { LONG_MAX, ZERO_UUID } from '../../../transport/protocol/schema.ts'
 import { newGroup } from './classic/members.ts'
 import type { Environment } from './common/environment.ts'
 import type { Fetcher, OffsetRules } from './common/group-kind.ts'
-import { type CommittedOffset, isOfTopic, type OffsetKey } from './common/offsets.ts'
-import type { Shard } from './common/shard.ts'
-import type { Group } from './kinds.ts'
+import {
+  type CommitRequest,
+  type CommittedOffset,
+  isOfTopic,
+  type OffsetKey,
+  type OffsetToCommit,
+} from './common/offsets.ts'
+import type { Group, Shard } from './common/shard.ts'
 import { offsetRecord } from './offset-records.ts'
-
-export type OffsetToCommit = OffsetKey & {
-  topicId: string
-  offset: number
-  leaderEpoch: number
-  metadata: string | null
-}
-
-export type CommitRequest = {
-  groupId: string
-  memberId: string
-  groupInstanceId: string | null
-  /** The generation or the member epoch. -1: the client does not commit as a member. */
-  generationId: number
-  retentionTimeMs: number // -1: offsets.retention.minutes of the broker
-  offsets: OffsetToCommit[]
-}
 
 const SAYS_GROUP_NOT_FOUND_SINCE = 9
 

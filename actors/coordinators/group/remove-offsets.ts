@@ -13,8 +13,7 @@ import { countUncommitted, onceCommitted } from './common/change.ts'
 import type { Environment } from './common/environment.ts'
 import type { OffsetRules } from './common/group-kind.ts'
 import type { CommittedOffset, OffsetKey } from './common/offsets.ts'
-import type { Shard } from './common/shard.ts'
-import type { Group } from './kinds.ts'
+import type { Group, Shard } from './common/shard.ts'
 import { offsetTombstone } from './offset-records.ts'
 
 /** The tombstones of one batch stay far below the default of `max.message.bytes`. */

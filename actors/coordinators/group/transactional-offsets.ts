@@ -5,15 +5,10 @@
 import { type ErrorName, refuse } from '../../../transport/protocol/errors.ts'
 import type { VerificationGuard } from '../../ports/partition-log.ts'
 import type { EndedTransaction } from '../base/shard.ts'
-import {
-  type CommitRequest,
-  ensureGroup,
-  entriesOf,
-  offsetRulesOf,
-  taken,
-} from './commit-offsets.ts'
+import { ensureGroup, entriesOf, offsetRulesOf, taken } from './commit-offsets.ts'
 import type { Environment } from './common/environment.ts'
 import { TXN_GROUP_ERRORS_SINCE } from './common/member-epochs.ts'
+import type { CommitRequest } from './common/offsets.ts'
 import type { PendingOffset } from './common/pending-offsets.ts'
 import type { Shard } from './common/shard.ts'
 import { offsetRecord } from './offset-records.ts'

@@ -14,7 +14,7 @@ const NO_OPERATIONS = -0x8000_0000
 
 /** An unknown group is described as dead, and from v6 on also with an error. */
 export function describeGroup(shard: Shard, groupId: string, apiVersion: number): DescribedGroup {
-  const group = findGroup(shard, groupId, 'classic')
+  const group = findGroup<Group>(shard, groupId, 'classic')
   if (group !== undefined) return described(group)
   const dead = apiVersion < SAYS_GROUP_NOT_FOUND_SINCE ? 'NONE' : 'GROUP_ID_NOT_FOUND'
   const message = dead === 'NONE' ? null : whyNotFound(shard, groupId, 'classic')

@@ -52,7 +52,7 @@ export function hostGroups(ports: Common): Environment {
 
   const placeOf = ({ groupId }: { groupId: string }): Place => {
     const shard = ports.findShard(groupId)
-    const group = shard && findGroup(shard, groupId, 'classic')
+    const group = shard && findGroup<Group>(shard, groupId, 'classic')
     invariant(shard !== undefined && group !== undefined, 'a chart has its group', { groupId })
     return { shard, group }
   }

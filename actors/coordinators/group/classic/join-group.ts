@@ -45,7 +45,8 @@ export function joinGroup(
   asker: Asker,
   respond: Waiting<JoinOutcome>,
 ): void {
-  const group = findGroup(shard, request.groupId, 'classic') ?? createGroup(env, shard, request)
+  const group =
+    findGroup<Group>(shard, request.groupId, 'classic') ?? createGroup(env, shard, request)
   const place = { shard, group }
   const { memberId } = request
   if (!hasRoom(env, group, memberId)) {

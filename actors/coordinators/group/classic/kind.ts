@@ -21,7 +21,7 @@ export function classicGroups(common: Common): GroupKind<Group> & { env: Environ
     replay(shard, key, value) {
       const { groupId, group } = readGroupRecord(key, value)
       if (group !== null) shard.groups.set(groupId, group)
-      else if (findGroup(shard, groupId, 'classic')) shard.groups.delete(groupId)
+      else if (findGroup<Group>(shard, groupId, 'classic')) shard.groups.delete(groupId)
     },
     resume(shard, group) {
       if (group.members.size === 0) return

@@ -3,7 +3,7 @@ import { type ErrorName, KafkaError } from '../../../../transport/protocol/error
 import { findGroup } from '../common/namespace.ts'
 import type { Shard } from '../common/shard.ts'
 import type { Environment, Place } from './environment.ts'
-import { memberFor, rosterOf, unknownMember } from './members.ts'
+import { type Group, memberFor, rosterOf, unknownMember } from './members.ts'
 
 export type Leaver = { memberId: string; groupInstanceId: string | null }
 export type Left = Leaver & { error: ErrorName }
@@ -15,7 +15,7 @@ export function leaveGroup(
   groupId: string,
   leavers: Leaver[],
 ): { left: Left[]; stored: Promise<ErrorName> | null } {
-  const group = findGroup(shard, groupId, 'classic')
+  const group = findGroup<Group>(shard, groupId, 'classic')
   if (group === undefined) {
     return {
       left: leavers.map((leaver) => ({ ...leaver, error: 'UNKNOWN_MEMBER_ID' })),

@@ -54,7 +54,7 @@ function speaker(
   request: { groupId: string; memberId: string; groupInstanceId: string | null },
 ): { group: Group; member: Member } {
   const { groupId, memberId, groupInstanceId } = request
-  const group = findGroup(shard, groupId, 'classic') ?? unknownMember(groupId, memberId)
+  const group = findGroup<Group>(shard, groupId, 'classic') ?? unknownMember(groupId, memberId)
   return { group, member: memberFor(group, memberId, groupInstanceId) }
 }
 

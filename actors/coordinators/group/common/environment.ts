@@ -10,9 +10,8 @@ import type { Random } from '../../../ports/random.ts'
 import type { ReplicaManager } from '../../../replica/types.ts'
 import type { Slices } from '../../base/shard.ts'
 import type { Persister } from '../../share-state/types.ts'
-import type { Group } from '../kinds.ts'
 import type { GroupKind } from './group-kind.ts'
-import type { Shard } from './shard.ts'
+import type { Group, Shard } from './shard.ts'
 
 export type CoordinatorPorts = {
   nodeId: number

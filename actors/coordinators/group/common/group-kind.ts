@@ -5,11 +5,8 @@
 
 import type { MetadataListener } from '../../../metadata/image.ts'
 import type { KeyValue } from '../../base/log.ts'
-import type { CommitRequest } from '../commit-offsets.ts'
+import type { CommitRequest } from './offsets.ts'
 import type { Shard } from './shard.ts'
-
-/** The names that ListGroups shows. */
-export type GroupType = 'classic' | 'consumer' | 'share' | 'streams'
 
 export type GroupKind<G> = {
   /** The types of the kind's records in `__consumer_offsets`. */

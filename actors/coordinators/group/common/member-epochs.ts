@@ -4,8 +4,8 @@
  * A commit may carry an older epoch if the member has owned the partition since then (KIP-1251).
  */
 import { refuse } from '../../../../transport/protocol/errors.ts'
-import type { OffsetToCommit } from '../commit-offsets.ts'
 import type { OffsetRules } from './group-kind.ts'
+import type { OffsetToCommit } from './offsets.ts'
 
 const MEMBER_EPOCHS_SINCE = 9
 /** TxnOffsetCommit knows the errors of the newer groups from this version on (KIP-1319). */

@@ -2,23 +2,23 @@
 import type { Response } from '../../../../transport/protocol/api.ts'
 import { refuse } from '../../../../transport/protocol/errors.ts'
 import type { ListGroups } from '../../../../transport/schemas/16-list-groups.ts'
-import type { Group, GroupsByType } from '../kinds.ts'
 import type { Change } from './change.ts'
 import type { Environment } from './environment.ts'
-import type { GroupType } from './group-kind.ts'
-import type { Shard } from './shard.ts'
+import type { Group, GroupType, Shard } from './shard.ts'
 
 export type ListedGroup = Response<typeof ListGroups>['groups'][number]
-type Served = keyof GroupsByType
+
+export const isOfType = <G extends Group>(group: Group, type: G['type']): group is G =>
+  group.type === type
 
 /** Returns undefined also if a group of another kind has the id. */
-export function findGroup<T extends Served>(
+export function findGroup<G extends Group>(
   shard: Shard,
   groupId: string,
-  type: T,
-): GroupsByType[T] | undefined {
+  type: G['type'],
+): G | undefined {
   const group = shard.groups.get(groupId)
-  return group?.type === type ? (group as GroupsByType[T]) : undefined
+  return group !== undefined && isOfType<G>(group, type) ? group : undefined
 }
 
 export const whyNotFound = (shard: Shard, groupId: string, type: GroupType): string =>
@@ -27,12 +27,9 @@ export const whyNotFound = (shard: Shard, groupId: string, type: GroupType): str
     : `Group ${groupId} not found.`
 
 /** @throws KafkaError GROUP_ID_NOT_FOUND */
-export const existingGroup = <T extends Served>(
-  shard: Shard,
-  groupId: string,
-  type: T,
-): GroupsByType[T] =>
-  findGroup(shard, groupId, type) ?? refuse('GROUP_ID_NOT_FOUND', whyNotFound(shard, groupId, type))
+export const existingGroup = <G extends Group>(shard: Shard, groupId: string, type: G['type']): G =>
+  findGroup<G>(shard, groupId, type) ??
+  refuse('GROUP_ID_NOT_FOUND', whyNotFound(shard, groupId, type))
 
 /** A new group takes the id and the offsets of an empty group of these kinds. */
 const replaceable: Record<GroupType, GroupType[]> = {
@@ -73,12 +70,12 @@ export function replaceGroup({ env, shard, c }: Changing, group: Group): void {
  * The group of a replayed record that is no tombstone. It replaces a group of another kind: after
  * compaction, offsets may come first in the log, and they create a classic group.
  */
-export function replayedGroup<T extends Served>(
+export function replayedGroup<G extends Group>(
   shard: Shard,
-  { groupId, type }: { groupId: string; type: T },
-  create: () => GroupsByType[T],
-): GroupsByType[T] {
-  const group = findGroup(shard, groupId, type) ?? create()
+  { groupId, type }: { groupId: string; type: G['type'] },
+  create: () => G,
+): G {
+  const group = findGroup<G>(shard, groupId, type) ?? create()
   shard.groups.set(groupId, group)
   return group
 }

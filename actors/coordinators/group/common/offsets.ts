@@ -139,3 +139,20 @@ export function offsets(): Offsets {
     groups: () => byGroup.keys(),
   }
 }
+
+export type OffsetToCommit = OffsetKey & {
+  topicId: string
+  offset: number
+  leaderEpoch: number
+  metadata: string | null
+}
+
+export type CommitRequest = {
+  groupId: string
+  memberId: string
+  groupInstanceId: string | null
+  /** The generation or the member epoch. -1: the client does not commit as a member. */
+  generationId: number
+  retentionTimeMs: number // -1: offsets.retention.minutes of the broker
+  offsets: OffsetToCommit[]
+}

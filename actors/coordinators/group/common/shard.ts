@@ -1,8 +1,13 @@
 /** One partition of `__consumer_offsets` that this broker coordinates, with its groups. */
 import type { Shard as CoordinatedPartition } from '../../base/shard.ts'
-import type { Group } from '../kinds.ts'
 import type { Offsets } from './offsets.ts'
 import type { PendingOffsets } from './pending-offsets.ts'
+
+/** The names that ListGroups shows. */
+export type GroupType = 'classic' | 'consumer' | 'share' | 'streams'
+
+/** The fields that groups of all kinds have. Only a group's own kind reads the others. */
+export type Group = { readonly type: GroupType; readonly groupId: string }
 
 export type Shard = CoordinatedPartition & {
   readonly groups: Map<string, Group>

@@ -11,7 +11,7 @@ import type { SyncGroup } from '../../../../transport/schemas/14-sync-group.ts'
 import type { Asker } from '../../../requests/handler.ts'
 import { MEMBER_ID_FIRST_SINCE, termsOf } from '../classic/join-group.ts'
 import type { Leaver, Left } from '../classic/leave-group.ts'
-import type { JoinOutcome, SyncOutcome } from '../classic/members.ts'
+import type { Group as ClassicGroup, JoinOutcome, SyncOutcome } from '../classic/members.ts'
 import { checkGeneration, checkProtocol } from '../classic/sync-group.ts'
 import { change, changeNow, onceCommitted } from '../common/change.ts'
 import { findGroup } from '../common/namespace.ts'
@@ -54,7 +54,9 @@ export function joinGroup(
       memberId: member.memberId,
       generationId: member.memberEpoch,
       protocolType: PROTOCOL_TYPE,
-      protocolName: findGroup(shard, group.groupId, 'classic')?.protocolName ?? protocolOf(member),
+      protocolName:
+        findGroup<ClassicGroup>(shard, group.groupId, 'classic')?.protocolName ??
+        protocolOf(member),
       leader: '',
       skipAssignment: false,
       members: [],

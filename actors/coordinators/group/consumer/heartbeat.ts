@@ -3,6 +3,7 @@ import type { Request } from '../../../../transport/protocol/api.ts'
 import { refuse } from '../../../../transport/protocol/errors.ts'
 import type { ConsumerGroupHeartbeat } from '../../../../transport/schemas/68-consumer-group-heartbeat.ts'
 import type { Asker } from '../../../requests/handler.ts'
+import type { Group as ClassicGroup } from '../classic/members.ts'
 import { change } from '../common/change.ts'
 import type { Environment } from '../common/environment.ts'
 import { type Changing, claimGroup, existingGroup, findGroup } from '../common/namespace.ts'
@@ -49,11 +50,12 @@ function groupFor(changing: Changing, { groupId, memberEpoch }: Heartbeat): Cons
   const { env, shard, c } = changing
   if (memberEpoch > JOIN_EPOCH && !shard.groups.has(groupId))
     refuse('GROUP_ID_NOT_FOUND', `Consumer group ${groupId} not found.`)
-  if (memberEpoch !== JOIN_EPOCH) return existingGroup(shard, groupId, 'consumer')
-  const classic = findGroup(shard, groupId, 'classic')
+  if (memberEpoch !== JOIN_EPOCH) return existingGroup<ConsumerGroup>(shard, groupId, 'consumer')
+  const classic = findGroup<ClassicGroup>(shard, groupId, 'classic')
   if (classic === undefined || classic.state === 'Empty') {
     return (
-      findGroup(shard, groupId, 'consumer') ?? claimGroup(changing, newGroup(groupId, env.clock))
+      findGroup<ConsumerGroup>(shard, groupId, 'consumer') ??
+      claimGroup(changing, newGroup(groupId, env.clock))
     )
   }
   const group = upgrade(changing, classic)

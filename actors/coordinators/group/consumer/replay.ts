@@ -39,7 +39,7 @@ function replayer<K extends Numbered, V extends Numbered>(
     const { groupId } = key as object as { groupId: string }
     const group =
       value === null
-        ? findGroup(shard, groupId, 'consumer')
+        ? findGroup<ConsumerGroup>(shard, groupId, 'consumer')
         : replayedGroup(shard, { groupId, type: 'consumer' }, () => newGroup(groupId, clock))
     if (group !== undefined) apply(group, { key, value }, shard)
   }

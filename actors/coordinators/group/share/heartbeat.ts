@@ -15,6 +15,7 @@ import {
   newGroup,
   newMember,
   type Place,
+  type ShareGroup,
   subscribedTopics,
 } from './group.ts'
 import { chartOf, dropIdleChart, tell } from './host.ts'
@@ -39,10 +40,10 @@ export function heartbeat(env: Environment, request: Heartbeat): Beaten | Promis
   const { groupId, memberId, memberEpoch } = request
   const shard = env.shardFor(groupId)
   return change(shard, groupId, (c) => {
-    if (memberEpoch === JOINING && findGroup(shard, groupId, 'share') === undefined) {
+    if (memberEpoch === JOINING && findGroup<ShareGroup>(shard, groupId, 'share') === undefined) {
       claimGroup({ env, shard, c }, newGroup(env, groupId, firstEpoch(shard, groupId)))
     }
-    const place = { env, shard, group: existingGroup(shard, groupId, 'share') }
+    const place = { env, shard, group: existingGroup<ShareGroup>(shard, groupId, 'share') }
     const member = place.group.members.get(memberId) ?? admit(place, c, request)
     if (memberEpoch === LEAVING) {
       remove(place, c, memberId)

@@ -7,7 +7,7 @@ import type { Slices } from '../../base/shard.ts'
 import { changeInBackground, onceCommitted } from '../common/change.ts'
 import type { Environment } from '../common/environment.ts'
 import type { GroupKind } from '../common/group-kind.ts'
-import { existingGroup, findGroup } from '../common/namespace.ts'
+import { existingGroup, findGroup, isOfType } from '../common/namespace.ts'
 import type { Shard } from '../common/shard.ts'
 import { listOfTarget } from '../consumer/partitions.ts'
 import { type ShareGroup, stateOf } from './group.ts'
@@ -46,11 +46,15 @@ export function shareGroups(env: Environment) {
     deleteOffsets: (groupId: string, topicIds: string[]) => deleteOffsets(env, groupId, topicIds),
     describe(groupId: string) {
       const shard = env.shardFor(groupId)
-      return onceCommitted(shard, groupId, described(env, existingGroup(shard, groupId, 'share')))
+      return onceCommitted(
+        shard,
+        groupId,
+        described(env, existingGroup<ShareGroup>(shard, groupId, 'share')),
+      )
     },
     /** The partitions that have state. An unknown group has none. */
     initializedPartitions(groupId: string) {
-      const topics = findGroup(env.shardFor(groupId), groupId, 'share')?.topics ?? []
+      const topics = findGroup<ShareGroup>(env.shardFor(groupId), groupId, 'share')?.topics ?? []
       return [...topics].flatMap(([topicId, { topicName, initialized: partitions }]) =>
         partitions.length > 0 && env.image().topicById(topicId) ? { topicName, partitions } : [],
       )
@@ -78,7 +82,7 @@ const described = ({ image }: Environment, group: ShareGroup) => ({
 /** The share coordinators delete the state of these topics themselves. */
 function* forgetDeletedTopics(env: Environment, shard: Shard): Slices {
   for (const group of [...shard.groups.values()]) {
-    if (group.type !== 'share') continue
+    if (!isOfType<ShareGroup>(group, 'share')) continue
     changeInBackground(env, { shard, groupId: group.groupId }, (c) => {
       const deleted = [...group.topics.keys()].filter((id) => !env.image().topicById(id))
       forgetTopics({ env, shard, group }, c, deleted)

@@ -4,7 +4,7 @@ import { changeNow, onceCommitted } from '../common/change.ts'
 import type { Environment } from '../common/environment.ts'
 import { claimGroup, existingGroup, findGroup } from '../common/namespace.ts'
 import { raiseEpoch } from './assignment.ts'
-import { firstEpoch, newGroup, noteDeleted, type Place } from './group.ts'
+import { firstEpoch, newGroup, noteDeleted, type Place, type ShareGroup } from './group.ts'
 import { chartOf, tell } from './host.ts'
 import { epochRecord } from './records.ts'
 import { deleteState, initializeState, note, type Starts } from './state.ts'
@@ -12,7 +12,7 @@ import { deleteState, initializeState, note, type Starts } from './state.ts'
 /** Creates the group if it does not exist. */
 export async function alterOffsets(env: Environment, groupId: string, starts: Starts) {
   const shard = env.shardFor(groupId)
-  const known = findGroup(shard, groupId, 'share')
+  const known = findGroup<ShareGroup>(shard, groupId, 'share')
   if (starts.length === 0 && !shard.groups.has(groupId)) return
   const place = { env, shard, group: known ?? newGroup(env, groupId, firstEpoch(shard, groupId)) }
   await changingOffsets(place, () => {
@@ -29,7 +29,7 @@ export async function alterOffsets(env: Environment, groupId: string, starts: St
 /** @returns the ids of those topics that had offsets */
 export async function deleteOffsets(env: Environment, groupId: string, topicIds: string[]) {
   const shard = env.shardFor(groupId)
-  const place = { env, shard, group: existingGroup(shard, groupId, 'share') }
+  const place = { env, shard, group: existingGroup<ShareGroup>(shard, groupId, 'share') }
   const known = new Set(topicIds.filter((topicId) => place.group.topics.has(topicId)))
   await changingOffsets(place, () => deleteState(place, [...known]))
   return known

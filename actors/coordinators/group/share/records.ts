@@ -94,7 +94,7 @@ export function replay(env: Environment, shard: Shard, { key, value }: KeyValue)
     replayValue(group, { type, memberId }, value)
     return
   }
-  const group = findGroup(shard, groupId, 'share')
+  const group = findGroup<ShareGroup>(shard, groupId, 'share')
   if (group === undefined) return
   if (type === EpochKey.key) {
     shard.groups.delete(groupId)

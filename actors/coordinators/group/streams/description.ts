@@ -5,25 +5,12 @@
  * a plugin is configured, the coordinator keeps descriptions in memory, as Kafka's only plugin
  * does. A new coordinator asks a member again.
  */
-import type { Request } from '../../../../transport/protocol/api.ts'
 import { refuse } from '../../../../transport/protocol/errors.ts'
-import type { StreamsGroupTopologyDescriptionUpdate } from '../../../../transport/schemas/93-streams-group-topology-description-update.ts'
 import type { Environment } from '../common/environment.ts'
 import { existingMember } from '../common/member-epochs.ts'
 import { existingGroup } from '../common/namespace.ts'
-import type { Changing } from './group.ts'
+import type { Changing, DescriptionUpdate, Graph, StreamsGroup } from './group.ts'
 import { checkNotBlank, invalid } from './request.ts'
-
-export type DescriptionUpdate = Request<typeof StreamsGroupTopologyDescriptionUpdate>
-type Graph = DescriptionUpdate['topologyDescription']
-
-export type Description = {
-  graph: Graph | null
-  /** How often members were asked for it. */
-  requests: number
-  /** On the monotonic clock. */
-  nextRequestMs: number
-}
 
 const PLUGIN = 'group.streams.topology.description.plugin.class'
 const SOURCE = 1
@@ -51,7 +38,7 @@ export function updateDescription(env: Environment, request: DescriptionUpdate):
     refuse('UNSUPPORTED_VERSION', `No topology description plugin is configured; set ${PLUGIN}.`)
   checkNotBlank('MemberId', memberId)
   checkNotBlank('GroupId', groupId)
-  const group = existingGroup(env.shardFor(groupId), groupId, 'streams')
+  const group = existingGroup<StreamsGroup>(env.shardFor(groupId), groupId, 'streams')
   existingMember(group, memberId)
   if (topologyEpoch !== group.topology?.epoch) {
     invalid(`Topology epoch ${topologyEpoch} does not match the group's, ${group.topology?.epoch}.`)

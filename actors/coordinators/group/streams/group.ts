@@ -2,7 +2,9 @@
 
 import type { ConsumerGroupState } from '../../../../machines/consumer-group.ts'
 import type { MemberState } from '../../../../machines/consumer-member.ts'
+import type { Request } from '../../../../transport/protocol/api.ts'
 import type { Content } from '../../../../transport/protocol/record.ts'
+import type { StreamsGroupTopologyDescriptionUpdate } from '../../../../transport/schemas/93-streams-group-topology-description-update.ts'
 import type {
   StreamsGroupMemberMetadataValue,
   StreamsGroupMetadataValue,
@@ -15,8 +17,6 @@ import type { Planning } from '../common/planning.ts'
 import type { Shard } from '../common/shard.ts'
 import { NO_TOPICS_HASH } from '../common/topic-hashes.ts'
 import type { Configured } from './configure.ts'
-import type { Description } from './description.ts'
-import type { Creation } from './internal-topics.ts'
 import type { TaskOffset } from './sticky.ts'
 import { type HeldTasks, NO_TASKS, type TaskId, type Tasks } from './tasks.ts'
 import type { Topology } from './topology.ts'
@@ -41,6 +41,21 @@ export type Member = Progress & {
   taskOffsets: TaskOffset[]
   taskEndOffsets: TaskOffset[]
 }
+
+export type DescriptionUpdate = Request<typeof StreamsGroupTopologyDescriptionUpdate>
+
+export type Graph = DescriptionUpdate['topologyDescription']
+
+export type Description = {
+  graph: Graph | null
+  /** How often members were asked for it. */
+  requests: number
+  /** On the monotonic clock. */
+  nextRequestMs: number
+}
+
+/** An attempt to create internal topics that is under way or has failed. `retryAtMs` is on the monotonic clock. */
+export type Creation = { failures: string[]; retryAtMs: number }
 
 export type StreamsGroup = {
   readonly type: 'streams'

@@ -12,7 +12,14 @@ import { claimGroup, existingGroup, findGroup } from '../common/namespace.ts'
 import type { Configured } from './configure.ts'
 import { askForDescription } from './description.ts'
 import { partitionsByEndpoint } from './endpoints.ts'
-import { type Changing, isReconciled, type Member, type MemberMetadata, newGroup } from './group.ts'
+import {
+  type Changing,
+  isReconciled,
+  type Member,
+  type MemberMetadata,
+  newGroup,
+  type StreamsGroup,
+} from './group.ts'
 import { type Caller, createMissing } from './internal-topics.ts'
 import { admit, checkEpoch, removeMember, renewSession, senderOf, tellMember } from './members.ts'
 import { nextStep } from './reconcile.ts'
@@ -65,10 +72,11 @@ export function heartbeat(
   const { groupId, memberId, memberEpoch } = request
   const shard = env.shardFor(groupId)
   return change(shard, groupId, (c) => {
-    const isNew = memberEpoch === JOIN_EPOCH && findGroup(shard, groupId, 'streams') === undefined
+    const isNew =
+      memberEpoch === JOIN_EPOCH && findGroup<StreamsGroup>(shard, groupId, 'streams') === undefined
     const group = isNew
       ? claimGroup({ env, shard, c }, newGroup(groupId, env.clock))
-      : existingGroup(shard, groupId, 'streams')
+      : existingGroup<StreamsGroup>(shard, groupId, 'streams')
     const changing = { env, shard, group, c }
     if (request.shutdownApplication) c.assign(group, { shutdownBy: group.shutdownBy ?? memberId })
     if (memberEpoch >= JOIN_EPOCH) return stay(changing, request, caller)

@@ -14,9 +14,6 @@ import type { InternalTopic } from './topology.ts'
 
 export type Caller = { asker: Asker; controller: ControllerChannel }
 
-/** An attempt that is under way or has failed. `retryAtMs` is on the monotonic clock. */
-export type Creation = { failures: string[]; retryAtMs: number }
-
 const BROKER_DEFAULT = -1
 
 /** @returns the text to append to the status MISSING_INTERNAL_TOPICS */

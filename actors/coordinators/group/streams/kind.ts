@@ -5,8 +5,15 @@ import type { GroupKind } from '../common/group-kind.ts'
 import { memberEpochOffsets } from '../common/member-epochs.ts'
 import { existingGroup } from '../common/namespace.ts'
 import { describeGroup } from './describe.ts'
-import { type DescriptionUpdate, updateDescription } from './description.ts'
-import { addHolder, groupState, type Member, type Place, type StreamsGroup } from './group.ts'
+import { updateDescription } from './description.ts'
+import {
+  addHolder,
+  type DescriptionUpdate,
+  groupState,
+  type Member,
+  type Place,
+  type StreamsGroup,
+} from './group.ts'
 import { heartbeat } from './heartbeat.ts'
 import type { Caller } from './internal-topics.ts'
 import { renewSession, watchRevocation } from './members.ts'
@@ -39,7 +46,7 @@ export function streamsGroups(env: Environment) {
     updateDescription: (request: DescriptionUpdate) => updateDescription(env, request),
     describe(groupId: string, withDescription: boolean) {
       const shard = env.shardFor(groupId)
-      const group = existingGroup(shard, groupId, 'streams')
+      const group = existingGroup<StreamsGroup>(shard, groupId, 'streams')
       return onceCommitted(shard, groupId, describeGroup(group, withDescription))
     },
   }

@@ -107,7 +107,7 @@ export function replay(clock: Clock, shard: Shard, { key, value }: KeyValue): vo
     replayValue(group, { type, memberId }, value)
     return
   }
-  const group = findGroup(shard, groupId, 'streams')
+  const group = findGroup<StreamsGroup>(shard, groupId, 'streams')
   if (group === undefined) return
   if (type === GroupKey.key) shard.groups.delete(groupId)
   else if (type === TopologyKey.key) group.topology = undefined

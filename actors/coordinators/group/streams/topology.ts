@@ -5,8 +5,7 @@
 import type { Request } from '../../../../transport/protocol/api.ts'
 import { refuse } from '../../../../transport/protocol/errors.ts'
 import type { StreamsGroupHeartbeat } from '../../../../transport/schemas/88-streams-group-heartbeat.ts'
-import { isInternal } from '../../../apis/common/located.ts'
-import { isValidTopicName } from '../../../metadata/topic-names.ts'
+import { isInternal, isValidTopicName } from '../../../metadata/topic-names.ts'
 import { byText } from './tasks.ts'
 
 export type Topology = NonNullable<Request<typeof StreamsGroupHeartbeat>['topology']>
