@@ -12,9 +12,13 @@ export type Machine = {
   node: string
   java: string
   nats: string
-  /** If absent: 4.3.0. */
   kafka?: string
+  /** The commit of Samsa. The oldest results lack it. */
+  build?: string
 }
+
+/** The oldest results do not name their Kafka. */
+export const kafkaOf = ({ kafka = '4.3.0' }: Machine): string => kafka
 
 export const describeMachine = (): Machine => ({
   cpu: cpus()[0]?.model ?? 'unknown',
@@ -25,6 +29,7 @@ export const describeMachine = (): Machine => ({
   java: firstLine('java', ['-version']),
   nats: `${firstLine(natsServer, ['--version'])} with ${natsServerTuning}`,
   kafka: kafkaVersion,
+  build: `commit ${firstLine('git', ['rev-parse', '--short', 'HEAD'])}`,
 })
 
 function firstLine(program: string, args: string[]): string {

@@ -10,7 +10,7 @@ import { type Comparison, compare, type WarmClusters, withClusters } from './com
 import { sumOf, watched } from './fences.ts'
 import { buildLoad, buildNatsServer } from './go-programs.ts'
 import { describeMachine } from './machine.ts'
-import { keptFigures, writeReport } from './report.ts'
+import { keptFigures, partsIn, writePages, writeReport } from './report.ts'
 import { kafka } from './systems/kafka.ts'
 import { samsaEmbedded } from './systems/samsa-embedded.ts'
 import { samsaProcesses } from './systems/samsa-processes.ts'
@@ -35,6 +35,7 @@ type Options = {
   json?: true
   report?: string | true
   keptKafka?: true
+  pages?: true
 }
 
 const positive = (text: string): number => {
@@ -47,29 +48,33 @@ const program = new Command('npm run bench --')
   .description(
     `Compares Samsa with Apache Kafka ${kafkaVersion}: same machine, same client, in alternation.`,
   )
-  .option('--embedded', 'three Samsa nodes in one process; else a process a node over NATS')
-  .option('--both', 'both forms, beside the same runs of Kafka')
+  .option(
+    '--embedded',
+    'three Samsa nodes in one process; default: one process for each node, over NATS',
+  )
+  .option('--both', 'both forms, compared with the same runs of Kafka')
   .option(
     '--workload <name...>',
     `these only, in this order: ${workloads.map(({ name }) => name).join(', ')}`,
   )
   .option('--heat <heat>', 'cold, warm or both (default: both; with --quick warm)')
   .option('--pairs <n>', 'alternating pairs of each workload', positive, 5)
-  .option('--quick', 'throughput, latency and start, three pairs: some seven minutes')
+  .option('--quick', 'throughput, latency and start, three pairs: about seven minutes')
   .option('--hour', 'mixed-memory for an hour on each side and pair; else ten minutes')
   .option('--scale <part>', 'a part of each workload’s size, for trying out', positive, 1)
   .option(
     '--shared',
-    'warm workloads that end nodes share the clusters of the others: for trying out',
+    'workloads that stop nodes reuse the warm clusters of the others; for trying out',
   )
   .option('--json', 'one JSON object a comparison, with every single figure')
   .option(
     '--report [folder]',
-    'writes README.md, plots and figures.json there; what other runs left there is kept beside it',
+    'add the results to figures.json there (default: docs/benchmark), and write its pages and plots',
   )
+  .option('--pages', 'measure nothing: write the pages and plots again from the stored results')
   .option(
     '--kept-kafka',
-    'beside Kafka’s figures in the report, without new runs of it: for memory, not for times',
+    'reuse Kafka’s figures from the report instead of running it; fair for memory, not for times',
   )
   .addHelpText(
     'after',
@@ -144,7 +149,18 @@ const forms = options.both
 const picked = chosen()
 const folder = options.report === true ? keptReport : options.report
 if (options.shared && folder !== undefined) {
-  refuse('--shared is for trying out: what --report keeps meets no nodes that were just started')
+  refuse('--shared lets workloads run on nodes that were just restarted: omit it or --report')
+}
+if (options.pages) {
+  const given = Object.keys(options).filter((name) => program.getOptionValueSource(name) === 'cli')
+  if (given.some((name) => name !== 'pages' && name !== 'report')) {
+    refuse('--pages measures nothing: omit all other options but --report')
+  }
+  const stored = folder ?? keptReport
+  if (partsIn(stored).length === 0) refuse(`${stored} has no results yet: omit --pages`)
+  writePages(stored)
+  say(`written: ${join(stored, 'README.md')}`)
+  process.exit(0)
 }
 await prepare()
 const ours = forms.map(watched)

@@ -2,13 +2,14 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Comparison } from './compare.ts'
 import { cpuSeconds, peakMb, residentMb } from './gauge.ts'
-import { keptFigures, type Part, writeReport } from './report.ts'
+import { keptFigures, type Part, pagesOf, writeReport } from './report.ts'
 import { median, ratioOf } from './statistics.ts'
-import { markdownTable, rowsOf } from './table.ts'
+import { rowsOf } from './table.ts'
 import { produceWorkloads } from './workloads/produce.ts'
 
 const workload = produceWorkloads.find(({ name }) => name === 'produce-100')!
@@ -47,51 +48,79 @@ test('throughput must be at least the aim, all other figures at most', () => {
   assert.not.ok(cpu!.isMet)
 })
 
-test('the report holds a table and a plot for each form and heat, of several runs', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'samsa-report-'))
-  const rows = rowsOf(comparison, workload)
-  const machine = { cpu: 'x', cores: 2, memoryGb: 8, system: 's', node: 'n', java: 'j', nats: 't' }
-  const fences = { ours: { wanted: 1, false: 0 }, theirs: { wanted: 2, false: 0 } }
-  const at = '2000-01-01T00:00:00Z'
-  const part: Part = {
-    ...{ workload: workload.name, form: 'embedded', heat: 'warm', at, machine },
-    ...{ scale: 1, fences, rows },
-  }
-  writeFileSync(join(folder, 'reasons.json'), '{ "produce-100: cpu": "the reason" }')
-  writeReport(folder, part)
-  const text = readFileSync(join(folder, 'README.md'), 'utf8')
-  assert.ok(text.includes(markdownTable(rows)), text)
-  assert.match(text, /\| records of 100 B written \| 110 thousand\/s \| .* thousand\/s \| {2}\|/)
-  assert.ok(text.includes('(embedded-warm.svg)'), text)
-  assert.ok(text.includes('Samsa 0, Kafka 0'), text)
-  assert.match(text, /\| produce-100 \| embedded warm \| CPU \| 0.4 \| ≤ 0.3 \| the reason \|/)
-  const svg = readFileSync(join(folder, 'embedded-warm.svg'), 'utf8')
-  assert.ok(svg.startsWith('<svg') && svg.includes('produce-100: throughput'), svg.slice(0, 200))
+const machine = { cpu: 'x', cores: 2, memoryGb: 8, system: 's', node: 'n', java: 'j', nats: 't' }
+const part: Part = {
+  ...{ workload: workload.name, form: 'embedded', heat: 'warm', scale: 1, machine },
+  at: '2000-01-01T00:00:00Z',
+  fences: { ours: { wanted: 1, false: 0 }, theirs: { wanted: 2, false: 1 } },
+  rows: rowsOf(comparison, workload),
+}
 
-  const others = rowsOf({ ...comparison, form: 'processes' }, workload)
-  writeReport(folder, { ...part, form: 'processes', rows: others })
-  const both = readFileSync(join(folder, 'README.md'), 'utf8')
-  for (const table of [rows, others]) assert.ok(both.includes(markdownTable(table)), both)
-  assert.ok(both.includes('Machine: x, 2 cores'), both)
-  const other = { ...machine, cpu: 'y' }
-  const late = {
-    ...part,
-    machine: other,
-    workload: 'rest',
-    heat: 'own',
-    at: '2000-01-03T00:00:00Z',
+/** Writes the parts into a new report, whose only reason is about the CPU. */
+function reportOf(...parts: Part[]) {
+  const folder = mkdtempSync(join(tmpdir(), 'samsa-report-'))
+  const reason = { title: 'Busy cores', figures: ['produce-100: cpu'], why: 'The reason.' }
+  writeFileSync(join(folder, 'reasons.json'), JSON.stringify([reason]))
+  for (const each of parts) writeReport(folder, each)
+  const read = (name: string) => readFileSync(join(folder, name), 'utf8')
+  const report = {
+    summary: read('README.md'),
+    tables: read('tables.md'),
+    plot: read('throughput.svg'),
+    kept: ['warm', 'cold'].map((heat) => keptFigures(folder, { ...part, heat })),
   }
-  writeReport(folder, { ...late, fences: { ...fences, ours: fences.theirs } })
-  const more = readFileSync(join(folder, 'README.md'), 'utf8')
-  assert.ok(more.includes('Embedded: 2000-01-01 to 2000-01-03'), more)
-  assert.ok(more.includes('fenced: 3 and 4'), more)
-  assert.match(more, /- x, 2 cores.*: produce-100\n- y, 2 cores.*: rest\n/)
-  assert.equal(keptFigures(folder, part), { throughput: 110, cpu: 5 })
-  assert.is(keptFigures(folder, { ...part, heat: 'cold' }), undefined)
-  writeReport(folder, { ...part, scale: 0.5, rows: [] })
-  const anew = readFileSync(join(folder, 'README.md'), 'utf8')
-  assert.not(anew.includes(markdownTable(rows)), 'rows of another size are gone')
   rmSync(folder, { recursive: true })
+  return report
+}
+
+test('the summary has headlines and plots, and the tables explain a missed aim', () => {
+  const { summary, tables, plot, kept } = reportOf(part)
+  assert.match(summary, '| writes, records of 100 B | 110 thousand/s | 275 thousand/s |  |')
+  assert.match(summary, '(throughput.svg)')
+  assert.match(summary, 'Samsa in one process 0, Kafka 1')
+  assert.match(summary, 'Kafka is not ahead')
+  assert.not.match(summary, 'The reason.')
+  assert.match(tables, '| 5 | 2 | 3 | 0.4 (0.4 – 0.5) | ≤ 0.3 ✗ | [why](#busy-cores) |')
+  assert.match(tables, '### Busy cores\n\nThe reason.')
+  assert.match(plot, /^<svg.*produce-100/s)
+  assert.equal(kept, [{ throughput: 110, cpu: 5 }, undefined])
+})
+
+test('the summary lists where Kafka is ahead, and a reason stands once', () => {
+  const ours = comparison.ours.map(() => ({ throughput: 50, cpu: 10 }))
+  const rows = rowsOf({ ...comparison, form: 'processes', ours }, workload)
+  const { summary, tables } = reportOf(part, { ...part, form: 'processes', rows })
+  assert.match(summary, /### Busy cores\n\nThe reason\.[^#]+\| 5 \| 10 over NATS \|/)
+  assert.match(summary, /### Not explained yet[^#]+\| 110 \| 50 over NATS \|/)
+  assert.not.match(tables, 'The reason.')
+  assert.is(tables.split('[why](README.md#busy-cores)').length - 1, 2)
+})
+
+test('the report names the day, the build and the machine of each run', () => {
+  const other = { ...machine, cpu: 'y', build: 'commit abc' }
+  const late = { ...part, machine: other, workload: 'rest', at: '2000-01-03T00:00:00Z' }
+  const { summary, tables } = reportOf(part, late)
+  assert.match(summary, '2000-01-01 to 2000-01-03')
+  assert.match(summary, 'x, 2 cores, 8 GB; y, 2 cores, 8 GB')
+  assert.match(tables, /\| 2000-01-03 \| y, 2 cores.*\| Samsa commit abc;.*\| rest /)
+})
+
+test('results of another scale replace the stored ones', () => {
+  const rows = rowsOf({ ...comparison, form: 'processes' }, workload)
+  const { summary, tables } = reportOf(part, { ...part, form: 'processes', scale: 0.5, rows })
+  assert.match(summary, 'at 0.5 of each')
+  assert.not.match(tables, 'in one process')
+})
+
+test('the pages in the docs follow from the stored results, and the summary is short', () => {
+  const folder = fileURLToPath(new URL('../../docs/benchmark', import.meta.url))
+  const pages = pagesOf(folder)
+  for (const name of ['README.md', 'tables.md']) {
+    const isCurrent = readFileSync(join(folder, name), 'utf8') === pages[name]
+    assert.ok(isCurrent, `${name} is outdated: npm run bench -- --pages`)
+  }
+  const words = pages['README.md']!.trim().split(/\s+/).length
+  assert.ok(words <= 1_500, `the summary has ${words} words`)
 })
 
 test('processes are measured, and ended ones do not count', () => {

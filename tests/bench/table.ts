@@ -54,11 +54,15 @@ const cells = (row: Row): string[] => [
   short(row.theirs),
   short(row.ours),
   String(row.pairs),
-  `${short(row.ratio.ratio)} (${short(row.ratio.min)} – ${short(row.ratio.max)})`,
-  row.aim === undefined ? '' : `${aimSign(row.figure)} ${row.aim}`,
+  ratioText(row),
+  aimOf(row),
 ]
 
-const aimSign = (figure: string) => (figures[figure]?.isBetterHigher ? '≥' : '≤')
+export const ratioText = ({ ratio: { ratio, min, max } }: Row): string =>
+  `${short(ratio)} (${short(min)} – ${short(max)})`
+
+export const aimOf = ({ figure, aim }: Row): string =>
+  aim === undefined ? '' : `${figures[figure]?.isBetterHigher ? '≥' : '≤'} ${aim}`
 
 /** No lines between rows. */
 const noLines = { mid: '', 'left-mid': '', 'mid-mid': '', 'right-mid': '' }
@@ -70,36 +74,6 @@ export function terminalTable(rows: readonly Row[]): string {
     table.push(cells(row).map((cell, index) => (index >= ratioColumn ? colour(cell) : cell)))
   }
   return table.toString()
-}
-
-export function markdownTable(rows: readonly Row[]): string {
-  const line = (texts: readonly string[]) => `| ${texts.join(' | ')} |`
-  const verdict = ({ isMet }: Row) => (isMet === undefined ? '' : isMet ? ' ✓' : ' ✗')
-  return [
-    line(head),
-    line(head.map(() => '---')),
-    ...rows.map((row) => `${line(cells(row)).slice(0, -2)}${verdict(row)} |`),
-  ].join('\n')
-}
-
-export function behindTable(rows: readonly Row[], reasons: Record<string, string>): string {
-  const line = (texts: readonly string[]) => `| ${texts.join(' | ')} |`
-  const columns = ['workload', '', 'figure', 'ratio', 'aim', 'why']
-  const titleOf = (figure: string) => figures[figure]?.title ?? figure
-  return [
-    line(columns),
-    line(columns.map(() => '---')),
-    ...rows.map((row) =>
-      line([
-        row.workload,
-        [row.form, row.heat === 'own' ? '' : row.heat].join(' ').trim(),
-        titleOf(row.figure),
-        short(row.ratio.ratio),
-        `${aimSign(row.figure)} ${row.aim}`,
-        reasons[`${row.workload}: ${row.figure}`] ?? 'not profiled yet',
-      ]),
-    ),
-  ].join('\n')
 }
 
 export type BothFences = Record<'ours' | 'theirs', Fences>

@@ -37,9 +37,9 @@ if (skipUnless('java', 'kafka-jars', 'go')) {
     }
     assert.equal(readdirSync(folder).sort(), [
       'README.md',
-      'embedded-cold.svg',
-      'embedded-warm.svg',
       'figures.json',
+      'recovery.svg',
+      'tables.md',
     ])
 
     const again = ['--workload', 'start-fresh', ...size, '--kept-kafka', '--json']
