@@ -26,7 +26,7 @@ export const alive = (clusterId: string, nodeId: number, incarnationId: string):
   `${nodeRoot(clusterId, nodeId)}.alive.${token(incarnationId)}`
 
 /** The subject on which all processes with the same node id are asked for their age. */
-export const namesakes = (clusterId: string, nodeId: number): string =>
+export const sameNodeId = (clusterId: string, nodeId: number): string =>
   `${nodeRoot(clusterId, nodeId)}.namesakes`
 
 /**
@@ -40,8 +40,9 @@ export const answers = (
   connection: Lane | `ear${number}`,
 ): string => `${nodeRoot(clusterId, nodeId)}.answers.${token(incarnationId)}.${connection}`
 
-/** Whether an answer goes to a connection that only listens for signs of life. */
-export const isOfEar = (answersTo: string): boolean => /\.ear\d+\.[^.]+$/.test(answersTo)
+/** Whether an answer goes to a connection that only probes peers. Its name in subjects is `ear<N>`. */
+export const isOfProbeConnection = (answersTo: string): boolean =>
+  /\.ear\d+\.[^.]+$/.test(answersTo)
 
 /** The position of the dot behind `samsa.<clusterId>.node.<nodeId>`. */
 function rootEnd(subject: string): number {

@@ -13,7 +13,7 @@ export type LinkTo = (
   self: Endpoint,
   onHandlerError: (api: string, error: unknown) => void,
   /** An older process answers for the same node id. */
-  onElder: () => void,
+  onOlderProcess: () => void,
 ) => Link
 
 /** The link from one node to the others. */
@@ -29,7 +29,7 @@ export async function linkOf(
     else if (err instanceof KafkaError) log.debug({ api, err }, 'a request was refused')
     else log.error({ api, err }, 'a request of another node failed')
   }
-  const onElder = () => {
+  const onOlderProcess = () => {
     const { nodeId } = self
     halt(
       new UserError(
@@ -37,7 +37,7 @@ export async function linkOf(
       ),
     )
   }
-  if (link !== 'nats') return link(self, onHandlerError, onElder)
+  if (link !== 'nats') return link(self, onHandlerError, onOlderProcess)
   const [{ natsLink }, { RefusalError }, { AddressError }] = await Promise.all([
     import('../../transport/links/nats/nats.ts'),
     import('../../transport/links/nats/connection.ts'),
@@ -50,7 +50,7 @@ export async function linkOf(
       clock,
       nats: natsOptionsOf(node.nats),
       onHandlerError,
-      onElder,
+      onOlderProcess,
       onTrouble: (what) => log.warn({}, what),
     }),
   )

@@ -127,13 +127,13 @@ export function createSecondProcesses(ports: Ports) {
     }
     startNode({
       node: configOf(node),
-      link(self, onHandlerError, onElder) {
+      link(self, onHandlerError, onOlderProcess) {
         const link = network.link({
           clusterId,
           self,
           machine,
           onHandlerError,
-          onElder,
+          onOlderProcess,
           isNamesake: true,
         })
         life.onEnd(() => void link.close())

@@ -214,7 +214,7 @@ export const edgeMutants: Mutant[] = [
   {
     name: 'two processes with the same id keep running',
     rules: ['N6'],
-    patches: [instead('transport/links/nats/duplicate-id.ts', 'isElder', '() => false')],
+    patches: [instead('transport/links/nats/duplicate-id.ts', 'isOlder', '() => false')],
     run: { scenario: 'copied-configuration' },
   },
   {

@@ -37,7 +37,7 @@ export const scenario: Scenario = {
       self: { nodeId: former.id, incarnationId: cluster.clusterId },
       machine: createMachine(stage.scheduler),
       onHandlerError: (_, why) => stage.fail(why),
-      onElder: () => stage.fail(new Error('the former leader is dead')),
+      onOlderProcess: () => stage.fail(new Error('the former leader is dead')),
     })
     await link.connect()
     const partition = {

@@ -297,8 +297,8 @@ export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimClus
     const isCurrent = () => node.end === end
     const starting = startNode({
       node: configOf(node),
-      link(self, onHandlerError, onElder) {
-        const link = network.link({ clusterId, self, machine, onHandlerError, onElder })
+      link(self, onHandlerError, onOlderProcess) {
+        const link = network.link({ clusterId, self, machine, onHandlerError, onOlderProcess })
         life.onEnd(() => void link.close())
         return link
       },

@@ -437,7 +437,7 @@ export function createNatsNetwork(
   }
 
   function link(options: LinkOptions): Link {
-    const { clusterId, self, machine, onHandlerError, onElder, isNamesake } = options
+    const { clusterId, self, machine, onHandlerError, onOlderProcess, isNamesake } = options
     const made = natsLink({
       clusterId,
       self,
@@ -447,7 +447,7 @@ export function createNatsNetwork(
         servers: serversFor(options),
       },
       onHandlerError,
-      onElder,
+      onOlderProcess,
     })
     if (isNamesake) return made
     links.set(self.nodeId, made)

@@ -97,7 +97,7 @@ export type LinkOptions = {
   machine: Machine
   onHandlerError: (api: string, error: unknown) => void
   /** An older process also answers for this node id. */
-  onElder: () => void
+  onOlderProcess: () => void
   /**
    * The link belongs to a second process with the same node id. Its messages must have no effect,
    * so the checkers do not get them.

@@ -134,7 +134,7 @@ export function natsConnection(servers: Servers, state: ConnectionState): Connec
         servers.reached(connection, server, live.info?.connect_urls ?? [])
         return live
       }
-      const isRefused = complain(servers, failed, isFirst)
+      const isRefused = logFailure(servers, failed, isFirst)
       await new Promise<void>((resolve) => clock.setTimeout(resolve, waitMs))
       if (closed) throw closedError()
       if (isRefused) waitMs = Math.min(2 * waitMs, refusedRedialMsMax)
@@ -151,7 +151,7 @@ export function natsConnection(servers: Servers, state: ConnectionState): Connec
   async function watch(live: NatsConnection): Promise<void> {
     for await (const status of live.status()) {
       if (status.type === 'error') {
-        if (isWorthTelling(status)) onTrouble(describe(status))
+        if (isWorthLogging(status)) onTrouble(describe(status))
       } else if (status.type === 'staleConnection') {
         if (live === current) change(false)
         clock.setTimeout(() => destroySocket(live), staleSocketMs)
@@ -257,7 +257,7 @@ export function natsConnection(servers: Servers, state: ConnectionState): Connec
  * @returns whether a server refuses it
  * @throws RefusalError if a server refuses it the first time
  */
-function complain(
+function logFailure(
   servers: Servers,
   failed: ReadonlyMap<Server, DialError>,
   isFirst: boolean,
@@ -266,12 +266,12 @@ function complain(
     if (!isRefusal) continue
     const refusal = `NATS at ${server.shown} refuses us: ${message}`
     if (isFirst) throw new RefusalError(refusal)
-    servers.complain('refused', `${refusal}; retrying`)
+    servers.logFailure('refused', `${refusal}; retrying`)
     return true
   }
   const [first] = failed.values()
   const yet = isFirst ? ' yet' : ''
-  servers.complain(
+  servers.logFailure(
     'unreached',
     `cannot reach a NATS server at ${servers.shown}${yet} (${first?.message}); retrying`,
   )
@@ -299,7 +299,7 @@ function subscribe(
 /**
  * Errors of subscriptions are reported by their callbacks, and wrong credentials by the next dial.
  */
-const isWorthTelling = ({ data, permissionContext }: Status): boolean =>
+const isWorthLogging = ({ data, permissionContext }: Status): boolean =>
   permissionContext?.operation !== 'subscription' && !/^(AUTH|ACCOUNT)/.test(String(data))
 
 const describe = ({ data, permissionContext }: Status): string =>

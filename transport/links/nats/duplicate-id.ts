@@ -21,7 +21,7 @@ const stillMsMax = 9_000
 const sameAgeMs = 100
 const ageBytes = 8
 
-export type Namesake = { from: Endpoint; answer: Buffer }
+export type AgeAnswer = { from: Endpoint; answer: Buffer }
 
 type Ports = {
   self: Endpoint
@@ -29,38 +29,38 @@ type Ports = {
   /**
    * Asks another process with this id. Rejects if there is none, or if it does not answer in time.
    */
-  ask(timeoutMs: number): Promise<Namesake>
+  ask(timeoutMs: number): Promise<AgeAnswer>
   /** Called once, if an older process has the same id. */
-  onElder(elder: Endpoint): void
+  onOlderProcess(older: Endpoint): void
 }
 
-export function watchNamesakes({ self, clock, ask, onElder }: Ports) {
-  let bornAt = clock.monotonic()
-  let lookedAt = bornAt
+export function watchDuplicateId({ self, clock, ask, onOlderProcess }: Ports) {
+  let startedAt = clock.monotonic()
+  let checkedAt = startedAt
   let timer: Timer | undefined
 
   function ageMs(): number {
     const now = clock.monotonic()
-    if (timer !== undefined && now - lookedAt > stillMsMax) bornAt = now
-    return now - bornAt
+    if (timer !== undefined && now - checkedAt > stillMsMax) startedAt = now
+    return now - startedAt
   }
 
-  function isElder({ from, answer }: Namesake): boolean {
+  function isOlder({ from, answer }: AgeAnswer): boolean {
     if (answer.length < ageBytes) return false
     const olderMs = answer.readDoubleBE() - ageMs()
     if (Math.abs(olderMs) > sameAgeMs) return olderMs > 0
     return from.incarnationId < self.incarnationId
   }
 
-  function look(): void {
+  function check(): void {
     ageMs()
-    lookedAt = clock.monotonic()
-    timer = clock.setTimeout(look, askEveryMs)
+    checkedAt = clock.monotonic()
+    timer = clock.setTimeout(check, askEveryMs)
     ask(askEveryMs).then(
-      (namesake) => {
-        if (timer === undefined || !isElder(namesake)) return
+      (other) => {
+        if (timer === undefined || !isOlder(other)) return
         stop()
-        onElder(namesake.from)
+        onOlderProcess(other.from)
       },
       () => {},
     )
@@ -72,7 +72,7 @@ export function watchNamesakes({ self, clock, ask, onElder }: Ports) {
   }
 
   return {
-    start: look,
+    start: check,
     stop,
     /** The answer to another process with this id. */
     age(): Buffer[] {

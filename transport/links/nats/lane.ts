@@ -8,7 +8,7 @@
  * again: the other node does not notice the interruption, and waits until its deadline.
  */
 import { giveBack } from '../../message-memory.ts'
-import { answers, isOfEar } from '../../subjects.ts'
+import { answers, isOfProbeConnection } from '../../subjects.ts'
 import {
   type Dropped,
   type Endpoint,
@@ -35,9 +35,9 @@ export type LaneOptions = {
   connect: Connect
   dropped: Dropped
   /**
-   * @param byEar the sender used an additional connection to this node's server, not its own one
+   * @param isProbeConnection the sender used an additional connection to this node's server, not its own one
    */
-  hear(from: Endpoint, byEar: boolean): void
+  onMessageFrom(from: Endpoint, isProbeConnection: boolean): void
   nobodyThere(nodeId: number): void
   staleness: Staleness
   /**
@@ -109,10 +109,10 @@ export function natsLane(options: LaneOptions) {
   }
 
   /** Any message is a sign of life, even if it is dropped afterwards. */
-  function accept(data: Buffer, byEar = false): Prefix | undefined {
+  function accept(data: Buffer, isProbeConnection = false): Prefix | undefined {
     const prefix = readPrefix(data)
     if (prefix === undefined) dropped.malformed++
-    else options.hear(prefix.from, byEar)
+    else options.onMessageFrom(prefix.from, isProbeConnection)
     return prefix
   }
 
@@ -162,7 +162,7 @@ export function natsLane(options: LaneOptions) {
     isLent: boolean,
     { data, reply }: NatsMessage,
   ): void {
-    const prefix = accept(data, api === 'alive' && isOfEar(reply))
+    const prefix = accept(data, api === 'alive' && isOfProbeConnection(reply))
     if (prefix === undefined || prefix.kind !== kinds.request) return
     const { from, correlationId, timeoutMs } = prefix
     const to = { ...from, connection: prefix.connection }

@@ -6,7 +6,7 @@
  * needs no server.
  */
 
-import { alive, inbox, namesakes } from '../../subjects.ts'
+import { alive, inbox, sameNodeId } from '../../subjects.ts'
 import { heardTimes } from '../heard.ts'
 import {
   type Endpoint,
@@ -19,10 +19,10 @@ import {
   type ProbeVerdict,
 } from '../link.ts'
 import { type Connect, natsConnection, reconnectMs, type Wire } from './connection.ts'
-import { type Namesake, watchNamesakes } from './duplicate-id.ts'
+import { type AgeAnswer, watchDuplicateId } from './duplicate-id.ts'
 import { type LaneOptions, natsLane } from './lane.ts'
-import { natsEars } from './probe-connections.ts'
-import { watchEarshot } from './route-watch.ts'
+import { probeConnections } from './probe-connections.ts'
+import { watchRoutes } from './route-watch.ts'
 import { withSenders } from './senders.ts'
 import { type NatsOptions, natsServers } from './servers.ts'
 import { staleness } from './staleness.ts'
@@ -36,19 +36,19 @@ export type NatsLinkOptions = {
   /** Called if a handler fails. The sender of the request gets 'refused'. */
   onHandlerError?: (api: string, error: unknown) => void
   /** Called if an older process has the same node id. This process must end. */
-  onElder?: (elder: Endpoint) => void
+  onOlderProcess?: (older: Endpoint) => void
   /** Writes a sentence about the connection to the log. */
   onTrouble?: (what: string) => void
 }
 
 const clockTimeoutMs = 1_000
-const earRedialMs = 1_000
+const probeRedialMs = 1_000
 const laneNames: Lane[] = ['control', 'bulk']
 
 function wireTo(nats: NatsOptions, options: NatsLinkOptions): Wire {
   const { clusterId, self, clock, onTrouble = () => {} } = options
   const senders = { clusterId, senderId: nats.isSenderInSubject ? self.nodeId : undefined }
-  const servers = natsServers(nats, { clock, tell: onTrouble })
+  const servers = natsServers(nats, { clock, log: onTrouble })
   return {
     connect: withSenders((state) => natsConnection(servers, state), senders),
     servers: {
@@ -56,7 +56,7 @@ function wireTo(nats: NatsOptions, options: NatsLinkOptions): Wire {
       connectTo(index) {
         const only = { ...nats, servers: nats.servers.slice(index, index + 1) }
         const connect: Connect = (state) =>
-          natsConnection(natsServers(only, { clock, tell() {}, redialMs: earRedialMs }), state)
+          natsConnection(natsServers(only, { clock, log() {}, redialMs: probeRedialMs }), state)
         return withSenders(connect, senders)
       },
     },
@@ -77,7 +77,7 @@ export function natsLink(options: NatsLinkOptions): Link {
   const nothing = () => {}
   const {
     onHandlerError: handlerFailed = nothing,
-    onElder = nothing,
+    onOlderProcess = nothing,
     onTrouble = nothing,
   } = options
   const wire = 'connect' in nats ? nats : wireTo(nats, options)
@@ -92,12 +92,12 @@ export function natsLink(options: NatsLinkOptions): Link {
   const missing: ((nodeId: number) => void)[] = []
   let state: 'new' | 'open' | 'closed' = 'new'
   let up = false
-  let downs = 0
+  let disconnects = 0
 
   const openLane = (
     lane: Lane | `ear${number}`,
     connect: Connect,
-    of: Pick<LaneOptions, 'hear' | 'nobodyThere' | 'onChange' | 'onTrouble'>,
+    of: Pick<LaneOptions, 'onMessageFrom' | 'nobodyThere' | 'onChange' | 'onTrouble'>,
   ) =>
     natsLane({
       clusterId,
@@ -111,12 +111,12 @@ export function natsLink(options: NatsLinkOptions): Link {
       handlerFailed,
       ...of,
     })
-  const ofNode = {
-    hear(from: Endpoint, byEar: boolean) {
+  const laneEvents = {
+    onMessageFrom(from: Endpoint, isProbeConnection: boolean) {
       const now = clock.monotonic()
       heard.note(from, now)
-      // A message over an ear does not show that the servers of the two nodes reach each other.
-      if (!byEar) earshot.heard(from, now)
+      // A message over a probe connection does not show that the servers of the two nodes reach each other.
+      if (!isProbeConnection) routes.heard(from, now)
     },
     onTrouble,
     onChange: laneChanged,
@@ -125,15 +125,15 @@ export function natsLink(options: NatsLinkOptions): Link {
     },
   }
   const lanes = {
-    control: openLane('control', wire.connect, ofNode),
-    bulk: openLane('bulk', wire.connect, ofNode),
+    control: openLane('control', wire.connect, laneEvents),
+    bulk: openLane('bulk', wire.connect, laneEvents),
   }
-  const ears = natsEars({
+  const probes = probeConnections({
     clusterId,
     clock,
     open: (server) =>
       openLane(`ear${server}`, servers.connectTo(server), {
-        hear: (from) => heard.note(from, clock.monotonic()),
+        onMessageFrom: (from) => heard.note(from, clock.monotonic()),
         onTrouble() {},
         onChange() {},
         nobodyThere() {},
@@ -141,26 +141,26 @@ export function natsLink(options: NatsLinkOptions): Link {
     isUp: () => up,
     onRefused: (why) => onTrouble(`${why instanceof Error ? why.message : why}`),
   })
-  const earshot = watchEarshot({
+  const routes = watchRoutes({
     self,
     clock,
     servers,
     isUp: () => up,
-    listenAt: ears.listenAt,
-    tell: onTrouble,
-    isHeard: async (peer, timeoutMs, server) =>
+    connectProbesTo: probes.connectProbesTo,
+    log: onTrouble,
+    isReachable: async (peer, timeoutMs, server) =>
       server === undefined
         ? (await ask(peer, timeoutMs)) === 'alive'
-        : ears.hears(server, peer, timeoutMs),
+        : probes.reaches(server, peer, timeoutMs),
   })
-  const others = watchNamesakes({ self, clock, ask: askNamesake, onElder })
+  const duplicateId = watchDuplicateId({ self, clock, ask: askForAge, onOlderProcess })
 
-  async function askNamesake(timeoutMs: number): Promise<Namesake> {
+  async function askForAge(timeoutMs: number): Promise<AgeAnswer> {
     let from = self
     const to = { nodeId: self.nodeId, incarnationId: null }
-    const subject = namesakes(clusterId, self.nodeId)
-    const answer = await lanes.control.ask(subject, to, [], timeoutMs, (namesake) => {
-      from = namesake
+    const subject = sameNodeId(clusterId, self.nodeId)
+    const answer = await lanes.control.ask(subject, to, [], timeoutMs, (other) => {
+      from = other
     })
     return { from, answer: Buffer.concat(answer) }
   }
@@ -178,18 +178,19 @@ export function natsLink(options: NatsLinkOptions): Link {
     const now = lanes.control.isUp() && lanes.bulk.isUp()
     if (now === up) return
     up = now
-    if (!up) downs++
+    if (!up) disconnects++
     for (const listener of listeners) listener(up)
   }
 
   async function ask(to: Endpoint, timeoutMs: number): Promise<ProbeVerdict> {
-    const downsBefore = downs
+    const disconnectsBefore = disconnects
     const subject = alive(clusterId, to.nodeId, to.incarnationId)
     try {
       await lanes.control.ask(subject, to, [], timeoutMs)
       return 'alive'
     } catch (error) {
-      if (!up || downs !== downsBefore || !(error instanceof LinkError)) return 'unknown'
+      if (!up || disconnects !== disconnectsBefore || !(error instanceof LinkError))
+        return 'unknown'
       if (error.failure === 'noResponders') return 'noResponders'
       return error.failure === 'timeout' ? 'silent' : 'unknown'
     }
@@ -204,11 +205,11 @@ export function natsLink(options: NatsLinkOptions): Link {
       if (state !== 'new') throw new LinkError('closed', 'this link was connected before')
       state = 'open'
       lanes.control.serve(alive(clusterId, self.nodeId, self.incarnationId), 'alive', () => [])
-      lanes.control.serve(namesakes(clusterId, self.nodeId), 'namesakes', others.age)
+      lanes.control.serve(sameNodeId(clusterId, self.nodeId), 'namesakes', duplicateId.age)
       await Promise.all(laneNames.map((lane) => lanes[lane].connect()))
       if ((state as string) !== 'open') return
-      others.start()
-      earshot.start()
+      duplicateId.start()
+      routes.start()
     },
     serve(api, handler, isLent) {
       if (handlers.has(api)) throw new Error(`${api} already has a handler`)
@@ -227,16 +228,16 @@ export function natsLink(options: NatsLinkOptions): Link {
         const gone = `node ${to} is another incarnation now`
         return Promise.reject(new LinkError('noResponders', gone))
       }
-      earshot.asked(to)
+      routes.asked(to)
       const subject = inbox(clusterId, to, api, lane)
       return lanes[lane].ask(subject, { nodeId: to, incarnationId }, message, timeoutMs, answeredBy)
     },
     async probe(to, timeoutMs) {
-      earshot.asked(to.nodeId)
+      routes.asked(to.nodeId)
       const askedAt = clock.monotonic()
       const verdict = await ask(to, timeoutMs)
       if (verdict !== 'noResponders' || wire.servers === undefined) return verdict
-      if (await earshot.isElsewhere(to, timeoutMs)) return 'silent'
+      if (await routes.isElsewhere(to, timeoutMs)) return 'silent'
       return (heard.at(to) ?? 0) > askedAt ? 'alive' : verdict
     },
     lastHeard: heard.at,
@@ -248,8 +249,8 @@ export function natsLink(options: NatsLinkOptions): Link {
     async close() {
       if (state === 'closed') return
       state = 'closed'
-      others.stop()
-      earshot.stop()
+      duplicateId.stop()
+      routes.stop()
       await Promise.all(laneNames.map((lane) => lanes[lane].close()))
     },
   }

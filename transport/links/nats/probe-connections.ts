@@ -1,6 +1,6 @@
 /**
- * An ear is a connection to a NATS server that the node does not use at the moment. It only probes
- * peers. Ears are opened in advance: if the node's own server no longer reaches a peer, the peer
+ * A probe connection leads to a NATS server that the node does not use at the moment. It only probes
+ * peers. It is opened in advance: if the node's own server no longer reaches a peer, the peer
  * must not count as dead while a new connection is being made.
  */
 import { alive } from '../../subjects.ts'
@@ -18,7 +18,7 @@ type Ports = {
   onRefused(why: unknown): void
 }
 
-type Ear = { lane: NatsLane; timer: Timer | undefined }
+type ProbeConnection = { lane: NatsLane; timer: Timer | undefined }
 
 /**
  * Wait before the report. If a password has changed on all servers, the node's own connection is
@@ -27,25 +27,25 @@ type Ear = { lane: NatsLane; timer: Timer | undefined }
 const beforeReportMs = 3_000
 const afterRefusalMs = 60_000
 
-export function natsEars({ clusterId, clock, open, isUp, onRefused }: Ports) {
-  const ears = new Map<number, Ear>()
+export function probeConnections({ clusterId, clock, open, isUp, onRefused }: Ports) {
+  const probes = new Map<number, ProbeConnection>()
   /** Servers whose refusal is already in the log. */
   const reported = new Set<number>()
 
-  function listenAt(server: number): void {
-    const ear: Ear = { lane: open(server), timer: undefined }
-    ears.set(server, ear)
+  function connect(server: number): void {
+    const probe: ProbeConnection = { lane: open(server), timer: undefined }
+    probes.set(server, probe)
     const later = (ms: number, act: () => void) => {
-      ear.timer = clock.setTimeout(act, ms)
+      probe.timer = clock.setTimeout(act, ms)
     }
     const again = () => {
-      void ear.lane.close()
-      listenAt(server)
+      void probe.lane.close()
+      connect(server)
     }
-    ear.lane.connect().then(
+    probe.lane.connect().then(
       () => void reported.delete(server),
       (why) => {
-        if (ears.get(server) !== ear) return
+        if (probes.get(server) !== probe) return
         later(beforeReportMs, () => {
           // If the node's own connection is down, it reports the reason itself.
           if (isUp() && !reported.has(server)) {
@@ -58,21 +58,21 @@ export function natsEars({ clusterId, clock, open, isUp, onRefused }: Ports) {
     )
   }
 
-  function close(server: number, { lane, timer }: Ear): void {
-    ears.delete(server)
+  function close(server: number, { lane, timer }: ProbeConnection): void {
+    probes.delete(server)
     if (timer !== undefined) clock.clearTimeout(timer)
     void lane.close()
   }
 
   return {
-    /** Opens ears at these servers, and closes all others. */
-    listenAt(servers: readonly number[]): void {
-      for (const [server, ear] of ears) if (!servers.includes(server)) close(server, ear)
-      for (const server of servers) if (!ears.has(server)) listenAt(server)
+    /** Opens probe connections to these servers, and closes all others. */
+    connectProbesTo(servers: readonly number[]): void {
+      for (const [server, probe] of probes) if (!servers.includes(server)) close(server, probe)
+      for (const server of servers) if (!probes.has(server)) connect(server)
     },
     /** Never rejects. The result is also false if that server cannot be reached. */
-    async hears(server: number, peer: Endpoint, timeoutMs: number): Promise<boolean> {
-      const lane = ears.get(server)?.lane
+    async reaches(server: number, peer: Endpoint, timeoutMs: number): Promise<boolean> {
+      const lane = probes.get(server)?.lane
       if (!lane?.isUp()) return false
       const subject = alive(clusterId, peer.nodeId, peer.incarnationId)
       return lane.ask(subject, peer, [], timeoutMs).then(

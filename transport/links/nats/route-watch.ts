@@ -26,11 +26,11 @@ type Ports = {
   servers: ServerChoice
   isUp(): boolean
   /** Keeps connections to these servers, and to no others, so that peers can be probed there. */
-  listenAt(servers: readonly number[]): void
+  connectProbesTo(servers: readonly number[]): void
   /** Probes a peer through the node's own server, or through another one. Never rejects. */
-  isHeard(peer: Endpoint, timeoutMs: number, server?: number): Promise<boolean>
+  isReachable(peer: Endpoint, timeoutMs: number, server?: number): Promise<boolean>
   /** Writes a sentence to the log. */
-  tell(what: string): void
+  log(what: string): void
 }
 
 type Peer = {
@@ -42,12 +42,12 @@ type Peer = {
 
 const tickMs = 500
 /** The timeout of a probe. */
-const signMs = 1_000
+const probeTimeoutMs = 1_000
 /**
  * How long a peer may leave a request unanswered before it is probed. A fetch that waits for
  * records can take longer; then the probe shows that the peer is alive.
  */
-const patienceMs = 1_000
+const unansweredMs = 1_000
 /** The pause after a search that did not help. It doubles each time. */
 const firstPauseMs = 2_000
 const longestPauseMs = 60_000
@@ -55,7 +55,7 @@ const longestPauseMs = 60_000
  * After this many searches, the other group of the same size has not moved. It may have no other
  * server, so this node moves.
  */
-const othersStay = 3
+const searchesBeforeTieMove = 3
 /** The pause after a move, because both sides need a moment to find each other. */
 const settleMs = 10_000
 /** A peer that was not heard for this long is ignored. */
@@ -67,60 +67,64 @@ const forgottenMs = 600_000
 const confirmMs = 200
 const peersMax = 4_096
 
-export function watchEarshot(ports: Ports) {
-  const { self, clock, servers, isUp, isHeard, tell } = ports
+export function watchRoutes(ports: Ports) {
+  const { self, clock, servers, isUp, isReachable, log } = ports
   const peers = new Map<number, Peer>()
   let timer: Timer | undefined
-  let isLooking = false
-  let looksInVain = 0
-  let nextLookAt = 0
+  let isSearching = false
+  let failedSearches = 0
+  let nextSearchAt = 0
 
   const wait = (ms: number) => new Promise<void>((resolve) => void clock.setTimeout(resolve, ms))
 
-  async function heardOf(known: readonly Endpoint[], server?: number): Promise<Endpoint[]> {
-    const heard = await Promise.all(known.map((peer) => isHeard(peer, signMs, server)))
-    return known.filter((_, at) => heard[at])
+  async function reachableOf(known: readonly Endpoint[], server?: number): Promise<Endpoint[]> {
+    const reachable = await Promise.all(
+      known.map((peer) => isReachable(peer, probeTimeoutMs, server)),
+    )
+    return known.filter((_, at) => reachable[at])
   }
 
   const others = () => servers.names.map((_, at) => at).filter((at) => at !== servers.current())
 
   function tick(): void {
     timer = clock.setTimeout(tick, tickMs)
-    ports.listenAt(others())
+    ports.connectProbesTo(others())
     const now = clock.monotonic()
-    if (isLooking || !isUp() || now < nextLookAt) return
+    if (isSearching || !isUp() || now < nextSearchAt) return
     const known = [...peers.values()].filter(({ heardAt }) => now - heardAt < forgottenMs)
-    if (known.every(({ askedAt = now }) => now - askedAt < patienceMs)) {
-      looksInVain = 0
+    if (known.every(({ askedAt = now }) => now - askedAt < unansweredMs)) {
+      failedSearches = 0
       return
     }
-    isLooking = true
-    void look(known.map(({ endpoint }) => endpoint)).then((outcome) => {
-      isLooking = false
-      const pauseMs = Math.min(firstPauseMs * 2 ** looksInVain, longestPauseMs)
-      nextLookAt = clock.monotonic() + (outcome === 'moved' ? settleMs : pauseMs)
-      looksInVain = outcome === 'in vain' ? looksInVain + 1 : 0
+    isSearching = true
+    void search(known.map(({ endpoint }) => endpoint)).then((outcome) => {
+      isSearching = false
+      const pauseMs = Math.min(firstPauseMs * 2 ** failedSearches, longestPauseMs)
+      nextSearchAt = clock.monotonic() + (outcome === 'moved' ? settleMs : pauseMs)
+      failedSearches = outcome === 'failed' ? failedSearches + 1 : 0
     })
   }
 
-  async function look(known: readonly Endpoint[]): Promise<'all heard' | 'moved' | 'in vain'> {
+  async function search(known: readonly Endpoint[]): Promise<'all reachable' | 'moved' | 'failed'> {
     const from = servers.current()
-    const here = await heardOf(known)
-    if (here.length === known.length) return 'all heard'
+    const here = await reachableOf(known)
+    if (here.length === known.length) return 'all reachable'
     const there = await Promise.all(
-      others().map(async (server) => ({ server, heard: await heardOf(known, server) })),
+      others().map(async (server) => ({ server, reachable: await reachableOf(known, server) })),
     )
     const best = bestOf(there)
     const isWorthIt = (group: readonly Endpoint[]) =>
       best !== undefined &&
-      (isBetter(best.heard, group) ||
-        (looksInVain >= othersStay && best.heard.length === group.length))
-    if (best === undefined || !isWorthIt([self, ...here])) return 'in vain'
+      (isBetter(best.reachable, group) ||
+        (failedSearches >= searchesBeforeTieMove && best.reachable.length === group.length))
+    if (best === undefined || !isWorthIt([self, ...here])) return 'failed'
     await wait(confirmMs)
-    const again = [self, ...(await heardOf(known))]
-    if (timer === undefined || !isUp() || servers.current() !== from) return 'in vain'
-    if (!isWorthIt(again)) return 'in vain'
-    const missing = best.heard.filter((peer) => !again.includes(peer)).map(({ nodeId }) => nodeId)
+    const again = [self, ...(await reachableOf(known))]
+    if (timer === undefined || !isUp() || servers.current() !== from) return 'failed'
+    if (!isWorthIt(again)) return 'failed'
+    const missing = best.reachable
+      .filter((peer) => !again.includes(peer))
+      .map(({ nodeId }) => nodeId)
     missing.sort((a, b) => a - b)
     moveTo(best.server, missing)
     return 'moved'
@@ -130,7 +134,7 @@ export function watchEarshot(ports: Ports) {
   function moveTo(server: number, missing: readonly number[]): void {
     const here = servers.names[servers.current()] ?? 'this NATS server'
     const there = servers.names[server]
-    tell(`${here} does not reach node ${missing.join(', ')}, but ${there} does; moving to it`)
+    log(`${here} does not reach node ${missing.join(', ')}, but ${there} does; moving to it`)
     servers.goTo(server)
   }
 
@@ -139,8 +143,10 @@ export function watchEarshot(ports: Ports) {
    * alive.
    */
   async function isElsewhere(peer: Endpoint, timeoutMs: number): Promise<boolean> {
-    const heard = await Promise.all(others().map((server) => isHeard(peer, timeoutMs, server)))
-    return heard.includes(true)
+    const reachable = await Promise.all(
+      others().map((server) => isReachable(peer, timeoutMs, server)),
+    )
+    return reachable.includes(true)
   }
 
   return {
@@ -164,16 +170,16 @@ export function watchEarshot(ports: Ports) {
     stop(): void {
       if (timer !== undefined) clock.clearTimeout(timer)
       timer = undefined
-      ports.listenAt([])
+      ports.connectProbesTo([])
     },
   }
 }
 
-type Heard = { server: number; heard: Endpoint[] }
+type Reachable = { server: number; reachable: Endpoint[] }
 
-const bestOf = (all: Heard[]): Heard | undefined =>
-  all.reduce<Heard | undefined>(
-    (best, each) => (best === undefined || isBetter(each.heard, best.heard) ? each : best),
+const bestOf = (all: Reachable[]): Reachable | undefined =>
+  all.reduce<Reachable | undefined>(
+    (best, each) => (best === undefined || isBetter(each.reachable, best.reachable) ? each : best),
     undefined,
   )
 

@@ -55,7 +55,7 @@ export type NodeConnection = {
 type Ports = {
   clock: LinkClock
   /** Writes a sentence to the log. */
-  tell(what: string): void
+  log(what: string): void
   /** The pause between two rounds over all servers. */
   redialMs?: number
 }
@@ -73,7 +73,7 @@ export type Servers = ReturnType<typeof natsServers>
 
 /** @throws AddressError */
 export function natsServers(options: NatsOptions, ports: Ports) {
-  const { clock, tell, redialMs = defaultRedialMs } = ports
+  const { clock, log, redialMs = defaultRedialMs } = ports
   const configured: Server[] = parseAddresses(options.servers)
   const [first] = configured
   if (first === undefined) throw new AddressError('give at least one address')
@@ -123,7 +123,7 @@ export function natsServers(options: NatsOptions, ports: Ports) {
     reached(connection: NodeConnection, server: Server, addresses: readonly string[]): void {
       connection.at = server
       reported = reportedServers(addresses, server, configured)
-      if (complaints.size > 0) tell(`connected to NATS at ${server.shown}`)
+      if (complaints.size > 0) log(`connected to NATS at ${server.shown}`)
       complaints.clear()
       home = server
       const now = clock.monotonic()
@@ -159,11 +159,11 @@ export function natsServers(options: NatsOptions, ports: Ports) {
     /**
      * Logs a problem at once, and then once a minute while it lasts, for all connections together.
      */
-    complain(about: 'refused' | 'unreached', what: string): void {
+    logFailure(about: 'refused' | 'unreached', what: string): void {
       const now = clock.monotonic()
       if (now - (complaints.get(about) ?? Number.NEGATIVE_INFINITY) < repeatMs) return
       complaints.set(about, now)
-      tell(what)
+      log(what)
     },
   }
 }

@@ -27,7 +27,7 @@ export async function failure(request: Promise<unknown>): Promise<string> {
   }
 }
 
-export function promises(test: ReturnType<typeof suite>, network: () => Network): void {
+export function linkContract(test: ReturnType<typeof suite>, network: () => Network): void {
   const serving = async (
     nodeId: number,
     handlers: Record<string, Parameters<Link['serve']>[1]>,

@@ -4,14 +4,14 @@
  */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { watchNamesakes } from '../../../../transport/links/nats/duplicate-id.ts'
+import { watchDuplicateId } from '../../../../transport/links/nats/duplicate-id.ts'
 import { fakeClock } from '../../../support/clock.ts'
 
 function processOf(incarnationId: string, other: () => ReturnType<typeof processOf> | undefined) {
   const clock = fakeClock()
   const self = { nodeId: 1, incarnationId }
   const one = { clock, self, isStill: false, hasToGo: false, age: () => watch.age() }
-  const watch = watchNamesakes({
+  const watch = watchDuplicateId({
     self,
     clock,
     async ask() {
@@ -19,7 +19,7 @@ function processOf(incarnationId: string, other: () => ReturnType<typeof process
       if (asked === undefined || asked.isStill) throw new Error('nobody answers')
       return { from: asked.self, answer: Buffer.concat(asked.age()) }
     },
-    onElder: () => {
+    onOlderProcess: () => {
       one.hasToGo = true
     },
   })

@@ -7,9 +7,9 @@ import {
   clusterId,
   connected,
   failure,
+  linkContract,
   mebibyte,
   type Network,
-  promises,
   soon,
   text,
   uuid,
@@ -43,7 +43,7 @@ function memorySuite(): () => void {
     for (const link of links) await link.close()
     links = []
   })
-  promises(test, () => network)
+  linkContract(test, () => network)
 
   const pair = async () => {
     const [a, b] = [network.link(1), network.link(2)]

@@ -84,7 +84,7 @@ test.before.each(async () => {
   server = await scriptedServer()
   changes = []
   connection = natsConnection(
-    natsServers({ servers: [server.url] }, { clock: systemClock, tell() {} }),
+    natsServers({ servers: [server.url] }, { clock: systemClock, log() {} }),
     {
       clock: systemClock,
       name: 'silence',

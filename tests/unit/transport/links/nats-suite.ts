@@ -10,9 +10,9 @@ import {
   clusterId,
   connected,
   failure,
+  linkContract,
   mebibyte,
   type Network,
-  promises,
   soon,
   text,
   uuid,
@@ -55,7 +55,7 @@ export function natsSuite(maxPayload: number): () => void {
     for (const link of links) await within('a link closes', link.close())
     links = []
   })
-  promises(test, () => network)
+  linkContract(test, () => network)
   if (maxPayload < mebibyte) return test.run
 
   const pair = async () => {
@@ -161,7 +161,7 @@ export function natsSuite(maxPayload: number): () => void {
         self: { nodeId: 1, incarnationId: uuid() },
         clock: systemClock,
         nats: { servers: [server.url] },
-        onElder: ({ incarnationId }) => stopped.push(`${name} by ${incarnationId}`),
+        onOlderProcess: ({ incarnationId }) => stopped.push(`${name} by ${incarnationId}`),
       })
       links.push(made)
       return made

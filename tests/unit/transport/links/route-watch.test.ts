@@ -4,7 +4,7 @@
  */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { watchEarshot } from '../../../../transport/links/nats/route-watch.ts'
+import { watchRoutes } from '../../../../transport/links/nats/route-watch.ts'
 import { fakeClock } from '../../../support/clock.ts'
 
 const test = suite('nodes on servers without a route')
@@ -36,9 +36,9 @@ async function play({ at, broken, dead = [], tied = [] }: World): Promise<string
   const endpoint = (nodeId: number) => ({ nodeId, incarnationId: `${nodeId}` })
   const isRoute = (one: number, other: number) =>
     !broken.some((pair) => pair.includes(one) && pair.includes(other) && one !== other)
-  const hears = (from: number, node: number) => !dead.includes(node) && isRoute(from, at[node]!)
+  const reaches = (from: number, node: number) => !dead.includes(node) && isRoute(from, at[node]!)
   const watches = at.map((_, self) => {
-    const watch = watchEarshot({
+    const watch = watchRoutes({
       self: endpoint(self),
       clock,
       servers: {
@@ -50,9 +50,9 @@ async function play({ at, broken, dead = [], tied = [] }: World): Promise<string
         },
       },
       isUp: () => true,
-      listenAt() {},
-      isHeard: async ({ nodeId }, _, server = at[self]!) => hears(server, nodeId),
-      tell() {},
+      connectProbesTo() {},
+      isReachable: async ({ nodeId }, _, server = at[self]!) => reaches(server, nodeId),
+      log() {},
     })
     for (const peer of at.keys()) watch.heard(endpoint(peer), clock.monotonic())
     watch.start()
@@ -63,7 +63,7 @@ async function play({ at, broken, dead = [], tied = [] }: World): Promise<string
       for (const peer of at.keys()) {
         if (peer === self || dead.includes(self)) continue
         watch.asked(peer)
-        if (hears(at[self]!, peer)) watch.heard(endpoint(peer), clock.monotonic())
+        if (reaches(at[self]!, peer)) watch.heard(endpoint(peer), clock.monotonic())
       }
     }
     await clock.advance(100)
