@@ -6,7 +6,6 @@
  * (Kafka opens them after the broker is unfenced.)
  */
 
-import type { InspectionEvent } from 'xstate'
 import type { Link } from '../../transport/links/link.ts'
 import { WriteTxnMarkers } from '../../transport/schemas/27-write-txn-markers.ts'
 import { featuresOf } from '../apis/18-api-versions.ts'
@@ -19,6 +18,7 @@ import { createShareStateTopic } from '../coordinators/share-state/state-topic.t
 import type { Persister } from '../coordinators/share-state/types.ts'
 import { createTransactionCoordinator } from '../coordinators/transaction/coordinator.ts'
 import { createProducerIds } from '../coordinators/transaction/producer-ids.ts'
+import type { Transitions } from '../hosting/transitions.ts'
 import type {
   BrokerEndpoint,
   ConfigResource,
@@ -69,7 +69,7 @@ export type BrokerPorts = {
   halt(why: unknown): void
   /** The node ends for a reason that the user can mend, told in one line. */
   giveUp(why: string): void
-  inspect?: (event: InspectionEvent) => void
+  transitions?: Transitions | undefined
 }
 
 export type Broker = {
@@ -99,7 +99,7 @@ export type Broker = {
 
 export function hostBroker(ports: BrokerPorts): Broker {
   const { nodeId, clusterId, clock, random, config, log, link, store, image, halt } = ports
-  const inspect = ports.inspect && { inspect: ports.inspect }
+  const { transitions } = ports
   const controller = createControllerChannel({ link, clock, leader: ports.leader })
   const lifecycle = hostLifecycle({
     nodeId,
@@ -116,7 +116,7 @@ export function hostBroker(ports: BrokerPorts): Broker {
     previousBrokerEpoch: () => store.previousBrokerEpoch(),
     halt,
     giveUp: ports.giveUp,
-    ...inspect,
+    transitions,
   })
   const { brokerEpoch } = lifecycle
   const replicas = createReplicas({
@@ -142,7 +142,7 @@ export function hostBroker(ports: BrokerPorts): Broker {
       const paths = all.map(({ path }) => path)
       halt(allDirectoriesFailed(paths, why))
     },
-    ...inspect,
+    transitions,
   })
   const shareState = createShareCoordinator({
     ...{ nodeId, config, clock, log, replicas, image, halt },
@@ -162,14 +162,14 @@ export function hostBroker(ports: BrokerPorts): Broker {
     ...{ nodeId, config, log, replicas, producerIds, image, halt },
     clock: ports.dataClock ?? clock,
     writeMarkers: (leader, request) => brokers.ask(leader, WriteTxnMarkers, request),
-    ...inspect,
+    transitions,
   })
   const shares = createShares({
     ...{ clock, config, log, replicas, image, halt },
     dataClock: ports.dataClock ?? clock,
     persister: shareState.persister,
     writeDeadLetters: (share, spans) => writeDeadLetters(host, share, spans),
-    ...inspect,
+    transitions,
   })
   const host: BrokerHost = {
     ...{ nodeId, clusterId, config, clock, random, log, image, brokerEpoch, controller, groups },

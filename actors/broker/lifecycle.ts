@@ -2,7 +2,7 @@
  * Hosts the broker's lifecycle chart: sends registrations and heartbeats over the controller
  * channel, and passes the answers to the chart.
  */
-import type { InspectionEvent } from 'xstate'
+
 import { type BrokerLifecycleEvent, brokerLifecycle } from '../../machines/broker-lifecycle.ts'
 import { type ErrorName, errorName } from '../../transport/protocol/errors.ts'
 import { BrokerRegistration } from '../../transport/schemas/62-broker-registration.ts'
@@ -11,6 +11,7 @@ import { invariant } from '../common/invariant.ts'
 import type { Config } from '../config/config.ts'
 import { hostChart } from '../hosting/host-chart.ts'
 import { outerState } from '../hosting/outer-state.ts'
+import type { Transitions } from '../hosting/transitions.ts'
 import type { BrokerEndpoint, MetadataImage } from '../metadata/image.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Logger } from '../ports/logger.ts'
@@ -35,7 +36,7 @@ export type LifecyclePorts = {
   halt(why: unknown): void
   /** The node ends for a reason that the user can mend, told in one line. */
   giveUp(why: string): void
-  inspect?: (event: InspectionEvent) => void
+  transitions?: Transitions | undefined
 }
 
 export type Lifecycle = {
@@ -63,7 +64,7 @@ const REGISTRATION_TIMEOUT_MS = 5_000
 const LEAVING_TIMEOUT_MS = 2_000
 
 export function hostLifecycle(ports: LifecyclePorts): Lifecycle {
-  const { nodeId, clock, config, log, controller, image, halt, inspect } = ports
+  const { nodeId, config, log, controller, image } = ports
   const reports = createDirectoryReports(ports)
   let lastRefusal: ErrorName | undefined
   /** Why the last registration failed. */
@@ -74,36 +75,34 @@ export function hostLifecycle(ports: LifecyclePorts): Lifecycle {
   })
 
   const registrationTimeoutMs = config.int('initial.broker.registration.timeout.ms')
-  const createActor = hostChart(brokerLifecycle, {
-    sendRegistration: ({ context }) => void register(context.sent),
-    sendHeartbeat: ({ context }, wants) => void beat(context.sent, context.brokerEpoch, wants),
-    reportUnregistered: () =>
-      ports.giveUp(
-        `broker ${nodeId} could not register within ${registrationTimeoutMs} ms ` +
-          `(initial.broker.registration.timeout.ms): ${trouble}`,
-      ),
-    unexpected: ({ event }) =>
-      invariant(false, 'X1: the lifecycle of a broker handles each event', { event }),
+  const charts = hostChart(ports, brokerLifecycle, {
+    actions: {
+      sendRegistration: ({ context }) => void register(context.sent),
+      sendHeartbeat: ({ context }, wants) => void beat(context.sent, context.brokerEpoch, wants),
+      reportUnregistered: () =>
+        ports.giveUp(
+          `broker ${nodeId} could not register within ${registrationTimeoutMs} ms ` +
+            `(initial.broker.registration.timeout.ms): ${trouble}`,
+        ),
+      unexpected: ({ event }) =>
+        invariant(false, 'X1: the lifecycle of a broker handles each event', { event }),
+    },
   })
-  const actor = createActor({
+  let before: string = 'starting'
+  const actor = charts.create({
     id: `broker ${nodeId}`,
+    entity: {},
     input: {
       heartbeatIntervalMs: config.int('broker.heartbeat.interval.ms'),
       registrationTimeoutMs,
     },
-    clock,
-    ...(inspect && { inspect }),
-  })
-  let before: string = 'starting'
-  actor.subscribe({
-    next: (snapshot) => {
+    onSnapshot(snapshot) {
       if (snapshot.hasTag('unfenced')) resolveUnfenced()
       const state = outerState(snapshot.value)
       if (state !== before) log.info({ nodeId, from: before, to: state }, 'broker state changed')
       before = state
     },
-    complete: () => resolveUnfenced(),
-    error: halt,
+    onEnd: () => resolveUnfenced(),
   })
 
   /** Ignore answers that arrive after the chart has stopped. */

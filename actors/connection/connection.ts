@@ -2,42 +2,45 @@
  * Hosts the connections of one listener, each as a chart. The chart gets events only for limits and
  * for the end of the connection, not for each request.
  */
-import type { InspectionEvent } from 'xstate'
+
 import { connection } from '../../machines/connection.ts'
 import type { Accept, SocketEvents } from '../../transport/tcp/socket.ts'
 import { invariant } from '../common/invariant.ts'
 import { hostChart } from '../hosting/host-chart.ts'
+import type { Transitions } from '../hosting/transitions.ts'
 import { ANONYMOUS } from '../requests/asker.ts'
 import { createDeparture } from '../requests/departure.ts'
 import { isAwaited, newRhythm } from './farewell.ts'
 import { close, type Row, type Service, serveRequests } from './requests.ts'
 
-export type ConnectionsOf<Host> = Service<Host> & { inspect?: (event: InspectionEvent) => void }
+export type ConnectionsOf<Host> = Service<Host> & { transitions?: Transitions | undefined }
 
 const lookEveryMs = 10
 
 export function hostConnections<Host>(of: ConnectionsOf<Host>) {
-  const { listenerName, clock, log, halt, unread, inspect, sasl } = of
+  const { listenerName, clock, log, unread, sasl } = of
   const { receive, proceed } = serveRequests(of)
   const rows = new Map<string, Row>()
 
   const rowOf = (connectionId: string): Row | undefined => rows.get(connectionId)
-  const createActor = hostChart(connection, {
-    pauseReading: ({ context }) => rowOf(context.connectionId)?.socket.pause(),
-    resumeReading: ({ context }) => rowOf(context.connectionId)?.socket.resume(),
-    endSocket: ({ context }) => rowOf(context.connectionId)?.socket.end(),
-    destroySocket: ({ context }) => rowOf(context.connectionId)?.socket.destroy(),
-    dropOpenRequests: ({ context }) => forget(context.connectionId),
-    logAbuse: ({ context: { connectionId } }, { why }) =>
-      log.warn({ connectionId, listenerName, why }, 'connection closed: malformed request'),
-    logFailure: ({ context: { connectionId } }, { why }) =>
-      log.warn({ connectionId, listenerName, why }, 'connection closed: no answer can be given'),
-    logRefusal: ({ context: { connectionId } }, { why }) =>
-      log.info({ connectionId, listenerName, why }, 'login failed'),
-    logExpiry: ({ context: { connectionId } }) =>
-      log.info({ connectionId, listenerName }, 'connection closed: its session has expired'),
-    answerRefusal: ({ context }) => rowOf(context.connectionId)?.answerRefusal(),
-    unexpected: ({ event }) => invariant(false, 'X1: a connection knows its events', event),
+  const charts = hostChart(of, connection, {
+    actions: {
+      pauseReading: ({ context }) => rowOf(context.connectionId)?.socket.pause(),
+      resumeReading: ({ context }) => rowOf(context.connectionId)?.socket.resume(),
+      endSocket: ({ context }) => rowOf(context.connectionId)?.socket.end(),
+      destroySocket: ({ context }) => rowOf(context.connectionId)?.socket.destroy(),
+      dropOpenRequests: ({ context }) => forget(context.connectionId),
+      logAbuse: ({ context: { connectionId } }, { why }) =>
+        log.warn({ connectionId, listenerName, why }, 'connection closed: malformed request'),
+      logFailure: ({ context: { connectionId } }, { why }) =>
+        log.warn({ connectionId, listenerName, why }, 'connection closed: no answer can be given'),
+      logRefusal: ({ context: { connectionId } }, { why }) =>
+        log.info({ connectionId, listenerName, why }, 'login failed'),
+      logExpiry: ({ context: { connectionId } }) =>
+        log.info({ connectionId, listenerName }, 'connection closed: its session has expired'),
+      answerRefusal: ({ context }) => rowOf(context.connectionId)?.answerRefusal(),
+      unexpected: ({ event }) => invariant(false, 'X1: a connection knows its events', event),
+    },
   })
 
   const accept: Accept = (socket) => {
@@ -45,13 +48,7 @@ export function hostConnections<Host>(of: ConnectionsOf<Host>) {
       connectionId: socket.id,
       ...(sasl && { login: { failureDelayMs: sasl.failureDelayMs() } }),
     }
-    const actor = createActor({
-      input,
-      clock,
-      id: socket.id,
-      ...(inspect && { inspect }),
-    })
-    actor.subscribe({ error: halt })
+    const actor = charts.create({ id: socket.id, entity: { connectionId: socket.id }, input })
     const row: Row = {
       socket,
       actor,

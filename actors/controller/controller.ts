@@ -5,13 +5,13 @@
  * is committed.
  */
 
-import type { InspectionEvent } from 'xstate'
 import { controller as controllerChart } from '../../machines/controller.ts'
 import type { Link } from '../../transport/links/link.ts'
 import type { MetadataRecord } from '../../transport/records/metadata.ts'
 import { InvariantError, invariant } from '../common/invariant.ts'
 import type { LayeredConfig } from '../config/config.ts'
 import { hostChart } from '../hosting/host-chart.ts'
+import type { Transitions } from '../hosting/transitions.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import { guardedSteps } from '../metadata/replay.ts'
 import type { Clock } from '../ports/clock.ts'
@@ -48,7 +48,7 @@ export type ControllerPorts = {
   listenToBrokers?(): void
   /** When the last message of that incarnation arrived, monotonic ms. */
   lastHeard?: Link['lastHeard']
-  inspect?: (event: InspectionEvent) => void
+  transitions?: Transitions | undefined
 }
 
 export type Controller = QuorumListener & {
@@ -94,7 +94,7 @@ export type Controller = QuorumListener & {
 
 export function hostController(ports: ControllerPorts): Controller {
   const { quorum, nodeId, clock, random, config, log, halt, bootstrapRecords } = ports
-  const inspect = ports.inspect && { inspect: ports.inspect }
+  const { transitions } = ports
   const writer = createWriter(quorum, clock)
   const cluster: Cluster = {
     get image() {
@@ -105,7 +105,7 @@ export function hostController(ports: ControllerPorts): Controller {
     now: () => clock.now(),
     nextOffset: () => quorum.endOffset(),
   }
-  const registrations = hostRegistrations({ clock, cluster, writer, log, halt, fail, ...inspect })
+  const registrations = hostRegistrations({ clock, cluster, writer, log, halt, fail, transitions })
 
   /**
    * The quorum reports a lost leadership itself. After any other error, another node should lead.
@@ -129,42 +129,42 @@ export function hostController(ports: ControllerPorts): Controller {
   const periodic = createPeriodic({ writer, cluster, clock, fail })
   let faulty = false
 
-  const createActor = hostChart(controllerChart, {
-    beginTerm: (_, { epoch }) => {
-      log.info({ epoch, offset: writer.image().offset }, 'controller is active')
-      writer.begin(epoch)
+  const charts = hostChart(ports, controllerChart, {
+    actions: {
+      beginTerm: (_, { epoch }) => {
+        log.info({ epoch, offset: writer.image().offset }, 'controller is active')
+        writer.begin(epoch)
+      },
+      appendActivationRecords: () => {
+        periodic.write((of) =>
+          activationRecords(of.image, writer.openTransaction(), bootstrapRecords),
+        )
+        actor.send({ type: 'activated', offset: writer.image().offset })
+      },
+      trackBrokers: () => {
+        registrations.begin()
+        // A node that has just voted for us is alive, whatever a probe found before.
+        ports.listenToBrokers?.()
+        processes.endSessions()
+      },
+      dropBrokers: () => registrations.end(),
+      revert: () => {
+        log.info({ epoch: writer.epoch() }, 'controller is on standby')
+        writer.end()
+      },
+      resignLeadership: (_, { epoch }) => quorum.resign(epoch),
+      appendNoOp: () => periodic.writeNoOp(),
+      balanceLeaders: () => periodic.elect(balanceRecords),
+      electUncleanly: () => periodic.elect(uncleanRecords),
+      removeExpiredTokens: () => periodic.write(expiredTokenRecords),
+      unexpected: ({ event }) => invariant(false, 'X1: a controller knows its events', event),
     },
-    appendActivationRecords: () => {
-      periodic.write((of) =>
-        activationRecords(of.image, writer.openTransaction(), bootstrapRecords),
-      )
-      actor.send({ type: 'activated', offset: writer.image().offset })
-    },
-    trackBrokers: () => {
-      registrations.begin()
-      // A node that has just voted for us is alive, whatever a probe found before.
-      ports.listenToBrokers?.()
-      processes.endSessions()
-    },
-    dropBrokers: () => registrations.end(),
-    revert: () => {
-      log.info({ epoch: writer.epoch() }, 'controller is on standby')
-      writer.end()
-    },
-    resignLeadership: (_, { epoch }) => quorum.resign(epoch),
-    appendNoOp: () => periodic.writeNoOp(),
-    balanceLeaders: () => periodic.elect(balanceRecords),
-    electUncleanly: () => periodic.elect(uncleanRecords),
-    removeExpiredTokens: () => periodic.write(expiredTokenRecords),
-    unexpected: ({ event }) => invariant(false, 'X1: a controller knows its events', event),
   })
-  const actor = createActor({
+  const actor = charts.create({
     input: { nodeId, ...intervals(config) },
-    clock,
     id: `controller-${nodeId}`,
-    ...inspect,
+    entity: {},
   })
-  actor.subscribe({ error: halt })
   actor.start()
 
   async function decided<T>(

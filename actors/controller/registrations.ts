@@ -4,7 +4,6 @@
  * the term (M4). A new term gives every unfenced broker a fresh session (M6).
  */
 import { match } from 'ts-pattern'
-import { createActor, type InspectionEvent } from 'xstate'
 import {
   brokerRegistration,
   type Registration,
@@ -12,6 +11,8 @@ import {
 } from '../../machines/broker-registration.ts'
 import type { MetadataRecord } from '../../transport/records/metadata.ts'
 import { invariant } from '../common/invariant.ts'
+import { hostChart } from '../hosting/host-chart.ts'
+import type { Transitions } from '../hosting/transitions.ts'
 import type { BrokerState } from '../metadata/image.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Logger } from '../ports/logger.ts'
@@ -29,7 +30,7 @@ export type RegistrationPorts = {
   halt: (why: unknown) => void
   /** A record could not be appended, so the term ends. */
   fail: (why: unknown) => void
-  inspect?: (event: InspectionEvent) => void
+  transitions?: Transitions | undefined
 }
 
 /** The content of a BrokerHeartbeat. */
@@ -63,7 +64,7 @@ export type Registrations = {
 const stallGraceMs = 1_000
 
 export function hostRegistrations(ports: RegistrationPorts): Registrations {
-  const { clock, cluster, writer, log, halt, fail, inspect } = ports
+  const { clock, cluster, writer, log, fail } = ports
   const rows = new Map<number, Row>()
   const sessionTimeoutMs = cluster.config.int('broker.session.timeout.ms')
   let stalls: ReturnType<typeof watchStalls> | undefined
@@ -72,27 +73,19 @@ export function hostRegistrations(ports: RegistrationPorts): Registrations {
 
   const keptUp = (): boolean => stalls === undefined || stalls.keptUp()
 
-  const provided = () =>
-    brokerRegistration.provide({
-      guards: { keptUp },
-      actions: {
-        appendChange: ({ context }, change) => append(context.brokerId, change),
-        unexpected: ({ event }) => invariant(false, 'X1: a registration knows its events', event),
-      },
-    })
-  /** Built when this controller first leads. */
-  let chart: ReturnType<typeof provided> | undefined
+  const charts = hostChart(ports, brokerRegistration, {
+    guards: { keptUp },
+    actions: {
+      appendChange: ({ context }, change) => append(context.brokerId, change),
+      unexpected: ({ event }) => invariant(false, 'X1: a registration knows its events', event),
+    },
+  })
 
   function host(input: Registration) {
-    chart ??= provided()
-    const actor = createActor(chart, {
-      input,
-      clock,
-      id: `broker-registration-${input.brokerId}`,
-      ...(inspect && { inspect }),
-    })
-    actor.subscribe({ error: halt })
-    return actor.start()
+    const { brokerId } = input
+    return charts
+      .create({ id: `broker-registration-${brokerId}`, entity: { brokerId }, input })
+      .start()
   }
   type Row = {
     actor: ReturnType<typeof host>

@@ -1,37 +1,29 @@
+/** Lets a chart decide about one event. The state stays in a row, and the actor lives only for this call. */
+import type { AnyMachineSnapshot, AnyStateMachine, EventFromLogic, SnapshotFrom } from 'xstate'
+import { type ActionsOf, type ActorOf, type ChartPorts, hostChart } from './host-chart.ts'
+
+type Decision<Chart extends AnyStateMachine> = Pick<
+  ActorOf<Chart>,
+  'id' | 'entity' | 'input' | 'snapshot'
+> & { event: EventFromLogic<Chart>; actions: ActionsOf<Chart> }
+
 /**
- * Lets a chart decide about one event. The actor lives only for this decision: the state stays in a
- * row, where a failed change can undo it (`change.ts`).
+ * @returns the state after the event
+ * @throws the error of an action. It does not end the node, because the caller can undo the change.
  */
-import type {
-  ActorOptions,
-  AnyMachineSnapshot,
-  AnyStateMachine,
-  EventFromLogic,
-  InputFrom,
-  StateValueFrom,
-} from 'xstate'
-import type { Environment } from '../coordinators/group/common/environment.ts'
-import { type ActionsOf, hostChart } from './host-chart.ts'
-
-type Decision<Chart extends AnyStateMachine> = {
-  id: string
-  input: InputFrom<Chart>
-  event: EventFromLogic<Chart>
-  actions: ActionsOf<Chart>
-}
-
-/** @returns the next state. @throws the error of an action */
 export function decide<Chart extends AnyStateMachine>(
-  { clock, inspect }: Environment,
+  { clock, transitions }: Omit<ChartPorts, 'halt'>,
   chart: Chart,
-  { id, input, event, actions }: Decision<Chart>,
-): StateValueFrom<Chart> {
-  const actor = hostChart(chart, actions)({ id, input, clock, inspect } as ActorOptions<Chart>)
-  // Without an observer, XState would throw the error once more, from a timer.
-  actor.subscribe({ error() {} })
+  decision: Decision<Chart>,
+): SnapshotFrom<Chart> {
+  const { event, actions } = decision
+  const actor = hostChart({ clock, transitions, halt: ignore }, chart, { actions }).wake(decision)
   actor.start().send(event)
-  const { status, error, value }: AnyMachineSnapshot = actor.getSnapshot()
+  const decided = actor.getSnapshot()
+  const { status, error }: AnyMachineSnapshot = decided
   if (status === 'error') throw error
-  actor.stop()
-  return value
+  actor.sleep()
+  return decided
 }
+
+function ignore(): void {}

@@ -1,46 +1,184 @@
 /**
- * Lets all hosts of a chart share it. `provide()` of XState builds the whole chart anew, and a process
- * with three nodes would do that twenty times while it starts. Here it happens once, and each action
- * finds its host by the actor that runs it.
+ * The only place that makes actors of charts. It gives them the node's clock, ends the node if an
+ * action throws, and reports their transitions (`transitions.ts`).
+ *
+ * All hosts of a chart share one copy of it. `provide()` of XState builds the whole chart anew, and a
+ * process with three nodes would do that twenty times while it starts. Here it happens once, and each
+ * action finds its host by the actor that runs it.
  */
-import { type Actor, type ActorOptions, type AnyStateMachine, createActor } from 'xstate'
+import {
+  Actor,
+  type ActorOptions,
+  type AnyEventObject,
+  type AnyMachineSnapshot,
+  type AnyStateMachine,
+  type InputFrom,
+  type SnapshotFrom,
+} from 'xstate'
+import { present } from '../common/invariant.ts'
+import type { Clock } from '../ports/clock.ts'
+import type { Entity, Transitions } from './transitions.ts'
 
-export type ActionsOf<Chart extends AnyStateMachine> = NonNullable<
-  Parameters<Chart['provide']>[0]['actions']
->
-type Action = (args: { self: object }, params: unknown) => void
-type Actions = Record<string, Action>
+export type ChartPorts = {
+  clock: Clock
+  /** Gets the error of an action or a guard. The actor has stopped by then. */
+  halt(why: unknown): void
+  transitions?: Transitions | undefined
+}
 
-type Shared = { chart: AnyStateMachine; hosts: WeakMap<object, Actions> }
-const sharedCharts = new WeakMap<AnyStateMachine, Shared>()
+type Provided<Chart extends AnyStateMachine> = Parameters<Chart['provide']>[0]
+export type ActionsOf<Chart extends AnyStateMachine> = NonNullable<Provided<Chart>['actions']>
 
-/**
- * @param actions what this host does; all hosts of a chart provide the same actions
- * @returns creates actors that run the chart with these actions
- */
-export function hostChart<Chart extends AnyStateMachine>(
-  chart: Chart,
-  actions: ActionsOf<Chart>,
-): (options: ActorOptions<Chart>) => Actor<Chart> {
-  const own = actions as Actions
-  return (options) => {
-    const shared = sharedCharts.get(chart) ?? share(chart, Object.keys(own))
-    const actor = createActor(shared.chart as Chart, options)
-    shared.hosts.set(actor, own)
-    return actor
+/** All hosts of a chart provide the same names. A chart cannot ask these guards before it starts. */
+export type Implementations<Chart extends AnyStateMachine> = {
+  actions: ActionsOf<Chart>
+  guards?: Provided<Chart>['guards']
+}
+
+export type ActorOf<Chart extends AnyStateMachine> = {
+  /** XState's name of the actor. */
+  id: string
+  entity: Entity
+  input?: InputFrom<Chart>
+  /** The state to continue in. Its entry actions do not run again. */
+  snapshot?: SnapshotFrom<Chart>
+  /** Called after the start and after each event. */
+  onSnapshot?(snapshot: SnapshotFrom<Chart>): void
+  /** Called when the chart has reached its final state or was stopped. */
+  onEnd?(): void
+}
+
+/** The actors are not started yet, so that the host can first store them where its actions look. */
+export type ChartHost<Chart extends AnyStateMachine> = {
+  /** An actor for an entity that begins now, or that was just loaded. */
+  create(of: ActorOf<Chart>): HostedActor<Chart>
+  /** An actor for a row that has slept. Its start is not a transition. */
+  wake(of: ActorOf<Chart>): HostedActor<Chart>
+}
+
+type Implementation = (args: { self: object }, params: unknown) => unknown
+type Named = Record<string, Implementation>
+type Host = { ports: ChartPorts; actions: Named; guards?: Named }
+
+export class HostedActor<Chart extends AnyStateMachine> extends Actor<Chart> {
+  readonly host: Host
+  readonly entity: Entity
+  /** True while a row wakes or goes to sleep. */
+  isSilent: boolean
+
+  constructor(chart: Chart, host: Host, of: ActorOf<Chart>, isWaking: boolean) {
+    const { clock, halt, transitions } = host.ports
+    const { id, input, snapshot, onSnapshot, onEnd } = of
+    const inspect = transitions?.inspect
+    super(chart, { id, input, snapshot, clock, inspect } as ActorOptions<Chart>)
+    this.host = host
+    this.entity = of.entity
+    this.isSilent = isWaking
+    // XState throws an error that no observer takes, or that an observer throws, from a timer.
+    this.subscribe({
+      next: onSnapshot && halting(onSnapshot, halt),
+      complete: onEnd,
+      error: halt,
+    })
+  }
+
+  override start(): this {
+    if (!this.isSilent) report(this, INIT, undefined, this.getSnapshot())
+    this.isSilent = false
+    return super.start()
+  }
+
+  /** Stops the actor of a row that keeps the state. Unlike `stop`, this is not a transition. */
+  sleep(): void {
+    this.isSilent = true
+    this.stop()
   }
 }
+
+const INIT = { type: 'xstate.init' }
+
+export function hostChart<Chart extends AnyStateMachine>(
+  ports: ChartPorts,
+  chart: Chart,
+  implementations: Implementations<Chart>,
+): ChartHost<Chart> {
+  const host = { ports, ...implementations } as Host
+  const shared = () => (sharedCharts.get(chart) ?? share(chart, host)) as Chart
+  return {
+    create: (of) => new HostedActor(shared(), host, of, false),
+    wake: (of) => new HostedActor(shared(), host, of, true),
+  }
+}
+
+const sharedCharts = new WeakMap<AnyStateMachine, AnyStateMachine>()
 
 /** Lets the next host build the copy again. Tests break `provide` to break what hosts do. */
 export const forgetShared = (chart: AnyStateMachine): boolean => sharedCharts.delete(chart)
 
-function share(chart: AnyStateMachine, names: string[]): Shared {
-  const hosts: Shared['hosts'] = new WeakMap()
-  const passOn = (name: string): [string, Action] => [
-    name,
-    (args, params) => hosts.get(args.self)?.[name]?.(args, params),
-  ]
-  const shared = { chart: chart.provide({ actions: Object.fromEntries(names.map(passOn)) }), hosts }
+type AnyHosted = HostedActor<AnyStateMachine>
+
+function share(chart: AnyStateMachine, first: Host): AnyStateMachine {
+  /** XState tells an action which actor runs it, but not a guard. */
+  let deciding: Host | undefined
+  const shared = chart.provide({
+    actions: named(
+      first.actions,
+      (name) => (args, params) => (args.self as AnyHosted).host.actions[name]?.(args, params),
+    ),
+    guards: named(
+      first.guards,
+      (name) => (args, params) =>
+        present(deciding?.guards?.[name], 'a host has the guard that its chart asks')(args, params),
+    ),
+  } as never)
+  const { transition } = shared
+  shared.transition = (before, event, scope) => {
+    const actor = scope.self as AnyHosted
+    const outer = deciding
+    deciding = actor.host
+    try {
+      const after = transition(before, event, scope)
+      if (!actor.isSilent || after.status !== 'stopped') report(actor, event, before, after)
+      return after
+    } catch (error) {
+      report(actor, event, before, { ...before, status: 'error' })
+      throw error
+    } finally {
+      deciding = outer
+    }
+  }
   sharedCharts.set(chart, shared)
   return shared
+}
+
+const named = (own: Named = {}, make: (name: string) => Implementation): Named =>
+  Object.fromEntries(Object.keys(own).map((name) => [name, make(name)]))
+
+function report(
+  { host, logic, entity }: Pick<AnyHosted, 'host' | 'logic' | 'entity'>,
+  event: AnyEventObject,
+  before: AnyMachineSnapshot | undefined,
+  { value: to, status, context }: AnyMachineSnapshot,
+): void {
+  const { transitions } = host.ports
+  if (!transitions?.hasListeners) return
+  const from = before?.value ?? null
+  transitions.report(logic, {
+    entity,
+    event,
+    from,
+    to,
+    context,
+    ...(status !== 'active' && { status }),
+  })
+}
+
+function halting<T>(observe: (value: T) => void, halt: ChartPorts['halt']) {
+  return (value: T): void => {
+    try {
+      observe(value)
+    } catch (why) {
+      halt(why)
+    }
+  }
 }

@@ -12,11 +12,12 @@
  * it would cost another grace period. There is one chart for each incarnation. A verdict is ignored
  * if the link was down or the event loop stood still since the probe left.
  */
-import type { ActorRefFrom, InspectionEvent } from 'xstate'
+import type { ActorRefFrom } from 'xstate'
 import { probe } from '../../machines/probe.ts'
 import type { Endpoint, Link } from '../../transport/links/link.ts'
 import { invariant } from '../common/invariant.ts'
 import { hostChart } from '../hosting/host-chart.ts'
+import type { Transitions } from '../hosting/transitions.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Random } from '../ports/random.ts'
 import { createTicker } from './ticker.ts'
@@ -41,7 +42,7 @@ export type ProberOf = {
    */
   stallMs?: number
   halt: (why: unknown) => void
-  inspect?: (event: InspectionEvent) => void
+  transitions?: Transitions | undefined
 }
 
 export type Prober = {
@@ -92,7 +93,7 @@ function createWitnesses() {
 }
 
 export function createProber(of: ProberOf): Prober {
-  const { link, clock, random, intervalMs, graceMs, stallMs = graceMs, halt, inspect } = of
+  const { link, clock, random, intervalMs, graceMs, stallMs = graceMs, halt } = of
   invariant(graceMs > intervalMs, 'the grace period is longer than the interval between probes', {
     graceMs,
     intervalMs,
@@ -108,12 +109,14 @@ export function createProber(of: ProberOf): Prober {
   let blindBefore = clock.monotonic()
   let isOpen = true
 
-  const createActor = hostChart(probe, {
-    reportDead: ({ self }) => watchers.tellDead(rowOf(self.id).target),
-    reportAlive: ({ self }) => watchers.tellAlive(rowOf(self.id).target),
-    askNow: ({ self }) => look(rowOf(self.id)),
-    unexpected: ({ event }) =>
-      invariant(false, 'X1: the chart of a probe handles each event', event),
+  const charts = hostChart(of, probe, {
+    actions: {
+      reportDead: ({ self }) => watchers.tellDead(rowOf(self.id).target),
+      reportAlive: ({ self }) => watchers.tellAlive(rowOf(self.id).target),
+      askNow: ({ self }) => look(rowOf(self.id)),
+      unexpected: ({ event }) =>
+        invariant(false, 'X1: the chart of a probe handles each event', event),
+    },
   })
   const rowOf = (incarnationId: string): Row => {
     const row = rows.get(incarnationId)
@@ -122,14 +125,12 @@ export function createProber(of: ProberOf): Prober {
   }
 
   function open(target: Endpoint): void {
-    const { incarnationId } = target
-    const actor = createActor({
-      input: { graceMs },
-      clock,
+    const { nodeId, incarnationId } = target
+    const actor = charts.create({
       id: incarnationId,
-      ...(inspect && { inspect }),
+      entity: { nodeId, incarnationId },
+      input: { graceMs },
     })
-    actor.subscribe({ error: halt })
     const row = { target, actor, blindUntil: blindBefore, askedAt: never, open: [] }
     rows.set(incarnationId, row)
     actor.start()

@@ -2,12 +2,13 @@
  * Runs the chart of one quorum replica, and connects its actions to the parts that carry them out.
  * The actions run in the order in which the chart lists them.
  */
-import type { InspectionEvent } from 'xstate'
+
 import type { QuorumContext, QuorumEvent, QuorumInput } from '../../machines/quorum/types.ts'
 import { quorum } from '../../machines/quorum.ts'
 import { invariant } from '../common/invariant.ts'
 import { hostChart } from '../hosting/host-chart.ts'
 import { outerState } from '../hosting/outer-state.ts'
+import type { Transitions } from '../hosting/transitions.ts'
 import type { Elections } from './elections.ts'
 import type { Fetcher } from './fetcher.ts'
 import type { LeaderRole } from './leader-role.ts'
@@ -33,36 +34,38 @@ type Parts = {
   leader: LeaderRole
   /** Called when the role, the epoch or the leader changes. */
   roleChanged: () => void
-  inspect?: (event: InspectionEvent) => void
+  transitions?: Transitions | undefined
 }
 
 export function createChart(parts: Parts): QuorumChart {
-  const { replica, persisted, elections, fetcher, leader, inspect } = parts
-  const { logger } = replica
+  const { replica, persisted, elections, fetcher, leader, transitions } = parts
+  const { clock, halt, logger } = replica
   let granted: boolean | undefined
   let lastRole = ''
 
-  const createActor = hostChart(quorum, {
-    persistState: ({ context }) => persisted.persist(context),
-    answerVote: (_, answer) => {
-      granted = answer.granted
+  const charts = hostChart({ clock, halt, transitions }, quorum, {
+    actions: {
+      persistState: ({ context }) => persisted.persist(context),
+      answerVote: (_, answer) => {
+        granted = answer.granted
+      },
+      sendPreVotes: ({ context }) => elections.sendPreVotes(context),
+      sendVoteRequests: ({ context }) => elections.sendVoteRequests(context),
+      findLeader: () => fetcher.find(),
+      fetchFromLeader: ({ context }) => fetcher.follow(context.leaderId, context.epoch),
+      stopFetching: () => fetcher.stop(),
+      startEpoch: ({ context }) => leader.start(context),
+      beginEpoch: ({ context }) =>
+        elections.beginEpoch(context, (voter) => leader.current()?.progress.lastFetchMs(voter)),
+      claimLeadership: ({ context }) =>
+        logger.info({ epoch: context.epoch }, 'this node leads the metadata quorum'),
+      stopLeading: () => leader.end('this replica no longer leads the metadata quorum'),
+      endEpoch: ({ context }) => elections.endEpoch(context, leader.takeSuccessors()),
+      unexpected: ({ context, event }) =>
+        invariant(false, 'R4: at most one leader an epoch', { ...event, epoch: context.epoch }),
     },
-    sendPreVotes: ({ context }) => elections.sendPreVotes(context),
-    sendVoteRequests: ({ context }) => elections.sendVoteRequests(context),
-    findLeader: () => fetcher.find(),
-    fetchFromLeader: ({ context }) => fetcher.follow(context.leaderId, context.epoch),
-    stopFetching: () => fetcher.stop(),
-    startEpoch: ({ context }) => leader.start(context),
-    beginEpoch: ({ context }) =>
-      elections.beginEpoch(context, (voter) => leader.current()?.progress.lastFetchMs(voter)),
-    claimLeadership: ({ context }) =>
-      logger.info({ epoch: context.epoch }, 'this node leads the metadata quorum'),
-    stopLeading: () => leader.end('this replica no longer leads the metadata quorum'),
-    endEpoch: ({ context }) => elections.endEpoch(context, leader.takeSuccessors()),
-    unexpected: ({ context, event }) =>
-      invariant(false, 'R4: at most one leader an epoch', { ...event, epoch: context.epoch }),
   })
-  let actor: ReturnType<typeof createActor> | undefined
+  let actor: ReturnType<typeof charts.create> | undefined
 
   function role(): { state: Role; context: QuorumContext } {
     invariant(actor !== undefined, 'the quorum replica has started')
@@ -90,13 +93,12 @@ export function createChart(parts: Parts): QuorumChart {
     role,
     send,
     start(input) {
-      actor = createActor({
+      actor = charts.create({
         id: `quorum-${replica.self.id}`,
+        entity: {},
         input,
-        clock: replica.clock,
-        ...(inspect && { inspect }),
+        onSnapshot: noteRole,
       })
-      actor.subscribe({ next: noteRole, error: replica.halt })
       actor.start()
       noteRole()
     },

@@ -4,12 +4,13 @@
  *
  * Source: KIP-595, 630, 853, 996. An error in the chart, the disk or a listener ends the node.
  */
-import type { InspectionEvent } from 'xstate'
+
 import type { QuorumContext, QuorumTiming } from '../../machines/quorum/types.ts'
 import { includes } from '../../machines/quorum/votes.ts'
 import type { Link } from '../../transport/links/link.ts'
 import { serveQuorum } from '../apis/tables/quorum.ts'
 import { invariant } from '../common/invariant.ts'
+import type { Transitions } from '../hosting/transitions.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Logger } from '../ports/logger.ts'
 import type { Log } from '../ports/partition-log.ts'
@@ -63,7 +64,7 @@ export type QuorumOptions = {
    * Notices when the leader's process has ended, before the fetch timeout does. Absent: not used.
    */
   prober?: Prober
-  inspect?: (event: InspectionEvent) => void
+  transitions?: Transitions | undefined
 }
 
 export type HostedQuorum = Quorum & {
@@ -178,7 +179,7 @@ export function hostQuorum(options: QuorumOptions): HostedQuorum {
   const chart = createChart({
     ...{ replica, persisted, elections, fetcher, leader },
     roleChanged: delivery.deliver,
-    ...(options.inspect && { inspect: options.inspect }),
+    transitions: options.transitions,
   })
   const watch = options.prober && watchLeader(replica, options.prober)
 

@@ -2,7 +2,7 @@
  * Hosts the replica charts of one broker. The chart is provided once. While no timer of a replica
  * runs, it is only a row; the next event creates its actor again.
  */
-import type { InspectionEvent } from 'xstate'
+
 import {
   maximalIsr,
   type ReplicaContext,
@@ -11,6 +11,7 @@ import {
 } from '../../machines/replica.ts'
 import { invariant } from '../common/invariant.ts'
 import { hostChart } from '../hosting/host-chart.ts'
+import type { Transitions } from '../hosting/transitions.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Partition, Role } from './partition.ts'
 
@@ -33,7 +34,7 @@ type Ports = {
   find(of: { topicId: string; partition: number }): Partition | undefined
   effects: ReplicaEffects
   halt(why: unknown): void
-  inspect?: (event: InspectionEvent) => void
+  transitions?: Transitions | undefined
 }
 
 export type SendToReplica = (partition: Partition, event: ReplicaEvent) => void
@@ -44,7 +45,8 @@ export type ReplicaCharts = {
   stop(partition: Partition): void
 }
 
-export function hostReplicaCharts({ clock, find, effects, halt, inspect }: Ports): ReplicaCharts {
+export function hostReplicaCharts(ports: Ports): ReplicaCharts {
+  const { find, effects } = ports
   /**
    * During this action, the row has the context of this moment. Events that the action causes come
    * after the current one.
@@ -61,39 +63,37 @@ export function hostReplicaCharts({ clock, find, effects, halt, inspect }: Ports
       partition.depth--
     }
   }
-  const createActor = hostChart(replica, {
-    beginLeading: ({ context }) => act(context, effects.beginLeading),
-    endLeading: ({ context }) => act(context, effects.endLeading),
-    beginFollowing: ({ context }) => act(context, effects.beginFollowing),
-    truncate: ({ context, self }, to) => {
-      act(context, (partition) => effects.truncate(partition, to))
-      self.send({ type: 'truncated' })
+  const charts = hostChart(ports, replica, {
+    actions: {
+      beginLeading: ({ context }) => act(context, effects.beginLeading),
+      endLeading: ({ context }) => act(context, effects.endLeading),
+      beginFollowing: ({ context }) => act(context, effects.beginFollowing),
+      truncate: ({ context, self }, to) => {
+        act(context, (partition) => effects.truncate(partition, to))
+        self.send({ type: 'truncated' })
+      },
+      startFetching: ({ context }) => act(context, effects.startFetching),
+      stopFetching: ({ context }) => act(context, effects.stopFetching),
+      proposeIsr: ({ context }) => act(context, effects.proposeIsr),
+      isrCommitted: ({ context }) => act(context, effects.isrCommitted),
+      reviewIsr: ({ context }) => act(context, effects.reviewIsr),
+      unexpected: ({ event, context }) =>
+        invariant(false, 'X1: no replica event is dropped in silence', { ...context, event }),
     },
-    startFetching: ({ context }) => act(context, effects.startFetching),
-    stopFetching: ({ context }) => act(context, effects.stopFetching),
-    proposeIsr: ({ context }) => act(context, effects.proposeIsr),
-    isrCommitted: ({ context }) => act(context, effects.isrCommitted),
-    reviewIsr: ({ context }) => act(context, effects.reviewIsr),
-    unexpected: ({ event, context }) =>
-      invariant(false, 'X1: no replica event is dropped in silence', { ...context, event }),
   })
 
   function wake(partition: Partition) {
     const { value, context } = partition
-    const actor = createActor({
+    const actor = charts.wake({
       id: `replica ${partition.topic}-${partition.partition}`,
+      entity: { topic: partition.topic, partition: partition.partition },
       input: context,
       snapshot: replica.resolveState({ value, context }),
-      clock,
-      ...(inspect && { inspect }),
-    })
-    actor.subscribe({
-      next() {
+      onSnapshot() {
         settle(partition)
         // After a timer there is no sender that would do it.
         if (partition.depth === 0) putAway(partition)
       },
-      error: halt,
     })
     partition.actor = actor
     return actor.start()
@@ -112,7 +112,7 @@ export function hostReplicaCharts({ clock, find, effects, halt, inspect }: Ports
   function putAway(partition: Partition) {
     const snapshot = partition.actor?.getSnapshot()
     if (snapshot === undefined || snapshot.hasTag('timed')) return
-    partition.actor?.stop()
+    partition.actor?.sleep()
     partition.actor = undefined
   }
 

@@ -2,11 +2,12 @@
  * The replicas of one broker: the entrance for metadata changes, appends, fetches and other
  * requests. It connects the parts that do the work.
  */
-import type { InspectionEvent } from 'xstate'
+
 import type { Link } from '../../transport/links/link.ts'
 import type { ErrorName } from '../../transport/protocol/errors.ts'
 import { invariant } from '../common/invariant.ts'
 import type { Config } from '../config/config.ts'
+import type { Transitions } from '../hosting/transitions.ts'
 import type { MetadataDelta, MetadataImage } from '../metadata/image.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Logger } from '../ports/logger.ts'
@@ -52,7 +53,7 @@ export type ReplicaPorts = {
   halt(why: unknown): void
   /** A log directory has failed. The next heartbeat reports it. */
   directoryFailed(directory: LogDirectory, why: StorageError): void
-  inspect?: (event: InspectionEvent) => void
+  transitions?: Transitions | undefined
 }
 
 /** The interface for the broker's own handlers, which need more than others. */
@@ -116,7 +117,7 @@ export function createReplicas(ports: ReplicaPorts): Replicas {
       isrCommitted: (partition) => leading.isrCommitted(partition),
       reviewIsr: (partition) => reviewSoon(partition),
     },
-    ...(ports.inspect && { inspect: ports.inspect }),
+    transitions: ports.transitions,
   })
   const { send } = charts
   const leading = createLeading({ nodeId, clock, log, image, lagMsMax, send, halt })

@@ -4,8 +4,9 @@
  *
  * There are many rows, so lists that most rows never need are created on first use.
  */
-import type { ActorRefFrom, StateValue } from 'xstate'
+import type { StateValue } from 'xstate'
 import { maximalIsr, type ReplicaContext, type replica } from '../../machines/replica.ts'
+import type { HostedActor } from '../hosting/host-chart.ts'
 import type { Log, TopicPartition } from '../ports/partition-log.ts'
 import type { Follower } from './isr.ts'
 import { lastStableOffset, type ReaderKind } from './readable.ts'
@@ -84,7 +85,7 @@ export type Partition = TopicPartition & {
   maximalIsr: readonly number[]
   value: StateValue
   /** Exists only while a timer of the chart runs or an event is being handled. */
-  actor: ActorRefFrom<typeof replica> | undefined
+  actor: HostedActor<typeof replica> | undefined
   /** The number of nested events that are being handled. */
   depth: number
   replicas: readonly number[]

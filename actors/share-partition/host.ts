@@ -48,31 +48,36 @@ function load(
   { groupId, replica }: { groupId: string; replica: Partition },
   shares: Map<string, SharePartition>,
 ): SharePartition {
-  const { dataClock, persister, halt, inspect } = ports
+  const { dataClock, persister, halt, transitions } = ports
   const id = idOf(groupId, replica)
   let stored: StoredState | undefined
-  const createActor = hostChart(sharePartition, {
-    readState: () =>
-      ask(share, async () => {
-        stored = await persister.read(share.key, share.leaderEpoch)
-        const { stateEpoch, startOffset } = stored
-        return { type: 'stateRead', stateEpoch, hasStartOffset: startOffset >= 0 }
-      }),
-    restoreRecords: () => restore(share, present(stored, 'the state was read')),
-    storeStartOffset: ({ context }) => ask(share, () => reset(share, context.stateEpoch)),
-    wakeFetches: () => share.wake(),
-    unload: () => {
-      shares.delete(id)
-      replica.sharePartitions?.delete(share)
-      if (share.lockTimer !== undefined) dataClock.clearTimeout(share.lockTimer.timer)
+  const charts = hostChart({ clock: dataClock, halt, transitions }, sharePartition, {
+    actions: {
+      readState: () =>
+        ask(share, async () => {
+          stored = await persister.read(share.key, share.leaderEpoch)
+          const { stateEpoch, startOffset } = stored
+          return { type: 'stateRead', stateEpoch, hasStartOffset: startOffset >= 0 }
+        }),
+      restoreRecords: () => restore(share, present(stored, 'the state was read')),
+      storeStartOffset: ({ context }) => ask(share, () => reset(share, context.stateEpoch)),
+      wakeFetches: () => share.wake(),
+      unload: () => {
+        shares.delete(id)
+        replica.sharePartitions?.delete(share)
+        if (share.lockTimer !== undefined) dataClock.clearTimeout(share.lockTimer.timer)
+      },
+      unexpected: ({ event }) => invariant(false, 'X1: a share partition knows its events', event),
     },
-    unexpected: ({ event }) => invariant(false, 'X1: a share partition knows its events', event),
   })
   const share: SharePartition = {
     ports,
     key: { groupId, topicId: replica.topicId, partition: replica.partition },
     replica,
-    actor: createActor({ id, clock: dataClock, ...(inspect && { inspect }) }),
+    actor: charts.create({
+      id,
+      entity: { groupId, topic: replica.topic, partition: replica.partition },
+    }),
     settings: settingsReader(ports, groupId),
     entries: new Set(),
     typical: { bytes: 16 * 1024, offsets: 100 },
@@ -86,7 +91,6 @@ function load(
   shares.set(id, share)
   replica.sharePartitions ??= new Set()
   replica.sharePartitions.add(share)
-  share.actor.subscribe({ error: halt })
   share.actor.start()
   return share
 }

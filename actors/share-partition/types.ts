@@ -1,10 +1,11 @@
 /** Share partitions and share sessions as rows. The functions of this folder change them. */
-import type { ActorRefFrom, InspectionEvent } from 'xstate'
+import type { ActorRefFrom } from 'xstate'
 import type { sharePartition } from '../../machines/share-partition.ts'
 import type { ErrorName } from '../../transport/protocol/errors.ts'
 import type { Timer } from '../../transport/timers.ts'
 import type { Config } from '../config/config.ts'
 import type { Persister, SharePartitionKey } from '../coordinators/share-state/types.ts'
+import type { Transitions } from '../hosting/transitions.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Logger } from '../ports/logger.ts'
@@ -27,7 +28,7 @@ export type SharePorts = {
   writeDeadLetters(share: SharePartition, spans: readonly Span[]): Promise<void>
   image(): MetadataImage
   halt(why: unknown): void
-  inspect?: (event: InspectionEvent) => void
+  transitions?: Transitions | undefined
 }
 
 export type PartitionId = { readonly topicId: string; readonly partition: number }

@@ -1,5 +1,9 @@
 /** Shared by all parts of a node: identity, time, disk, log directories, link and loggers. */
-import type { InspectionEvent } from 'xstate'
+import {
+  createTransitions,
+  type TransitionListener,
+  type Transitions,
+} from '../../actors/hosting/transitions.ts'
 import type { Logger } from '../../actors/ports/logger.ts'
 import type { Endpoint } from '../../transport/links/link.ts'
 import type { NodeConfig } from '../config/config.ts'
@@ -18,7 +22,9 @@ export type BaseOptions = {
   log: Logger
   /** If absent: the real world. */
   world?: World
-  inspect?: (event: InspectionEvent) => void
+  /** Listens to the charts from their start on. Others can join later, by `RunningNode.transitions`. */
+  onTransition?: TransitionListener | undefined
+  inspect?: Transitions['inspect']
 }
 
 export type NodeBase = Awaited<ReturnType<typeof openBase>>
@@ -53,6 +59,8 @@ export async function openBase(options: BaseOptions) {
     life.halt,
   )
   life.onEnd(() => void link.close())
+  const transitions = createTransitions({ node: node.nodeId, clock, log, inspect: options.inspect })
+  if (options.onTransition) transitions.listen(options.onTransition)
   return {
     ...{
       node,
@@ -68,6 +76,6 @@ export async function openBase(options: BaseOptions) {
       directories,
     },
     ...{ self, link, halt: life.halt, nodesInProcess },
-    inspect: options.inspect === undefined ? {} : { inspect: options.inspect },
+    transitions,
   }
 }

@@ -16,7 +16,7 @@ export async function openBroker(
   { loader, leader, config, kraftVersion }: NodeMetadata,
   listeners: () => BoundListener[],
 ): Promise<Broker> {
-  const { life, loggers, clock, dataClock, random, halt, inspect } = base
+  const { life, loggers, clock, dataClock, random, halt, transitions } = base
   const { nodeId } = base.node
   const store = await life.unlessHalted(
     openLogStore({
@@ -30,7 +30,7 @@ export async function openBroker(
       isCordoned: isCordonedIn(config),
     }),
   )
-  const shared = { nodeId, config, clock, random, halt, ...inspect }
+  const shared = { nodeId, config, clock, random, halt, transitions }
   const broker = hostBroker({
     ...shared,
     dataClock,

@@ -21,7 +21,15 @@ export function openController(base: NodeBase, metadata: NodeMetadata): NodeCont
   const { store, quorum, loader, config, kraftVersion } = metadata
   const log = loggers.of('controller')
   const controller = hostController({
-    ...{ quorum, clock, random: base.random, config, log, halt: base.halt, ...base.inspect },
+    ...{
+      quorum,
+      clock,
+      random: base.random,
+      config,
+      log,
+      halt: base.halt,
+      transitions: base.transitions,
+    },
     nodeId: node.nodeId,
     incarnationId: base.self.incarnationId,
     bootstrapRecords: bootstrapOf(formatting, store.log.endOffset() === 0, base.disk),

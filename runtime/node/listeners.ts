@@ -3,12 +3,13 @@
  * learns of a port that does not listen. A client that connects early waits until the broker
  * serves.
  */
-import type { InspectionEvent } from 'xstate'
+
 import { present } from '../../actors/common/invariant.ts'
 import type { LayeredConfig } from '../../actors/config/config.ts'
 import { hostConnections } from '../../actors/connection/connection.ts'
 import type { Intercept } from '../../actors/connection/intercept.ts'
 import { createUnread, type Unread, unreadBytesMax } from '../../actors/connection/unread.ts'
+import type { Transitions } from '../../actors/hosting/transitions.ts'
 import type { Logger } from '../../actors/ports/logger.ts'
 import type { QuotaPorts } from '../../actors/quota/meter.ts'
 import { type Budgets, type ClusterSize, createBudgets } from '../../actors/requests/budget.ts'
@@ -55,7 +56,7 @@ export type ListenerPorts<BrokerHost, ControllerHost> = ScramPorts & {
   /** Logs each request, if this is wanted. */
   requests?: Logger
   halt: (why: unknown) => void
-  inspect?: (event: InspectionEvent) => void
+  transitions?: Transitions | undefined
   intercept?: Intercept
   broker: Served<BrokerHost> | undefined
   controller: Served<ControllerHost> | undefined
@@ -106,7 +107,7 @@ async function bind<Host>(
     | 'config'
     | 'credentials'
     | 'halt'
-    | 'inspect'
+    | 'transitions'
     | 'intercept'
     | 'log'
     | 'node'
@@ -125,7 +126,8 @@ async function bind<Host>(
   { table, authorizer, host: served }: Served<Host>,
   isController: boolean,
 ): Promise<BoundListener> {
-  const { clock, config, log, requests, halt, inspect, intercept, unread, nameOfMachine } = ports
+  const { clock, config, log, requests, halt, transitions, intercept, unread, nameOfMachine } =
+    ports
   const { listeners } = ports.node
   const { protocol, mechanisms, tls, nameOfSubject } = securityOf({ config, listeners }, name)
   const readTls = () =>
@@ -143,7 +145,7 @@ async function bind<Host>(
     budgets: ports.budgets,
     meters,
     ...(requests && { requests }),
-    ...(inspect && { inspect }),
+    transitions,
     ...(intercept && { intercept }),
     sasl: mechanisms && (await saslListener(mechanisms, ports)),
   })

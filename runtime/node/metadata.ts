@@ -32,7 +32,7 @@ export async function openMetadata(base: NodeBase) {
     }),
   )
   const prober = createProber({
-    ...{ link: base.link, clock, random: base.random, halt, ...base.inspect },
+    ...{ link: base.link, clock, random: base.random, halt, transitions: base.transitions },
     ...probingOver(base.link),
     witnesses: () => others(),
   })
@@ -84,7 +84,7 @@ async function joinQuorum(
     bootstrapIds: () => finder.ids(),
     store,
     log: store.log,
-    ...{ link, clock, random: base.random, halt, prober, ...base.inspect },
+    ...{ link, clock, random: base.random, halt, prober, transitions: base.transitions },
     logger: base.loggers.of('quorum'),
     config: quorumConfig(node),
   })

@@ -9,6 +9,7 @@ import { controllerTable } from '../../actors/apis/tables/controller.ts'
 import type { Broker } from '../../actors/broker/broker.ts'
 import type { Intercept } from '../../actors/connection/intercept.ts'
 import type { Controller } from '../../actors/controller/controller.ts'
+import type { Transitions } from '../../actors/hosting/transitions.ts'
 import type { MetadataLoader } from '../../actors/metadata/loader.ts'
 import type { HostedQuorum } from '../../actors/quorum/host.ts'
 import type { HandlerTable } from '../../actors/requests/dispatch.ts'
@@ -40,6 +41,7 @@ export type NodeParts = {
 
 export type RunningNode = {
   readonly nodeId: number
+  readonly transitions: Pick<Transitions, 'listen'>
   /** The advertised addresses, with the ports that the operating system chose. */
   readonly listeners: { name: string; host: string; port: number }[]
   /** Where they listen. Behind a port mapping, that is not what they advertise. */
@@ -101,7 +103,14 @@ async function startParts(
   const parts = { endpoint: base.self, quorum, loader, controller: controller?.controller, broker }
   observe?.(parts)
   listeners = await openListeners({
-    ...{ node, clock, config, halt, openListener: base.openListener, ...base.inspect },
+    ...{
+      node,
+      clock,
+      config,
+      halt,
+      openListener: base.openListener,
+      transitions: base.transitions,
+    },
     ...(intercept && { intercept }),
     quotas: () => loader.image().quotas(),
     clusterSize: () => loader.image(),
@@ -149,6 +158,7 @@ function serve(base: NodeBase, parts: Parts): RunningNode {
   const shutdown = shutdownOf(base, parts)
   return {
     nodeId,
+    transitions: base.transitions,
     listeners: listeners.map(({ name, advertised: { host, port } }) => ({ name, host, port })),
     bound: listeners.map(({ name, bound }) => ({ name, ...bound })),
     ready: async (brokers = 1) => {

@@ -4,9 +4,10 @@
  *
  * Source: KIP-98, 360, 447, 890.
  */
-import type { InspectionEvent } from 'xstate'
+
 import { isDecided } from '../../../machines/transaction-rules.ts'
 import type { Config } from '../../config/config.ts'
+import type { Transitions } from '../../hosting/transitions.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
 import { transactionVersion } from '../../metadata/transaction-version.ts'
 import type { Clock } from '../../ports/clock.ts'
@@ -39,7 +40,7 @@ export type TransactionPorts = {
   writeMarkers: MarkerPorts['write']
   /** Called after a broken invariant, to end the node. */
   halt: (why: unknown) => void
-  inspect?: (event: InspectionEvent) => void
+  transitions?: Transitions | undefined
 }
 
 /** @param host exists by the time that a partition is loaded */

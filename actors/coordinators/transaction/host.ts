@@ -1,10 +1,11 @@
 /** Hosts the charts of transactions, and stores each step before anyone learns of it. */
-import type { InspectionEvent } from 'xstate'
+
 import { transaction as chart, type TransactionEvent } from '../../../machines/transaction.ts'
 import { completed, isDecided, type Transaction } from '../../../machines/transaction-rules.ts'
 import { type ErrorName, KafkaError } from '../../../transport/protocol/errors.ts'
 import { invariant } from '../../common/invariant.ts'
 import { hostChart } from '../../hosting/host-chart.ts'
+import type { Transitions } from '../../hosting/transitions.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { Logger } from '../../ports/logger.ts'
 import type { Write } from '../base/log.ts'
@@ -22,7 +23,7 @@ export type HostPorts = {
   /** undefined if this broker no longer coordinates the id. */
   locate(transactionalId: string): Place | undefined
   halt: (why: unknown) => void
-  inspect?: (event: InspectionEvent) => void
+  transitions?: Transitions | undefined
 }
 
 type Step = Exclude<TransactionEvent['type'], 'stored' | 'marked' | 'expired' | 'unloaded'>
@@ -32,7 +33,7 @@ const RETRY_MS = 100
 export type Host = ReturnType<typeof hostTransactions>
 
 export function hostTransactions(ports: HostPorts) {
-  const { clock, log, markers, locate, halt, inspect } = ports
+  const { clock, log, markers, locate, halt } = ports
 
   const placeOf = ({ transactionalId }: { transactionalId: string }): Place => {
     const place = locate(transactionalId)
@@ -40,11 +41,13 @@ export function hostTransactions(ports: HostPorts) {
     return place
   }
 
-  const createActor = hostChart(chart, {
-    answer: ({ context }) => answer(placeOf(context).entry, 'NONE'),
-    sendMarkers: ({ context }) => sendMarkers(placeOf(context)),
-    storeCompletion: ({ context }) => storeCompletion(placeOf(context)),
-    refuseAll: ({ context }) => answer(placeOf(context).entry, 'NOT_COORDINATOR'),
+  const charts = hostChart(ports, chart, {
+    actions: {
+      answer: ({ context }) => answer(placeOf(context).entry, 'NONE'),
+      sendMarkers: ({ context }) => sendMarkers(placeOf(context)),
+      storeCompletion: ({ context }) => storeCompletion(placeOf(context)),
+      refuseAll: ({ context }) => answer(placeOf(context).entry, 'NOT_COORDINATOR'),
+    },
   })
 
   function answer(entry: Entry, error: ErrorName): void {
@@ -61,17 +64,15 @@ export function hostTransactions(ports: HostPorts) {
   const isHere = ({ shard, entry }: Place): boolean =>
     shard.phase !== 'closed' && shard.entries.get(entry.transactionalId) === entry
 
-  function wake(place: Place) {
+  function wake(place: Place, actorOf = charts.wake) {
     const { entry } = place
     const { transactionalId, transaction } = entry
-    const actor = createActor({
+    const actor = actorOf({
       id: `transaction ${transactionalId}`,
-      clock,
-      ...(inspect && { inspect }),
+      entity: { transactionalId },
       input: { transactionalId, state: transaction.state },
     })
     entry.actor = actor
-    actor.subscribe({ error: halt })
     actor.start()
     return actor
   }
@@ -87,7 +88,7 @@ export function hostTransactions(ports: HostPorts) {
   /** An id stays for days after its last transaction, and an actor would take most of its memory. */
   function dropIdleActor(entry: Entry): void {
     if (isBusy(entry) || entry.transaction.state === 'Ongoing') return
-    entry.actor?.stop()
+    entry.actor?.sleep()
     entry.actor = undefined
   }
 
@@ -182,7 +183,7 @@ export function hostTransactions(ports: HostPorts) {
       })
     },
     /** Continues a decided transaction that was loaded from the log. */
-    resume: wake,
+    resume: (place: Place) => wake(place, charts.create),
     /** Removes ids that nobody has used for long. */
     forget(places: readonly Place[]): void {
       const [first] = places

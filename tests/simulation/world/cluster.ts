@@ -303,7 +303,7 @@ export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimClus
         return link
       },
       log: loggerOf(trace, { node: node.id }),
-      ...(detail && { inspect: tracedCharts(detail, node.id) }),
+      ...(detail && { onTransition: tracedCharts(detail) }),
       world: {
         clock: mortalClock(machine, life),
         disk: mortalDisk(detail ? tracedDisk(disk, detail, node.id) : disk, life),

@@ -41,9 +41,10 @@ function describe(what: string, fields: Fields): [who: string, words: string] {
       return [whoOf(node), `${op} ${path} ${others(more)}`.trimEnd()]
     }
     case 'chart': {
-      const { node, chart, actor, on, from, to, status } = fields
+      const { node, chart, entity, on, from, to, status } = fields
       const end = status === undefined ? '' : `, ${status}`
-      return [whoOf(node), `${chart} ${actor}: ${words(from)} → ${words(to)} on ${on}${end}`]
+      const name = [chart, ...Object.values(entity ?? {})].join(' ')
+      return [whoOf(node), `${name}: ${words(from)} → ${words(to)} on ${on}${end}`]
     }
     default: {
       const { node, level, ...more } = fields

@@ -65,15 +65,15 @@ test('each event becomes a line with its time, its node and its content', () => 
   )
   const chart = {
     node: 3,
-    chart: 'quorum',
-    actor: 'quorum-3',
-    on: 'Vote',
-    from: 'follower',
-    to: 'unattached',
+    chart: 'probe',
+    entity: { nodeId: 2 },
+    on: 'heard',
+    from: 'suspected',
+    to: 'alive',
   }
   assert.is(
     lineOf({ ...at, what: 'chart', ...chart }),
-    '      12.346  node 3                    quorum quorum-3: follower → unattached on Vote',
+    '      12.346  node 3                    probe 2: suspected → alive on heard',
   )
   assert.is(
     lineOf({ ...at, what: 'kill', node: 2, life: 1 }),

@@ -46,7 +46,7 @@ function stateOf(snapshot: SnapshotFrom<typeof groupChart>): GroupState {
 }
 
 export function hostGroups(ports: Common): Environment {
-  const { clock, config, log, halt, inspect } = ports
+  const { clock, config, log } = ports
   const calls = new Map<number, Call>()
   let nextCall = 0
 
@@ -86,27 +86,30 @@ export function hostGroups(ports: Common): Environment {
     },
   })
 
-  const createActor = hostChart(groupChart, {
-    takeJoin: ({ context }, { request }) => takeJoin(env, placeOf(context), joinCall(request)),
-    answerCurrentGeneration: ({ context }, { request }) =>
-      answerCurrentGeneration(placeOf(context), joinCall(request)),
-    storeReplacement: ({ context }, { request }) =>
-      storeReplacement(env, placeOf(context), joinCall(request)),
-    answerJoins: ({ context }) => answerJoins(env, placeOf(context), context.generationId),
-    dropUnjoined: ({ context }) => dropUnjoined(env, placeOf(context)),
-    dropUnsynced: ({ context }) => dropUnsynced(env, placeOf(context)),
-    parkSync: ({ context }, { request }) => parkSync(env, placeOf(context), syncCall(request)),
-    storeAssignment: ({ context }, { request }) =>
-      storeAssignment(env, placeOf(context), syncCall(request)),
-    answerSync: ({ context }, { request }) => answerSync(env, placeOf(context), syncCall(request)),
-    answerSyncs: ({ context }) => answerSyncs(env, placeOf(context)),
-    refuseSync: (_, { request, error }) => syncCall(request).respond(syncError(named(error))),
-    refuseSyncs: ({ context }, { error }) => refuseSyncs(env, placeOf(context), named(error)),
-    storeEmpty: ({ context }) => storeEmpty(env, placeOf(context), context.generationId),
-    refuseAll: ({ context }) => {
-      const { group } = placeOf(context)
-      for (const member of group.members.values()) answer(member, 'NOT_COORDINATOR')
-      sessions.endAll(group)
+  const charts = hostChart(ports, groupChart, {
+    actions: {
+      takeJoin: ({ context }, { request }) => takeJoin(env, placeOf(context), joinCall(request)),
+      answerCurrentGeneration: ({ context }, { request }) =>
+        answerCurrentGeneration(placeOf(context), joinCall(request)),
+      storeReplacement: ({ context }, { request }) =>
+        storeReplacement(env, placeOf(context), joinCall(request)),
+      answerJoins: ({ context }) => answerJoins(env, placeOf(context), context.generationId),
+      dropUnjoined: ({ context }) => dropUnjoined(env, placeOf(context)),
+      dropUnsynced: ({ context }) => dropUnsynced(env, placeOf(context)),
+      parkSync: ({ context }, { request }) => parkSync(env, placeOf(context), syncCall(request)),
+      storeAssignment: ({ context }, { request }) =>
+        storeAssignment(env, placeOf(context), syncCall(request)),
+      answerSync: ({ context }, { request }) =>
+        answerSync(env, placeOf(context), syncCall(request)),
+      answerSyncs: ({ context }) => answerSyncs(env, placeOf(context)),
+      refuseSync: (_, { request, error }) => syncCall(request).respond(syncError(named(error))),
+      refuseSyncs: ({ context }, { error }) => refuseSyncs(env, placeOf(context), named(error)),
+      storeEmpty: ({ context }) => storeEmpty(env, placeOf(context), context.generationId),
+      refuseAll: ({ context }) => {
+        const { group } = placeOf(context)
+        for (const member of group.members.values()) answer(member, 'NOT_COORDINATOR')
+        sessions.endAll(group)
+      },
     },
   })
 
@@ -118,11 +121,11 @@ export function hostGroups(ports: Common): Environment {
     sync?.(syncError(error))
   }
 
-  function wake(group: Group) {
-    const actor = createActor({
+  function wake(group: Group, actorOf = charts.wake) {
+    const actor = actorOf({
       id: `group ${group.groupId}`,
-      clock,
-      ...(inspect && { inspect }),
+      entity: { groupId: group.groupId },
+      onSnapshot: (snapshot) => observe(group, stateOf(snapshot)),
       input: {
         groupId: group.groupId,
         generationId: group.generationId,
@@ -132,7 +135,6 @@ export function hostGroups(ports: Common): Environment {
       },
     })
     group.actor = actor
-    actor.subscribe({ next: (snapshot) => observe(group, stateOf(snapshot)), error: halt })
     actor.start()
     return actor
   }
@@ -144,7 +146,7 @@ export function hostGroups(ports: Common): Environment {
     group.stateTimestampMs = clock.now()
     log.debug({ groupId, generationId, from, to: state }, 'group changed its state')
     if (state !== 'Empty' && state !== 'Dead') return
-    group.actor?.stop()
+    group.actor?.sleep()
     group.actor = null
   }
 
@@ -179,7 +181,7 @@ export function hostGroups(ports: Common): Environment {
     },
     resume(group) {
       for (const member of group.members.values()) sessions.renew(group, member)
-      wake(group)
+      wake(group, charts.create)
     },
     stop(place) {
       const { group } = place

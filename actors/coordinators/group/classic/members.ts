@@ -4,11 +4,12 @@
  *
  * Source: KIP-345 (static members), KIP-394 (promised member ids), Kafka's ClassicGroup.
  */
-import type { Actor } from 'xstate'
+
 import type { GroupState, group as groupChart, Roster } from '../../../../machines/group.ts'
 import type { ErrorName } from '../../../../transport/protocol/errors.ts'
 import { refuse } from '../../../../transport/protocol/errors.ts'
 import { invariant } from '../../../common/invariant.ts'
+import type { HostedActor } from '../../../hosting/host-chart.ts'
 import type { Deadline } from '../common/deadlines.ts'
 
 export type Protocol = { name: string; metadata: Buffer }
@@ -64,7 +65,7 @@ export type Group = {
   readonly type: 'classic'
   readonly groupId: string
   /** null while the group is empty, since nothing is decided for it then. */
-  actor: Actor<typeof groupChart> | null
+  actor: HostedActor<typeof groupChart> | null
   state: GroupState
   stateTimestampMs: number
   generationId: number

@@ -1,8 +1,8 @@
 /** The ports and services that the coordinator gives to all kinds of groups. */
 
-import type { InspectionEvent } from 'xstate'
 import type { Config } from '../../../config/config.ts'
 import type { GroupConfig } from '../../../config/group-config.ts'
+import type { Transitions } from '../../../hosting/transitions.ts'
 import type { MetadataImage } from '../../../metadata/image.ts'
 import type { Clock } from '../../../ports/clock.ts'
 import type { Logger } from '../../../ports/logger.ts'
@@ -25,7 +25,7 @@ export type CoordinatorPorts = {
   image: () => MetadataImage
   /** Called after a broken invariant, to end the node. */
   halt: (why: unknown) => void
-  inspect?: (event: InspectionEvent) => void
+  transitions?: Transitions | undefined
 }
 
 export type Environment = CoordinatorPorts & {

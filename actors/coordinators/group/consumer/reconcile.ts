@@ -98,6 +98,7 @@ export function tellMember(
   let { memberEpoch, assigned, revoking } = member
   const state = decide(env, consumerMember, {
     id: `member ${member.memberId} of ${group.groupId}`,
+    entity: { groupId: group.groupId, memberId: member.memberId },
     input: { state: member.state },
     event,
     actions: {
@@ -122,7 +123,7 @@ export function tellMember(
       },
       remove: () => remove(editing, member),
     },
-  }) as MemberState | 'removed'
+  }).value as MemberState | 'removed'
   if (state === 'removed') return member
   return storeStep(editing, member, { ...member, state, memberEpoch, assigned, revoking })
 }

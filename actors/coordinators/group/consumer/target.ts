@@ -41,6 +41,7 @@ export function tellGroup(
   const { env, group, c } = editing
   const state = decide(env, consumerGroup, {
     id: `consumer group ${group.groupId}`,
+    entity: { groupId: group.groupId },
     input: { state: group.state },
     event,
     actions: {
@@ -49,7 +50,7 @@ export function tellGroup(
       assignNothing: () => storeTargetEpoch(editing, group.groupEpoch, 0),
       downgrade: (_, { mustRebalance }) => downgrade(editing, mustRebalance),
     },
-  }) as ConsumerGroupState
+  }).value as ConsumerGroupState
   c.assign(group, { state })
 }
 

@@ -1,7 +1,7 @@
 /** The data of a share group: members, assignments, and the partitions that have state. */
 
-import type { Actor } from 'xstate'
 import type { shareGroup } from '../../../../machines/share-group.ts'
+import type { HostedActor } from '../../../hosting/host-chart.ts'
 import { type Deadlines, deadlines } from '../common/deadlines.ts'
 import type { Environment } from '../common/environment.ts'
 import type { Planning } from '../common/planning.ts'
@@ -60,7 +60,7 @@ export type ShareGroup = {
   stateMissingSince: number | undefined
   readonly sessions: Deadlines
   /** Started on first use. */
-  chart: Actor<typeof shareGroup> | undefined
+  chart: HostedActor<typeof shareGroup> | undefined
 }
 
 /** A group at its coordinator. */

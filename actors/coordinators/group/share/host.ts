@@ -10,13 +10,12 @@ export function chartOf(place: Place) {
   const { env, group } = place
   if (group.chart !== undefined) return group.chart
   const { groupId } = group
-  group.chart = hostChart(shareGroup, { initializeState: () => initialize(place) })({
+  const actions = { initializeState: () => initialize(place) }
+  group.chart = hostChart(env, shareGroup, { actions }).wake({
     id: groupId,
+    entity: { groupId },
     input: { groupId, hadMembers: group.members.size > 0 },
-    clock: env.clock,
-    ...(env.inspect && { inspect: env.inspect }),
   })
-  group.chart.subscribe({ error: env.halt })
   return group.chart.start()
 }
 
@@ -31,7 +30,7 @@ export function tell(group: Place['group'], type: ShareGroupEvent['type']): void
 /** An empty share group stays until it is deleted, and an actor would take most of its memory. */
 export function dropIdleChart(group: Place['group']): void {
   if (!group.chart?.getSnapshot().matches('empty')) return
-  group.chart.stop()
+  group.chart.sleep()
   group.chart = undefined
 }
 

@@ -114,6 +114,7 @@ export function tellMember(changing: Changing, member: Member, step: Step): void
   let { memberEpoch, assigned, revoking } = member
   const state = decide(env, consumerMember, {
     id: `member ${member.memberId} of ${group.groupId}`,
+    entity: { groupId: group.groupId, memberId: member.memberId },
     input: { state: member.state },
     event,
     actions: {
@@ -137,7 +138,7 @@ export function tellMember(changing: Changing, member: Member, step: Step): void
       },
       remove: () => forget(changing, member),
     },
-  }) as MemberState | 'removed'
+  }).value as MemberState | 'removed'
   const { memberEpoch: previousMemberEpoch } = member
   const hasMoved =
     state !== member.state ||

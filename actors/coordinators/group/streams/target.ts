@@ -26,6 +26,7 @@ export function tellGroup(
   const { env, group, c } = changing
   decide(env, consumerGroup, {
     id: `streams group ${group.groupId}`,
+    entity: { groupId: group.groupId },
     input: { state: assignmentState(group) },
     event,
     actions: {

@@ -11,6 +11,7 @@ import { layeredConfig } from '../../../../../actors/config/layered-config.ts'
 import type { CoordinatorPorts } from '../../../../../actors/coordinators/group/common/environment.ts'
 import { createGroupCoordinator } from '../../../../../actors/coordinators/group/coordinator.ts'
 import { OFFSETS_TOPIC } from '../../../../../actors/coordinators/group/types.ts'
+import { createTransitions } from '../../../../../actors/hosting/transitions.ts'
 import { createAclTable } from '../../../../../actors/metadata/acls.ts'
 import { createCredentials } from '../../../../../actors/metadata/credentials.ts'
 import type {
@@ -296,7 +297,7 @@ export function broker(on: World, nodeId = 1, settings: Settings = {}, log = sil
     log,
     replicas,
     persister: on.persister,
-    ...(on.inspect && { inspect: on.inspect }),
+    transitions: createTransitions({ node: nodeId, clock: on.clock, log, inspect: on.inspect }),
     image: () => image,
   }
   const groups = createGroupCoordinator({ nodeId, ...ports, halt: (why) => failures.push(why) })

@@ -1,0 +1,103 @@
+/**
+ * The transitions of all charts of one node, for listeners that come and go: the trace of a
+ * simulation, `--inspect`, a console. While nobody listens, no record is made.
+ */
+import type { AnyStateMachine, InspectionEvent, StateValue } from 'xstate'
+import type { Clock } from '../ports/clock.ts'
+import type { Logger } from '../ports/logger.ts'
+
+/**
+ * What a chart decides about, under Kafka's names: `{ topic, partition }`, `{ groupId, memberId }`.
+ * It is empty if a node runs the chart only once.
+ */
+export type Entity = Readonly<Record<string, string | number>>
+
+/** One event that a chart has handled, as plain JSON. `from` and `to` may be equal. */
+export type Transition = {
+  node: number
+  /** The `id` of the chart. */
+  chart: string
+  entity: Entity
+  /** An actor begins with `xstate.init`. If its host stops it, it ends with `xstate.stop`. */
+  event: { type: string; [field: string]: unknown }
+  /** By the node's clock, in ms since the epoch. */
+  timeMs: number
+  /** null when the actor begins. */
+  from: StateValue | null
+  to: StateValue
+  /** Absent while the chart goes on. After `error`, the state is unchanged and the node ends. */
+  status?: 'done' | 'stopped' | 'error'
+}
+
+/** The live objects behind a record, for listeners that draw the chart. They must not change them. */
+export type Source = { chart: AnyStateMachine; context: unknown }
+
+/**
+ * Runs inside the transition, after its actions, so it must not call into the node. A transition that
+ * one of these actions causes in another chart arrives first.
+ */
+export type TransitionListener = (transition: Transition, source: Source) => void
+
+export type Report = Pick<Transition, 'entity' | 'from' | 'to' | 'status'> & {
+  event: { type: string }
+  context?: unknown
+}
+
+export type Transitions = {
+  /** @returns ends the listening */
+  listen(listener: TransitionListener): () => void
+  /** Ask this before `report`, so that nothing is allocated while nobody listens. */
+  readonly hasListeners: boolean
+  /** Hosted actors report by themselves. Only a chart that runs as a generated table calls this. */
+  report(chart: AnyStateMachine, report: Report): void
+  /** Gets XState's own events of every actor: the `inspect` option of `startCluster`. */
+  readonly inspect: ((event: InspectionEvent) => void) | undefined
+}
+
+type Ports = {
+  node: number
+  clock: Pick<Clock, 'now'>
+  log: Pick<Logger, 'error'>
+  inspect?: Transitions['inspect']
+}
+
+export function createTransitions({ node, clock, log, inspect }: Ports): Transitions {
+  const listeners = new Set<TransitionListener>()
+
+  function remove(listener: TransitionListener): void {
+    listeners.delete(listener)
+    transitions.hasListeners = listeners.size > 0
+  }
+
+  const transitions = {
+    inspect,
+    hasListeners: false,
+    listen(listener: TransitionListener) {
+      listeners.add(listener)
+      transitions.hasListeners = true
+      return () => remove(listener)
+    },
+    report(chart: AnyStateMachine, { entity, event, from, to, status, context }: Report) {
+      const transition: Transition = {
+        node,
+        chart: chart.id,
+        entity,
+        // A listener may keep the record, but the event may refer to data that its sender changes.
+        event: JSON.parse(JSON.stringify(event)),
+        timeMs: clock.now(),
+        from,
+        to,
+        ...(status && { status }),
+      }
+      for (const listener of [...listeners]) {
+        try {
+          listener(transition, { chart, context })
+        } catch (err) {
+          remove(listener)
+          log.error({ err }, 'a listener of transitions has failed and gets no more of them')
+        }
+      }
+    },
+  }
+  return transitions
+}
