@@ -1,234 +1,121 @@
-/**
- * Runs the tests: types and lint first, then every `tests/**\/*.test.ts` in a process of its own, two at
- * a time. The suites in `tests/real/` start whole clusters and come last. Those that measure, or that kill
- * nodes under load, run one at a time. Clusters often wait, and the simulation uses that time.
- *
- *   npm test                      everything
- *   npm test -- quorum config/    files whose path contains one of these
- *   npm test -- --sources         without bundling: slower, but stack traces name the source files
- *   npm test -- --table           how long each took
- *   npm test -- --node24          what meets sockets, files and packers also on Node 24, where it is installed; so with CI=true
- *
- * Walks through charts (`-- charts/`) show in one table what they covered, and name what they did not.
- * A suite that passed shows only its lines that begin with SKIP or TOLD.
- * Ends with `N passed, N failed`, and `, N skipped` where something was.
- */
+/** `npm test` and `npm run test:all`. `npm test -- --help` tells how to use them. */
 
-import { spawn } from 'node:child_process'
-import { existsSync, readdirSync } from 'node:fs'
-import { join, sep } from 'node:path'
-import { fileURLToPath } from 'node:url'
-import { parseArgs } from 'node:util'
-import Table from 'cli-table3'
-import pc from 'picocolors'
-import { chartsTable, toldOfCharts } from './runner/charts.ts'
-import { type Outcome, outcomeOf } from './runner/outcome.ts'
-import { lowerPriority } from './runner/priority.ts'
-import { bundleAll } from './support/bundles.ts'
-import { node24 } from './support/peers.ts'
-import { samsaFile } from './support/samsa.ts'
+import { existsSync } from 'node:fs'
+import { constants } from 'node:os'
+import { runChild } from './runner/child.ts'
+import { parseOptions } from './runner/options.ts'
+import { checkOutcomeOf, outcomeOf } from './runner/outcome.ts'
+import { type Job, plan, root, suiteFiles } from './runner/plan.ts'
+import { runQueue } from './runner/queue.ts'
+import { jsonReport, type Result, tableOf, textReport } from './runner/report.ts'
+import { bundleAll, bundleSamsa } from './support/bundles.ts'
+import { INSTALL_SCRIPT, missingPeers, node24 } from './support/peers.ts'
 
-const root = fileURLToPath(new URL('..', import.meta.url))
-const bin = (name: string) => join(root, 'node_modules/.bin', name)
-
-/**
- * The first three follow each other. No result of the simulation depends on real time, so it runs beside
- * `clusters` and `alone` with a low priority.
- */
-type Phase = 'quick' | 'clusters' | 'alone' | 'simulation'
-
-/** A suite that takes longer counts as hanging. */
-const limitsSeconds = { quick: 300, clusters: 900, alone: 900, simulation: 3_600 }
-
-type Job = {
-  name: string
-  command: string[]
-  timeoutMs: number
-  phase: Phase
-  /** Not a suite: it passes or fails as a whole. */
-  whole?: boolean
-}
-
-type Result = Outcome & { job: Job; ms: number; output: string }
-
-const { values: options, positionals: patterns } = parseArgs({
-  allowPositionals: true,
-  options: {
-    table: { type: 'boolean', default: false },
-    sources: { type: 'boolean', default: false },
-    node24: { type: 'boolean', default: false },
-    jobs: { type: 'string', default: '2' },
-    timeout: { type: 'string' },
-  },
-})
-
+const { options, words, refuse } = parseOptions()
 const strict = process.env['CI'] === 'true'
+const isShort = options.short ?? !(options.all || options.node24 || words.length > 0)
 
-const isReal = (name: string): boolean => name.startsWith('tests/real/')
-const needsTheMachine = (name: string): boolean =>
-  /^tests\/real\/(bench|embedded|foreman|hostile\.|kill|transfers)/.test(name)
-const isMutants = (name: string): boolean => name.includes('/mutants')
-/** Takes minutes on any machine, so it starts first. */
-const isFresh = (name: string): boolean => name.includes('/fresh-seeds.')
-/**
- * These suites play the same history on every Node version. Use the newer one if it is installed,
- * because it plays faster.
- */
-const isOncePlayed = (name: string): boolean =>
-  isMutants(name) || isFresh(name) || name.includes('/scenarios-')
-/**
- * Suites whose result can depend on the Node version: sockets, files, processes, package installs.
- */
-const meetsNode = (name: string): boolean =>
-  /^tests\/unit\/(transport|actors\/(connection|quorum)|runtime\/(cli|config|node|storage|embedded\/cluster))\//.test(
-    name,
+const jobs = plan(suiteFiles(), {
+  words,
+  run: isShort ? 'short' : 'all',
+  hasNode24: existsSync(node24),
+  repeatsOnNode24: !isShort && (options.all ?? options.node24 ?? strict),
+})
+for (const word of words) {
+  if (jobs.some(({ name }) => name.includes(word))) continue
+  refuse(`no suite${isShort ? ' of the short run' : ''} has "${word}" in its path`)
+}
+
+/** A job that takes longer counts as hanging. */
+function limitSeconds({ name, needs }: Job): number {
+  if (needs === 'spare') return 3_600
+  return name.startsWith('tests/real/') ? 900 : 300
+}
+
+async function bundleSuites() {
+  const files = jobs.flatMap((job) =>
+    job.kind === 'suite' && job.isBundled && !options.sources ? [job.file] : [],
   )
-
-/** These suites import all files of a folder while they run. */
-const needsSources = (name: string): boolean => /^tests\/charts\/(every-chart|silence)\./.test(name)
-
-function phaseOf(name: string): Phase {
-  if (isOncePlayed(name)) return 'simulation'
-  if (needsTheMachine(name)) return 'alone'
-  return isReal(name) ? 'clusters' : 'quick'
+  const [bundleOf, samsa] = await Promise.all([bundleAll([...new Set(files)]), bundleSamsa()])
+  const argsOf = (file: string) =>
+    files.includes(file) ? [bundleOf(file)] : ['--import', 'tsx/esm', file]
+  return { argsOf, samsa }
 }
 
-type Suite = { name: string; file: string; node: string }
+let bundled: ReturnType<typeof bundleSuites> | undefined
 
-async function jobsOf(suites: Suite[]): Promise<Job[]> {
-  const isBundled = (file: string) => !options.sources && !needsSources(file)
-  const bundleOf = await bundleAll([...new Set(suites.map(({ file }) => file))].filter(isBundled))
-  return suites.map(({ name, file, node }) => {
-    const phase = phaseOf(file)
-    return {
-      name,
-      command: isBundled(file) ? [node, bundleOf(file)] : [node, '--import', 'tsx/esm', file],
-      timeoutMs: Number(options.timeout ?? limitsSeconds[phase]) * 1_000,
-      phase,
-    }
+async function launchOf(job: Job): Promise<{ command: string[]; env: NodeJS.ProcessEnv }> {
+  const env = { ...process.env, NO_COLOR: '1', FORCE_COLOR: '0' }
+  if (job.kind === 'check') return { command: job.command, env }
+  bundled ??= bundleSuites()
+  const { argsOf, samsa } = await bundled
+  return {
+    command: [job.isOnNode24 ? node24 : process.execPath, ...argsOf(job.file)],
+    env: { ...env, SAMSA_BUNDLE: samsa, SAMSA_TEST_RUN: isShort ? 'short' : 'all' },
+  }
+}
+
+async function run(job: Job): Promise<Result> {
+  const exit = await runChild({
+    ...(await launchOf(job)),
+    cwd: root,
+    timeoutMs: (options.timeout ?? limitSeconds(job)) * 1_000,
+    hasLowPriority: job.needs === 'spare',
   })
+  const outcome = job.kind === 'check' ? checkOutcomeOf(exit) : outcomeOf({ ...exit, strict })
+  return { ...exit, ...outcome, job }
 }
 
-async function jobs(): Promise<Job[]> {
-  const checks: Job[] = [
-    { name: 'types', command: [bin('tsc'), '-p', '.'] },
-    { name: 'lint', command: [bin('biome'), 'check', '.'] },
-  ].map((check) => ({ ...check, timeoutMs: 300_000, phase: 'quick' as const, whole: true }))
-  const files = readdirSync(join(root, 'tests'), { recursive: true, encoding: 'utf8' })
-    .filter((file) => file.endsWith('.test.ts'))
-    .map((file) => join('tests', file).split(sep).join('/'))
-    .sort((a, b) => Number(isFresh(b)) - Number(isFresh(a)) || (a < b ? -1 : 1))
-  const isNewerThere = existsSync(node24)
-  const nodeOf = (file: string) => (isOncePlayed(file) && isNewerThere ? node24 : process.execPath)
-  const suites = files.map((file) => ({ name: file, file, node: nodeOf(file) }))
-  const again = (options.node24 || strict) && isNewerThere ? files.filter(meetsNode) : []
-  const newer = again.map((file) => ({ name: `${file} (node 24)`, file, node: node24 }))
-  const wanted = ({ name }: { name: string }) =>
-    patterns.length === 0 || patterns.some((pattern) => name.includes(pattern))
-  return [...checks.filter(wanted), ...(await jobsOf([...suites, ...newer].filter(wanted)))]
+function list(): void {
+  const rows = jobs.map(({ name, run, needs }) => ({ name, run, needs }))
+  if (options.json) for (const row of rows) console.log(JSON.stringify(row))
+  else console.log(tableOf(['suite', 'run', 'needs'], rows.map(Object.values)))
 }
 
-function run(job: Job): Promise<Result> {
-  const startedAt = performance.now()
-  const [program, ...args] = job.command
-  return new Promise((resolve) => {
-    const child = spawn(program!, args, {
-      cwd: root,
-      detached: true, // a group of its own, so that what it started ends with it
-      stdio: ['ignore', 'pipe', 'pipe'],
-      env: { ...process.env, NO_COLOR: '1', FORCE_COLOR: '0', SAMSA_BUNDLE: samsaFile },
-    })
-    if (job.phase === 'simulation' && child.pid !== undefined) lowerPriority(child.pid)
-    let output = ''
-    let timedOut = false
-    const collect = (chunk: Buffer) => {
-      output += chunk
-    }
-    child.stdout.on('data', collect)
-    child.stderr.on('data', collect)
-    const endGroup = () => {
-      try {
-        process.kill(-child.pid!, 'SIGKILL')
-      } catch {
-        // Everything in the group has ended already.
-      }
-    }
-    const timer = setTimeout(() => {
-      timedOut = true
-      endGroup()
-    }, job.timeoutMs)
-    child.on('error', (error) => {
-      output += error.message
-    })
-    child.on('close', (code) => {
-      clearTimeout(timer)
-      endGroup()
-      const whole: Outcome = {
-        passed: code === 0 ? 1 : 0,
-        failed: code === 0 ? 0 : 1,
-        skipped: 0,
-        why: timedOut ? 'ran out of time' : undefined,
-      }
-      const outcome = job.whole ? whole : outcomeOf({ output, code, timedOut, strict })
-      resolve({ ...outcome, job, output, ms: performance.now() - startedAt })
-    })
-  })
-}
-
-function report({ job, passed, failed, skipped, why, ms, output }: Result): void {
-  const verdict = failed > 0 ? pc.red('FAIL') : pc.green('  ok')
-  const skips = skipped > 0 ? pc.yellow(`, ${skipped} skipped`) : ''
-  const reason = why === undefined ? '' : ` (${why})`
-  const seconds = (ms / 1_000).toFixed(1)
-  console.log(`${verdict}  ${job.name}  ${passed} passed${skips}  ${seconds} s${reason}`)
-  if (failed > 0) console.log(output.replace(/^/gm, '      '))
-  else for (const [line] of output.matchAll(/^(?:SKIP|TOLD) .+$/gm)) console.log(`      ${line}`)
-}
-
-async function runAll(queue: Job[], atOnce: number): Promise<Result[]> {
+async function runAll(): Promise<void> {
+  const rest = 'npm run test:all adds the long tests, and those that need more than Node.'
+  const report = options.json
+    ? jsonReport()
+    : textReport(jobs.length, {
+        table: options.table ?? false,
+        lastNote: isShort ? rest : undefined,
+      })
+  const checks = jobs.filter(({ kind }) => kind === 'check').map(({ name }) => name)
+  const suites = jobs.length - checks.length
+  const parts = suites === 0 ? checks : [...checks, suites === 1 ? '1 suite' : `${suites} suites`]
+  report.note(`Running ${parts.join(', ')}.`)
+  const missing = options.all ? missingPeers() : []
+  if (missing.length > 0) {
+    report.note(`Tests that need these are skipped: ${missing.join(', ')}.`)
+    report.note(`${INSTALL_SCRIPT} installs them.`)
+  }
   const results: Result[] = []
-  const worker = async () => {
-    for (let job = queue.shift(); job !== undefined; job = queue.shift()) {
+  try {
+    await runQueue(jobs, options.jobs, async (job) => {
+      report.started(job)
       const result = await run(job)
-      report(result)
       results.push(result)
-    }
+      report.ended(result)
+    })
+  } catch (why) {
+    // A file cannot be bundled, or no process can be started. Scripts still get their last line.
+    const job: Job = { ...jobs[0]!, name: 'the start of the suites' }
+    const exit = { output: String(why), code: 1, timedOut: false, seconds: 0, cpuSeconds: 0 }
+    const result = { ...exit, ...checkOutcomeOf(exit), job }
+    report.ended(result)
+    report.summary([...results, result])
+    process.stdout.write('', () => process.exit(1))
+    return
   }
-  await Promise.all(Array.from({ length: atOnce }, worker))
-  return results
+  report.summary(results)
+  process.exitCode = results.some(({ failed }) => failed > 0) ? 1 : 0
 }
 
-function printTable(results: Result[]): void {
-  const table = new Table({
-    head: ['suite', 'passed', 'failed', 'skipped', 's'],
-    style: { head: [], border: [] },
-    chars: { mid: '', 'left-mid': '', 'mid-mid': '', 'right-mid': '' },
-  })
-  const slowestFirst = [...results].sort((a, b) => b.ms - a.ms)
-  for (const { job, passed, failed, skipped, ms } of slowestFirst) {
-    table.push([job.name, passed, failed, skipped, (ms / 1_000).toFixed(1)])
-  }
-  console.log(table.toString())
+// Suites have process groups of their own, so Ctrl-C does not reach them. They end on 'exit'.
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
+  process.on(signal, () => process.exit(128 + constants.signals[signal]))
 }
+process.stdout.on('error', () => process.exit(128 + constants.signals.SIGPIPE))
 
-const all = await jobs()
-if (all.length === 0) console.log(`nothing matches ${patterns.join(' ')}`)
-const runPhase = (phase: Phase): Promise<Result[]> =>
-  runAll(
-    all.filter((job) => job.phase === phase),
-    phase === 'alone' ? 1 : Math.max(1, Number(options.jobs)),
-  )
-const results = await runPhase('quick')
-const simulated = runPhase('simulation')
-results.push(...(await runPhase('clusters')), ...(await runPhase('alone')), ...(await simulated))
-if (options.table) printTable(results)
-const told = [...new Set(results.flatMap(({ output }) => toldOfCharts(output)))]
-if (told.length > 0) console.log(`\nWalks through the charts:\n${chartsTable(told)}\n`)
-const failures = results.filter(({ failed }) => failed > 0)
-if (failures.length > 0) console.log(`failed: ${failures.map(({ job }) => job.name).join(', ')}`)
-
-const sum = (of: 'passed' | 'failed' | 'skipped') =>
-  results.reduce((total, result) => total + result[of], 0)
-const skips = sum('skipped') > 0 ? `, ${sum('skipped')} skipped` : ''
-process.exitCode = failures.length > 0 || all.length === 0 ? 1 : 0
-console.log(`${sum('passed')} passed, ${sum('failed')} failed${skips}`)
+if (options.list) list()
+else await runAll()

@@ -1,4 +1,4 @@
-/** Reads the output of a suite's process: uvu's summary, and lines that begin with SKIP. */
+/** Reads the output of a suite's process: uvu's summary, and lines that begin with SKIP or LATER. */
 
 export type Outcome = { passed: number; failed: number; skipped: number; why: string | undefined }
 
@@ -27,7 +27,9 @@ export function outcomeOf({ output, code, timedOut, strict }: Ended): Outcome {
   const broken = (why: string) => ({ ...outcome, failed: Math.max(1, outcome.failed), why })
   if (timedOut) return broken('ran out of time')
   if (code !== 0 && outcome.failed === 0) return broken(`ended with code ${code}`)
-  if (total === 0 && skipped === 0) return broken('ran no tests')
+  if (total === 0 && skipped === 0) {
+    return /^LATER /m.test(text) ? { ...outcome, why: 'left to test:all' } : broken('ran no tests')
+  }
   if (strict && skipped > 0) {
     return {
       ...outcome,
@@ -38,3 +40,11 @@ export function outcomeOf({ output, code, timedOut, strict }: Ended): Outcome {
   }
   return outcome
 }
+
+/** Types and lint pass or fail as a whole. */
+export const checkOutcomeOf = ({ code, timedOut }: Pick<Ended, 'code' | 'timedOut'>): Outcome => ({
+  passed: code === 0 ? 1 : 0,
+  failed: code === 0 ? 0 : 1,
+  skipped: 0,
+  why: timedOut ? 'ran out of time' : undefined,
+})

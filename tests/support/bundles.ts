@@ -51,3 +51,9 @@ export async function bundleAll(files: string[], options: { splitting?: boolean 
   })
   return (file: string): string => join(outdir, file.replace(/\.ts$/, '.js'))
 }
+
+/** Bundles the `samsa` command. @returns its file */
+export async function bundleSamsa(): Promise<string> {
+  const source = 'runtime/cli/samsa.ts'
+  return (await bundleAll([source], { splitting: true }))(source)
+}

@@ -3,6 +3,9 @@
  *
  * A suite that skips prints a line `SKIP <reason>`. The runner counts it, and with CI=true it is a
  * failure. `tests/support/peers/install.sh` installs all of them.
+ *
+ * The short run uses none of them, so that it is the same on every machine. There, a suite prints
+ * `LATER <reason>` instead, and `npm run test:all` runs those tests.
  */
 
 import { spawnSync } from 'node:child_process'
@@ -93,6 +96,13 @@ const found = {
 
 export type Peer = keyof typeof found
 
+export const INSTALL_SCRIPT = 'tests/support/peers/install.sh'
+
+export const isShortRun = process.env['SAMSA_TEST_RUN'] === 'short'
+
+export const missingPeers = (): string[] =>
+  Object.entries(found).flatMap(([peer, isFound]) => (isFound() ? [] : [peer]))
+
 /**
  * Returns true if all are installed. Otherwise prints which are missing and how to install them.
  */
@@ -100,9 +110,10 @@ export const skipUnless = (...peers: Peer[]): boolean => skipOneUnless('', peers
 
 /** Like `skipUnless`, for one of several parts of a suite. The printed line contains its name. */
 export function skipOneUnless(name: string, peers: Peer[]): boolean {
-  const missing = peers.filter((peer) => !found[peer]())
+  const missing = peers.filter((peer) => isShortRun || !found[peer]())
   if (missing.length === 0) return true
   const what = name === '' ? '' : `${name}: `
-  console.log(`SKIP ${what}needs ${missing.join(', ')}: tests/support/peers/install.sh brings it`)
+  const needs = `${what}needs ${missing.join(', ')}`
+  console.log(isShortRun ? `LATER ${needs}` : `SKIP ${needs}: ${INSTALL_SCRIPT} brings it`)
   return false
 }

@@ -1,10 +1,7 @@
 /** The `samsa` command for tests. The test runner bundles it once, and names it to all suites. */
-import { bundleAll } from './bundles.ts'
+import { bundleSamsa } from './bundles.ts'
 
-const source = 'runtime/cli/samsa.ts'
-
-export const samsaFile =
-  process.env['SAMSA_BUNDLE'] ?? (await bundleAll([source], { splitting: true }))(source)
+export const samsaFile = process.env['SAMSA_BUNDLE'] ?? (await bundleSamsa())
 
 /** The arguments with which Node runs the command. */
 export const samsaArgs = [samsaFile]

@@ -38,7 +38,7 @@ const takeIt = () => [
   'tsx',
   '--input-type=module',
   '-e',
-  `import { nodeDisk } from './runtime/disk/node-disk.ts'
+  `import { nodeDisk } from './runtime/system/disk/node-disk.ts'
    const lock = nodeDisk.lock(${JSON.stringify(path)})
    console.log(typeof lock === 'string' ? lock : 'taken')
    setInterval(() => {}, 1000)`,

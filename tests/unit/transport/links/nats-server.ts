@@ -2,11 +2,12 @@
  * A NATS server for one test: a free port, a temporary configuration, and functions to kill and
  * restart it.
  */
-import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
+import { type ChildProcess, spawn } from 'node:child_process'
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { skipUnless } from '../../../support/peers.ts'
 import { freePorts } from '../../../support/ports.ts'
 import { until, within } from './patience.ts'
 
@@ -25,17 +26,10 @@ export type NatsServer = {
   stop(): Promise<void>
 }
 
-const program = ['nats-server', '/usr/sbin/nats-server'].find(
-  (path) => spawnSync(path, ['--version']).status === 0,
-)
+/** Debian installs it outside the PATH of ordinary users. */
+const env = { ...process.env, PATH: `${process.env['PATH']}:/usr/sbin` }
 
-/** Returns whether nats-server is installed. In CI it must be. */
-export function hasNatsServer(): boolean {
-  if (program !== undefined) return true
-  if (process.env['CI'] === 'true') throw new Error('CI needs nats-server to test the NATS link')
-  console.log('nats-server is not installed: the NATS link is not tested')
-  return false
-}
+export const hasNatsServer = (): boolean => skipUnless('nats-server')
 
 /** @param more additional lines of the configuration */
 export async function natsServer(maxPayload = 1024 * 1024, more = ''): Promise<NatsServer> {
@@ -49,7 +43,7 @@ export async function natsServer(maxPayload = 1024 * 1024, more = ''): Promise<N
 
   const start = async () => {
     if (child !== undefined && !hasEnded(child)) return void child.kill('SIGCONT')
-    const started = spawn(program!, ['-c', file], { stdio: 'ignore' })
+    const started = spawn('nats-server', ['-c', file], { env, stdio: 'ignore' })
     child = started
     await until(() => {
       if (hasEnded(started))

@@ -1,8 +1,8 @@
 /** The test runner reads the summary of a suite, and treats a missing one as a failure. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { chartsTable, toldOfCharts } from '../../../runner/charts.ts'
-import { outcomeOf } from '../../../runner/outcome.ts'
+import { chartsTable, toldOfCharts } from './charts.ts'
+import { outcomeOf } from './outcome.ts'
 
 const test = suite('test runner')
 
@@ -41,6 +41,13 @@ test('a skipped suite is counted, and is a failure in strict mode', () => {
   const strictly = outcomeOf({ output, code: 0, timedOut: false, strict: true })
   assert.is(strictly.failed, 1)
   assert.is(strictly.skipped, 0)
+})
+
+test('a suite that leaves its tests to the whole run has not failed, also in strict mode', () => {
+  const output = 'LATER needs kcat\n'
+  const strictly = outcomeOf({ output, code: 0, timedOut: false, strict: true })
+  assert.equal(strictly, { passed: 0, failed: 0, skipped: 0, why: 'left to test:all' })
+  assert.is(ended(output, 1).failed, 1)
 })
 
 test('the results for all charts are one table, with one line for each reason', () => {

@@ -1,0 +1,121 @@
+/** Runs one job as a process, measures it, and ends everything that it started. */
+import { spawn } from 'node:child_process'
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+
+export type Launch = {
+  command: string[]
+  cwd: string
+  env: NodeJS.ProcessEnv
+  timeoutMs: number
+  hasLowPriority: boolean
+}
+
+export type Exit = {
+  output: string
+  code: number | null
+  timedOut: boolean
+  seconds: number
+  /** User and system time of the process, and of all descendants whose end was awaited. */
+  cpuSeconds: number
+}
+
+const NICE = '15'
+/** Node does not report the CPU time of a child, but the shell's `times` does. */
+const MEASURED = '"$@" 3>&-; code=$?; times >&3; exit $code'
+
+const running = new Set<number>()
+process.on('exit', () => {
+  for (const pid of running) killTree(pid)
+})
+
+export function runChild({ command, cwd, env, timeoutMs, hasLowPriority }: Launch): Promise<Exit> {
+  const startedAt = performance.now()
+  const nice = hasLowPriority ? ['nice', '-n', NICE] : []
+  const child = spawn('/bin/sh', ['-c', MEASURED, 'sh', ...nice, ...command], {
+    cwd,
+    env,
+    detached: true, // a process group of its own, so that its children end with it
+    stdio: ['ignore', 'pipe', 'pipe', 'pipe'],
+  })
+  const { pid } = child
+  if (pid === undefined) return new Promise((_, reject) => child.on('error', reject))
+  running.add(pid)
+  if (hasLowPriority) lowerSession(pid)
+  let output = ''
+  let times = ''
+  let timedOut = false
+  for (const stream of [child.stdout, child.stderr]) {
+    stream?.setEncoding('utf8').on('data', (text) => {
+      output += text
+    })
+  }
+  child.stdio[3]?.on('data', (chunk) => {
+    times += chunk
+  })
+  const timer = setTimeout(() => {
+    timedOut = true
+    killTree(pid)
+  }, timeoutMs)
+  return new Promise((resolve) => {
+    child.on('close', (code) => {
+      clearTimeout(timer)
+      killGroup(pid)
+      running.delete(pid)
+      const seconds = (performance.now() - startedAt) / 1_000
+      resolve({ output, code, timedOut, seconds, cpuSeconds: sumOfTimes(times) })
+    })
+  })
+}
+
+/** @param times durations such as `1m2.50s` */
+const sumOfTimes = (times: string): number =>
+  [...times.replaceAll(',', '.').matchAll(/(\d+)m([\d.]+)s/g)].reduce(
+    (sum, [, minutes, seconds]) => sum + 60 * Number(minutes) + Number(seconds),
+    0,
+  )
+
+/** Linux shares the CPU between sessions first, and each job has a session of its own. */
+function lowerSession(pid: number): void {
+  try {
+    writeFileSync(`/proc/${pid}/autogroup`, NICE)
+  } catch {
+    // The system has no such groups, or the process has ended.
+  }
+}
+
+function killGroup(group: number): void {
+  try {
+    process.kill(-group, 'SIGKILL')
+  } catch {
+    // Everything in the group has ended already.
+  }
+}
+
+/** Also ends descendants that have a group of their own, such as the NATS server of a Procfile. */
+function killTree(root: number): void {
+  const all = processes()
+  const groups = new Set([root])
+  const tree = new Set([root])
+  for (const member of tree) {
+    for (const { pid, parent, group } of all) {
+      if (parent !== member) continue
+      tree.add(pid)
+      groups.add(group)
+    }
+  }
+  for (const group of groups) killGroup(group)
+}
+
+/** Only Linux lists them. */
+function processes(): { pid: number; parent: number; group: number }[] {
+  const pids = existsSync('/proc') ? readdirSync('/proc').filter((name) => /^\d+$/.test(name)) : []
+  return pids.flatMap((pid) => {
+    try {
+      const stat = readFileSync(`/proc/${pid}/stat`, 'latin1')
+      const [, parent, group] = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
+      return [{ pid: Number(pid), parent: Number(parent), group: Number(group) }]
+    } catch {
+      return [] // it has ended meanwhile
+    }
+  })
+}

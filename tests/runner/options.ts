@@ -1,0 +1,65 @@
+/** The command line of `npm test`. */
+import { Command, InvalidArgumentError, Option } from 'commander'
+
+export type Options = {
+  all?: true
+  short?: true
+  node24?: true
+  sources?: true
+  list?: true
+  table?: true
+  json?: true
+  jobs: number
+  timeout?: number
+}
+
+const USAGE_EXIT_CODE = 2
+/** Node's timers end at once if they are much longer. */
+const NUMBER_MAX = 1_000_000
+
+const DESCRIPTION = `Runs types, lint and the suites (tests/**/*.test.ts), each in a process of its own.
+The last line is "N passed, N failed".`
+
+const EXAMPLES = `
+Examples:
+  $ npm test                      the short run, which needs only Node
+  $ npm run test:all              also other clients, Kafka, NATS, mutants, Node 24
+  $ npm test -- quorum config/    suites of either run with one of these in their path
+  $ npm test -- types lint        only these two checks
+  $ npm test -- charts/           walks every chart, and shows what that covered
+
+tests/support/peers/install.sh installs the programs that test:all needs. A suite
+skips the tests whose program is missing. With CI=true, that is a failure.
+tests/runner/suites.ts says in which run a suite is.`
+
+function wholeNumber(text: string): number {
+  if (/^[1-9]\d*$/.test(text) && Number(text) <= NUMBER_MAX) return Number(text)
+  throw new InvalidArgumentError(`Give a whole number from 1 to ${NUMBER_MAX}.`)
+}
+
+/** Prints the help or an error and ends the process, if the arguments ask for that. */
+export function parseOptions() {
+  const command = new Command('npm test --')
+    .description(DESCRIPTION)
+    .argument('[words...]', 'run only the suites whose path contains one of these')
+    .option('--all', 'the whole run, as npm run test:all')
+    .addOption(
+      new Option('--short', 'stay within the short run, also with words').conflicts([
+        'all',
+        'node24',
+      ]),
+    )
+    .option('--node24', 'repeat on Node 24 what can depend on the version; --all does that')
+    .option('--sources', 'do not bundle: slower, but stack traces name the source files')
+    .option('--list', 'show the chosen suites and what they need, and run nothing')
+    .addOption(new Option('--table', 'show wall and CPU time of each suite').conflicts('json'))
+    .option('--json', 'print one JSON line for each suite, and one with the sums')
+    .option('--jobs <count>', 'how many cores to keep busy', wholeNumber, 2)
+    .option('--timeout <seconds>', 'end a suite that takes longer', wholeNumber)
+    .addHelpText('after', EXAMPLES)
+    .showHelpAfterError('npm test -- --help lists the options.')
+    .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : USAGE_EXIT_CODE))
+    .parse()
+  const refuse = (why: string): never => command.error(`error: ${why}`)
+  return { options: command.opts<Options>(), words: command.args, refuse }
+}

@@ -1,0 +1,73 @@
+/** Which suites a run contains, and which of them run at the same time. */
+import { setImmediate as turn } from 'node:timers/promises'
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import { type Choice, plan, suiteFiles } from './plan.ts'
+import { runQueue } from './queue.ts'
+import { type Need, traitsByPath } from './suites.ts'
+
+const whole: Choice = { words: [], run: 'all', hasNode24: true, repeatsOnNode24: false }
+const namesOf = (files: string[], choice: Partial<Choice>) =>
+  plan(files, { ...whole, ...choice }).map(({ name }) => name)
+
+test('the whole run has every suite once, and with that all of the short run', () => {
+  const files = suiteFiles()
+  assert.equal(namesOf(files, {}).sort(), ['lint', ...files, 'types'].sort())
+})
+
+test('a new suite is in the short run, unless its folder is left to the whole run', () => {
+  const files = ['tests/elsewhere/new.test.ts', 'tests/real/new.test.ts']
+  assert.equal(namesOf(files, { run: 'short' }), ['types', 'lint', files[0]])
+  assert.equal(namesOf(files, { words: ['new'] }).sort(), files)
+})
+
+test('a suite that meets sockets is repeated on Node 24, where that is installed', () => {
+  const file = 'tests/unit/transport/new.test.ts'
+  const choice = { words: ['new'], repeatsOnNode24: true }
+  assert.equal(namesOf([file], choice), [file, `${file} (node 24)`])
+  assert.equal(namesOf([file], { ...choice, hasNode24: false }), [file])
+})
+
+test('each entry of suites.ts belongs to a suite that exists', () => {
+  const files = suiteFiles()
+  const isStale = (start: string) => !files.some((file) => file.startsWith(start))
+  assert.equal(Object.keys(traitsByPath).filter(isStale), [])
+})
+
+/** Queues jobs on two cores. `end` ends some, and returns the names of those that run then. */
+function queueOf(needsByName: Record<string, Need>) {
+  const running = new Map<string, () => void>()
+  const jobs = Object.entries(needsByName).map(([name, needs]) => ({ name, needs }))
+  const done = runQueue(jobs, 2, ({ name }) => new Promise((end) => running.set(name, end)))
+  async function end(...names: string[]): Promise<string> {
+    for (const name of names) {
+      running.get(name)?.()
+      running.delete(name)
+    }
+    await turn()
+    return [...running.keys()].sort().join(' ')
+  }
+  return { end, done }
+}
+
+test('suites that wait run beside those that compute, two of each', async () => {
+  const queue = queueOf({ a: 'core', b: 'core', c: 'core', x: 'waits', y: 'waits', z: 'waits' })
+  assert.is(await queue.end(), 'a b x y')
+  assert.is(await queue.end('x'), 'a b y z')
+  assert.is(await queue.end('y', 'z'), 'a b')
+  assert.is(await queue.end('a'), 'b c')
+  await queue.end('b', 'c')
+  await queue.done
+})
+
+test('only the simulation runs beside a suite that needs the machine alone', async () => {
+  const queue = queueOf({ a: 'waits', k: 'alone', l: 'alone', b: 'core', x: 'waits', s: 'spare' })
+  assert.is(await queue.end(), 'a s')
+  assert.is(await queue.end('a'), 'k s')
+  assert.is(await queue.end('k'), 'l s')
+  assert.is(await queue.end('l'), 'b s x')
+  await queue.end('b', 's', 'x')
+  await queue.done
+})
+
+test.run()

@@ -1,0 +1,59 @@
+/** Chooses the jobs of a run, and their order. */
+import { readdirSync } from 'node:fs'
+import { join, sep } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { type Traits, traitsOf } from './suites.ts'
+
+export const root = fileURLToPath(new URL('../..', import.meta.url))
+
+export type Job = Pick<Traits, 'run' | 'needs' | 'seconds'> & { name: string } & (
+    | { kind: 'check'; command: string[] }
+    | { kind: 'suite'; file: string; isBundled: boolean; isOnNode24: boolean }
+  )
+
+export type Choice = {
+  /** Only jobs whose name contains one of these. Without words, all jobs of the run. */
+  words: string[]
+  run: Traits['run']
+  hasNode24: boolean
+  repeatsOnNode24: boolean
+}
+
+const check = (name: string, program: string, ...args: string[]): Job => ({
+  kind: 'check',
+  name,
+  command: [join(root, 'node_modules/.bin', program), ...args],
+  run: 'short',
+  needs: 'core',
+  seconds: 15,
+})
+
+export const suiteFiles = (): string[] =>
+  readdirSync(join(root, 'tests'), { recursive: true, encoding: 'utf8' })
+    .filter((file) => file.endsWith('.test.ts'))
+    .map((file) => join('tests', file).split(sep).join('/'))
+    .sort()
+
+function jobsOf(file: string, { hasNode24, repeatsOnNode24 }: Choice): Job[] {
+  const { node24, ...traits } = traitsOf(file)
+  const isOnNode24 = hasNode24 && node24 === 'instead'
+  const job: Job = { ...traits, kind: 'suite', name: file, file, isOnNode24 }
+  if (!hasNode24 || !repeatsOnNode24 || node24 !== 'again') return [job]
+  return [job, { ...job, name: `${file} (node 24)`, isOnNode24: true }]
+}
+
+/**
+ * Types and lint come first, because the suites are bundled meanwhile. Then come the suites that
+ * need the machine alone, while the simulation still has work for the time in which they wait.
+ */
+export function plan(files: string[], choice: Choice): Job[] {
+  const { words, run } = choice
+  const checks = [check('types', 'tsc', '-p', '.'), check('lint', 'biome', 'check', '.')]
+  const isAlone = (job: Job) => Number(job.needs === 'alone')
+  const suites = files
+    .flatMap((file) => jobsOf(file, choice))
+    .sort((a, b) => isAlone(b) - isAlone(a) || b.seconds - a.seconds)
+  return [...checks, ...suites]
+    .filter((job) => run === 'all' || job.run === 'short')
+    .filter(({ name }) => words.length === 0 || words.some((word) => name.includes(word)))
+}

@@ -1,0 +1,41 @@
+/** One queue for all jobs. A job starts as soon as the machine has room for what it needs. */
+import type { Need } from './suites.ts'
+
+type Queued = { needs: Need }
+
+/**
+ * Each kind of need has `places` places. A job that needs the machine alone is not overtaken, or it
+ * would wait until the end.
+ */
+function nextOf<Job extends Queued>(waiting: Job[], running: Job[], places: number) {
+  const count = (need: Need) => running.filter(({ needs }) => needs === need).length
+  let isReserved = count('alone') > 0
+  for (const job of waiting) {
+    if (job.needs === 'alone') {
+      if (!isReserved && count('core') + count('waits') === 0) return job
+      isReserved = true
+    } else if (count(job.needs) < places && (job.needs === 'spare' || !isReserved)) {
+      return job
+    }
+  }
+  return undefined
+}
+
+export async function runQueue<Job extends Queued>(
+  jobs: Job[],
+  places: number,
+  run: (job: Job) => Promise<void>,
+): Promise<void> {
+  const waiting = [...jobs]
+  const running = new Map<Job, Promise<void>>()
+  while (waiting.length > 0 || running.size > 0) {
+    const job = nextOf(waiting, [...running.keys()], places)
+    if (job === undefined) {
+      await Promise.race(running.values())
+      continue
+    }
+    waiting.splice(waiting.indexOf(job), 1)
+    const ended = run(job).then(() => void running.delete(job))
+    running.set(job, ended)
+  }
+}

@@ -1,0 +1,69 @@
+/**
+ * Says in which run each suite is, and what it needs of the machine.
+ *
+ * A new suite needs no entry: it gets those of its folders. Give it one if it takes more than ten
+ * seconds. `npm test -- --table WORD` shows its time, and how much of that it computes.
+ */
+
+/**
+ * - `core`: it computes most of the time.
+ * - `waits`: it uses less than half a core, so it runs beside those that compute.
+ * - `alone`: it measures, or kills nodes under load. Only `spare` suites run beside it.
+ * - `spare`: its result does not depend on real time. It gets the CPU time that the others leave.
+ */
+export type Need = 'core' | 'waits' | 'alone' | 'spare'
+
+export type Traits = {
+  /** `short` is `npm test`. `npm run test:all` runs both kinds. */
+  run: 'short' | 'all'
+  needs: Need
+  /** The usual duration. The longest suites start first, so that none is left over at the end. */
+  seconds: number
+  /**
+   * - `again`: the result can depend on the Node version, so the whole run repeats it on Node 24.
+   * - `instead`: the result is the same, and Node 24 is faster. It is used where it is installed.
+   */
+  node24: 'no' | 'again' | 'instead'
+  /** False for suites that import all files of a folder while they run. */
+  isBundled: boolean
+}
+
+const usual: Traits = { run: 'short', needs: 'core', seconds: 1, node24: 'no', isBundled: true }
+
+/** By the beginning of a suite's path. A longer beginning overrides a shorter one. */
+export const traitsByPath: Record<string, Partial<Traits>> = {
+  'tests/charts/every-chart.test.ts': { isBundled: false },
+  'tests/charts/silence.test.ts': { isBundled: false },
+
+  'tests/simulation/': { needs: 'spare', seconds: 10 },
+  'tests/simulation/fresh-seeds.test.ts': { run: 'all', seconds: 300, node24: 'instead' },
+  'tests/simulation/mutants/': { run: 'all', seconds: 60, node24: 'instead' },
+  'tests/simulation/scenarios-': { node24: 'instead' },
+
+  'tests/unit/actors/connection/': { node24: 'again' },
+  'tests/unit/actors/quorum/': { node24: 'again' },
+  'tests/unit/runtime/cli/': { node24: 'again' },
+  'tests/unit/runtime/config/': { node24: 'again' },
+  'tests/unit/runtime/embedded/cluster/': { node24: 'again' },
+  'tests/unit/runtime/node/': { node24: 'again' },
+  'tests/unit/runtime/storage/': { node24: 'again' },
+  'tests/unit/transport/': { node24: 'again' },
+
+  'tests/real/': { run: 'all', seconds: 20 },
+  'tests/real/bench-rows.test.ts': { needs: 'alone', seconds: 100 },
+  'tests/real/bench.test.ts': { needs: 'alone', seconds: 70 },
+  'tests/real/embedded.test.ts': { needs: 'alone', seconds: 50 },
+  'tests/real/foreman-kills.test.ts': { needs: 'alone', seconds: 65 },
+  'tests/real/foreman.test.ts': { needs: 'alone', seconds: 120 },
+  'tests/real/hostile.test.ts': { needs: 'alone', seconds: 15 },
+  'tests/real/kill': { needs: 'alone', seconds: 40 },
+  'tests/real/package.test.ts': { seconds: 200 },
+  'tests/real/transfers.test.ts': { needs: 'alone', seconds: 35 },
+}
+
+/** @param file a path from the root of the repository */
+export function traitsOf(file: string): Traits {
+  const matching = Object.entries(traitsByPath).filter(([start]) => file.startsWith(start))
+  matching.sort(([a], [b]) => a.length - b.length)
+  return Object.assign({}, usual, ...matching.map(([, traits]) => traits))
+}
