@@ -304,7 +304,7 @@ test('only one user at a time can open a directory, in this process or in anothe
     assert.throws(() => openDirectories(options), /is in use by process \d+: stop it/)
     const tryLock = (exit: string) => {
       const code = `
-        import { nodeDisk } from './runtime/disk/node-disk.ts'
+        import { nodeDisk } from './runtime/system/disk/node-disk.ts'
         const lock = nodeDisk.lock(${JSON.stringify(join(folder, '.lock'))})
         console.log(typeof lock === 'string' ? lock : 'taken')
         ${exit}`
