@@ -44,6 +44,16 @@ export type BrokerLifecycleEvent =
 /** The controller gives a broker its epoch when it registers it. */
 const hasBrokerEpoch = ({ brokerEpoch }: BrokerLifecycleContext): boolean => brokerEpoch >= 0
 
+/** The flags of a heartbeat. A broker asks to stay fenced until it is ready. */
+const wantsToRun = ({ context }: { context: BrokerLifecycleContext }) => ({
+  wantFence: !context.ready,
+  wantShutDown: false,
+})
+const wantsToShutDown = ({ context }: { context: BrokerLifecycleContext }) => ({
+  wantFence: !context.ready,
+  wantShutDown: true,
+})
+
 export const brokerLifecycleSetup = setup({
   types: {
     input: {} as BrokerLifecycleInput,
@@ -88,159 +98,144 @@ export const brokerLifecycleSetup = setup({
   },
 })
 
-const beat = (wantShutDown: boolean) =>
-  [
-    'count',
-    {
-      type: 'sendHeartbeat',
-      params: ({ context }: { context: BrokerLifecycleContext }) => ({
-        wantFence: !context.ready,
-        wantShutDown,
-      }),
-    },
-  ] as const
-
-const late = { description: 'A late answer to a request that was given up.' }
-
-const starting = brokerLifecycleSetup.createStateConfig({
-  description:
-    'Registers, one request at a time, and beats until it has replayed its registration.',
-  initial: 'registering',
-  states: {
-    registering: {
-      entry: ['count', 'sendRegistration'],
-      on: {
-        BrokerRegistration: { guard: 'isAnswer', target: 'beating', actions: 'keepEpoch' },
-        registrationFailed: { guard: 'isAnswer', target: 'retrying' },
-      },
-    },
-    retrying: {
-      description:
-        'DUPLICATE_BROKER_REGISTRATION ends when the session of the former process does.',
-      after: { registrationRetry: 'registering' },
-    },
-    beating: {
-      tags: 'registered',
-      entry: [...beat(false)],
-      on: {
-        BrokerHeartbeat: [
-          { guard: and(['isAnswer', 'isCaughtUp']), target: '#recovery' },
-          { guard: 'isAnswer', target: 'resting' },
-        ],
-        heartbeatFailed: [
-          { guard: and(['isAnswer', 'isStale']), target: 'registering' },
-          { guard: 'isAnswer', target: 'resting' },
-        ],
-      },
-    },
-    resting: { tags: 'registered', after: { quickHeartbeat: 'beating' } },
-  },
-  after: {
-    registrationTimeout: [
-      { guard: 'wasNeverRegistered', target: 'shuttingDown', actions: 'reportUnregistered' },
-      { description: 'Only the first registration has a deadline.' },
-    ],
-  },
-  on: { shutdown: 'shuttingDown' },
-})
-
-const recovery = brokerLifecycleSetup.createStateConfig({
-  id: 'recovery',
-  description: 'The broker has caught up. It creates logs and replicas, then asks to be unfenced.',
-  tags: 'registered',
-  initial: 'beating',
-  states: {
-    beating: {
-      entry: [...beat(false)],
-      on: {
-        BrokerHeartbeat: [
-          { guard: and(['isAnswer', 'isUnfenced']), target: '#running' },
-          { guard: 'isAnswer', target: 'resting' },
-        ],
-        heartbeatFailed: [
-          { guard: and(['isAnswer', 'isStale']), target: '#starting' },
-          { guard: 'isAnswer', target: 'resting' },
-        ],
-      },
-    },
-    resting: { after: { quickHeartbeat: 'beating' } },
-  },
-  on: { shutdown: 'shuttingDown' },
-})
-
-const running = brokerLifecycleSetup.createStateConfig({
-  id: 'running',
-  tags: ['registered', 'unfenced'],
-  initial: 'resting',
-  states: {
-    beating: {
-      entry: [...beat(false)],
-      on: {
-        BrokerHeartbeat: { guard: 'isAnswer', target: 'resting' },
-        heartbeatFailed: [
-          { guard: and(['isAnswer', 'isStale']), target: '#starting' },
-          { guard: 'isAnswer', target: 'retrying' },
-        ],
-        newsForController: { target: 'beating', reenter: true },
-      },
-    },
-    resting: {
-      after: { heartbeatInterval: 'beating' },
-      on: { newsForController: 'beating' },
-    },
-    retrying: { after: { heartbeatRetry: 'beating' } },
-  },
-  on: { shutdown: { target: 'pendingControlledShutdown', actions: 'keepDeadline' } },
-})
-
-const pendingControlledShutdown = brokerLifecycleSetup.createStateConfig({
-  description: 'Sends heartbeats until the controller has moved its leaderships and lets it stop.',
-  tags: ['registered', 'unfenced', 'stopping'],
-  initial: 'beating',
-  states: {
-    beating: {
-      entry: [...beat(true)],
-      on: {
-        BrokerHeartbeat: [
-          { guard: and(['isAnswer', 'shouldShutDown']), target: '#shuttingDown' },
-          { guard: 'isAnswer', target: 'resting' },
-        ],
-        heartbeatFailed: [
-          {
-            guard: and(['isAnswer', 'isStale']),
-            target: '#shuttingDown',
-            description: 'The broker is no longer registered, so it leads nothing.',
-          },
-          {
-            guard: and(['isAnswer', not('isStale')]),
-            target: '#shuttingDown',
-            description: 'All controllers are stopping, so there is nobody to hand over to.',
-          },
-        ],
-      },
-    },
-    resting: { after: { handOverHeartbeat: 'beating' } },
-  },
-  after: { controlledShutdownDeadline: 'shuttingDown' },
-  on: { shutdown: { description: 'A second request to stop. The first deadline stays.' } },
-})
-
 export const brokerLifecycle = brokerLifecycleSetup.createMachine({
   id: 'brokerLifecycle',
   initial: 'starting',
   context: ({ input }) => ({ ...input, brokerEpoch: -1, sent: 0, ready: false, deadlineMs: 0 }),
   states: {
-    starting: { id: 'starting', ...starting },
-    recovery,
-    running,
-    pendingControlledShutdown,
+    starting: {
+      id: 'starting',
+      description:
+        'Registers, one request at a time, and beats until it has replayed its registration.',
+      initial: 'registering',
+      states: {
+        registering: {
+          entry: ['count', 'sendRegistration'],
+          on: {
+            BrokerRegistration: { guard: 'isAnswer', target: 'beating', actions: 'keepEpoch' },
+            registrationFailed: { guard: 'isAnswer', target: 'retrying' },
+          },
+        },
+        retrying: {
+          description:
+            'DUPLICATE_BROKER_REGISTRATION ends when the session of the former process does.',
+          after: { registrationRetry: 'registering' },
+        },
+        beating: {
+          tags: 'registered',
+          entry: ['count', { type: 'sendHeartbeat', params: wantsToRun }],
+          on: {
+            BrokerHeartbeat: [
+              { guard: and(['isAnswer', 'isCaughtUp']), target: '#recovery' },
+              { guard: 'isAnswer', target: 'resting' },
+            ],
+            heartbeatFailed: [
+              { guard: and(['isAnswer', 'isStale']), target: 'registering' },
+              { guard: 'isAnswer', target: 'resting' },
+            ],
+          },
+        },
+        resting: { tags: 'registered', after: { quickHeartbeat: 'beating' } },
+      },
+      after: {
+        registrationTimeout: [
+          { guard: 'wasNeverRegistered', target: 'shuttingDown', actions: 'reportUnregistered' },
+          { description: 'Only the first registration has a deadline.' },
+        ],
+      },
+      on: { shutdown: 'shuttingDown' },
+    },
+
+    recovery: {
+      id: 'recovery',
+      description:
+        'The broker has caught up. It creates logs and replicas, then asks to be unfenced.',
+      tags: 'registered',
+      initial: 'beating',
+      states: {
+        beating: {
+          entry: ['count', { type: 'sendHeartbeat', params: wantsToRun }],
+          on: {
+            BrokerHeartbeat: [
+              { guard: and(['isAnswer', 'isUnfenced']), target: '#running' },
+              { guard: 'isAnswer', target: 'resting' },
+            ],
+            heartbeatFailed: [
+              { guard: and(['isAnswer', 'isStale']), target: '#starting' },
+              { guard: 'isAnswer', target: 'resting' },
+            ],
+          },
+        },
+        resting: { after: { quickHeartbeat: 'beating' } },
+      },
+      on: { shutdown: 'shuttingDown' },
+    },
+
+    running: {
+      id: 'running',
+      tags: ['registered', 'unfenced'],
+      initial: 'resting',
+      states: {
+        beating: {
+          entry: ['count', { type: 'sendHeartbeat', params: wantsToRun }],
+          on: {
+            BrokerHeartbeat: { guard: 'isAnswer', target: 'resting' },
+            heartbeatFailed: [
+              { guard: and(['isAnswer', 'isStale']), target: '#starting' },
+              { guard: 'isAnswer', target: 'retrying' },
+            ],
+            newsForController: { target: 'beating', reenter: true },
+          },
+        },
+        resting: {
+          after: { heartbeatInterval: 'beating' },
+          on: { newsForController: 'beating' },
+        },
+        retrying: { after: { heartbeatRetry: 'beating' } },
+      },
+      on: { shutdown: { target: 'pendingControlledShutdown', actions: 'keepDeadline' } },
+    },
+
+    pendingControlledShutdown: {
+      description:
+        'Sends heartbeats until the controller has moved its leaderships and lets it stop.',
+      tags: ['registered', 'unfenced', 'stopping'],
+      initial: 'beating',
+      states: {
+        beating: {
+          entry: ['count', { type: 'sendHeartbeat', params: wantsToShutDown }],
+          on: {
+            BrokerHeartbeat: [
+              { guard: and(['isAnswer', 'shouldShutDown']), target: '#shuttingDown' },
+              { guard: 'isAnswer', target: 'resting' },
+            ],
+            heartbeatFailed: [
+              {
+                guard: and(['isAnswer', 'isStale']),
+                target: '#shuttingDown',
+                description: 'The broker is no longer registered, so it leads nothing.',
+              },
+              {
+                guard: and(['isAnswer', not('isStale')]),
+                target: '#shuttingDown',
+                description: 'All controllers are stopping, so there is nobody to hand over to.',
+              },
+            ],
+          },
+        },
+        resting: { after: { handOverHeartbeat: 'beating' } },
+      },
+      after: { controlledShutdownDeadline: 'shuttingDown' },
+      on: { shutdown: { description: 'A second request to stop. The first deadline stays.' } },
+    },
+
     shuttingDown: { id: 'shuttingDown', type: 'final', tags: 'stopping' },
   },
   on: {
     readyToUnfence: { actions: 'markReady' },
     newsForController: { description: 'The next heartbeat is due soon anyway.' },
-    BrokerHeartbeat: late,
-    heartbeatFailed: late,
+    BrokerHeartbeat: { description: 'A late answer to a request that was given up.' },
+    heartbeatFailed: { description: 'A late answer to a request that was given up.' },
     '*': { actions: 'unexpected' },
   },
 })

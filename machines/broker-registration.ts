@@ -42,11 +42,7 @@ export type Registration = {
 /** brokerGone: nothing answers for this incarnation any more. It can only end a session early. */
 export type RegistrationEvent = Heartbeat | { type: 'brokerGone' }
 
-const fence = { type: 'appendChange', params: { fenced: 1 } } as const
-const unfence = { type: 'appendChange', params: { fenced: -1 } } as const
-const handOver = { type: 'appendChange', params: { inControlledShutdown: 1 } } as const
-
-const registrationSetup = setup({
+export const brokerRegistration = setup({
   types: {
     input: {} as Registration,
     context: {} as Registration,
@@ -77,82 +73,7 @@ const registrationSetup = setup({
     /** An event that no state expects breaks an invariant. */
     unexpected: effect(),
   },
-})
-
-/** Ends in fencing, unless the controller itself stalled and heartbeats wait to be read. */
-const session = registrationSetup.createStateConfig({
-  initial: 'lives',
-  states: {
-    lives: {
-      after: {
-        sessionTimeout: [
-          { guard: 'keptUp', target: '#brokerRegistration.fenced', actions: fence },
-          { target: 'overdue' },
-        ],
-      },
-    },
-    overdue: {
-      description:
-        'The controller itself stalled. Read the heartbeats that wait in its queues first.',
-      after: {
-        stallGrace: [
-          { guard: 'keptUp', target: '#brokerRegistration.fenced', actions: fence },
-          { target: 'overdue', reenter: true },
-        ],
-      },
-    },
-  },
-})
-
-const fenced = registrationSetup.createStateConfig({
-  tags: 'fenced',
-  on: {
-    BrokerHeartbeat: [
-      { guard: 'wantsShutDown', target: 'shutdownNow' },
-      { guard: and([not('wantsFence'), 'caughtUp']), target: 'unfenced', actions: unfence },
-      { description: 'The broker has not caught up, or wants to stay fenced.' },
-    ],
-    brokerGone: { description: 'It leads no partition that another broker could take over.' },
-  },
-})
-
-const unfenced = registrationSetup.createStateConfig({
-  ...session,
-  on: {
-    BrokerHeartbeat: [
-      { guard: and(['wantsShutDown', 'givesUpLeading']), target: 'shutdownNow', actions: fence },
-      { guard: 'wantsShutDown', target: 'controlledShutdown', actions: handOver },
-      {
-        target: 'unfenced',
-        reenter: true,
-        description:
-          'Re-entry restarts the session. A broker that was ready stays so: one that wants to be ' +
-          'fenced was sent before, and comes late (N1); Kafka, whose connections keep the order, fences.',
-      },
-    ],
-    brokerGone: { target: 'fenced', actions: fence },
-  },
-})
-
-const controlledShutdown = registrationSetup.createStateConfig({
-  ...session,
-  on: {
-    BrokerHeartbeat: [
-      { guard: and(['leadsNothing', 'handOverSeen']), target: 'shutdownNow', actions: fence },
-      { guard: 'leadsNothing', target: 'controlledShutdown', reenter: true },
-      {
-        target: 'controlledShutdown',
-        reenter: true,
-        actions: handOver,
-        description:
-          'A controller failover interrupted the hand-over. Move the remaining leaderships.',
-      },
-    ],
-    brokerGone: { target: 'fenced', actions: fence },
-  },
-})
-
-export const brokerRegistration = registrationSetup.createMachine({
+}).createMachine({
   id: 'brokerRegistration',
   initial: 'known',
   context: ({ input }) => input,
@@ -167,9 +88,127 @@ export const brokerRegistration = registrationSetup.createMachine({
         { target: 'unfenced' },
       ],
     },
-    fenced,
-    unfenced,
-    controlledShutdown,
+
+    fenced: {
+      tags: 'fenced',
+      on: {
+        BrokerHeartbeat: [
+          { guard: 'wantsShutDown', target: 'shutdownNow' },
+          {
+            guard: and([not('wantsFence'), 'caughtUp']),
+            target: 'unfenced',
+            actions: { type: 'appendChange', params: { fenced: -1 } },
+          },
+          { description: 'The broker has not caught up, or wants to stay fenced.' },
+        ],
+        brokerGone: { description: 'It leads no partition that another broker could take over.' },
+      },
+    },
+
+    unfenced: {
+      initial: 'lives',
+      states: {
+        lives: {
+          after: {
+            sessionTimeout: [
+              {
+                guard: 'keptUp',
+                target: '#brokerRegistration.fenced',
+                actions: { type: 'appendChange', params: { fenced: 1 } },
+              },
+              { target: 'overdue' },
+            ],
+          },
+        },
+        overdue: {
+          description:
+            'The controller itself stalled. Read the heartbeats that wait in its queues first.',
+          after: {
+            stallGrace: [
+              {
+                guard: 'keptUp',
+                target: '#brokerRegistration.fenced',
+                actions: { type: 'appendChange', params: { fenced: 1 } },
+              },
+              { target: 'overdue', reenter: true },
+            ],
+          },
+        },
+      },
+      on: {
+        BrokerHeartbeat: [
+          {
+            guard: and(['wantsShutDown', 'givesUpLeading']),
+            target: 'shutdownNow',
+            actions: { type: 'appendChange', params: { fenced: 1 } },
+          },
+          {
+            guard: 'wantsShutDown',
+            target: 'controlledShutdown',
+            actions: { type: 'appendChange', params: { inControlledShutdown: 1 } },
+          },
+          {
+            target: 'unfenced',
+            reenter: true,
+            description:
+              'Re-entry restarts the session. A broker that was ready stays so: one that wants to be ' +
+              'fenced was sent before, and comes late (N1); Kafka, whose connections keep the order, fences.',
+          },
+        ],
+        brokerGone: { target: 'fenced', actions: { type: 'appendChange', params: { fenced: 1 } } },
+      },
+    },
+
+    controlledShutdown: {
+      initial: 'lives',
+      states: {
+        lives: {
+          after: {
+            sessionTimeout: [
+              {
+                guard: 'keptUp',
+                target: '#brokerRegistration.fenced',
+                actions: { type: 'appendChange', params: { fenced: 1 } },
+              },
+              { target: 'overdue' },
+            ],
+          },
+        },
+        overdue: {
+          description:
+            'The controller itself stalled. Read the heartbeats that wait in its queues first.',
+          after: {
+            stallGrace: [
+              {
+                guard: 'keptUp',
+                target: '#brokerRegistration.fenced',
+                actions: { type: 'appendChange', params: { fenced: 1 } },
+              },
+              { target: 'overdue', reenter: true },
+            ],
+          },
+        },
+      },
+      on: {
+        BrokerHeartbeat: [
+          {
+            guard: and(['leadsNothing', 'handOverSeen']),
+            target: 'shutdownNow',
+            actions: { type: 'appendChange', params: { fenced: 1 } },
+          },
+          { guard: 'leadsNothing', target: 'controlledShutdown', reenter: true },
+          {
+            target: 'controlledShutdown',
+            reenter: true,
+            actions: { type: 'appendChange', params: { inControlledShutdown: 1 } },
+            description:
+              'A controller failover interrupted the hand-over. Move the remaining leaderships.',
+          },
+        ],
+        brokerGone: { target: 'fenced', actions: { type: 'appendChange', params: { fenced: 1 } } },
+      },
+    },
+
     shutdownNow: { type: 'final', tags: ['fenced', 'shouldShutDown'] },
   },
 })

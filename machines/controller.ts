@@ -41,7 +41,9 @@ export type ControllerEvent =
 
 export type ControllerInput = Omit<ControllerContext, 'epoch' | 'termEpoch' | 'activationOffset'>
 
-const controllerSetup = setup({
+const theEpoch = ({ context }: { context: ControllerContext }) => ({ epoch: context.epoch })
+
+export const controller = setup({
   types: {
     input: {} as ControllerInput,
     context: {} as ControllerContext,
@@ -104,124 +106,7 @@ const controllerSetup = setup({
     removeExpiredTokens: effect(),
     unexpected: effect(),
   },
-})
-
-const endTerm = ['dropBrokers', 'revert'] as const
-const resign = {
-  type: 'resignLeadership',
-  params: ({ context }: { context: ControllerContext }) => ({ epoch: context.epoch }),
-} as const
-const begin = {
-  type: 'beginTerm',
-  params: ({ context }: { context: ControllerContext }) => ({ epoch: context.epoch }),
-} as const
-
-const standby = controllerSetup.createStateConfig({
-  description: 'The image is always current, so a new term starts without reading the log.',
-  on: {
-    leaderChanged: [
-      { guard: and(['isSelf', 'isCurrentEpoch']), target: 'active', actions: 'noteEpoch' },
-      { actions: 'noteEpoch' },
-    ],
-    committed: { description: 'Applied as it comes.' },
-    activated: { description: 'The term ended while its records were appended.' },
-    failed: { description: 'Belongs to a term that has ended.' },
-    stop: { target: 'stopped' },
-  },
-})
-
-const active = controllerSetup.createStateConfig({
-  tags: 'active',
-  type: 'parallel',
-  entry: ['noteTerm', begin, 'appendActivationRecords', 'trackBrokers'],
-  exit: [...endTerm],
-  on: {
-    leaderChanged: [
-      {
-        guard: and(['isSelf', 'isNewEpoch']),
-        target: 'active',
-        reenter: true,
-        actions: 'noteEpoch',
-      },
-      { guard: 'isSelf', description: 'Already known.' },
-      { target: 'standby', actions: 'noteEpoch' },
-    ],
-    failed: { target: 'resigning', actions: resign },
-    stop: { target: 'stopped' },
-  },
-  states: {
-    term: {
-      initial: 'activating',
-      on: { activated: { actions: 'noteActivation' } },
-      states: {
-        activating: {
-          description:
-            'Requests are served. Their answers also wait until the activation records are committed.',
-          on: { committed: [{ guard: 'activationCommitted', target: 'settled' }, {}] },
-        },
-        settled: { on: { committed: {} } },
-      },
-    },
-    idling: {
-      initial: 'deciding',
-      states: {
-        deciding: { always: [{ guard: 'hasIdleInterval', target: 'on' }, { target: 'off' }] },
-        on: {
-          description: 'Brokers see by a growing log that they are up to date.',
-          after: { idleInterval: { target: 'on', reenter: true, actions: 'appendNoOp' } },
-        },
-        off: {},
-      },
-    },
-    balancing: {
-      initial: 'deciding',
-      states: {
-        deciding: { always: [{ guard: 'hasBalanceInterval', target: 'on' }, { target: 'off' }] },
-        on: {
-          after: { balanceInterval: { target: 'on', reenter: true, actions: 'balanceLeaders' } },
-        },
-        off: {},
-      },
-    },
-    electing: {
-      initial: 'deciding',
-      states: {
-        deciding: { always: [{ guard: 'hasUncleanInterval', target: 'on' }, { target: 'off' }] },
-        on: {
-          after: { uncleanInterval: { target: 'on', reenter: true, actions: 'electUncleanly' } },
-        },
-        off: {},
-      },
-    },
-    expiringTokens: {
-      initial: 'deciding',
-      states: {
-        deciding: { always: [{ guard: 'hasTokenInterval', target: 'on' }, { target: 'off' }] },
-        on: {
-          after: { tokenInterval: { target: 'on', reenter: true, actions: 'removeExpiredTokens' } },
-        },
-        off: {},
-      },
-    },
-  },
-})
-
-const resigning = controllerSetup.createStateConfig({
-  description: 'This node has asked the quorum for another leader, which is not known yet.',
-  on: {
-    leaderChanged: [
-      { guard: and(['isSelf', 'isNewEpoch']), target: 'active', actions: 'noteEpoch' },
-      { guard: not('isSelf'), target: 'standby', actions: 'noteEpoch' },
-      { description: 'The term that this node is giving up.' },
-    ],
-    committed: { description: 'Applied as it comes.' },
-    activated: { description: 'Belongs to the term that this node is giving up.' },
-    failed: { description: 'This node is resigning already.' },
-    stop: { target: 'stopped' },
-  },
-})
-
-export const controller = controllerSetup.createMachine({
+}).createMachine({
   id: 'controller',
   initial: 'standby',
   context: ({ input }) => ({
@@ -231,5 +116,127 @@ export const controller = controllerSetup.createMachine({
     activationOffset: Number.MAX_SAFE_INTEGER,
   }),
   on: { '*': { actions: 'unexpected' } },
-  states: { standby, active, resigning, stopped: { type: 'final' } },
+  states: {
+    standby: {
+      description: 'The image is always current, so a new term starts without reading the log.',
+      on: {
+        leaderChanged: [
+          { guard: and(['isSelf', 'isCurrentEpoch']), target: 'active', actions: 'noteEpoch' },
+          { actions: 'noteEpoch' },
+        ],
+        committed: { description: 'Applied as it comes.' },
+        activated: { description: 'The term ended while its records were appended.' },
+        failed: { description: 'Belongs to a term that has ended.' },
+        stop: { target: 'stopped' },
+      },
+    },
+
+    active: {
+      tags: 'active',
+      type: 'parallel',
+      entry: [
+        'noteTerm',
+        { type: 'beginTerm', params: theEpoch },
+        'appendActivationRecords',
+        'trackBrokers',
+      ],
+      exit: ['dropBrokers', 'revert'],
+      on: {
+        leaderChanged: [
+          {
+            guard: and(['isSelf', 'isNewEpoch']),
+            target: 'active',
+            reenter: true,
+            actions: 'noteEpoch',
+          },
+          { guard: 'isSelf', description: 'Already known.' },
+          { target: 'standby', actions: 'noteEpoch' },
+        ],
+        failed: { target: 'resigning', actions: { type: 'resignLeadership', params: theEpoch } },
+        stop: { target: 'stopped' },
+      },
+      states: {
+        term: {
+          initial: 'activating',
+          on: { activated: { actions: 'noteActivation' } },
+          states: {
+            activating: {
+              description:
+                'Requests are served. Their answers also wait until the activation records are committed.',
+              on: { committed: [{ guard: 'activationCommitted', target: 'settled' }, {}] },
+            },
+            settled: { on: { committed: {} } },
+          },
+        },
+        idling: {
+          initial: 'deciding',
+          states: {
+            deciding: { always: [{ guard: 'hasIdleInterval', target: 'on' }, { target: 'off' }] },
+            on: {
+              description: 'Brokers see by a growing log that they are up to date.',
+              after: { idleInterval: { target: 'on', reenter: true, actions: 'appendNoOp' } },
+            },
+            off: {},
+          },
+        },
+        balancing: {
+          initial: 'deciding',
+          states: {
+            deciding: {
+              always: [{ guard: 'hasBalanceInterval', target: 'on' }, { target: 'off' }],
+            },
+            on: {
+              after: {
+                balanceInterval: { target: 'on', reenter: true, actions: 'balanceLeaders' },
+              },
+            },
+            off: {},
+          },
+        },
+        electing: {
+          initial: 'deciding',
+          states: {
+            deciding: {
+              always: [{ guard: 'hasUncleanInterval', target: 'on' }, { target: 'off' }],
+            },
+            on: {
+              after: {
+                uncleanInterval: { target: 'on', reenter: true, actions: 'electUncleanly' },
+              },
+            },
+            off: {},
+          },
+        },
+        expiringTokens: {
+          initial: 'deciding',
+          states: {
+            deciding: { always: [{ guard: 'hasTokenInterval', target: 'on' }, { target: 'off' }] },
+            on: {
+              after: {
+                tokenInterval: { target: 'on', reenter: true, actions: 'removeExpiredTokens' },
+              },
+            },
+            off: {},
+          },
+        },
+      },
+    },
+
+    resigning: {
+      description: 'This node has asked the quorum for another leader, which is not known yet.',
+      on: {
+        leaderChanged: [
+          { guard: and(['isSelf', 'isNewEpoch']), target: 'active', actions: 'noteEpoch' },
+          { guard: not('isSelf'), target: 'standby', actions: 'noteEpoch' },
+          { description: 'The term that this node is giving up.' },
+        ],
+        committed: { description: 'Applied as it comes.' },
+        activated: { description: 'Belongs to the term that this node is giving up.' },
+        failed: { description: 'This node is resigning already.' },
+        stop: { target: 'stopped' },
+      },
+    },
+
+    stopped: { type: 'final' },
+  },
 })

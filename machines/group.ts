@@ -55,35 +55,17 @@ type Context = GroupInput & {
 export type GroupState = 'Empty' | 'PreparingRebalance' | 'CompletingRebalance' | 'Stable' | 'Dead'
 
 type Request = { request: number }
-const takeJoin = {
-  type: 'takeJoin',
-  params: ({ event }: { event: Event }) => ({ request: requestOf(event) }),
-} as const
-const answerCurrentGeneration = { ...takeJoin, type: 'answerCurrentGeneration' } as const
-const storeReplacement = { ...takeJoin, type: 'storeReplacement' } as const
-const parkSync = { ...takeJoin, type: 'parkSync' } as const
-const storeAssignment = { ...takeJoin, type: 'storeAssignment' } as const
-const answerSync = { ...takeJoin, type: 'answerSync' } as const
-const refuseSync = (error: string) =>
-  ({
-    type: 'refuseSync',
-    params: ({ event }: { event: Event }) => ({ request: requestOf(event), error }),
-  }) as const
-const interruptSyncs = {
-  type: 'refuseSyncs',
-  params: { error: 'REBALANCE_IN_PROGRESS' },
-} as const
-const failSyncs = {
-  type: 'refuseSyncs',
-  params: ({ event }: { event: Event }) => ({ error: errorOf(event) }),
-} as const
+
+// The parameters of effects.
+const theRequest = ({ event }: { event: Event }): Request => ({ request: requestOf(event) })
+const theError = ({ event }: { event: Event }) => ({ error: errorOf(event) })
 
 const isSomebodyUnsynced = ({ roster }: Context): boolean => roster.unsynced > 0
 
 /** It only rises, so that members of older generations are recognised (G2). */
 const generationAfter = ({ generationId }: Context): number => generationId + 1
 
-const groupSetup = setup({
+export const group = setup({
   types: {
     input: {} as GroupInput,
     context: {} as Context,
@@ -160,154 +142,7 @@ const groupSetup = setup({
       },
     })),
   },
-})
-
-const empty = groupSetup.createStateConfig({
-  description: 'Unknown members are refused before this chart is asked.',
-  tags: 'Empty',
-  on: {
-    JoinGroup: {
-      target: 'preparingRebalance.initialDelay',
-      actions: [takeJoin, 'note', 'beginInitialDelay'],
-    },
-  },
-})
-
-const preparingRebalance = groupSetup.createStateConfig({
-  tags: 'PreparingRebalance',
-  initial: 'joining',
-  on: {
-    SyncGroup: { actions: refuseSync('REBALANCE_IN_PROGRESS') },
-    LeaveGroup: { actions: 'note' },
-    sessionExpired: { actions: 'note' },
-  },
-  states: {
-    initialDelay: {
-      description:
-        'The first rebalance waits for further members, since consumers often start together.',
-      after: {
-        initialDelay: [
-          {
-            guard: 'mayGrowMore',
-            target: 'initialDelay',
-            reenter: true,
-            actions: 'extendInitialDelay',
-          },
-          { target: 'joinPhaseOver' },
-        ],
-      },
-      on: {
-        JoinGroup: [
-          { guard: 'isNew', actions: [takeJoin, 'note', 'noteGrowth'] },
-          { actions: [takeJoin, 'note'] },
-        ],
-      },
-    },
-    joining: {
-      always: { guard: 'everybodyJoined', target: 'joinPhaseOver' },
-      after: { rebalanceTimeout: { target: 'joinPhaseOver' } },
-      on: { JoinGroup: { actions: [takeJoin, 'note'] } },
-    },
-    joinPhaseOver: {
-      entry: ['dropUnjoined', 'countOutUnjoined'],
-      always: [
-        { guard: 'somebodyJoined', target: '#group.generation', actions: 'nextGeneration' },
-        {
-          guard: 'hasMembers',
-          target: 'joining',
-          description: 'Static members stay until their sessions end.',
-        },
-        { target: '#group.empty', actions: ['nextGeneration', 'storeEmpty'] },
-      ],
-    },
-  },
-})
-
-const completingRebalance = groupSetup.createStateConfig({
-  tags: 'CompletingRebalance',
-  entry: ['answerJoins', 'awaitSyncs'],
-  initial: 'awaitingLeader',
-  on: {
-    JoinGroup: [
-      {
-        guard: and([not('isNew'), not('isReplacement'), not('changes')]),
-        actions: answerCurrentGeneration,
-        description: 'The member asks again because the first answer was lost.',
-      },
-      { target: '#group.preparingRebalance', actions: [takeJoin, interruptSyncs, 'note'] },
-    ],
-    SyncGroup: { actions: [parkSync, 'note'] },
-  },
-  states: {
-    awaitingLeader: {
-      on: {
-        SyncGroup: [
-          {
-            guard: 'leads',
-            target: 'storing',
-            actions: [parkSync, 'note', storeAssignment],
-          },
-          { actions: [parkSync, 'note'] },
-        ],
-      },
-    },
-    storing: {
-      description: 'Members get their assignments only when the generation is durable (G2).',
-      on: {
-        assignmentStored: {
-          guard: 'ofThisGeneration',
-          target: '#group.generation.stable',
-          actions: 'answerSyncs',
-        },
-        assignmentFailed: {
-          guard: 'ofThisGeneration',
-          target: '#group.preparingRebalance',
-          actions: failSyncs,
-        },
-      },
-    },
-  },
-})
-
-const stable = groupSetup.createStateConfig({
-  tags: 'Stable',
-  on: {
-    JoinGroup: [
-      {
-        guard: and(['isReplacement', not('changes')]),
-        actions: storeReplacement,
-        description: 'The member takes over the assignment of the one that it replaces.',
-      },
-      {
-        guard: and([not('isNew'), not('leads'), not('changes')]),
-        actions: answerCurrentGeneration,
-      },
-      { target: '#group.preparingRebalance', actions: [takeJoin, 'note'] },
-    ],
-    SyncGroup: { actions: [answerSync, 'note'] },
-  },
-})
-
-const generation = groupSetup.createStateConfig({
-  initial: 'completingRebalance',
-  after: {
-    rebalanceTimeout: [
-      {
-        guard: 'somebodyUnsynced',
-        target: 'preparingRebalance',
-        actions: [interruptSyncs, 'dropUnsynced', 'countOutUnsynced'],
-      },
-      { description: 'All members have their assignments.' },
-    ],
-  },
-  on: {
-    LeaveGroup: { target: 'preparingRebalance', actions: [interruptSyncs, 'note'] },
-    sessionExpired: { target: 'preparingRebalance', actions: [interruptSyncs, 'note'] },
-  },
-  states: { completingRebalance, stable },
-})
-
-export const group = groupSetup.createMachine({
+}).createMachine({
   id: 'group',
   context: ({ input }) => ({ ...input, delayMs: 0, remainingMs: 0, grew: false }),
   initial: 'known',
@@ -320,9 +155,185 @@ export const group = groupSetup.createMachine({
         { target: 'empty' },
       ],
     },
-    empty,
-    preparingRebalance,
-    generation,
+
+    empty: {
+      description: 'Unknown members are refused before this chart is asked.',
+      tags: 'Empty',
+      on: {
+        JoinGroup: {
+          target: 'preparingRebalance.initialDelay',
+          actions: [{ type: 'takeJoin', params: theRequest }, 'note', 'beginInitialDelay'],
+        },
+      },
+    },
+
+    preparingRebalance: {
+      tags: 'PreparingRebalance',
+      initial: 'joining',
+      on: {
+        SyncGroup: {
+          actions: {
+            type: 'refuseSync',
+            params: ({ event }) => ({ request: requestOf(event), error: 'REBALANCE_IN_PROGRESS' }),
+          },
+        },
+        LeaveGroup: { actions: 'note' },
+        sessionExpired: { actions: 'note' },
+      },
+      states: {
+        initialDelay: {
+          description:
+            'The first rebalance waits for further members, since consumers often start together.',
+          after: {
+            initialDelay: [
+              {
+                guard: 'mayGrowMore',
+                target: 'initialDelay',
+                reenter: true,
+                actions: 'extendInitialDelay',
+              },
+              { target: 'joinPhaseOver' },
+            ],
+          },
+          on: {
+            JoinGroup: [
+              {
+                guard: 'isNew',
+                actions: [{ type: 'takeJoin', params: theRequest }, 'note', 'noteGrowth'],
+              },
+              { actions: [{ type: 'takeJoin', params: theRequest }, 'note'] },
+            ],
+          },
+        },
+        joining: {
+          always: { guard: 'everybodyJoined', target: 'joinPhaseOver' },
+          after: { rebalanceTimeout: { target: 'joinPhaseOver' } },
+          on: { JoinGroup: { actions: [{ type: 'takeJoin', params: theRequest }, 'note'] } },
+        },
+        joinPhaseOver: {
+          entry: ['dropUnjoined', 'countOutUnjoined'],
+          always: [
+            { guard: 'somebodyJoined', target: '#group.generation', actions: 'nextGeneration' },
+            {
+              guard: 'hasMembers',
+              target: 'joining',
+              description: 'Static members stay until their sessions end.',
+            },
+            { target: '#group.empty', actions: ['nextGeneration', 'storeEmpty'] },
+          ],
+        },
+      },
+    },
+
+    generation: {
+      initial: 'completingRebalance',
+      after: {
+        rebalanceTimeout: [
+          {
+            guard: 'somebodyUnsynced',
+            target: 'preparingRebalance',
+            actions: [
+              { type: 'refuseSyncs', params: { error: 'REBALANCE_IN_PROGRESS' } },
+              'dropUnsynced',
+              'countOutUnsynced',
+            ],
+          },
+          { description: 'All members have their assignments.' },
+        ],
+      },
+      on: {
+        LeaveGroup: {
+          target: 'preparingRebalance',
+          actions: [{ type: 'refuseSyncs', params: { error: 'REBALANCE_IN_PROGRESS' } }, 'note'],
+        },
+        sessionExpired: {
+          target: 'preparingRebalance',
+          actions: [{ type: 'refuseSyncs', params: { error: 'REBALANCE_IN_PROGRESS' } }, 'note'],
+        },
+      },
+      states: {
+        completingRebalance: {
+          tags: 'CompletingRebalance',
+          entry: ['answerJoins', 'awaitSyncs'],
+          initial: 'awaitingLeader',
+          on: {
+            JoinGroup: [
+              {
+                guard: and([not('isNew'), not('isReplacement'), not('changes')]),
+                actions: { type: 'answerCurrentGeneration', params: theRequest },
+                description: 'The member asks again because the first answer was lost.',
+              },
+              {
+                target: '#group.preparingRebalance',
+                actions: [
+                  { type: 'takeJoin', params: theRequest },
+                  { type: 'refuseSyncs', params: { error: 'REBALANCE_IN_PROGRESS' } },
+                  'note',
+                ],
+              },
+            ],
+            SyncGroup: { actions: [{ type: 'parkSync', params: theRequest }, 'note'] },
+          },
+          states: {
+            awaitingLeader: {
+              on: {
+                SyncGroup: [
+                  {
+                    guard: 'leads',
+                    target: 'storing',
+                    actions: [
+                      { type: 'parkSync', params: theRequest },
+                      'note',
+                      { type: 'storeAssignment', params: theRequest },
+                    ],
+                  },
+                  { actions: [{ type: 'parkSync', params: theRequest }, 'note'] },
+                ],
+              },
+            },
+            storing: {
+              description:
+                'Members get their assignments only when the generation is durable (G2).',
+              on: {
+                assignmentStored: {
+                  guard: 'ofThisGeneration',
+                  target: '#group.generation.stable',
+                  actions: 'answerSyncs',
+                },
+                assignmentFailed: {
+                  guard: 'ofThisGeneration',
+                  target: '#group.preparingRebalance',
+                  actions: { type: 'refuseSyncs', params: theError },
+                },
+              },
+            },
+          },
+        },
+
+        stable: {
+          tags: 'Stable',
+          on: {
+            JoinGroup: [
+              {
+                guard: and(['isReplacement', not('changes')]),
+                actions: { type: 'storeReplacement', params: theRequest },
+                description: 'The member takes over the assignment of the one that it replaces.',
+              },
+              {
+                guard: and([not('isNew'), not('leads'), not('changes')]),
+                actions: { type: 'answerCurrentGeneration', params: theRequest },
+              },
+              {
+                target: '#group.preparingRebalance',
+                actions: [{ type: 'takeJoin', params: theRequest }, 'note'],
+              },
+            ],
+            SyncGroup: { actions: [{ type: 'answerSync', params: theRequest }, 'note'] },
+          },
+        },
+      },
+    },
+
     dead: { type: 'final', tags: 'Dead' },
   },
   on: {

@@ -37,11 +37,6 @@ import {
   tally,
 } from './quorum/votes.ts'
 
-const grant = { type: 'answerVote', params: { granted: true } } as const
-const refuse = { type: 'answerVote', params: { granted: false } } as const
-
-const adopt = ['adoptEpoch', 'persistState'] as const
-
 export const quorum = setup({
   types: {
     input: {} as QuorumInput,
@@ -171,36 +166,49 @@ export const quorum = setup({
   }),
   on: {
     Vote: [
-      { guard: 'grantsPreVote', actions: grant },
+      { guard: 'grantsPreVote', actions: { type: 'answerVote', params: { granted: true } } },
       {
         guard: and(['isNewer', not('isPreVote'), 'isUpToDate']),
         target: '.unattached',
-        actions: ['adoptEpoch', 'castVote', 'persistState', grant],
+        actions: [
+          'adoptEpoch',
+          'castVote',
+          'persistState',
+          { type: 'answerVote', params: { granted: true } },
+        ],
       },
       {
         guard: and(['isNewer', not('isPreVote')]),
         target: '.unattached',
-        actions: ['adoptEpoch', 'persistState', refuse],
+        actions: ['adoptEpoch', 'persistState', { type: 'answerVote', params: { granted: false } }],
       },
-      { actions: refuse },
+      { actions: { type: 'answerVote', params: { granted: false } } },
     ],
     VoteResponse: { description: 'Answers a candidacy that was given up.' },
     BeginQuorumEpoch: [
       { guard: or(['isStale', 'namesUs']), description: 'Belongs to an epoch that is over.' },
-      { guard: 'isNewer', target: '.follower', actions: adopt },
+      { guard: 'isNewer', target: '.follower', actions: ['adoptEpoch', 'persistState'] },
       { guard: 'namesOurLeader', description: 'Already known.' },
       { actions: 'unexpected', description: 'Two leaders of one epoch.' },
     ],
     EndQuorumEpoch: [
       { guard: or(['isStale', 'namesUs']), description: 'Belongs to an epoch that is over.' },
-      { guard: 'isNewer', target: '.follower.leaderResigned', actions: adopt },
+      {
+        guard: 'isNewer',
+        target: '.follower.leaderResigned',
+        actions: ['adoptEpoch', 'persistState'],
+      },
       { guard: 'namesOurLeader', description: 'Already known.' },
       { actions: 'unexpected', description: 'Two leaders of one epoch.' },
     ],
     learned: [
       { guard: or(['isStale', 'namesUs']), description: 'Belongs to an epoch that is over.' },
-      { guard: and(['isNewer', 'namesLeader']), target: '.follower', actions: adopt },
-      { guard: 'isNewer', target: '.unattached', actions: adopt },
+      {
+        guard: and(['isNewer', 'namesLeader']),
+        target: '.follower',
+        actions: ['adoptEpoch', 'persistState'],
+      },
+      { guard: 'isNewer', target: '.unattached', actions: ['adoptEpoch', 'persistState'] },
       { guard: or([not('namesLeader'), 'namesOurLeader']), description: 'Already known.' },
       { actions: 'unexpected', description: 'Two leaders of one epoch.' },
     ],
@@ -241,19 +249,35 @@ export const quorum = setup({
             guard: 'mayVote',
             target: 'unattached',
             reenter: true,
-            actions: ['castVote', 'persistState', grant],
+            actions: [
+              'castVote',
+              'persistState',
+              { type: 'answerVote', params: { granted: true } },
+            ],
           },
           {
             guard: and(['isNewer', not('isPreVote'), not('isUpToDate')]),
-            actions: ['adoptEpoch', 'persistState', refuse],
+            actions: [
+              'adoptEpoch',
+              'persistState',
+              { type: 'answerVote', params: { granted: false } },
+            ],
             description: 'The timer continues, since this candidate cannot win.',
           },
         ],
-        BeginQuorumEpoch: { guard: 'mayFollow', target: 'follower', actions: adopt },
-        EndQuorumEpoch: { guard: 'mayFollow', target: 'follower.leaderResigned', actions: adopt },
+        BeginQuorumEpoch: {
+          guard: 'mayFollow',
+          target: 'follower',
+          actions: ['adoptEpoch', 'persistState'],
+        },
+        EndQuorumEpoch: {
+          guard: 'mayFollow',
+          target: 'follower.leaderResigned',
+          actions: ['adoptEpoch', 'persistState'],
+        },
         learned: [
-          { guard: 'mayFollow', target: 'follower', actions: adopt },
-          { guard: and(['isNewer', not('namesLeader')]), actions: adopt },
+          { guard: 'mayFollow', target: 'follower', actions: ['adoptEpoch', 'persistState'] },
+          { guard: and(['isNewer', not('namesLeader')]), actions: ['adoptEpoch', 'persistState'] },
         ],
         votersChanged: { target: 'unattached', reenter: true, actions: 'adoptVoters' },
         refetched: { target: 'unattached', reenter: true, actions: 'clearSuspicion' },
@@ -282,9 +306,13 @@ export const quorum = setup({
               {
                 guard: and(['grantsPreVote', 'comesFromEarlierSurvivor']),
                 target: 'givingWay',
-                actions: grant,
+                actions: { type: 'answerVote', params: { granted: true } },
               },
-              { guard: 'grantsPreVote', target: 'listening', actions: grant },
+              {
+                guard: 'grantsPreVote',
+                target: 'listening',
+                actions: { type: 'answerVote', params: { granted: true } },
+              },
             ],
           },
         },
@@ -309,13 +337,20 @@ export const quorum = setup({
         },
       },
       on: {
-        Vote: { guard: 'mayVote', actions: ['castVote', 'persistState', grant] },
+        Vote: {
+          guard: 'mayVote',
+          actions: ['castVote', 'persistState', { type: 'answerVote', params: { granted: true } }],
+        },
         VoteResponse: { guard: 'answersPreVote', actions: 'countAnswer' },
-        BeginQuorumEpoch: { guard: 'mayFollow', target: 'follower', actions: adopt },
+        BeginQuorumEpoch: {
+          guard: 'mayFollow',
+          target: 'follower',
+          actions: ['adoptEpoch', 'persistState'],
+        },
         EndQuorumEpoch: {
           guard: and(['mayFollow', not('leaderKnown')]),
           target: 'follower.leaderResigned',
-          actions: adopt,
+          actions: ['adoptEpoch', 'persistState'],
         },
         learned: [
           {
@@ -326,7 +361,7 @@ export const quorum = setup({
           {
             guard: and(['mayFollow', not('leaderKnown')]),
             target: 'follower',
-            actions: adopt,
+            actions: ['adoptEpoch', 'persistState'],
           },
         ],
       },
@@ -358,9 +393,21 @@ export const quorum = setup({
       },
       on: {
         VoteResponse: { guard: 'answersCandidacy', actions: 'countAnswer' },
-        BeginQuorumEpoch: { guard: 'mayFollow', target: 'follower', actions: adopt },
-        EndQuorumEpoch: { guard: 'mayFollow', target: 'follower.leaderResigned', actions: adopt },
-        learned: { guard: 'mayFollow', target: 'follower', actions: adopt },
+        BeginQuorumEpoch: {
+          guard: 'mayFollow',
+          target: 'follower',
+          actions: ['adoptEpoch', 'persistState'],
+        },
+        EndQuorumEpoch: {
+          guard: 'mayFollow',
+          target: 'follower.leaderResigned',
+          actions: ['adoptEpoch', 'persistState'],
+        },
+        learned: {
+          guard: 'mayFollow',
+          target: 'follower',
+          actions: ['adoptEpoch', 'persistState'],
+        },
       },
     },
 
@@ -435,7 +482,10 @@ export const quorum = setup({
         },
       },
       on: {
-        Vote: { guard: and(['isPreVote', 'inContact']), actions: refuse },
+        Vote: {
+          guard: and(['isPreVote', 'inContact']),
+          actions: { type: 'answerVote', params: { granted: false } },
+        },
       },
     },
 
@@ -483,7 +533,7 @@ export const quorum = setup({
         },
       },
       on: {
-        Vote: { guard: 'isPreVote', actions: refuse },
+        Vote: { guard: 'isPreVote', actions: { type: 'answerVote', params: { granted: false } } },
         resign: { guard: 'isOfThisEpoch', target: 'resigned' },
       },
     },

@@ -131,142 +131,161 @@ export const replicaSetup = setup({
   },
 })
 
-const lateAnswer = { description: 'Belongs to a leadership that was lost.' } as const
-
-const assigned = replicaSetup.createStateConfig({
-  description: 'The image names this broker. The assignment follows in the same turn.',
-})
-
-const offline = replicaSetup.createStateConfig({
-  description: 'The log directory failed. The replica stays offline until the broker restarts.',
-  tags: 'offline',
-  on: {
-    lead: { actions: 'keep' },
-    follow: { actions: 'keep' },
-    truncated: { description: 'The log directory failed during the truncation.' },
-    AlterPartition: lateAnswer,
-  },
-})
-
-const follower = replicaSetup.createStateConfig({
-  tags: 'follower',
-  initial: 'leaderless',
-  states: {
-    leaderless: {
-      description: 'The partition has no leader. The replica keeps its log as it is.',
-    },
-    truncating: {
-      description: 'Truncates records that the leader does not have, then fetches (KIP-101, 320).',
-      on: { truncated: 'fetching' },
-    },
-    fetching: {
-      entry: 'startFetching',
-      exit: 'stopFetching',
-      on: {
-        diverged: {
-          target: 'truncating',
-          actions: {
-            type: 'truncate',
-            params: ({ event: { epoch, endOffset } }) => ({ epoch, endOffset }),
-          },
-        },
-      },
-    },
-  },
-  on: { AlterPartition: lateAnswer },
-})
-
-const answers = {
-  AlterPartition: [
-    {
-      guard: and(['isAnswer', 'isCommitted']),
-      target: '#committed',
-      actions: ['keepAnswer', 'isrCommitted', 'reviewIsr'],
-    },
-    {
-      guard: and(['isAnswer', 'isRefused']),
-      target: '#refused',
-      actions: ['withdraw', 'reviewIsr'],
-      description: 'Records that waited only for the new member are committed now.',
-    },
-    { guard: and(['isAnswer', 'isSuperseded']), target: '.awaitingImage' },
-    { guard: 'isAnswer', target: '.retrying' },
-  ],
-} as const
-
-const asking = {
-  initial: 'asking',
-  states: {
-    asking: { entry: 'proposeIsr' },
-    retrying: { tags: 'timed', after: { proposalRetry: 'asking' } },
-    awaitingImage: {
-      description: 'The controller is ahead of this leader. The next image will show its state.',
-    },
-  },
-} as const
-
-const leader = replicaSetup.createStateConfig({
-  tags: 'leader',
-  initial: 'committed',
-  exit: 'endLeading',
-  states: {
-    committed: {
-      id: 'committed',
-      initial: 'settled',
-      states: {
-        settled: {
-          on: { caughtUp: { target: '#pendingExpandIsr', actions: 'grow' } },
-        },
-        refused: {
-          id: 'refused',
-          description:
-            'The new member may be fenced or stopping, so wait before the next proposal.',
-          tags: 'timed',
-          after: { refusedRetry: { target: 'settled', actions: 'reviewIsr' } },
-          on: { caughtUp: { description: 'Wait until the delay is over.' } },
-        },
-      },
-      on: { fellBehind: { target: '#pendingShrinkIsr', actions: 'shrink' } },
-    },
-    pendingExpandIsr: {
-      id: 'pendingExpandIsr',
-      description: 'The new member counts from now on, whatever the controller answers.',
-      ...asking,
-      on: answers,
-    },
-    pendingShrinkIsr: {
-      id: 'pendingShrinkIsr',
-      description:
-        'A member that is to leave counts until the controller has committed the change.',
-      ...asking,
-      on: answers,
-    },
-  },
-  on: {
-    lead: [
-      {
-        guard: 'isNewEpoch',
-        target: '.committed',
-        actions: ['keep', 'beginLeading'],
-        description: 'Elected again. Requests that wait for the high watermark keep waiting.',
-      },
-      {
-        guard: 'isNewPartitionEpoch',
-        target: '.committed',
-        actions: ['keep', 'isrCommitted', 'reviewIsr'],
-        description: 'The controller changed the ISR or the assignment. The leadership continues.',
-      },
-      { description: 'Already known from an answer.' },
-    ],
-    AlterPartition: { description: 'Answers a proposal that is already settled.' },
-  },
-})
-
 export const replica = replicaSetup.createMachine({
   id: 'replica',
   initial: 'assigned',
   context: ({ input }) => input,
-  states: { assigned, offline, follower, leader },
+  states: {
+    assigned: {
+      description: 'The image names this broker. The assignment follows in the same turn.',
+    },
+
+    offline: {
+      description: 'The log directory failed. The replica stays offline until the broker restarts.',
+      tags: 'offline',
+      on: {
+        lead: { actions: 'keep' },
+        follow: { actions: 'keep' },
+        truncated: { description: 'The log directory failed during the truncation.' },
+        AlterPartition: { description: 'Belongs to a leadership that was lost.' },
+      },
+    },
+
+    follower: {
+      tags: 'follower',
+      initial: 'leaderless',
+      states: {
+        leaderless: {
+          description: 'The partition has no leader. The replica keeps its log as it is.',
+        },
+        truncating: {
+          description:
+            'Truncates records that the leader does not have, then fetches (KIP-101, 320).',
+          on: { truncated: 'fetching' },
+        },
+        fetching: {
+          entry: 'startFetching',
+          exit: 'stopFetching',
+          on: {
+            diverged: {
+              target: 'truncating',
+              actions: {
+                type: 'truncate',
+                params: ({ event: { epoch, endOffset } }) => ({ epoch, endOffset }),
+              },
+            },
+          },
+        },
+      },
+      on: { AlterPartition: { description: 'Belongs to a leadership that was lost.' } },
+    },
+
+    leader: {
+      tags: 'leader',
+      initial: 'committed',
+      exit: 'endLeading',
+      states: {
+        committed: {
+          id: 'committed',
+          initial: 'settled',
+          states: {
+            settled: {
+              on: { caughtUp: { target: '#pendingExpandIsr', actions: 'grow' } },
+            },
+            refused: {
+              id: 'refused',
+              description:
+                'The new member may be fenced or stopping, so wait before the next proposal.',
+              tags: 'timed',
+              after: { refusedRetry: { target: 'settled', actions: 'reviewIsr' } },
+              on: { caughtUp: { description: 'Wait until the delay is over.' } },
+            },
+          },
+          on: { fellBehind: { target: '#pendingShrinkIsr', actions: 'shrink' } },
+        },
+        pendingExpandIsr: {
+          id: 'pendingExpandIsr',
+          description: 'The new member counts from now on, whatever the controller answers.',
+          initial: 'asking',
+          states: {
+            asking: { entry: 'proposeIsr' },
+            retrying: { tags: 'timed', after: { proposalRetry: 'asking' } },
+            awaitingImage: {
+              description:
+                'The controller is ahead of this leader. The next image will show its state.',
+            },
+          },
+          on: {
+            AlterPartition: [
+              {
+                guard: and(['isAnswer', 'isCommitted']),
+                target: '#committed',
+                actions: ['keepAnswer', 'isrCommitted', 'reviewIsr'],
+              },
+              {
+                guard: and(['isAnswer', 'isRefused']),
+                target: '#refused',
+                actions: ['withdraw', 'reviewIsr'],
+                description: 'Records that waited only for the new member are committed now.',
+              },
+              { guard: and(['isAnswer', 'isSuperseded']), target: '.awaitingImage' },
+              { guard: 'isAnswer', target: '.retrying' },
+            ],
+          },
+        },
+        pendingShrinkIsr: {
+          id: 'pendingShrinkIsr',
+          description:
+            'A member that is to leave counts until the controller has committed the change.',
+          initial: 'asking',
+          states: {
+            asking: { entry: 'proposeIsr' },
+            retrying: { tags: 'timed', after: { proposalRetry: 'asking' } },
+            awaitingImage: {
+              description:
+                'The controller is ahead of this leader. The next image will show its state.',
+            },
+          },
+          on: {
+            AlterPartition: [
+              {
+                guard: and(['isAnswer', 'isCommitted']),
+                target: '#committed',
+                actions: ['keepAnswer', 'isrCommitted', 'reviewIsr'],
+              },
+              {
+                guard: and(['isAnswer', 'isRefused']),
+                target: '#refused',
+                actions: ['withdraw', 'reviewIsr'],
+                description: 'Records that waited only for the new member are committed now.',
+              },
+              { guard: and(['isAnswer', 'isSuperseded']), target: '.awaitingImage' },
+              { guard: 'isAnswer', target: '.retrying' },
+            ],
+          },
+        },
+      },
+      on: {
+        lead: [
+          {
+            guard: 'isNewEpoch',
+            target: '.committed',
+            actions: ['keep', 'beginLeading'],
+            description: 'Elected again. Requests that wait for the high watermark keep waiting.',
+          },
+          {
+            guard: 'isNewPartitionEpoch',
+            target: '.committed',
+            actions: ['keep', 'isrCommitted', 'reviewIsr'],
+            description:
+              'The controller changed the ISR or the assignment. The leadership continues.',
+          },
+          { description: 'Already known from an answer.' },
+        ],
+        AlterPartition: { description: 'Answers a proposal that is already settled.' },
+      },
+    },
+  },
   on: {
     lead: { target: '.leader', actions: ['keep', 'beginLeading'] },
     follow: [

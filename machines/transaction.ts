@@ -30,7 +30,7 @@ export type TransactionEvent =
 
 export type TransactionInput = { transactionalId: string; state: TransactionState }
 
-const transactionSetup = setup({
+export const transaction = setup({
   types: {
     input: {} as TransactionInput,
     context: {} as TransactionInput,
@@ -47,66 +47,7 @@ const transactionSetup = setup({
     refuseAll: effect(),
     unexpected: ({ event }) => invariant(false, `X1: a transaction expects no ${event.type} now`),
   },
-})
-
-const storing = { tags: 'storing', on: { stored: 'stored' } } as const
-
-/** No transaction is open, and the next one may begin. */
-const over = (tag: 'Empty' | 'CompleteCommit' | 'CompleteAbort') =>
-  transactionSetup.createStateConfig({
-    tags: tag,
-    initial: 'storing',
-    states: {
-      storing,
-      stored: {
-        entry: 'answer',
-        on: {
-          initialised: '#transaction.empty',
-          extended: '#transaction.ongoing',
-          aborting: {
-            target: '#transaction.prepareAbort',
-            description: 'The producer does not know whether it has begun a transaction (KIP-890).',
-          },
-          expired: '#transaction.dead',
-        },
-      },
-    },
-  })
-
-const ongoing = transactionSetup.createStateConfig({
-  tags: 'Ongoing',
-  initial: 'storing',
-  states: {
-    storing,
-    stored: {
-      entry: 'answer',
-      on: {
-        extended: '#transaction.ongoing',
-        committing: '#transaction.prepareCommit',
-        aborting: '#transaction.prepareAbort',
-      },
-    },
-  },
-})
-
-/** The outcome is decided. It is durable before the client or any partition learns of it (T5). */
-const decided = (tag: 'PrepareCommit' | 'PrepareAbort', next: string) =>
-  transactionSetup.createStateConfig({
-    tags: tag,
-    initial: 'storing',
-    states: {
-      storing: { tags: 'storing', on: { stored: 'marking' } },
-      marking: {
-        entry: ['answer', 'sendMarkers'],
-        on: { marked: { actions: 'storeCompletion' }, completed: next },
-      },
-    },
-  })
-
-const loaded = (state: TransactionState, target: string) =>
-  ({ guard: { type: 'was', params: { state } }, target }) as const
-
-export const transaction = transactionSetup.createMachine({
+}).createMachine({
   id: 'transaction',
   context: ({ input }) => input,
   initial: 'known',
@@ -114,20 +55,130 @@ export const transaction = transactionSetup.createMachine({
     known: {
       description: 'A new coordinator continues from the log.',
       always: [
-        loaded('Ongoing', 'ongoing.stored'),
-        loaded('PrepareCommit', 'prepareCommit.marking'),
-        loaded('PrepareAbort', 'prepareAbort.marking'),
-        loaded('CompleteCommit', 'completeCommit.stored'),
-        loaded('CompleteAbort', 'completeAbort.stored'),
+        { guard: { type: 'was', params: { state: 'Ongoing' } }, target: 'ongoing.stored' },
+        {
+          guard: { type: 'was', params: { state: 'PrepareCommit' } },
+          target: 'prepareCommit.marking',
+        },
+        {
+          guard: { type: 'was', params: { state: 'PrepareAbort' } },
+          target: 'prepareAbort.marking',
+        },
+        {
+          guard: { type: 'was', params: { state: 'CompleteCommit' } },
+          target: 'completeCommit.stored',
+        },
+        {
+          guard: { type: 'was', params: { state: 'CompleteAbort' } },
+          target: 'completeAbort.stored',
+        },
         { target: 'empty.stored' },
       ],
     },
-    empty: over('Empty'),
-    ongoing,
-    prepareCommit: decided('PrepareCommit', '#transaction.completeCommit'),
-    prepareAbort: decided('PrepareAbort', '#transaction.completeAbort'),
-    completeCommit: over('CompleteCommit'),
-    completeAbort: over('CompleteAbort'),
+
+    empty: {
+      tags: 'Empty',
+      initial: 'storing',
+      states: {
+        storing: { tags: 'storing', on: { stored: 'stored' } },
+        stored: {
+          entry: 'answer',
+          on: {
+            initialised: '#transaction.empty',
+            extended: '#transaction.ongoing',
+            aborting: {
+              target: '#transaction.prepareAbort',
+              description:
+                'The producer does not know whether it has begun a transaction (KIP-890).',
+            },
+            expired: '#transaction.dead',
+          },
+        },
+      },
+    },
+
+    ongoing: {
+      tags: 'Ongoing',
+      initial: 'storing',
+      states: {
+        storing: { tags: 'storing', on: { stored: 'stored' } },
+        stored: {
+          entry: 'answer',
+          on: {
+            extended: '#transaction.ongoing',
+            committing: '#transaction.prepareCommit',
+            aborting: '#transaction.prepareAbort',
+          },
+        },
+      },
+    },
+
+    prepareCommit: {
+      tags: 'PrepareCommit',
+      initial: 'storing',
+      states: {
+        storing: { tags: 'storing', on: { stored: 'marking' } },
+        marking: {
+          entry: ['answer', 'sendMarkers'],
+          on: { marked: { actions: 'storeCompletion' }, completed: '#transaction.completeCommit' },
+        },
+      },
+    },
+
+    prepareAbort: {
+      tags: 'PrepareAbort',
+      initial: 'storing',
+      states: {
+        storing: { tags: 'storing', on: { stored: 'marking' } },
+        marking: {
+          entry: ['answer', 'sendMarkers'],
+          on: { marked: { actions: 'storeCompletion' }, completed: '#transaction.completeAbort' },
+        },
+      },
+    },
+
+    completeCommit: {
+      tags: 'CompleteCommit',
+      initial: 'storing',
+      states: {
+        storing: { tags: 'storing', on: { stored: 'stored' } },
+        stored: {
+          entry: 'answer',
+          on: {
+            initialised: '#transaction.empty',
+            extended: '#transaction.ongoing',
+            aborting: {
+              target: '#transaction.prepareAbort',
+              description:
+                'The producer does not know whether it has begun a transaction (KIP-890).',
+            },
+            expired: '#transaction.dead',
+          },
+        },
+      },
+    },
+
+    completeAbort: {
+      tags: 'CompleteAbort',
+      initial: 'storing',
+      states: {
+        storing: { tags: 'storing', on: { stored: 'stored' } },
+        stored: {
+          entry: 'answer',
+          on: {
+            initialised: '#transaction.empty',
+            extended: '#transaction.ongoing',
+            aborting: {
+              target: '#transaction.prepareAbort',
+              description:
+                'The producer does not know whether it has begun a transaction (KIP-890).',
+            },
+            expired: '#transaction.dead',
+          },
+        },
+      },
+    },
+
     dead: { type: 'final', tags: 'Dead' },
   },
   on: {
