@@ -4,7 +4,7 @@
  *
  * Source: KIP-631 (registration, heartbeats, fencing); states are Kafka's BrokerState.
  * In:     answers to BrokerRegistration and BrokerHeartbeat, and events of this process.
- * Out:    requests to send. `wantFence` and `wantShutDown` are the wishes in the next heartbeat.
+ * Out:    requests to send. `wantFence` and `wantShutDown` are the flags of the next heartbeat.
  */
 import { and, assign, not, setup } from 'xstate'
 import { effect } from './effect.ts'
@@ -37,7 +37,7 @@ export type BrokerLifecycleEvent =
     }
   | { type: 'heartbeatFailed'; token: number; staleBrokerEpoch: boolean }
   | { type: 'readyToUnfence' }
-  /** Send a heartbeat now: there is something that the controller should know at once. */
+  /** The broker has news for the controller, so it sends a heartbeat at once. */
   | { type: 'newsForController' }
   | { type: 'shutdown'; deadlineMs: number }
 
@@ -71,8 +71,8 @@ export const brokerLifecycleSetup = setup({
   },
   delays: {
     registrationRetry: 50,
-    // Clients wait while a broker is unfenced or hands over, so ask more often than at the usual
-    // interval.
+    // Clients wait while a broker starts or hands over its leaderships, so send heartbeats more
+    // often than usual.
     quickHeartbeat: 10,
     handOverHeartbeat: 50,
     heartbeatRetry: 100,
@@ -106,7 +106,7 @@ export const brokerLifecycle = brokerLifecycleSetup.createMachine({
     starting: {
       id: 'starting',
       description:
-        'Registers, one request at a time, and beats until it has replayed its registration.',
+        'The broker registers, then sends heartbeats until it has replayed its registration.',
       initial: 'registering',
       states: {
         registering: {
@@ -118,7 +118,7 @@ export const brokerLifecycle = brokerLifecycleSetup.createMachine({
         },
         retrying: {
           description:
-            'DUPLICATE_BROKER_REGISTRATION ends when the session of the former process does.',
+            'The controller refuses the id while the former process still has a session.',
           after: { registrationRetry: 'registering' },
         },
         beating: {
@@ -218,7 +218,7 @@ export const brokerLifecycle = brokerLifecycleSetup.createMachine({
               {
                 guard: and(['isAnswer', not('isStale')]),
                 target: '#shuttingDown',
-                description: 'All controllers are stopping, so there is nobody to hand over to.',
+                description: 'No controller is left that could move the leaderships.',
               },
             ],
           },

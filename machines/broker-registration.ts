@@ -2,7 +2,8 @@
  * The active controller's view of one registered broker: may it lead, and may it stop?
  *
  * Source: KIP-631 (registration, heartbeats, fencing); states are Kafka's BrokerControlState.
- * In:     each BrokerHeartbeat, with what the controller knows about the broker; its death.
+ * In:     each BrokerHeartbeat, with what the controller knows about the broker, and the news that
+ *         the broker's process has ended.
  * Out:    registration changes to append. Tags say what the answer tells the broker.
  */
 import { and, not, setup } from 'xstate'
@@ -39,7 +40,7 @@ export type Registration = {
   stallGraceMs: number
 }
 
-/** brokerGone: nothing answers for this incarnation any more. It can only end a session early. */
+/** brokerGone: the process of this incarnation has ended, so its session ends early. */
 export type RegistrationEvent = Heartbeat | { type: 'brokerGone' }
 
 export const brokerRegistration = setup({
@@ -101,7 +102,7 @@ export const brokerRegistration = setup({
           },
           { description: 'The broker has not caught up, or wants to stay fenced.' },
         ],
-        brokerGone: { description: 'It leads no partition that another broker could take over.' },
+        brokerGone: { description: 'A fenced broker has no leadership to move.' },
       },
     },
 
@@ -109,6 +110,7 @@ export const brokerRegistration = setup({
       initial: 'lives',
       states: {
         lives: {
+          description: 'The session runs. The broker is fenced when it ends.',
           after: {
             sessionTimeout: [
               {
@@ -147,13 +149,9 @@ export const brokerRegistration = setup({
             target: 'controlledShutdown',
             actions: { type: 'appendChange', params: { inControlledShutdown: 1 } },
           },
-          {
-            target: 'unfenced',
-            reenter: true,
-            description:
-              'Re-entry restarts the session. A broker that was ready stays so: one that wants to be ' +
-              'fenced was sent before, and comes late (N1); Kafka, whose connections keep the order, fences.',
-          },
+          // Kafka fences a broker that asks for it. Here messages can overtake each other (N1), and a
+          // ready broker never asks, so such a heartbeat is an old one.
+          { target: 'unfenced', reenter: true, description: 'The heartbeat renews the session.' },
         ],
         brokerGone: { target: 'fenced', actions: { type: 'appendChange', params: { fenced: 1 } } },
       },
@@ -163,6 +161,7 @@ export const brokerRegistration = setup({
       initial: 'lives',
       states: {
         lives: {
+          description: 'The session runs. The broker is fenced when it ends.',
           after: {
             sessionTimeout: [
               {

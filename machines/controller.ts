@@ -3,8 +3,10 @@
  *
  * Source: KIP-500, KIP-631 (active and standby controllers), KIP-868 (metadata transactions).
  * In:     the leader of the metadata quorum, committed offsets, faults.
- * Out:    what starts and ends with a term as active controller, and its periodic work. Requests
- *         are no events here: in `active`, functions decide them, one batch each.
+ * Out:    the steps of activation and deactivation, and the periodic work. Requests bypass the
+ *         chart: while it is `active`, a function turns each request into one batch of records.
+ *
+ * In the names below, a "term" is the time for which this node is the active controller of an epoch.
  */
 import { and, assign, not, setup } from 'xstate'
 import { effect } from './effect.ts'
@@ -13,10 +15,10 @@ export type ControllerContext = {
   nodeId: number
   /** The latest known quorum epoch. */
   epoch: number
-  /** The epoch of this controller's last term. It never leads the same epoch twice (R1). */
+  /** The last epoch in which this controller was active. It never leads the same epoch twice (R1). */
   termEpoch: number
   /**
-   * The last record that activation appended. The term is settled once this record is committed.
+   * The last record that activation appended. Activation ends when this record is committed.
    */
   activationOffset: number
   /** metadata.max.idle.interval.ms */
@@ -89,8 +91,8 @@ export const controller = setup({
     /** Aborts an open metadata transaction, and writes the bootstrap records into an empty log. */
     appendActivationRecords: effect(),
     /**
-     * Every unfenced broker gets a new session, since it is unknown what the last controller heard
-     * (M6).
+     * Every unfenced broker gets a new session, because the heartbeats went to the former
+     * controller (M6).
      */
     trackBrokers: effect(),
     dropBrokers: effect(),
@@ -118,15 +120,16 @@ export const controller = setup({
   on: { '*': { actions: 'unexpected' } },
   states: {
     standby: {
-      description: 'The image is always current, so a new term starts without reading the log.',
+      description:
+        'Replays each committed record, so it can become active without reading the log.',
       on: {
         leaderChanged: [
           { guard: and(['isSelf', 'isCurrentEpoch']), target: 'active', actions: 'noteEpoch' },
           { actions: 'noteEpoch' },
         ],
-        committed: { description: 'Applied as it comes.' },
-        activated: { description: 'The term ended while its records were appended.' },
-        failed: { description: 'Belongs to a term that has ended.' },
+        committed: { description: 'The host replays the records. The state stays.' },
+        activated: { description: 'The leadership ended during the activation.' },
+        failed: { description: 'A late failure: this node is no longer active.' },
         stop: { target: 'stopped' },
       },
     },
@@ -149,7 +152,7 @@ export const controller = setup({
             reenter: true,
             actions: 'noteEpoch',
           },
-          { guard: 'isSelf', description: 'Already known.' },
+          { guard: 'isSelf', description: 'This node is already active in this epoch.' },
           { target: 'standby', actions: 'noteEpoch' },
         ],
         failed: { target: 'resigning', actions: { type: 'resignLeadership', params: theEpoch } },
@@ -173,7 +176,8 @@ export const controller = setup({
           states: {
             deciding: { always: [{ guard: 'hasIdleInterval', target: 'on' }, { target: 'off' }] },
             on: {
-              description: 'Brokers see by a growing log that they are up to date.',
+              description:
+                'NoOp records keep the log growing, so brokers can tell that they are current.',
               after: { idleInterval: { target: 'on', reenter: true, actions: 'appendNoOp' } },
             },
             off: {},
@@ -228,10 +232,10 @@ export const controller = setup({
         leaderChanged: [
           { guard: and(['isSelf', 'isNewEpoch']), target: 'active', actions: 'noteEpoch' },
           { guard: not('isSelf'), target: 'standby', actions: 'noteEpoch' },
-          { description: 'The term that this node is giving up.' },
+          { description: 'This node is resigning from this epoch.' },
         ],
-        committed: { description: 'Applied as it comes.' },
-        activated: { description: 'Belongs to the term that this node is giving up.' },
+        committed: { description: 'The host replays the records. The state stays.' },
+        activated: { description: 'The activation ended after this node began to resign.' },
         failed: { description: 'This node is resigning already.' },
         stop: { target: 'stopped' },
       },

@@ -4,7 +4,7 @@
  * Source: Kafka's ClassicGroupState; KIP-134 (initial delay), KIP-345 (static members), KIP-394 (a
  *         member id is given out before the member joins).
  * In:     requests that are already checked, each with the roster as it is after the request.
- * Out:    whom to answer, drop and store. Tags are Kafka's names of the states.
+ * Out:    which members to answer or remove, and what to store. Tags are Kafka's names of the states.
  */
 import { and, assign, not, setup } from 'xstate'
 import { effect } from './effect.ts'
@@ -62,7 +62,7 @@ const theError = ({ event }: { event: Event }) => ({ error: errorOf(event) })
 
 const isSomebodyUnsynced = ({ roster }: Context): boolean => roster.unsynced > 0
 
-/** It only rises, so that members of older generations are recognised (G2). */
+/** The generation only rises, so that members of older generations are recognised (G2). */
 const generationAfter = ({ generationId }: Context): number => generationId + 1
 
 export const group = setup({
@@ -157,7 +157,7 @@ export const group = setup({
     },
 
     empty: {
-      description: 'Unknown members are refused before this chart is asked.',
+      description: 'The group has no members. The host itself refuses unknown member ids.',
       tags: 'Empty',
       on: {
         JoinGroup: {
@@ -217,7 +217,7 @@ export const group = setup({
             {
               guard: 'hasMembers',
               target: 'joining',
-              description: 'Static members stay until their sessions end.',
+              description: 'Only static members remain. They stay until their sessions end.',
             },
             { target: '#group.empty', actions: ['nextGeneration', 'storeEmpty'] },
           ],
@@ -226,6 +226,7 @@ export const group = setup({
     },
 
     generation: {
+      description: 'The members of this generation are fixed. Any change starts a rebalance.',
       initial: 'completingRebalance',
       after: {
         rebalanceTimeout: [
@@ -338,8 +339,8 @@ export const group = setup({
   },
   on: {
     promiseGone: { actions: 'note' },
-    assignmentStored: { description: 'Belongs to a generation that was given up.' },
-    assignmentFailed: { description: 'Belongs to a generation that was given up.' },
+    assignmentStored: { description: 'A late result: another rebalance has begun.' },
+    assignmentFailed: { description: 'A late result: another rebalance has begun.' },
     unloaded: { target: '.dead', actions: 'refuseAll' },
     '*': { actions: 'unexpected' },
   },

@@ -2,13 +2,13 @@
  * The state of one incarnation of a node, as a prober sees it: is it alive, or has it ended?
  *
  * "No responders" is evidence, not proof: a node that reconnects, a split route and a revoked
- * permission look the same. It counts only if every probe of a grace period ended so, nothing
+ * permission look the same. It counts only if every probe of a grace period had that result, nothing
  * arrived from the incarnation meanwhile, another node still answers, and neither our link nor our
  * event loop was interrupted since the last sign of life. Otherwise Kafka's timeouts decide, as
  * they do for nodes that are merely silent.
  *
  * In:     results of probes and signs of life, with their times (monotonic ms).
- * Out:    `reportDead`, once each time the node is believed dead. It ends a timeout early, no more.
+ * Out:    `reportDead`, once each time the node is believed dead. It only ends a timeout early.
  */
 import { and, assign, setup } from 'xstate'
 import { effect } from './effect.ts'
@@ -46,8 +46,8 @@ export const probe = setup({
   },
   guards: {
     /**
-     * Uses the time at which the probe was sent, so that the whole grace period lies between first
-     * and last.
+     * Uses the time at which the probe was sent, so that a whole grace period lies between the
+     * first probe and the last one.
      */
     graceIsOver: ({ context, event }) =>
       event.type === 'noResponders' && event.sentAt - context.suspectedAt >= context.graceMs,
@@ -74,7 +74,7 @@ export const probe = setup({
   context: ({ input: { graceMs } }) => ({ graceMs, suspectedAt: 0 }),
   states: {
     unheard: {
-      description: 'Nothing was heard since our own link works, so a probe cannot prove a death.',
+      description: 'No message has arrived since our link came up, so a probe proves nothing.',
       on: {
         heard: { target: 'alive' },
         noResponders: {
@@ -86,7 +86,7 @@ export const probe = setup({
       },
     },
     alive: {
-      description: 'The node is still silent.',
+      description: 'The node has sent a message, and no probe says that it has ended.',
       on: {
         noResponders: { target: 'suspected', actions: 'suspect' },
         silent: { description: 'The timeouts of Kafka decide about silent nodes.' },
@@ -138,7 +138,7 @@ export const probe = setup({
           target: 'alive',
           actions: 'reportAlive',
           description:
-            'A process listens there again. If it does not, the next grace period shows it.',
+            'A process seems to listen again. If not, the next grace period will show that.',
         },
         delayed: {},
         blinded: { description: 'The node stays dead until there is other evidence.' },

@@ -6,8 +6,8 @@
  * In:     votes and epochs from the wire, and events of the log's data path.
  * Out:    effects in the order in which they must happen: persist first, then send.
  *
- * Unlike in Kafka, the epoch rises only after a majority of pre-votes: not by a pre-vote from a newer
- * epoch, nor after a resignation.
+ * Unlike in Kafka, a node starts a new epoch only after a majority of pre-votes. Neither a pre-vote
+ * from a newer epoch nor a resignation raises its epoch.
  */
 import { and, assign, not, or, setup } from 'xstate'
 import { effect } from './effect.ts'
@@ -184,39 +184,42 @@ export const quorum = setup({
       },
       { actions: { type: 'answerVote', params: { granted: false } } },
     ],
-    VoteResponse: { description: 'Answers a candidacy that was given up.' },
+    VoteResponse: { description: 'A late answer: this node no longer asks for votes.' },
     BeginQuorumEpoch: [
-      { guard: or(['isStale', 'namesUs']), description: 'Belongs to an epoch that is over.' },
+      { guard: or(['isStale', 'namesUs']), description: 'The epoch is old, or this node led it.' },
       { guard: 'isNewer', target: '.follower', actions: ['adoptEpoch', 'persistState'] },
-      { guard: 'namesOurLeader', description: 'Already known.' },
-      { actions: 'unexpected', description: 'Two leaders of one epoch.' },
+      { guard: 'namesOurLeader', description: 'This node learns nothing new.' },
+      { actions: 'unexpected', description: 'An epoch cannot have two leaders.' },
     ],
     EndQuorumEpoch: [
-      { guard: or(['isStale', 'namesUs']), description: 'Belongs to an epoch that is over.' },
+      { guard: or(['isStale', 'namesUs']), description: 'The epoch is old, or this node led it.' },
       {
         guard: 'isNewer',
         target: '.follower.leaderResigned',
         actions: ['adoptEpoch', 'persistState'],
       },
-      { guard: 'namesOurLeader', description: 'Already known.' },
-      { actions: 'unexpected', description: 'Two leaders of one epoch.' },
+      { guard: 'namesOurLeader', description: 'This node learns nothing new.' },
+      { actions: 'unexpected', description: 'An epoch cannot have two leaders.' },
     ],
     learned: [
-      { guard: or(['isStale', 'namesUs']), description: 'Belongs to an epoch that is over.' },
+      { guard: or(['isStale', 'namesUs']), description: 'The epoch is old, or this node led it.' },
       {
         guard: and(['isNewer', 'namesLeader']),
         target: '.follower',
         actions: ['adoptEpoch', 'persistState'],
       },
       { guard: 'isNewer', target: '.unattached', actions: ['adoptEpoch', 'persistState'] },
-      { guard: or([not('namesLeader'), 'namesOurLeader']), description: 'Already known.' },
-      { actions: 'unexpected', description: 'Two leaders of one epoch.' },
+      {
+        guard: or([not('namesLeader'), 'namesOurLeader']),
+        description: 'This node learns nothing new.',
+      },
+      { actions: 'unexpected', description: 'An epoch cannot have two leaders.' },
     ],
-    fetched: { description: 'The answer of a former leader.' },
+    fetched: { description: 'A late answer of a former leader.' },
     leaderGone: { description: 'The node already looks for the leader, or no longer follows it.' },
-    majorityFetched: { description: 'This node has resigned.' },
-    epochCommitted: { description: 'This node has resigned.' },
-    resign: { description: 'This node has resigned.' },
+    majorityFetched: { description: 'This node no longer leads that epoch.' },
+    epochCommitted: { description: 'This node no longer leads that epoch.' },
+    resign: { description: 'This node no longer leads that epoch.' },
     votersChanged: { actions: 'adoptVoters' },
     refetched: { actions: 'clearSuspicion' },
     '*': { actions: 'unexpected' },
@@ -231,7 +234,7 @@ export const quorum = setup({
           guard: 'ledThisEpoch',
           target: 'resigned',
           actions: 'keepTimeout',
-          description: 'A restarted leader may lack what it was about to commit.',
+          description: 'A restarted leader may have lost its last records, so it resigns.',
         },
         { guard: 'isOnlyVoter', target: 'prospective' },
       ],
@@ -285,7 +288,7 @@ export const quorum = setup({
     },
 
     prospective: {
-      description: 'Asks whether it could win, before it disturbs the others with a new epoch.',
+      description: 'The node asks for pre-votes, and raises the epoch only if a majority agrees.',
       entry: ['drawElectionTimeout', 'loseContact', 'countOwnVote'],
       initial: 'asking',
       always: [
@@ -322,16 +325,16 @@ export const quorum = setup({
           after: { survivorDelay: 'insisting' },
           on: {
             VoteResponse: {
-              description: 'It may have won, but has promised to let another voter go first.',
+              description: 'The node ignores answers while a voter with a lower id goes first.',
             },
           },
         },
         listening: {
-          description: 'It does not compete with the candidate that it has just agreed to.',
+          description: 'The node has granted a pre-vote, and waits for that voter to win.',
           after: { preVoteRetry: 'insisting' },
         },
         insisting: {
-          description: 'The candidate that it agreed to has not won.',
+          description: 'The other voter has not won, so the node asks for pre-votes again.',
           entry: 'sendPreVotes',
           after: { preVoteRetry: { target: 'insisting', reenter: true } },
         },
@@ -368,7 +371,7 @@ export const quorum = setup({
     },
 
     candidate: {
-      description: 'Asks for votes in an epoch of its own.',
+      description: 'The node raises the epoch and asks for votes.',
       entry: [
         'standForElection',
         'drawElectionTimeout',
@@ -412,7 +415,7 @@ export const quorum = setup({
     },
 
     follower: {
-      description: 'Pulls the log from the leader of its epoch.',
+      description: 'The node fetches the log from the leader of its epoch.',
       entry: ['loseContact', 'fetchFromLeader'],
       exit: 'stopFetching',
       initial: 'fetching',
@@ -490,7 +493,7 @@ export const quorum = setup({
     },
 
     leader: {
-      description: 'Appends, and serves the fetches of all others.',
+      description: 'The node appends to the log and serves the fetches of the others.',
       entry: ['takeLead', 'persistState', 'startEpoch'],
       exit: 'stopLeading',
       type: 'parallel',
@@ -505,7 +508,7 @@ export const quorum = setup({
           },
         },
         announcement: {
-          description: 'Tells voters that do not fetch yet who leads.',
+          description: 'The leader announces its epoch to voters that do not fetch yet.',
           initial: 'announced',
           states: {
             announced: {

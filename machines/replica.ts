@@ -1,8 +1,8 @@
 /**
- * A broker's replica of a partition: does it lead, follow or stand still, and which in-sync
- * replicas (ISR) does its leader count?
+ * A broker's replica of a partition: is it leader, follower or offline, and which in-sync
+ * replicas (ISR) does its leader wait for?
  *
- * Source: KIP-497 (AlterPartition: a proposed ISR counts from the start), KIP-320 and KIP-595
+ * Source: KIP-497 (AlterPartition: a new member counts once it is proposed), KIP-320 and KIP-595
  *         (truncation by leader epoch), KIP-966 (min ISR and the high watermark).
  * In:     the partition in the metadata image, the followers' progress, answers to AlterPartition.
  * Out:    what to truncate, fetch and propose. Records and the followers' offsets are not events.
@@ -33,7 +33,7 @@ export type PartitionAssignment = {
 
 /** The outcome of a proposal, by the error code of AlterPartition as in Kafka. */
 export type AlterPartitionOutcome =
-  /** The proposal is committed, or was so already. */
+  /** The controller has committed the proposal, now or earlier. */
   | 'committed'
   /** The proposal was certainly not applied, so return to the committed ISR. */
   | 'refused'
@@ -69,7 +69,7 @@ export type ReplicaEvent =
 export const maximalIsr = ({ isr, proposedIsr }: ReplicaContext): number[] =>
   proposedIsr.length > isr.length ? proposedIsr : isr
 
-const told = (event: ReplicaEvent): PartitionAssignment | undefined =>
+const assignmentIn = (event: ReplicaEvent): PartitionAssignment | undefined =>
   event.type === 'lead' || event.type === 'follow' ? event : undefined
 
 export const replicaSetup = setup({
@@ -81,10 +81,11 @@ export const replicaSetup = setup({
     tags: {} as 'offline' | 'follower' | 'leader' | 'timed',
   },
   guards: {
-    isNewEpoch: ({ context, event }) => (told(event)?.leaderEpoch ?? -1) > context.leaderEpoch,
+    isNewEpoch: ({ context, event }) =>
+      (assignmentIn(event)?.leaderEpoch ?? -1) > context.leaderEpoch,
     isNewPartitionEpoch: ({ context, event }) =>
-      (told(event)?.partitionEpoch ?? -1) > context.partitionEpoch,
-    hasLeader: ({ event }) => (told(event)?.leader ?? -1) >= 0,
+      (assignmentIn(event)?.partitionEpoch ?? -1) > context.partitionEpoch,
+    hasLeader: ({ event }) => (assignmentIn(event)?.leader ?? -1) >= 0,
     isAnswer: ({ context, event }) =>
       event.type === 'AlterPartition' &&
       event.askedIn.leaderEpoch === context.leaderEpoch &&
@@ -98,7 +99,7 @@ export const replicaSetup = setup({
     beginLeading: effect(),
     endLeading: effect(),
     beginFollowing: effect(),
-    /** To the end that the leader named. Without one, as a follower does before its first fetch. */
+    /** Truncates to the end offset that the leader named. A new follower has none yet. */
     truncate: effect<{ epoch: number; endOffset: number } | undefined>(),
     startFetching: effect(),
     stopFetching: effect(),
@@ -107,7 +108,7 @@ export const replicaSetup = setup({
     reviewIsr: effect(),
     unexpected: effect(),
     keep: assign(({ context, event }) => {
-      const now = told(event)
+      const now = assignmentIn(event)
       if (!now) return context
       const { leader, leaderEpoch, partitionEpoch, isr } = now
       return { ...context, leader, leaderEpoch, partitionEpoch, isr, proposedIsr: isr }
@@ -137,7 +138,7 @@ export const replica = replicaSetup.createMachine({
   context: ({ input }) => input,
   states: {
     assigned: {
-      description: 'The image names this broker. The assignment follows in the same turn.',
+      description: 'The metadata assigns the partition to this broker. Its role follows at once.',
     },
 
     offline: {
@@ -147,7 +148,7 @@ export const replica = replicaSetup.createMachine({
         lead: { actions: 'keep' },
         follow: { actions: 'keep' },
         truncated: { description: 'The log directory failed during the truncation.' },
-        AlterPartition: { description: 'Belongs to a leadership that was lost.' },
+        AlterPartition: { description: 'A late answer: this broker no longer leads.' },
       },
     },
 
@@ -177,7 +178,7 @@ export const replica = replicaSetup.createMachine({
           },
         },
       },
-      on: { AlterPartition: { description: 'Belongs to a leadership that was lost.' } },
+      on: { AlterPartition: { description: 'A late answer: this broker no longer leads.' } },
     },
 
     leader: {
@@ -211,8 +212,7 @@ export const replica = replicaSetup.createMachine({
             asking: { entry: 'proposeIsr' },
             retrying: { tags: 'timed', after: { proposalRetry: 'asking' } },
             awaitingImage: {
-              description:
-                'The controller is ahead of this leader. The next image will show its state.',
+              description: 'The controller is ahead of this leader. Wait for newer metadata.',
             },
           },
           on: {
@@ -235,15 +235,13 @@ export const replica = replicaSetup.createMachine({
         },
         pendingShrinkIsr: {
           id: 'pendingShrinkIsr',
-          description:
-            'A member that is to leave counts until the controller has committed the change.',
+          description: 'A lagging member counts until the controller has committed its removal.',
           initial: 'asking',
           states: {
             asking: { entry: 'proposeIsr' },
             retrying: { tags: 'timed', after: { proposalRetry: 'asking' } },
             awaitingImage: {
-              description:
-                'The controller is ahead of this leader. The next image will show its state.',
+              description: 'The controller is ahead of this leader. Wait for newer metadata.',
             },
           },
           on: {
@@ -280,9 +278,9 @@ export const replica = replicaSetup.createMachine({
             description:
               'The controller changed the ISR or the assignment. The leadership continues.',
           },
-          { description: 'Already known from an answer.' },
+          { description: 'The leader already knows this partition epoch.' },
         ],
-        AlterPartition: { description: 'Answers a proposal that is already settled.' },
+        AlterPartition: { description: 'A late answer: its proposal is no longer open.' },
       },
     },
   },
@@ -302,7 +300,7 @@ export const replica = replicaSetup.createMachine({
         actions: ['keep', 'beginFollowing'],
       },
       { guard: 'isNewPartitionEpoch', actions: 'keep' },
-      { description: 'Already known.' },
+      { description: 'The replica already knows these epochs.' },
     ],
     goOffline: '.offline',
     '*': { actions: 'unexpected' },

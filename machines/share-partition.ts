@@ -4,7 +4,7 @@
  * Source: KIP-932; the states are Kafka's SharePartitionState. `verifying` is an addition: Kafka notices
  *         altered offsets only after all members have disconnected, or when a write is refused.
  * In:     the answers of the share coordinator, new sessions, and the end of the leadership. Records in
- *         flight pass beside the chart (`actors/share-partition/in-flight.ts`).
+ *         flight bypass this chart (`actors/share-partition/in-flight.ts`).
  * Out:    when to ask the share coordinator. Tags say which requests are served.
  */
 import { assign, setup } from 'xstate'
@@ -89,7 +89,10 @@ export const sharePartition = setup({
       entry: 'readState',
       on: {
         stateRead: [{ guard: 'isSameState', target: 'active' }, { target: 'fenced' }],
-        coordinatorFailed: { target: 'active', description: 'Each write is checked, too.' },
+        coordinatorFailed: {
+          target: 'active',
+          description: 'The coordinator also checks each write.',
+        },
         sessionJoined: { description: 'The state is being read already.' },
       },
     },

@@ -1,6 +1,6 @@
 /**
  * The effect of a request on the transaction of a transactional id: the error that refuses it, or the
- * transaction as it is afterwards. Pure functions, without time or ids of their own.
+ * transaction as it is afterwards. These pure functions read no clock and allocate no ids.
  *
  * Source: KIP-98 (transactions), KIP-360 (recovery of producers), KIP-890 (each end raises the epoch).
  *         Kafka's TransactionCoordinator and TransactionMetadata of 4.3.0.
@@ -33,7 +33,7 @@ export type Transaction = {
   version: number
 }
 
-/** A producer as it names itself. */
+/** The producer id and epoch that a request carries. */
 export type Producer = { producerId: number; producerEpoch: number }
 
 export type Refusal =
@@ -75,7 +75,7 @@ export const isDecided = ({ state }: Transaction): boolean =>
   state === 'PrepareCommit' || state === 'PrepareAbort'
 
 export type Initialisation = {
-  /** The producer that wants its next epoch; undefined if it begins anew. */
+  /** The producer that wants its next epoch; undefined for a new producer. */
   producer: Producer | undefined
   timeoutMs: number
   /** Used if the epochs of the present id are used up. */

@@ -2,8 +2,8 @@
  * The transaction of one transactional id: is it open, decided or over, and is that durable?
  *
  * Source: KIP-98; the states are Kafka's TransactionState.
- * In:     the records that the coordinator has appended for this id, and what has become of them. Requests
- *         are checked before (`transaction-rules.ts`).
+ * In:     the records that the coordinator has appended for this id, and their commits.
+ *         `transaction-rules.ts` checks each request first.
  * Out:    when clients are answered, and when partitions get their markers. Tags are Kafka's names of the
  *         states. `storing` means that the next request has to wait.
  */
@@ -12,7 +12,7 @@ import { effect } from './effect.ts'
 import { invariant } from './invariant.ts'
 import type { TransactionState } from './transaction-rules.ts'
 
-/** Each of the first five says that a record with this state was appended. */
+/** Each of the first five events says that the coordinator appended a record of that change. */
 export type TransactionEvent =
   | { type: 'initialised' }
   | { type: 'extended' }
@@ -77,6 +77,7 @@ export const transaction = setup({
     },
 
     empty: {
+      description: 'The producer has its epoch, and may begin a transaction.',
       tags: 'Empty',
       initial: 'storing',
       states: {
@@ -98,6 +99,7 @@ export const transaction = setup({
     },
 
     ongoing: {
+      description: 'A transaction is open. The producer adds partitions to it.',
       tags: 'Ongoing',
       initial: 'storing',
       states: {
@@ -114,6 +116,7 @@ export const transaction = setup({
     },
 
     prepareCommit: {
+      description: 'The commit is durable before the client or any partition learns of it (T5).',
       tags: 'PrepareCommit',
       initial: 'storing',
       states: {
@@ -126,6 +129,7 @@ export const transaction = setup({
     },
 
     prepareAbort: {
+      description: 'The abort is durable before the client or any partition learns of it (T5).',
       tags: 'PrepareAbort',
       initial: 'storing',
       states: {
@@ -138,6 +142,7 @@ export const transaction = setup({
     },
 
     completeCommit: {
+      description: 'All partitions have the commit marker. The next transaction may begin.',
       tags: 'CompleteCommit',
       initial: 'storing',
       states: {
@@ -159,6 +164,7 @@ export const transaction = setup({
     },
 
     completeAbort: {
+      description: 'All partitions have the abort marker. The next transaction may begin.',
       tags: 'CompleteAbort',
       initial: 'storing',
       states: {

@@ -29,13 +29,13 @@ export type QuorumInput = {
    * again (S2).
    */
   isSuspect: boolean
-  /** The first wait after a start, when no node can lose contact with a leader yet. */
+  /** The first election timeout after a start. It can be short: it disturbs no leader. */
   firstTimeoutMs: number
   seed: number
 }
 
 export type QuorumContext = Omit<QuorumInput, 'firstTimeoutMs'> & {
-  /** Set once, and used by the next timer. */
+  /** If set, the next election timeout uses this value instead of a random one. */
   nextTimeoutMs: number | null
   /** In ms. Drawn at each entry of a state that waits. */
   waitMs: number
@@ -76,6 +76,6 @@ export type QuorumEvent =
   /** For a leader: a majority has the first record of its epoch, and the leader has applied it. */
   | { type: 'epochCommitted'; epoch: number }
   | { type: 'resign'; epoch: number }
-  /** The data that the disk had lost are there again. */
+  /** The node has fetched the records that its disk had lost. */
   | { type: 'refetched' }
   | { type: 'votersChanged'; voters: ReplicaKey[] }
