@@ -14,18 +14,9 @@
 import type { Response } from '../../transport/protocol/api.ts'
 import { type ErrorName, errorCodes } from '../../transport/protocol/errors.ts'
 import { ApiVersions } from '../../transport/schemas/18-api-versions.ts'
+import type { Features } from '../metadata/features.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import { type Handler, handler, type Versions } from '../requests/handler.ts'
-
-export type SupportedFeature = { name: string; minVersion: number; maxVersion: number }
-export type FinalizedFeature = { name: string; minVersionLevel: number; maxVersionLevel: number }
-
-/** The features of a listener's host. Those with level 0 are not sent. */
-export type Features = {
-  supportedFeatures(): SupportedFeature[]
-  /** `epoch` is the metadata offset that the levels belong to, or -1 if no metadata is known. */
-  finalizedFeatures(): { epoch: number; features: FinalizedFeature[] }
-}
 
 type SupportedRange = { name: string; min: number; max: number }
 

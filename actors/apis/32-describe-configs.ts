@@ -18,9 +18,10 @@ import {
   describeGroupConfigs,
   topicConfigDescriber,
 } from '../config/describe.ts'
+import type { ConfigResource } from '../config/types.ts'
 import { noSuchTopic } from '../controller/cluster.ts'
 import { resourceTypes } from '../metadata/apply.ts'
-import type { ConfigResource, MetadataImage } from '../metadata/image.ts'
+import type { MetadataImage } from '../metadata/image.ts'
 import { isValidTopicName } from '../metadata/topic-names.ts'
 import { andThen, answerEach } from '../requests/budget.ts'
 import { type Asker, type Handler, handler } from '../requests/handler.ts'

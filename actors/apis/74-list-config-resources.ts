@@ -6,7 +6,8 @@
  */
 import { errorCodes, refuse } from '../../transport/protocol/errors.ts'
 import { ListConfigResources } from '../../transport/schemas/74-list-config-resources.ts'
-import type { ConfigResource, MetadataImage } from '../metadata/image.ts'
+import type { ConfigResource } from '../config/types.ts'
+import type { MetadataImage } from '../metadata/image.ts'
 import { handler } from '../requests/handler.ts'
 import type { BrokerHost } from './hosts/broker.ts'
 

@@ -4,19 +4,13 @@
  */
 import { type Link, LinkError } from '../../transport/links/link.ts'
 import { call } from '../../transport/links/rpc.ts'
-import type { Api, Request, Response } from '../../transport/protocol/api.ts'
+import type { Response } from '../../transport/protocol/api.ts'
 import type { BrokerHost } from '../apis/hosts/broker.ts'
 import { invariant } from '../common/invariant.ts'
 import type { MetadataImage } from '../metadata/image.ts'
+import type { AskBroker } from '../requests/ask-broker.ts'
 import { askingNode } from '../requests/asker.ts'
 import type { Handler } from '../requests/handler.ts'
-
-/** Rejects with a LinkError if there is no answer. */
-export type AskBroker = <A extends Api>(
-  to: number,
-  api: A,
-  request: Request<A>,
-) => Promise<Response<A>>
 
 type Ports = {
   link: Link

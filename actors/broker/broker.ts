@@ -12,6 +12,7 @@ import { featuresOf } from '../apis/18-api-versions.ts'
 import type { BrokerHost } from '../apis/hosts/broker.ts'
 import { betweenBrokers, serveBrokers } from '../apis/tables/broker.ts'
 import type { LayeredConfig } from '../config/config.ts'
+import type { ConfigResource } from '../config/types.ts'
 import type { GroupCoordinator } from '../coordinators/group/types.ts'
 import { createShareCoordinator } from '../coordinators/share-state/coordinator.ts'
 import { createShareStateTopic } from '../coordinators/share-state/state-topic.ts'
@@ -19,12 +20,7 @@ import type { Persister } from '../coordinators/share-state/types.ts'
 import { createTransactionCoordinator } from '../coordinators/transaction/coordinator.ts'
 import { createProducerIds } from '../coordinators/transaction/producer-ids.ts'
 import type { Transitions } from '../hosting/transitions.ts'
-import type {
-  BrokerEndpoint,
-  ConfigResource,
-  MetadataImage,
-  MetadataListener,
-} from '../metadata/image.ts'
+import type { BrokerEndpoint, MetadataImage, MetadataListener } from '../metadata/image.ts'
 import { STORES_DIRECTORIES } from '../metadata/metadata-version.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Logger, LogLevels } from '../ports/logger.ts'

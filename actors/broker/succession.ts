@@ -7,13 +7,11 @@
  * is merely silent, or its state is unknown, the answer is not delayed.
  */
 import type { Endpoint, Link } from '../../transport/links/link.ts'
+import type { Succession } from '../apis/hosts/broker.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import type { Clock } from '../ports/clock.ts'
 
 type Ports = { link: Pick<Link, 'self' | 'probe'>; clock: Clock; image(): MetadataImage }
-
-/** @returns a promise if one of the leaders must be checked; it never rejects */
-export type Succession = (leaders: Iterable<number>) => Promise<unknown> | undefined
 
 const probeTimeoutMs = 20
 const pollMs = 10

@@ -37,3 +37,6 @@ export type Bound =
   | { kind: 'nonZero' }
   | { kind: 'throttledReplicas' }
   | { kind: 'offsetReset' }
+
+/** Kafka's ConfigResource types. */
+export type ConfigResource = { type: 'topic' | 'broker' | 'group' | 'client-metrics'; name: string }

@@ -17,10 +17,13 @@ import {
 } from '../config/definitions.ts'
 import { validateClientMetrics, validateGroupConfigs } from '../config/group-config.ts'
 import { inheritedTopicConfig, validateTopicConfigs } from '../config/topic-config.ts'
-import { type Definition, configOperations as operations } from '../config/types.ts'
+import {
+  type ConfigResource,
+  type Definition,
+  configOperations as operations,
+} from '../config/types.ts'
 import { splitList } from '../config/validation.ts'
 import { resourceTypes } from '../metadata/apply.ts'
-import type { ConfigResource } from '../metadata/image.ts'
 import { isValidTopicName } from '../metadata/topic-names.ts'
 import { type Cluster, type Decision, noSuchTopic } from './cluster.ts'
 import { checkCordonedLogDirs } from './cordoned.ts'

@@ -2,8 +2,7 @@
  * The changes of leaders and ISRs when brokers start, stop or fail. The records are in an order in
  * which a controller failover between two batches does no harm.
  */
-import type { MetadataRecord } from '../../transport/records/metadata.ts'
-import type { RecordOf } from '../metadata/apply.ts'
+import type { MetadataRecord, RecordOf } from '../../transport/records/metadata.ts'
 import type { PartitionRef } from '../metadata/create-image.ts'
 import { directoryOn } from '../metadata/directory-ids.ts'
 import type { BrokerState } from '../metadata/image.ts'

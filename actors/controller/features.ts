@@ -6,7 +6,7 @@ import type { Request } from '../../transport/protocol/api.ts'
 import { refuse } from '../../transport/protocol/errors.ts'
 import type { MetadataRecord } from '../../transport/records/metadata.ts'
 import type { UpdateFeatures } from '../../transport/schemas/57-update-features.ts'
-import type { FinalizedFeature, SupportedFeature } from '../apis/18-api-versions.ts'
+import type { FinalizedFeature, SupportedFeature } from '../metadata/features.ts'
 import { isSafeDowngrade } from '../metadata/metadata-version.ts'
 import type { Cluster, Decision } from './cluster.ts'
 

@@ -6,8 +6,9 @@
  *         place. Eligible leader replicas (KIP-966) are not finalized, so the last member of an ISR
  *         stays in it.
  */
+
+import type { RecordOf } from '../../transport/records/metadata.ts'
 import { invariant } from '../common/invariant.ts'
-import type { RecordOf } from '../metadata/apply.ts'
 import { directoryOn } from '../metadata/directory-ids.ts'
 import type { PartitionState } from '../metadata/image.ts'
 

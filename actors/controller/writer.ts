@@ -5,17 +5,12 @@
 import { KafkaError } from '../../transport/protocol/errors.ts'
 import type { MetadataRecord } from '../../transport/records/metadata.ts'
 import { invariant } from '../common/invariant.ts'
+import type { CommittedBatch, LoadedSnapshot } from '../metadata/committed.ts'
 import { createImage, type MutableImage } from '../metadata/create-image.ts'
 import { metadataVersion } from '../metadata/metadata-version.ts'
 import { createReplay, type Replay, replaySnapshot } from '../metadata/replay.ts'
 import type { Clock } from '../ports/clock.ts'
-import {
-  type CommittedBatch,
-  type LoadedSnapshot,
-  NotLeaderError,
-  type Quorum,
-  RecordBatchTooLargeError,
-} from '../quorum/types.ts'
+import { NotLeaderError, type Quorum, RecordBatchTooLargeError } from '../quorum/types.ts'
 import { recordsMax } from './cluster.ts'
 
 export type Writer = {

@@ -2,10 +2,10 @@
  * The ACLs of the metadata image (KIP-801). They are indexed by principal and resource name, so
  * that a decision looks only at those that can apply.
  */
+
+import type { RecordOf } from '../../transport/records/metadata.ts'
 import { rangeBits } from '../common/addresses.ts'
-import type { RecordOf } from './apply.ts'
 import { firstPrefix, nextPrefix, type PrefixTree, valueAt, withValue } from './prefix-tree.ts'
-import type { ImageState } from './state.ts'
 
 export type AclRecord = RecordOf<'AccessControlEntryRecord'>
 export type Acl = Omit<AclRecord, 'type' | 'id'>
@@ -124,16 +124,6 @@ export function createAclTable(): AclTable {
       )
     },
   }
-}
-
-export function addAcl({ acls, undo }: ImageState, acl: AclRecord): void {
-  acls.add(acl)
-  undo?.(() => acls.remove(acl))
-}
-
-export function removeAcl({ acls, undo }: ImageState, acl: AclRecord): void {
-  acls.remove(acl)
-  undo?.(() => acls.add(acl))
 }
 
 /** Equal for ACLs with the same fields. */

@@ -7,26 +7,26 @@
  * end.
  */
 
-import type { MetadataRecord } from '../../transport/records/metadata.ts'
-import { addAcl, removeAcl } from './acls.ts'
+import type { MetadataRecord, RecordOf } from '../../transport/records/metadata.ts'
+import type { ConfigResource } from '../config/types.ts'
 import { scramKey, withOwnBytes } from './credentials.ts'
 import type { Changes } from './delta.ts'
 import { directoryOn, migratingDirectory } from './directory-ids.ts'
-import type { BrokerState, ConfigResource, PartitionState } from './image.ts'
-import { applyQuota } from './quotas.ts'
+import type { BrokerState, PartitionState } from './image.ts'
 import {
+  addAcl,
   addPartition,
   addTopic,
+  applyQuota,
   configKey,
   type ImageState,
+  removeAcl,
   removeTopic,
   setEntry,
   setNextProducerId,
   type TopicRow,
   writePartition,
 } from './state.ts'
-
-export type RecordOf<T extends MetadataRecord['type']> = Extract<MetadataRecord, { type: T }>
 
 /** The record cannot be applied: this node's image does not match the log. */
 export class ApplyError extends Error {

@@ -6,9 +6,10 @@
  */
 import type { MetadataRecord } from '../../transport/records/metadata.ts'
 import { invariant } from '../common/invariant.ts'
+import type { ConfigResource } from '../config/types.ts'
 import { applyRecord } from './apply.ts'
 import type { Changes } from './delta.ts'
-import type { ConfigResource, MetadataImage, PartitionState } from './image.ts'
+import type { MetadataImage, PartitionState } from './image.ts'
 import { configKey, createState, type ImageState, lookalike, resourceOf } from './state.ts'
 
 export type PartitionRef = { topicId: string; topicName: string; partition: PartitionState }

@@ -1,5 +1,5 @@
 /** The part of the metadata image that logins read: SCRAM credentials (KIP-554) and delegation tokens (KIP-48). */
-import type { RecordOf } from './apply.ts'
+import type { RecordOf } from '../../transport/records/metadata.ts'
 
 export type ScramCredential = RecordOf<'UserScramCredentialRecord'>
 export type DelegationToken = RecordOf<'DelegationTokenRecord'>

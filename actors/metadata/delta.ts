@@ -1,5 +1,7 @@
 /** Collects what changed between two published images. */
-import type { ConfigResource, MetadataDelta } from './image.ts'
+
+import type { ConfigResource } from '../config/types.ts'
+import type { MetadataDelta } from './image.ts'
 import { configKey } from './state.ts'
 
 export type Changes = {

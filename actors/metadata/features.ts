@@ -1,4 +1,4 @@
-/** Whether a node can take part in a cluster: it has to support what the cluster has finalized (KIP-584). */
+/** The features that a node supports, and those that its cluster has finalized (KIP-584). */
 export type FeatureRange = { name: string; min: number; max: number }
 
 const metadataVersion = 'metadata.version'
@@ -24,4 +24,15 @@ export function unsupportedFeature(
     return `the cluster has finalized ${name} at level ${level}, but this node ${supports}`
   }
   return undefined
+}
+
+export type SupportedFeature = { name: string; minVersion: number; maxVersion: number }
+
+export type FinalizedFeature = { name: string; minVersionLevel: number; maxVersionLevel: number }
+
+/** The features of a listener's host. Those with level 0 are not sent. */
+export type Features = {
+  supportedFeatures(): SupportedFeature[]
+  /** `epoch` is the metadata offset that the levels belong to, or -1 if no metadata is known. */
+  finalizedFeatures(): { epoch: number; features: FinalizedFeature[] }
 }

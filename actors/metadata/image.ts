@@ -6,6 +6,7 @@
  * changed.
  */
 
+import type { ConfigResource } from '../config/types.ts'
 import type { Acls } from './acls.ts'
 import type { Credentials } from './credentials.ts'
 import type { QuotaTables } from './quotas.ts'
@@ -66,9 +67,6 @@ export type TopicView = {
   partitionCount(): number
   partition(index: number): PartitionState | undefined
 }
-
-/** Kafka's ConfigResource types. */
-export type ConfigResource = { type: 'topic' | 'broker' | 'group' | 'client-metrics'; name: string }
 
 export type MetadataImage = {
   /** Offset, epoch and append time of the last record in the image; -1 if it is empty. */

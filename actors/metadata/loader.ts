@@ -13,7 +13,7 @@
 import { InvariantError } from '../common/invariant.ts'
 import type { Config } from '../config/config.ts'
 import type { Logger } from '../ports/logger.ts'
-import type { CommittedBatch, LoadedSnapshot, Quorum, QuorumListener } from '../quorum/types.ts'
+import type { CommittedBatch, CommittedLog, LoadedSnapshot, QuorumListener } from './committed.ts'
 import { createImage, type MutableImage } from './create-image.ts'
 import { type Changes, collectChanges } from './delta.ts'
 import type { MetadataDelta, MetadataImage, MetadataListener } from './image.ts'
@@ -22,7 +22,7 @@ import { createReplay, guardedSteps, type Replay, replaySnapshot } from './repla
 import { imageHash, toRecords } from './snapshot.ts'
 
 export type LoaderPorts = {
-  quorum: Pick<Quorum, 'highWatermark' | 'sinceSnapshot' | 'writeSnapshot'>
+  quorum: CommittedLog
   config: Config
   log: Logger
   /** Called when the image can no longer be used. The node must stop, and may lead nothing. */

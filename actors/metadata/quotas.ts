@@ -1,6 +1,5 @@
 /** The client quotas in the metadata image (KIP-546). */
-import type { RecordOf } from './apply.ts'
-import { type ImageState, setEntry } from './state.ts'
+import type { RecordOf } from '../../transport/records/metadata.ts'
 
 type QuotaRecord = RecordOf<'ClientQuotaRecord'>
 
@@ -33,14 +32,6 @@ export const quotaRows = ({ clients, ips }: QuotaTables): QuotaRow[] => [
   ...clients.values(),
   ...ips.values(),
 ]
-
-export function applyQuota(state: ImageState, { entity, key, value, remove }: QuotaRecord): void {
-  const table = tableOf(state.quotas, entity)
-  const values = new Map(table.get(entityKey(entity))?.values)
-  if (remove) values.delete(key)
-  else values.set(key, value)
-  setEntry(state, table, entityKey(entity), values.size === 0 ? undefined : { entity, values })
-}
 
 export const quotaRecords = (tables: QuotaTables): QuotaRecord[] =>
   quotaRows(tables).flatMap(({ entity, values }) =>

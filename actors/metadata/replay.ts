@@ -6,8 +6,8 @@
  * Samsa's controller uses one only for the bootstrap records.
  */
 import type { MetadataRecord } from '../../transport/records/metadata.ts'
-import type { LoadedSnapshot } from '../quorum/types.ts'
 import { ApplyError } from './apply.ts'
+import type { LoadedSnapshot } from './committed.ts'
 import { createImage, type MutableImage } from './create-image.ts'
 import type { Changes } from './delta.ts'
 

@@ -7,9 +7,9 @@
  */
 
 import { createHash } from 'node:crypto'
-import type { MetadataRecord } from '../../transport/records/metadata.ts'
+import type { MetadataRecord, RecordOf } from '../../transport/records/metadata.ts'
 import { invariant } from '../common/invariant.ts'
-import { type RecordOf, resourceTypes } from './apply.ts'
+import { resourceTypes } from './apply.ts'
 import type { MutableImage } from './create-image.ts'
 import { credentialRecords } from './credentials.ts'
 import type { BrokerState, ControllerState, PartitionState } from './image.ts'

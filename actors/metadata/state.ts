@@ -4,18 +4,14 @@
  * beforehand.
  */
 
+import type { RecordOf } from '../../transport/records/metadata.ts'
 import { invariant } from '../common/invariant.ts'
-import { type AclTable, createAclTable } from './acls.ts'
+import type { ConfigResource } from '../config/types.ts'
+import { type AclRecord, type AclTable, createAclTable } from './acls.ts'
 import { createCredentials } from './credentials.ts'
-import type {
-  BrokerState,
-  ConfigResource,
-  ControllerState,
-  PartitionState,
-  TopicView,
-} from './image.ts'
+import type { BrokerState, ControllerState, PartitionState, TopicView } from './image.ts'
 import { createPartitionTable, type PartitionTable } from './partition-table.ts'
-import type { QuotaRow, QuotaTables } from './quotas.ts'
+import { entityKey, type QuotaRow, type QuotaTables, tableOf } from './quotas.ts'
 
 /** A topic's row is also its view, so that looking up a topic creates no object. */
 export type TopicRow = TopicView & {
@@ -201,4 +197,25 @@ function partitionCount(this: Own): number {
 function partition(this: Own, index: number): PartitionState | undefined {
   const row = this.rows[index] ?? -1
   return row < 0 ? undefined : this.partitions.read(row)
+}
+
+export function applyQuota(
+  state: ImageState,
+  { entity, key, value, remove }: RecordOf<'ClientQuotaRecord'>,
+): void {
+  const table = tableOf(state.quotas, entity)
+  const values = new Map(table.get(entityKey(entity))?.values)
+  if (remove) values.delete(key)
+  else values.set(key, value)
+  setEntry(state, table, entityKey(entity), values.size === 0 ? undefined : { entity, values })
+}
+
+export function addAcl({ acls, undo }: ImageState, acl: AclRecord): void {
+  acls.add(acl)
+  undo?.(() => acls.remove(acl))
+}
+
+export function removeAcl({ acls, undo }: ImageState, acl: AclRecord): void {
+  acls.remove(acl)
+  undo?.(() => acls.add(acl))
 }

@@ -18,11 +18,11 @@ import {
 } from '../../transport/records/batch.ts'
 import type { MetadataRecord } from '../../transport/records/metadata.ts'
 import { invariant } from '../common/invariant.ts'
+import type { CommittedBatch, LeaderAndEpoch, QuorumListener } from '../metadata/committed.ts'
 import type { SnapshotId } from '../ports/quorum-store.ts'
 import { decodeDataBatch } from './data-records.ts'
 import type { MetadataLog } from './metadata-log.ts'
 import { loadSnapshot } from './snapshot-file.ts'
-import type { CommittedBatch, LeaderAndEpoch, QuorumListener } from './types.ts'
 
 export type Delivery = {
   listen(listener: QuorumListener): void

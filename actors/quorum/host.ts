@@ -8,7 +8,6 @@
 import type { QuorumContext, QuorumTiming } from '../../machines/quorum/types.ts'
 import { includes } from '../../machines/quorum/votes.ts'
 import type { Link } from '../../transport/links/link.ts'
-import { serveQuorum } from '../apis/tables/quorum.ts'
 import { invariant } from '../common/invariant.ts'
 import type { Transitions } from '../hosting/transitions.ts'
 import type { Clock } from '../ports/clock.ts'
@@ -101,6 +100,7 @@ function firstTimeoutMs(self: ReplicaKey, voters: ReplicaKey[], random: Random):
   return place === 0 ? 0 : place * 100 + random.below(50)
 }
 
+/** The replica answers other nodes once it is given to `serveQuorum` (`actors/apis/tables/quorum.ts`). */
 export function hostQuorum(options: QuorumOptions): HostedQuorum {
   const { clusterId, self, store, link, clock, random, logger, config } = options
   let state: 'new' | 'running' | 'stopped' = 'new'
@@ -257,6 +257,5 @@ export function hostQuorum(options: QuorumOptions): HostedQuorum {
     resign: (epoch) => chart.send({ type: 'resign', epoch }),
     ...snapshotsOf(replica),
   }
-  serveQuorum(hosted)
   return hosted
 }

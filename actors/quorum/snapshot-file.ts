@@ -9,6 +9,7 @@ import { batches, batchSize, isControl } from '../../transport/records/batch.ts'
 import type { ControlRecord } from '../../transport/records/control.ts'
 import type { MetadataRecord } from '../../transport/records/metadata.ts'
 import { invariant } from '../common/invariant.ts'
+import type { LoadedSnapshot } from '../metadata/committed.ts'
 import type { SnapshotId, SnapshotReader, SnapshotWriter } from '../ports/quorum-store.ts'
 import {
   controlRecords,
@@ -17,7 +18,7 @@ import {
   votersRecord,
 } from './control-records.ts'
 import { decodeDataBatch, encodeDataBatch } from './data-records.ts'
-import type { LoadedSnapshot, Voter } from './types.ts'
+import type { Voter } from './types.ts'
 
 /** The control records of a snapshot, which describe the quorum itself. */
 export type SnapshotHead = {

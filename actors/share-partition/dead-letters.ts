@@ -9,15 +9,21 @@ import { LinkError } from '../../transport/links/link.ts'
 import { errorName, isRetriable, KafkaError, refuse } from '../../transport/protocol/errors.ts'
 import { encodeBatch } from '../../transport/records/records.ts'
 import { Produce } from '../../transport/schemas/00-produce.ts'
-import type { BrokerHost } from '../apis/hosts/broker.ts'
 import { topicBool, topicInt } from '../config/topic-config.ts'
 import { type Creator, createInternalTopic } from '../coordinators/base/create-topic.ts'
+import type { MetadataImage } from '../metadata/image.ts'
+import type { Clock } from '../ports/clock.ts'
+import type { AskBroker } from '../requests/ask-broker.ts'
 import { lettersOf } from './dead-letter-records.ts'
 import type { Span } from './in-flight.ts'
 import { hasEnded } from './partition.ts'
 import type { SharePartition } from './types.ts'
 
-type Host = Creator & Pick<BrokerHost, 'clock' | 'image' | 'askBroker'>
+type Host = Creator & {
+  readonly clock: Clock
+  readonly askBroker: AskBroker
+  image(): MetadataImage
+}
 
 const ENABLE = 'errors.deadletterqueue.group.enable'
 const PAUSE_MS_MIN = 20

@@ -1,4 +1,6 @@
 /** A node's replica of the metadata quorum, and the metadata image that follows from its log. */
+
+import { serveQuorum } from '../../actors/apis/tables/quorum.ts'
 import { createLoader } from '../../actors/metadata/loader.ts'
 import { createProber } from '../../actors/probe/probe.ts'
 import { type HostedQuorum, hostQuorum } from '../../actors/quorum/host.ts'
@@ -88,6 +90,7 @@ async function joinQuorum(
     logger: base.loggers.of('quorum'),
     config: quorumConfig(node),
   })
+  serveQuorum(quorum)
   life.onKill(quorum.abandon)
   return quorum
 }

@@ -3,6 +3,7 @@
  * answers them, and sends requests in Kafka's bytes. Log and votes are on a disk in memory.
  */
 
+import { serveQuorum } from '../../actors/apis/tables/quorum.ts'
 import { encodeControlBatch, votersRecord } from '../../actors/quorum/control-records.ts'
 import { encodeDataBatch } from '../../actors/quorum/data-records.ts'
 import { fetchResponse, fetchVersion, MetadataFetch } from '../../actors/quorum/fetch-wire.ts'
@@ -175,6 +176,7 @@ export async function quorumWorld(start: Start): Promise<QuorumWorld> {
     },
     config,
   })
+  serveQuorum(quorum)
 
   const world: QuorumWorld = {
     quorum,

@@ -60,3 +60,5 @@ export function decodeMetadataRecord(value: Buffer): MetadataRecord {
   const content = decoder(type.codec, version)(value, position.at) as object
   return { type: type.name, ...content } as MetadataRecord
 }
+
+export type RecordOf<T extends MetadataRecord['type']> = Extract<MetadataRecord, { type: T }>

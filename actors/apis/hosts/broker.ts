@@ -1,20 +1,22 @@
 /** The interface between a broker and the handlers of its listeners. */
 
-import type { AskBroker } from '../../broker/ask-broker.ts'
-import type { Succession } from '../../broker/succession.ts'
 import type { LayeredConfig } from '../../config/config.ts'
 import type { GroupCoordinator } from '../../coordinators/group/types.ts'
 import type { ShareCoordinator } from '../../coordinators/share-state/coordinator.ts'
 import type { ProducerIds } from '../../coordinators/transaction/producer-ids.ts'
 import type { TransactionCoordinator } from '../../coordinators/transaction/types.ts'
+import type { Features } from '../../metadata/features.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { Logger, LogLevels } from '../../ports/logger.ts'
 import type { Random } from '../../ports/random.ts'
 import type { Replicas } from '../../replica/manager.ts'
+import type { AskBroker } from '../../requests/ask-broker.ts'
 import type { ControllerChannel } from '../../requests/controller-channel.ts'
 import type { Shares } from '../../share-partition/manager.ts'
-import type { Features } from '../18-api-versions.ts'
+
+/** Waits for the successors of leaders whose process has ended. @returns a promise if one of the leaders must be checked; it never rejects */
+export type Succession = (leaders: Iterable<number>) => Promise<unknown> | undefined
 
 export type BrokerHost = Features & {
   readonly nodeId: number

@@ -2,12 +2,12 @@
 
 import type { LayeredConfig } from '../../config/config.ts'
 import type { Controller } from '../../controller/controller.ts'
+import type { Features } from '../../metadata/features.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
 import type { Logger, LogLevels } from '../../ports/logger.ts'
 import type { QuorumHost } from '../../quorum/rpc.ts'
 import type { MutationQuotas } from '../../quota/mutations.ts'
 import type { Authorizer } from '../../security/authorizer/rights.ts'
-import type { Features } from '../18-api-versions.ts'
 
 export type ControllerHost = Features &
   QuorumHost & {

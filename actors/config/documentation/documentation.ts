@@ -2,7 +2,7 @@
  * A sentence on each configuration, for DescribeConfigs. Import it when a client asks for it: nodes
  * start without these texts.
  */
-import type { ConfigResource } from '../../metadata/image.ts'
+import type { ConfigResource } from '../types.ts'
 import { brokerDocumentation } from './broker.ts'
 import { groupsDocumentation } from './groups.ts'
 import {

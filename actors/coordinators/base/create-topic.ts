@@ -2,11 +2,18 @@
 import type { Request } from '../../../transport/protocol/api.ts'
 import { errorName } from '../../../transport/protocol/errors.ts'
 import { CreateTopics } from '../../../transport/schemas/19-create-topics.ts'
-import type { BrokerHost } from '../../apis/hosts/broker.ts'
 import { InvariantError } from '../../common/invariant.ts'
+import type { Config } from '../../config/config.ts'
+import type { Logger } from '../../ports/logger.ts'
 import { askingItself } from '../../requests/asker.ts'
+import type { ControllerChannel } from '../../requests/controller-channel.ts'
 
-export type Creator = Pick<BrokerHost, 'nodeId' | 'config' | 'log' | 'controller'>
+export type Creator = {
+  readonly nodeId: number
+  readonly config: Config
+  readonly log: Logger
+  readonly controller: ControllerChannel
+}
 type NewTopic = Request<typeof CreateTopics>['topics'][number]
 
 /** For each broker, the topics for which it waits for the controller's answer. */

@@ -9,7 +9,7 @@ import { ReadShareGroupState } from '../../../transport/schemas/84-read-share-gr
 import { WriteShareGroupState } from '../../../transport/schemas/85-write-share-group-state.ts'
 import { DeleteShareGroupState } from '../../../transport/schemas/86-delete-share-group-state.ts'
 import { ReadShareGroupStateSummary } from '../../../transport/schemas/87-read-share-group-state-summary.ts'
-import type { AskBroker } from '../../broker/ask-broker.ts'
+import type { AskBroker } from '../../requests/ask-broker.ts'
 import { type Persister, type SharePartitionKey, UNKNOWN } from './types.ts'
 
 const PARTITIONS_PER_REQUEST = 100

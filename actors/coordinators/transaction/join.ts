@@ -8,10 +8,13 @@ import type { Producer } from '../../../machines/transaction-rules.ts'
 import { LinkError } from '../../../transport/links/link.ts'
 import { type ErrorName, errorName, KafkaError } from '../../../transport/protocol/errors.ts'
 import { AddPartitionsToTxn } from '../../../transport/schemas/24-add-partitions-to-txn.ts'
-import type { BrokerHost } from '../../apis/hosts/broker.ts'
+import type { Config } from '../../config/config.ts'
+import type { MetadataImage } from '../../metadata/image.ts'
+import type { Clock } from '../../ports/clock.ts'
 import type { TopicPartition } from '../../ports/partition-log.ts'
+import type { AskBroker } from '../../requests/ask-broker.ts'
 import { partitionsOf } from './partitions.ts'
-import { TRANSACTION_TOPIC } from './types.ts'
+import { TRANSACTION_TOPIC, type TransactionCoordinator } from './types.ts'
 
 export type Join = {
   transactionalId: string
@@ -21,7 +24,13 @@ export type Join = {
   verifyOnly: boolean
 }
 
-export type Joiner = Pick<BrokerHost, 'transactions' | 'image' | 'askBroker' | 'clock' | 'config'>
+export type Joiner = {
+  readonly config: Config
+  readonly clock: Clock
+  readonly transactions: TransactionCoordinator
+  readonly askBroker: AskBroker
+  image(): MetadataImage
+}
 
 const coordinatorOf = ({ transactions, image }: Joiner, transactionalId: string): number => {
   const topic = image().topicByName(TRANSACTION_TOPIC)

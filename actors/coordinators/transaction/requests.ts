@@ -13,11 +13,10 @@ import {
   type Transaction,
 } from '../../../machines/transaction-rules.ts'
 import { type ErrorName, refuse } from '../../../transport/protocol/errors.ts'
-import type { TopicPartition } from '../../ports/partition-log.ts'
 import { type Entry, newEntry, type Place } from './entry.ts'
 import { type Environment, shardOf, stored, whenFree, withProducerId } from './environment.ts'
 import { each, has, noPartitions, partitionsOf } from './partitions.ts'
-import type { InitProducer } from './types.ts'
+import type { Ending, InitProducer, Joining } from './types.ts'
 
 const producerOf = ({ producerId, producerEpoch }: Producer): Producer => ({
   producerId,
@@ -76,12 +75,6 @@ export async function initProducer(
   return given ?? refuse('CONCURRENT_TRANSACTIONS', `${transactionalId} is used by others, too`)
 }
 
-export type Joining = {
-  transactionalId: string
-  producer: Producer
-  partitions: readonly TopicPartition[]
-}
-
 /** @param version the transaction.version that the client uses */
 export const addPartitions = (
   env: Environment,
@@ -119,8 +112,6 @@ export async function verifyPartitions(
   if (!env.host.isStoring(entry)) return judged(entry)
   return whenFree(env, transactionalId, async (place) => judged(place.entry))
 }
-
-export type Ending = { transactionalId: string; producer: Producer; isCommit: boolean }
 
 /** @returns the producer as it begins its next transaction */
 export function endTransaction(

@@ -2,8 +2,8 @@
 import type { Producer, Transaction } from '../../../machines/transaction-rules.ts'
 import type { ErrorName } from '../../../transport/protocol/errors.ts'
 import type { MetadataListener } from '../../metadata/image.ts'
+import type { TopicPartition } from '../../ports/partition-log.ts'
 import type { Partitions } from './partitions.ts'
-import type { Ending, Joining } from './requests.ts'
 
 export const TRANSACTION_TOPIC = '__transaction_state'
 
@@ -20,6 +20,14 @@ export type DescribedTransaction = {
   transaction: Transaction
   partitions: Partitions
 }
+
+export type Joining = {
+  transactionalId: string
+  producer: Producer
+  partitions: readonly TopicPartition[]
+}
+
+export type Ending = { transactionalId: string; producer: Producer; isCommit: boolean }
 
 /**
  * Methods throw a KafkaError, or reject with one: NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS,

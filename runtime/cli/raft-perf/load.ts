@@ -6,8 +6,10 @@
  * linger as in Kafka's accumulator: a batch is appended when it is full or its linger time is over.
  * The number of uncommitted bytes is bounded; beyond it the load waits.
  */
+
+import type { CommittedBatch, QuorumListener } from '../../../actors/metadata/committed.ts'
 import type { Clock } from '../../../actors/ports/clock.ts'
-import type { CommittedBatch, Quorum, QuorumListener } from '../../../actors/quorum/types.ts'
+import type { Quorum } from '../../../actors/quorum/types.ts'
 import type { MetadataRecord } from '../../../transport/records/metadata.ts'
 import { createLatencies } from './latencies.ts'
 

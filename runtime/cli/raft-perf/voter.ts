@@ -1,6 +1,8 @@
 /**
  * One voter of `samsa raft-perf`: the quorum replica of a controller, without the rest of a node.
  */
+
+import { serveQuorum } from '../../../actors/apis/tables/quorum.ts'
 import { hostQuorum } from '../../../actors/quorum/host.ts'
 import type { NodeConfig } from '../../config/config.ts'
 import { type LinkTo, linkOf } from '../../node/link.ts'
@@ -49,6 +51,7 @@ export async function startVoter({ node, link, plan, halt }: VoterOptions): Prom
     halt,
     config: quorumConfig(node),
   })
+  serveQuorum(quorum)
   const load = createLoad(quorum, clock, plan)
   quorum.listen(load)
   await linked.connect()

@@ -2,7 +2,7 @@
  * Replays the committed metadata records by itself and checks them: M5, M8, P9, P10, P11, P12, P18.
  * It also checks how each node gets them: R8, R15, R17.
  */
-import type { CommittedBatch } from '../../../actors/quorum/types.ts'
+import type { CommittedBatch } from '../../../actors/metadata/committed.ts'
 import type { NodeParts } from '../../../runtime/node/node.ts'
 import type { MetadataRecord } from '../../../transport/records/metadata.ts'
 import type { SimCluster, SimNode } from '../world/cluster.ts'

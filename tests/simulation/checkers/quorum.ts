@@ -4,9 +4,10 @@
  */
 
 import type { Controller } from '../../../actors/controller/controller.ts'
+import type { CommittedBatch } from '../../../actors/metadata/committed.ts'
 import type { MutableImage } from '../../../actors/metadata/create-image.ts'
 import type { Leadership } from '../../../actors/quorum/leadership.ts'
-import type { CommittedBatch, Voter } from '../../../actors/quorum/types.ts'
+import type { Voter } from '../../../actors/quorum/types.ts'
 import type { NodeParts } from '../../../runtime/node/node.ts'
 import { QUORUM_STATE } from '../../../runtime/storage/quorum/quorum-state.ts'
 import type { SimCluster, SimNode } from '../world/cluster.ts'

@@ -3,7 +3,7 @@
  * ISR, and its end never shrinks the ISR below min.insync.replicas. A cancelled reassignment may do
  * so, since it removes all adding replicas at once.
  */
-import type { CommittedBatch } from '../../../actors/quorum/types.ts'
+import type { CommittedBatch } from '../../../actors/metadata/committed.ts'
 import type { MetadataRecord } from '../../../transport/records/metadata.ts'
 import type { SimCluster } from '../world/cluster.ts'
 import { must } from './violation.ts'

@@ -2,13 +2,14 @@
  * Checks the snapshots of the metadata: R16, M2. It reads and loads each complete snapshot on a
  * disk, and compares it with a replay of the committed records up to it.
  */
+
+import type { CommittedBatch } from '../../../actors/metadata/committed.ts'
 import { createImage, type MutableImage } from '../../../actors/metadata/create-image.ts'
 import { metadataVersion } from '../../../actors/metadata/metadata-version.ts'
 import { encodeForLevel } from '../../../actors/metadata/record-versions.ts'
 import { createReplay, type Replay } from '../../../actors/metadata/replay.ts'
 import { toRecords } from '../../../actors/metadata/snapshot.ts'
 import { loadSnapshot } from '../../../actors/quorum/snapshot-file.ts'
-import type { CommittedBatch } from '../../../actors/quorum/types.ts'
 import type { SimCluster, SimNode } from '../world/cluster.ts'
 import { imageDigest } from './image-digest.ts'
 import { METADATA } from './quorum.ts'

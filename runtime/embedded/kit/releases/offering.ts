@@ -3,7 +3,7 @@
  * always those that Samsa has, too. Other requests close the connection, as they do in Kafka. Other
  * nodes are not affected, because they do not use the listeners.
  */
-import type { Features } from '../../../../actors/apis/18-api-versions.ts'
+import type { Features } from '../../../../actors/metadata/features.ts'
 import { type HandlerTable, handlerTable } from '../../../../actors/requests/dispatch.ts'
 import type { Answer, Handler, Versions } from '../../../../actors/requests/handler.ts'
 import type { Api, Response } from '../../../../transport/protocol/api.ts'

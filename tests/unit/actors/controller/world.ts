@@ -7,16 +7,15 @@ import type { ControllerHost } from '../../../../actors/apis/hosts/controller.ts
 import { controllerTable } from '../../../../actors/apis/tables/controller.ts'
 import { layeredConfig } from '../../../../actors/config/layered-config.ts'
 import { hostController } from '../../../../actors/controller/controller.ts'
+import type {
+  CommittedBatch,
+  LeaderAndEpoch,
+  QuorumListener,
+} from '../../../../actors/metadata/committed.ts'
 import { createImage, type MutableImage } from '../../../../actors/metadata/create-image.ts'
 import { createReplay } from '../../../../actors/metadata/replay.ts'
 import type { Random } from '../../../../actors/ports/random.ts'
-import {
-  type CommittedBatch,
-  type LeaderAndEpoch,
-  NotLeaderError,
-  type Quorum,
-  type QuorumListener,
-} from '../../../../actors/quorum/types.ts'
+import { NotLeaderError, type Quorum } from '../../../../actors/quorum/types.ts'
 import type { Asker, Handler } from '../../../../actors/requests/handler.ts'
 import { silentLogger } from '../../../../runtime/system/logging.ts'
 import type { Api, Request, Response } from '../../../../transport/protocol/api.ts'

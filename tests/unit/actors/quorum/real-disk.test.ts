@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
+import { serveQuorum } from '../../../../actors/apis/tables/quorum.ts'
 import { createProber } from '../../../../actors/probe/probe.ts'
 import { type HostedQuorum, hostQuorum } from '../../../../actors/quorum/host.ts'
 import { writeBootstrapSnapshot } from '../../../../actors/quorum/snapshot-file.ts'
@@ -68,6 +69,7 @@ async function run(id: number): Promise<Running> {
     config: { ...config, fetchSnapshotMaxBytes: 1024, retentionBytes: 1 },
     prober: createProber({ link, clock, random: systemRandom, intervalMs: 50, graceMs: 150, halt }),
   })
+  serveQuorum(quorum)
   const told: string[] = []
   const names = (records: MetadataRecord[]) =>
     records.map((each) => (each.type === 'ConfigRecord' ? each.name : each.type))

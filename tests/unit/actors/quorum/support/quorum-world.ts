@@ -1,11 +1,13 @@
 /** A few quorum replicas on one fake clock and network. Their disks survive them. */
 
+import { serveQuorum } from '../../../../../actors/apis/tables/quorum.ts'
+import type { CommittedBatch, QuorumListener } from '../../../../../actors/metadata/committed.ts'
 import type { Logger } from '../../../../../actors/ports/logger.ts'
 import type { Random } from '../../../../../actors/ports/random.ts'
 import { type HostedQuorum, hostQuorum } from '../../../../../actors/quorum/host.ts'
 import type { QuorumConfig } from '../../../../../actors/quorum/replica.ts'
 import { writeBootstrapSnapshot } from '../../../../../actors/quorum/snapshot-file.ts'
-import type { CommittedBatch, QuorumListener, Voter } from '../../../../../actors/quorum/types.ts'
+import type { Voter } from '../../../../../actors/quorum/types.ts'
 import { draw } from '../../../../../machines/quorum/votes.ts'
 import { silentLogger } from '../../../../../runtime/system/logging.ts'
 import type { MetadataRecord } from '../../../../../transport/records/metadata.ts'
@@ -164,6 +166,7 @@ export function quorumWorld(options: WorldOptions): World {
         },
         config: { ...config, ...options.config },
       })
+      serveQuorum(quorum)
       of.quorum = quorum
       links.set(id, link)
       quorum.listen(listener(of))
