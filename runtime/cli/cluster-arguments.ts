@@ -4,7 +4,7 @@ import type { SaslMechanism, SecurityProtocol } from '../config/listeners.ts'
 import type { ClusterOptions } from '../embedded/cluster/options.ts'
 import type { LogLevel } from '../system/logging.ts'
 import { UserError } from '../system/user-error.ts'
-import { pairsOf } from './pairs.ts'
+import { pairsOf } from './common/pairs.ts'
 
 export type ClusterArguments = {
   brokers: number

@@ -1,5 +1,5 @@
 import type { Cluster } from '../embedded/cluster/type.ts'
-import type { ControlServer } from '../embedded/kit/control/server.ts'
+import type { ControlServer } from '../embedded/control/server.ts'
 import type { ClusterArguments } from './cluster-arguments.ts'
 
 /** Serves the test kit over HTTP, if `--control` asks for it. */
@@ -8,6 +8,6 @@ export async function controlled(
   { control }: ClusterArguments,
 ): Promise<ControlServer | undefined> {
   if (control === undefined) return undefined
-  const { serveControl } = await import('../embedded/kit/control/server.ts')
+  const { serveControl } = await import('../embedded/control/server.ts')
   return serveControl(cluster, control)
 }

@@ -7,8 +7,8 @@ import { nodeConfigOf } from '../config/node-file.ts'
 import { checkFormatted } from '../storage/format/check-formatted.ts'
 import { formatOnce } from '../storage/format/first-start.ts'
 import { type LogLevel, streamLogger } from '../system/logging.ts'
-import { letHeapGrow } from './heap.ts'
-import { pairsOf } from './pairs.ts'
+import { letHeapGrow } from './common/heap.ts'
+import { pairsOf } from './common/pairs.ts'
 import { untilStopped } from './until-stopped.ts'
 
 export type NodeOptions = {

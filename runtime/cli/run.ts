@@ -8,8 +8,8 @@ import { constants } from 'node:os'
 import { startCluster } from '../embedded/cluster/cluster.ts'
 import { UserError } from '../system/user-error.ts'
 import { type ClusterArguments, clusterOptions } from './cluster-arguments.ts'
+import { letHeapGrow } from './common/heap.ts'
 import { controlled } from './controlled.ts'
-import { letHeapGrow } from './heap.ts'
 import { launcherEnded } from './launchers.ts'
 
 const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const

@@ -2,9 +2,9 @@
 import { createRequire } from 'node:module'
 import { Command, Option } from 'commander'
 import { printable } from '../system/printable.ts'
+import { collect, count, refuseIgnoredOptions, repeatable } from './common/options.ts'
 import { addDailyCommands } from './daily/commands.ts'
 import { reportFailure } from './failure.ts'
-import { collect, count, refuseIgnoredOptions, repeatable } from './options.ts'
 
 // A closed terminal or a reader that has ended accepts no more output. Nodes must continue, or stop
 // cleanly.

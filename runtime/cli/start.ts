@@ -5,11 +5,11 @@
 import { resolve } from 'node:path'
 import pc from 'picocolors'
 import { described } from '../embedded/cluster/folder.ts'
-import type { ControlServer } from '../embedded/kit/control/server.ts'
+import type { ControlServer } from '../embedded/control/server.ts'
 import { printable } from '../system/printable.ts'
 import { type ClusterArguments, clusterOptions } from './cluster-arguments.ts'
+import { letHeapGrow } from './common/heap.ts'
 import { controlled } from './controlled.ts'
-import { letHeapGrow } from './heap.ts'
 import { untilStopped } from './until-stopped.ts'
 
 /** Prints progress for people, or one JSON object per line for scripts. */

@@ -7,13 +7,13 @@ import {
 import type { Logger } from '../../actors/ports/logger.ts'
 import type { Endpoint } from '../../transport/links/link.ts'
 import type { NodeConfig } from '../config/config.ts'
-import { openDirectories } from '../storage/directories.ts'
 import { checkFormatted } from '../storage/format/check-formatted.ts'
-import { systemWorld, type World } from '../system/world.ts'
+import { openDirectories } from '../storage/store/directories.ts'
 import { mortalClock, mortalDisk } from './killable.ts'
 import { beginNodeLife } from './life.ts'
 import { type LinkTo, linkOf } from './link.ts'
 import { nodeLoggers } from './loggers.ts'
+import { systemWorld, type World } from './world.ts'
 
 export type BaseOptions = {
   node: NodeConfig

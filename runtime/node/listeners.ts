@@ -22,10 +22,10 @@ import type { NodeConfig } from '../config/config.ts'
 import { securityOf } from '../config/listener-security.ts'
 import { type SecurityProtocol, securityProtocols } from '../config/listeners.ts'
 import { ownName, toldHost } from '../system/own-name.ts'
-import type { World } from '../system/world.ts'
 import { type ListenerQuotas, listenerQuotas } from './listener-quotas.ts'
 import { renewedHandshakes } from './renewed-handshakes.ts'
 import { saslListener } from './security/sasl-listener.ts'
+import type { World } from './world.ts'
 
 type Served<Host> = { table: HandlerTable<Host>; host: Host; authorizer?: Authorizer | undefined }
 

@@ -3,7 +3,7 @@
  * do about it.
  */
 import { StorageError } from '../../actors/ports/partition-log.ts'
-import { openFilesMax } from './disk/open-files-max.ts'
+import { openFilesMax } from './open-files-max.ts'
 import { UserError } from './user-error.ts'
 
 type SystemError = Error & { code?: string; port?: number; path?: string; address?: string }

@@ -7,7 +7,7 @@ import { mkdtempSync, readdir, readFileSync, rm, rmSync, writeFileSync } from 'n
 import { hostname, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { isKnown, pidNamespace } from './disk/processes.ts'
+import { isKnown, pidNamespace } from './processes.ts'
 
 const prefix = 'samsa-'
 /** Loading `node:fs/promises` would take longer than all that is done here. */

@@ -3,7 +3,7 @@
  * answers at once.
  */
 import { type Command, Option } from 'commander'
-import { collect, count, repeatable } from '../options.ts'
+import { collect, count, repeatable } from '../common/options.ts'
 import type { CommonOptions } from './connected.ts'
 import { places } from './places.ts'
 

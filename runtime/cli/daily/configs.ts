@@ -7,7 +7,7 @@ import {
   type Resource,
 } from '../../client/configs.ts'
 import { UserError } from '../../system/user-error.ts'
-import { pairsOf } from '../pairs.ts'
+import { pairsOf } from '../common/pairs.ts'
 import { type CommonOptions, connected, show, warn } from './connected.ts'
 import { closest } from './names.ts'
 import { lines, table } from './table.ts'

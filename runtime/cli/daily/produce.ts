@@ -7,7 +7,7 @@ import { type ProduceOptions, produce, type RecordToSend } from '../../client/pr
 import type { Written } from '../../client/sending.ts'
 import { printable } from '../../system/printable.ts'
 import { UserError } from '../../system/user-error.ts'
-import { pairOf } from '../pairs.ts'
+import { pairOf } from '../common/pairs.ts'
 import { type CommonOptions, connected, warn } from './connected.ts'
 import { unescaped } from './escapes.ts'
 import { linesOf } from './lines.ts'

@@ -10,7 +10,7 @@ import {
   type TopicDescription,
 } from '../../client/topics.ts'
 import { printable } from '../../system/printable.ts'
-import { pairsOf } from '../pairs.ts'
+import { pairsOf } from '../common/pairs.ts'
 import { type CommonOptions, connected, show } from './connected.ts'
 import { chosen } from './names.ts'
 import { counted, lines, table } from './table.ts'

@@ -1,7 +1,7 @@
 /** Places in a topic, as a user types them: an offset, a time, or one of its ends. */
 import type { Client } from '../../client/client.ts'
 import { type From, rangeOf } from '../../client/records.ts'
-import { parseDuration } from '../../embedded/kit/duration.ts'
+import { parseDuration } from '../../embedded/kit/common/duration.ts'
 import { UserError } from '../../system/user-error.ts'
 import { places } from './places.ts'
 

@@ -3,7 +3,7 @@
  * `nats.servers` is one server, and all servers form one NATS cluster.
  */
 import { type Address, parseAddress } from '../../../transport/links/nats/address.ts'
-import { permissionsOf } from '../../../transport/subjects.ts'
+import { permissionsOf } from '../../../transport/links/nats/subjects.ts'
 import type { NodeConfig } from '../../config/config.ts'
 import { UserError } from '../../system/user-error.ts'
 import type { Block } from './syntax.ts'

@@ -7,11 +7,11 @@ import { hostQuorum } from '../../../actors/quorum/host.ts'
 import type { NodeConfig } from '../../config/config.ts'
 import { type LinkTo, linkOf } from '../../node/link.ts'
 import { metadataLogConfig, quorumConfig } from '../../node/quorum-config.ts'
-import { openDirectories } from '../../storage/directories.ts'
+import { systemWorld } from '../../node/world.ts'
 import { checkFormatted } from '../../storage/format/check-formatted.ts'
 import { openQuorumStore } from '../../storage/quorum/store.ts'
+import { openDirectories } from '../../storage/store/directories.ts'
 import { silentLogger } from '../../system/logging.ts'
-import { systemWorld } from '../../system/world.ts'
 import { createLoad, type Figures, type LoadPlan } from './load.ts'
 
 export type PerfVoter = {

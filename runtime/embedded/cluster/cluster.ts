@@ -7,6 +7,7 @@ import type { Link } from '../../../transport/links/link.ts'
 import { memoryNetwork } from '../../../transport/links/memory/memory.ts'
 import { dialTcp } from '../../client/dial.ts'
 import type { NodeConfig } from '../../config/config.ts'
+import { backgroundWorld, systemWorld } from '../../node/world.ts'
 import { formatNodes } from '../../storage/format/format.ts'
 import { backgroundClock, isFaked, systemClock } from '../../system/clock.ts'
 import { nodeDisk } from '../../system/disk/node-disk.ts'
@@ -16,26 +17,25 @@ import { printable } from '../../system/printable.ts'
 import { explained } from '../../system/system-errors.ts'
 import { type TemporaryFolder, temporaryFolder } from '../../system/temporary-folder.ts'
 import { UserError } from '../../system/user-error.ts'
-import { backgroundWorld, systemWorld } from '../../system/world.ts'
-import { brokersOf } from '../kit/brokers.ts'
-import { checkedCluster } from '../kit/checked.ts'
-import { controlsOf, registerClient } from '../kit/controls.ts'
+import { holdingProcess, isWithinTest } from '../kit/common/hold.ts'
 import { createKit, type Kit } from '../kit/kit.ts'
-import { ownDial } from '../kit/own-dial.ts'
-import { resetCluster } from '../kit/reset.ts'
+import type { OwnLogin } from '../kit/own-login.ts'
 import { aclsOf } from '../kit/security/acl-rules.ts'
-import type { OwnLogin } from '../kit/security/own-login.ts'
 import { addAcls, securityStateOf } from '../kit/security/restore.ts'
 import type { Secured } from '../kit/security/secured.ts'
 import { withSeededPlacement } from '../kit/seeded-placement.ts'
 import { splitmix32 } from '../kit/splitmix.ts'
-import { checkOptions } from '../kit/start-options.ts'
 import { createTopics, type TopicsToCreate, withReplicas } from '../kit/topics.ts'
+import { brokersOf } from './brokers.ts'
+import { checkedCluster } from './checked.ts'
+import { controlsOf, registerClient } from './controls.ts'
 import { clusterClosed } from './first-close.ts'
 import { claimFolder, electSurvivors } from './folder.ts'
-import { holdingProcess, isWithinTest } from './hold.ts'
 import { hostMember, type Member } from './member.ts'
 import { anyPort, type ClusterOptions, configOf, layout, namesFolders } from './options.ts'
+import { ownDial } from './own-dial.ts'
+import { resetCluster } from './reset.ts'
+import { checkOptions } from './start-options.ts'
 import type { Cluster } from './type.ts'
 
 const startTimeoutMs = 30_000
@@ -108,7 +108,7 @@ async function start(given: ClusterOptions): Promise<Cluster> {
     for (const warning of new Set(configs.flatMap(({ warnings }) => warnings))) warn(warning)
     const [first] = configs
     if (first !== undefined && isSecured(first)) {
-      login = (await import('../kit/security/own-login.ts')).ownLoginTo(first)
+      login = (await import('../kit/own-login.ts')).ownLoginTo(first)
     }
     const { brokers = 3, controllers = 0 } = options
     const hasLostFolder = claimFolder(folder, { brokers, controllers }, warn)

@@ -10,8 +10,8 @@ import { type NodeConfig, withListeners } from '../../config/config.ts'
 import { type NodeOptions, type RunningNode, startNode } from '../../node/node.ts'
 import { explained } from '../../system/system-errors.ts'
 import { UserError } from '../../system/user-error.ts'
+import { holdingProcess } from '../kit/common/hold.ts'
 import type { NodeKit } from '../kit/kit.ts'
-import { holdingProcess } from './hold.ts'
 
 export type ClusterNode = {
   readonly id: number

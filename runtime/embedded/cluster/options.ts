@@ -4,7 +4,7 @@ import { STANDARD_AUTHORIZER } from '../../config/authorizer.ts'
 import { type NodeConfig, nodeConfig } from '../../config/config.ts'
 import { isMisspelt } from '../../config/spelling.ts'
 import { UserError } from '../../system/user-error.ts'
-import type { ClusterOptions } from '../kit/start-options.ts'
+import type { ClusterOptions } from './start-options.ts'
 
 export type { ClusterOptions }
 

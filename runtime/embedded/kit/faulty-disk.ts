@@ -2,7 +2,7 @@
 import { constants } from 'node:os'
 import type { Clock } from '../../../actors/ports/clock.ts'
 import type { Disk } from '../../system/disk/disk.ts'
-import { milliseconds, type OptionsOf } from './shape.ts'
+import { milliseconds, type OptionsOf } from './common/shape.ts'
 
 export const diskOperations = ['read', 'write', 'sync'] as const
 export type DiskOperation = (typeof diskOperations)[number]

@@ -3,8 +3,16 @@
  * writes, and what people write by hand.
  */
 import * as v from 'valibot'
+import {
+  type Entries,
+  isObject,
+  ruled,
+  type Shape,
+  satisfying,
+  text,
+  tolerating,
+} from './common/shape.ts'
 import { content, type RecordToSend, record, recordFields } from './record-options.ts'
-import { type Entries, isObject, ruled, type Shape, satisfying, text, tolerating } from './shape.ts'
 
 type Rule = (value: unknown) => string | undefined
 

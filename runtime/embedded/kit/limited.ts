@@ -1,8 +1,8 @@
 /** Sends the bytes of a node to a client slowly, in small pieces, or only in part. */
 import * as v from 'valibot'
 import type { Socket } from '../../../transport/tcp/socket.ts'
+import { amount, type OptionsOf, whole } from './common/shape.ts'
 import type { Lane } from './lane.ts'
-import { amount, type OptionsOf, whole } from './shape.ts'
 
 export const limitFields = () => ({
   /** Each connection carries no more than this. */

@@ -17,7 +17,7 @@ import {
   satisfying,
   tolerating,
   whole,
-} from './shape.ts'
+} from './common/shape.ts'
 
 /** JSON would store these as `{}`, `null` or nothing. */
 const isLostInJson = (value: unknown): boolean =>

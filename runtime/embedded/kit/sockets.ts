@@ -5,7 +5,7 @@
 import type { Clock } from '../../../actors/ports/clock.ts'
 import type { Delay } from '../../../transport/links/memory/conditions.ts'
 import type { Accept, Socket, SocketEvents } from '../../../transport/tcp/socket.ts'
-import type { World } from '../../system/world.ts'
+import type { World } from '../../node/world.ts'
 import type { Gate } from './gate.ts'
 import { createLane } from './lane.ts'
 import { type Limit, limitedWrite } from './limited.ts'

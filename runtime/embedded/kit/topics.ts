@@ -9,7 +9,6 @@ import { ElectLeaders } from '../../../transport/schemas/43-elect-leaders.ts'
 import { AlterPartitionReassignments } from '../../../transport/schemas/45-alter-partition-reassignments.ts'
 import type { Client } from '../../client/client.ts'
 import { produce } from '../../client/produce.ts'
-import { type RecordToSend, recordList } from './record-options.ts'
 import {
   either,
   flag,
@@ -25,7 +24,8 @@ import {
   text,
   tolerating,
   whole,
-} from './shape.ts'
+} from './common/shape.ts'
+import { type RecordToSend, recordList } from './record-options.ts'
 import { partitionsOf, type Until } from './until.ts'
 
 /** Kafka's configurations. A list becomes a text with commas. */

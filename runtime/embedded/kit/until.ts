@@ -8,10 +8,10 @@ import type { Client } from '../../client/client.ts'
 import { describeGroup } from '../../client/group-members.ts'
 import { groupLag } from '../../client/lag.ts'
 import { backgroundClock } from '../../system/clock.ts'
+import { type Patience, patienceFields, patiently } from './common/patience.ts'
+import { type OptionsOf, whole } from './common/shape.ts'
 import { coordinatorOf } from './group-coordinator.ts'
 import { whyLagging } from './lag.ts'
-import { type Patience, patienceFields, patiently } from './patience.ts'
-import { type OptionsOf, whole } from './shape.ts'
 
 export const leaderFields = () => ({
   /** This node must be the leader. */

@@ -24,6 +24,7 @@ import {
   producerId,
 } from '../../../transport/records/batch.ts'
 import { entryCount } from '../files/entry-file.ts'
+import { dropDraft, isStopped } from '../log/cleaning.ts'
 import { flush, syncIndexes, syncLogFile } from '../log/flush.ts'
 import { type Cleaning, type LogState, segmentAt } from '../log/state.ts'
 import { walkLog } from '../log/walk.ts'
@@ -31,7 +32,6 @@ import { OFFSET_ENTRY_BYTES } from '../segment/offset-index.ts'
 import { appendToSegment, closeIndexes, fitsSegment, type Segment } from '../segment/segment.ts'
 import { TIME_ENTRY_BYTES } from '../segment/time-index.ts'
 import { type CleanRange, cleanRange, isDirty } from './cleanable.ts'
-import { dropDraft, isStopped } from './cleaning.ts'
 import {
   firstUndecided,
   isAborted,

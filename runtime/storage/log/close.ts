@@ -1,9 +1,10 @@
 /** Closes a log so that the next start need not read its batches. */
-import { abortCleaning } from '../cleaner/cleaning.ts'
-import { producerSnapshotOffsets } from '../producers/reload.ts'
-import { writeProducerSnapshot } from '../producers/snapshot.ts'
+
 import { closeIndexes } from '../segment/segment.ts'
+import { abortCleaning } from './cleaning.ts'
 import { flush, syncIndexes } from './flush.ts'
+import { writeProducerSnapshot } from './producer-snapshot.ts'
+import { producerSnapshotOffsets } from './reload-producers.ts'
 import { activeSegment, type LogState } from './state.ts'
 
 export async function closeLogCleanly(log: LogState): Promise<void> {

@@ -10,8 +10,8 @@ import { formatEpochs, LEADER_EPOCHS } from '../files/checkpoints.ts'
 import { closedFile, type OpenFile } from '../files/open-files.ts'
 import { PARTITION_METADATA } from '../files/partition-metadata.ts'
 import { replaceFileLater } from '../files/small-files.ts'
-import { snapshotName } from '../producers/snapshot.ts'
 import { type Segment, writeIndexes } from '../segment/segment.ts'
+import { snapshotName } from './producer-snapshot.ts'
 import { activeSegment, checkOrder, type LogState, segmentAt, segmentIndexAt } from './state.ts'
 
 /** @returns the offset below which all records are durable */

@@ -1,6 +1,5 @@
 /** Decides when a new segment is due, and creates it. */
 import { invariant } from '../../../actors/common/invariant.ts'
-import { replaceProducerSnapshot, writeProducerSnapshot } from '../producers/snapshot.ts'
 import {
   areIndexesFull,
   closeIndexes,
@@ -10,6 +9,7 @@ import {
 } from '../segment/segment.ts'
 import { isCompacted } from '../validation/client-batch.ts'
 import { flushInBackground } from './flush.ts'
+import { replaceProducerSnapshot, writeProducerSnapshot } from './producer-snapshot.ts'
 import { activeSegment, type LogState } from './state.ts'
 
 /** Source: Kafka's LogSegment.shouldRoll: size, age by the records' times, full indexes, far offsets. */

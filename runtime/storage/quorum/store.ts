@@ -16,7 +16,6 @@ import type { QuorumStore, SnapshotWriter } from '../../../actors/ports/quorum-s
 import { type Disk, joinPath } from '../../system/disk/disk.ts'
 import { silentLogger } from '../../system/logging.ts'
 import { UserError } from '../../system/user-error.ts'
-import type { Directories } from '../directories.ts'
 import {
   formatOffsets,
   LOG_STARTS,
@@ -28,12 +27,13 @@ import { readTopicId, writePartitionMetadata } from '../files/partition-metadata
 import { pauseOf } from '../files/pause.ts'
 import { MalformedFileError, replaceFile } from '../files/small-files.ts'
 import { closeLogCleanly } from '../log/close.ts'
-import { loadLog } from '../log/load.ts'
-import { logOf } from '../log/log.ts'
 import { advanceStartOffset } from '../log/retention.ts'
 import { firstSegment, promisedOffset } from '../log/state.ts'
 import { truncateFullyAndStartAt } from '../log/truncate.ts'
-import { closeShared, createShared } from '../shared.ts'
+import type { Directories } from '../store/directories.ts'
+import { loadLog } from '../store/load-log.ts'
+import { logOf } from '../store/log.ts'
+import { closeShared, createShared } from '../store/shared.ts'
 import { REWRITE_VOTE } from './lost-votes.ts'
 import { QUORUM_STATE, readQuorumState, writeQuorumState } from './quorum-state.ts'
 import {

@@ -21,10 +21,10 @@ import {
   writevSync,
 } from 'node:fs'
 import { promisify } from 'node:util'
+import { openFilesMax } from '../open-files-max.ts'
 import type { Disk, FileStat, OpenMode } from './disk.ts'
 import { naming } from './naming.ts'
 import { lockFile } from './node-lock.ts'
-import { openFilesMax } from './open-files-max.ts'
 
 const flags: Record<OpenMode, string> = { read: 'r', write: 'r+', create: 'w+' }
 const datasync = promisify(fdatasync)

@@ -20,6 +20,7 @@ import {
   unlinkSync,
   writeFileSync,
 } from 'node:fs'
+import { isRunning, type ProcessName, thisProcess } from '../processes.ts'
 import type { DiskLock } from './disk.ts'
 import {
   type KernelLock,
@@ -27,7 +28,6 @@ import {
   takeKernelLock,
   takeKernelLockSoon,
 } from './kernel-lock.ts'
-import { isRunning, type ProcessName, thisProcess } from './processes.ts'
 
 /** This long after its file appeared, the holder also has the system's lock. */
 const SETTLED_MS = 1_000

@@ -93,7 +93,7 @@ export const cleanupMutants: Mutant[] = [
   {
     name: 'the log start of deleted records is only in memory',
     rules: ['P23', 'scenario'],
-    patches: [instead('runtime/storage/log/log.ts', 'storeStartOffset', '() => {}')],
+    patches: [instead('runtime/storage/store/log.ts', 'storeStartOffset', '() => {}')],
     run: { scenario: 'deleted-records-stay-gone' },
   },
   {

@@ -63,7 +63,7 @@ export const clientMutants: Mutant[] = [
     rules: ['S13'],
     patches: [
       instead(
-        'runtime/storage/directories.ts',
+        'runtime/storage/store/directories.ts',
         'lock',
         `(disk, path) => {
           const taken = disk.lock(joinPath(path, LOCK))

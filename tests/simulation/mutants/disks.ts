@@ -81,7 +81,7 @@ export const diskMutants: Mutant[] = [
     rules: ['S7', 'I1'],
     patches: [
       instead(
-        'runtime/storage/producers/snapshot.ts',
+        'runtime/storage/log/producer-snapshot.ts',
         'encodeSnapshot',
         `(producers) => {
           const last = ([id, entry]) => [id, { ...entry, batches: entry.batches.slice(-1) }]

@@ -66,7 +66,7 @@ export const namedMutants: Mutant[] = [
   {
     name: 'the checkpoints of a deleted log apply to the new log with its name',
     rules: ['L2'],
-    patches: [instead('runtime/storage/store-checkpoints.ts', 'forget', '() => {}')],
+    patches: [instead('runtime/storage/store/store-checkpoints.ts', 'forget', '() => {}')],
     run: { scenario: 'topic-recreated-before-a-crash' },
   },
   {

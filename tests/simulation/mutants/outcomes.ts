@@ -166,7 +166,7 @@ export const outcomeMutants: Mutant[] = [
   {
     name: 'damage below the recovery point is truncated like an interrupted write',
     rules: ['S2', 'scenario', 'R7', 'R10'],
-    patches: [instead('runtime/storage/log/load.ts', 'damageOf', '() => undefined')],
+    patches: [instead('runtime/storage/store/load-log.ts', 'damageOf', '() => undefined')],
     run: { scenario: 'minority-bit-flips' },
   },
   {

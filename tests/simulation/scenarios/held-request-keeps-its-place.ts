@@ -1,5 +1,5 @@
 import { createFaults, type Faults } from '../../../runtime/embedded/kit/faults/faults.ts'
-import { recordRequests } from '../../../runtime/embedded/kit/requests.ts'
+import { recordRequests } from '../../../runtime/embedded/kit/requests/requests.ts'
 import { silentLogger } from '../../../runtime/system/logging.ts'
 import { errorCodes } from '../../../transport/protocol/errors.ts'
 import { produceTo, takeProducerId } from '../clients/raw-produce.ts'

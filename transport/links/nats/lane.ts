@@ -8,7 +8,6 @@
  * again: the other node does not notice the interruption, and waits until its deadline.
  */
 import { giveBack } from '../../message-memory.ts'
-import { answers, isOfProbeConnection } from '../../subjects.ts'
 import {
   type Dropped,
   type Endpoint,
@@ -25,6 +24,7 @@ import { joins } from './reassembly.ts'
 import { refusedSubscriptions } from './refused-subscriptions.ts'
 import { natsSending } from './sending.ts'
 import type { Staleness } from './staleness.ts'
+import { answers, isOfProbeConnection } from './subjects.ts'
 
 export type LaneOptions = {
   clusterId: string

@@ -6,7 +6,6 @@
  * needs no server.
  */
 
-import { alive, inbox, sameNodeId } from '../../subjects.ts'
 import { heardTimes } from '../heard.ts'
 import {
   type Endpoint,
@@ -26,6 +25,7 @@ import { watchRoutes } from './route-watch.ts'
 import { withSenders } from './senders.ts'
 import { type NatsOptions, natsServers } from './servers.ts'
 import { staleness } from './staleness.ts'
+import { alive, inbox, sameNodeId } from './subjects.ts'
 import { askSelf } from './to-self.ts'
 
 export type NatsLinkOptions = {

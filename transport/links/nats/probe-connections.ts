@@ -3,10 +3,11 @@
  * peers. It is opened in advance: if the node's own server no longer reaches a peer, the peer
  * must not count as dead while a new connection is being made.
  */
-import { alive } from '../../subjects.ts'
+
 import type { Timer, Timers } from '../../timers.ts'
 import type { Endpoint } from '../link.ts'
 import type { NatsLane } from './lane.ts'
+import { alive } from './subjects.ts'
 
 type Ports = {
   clusterId: string

@@ -5,9 +5,10 @@
  * user may publish only such subjects. The receiver drops a message whose header names another
  * sender. Every node also listens on the plain subjects, which older versions use.
  */
-import { isBelowNode, senderOf, withSender } from '../../subjects.ts'
+
 import type { Connect, NatsMessage } from './connection.ts'
 import { readSenderId } from './prefix.ts'
+import { isBelowNode, senderOf, withSender } from './subjects.ts'
 
 type Deliver = (message: NatsMessage) => void
 

@@ -13,10 +13,8 @@ import type { Logger } from '../../../../actors/ports/logger.ts'
 import type { Answer } from '../../../../actors/requests/handler.ts'
 import type { Api } from '../../../../transport/protocol/api.ts'
 import { completed } from '../../../client/message.ts'
-import { occurrences } from '../occurrences.ts'
-import { type Patience, patiently } from '../patience.ts'
-import { fitsClient, type Requests } from '../requests.ts'
-import { fetchedPartitions, isFetch } from './fetched.ts'
+import { occurrences } from '../common/occurrences.ts'
+import { type Patience, patiently } from '../common/patience.ts'
 import {
   type Fields,
   fieldsOf,
@@ -25,7 +23,9 @@ import {
   namesPartition,
   transactionsOf,
   wantedOf,
-} from './fields.ts'
+} from '../requests/fields.ts'
+import { fitsClient, type Requests } from '../requests/requests.ts'
+import { fetchedPartitions, isFetch } from './fetched.ts'
 import { refusals } from './refusal.ts'
 import type { Fault, FaultEffect, FaultMatch } from './types.ts'
 

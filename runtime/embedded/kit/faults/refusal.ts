@@ -10,8 +10,15 @@ import type { ErrorName } from '../../../../transport/protocol/errors.ts'
 import type { Fetch } from '../../../../transport/schemas/01-fetch.ts'
 import { Metadata } from '../../../../transport/schemas/03-metadata.ts'
 import { ConsumerGroupHeartbeat } from '../../../../transport/schemas/68-consumer-group-heartbeat.ts'
+import {
+  allBut,
+  type Fields,
+  joined,
+  type NameOf,
+  narrowed,
+  type Wanted,
+} from '../requests/fields.ts'
 import { type FetchedPartitions, isFetch } from './fetched.ts'
-import { allBut, type Fields, joined, type NameOf, narrowed, type Wanted } from './fields.ts'
 import { isShareRequest, refuseShare } from './share-refusal.ts'
 
 /** These concern the whole request. All others stand at partitions. */

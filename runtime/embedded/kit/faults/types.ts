@@ -2,8 +2,7 @@
 import { types } from 'node:util'
 import * as v from 'valibot'
 import { type ErrorName, errorCodes } from '../../../../transport/protocol/errors.ts'
-import type { Patience } from '../patience.ts'
-import { apiName, type ClientRequest, clientPattern } from '../requests.ts'
+import type { Patience } from '../common/patience.ts'
 import {
   amount,
   callback,
@@ -21,8 +20,9 @@ import {
   type Shape,
   tolerating,
   whole,
-} from '../shape.ts'
-import type { Fields } from './fields.ts'
+} from '../common/shape.ts'
+import type { Fields } from '../requests/fields.ts'
+import { apiName, type ClientRequest, clientPattern } from '../requests/requests.ts'
 
 export const matchFields = () => ({
   /** @example 'Produce' */

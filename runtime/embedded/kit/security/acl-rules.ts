@@ -24,7 +24,7 @@ import {
   oneOrList,
   options,
   type Shape,
-} from '../shape.ts'
+} from '../common/shape.ts'
 
 const operations = (): Shape<Operation | readonly Operation[]> =>
   oneOrList(oneOf('operation', Object.keys(operationCodes) as Operation[]))

@@ -11,7 +11,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { nodeDisk } from '../../../../runtime/system/disk/node-disk.ts'
-import { thisProcess } from '../../../../runtime/system/disk/processes.ts'
+import { thisProcess } from '../../../../runtime/system/processes.ts'
 
 const test = suite('the lock of a folder')
 

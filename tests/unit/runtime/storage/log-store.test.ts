@@ -4,8 +4,8 @@ import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'no
 import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { openDirectories } from '../../../../runtime/storage/directories.ts'
 import { writeMetaProperties } from '../../../../runtime/storage/files/meta-properties.ts'
+import { openDirectories } from '../../../../runtime/storage/store/directories.ts'
 import { nodeDisk } from '../../../../runtime/system/disk/node-disk.ts'
 import { withFaults } from '../../../support/disk.ts'
 import {

@@ -3,9 +3,9 @@
  */
 import type { LogConfig, LogStore } from '../../../../actors/ports/partition-log.ts'
 import { beginLife, type Life, mortalClock, mortalDisk } from '../../../../runtime/node/killable.ts'
-import { openDirectories } from '../../../../runtime/storage/directories.ts'
 import { writeMetaProperties } from '../../../../runtime/storage/files/meta-properties.ts'
-import { openLogStore } from '../../../../runtime/storage/log-store.ts'
+import { openDirectories } from '../../../../runtime/storage/store/directories.ts'
+import { openLogStore } from '../../../../runtime/storage/store/log-store.ts'
 import { silentLogger } from '../../../../runtime/system/logging.ts'
 import { createDisk } from '../../../simulation/world/disk.ts'
 import type { SeededRandom } from '../../../simulation/world/random.ts'

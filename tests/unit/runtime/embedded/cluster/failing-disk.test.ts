@@ -8,12 +8,12 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { nodeConfig } from '../../../../../runtime/config/config.ts'
 import { startNode } from '../../../../../runtime/node/node.ts'
+import { systemWorld } from '../../../../../runtime/node/world.ts'
 import { formatNodes } from '../../../../../runtime/storage/format/format.ts'
 import { systemClock } from '../../../../../runtime/system/clock.ts'
 import type { Disk } from '../../../../../runtime/system/disk/disk.ts'
 import { nodeDisk } from '../../../../../runtime/system/disk/node-disk.ts'
 import { silentLogger } from '../../../../../runtime/system/logging.ts'
-import { systemWorld } from '../../../../../runtime/system/world.ts'
 import { memoryNetwork } from '../../../../../transport/links/memory/memory.ts'
 
 const test = suite('a disk that fails')

@@ -1,11 +1,8 @@
 import assert from 'node:assert/strict'
 import { request } from 'node:http'
 import { suite } from 'uvu'
-import { routes } from '../../../../../runtime/embedded/kit/control/routes.ts'
-import {
-  type ControlServer,
-  serveControl,
-} from '../../../../../runtime/embedded/kit/control/server.ts'
+import { routes } from '../../../../../runtime/embedded/control/routes.ts'
+import { type ControlServer, serveControl } from '../../../../../runtime/embedded/control/server.ts'
 import type { Cluster } from '../../../../../runtime/index.ts'
 import { startCluster } from '../../../../../runtime/index.ts'
 import { kafkaOf, sendOne, writeTransactions } from './support.ts'

@@ -1,10 +1,7 @@
 /** Gives every operation of the control port unknown and ill-typed fields, as OpenAPI lists them. */
 import assert from 'node:assert/strict'
 import { suite } from 'uvu'
-import {
-  type ControlServer,
-  serveControl,
-} from '../../../../../runtime/embedded/kit/control/server.ts'
+import { type ControlServer, serveControl } from '../../../../../runtime/embedded/control/server.ts'
 import { type Cluster, startCluster } from '../../../../../runtime/index.ts'
 import { type Operation, operationsOf, type Schema, sampleOf } from './operations.ts'
 

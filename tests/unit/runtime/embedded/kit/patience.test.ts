@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { suite } from 'uvu'
-import { patiently } from '../../../../../runtime/embedded/kit/patience.ts'
+import { patiently } from '../../../../../runtime/embedded/kit/common/patience.ts'
 import { startCluster } from '../../../../../runtime/index.ts'
 
 const test = suite('waiting for an event')

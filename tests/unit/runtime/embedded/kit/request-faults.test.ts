@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { suite } from 'uvu'
 import { brokerTable } from '../../../../../actors/apis/tables/broker.ts'
-import { apiNames } from '../../../../../runtime/embedded/kit/api-name.ts'
+import { apiNames } from '../../../../../runtime/embedded/kit/common/api-name.ts'
 import type { Cluster } from '../../../../../runtime/index.ts'
 import { startCluster } from '../../../../../runtime/index.ts'
 import { consuming, kafkaOf, sendOne, withCluster } from './support.ts'

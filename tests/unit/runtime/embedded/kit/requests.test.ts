@@ -4,7 +4,7 @@ import { runInNewContext } from 'node:vm'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Intercepted } from '../../../../../actors/connection/intercept.ts'
-import { recordRequests } from '../../../../../runtime/embedded/kit/requests.ts'
+import { recordRequests } from '../../../../../runtime/embedded/kit/requests/requests.ts'
 
 const test = suite('recorded requests')
 setFlagsFromString('--expose-gc')

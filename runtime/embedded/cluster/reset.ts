@@ -1,0 +1,82 @@
+/** Makes a used cluster like new, in milliseconds, because its nodes keep running. */
+
+import { OFFSETS_TOPIC } from '../../../actors/coordinators/group/types.ts'
+import type { MetadataImage } from '../../../actors/metadata/image.ts'
+import { quotaRows } from '../../../actors/metadata/quotas.ts'
+import { AlterClientQuotas } from '../../../transport/schemas/49-alter-client-quotas.ts'
+import { alterConfigs } from '../../client/configs.ts'
+import { check } from '../../client/failures.ts'
+import { listGroups } from '../../client/groups.ts'
+import type { Kit } from '../kit/kit.ts'
+import { restoreSecurity, type SecurityState } from '../kit/security/restore.ts'
+import { createTopics, deleteTopics, type TopicsToCreate } from '../kit/topics.ts'
+import type { ClusterNode } from './member.ts'
+
+const resourceTypes = { topic: undefined, broker: 'broker', group: 'group' } as const
+
+async function resetConfigs(kit: Kit, image: MetadataImage): Promise<void> {
+  for (const { type, name } of [...image.configResources()]) {
+    const resourceType = type === 'client-metrics' ? undefined : resourceTypes[type]
+    const changes = new Map([...image.configs({ type, name }).keys()].map((key) => [key, null]))
+    if (resourceType === undefined || changes.size === 0) continue
+    await alterConfigs(kit.client(), { type: resourceType, name }, changes)
+  }
+}
+
+async function resetQuotas(kit: Kit, image: MetadataImage): Promise<void> {
+  const entries = quotaRows(image.quotas()).map(({ entity, values }) => ({
+    entity,
+    ops: Array.from(values.keys(), (key) => ({ key, remove: true })),
+  }))
+  if (entries.length === 0) return
+  const client = kit.client()
+  await client.retrying(async () => {
+    const removed = await client.request(AlterClientQuotas, { entries })
+    for (const { errorCode, errorMessage } of removed.entries)
+      check(errorCode, 'a quota', errorMessage)
+  })
+}
+
+export async function resetCluster(
+  kit: Kit,
+  nodes: readonly ClusterNode[],
+  { topics, security }: { topics: TopicsToCreate; security: SecurityState },
+): Promise<void> {
+  kit.faults.clear()
+  kit.network.heal()
+  kit.clock.resetDate()
+  for (const { id } of nodes) {
+    const { thaw, disk } = kit.nodeKit(id)
+    disk.heal()
+    thaw()
+  }
+  await Promise.all(nodes.filter((node) => !node.isRunning()).map((node) => node.start()))
+  await kit.until.ready()
+  // A client that is still connected may create a topic by asking for it.
+  const resume = kit.pauseClients()
+  try {
+    await restoreSecurity(kit, security)
+    await renew(kit, topics)
+  } finally {
+    resume()
+  }
+  kit.requests.clear()
+}
+
+async function renew(kit: Kit, topics: TopicsToCreate): Promise<void> {
+  const image = kit.image()
+  const hadGroups = image?.topicByName(OFFSETS_TOPIC) !== undefined
+  if (image !== undefined) {
+    // Quotas go first, because they could throttle the other steps.
+    await resetQuotas(kit, image)
+    await deleteTopics(
+      kit.client(),
+      Array.from(image.topics(), ({ name }) => name),
+    )
+    await resetConfigs(kit, image)
+  }
+  await createTopics(kit.client(), topics, kit.until)
+  if (!hadGroups) return
+  // A coordinator forgets its groups only after its broker has deleted the replicas.
+  for (const { group } of await listGroups(kit.client())) await kit.until.group(group, 'Dead')
+}

@@ -1,0 +1,49 @@
+/**
+ * JSON has no patterns, so a text between slashes stands for one. JavaScript may need years to match
+ * `/^(\w+-?)+$/`, and all brokers would wait. RE2 needs linear time, so it does the matching.
+ */
+import { compileRegex, type Regex } from '../../../actors/common/regex.ts'
+import { KafkaError } from '../../../transport/protocol/errors.ts'
+import { UserError } from '../../system/user-error.ts'
+
+/** Clients repeat their ids, and RE2 is slower than JavaScript. */
+const answersKept = 100
+const keptIdLength = 200
+
+function matchedBy(regex: Regex, pattern: RegExp): RegExp {
+  const answers = new Map<string, boolean>()
+  function search(id: string): number {
+    const fits = answers.get(id) ?? regex.matches(id)
+    if (answers.size < answersKept && id.length <= keptIdLength) answers.set(id, fits)
+    return fits ? 0 : -1
+  }
+  return Object.assign(pattern, { [Symbol.search]: search })
+}
+
+/** RE2 cannot look ahead, as `/^(?!admin)/` does. So few choices are quick in JavaScript, too. */
+function isSimple(source: string): boolean {
+  const signs = source.replace(/\\.|\(\?/g, '_')
+  const count = (sign: RegExp) => signs.match(sign)?.length ?? 0
+  return count(/\)[*+{]/g) === 0 && count(/[*+{]/g) <= 2 && count(/[|?]/g) <= 8
+}
+
+/** @throws UserError */
+export function clientOf(given: string | undefined): string | RegExp | undefined {
+  const [, source, flag] = /^\/(.+)\/(i?)$/.exec(given ?? '') ?? []
+  if (source === undefined) return given
+  let pattern: RegExp
+  try {
+    pattern = new RegExp(source, flag)
+  } catch (why) {
+    throw new UserError(`clientId: ${why instanceof Error ? why.message : why}`)
+  }
+  try {
+    return matchedBy(compileRegex(`(?s${flag}).*(?:${source}).*`, 'clientId'), pattern)
+  } catch (why) {
+    if (!(why instanceof KafkaError)) throw why
+    if (isSimple(source)) return pattern
+    throw new UserError(
+      'clientId: this pattern may take too long; write it with fewer repetitions, or without lookarounds and backreferences',
+    )
+  }
+}

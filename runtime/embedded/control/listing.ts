@@ -1,0 +1,57 @@
+/** Answers that are one long list. They become bytes piece by piece, while the brokers go on. */
+import { systemClock } from '../../system/clock.ts'
+import { HttpError, limits, type Share } from './budget.ts'
+
+const itemsPerTurn = 2_000
+const charactersPerChunk = 1024 * 1024
+
+export const nextTurn = (): Promise<void> =>
+  new Promise((resolve) => void systemClock.setTimeout(resolve, 0))
+
+/** The items in slices, with a turn of the event loop after each. */
+export async function* slicesOf<T>(items: readonly T[]): AsyncGenerator<readonly T[]> {
+  for (let at = 0; at < items.length; at += itemsPerTurn) {
+    if (at > 0) await nextTurn()
+    yield items.slice(at, at + itemsPerTurn)
+  }
+}
+
+export type Listing = {
+  /** The answer is an object with this one field. */
+  field: string
+  pieces: AsyncIterable<Iterable<unknown>>
+  /** How to ask for less. */
+  advice: string
+}
+
+export const isListing = (answer: object): answer is Listing => 'pieces' in answer
+
+export const answerTooLarge = (advice: string): HttpError =>
+  new HttpError(413, `the answer exceeds ${limits.answerBytes} bytes; ${advice}`)
+
+/** @throws HttpError if the answer is too large */
+export async function bytesOf({ field, pieces, advice }: Listing, share: Share): Promise<Buffer[]> {
+  const chunks: Buffer[] = []
+  let bytes = 0
+  let text = `{"${field}":[`
+  let separator = ''
+  const flush = () => {
+    const chunk = Buffer.from(text)
+    text = ''
+    bytes += chunk.length
+    if (bytes > limits.answerBytes) throw answerTooLarge(advice)
+    share.hold(chunk.length)
+    chunks.push(chunk)
+  }
+  for await (const piece of pieces) {
+    for (const item of piece) {
+      text += separator + JSON.stringify(item)
+      separator = ','
+      if (text.length > charactersPerChunk) flush()
+    }
+    flush()
+  }
+  text += ']}\n'
+  flush()
+  return chunks
+}

@@ -1,0 +1,98 @@
+/** Records between JSON and the cluster, in slices, so that the brokers go on meanwhile. */
+import * as v from 'valibot'
+import type { Client } from '../../client/client.ts'
+import { asJson, fromJson, type JsonRecord } from '../../client/json.ts'
+import { read } from '../../client/reading.ts'
+import { type ReceivedRecord, rangeOf, received } from '../../client/records.ts'
+import { isObject } from '../kit/common/shape.ts'
+import { jsonRecord } from '../kit/json-record.ts'
+import {
+  type RecordsOptions,
+  type RecordToSend,
+  readingOf,
+  recordList,
+} from '../kit/record-options.ts'
+import { HttpError, limits, recordsBody } from './budget.ts'
+import { answerTooLarge, slicesOf } from './listing.ts'
+import { about, atMost } from './route.ts'
+
+/** It counts in a body that is not checked yet, because checking is the expensive part. */
+function hasFewHeaders(records: unknown): boolean {
+  const namesIn = (headers: unknown) => (isObject(headers) ? Object.keys(headers).length : 0)
+  let names = 0
+  for (const record of Array.isArray(records) ? records : []) {
+    names += namesIn(record?.headers) + namesIn(record?.headersBase64)
+    if (names > limits.headers) return false
+  }
+  return true
+}
+
+export const jsonRecords = about(
+  v.pipe(
+    v.custom<readonly RecordToSend[]>(
+      hasFewHeaders,
+      `give ${limits.headers} headers at most, in all records together`,
+    ),
+    atMost(limits.records, 'records', recordList(jsonRecord())),
+  ),
+  'What to write: key, value, headers, timestamp and partition, all of them optional',
+  [{ key: 'a', value: '1' }],
+)
+
+/** A header with a list of values is stored with its name before each of them. */
+const headerNamesOf = ({ headers: all = {} }: RecordToSend): number =>
+  Object.entries(all).reduce(
+    (sum, [name, value]) => sum + name.length * (Array.isArray(value) ? value.length : 1),
+    0,
+  )
+
+/** @throws HttpError */
+export async function fromJsonRecords(given: readonly object[]): Promise<RecordToSend[]> {
+  const records: RecordToSend[] = []
+  let nameBytes = 0
+  for await (const slice of slicesOf(given)) {
+    for (const record of slice) {
+      const converted = fromJson(record)
+      records.push(converted)
+      nameBytes += headerNamesOf(converted)
+      if (nameBytes > recordsBody.bytes) {
+        throw new HttpError(413, `the headers exceed ${recordsBody.bytes} bytes; send fewer`)
+      }
+    }
+  }
+  return records
+}
+
+export const askForLess = 'ask for a part, with partition, from and limit'
+
+/** A fetch becomes objects all at once, so keep it small. */
+const partitionBytes = 64 * 1024
+
+/** As text, one byte may become six characters, and those lie in the heap. */
+function jsonOf(record: ReceivedRecord): JsonRecord {
+  const parts = [record.key, record.value, ...Object.values(record.headers).flat()]
+  const bytes = parts.reduce((sum, part) => sum + (part?.length ?? 0), 0)
+  if (bytes > recordsBody.bytes / 2) throw answerTooLarge('read this record with a Kafka client')
+  return asJson(record)
+}
+
+/** The records that the topic has now, in the order of their partitions and offsets. */
+export async function* jsonRecordsOf(
+  client: Client,
+  topic: string,
+  { limit = Number.POSITIVE_INFINITY, ...options }: RecordsOptions & { limit?: number },
+): AsyncGenerator<JsonRecord[]> {
+  const { isolation = 'read_uncommitted' } = options
+  const { positions, ends, leaders } = await rangeOf(client, topic, readingOf(options))
+  let left = limit
+  for (const position of positions) {
+    const reading = { topic, positions: new Map([position]), ends, leaders, isolation }
+    for await (const { partition, entries } of read(client, { ...reading, partitionBytes })) {
+      for await (const slice of slicesOf(entries.slice(0, left))) {
+        yield slice.map((entry) => jsonOf(received(partition, entry)))
+      }
+      left -= entries.length
+      if (left <= 0) return
+    }
+  }
+}

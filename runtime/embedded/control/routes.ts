@@ -1,0 +1,59 @@
+import { UserError } from '../../system/user-error.ts'
+import { aclCount, ruleList } from '../kit/security/acl-rules.ts'
+import { limits } from './budget.ts'
+import { dataRoutes } from './data-routes.ts'
+import { faultRoutes } from './fault-routes.ts'
+import { nodeRoutes } from './node-routes.ts'
+import { about, atMost, type Route, route } from './route.ts'
+import { untilRoutes } from './until-routes.ts'
+
+/** All operations that the HTTP interface offers. */
+export const routes: readonly Route[] = [
+  route({
+    method: 'GET',
+    path: '/cluster',
+    summary: 'The cluster and its nodes',
+    returns: {
+      clusterId: 'MkU3OEVBNTcwNTJENDM2Qg',
+      bootstrapServers: '127.0.0.1:9092',
+      nodes: [{ id: 1, running: true }],
+    },
+    run: ({ cluster: { clusterId, bootstrapServers, nodes } }) => ({
+      clusterId,
+      bootstrapServers,
+      nodes: nodes.map((node) => ({ id: node.id, running: node.isRunning() })),
+    }),
+  }),
+  route({
+    method: 'POST',
+    path: '/acls',
+    summary: 'Replaces all ACLs of a cluster that was started with `--acls`',
+    body: {
+      rules: about(
+        atMost(limits.rules, 'rules', ruleList()),
+        'Each has user, host, allow or deny, and topic, group, transactionalId or cluster',
+        [{ allow: 'All', topic: '*' }],
+      ),
+    },
+    run({ cluster }, { rules }) {
+      const count = aclCount(rules)
+      if (count <= limits.acls) return cluster.setAcls(rules)
+      throw new UserError(
+        `rules: they make ${count} ACLs, but ${limits.acls} are the most; use "All" and prefixes such as "orders-*"`,
+      )
+    },
+  }),
+  route({
+    method: 'POST',
+    path: '/reset',
+    summary: 'Makes the cluster as it was at its start, for the next test',
+    async run({ cluster, faults }) {
+      await cluster.reset()
+      faults.clear()
+    },
+  }),
+  ...dataRoutes,
+  ...untilRoutes,
+  ...faultRoutes,
+  ...nodeRoutes,
+]

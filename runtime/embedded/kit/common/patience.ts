@@ -1,0 +1,50 @@
+/** Waits for something that a test expects, and tells what happened instead if it does not come. */
+import * as v from 'valibot'
+import { systemClock } from '../../../system/clock.ts'
+import { printable } from '../../../system/printable.ts'
+import { UserError } from '../../../system/user-error.ts'
+import { holdingProcess } from './hold.ts'
+import { milliseconds, numeral, type OptionsOf } from './shape.ts'
+
+export const patienceFields = () => ({
+  /**
+   * How long to wait, in milliseconds, before the promise rejects with what was seen instead. Test runners
+   * have limits of their own, 5 s in Jest and Vitest, so a warning tells it after 4 s.
+   * @default 10000
+   */
+  timeoutMs: v.optional(numeral(milliseconds())),
+})
+export type Patience = OptionsOf<typeof patienceFields>
+
+const defaultMs = 10_000
+/** Jest and Vitest end a test after 5 s, and would hide why. Tell it before. */
+const warnAfterMs = 4_000
+
+/** `closed` settles when the cluster is closed, so that nothing more can come. */
+type Waiting = Patience & { closed?: Promise<void> | undefined }
+
+/**
+ * @param expected what did not come, as in `no Produce request met the fault`
+ * @throws UserError after the time, or when the cluster is closed
+ */
+export function patiently<T>(
+  coming: Promise<T>,
+  expected: () => string,
+  { timeoutMs, closed }: Waiting = {},
+): Promise<T> {
+  const timers: ReturnType<typeof systemClock.setTimeout>[] = []
+  const after = (ms: number, then: () => void) => timers.push(systemClock.setTimeout(then, ms))
+  const late = new Promise<never>((_, reject) => {
+    const limitMs = Number(timeoutMs ?? defaultMs)
+    const fail = (why: string) => reject(new UserError(`${why}: ${printable(expected())}`))
+    after(limitMs, () => fail(`waited ${limitMs / 1_000} s`))
+    closed?.then(() => fail('the cluster was closed meanwhile'))
+  })
+  if (timeoutMs === undefined) {
+    const soFar = `waiting for ${warnAfterMs / 1_000} s now`
+    after(warnAfterMs, () => process.emitWarning(`${soFar}: ${printable(expected())}`, 'samsa'))
+  }
+  return holdingProcess(Promise.race([coming, late])).finally(() => {
+    for (const timer of timers) systemClock.clearTimeout(timer)
+  })
+}

@@ -1,0 +1,254 @@
+/**
+ * The parts from which the kit declares its options. One declaration gives the TypeScript type, the
+ * check for plain JavaScript and HTTP, and the schema in OpenAPI.
+ *
+ * Shapes only check: callers go on with the value that they were given. Declare them in functions, so
+ * that a process builds only those that it uses.
+ */
+import { inspect, types } from 'node:util'
+import * as v from 'valibot'
+import { nearest } from '../../../config/edit-distance.ts'
+import { UserError } from '../../../system/user-error.ts'
+
+export type Shape<T = unknown> = v.GenericSchema<T>
+export type Entries = Record<string, Shape>
+export type ValuesOf<Of extends Entries> = v.InferInput<v.ObjectSchema<Of, undefined>>
+/** The type of an object with the fields that this function declares. It keeps their comments. */
+export type OptionsOf<Declare extends () => Entries> = ValuesOf<ReturnType<Declare>>
+
+/**
+ * For `as` behind a field whose type has commented fields of its own. Without it, the published
+ * declarations would spell that type out, and lose the comments.
+ */
+export type Optional<T> = v.OptionalSchema<Shape<T>, undefined>
+
+type Issue = v.BaseIssue<unknown>
+
+export const INT32_MAX = 2 ** 31 - 1
+const charactersShown = 80
+const namesShown = 20
+const MISSING = 'is missing'
+
+const shortened = (text: string): string =>
+  text.length > charactersShown ? `${text.slice(0, charactersShown)}...` : text
+
+/** A value in a message: one short line, whatever it contains. */
+export const shown = (value: unknown): string =>
+  typeof value === 'string'
+    ? JSON.stringify(shortened(value))
+    : shortened(inspect(value, { depth: 1, maxArrayLength: 5 }).replace(/\s+/g, ' '))
+
+const shownName = (name: unknown): string => shown(String(name)).slice(1, -1)
+
+const isNot =
+  (expected: string) =>
+  ({ input }: Issue): string =>
+    `${shown(input)} is not ${expected}`
+
+/** Finds `isolation` for `isolationLevel`, `timeoutMs` for `timeout`, and `value` for `valeu`. */
+function closestTo(given: string, names: readonly string[]): string | undefined {
+  const text = shortened(given).toLowerCase()
+  const overlaps = (name: string) =>
+    Math.min(name.length, text.length) > 2 && (name.includes(text) || text.includes(name))
+  const [longest] = names
+    .filter((name) => overlaps(name.toLowerCase()))
+    .sort((a, b) => Math.abs(a.length - text.length) - Math.abs(b.length - text.length))
+  return nearest(text, names, text.length > 3 ? 2 : 1) ?? longest
+}
+
+/** @example 'Prodce: there is no such api; did you mean Produce?' */
+export function noSuch(given: unknown, what: string, names: readonly string[]): string {
+  const closest = typeof given === 'string' ? closestTo(given, names) : undefined
+  const more = names.length > namesShown ? ', ...' : ''
+  const all = `there are ${names.slice(0, namesShown).join(', ') || 'none'}${more}`
+  const hint = closest === undefined ? all : `did you mean ${closest}?`
+  const name = typeof given === 'string' && given !== '' ? shownName(given) : shown(given)
+  return `${name}: there is no such ${what}; ${hint}`
+}
+
+export const flag = (): Shape<boolean> => v.boolean(isNot('true or false'))
+
+export const text = (): Shape<string> => v.string(isNot('a text'))
+
+/** @param what such as 'topic' */
+export function name(what: string): Shape<string> {
+  const message = ({ input }: Issue) => `${shown(input)} is no ${what}; give its name`
+  return v.pipe(v.string(message), v.minLength(1, message), v.maxLength(32_767, message))
+}
+
+function range(min: number, max: number): string {
+  if (max < Number.MAX_SAFE_INTEGER) return ` from ${min} to ${max}`
+  return min > Number.MIN_SAFE_INTEGER ? ` of ${min} or more` : ''
+}
+
+/** Environment variables are texts, and quotes in a message are easily overlooked. */
+const isNoNumber =
+  (expected: string) =>
+  (issue: Issue): string =>
+    typeof issue.input === 'string' && /^-?[\d.]+$/.test(issue.input)
+      ? `${isNot(expected)(issue)}, but a text`
+      : isNot(expected)(issue)
+
+export function whole(min = 0, max = INT32_MAX): Shape<number> {
+  const message = isNoNumber(`a whole number${range(min, max)}`)
+  return v.pipe(
+    v.number(message),
+    v.integer(message),
+    v.minValue(min, message),
+    v.maxValue(max, message),
+  )
+}
+
+export function amount(min: number, max = Number.MAX_VALUE): Shape<number> {
+  const message = isNoNumber(`a number${range(min, max)}`)
+  return v.pipe(v.number(message), v.minValue(min, message), v.maxValue(max, message))
+}
+
+/** Timers of Node fire at once if they are set to more than 24 days. */
+export const milliseconds = (): Shape<number> => amount(0, INT32_MAX)
+
+/** A value that JSON lacks, or that no other shape describes. */
+export const satisfying = <T>(expected: string, test: (value: unknown) => boolean): Shape<T> =>
+  v.custom<T>(test, isNot(expected))
+
+export const callback = <T>(): Shape<T> =>
+  satisfying('a function', (value) => typeof value === 'function')
+
+export const date = (): Shape<Date> =>
+  satisfying('a valid Date', (value) => types.isDate(value) && value.getTime() >= 0)
+
+/** @param what such as 'api' */
+export const oneOf = <const Name extends string | number>(
+  what: string,
+  names: readonly Name[],
+): Shape<Name> =>
+  v.picklist(names, ({ input }) =>
+    names.some((each) => String(each) === input)
+      ? `${shown(input)} is a text; give the number ${input}`
+      : noSuch(input, what, names.map(String)),
+  )
+
+export const either = <const Shapes extends readonly Shape[]>(
+  expected: string,
+  ...shapes: Shapes
+): Shape<v.InferInput<Shapes[number]>> => v.union(shapes, isNot(expected))
+
+/** Accepts more than the type of the first shape says. A refusal tells of the first one only. */
+export const tolerating = <T>(shape: Shape<T>, other: Shape): Shape<T> =>
+  v.union([shape, other as Shape<T>], ({ issues }) => issues?.[0].message ?? '')
+
+/** Clients give offsets and times as texts or bigints, and environment variables are texts. */
+export const numeral = (shape: Shape<number>): Shape<number> =>
+  tolerating(
+    shape,
+    satisfying(
+      'a number',
+      (value) =>
+        (typeof value === 'string' || typeof value === 'bigint') &&
+        value !== '' &&
+        v.is(shape, Number(value)),
+    ),
+  )
+
+/** @param expected such as 'a list of nodes, such as [1, 2]' */
+export const list = <T>(of: Shape<T>, expected: string): Shape<readonly T[]> =>
+  v.array(of, isNot(expected))
+
+export const oneOrList = <T>(shape: Shape<T>): Shape<T | readonly T[]> =>
+  tolerating<T | readonly T[]>(shape, list(shape, 'a list'))
+
+/** Lists, maps and promises are objects, too, but their content is not in their fields. */
+export const isObject = (value: unknown): value is Record<string, unknown> =>
+  typeof value === 'object' &&
+  value !== null &&
+  (value.constructor === Object ||
+    !(
+      Symbol.iterator in value ||
+      types.isPromise(value) ||
+      types.isDate(value) ||
+      types.isRegExp(value)
+    ))
+
+/** An object whose keys the user chooses. */
+export const named = <T>(
+  of: Shape<T>,
+  expected: string,
+  key: Shape<string> = text(),
+): Shape<Record<string, T>> =>
+  v.pipe(
+    ruled(satisfying<Record<string, T>>(expected, isObject), (given) => {
+      for (const each in given) {
+        if (given[each] !== undefined || v.is(of, undefined)) continue
+        return `${shownName(each)} is undefined; give it a value, or leave it out`
+      }
+      return undefined
+    }),
+    v.record(key, of),
+  )
+
+/** Adds a rule that concerns a valid value as a whole. @param mistake returns the message, if any */
+export const ruled = <T>(shape: Shape<T>, mistake: (value: T) => string | undefined): Shape<T> =>
+  v.pipe(
+    shape,
+    v.rawCheck(({ dataset, addIssue }) => {
+      const message = dataset.typed ? mistake(dataset.value) : undefined
+      if (message !== undefined) addIssue({ message })
+    }),
+  )
+
+type Wording = {
+  /** @default 'option' */
+  what?: string
+  /** What a right value looks like. */
+  expected?: string
+  /** A better message for an unknown field. */
+  hint?: (key: string) => string | undefined
+}
+
+/** An object with these fields and no others. A field that is `undefined` counts as absent. */
+export function options<Of extends Entries>(
+  entries: Of,
+  { what = 'option', expected, hint }: Wording = {},
+): Shape<ValuesOf<Of>> {
+  const names = Object.keys(entries)
+  const object = satisfying<ValuesOf<Of>>(
+    expected ?? `an object with ${names.join(', ')}`,
+    isObject,
+  )
+  // `strictObject` would report that `effect` is missing before it reports `efect`.
+  const strict = ruled(object, (given: Record<string, unknown>) => {
+    for (const key in given) {
+      if (Object.hasOwn(entries, key) || given[key] === undefined) continue
+      // Such as `text()` of a record that was read.
+      if (typeof given[key] === 'function' && !Object.hasOwn(given, key)) continue
+      return hint?.(key) ?? noSuch(key, what, names)
+    }
+    return undefined
+  })
+  return v.pipe(strict, v.object(entries, MISSING) as Shape<ValuesOf<Of>>)
+}
+
+/** Of the alternatives of a union, the one that got furthest tells the mistake. */
+function described({ path, issues, input, message }: Issue, before: string): string {
+  const where = (path ?? []).reduce((sofar, item) => {
+    if (item.origin === 'key' && message !== MISSING) return sofar
+    if (typeof item.key === 'number') return `${sofar}[${item.key}]`
+    return sofar === '' ? shownName(item.key) : `${sofar}.${shownName(item.key)}`
+  }, before)
+  const deeper = issues?.find((each) => each.path !== undefined)
+  if (deeper !== undefined) return described(deeper, where)
+  if (where === '') return message
+  return input === undefined && !where.endsWith(']')
+    ? `${where} ${MISSING}`
+    : `${where}: ${message}`
+}
+
+/**
+ * @param call stands before the message
+ * @throws UserError that names the first mistake
+ */
+export function check<T>(shape: Shape<T>, given: unknown, call?: string): asserts given is T {
+  const [issue] = v.safeParse(shape, given, { abortEarly: true }).issues ?? []
+  if (issue === undefined) return
+  throw new UserError(`${call === undefined ? '' : `${call}: `}${described(issue, '')}`)
+}

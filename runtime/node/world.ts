@@ -1,0 +1,48 @@
+/**
+ * Everything that a node needs from outside: time, files, randomness and sockets. A process uses
+ * the real ones. A simulation provides its own, and all other code runs unchanged.
+ */
+import type { Clock } from '../../actors/ports/clock.ts'
+import type { Random } from '../../actors/ports/random.ts'
+import { type ListenerOptions, tcpListener } from '../../transport/tcp/listener.ts'
+import type { Accept, Listener } from '../../transport/tcp/socket.ts'
+import { backgroundClock, systemClock } from '../system/clock.ts'
+import type { Disk } from '../system/disk/disk.ts'
+import { nodeDisk } from '../system/disk/node-disk.ts'
+import { openFilesMax } from '../system/open-files-max.ts'
+import { systemRandom } from '../system/random.ts'
+import { fileErrorLine } from '../system/system-errors.ts'
+
+export type World = {
+  clock: Clock
+  /**
+   * Times what concerns data and clients: retention, compaction, sessions of group members. It differs from
+   * `clock` only where a test lets time jump. If absent: `clock`.
+   */
+  dataClock?: Clock
+  disk: Disk
+  random: Random
+  openListener(options: ListenerOptions, accept: Accept): Listener
+  /** How many nodes run in this process; absent: one. */
+  nodesInProcess?: number
+}
+
+const openFiles = {
+  max: openFilesMax,
+  tooFew: () => `refusing connections: ${fileErrorLine('EMFILE')}`,
+}
+
+export const systemWorld: World = {
+  clock: systemClock,
+  disk: nodeDisk,
+  random: systemRandom,
+  openListener: (options, accept) => tcpListener({ ...options, openFiles }, accept),
+}
+
+/** For nodes that must not keep the process alive. */
+export const backgroundWorld: World = {
+  ...systemWorld,
+  clock: backgroundClock,
+  openListener: (options, accept) =>
+    tcpListener({ ...options, openFiles, isBackground: true }, accept),
+}

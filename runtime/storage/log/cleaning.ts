@@ -1,0 +1,31 @@
+/**
+ * A running cleaning, as the rest of its log sees it. Code that truncates the log or drops segments
+ * ends the cleaning first, which also removes its draft.
+ */
+
+import { closeSegment } from '../segment/segment.ts'
+import { dropSegments } from './drop-segments.ts'
+import type { Cleaning, LogState } from './state.ts'
+
+/** @param fromOffset the lowest offset that changes */
+export function abortCleaning(log: LogState, fromOffset = 0) {
+  const { cleaning } = log
+  if (cleaning === undefined || fromOffset >= cleaning.endOffset) return
+  cleaning.isAborted = true
+  dropDraft(log, cleaning)
+}
+
+export function dropDraft(log: LogState, cleaning: Cleaning) {
+  const { draft } = cleaning
+  if (draft === undefined) return
+  cleaning.draft = undefined
+  // Do not touch the files of a removed log or a failed disk. The next start finds the draft.
+  if (log.isGone || log.directory.disk.failure() !== undefined) {
+    draft.isDropped = true
+    closeSegment(draft, log.shared.files)
+  } else {
+    dropSegments(log, [draft], 0)
+  }
+}
+
+export const isStopped = (log: LogState, { isAborted }: Cleaning) => isAborted || log.isGone

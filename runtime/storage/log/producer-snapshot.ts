@@ -1,0 +1,137 @@
+/**
+ * Producer state on disk. `<offset>.snapshot` holds the state at that log end.
+ *
+ * The format is Kafka's, version 1: int16 version, CRC-32C of the rest, count, entries. Kafka keeps
+ * one batch per producer, so after a restart it does not recognise a retry of an earlier batch.
+ * Samsa writes an entry for each of the last five batches, oldest first, so that such a retry gets
+ * its original offset (I1). Kafka can read the file: it uses the last entry of each producer.
+ */
+import { crc32c } from '../../../transport/records/crc32c.ts'
+import { type Disk, joinPath } from '../../system/disk/disk.ts'
+import { MalformedFileError, replaceFile } from '../files/small-files.ts'
+import type { ProducerBatch, ProducerEntry, Producers } from '../producers/state.ts'
+import { offsetName } from '../segment/segment.ts'
+import type { LogState } from './state.ts'
+
+export const SNAPSHOT_SUFFIX = '.snapshot'
+
+const VERSION = 1
+const HEADER_BYTES = 6 // version and CRC
+const COUNT_BYTES = 4
+const ENTRY_BYTES = 46
+const NONE = -1
+
+const noBatch: ProducerBatch = {
+  lastSequence: NONE,
+  lastOffset: NONE,
+  offsetDelta: 0,
+  timestamp: NONE,
+}
+
+export const snapshotName = (offset: number) => offsetName(offset) + SNAPSHOT_SUFFIX
+
+/**
+ * Writes a snapshot, which the next flush syncs. If a power cut damages it before, its CRC is
+ * wrong, and the state is read from the batches instead. They stay until the snapshot is durable.
+ */
+export function writeProducerSnapshot(log: LogState, offset: number, producers: Producers) {
+  const path = joinPath(log.path, snapshotName(offset))
+  log.directory.disk.writeFile(path, encodeSnapshot(producers))
+  log.unsyncedSnapshots.add(offset)
+  log.namesChanged = true
+}
+
+/** Writes a snapshot that is durable when the function returns. */
+export function replaceProducerSnapshot(log: LogState, offset: number, producers: Producers) {
+  replaceFile(log.directory.disk, log.path, snapshotName(offset), encodeSnapshot(producers))
+}
+
+export const isSnapshotDurable = (log: LogState, offset: number): boolean =>
+  !log.unsyncedSnapshots.has(offset) && log.syncingSnapshot !== offset
+
+/**
+ * Syncs a snapshot if no flush has done so yet, for example just after a roll. Durable on return.
+ */
+export function syncProducerSnapshot(log: LogState, offset: number) {
+  if (isSnapshotDurable(log, offset)) return
+  const { directory, path } = log
+  const content = directory.disk.readFile(joinPath(path, snapshotName(offset)))
+  if (content === undefined) return
+  replaceFile(directory.disk, path, snapshotName(offset), content)
+  log.unsyncedSnapshots.delete(offset)
+  if (log.syncingSnapshot === offset) log.syncingSnapshot = undefined
+}
+
+export function encodeSnapshot(producers: Producers): Buffer {
+  const rows = [...producers.values()].flatMap((entry) =>
+    (entry.batches.length === 0 ? [noBatch] : entry.batches).map((batch) => ({ entry, batch })),
+  )
+  const bytes = Buffer.alloc(HEADER_BYTES + COUNT_BYTES + rows.length * ENTRY_BYTES)
+  bytes.writeInt16BE(VERSION, 0)
+  bytes.writeInt32BE(rows.length, HEADER_BYTES)
+  rows.forEach(({ entry, batch }, row) => {
+    const at = HEADER_BYTES + COUNT_BYTES + row * ENTRY_BYTES
+    const isLast = batch === (entry.batches.at(-1) ?? noBatch)
+    bytes.writeBigInt64BE(BigInt(entry.producerId), at)
+    bytes.writeInt16BE(entry.epoch, at + 8)
+    bytes.writeInt32BE(batch.lastSequence, at + 10)
+    bytes.writeBigInt64BE(BigInt(batch.lastOffset), at + 14)
+    bytes.writeInt32BE(batch.offsetDelta, at + 22)
+    bytes.writeBigInt64BE(BigInt(isLast ? entry.lastTimestamp : batch.timestamp), at + 26)
+    bytes.writeInt32BE(entry.coordinatorEpoch, at + 34)
+    bytes.writeBigInt64BE(BigInt(entry.currentTxnFirstOffset ?? NONE), at + 38)
+  })
+  bytes.writeUInt32BE(crc32c(bytes, HEADER_BYTES), 2)
+  return bytes
+}
+
+/** @throws MalformedFileError */
+export function readProducerSnapshot(disk: Disk, directory: string, offset: number): Producers {
+  const path = joinPath(directory, snapshotName(offset))
+  const bytes = disk.readFile(path) ?? Buffer.alloc(0)
+  if (bytes.length < HEADER_BYTES + COUNT_BYTES) throw new MalformedFileError(path, 'it is cut off')
+  const version = bytes.readInt16BE(0)
+  if (version !== VERSION) throw new MalformedFileError(path, `version ${version}`)
+  if (bytes.readUInt32BE(2) !== crc32c(bytes, HEADER_BYTES)) {
+    throw new MalformedFileError(path, 'its CRC is not that of its bytes')
+  }
+  const count = bytes.readInt32BE(HEADER_BYTES)
+  if (bytes.length !== HEADER_BYTES + COUNT_BYTES + count * ENTRY_BYTES) {
+    throw new MalformedFileError(path, `${bytes.length} bytes for ${count} entries`)
+  }
+  const producers: Producers = new Map()
+  for (let row = 0; row < count; row++) {
+    takeRow(producers, bytes, { at: HEADER_BYTES + COUNT_BYTES + row * ENTRY_BYTES, offset })
+  }
+  return producers
+}
+
+/** @param offset all markers of the snapshot are below it */
+function takeRow(
+  producers: Producers,
+  bytes: Buffer,
+  { at, offset }: { at: number; offset: number },
+) {
+  const firstOffset = Number(bytes.readBigInt64BE(at + 38))
+  const lastOffset = Number(bytes.readBigInt64BE(at + 14))
+  const coordinatorEpoch = bytes.readInt32BE(at + 34)
+  const mayHaveMarker = coordinatorEpoch !== NONE || lastOffset === NONE
+  const entry: ProducerEntry = {
+    producerId: Number(bytes.readBigInt64BE(at)),
+    epoch: bytes.readInt16BE(at + 8),
+    coordinatorEpoch,
+    lastTimestamp: Number(bytes.readBigInt64BE(at + 26)),
+    currentTxnFirstOffset: firstOffset === NONE ? undefined : firstOffset,
+    markerOffset: mayHaveMarker ? offset - 1 : NONE,
+    batches: producers.get(Number(bytes.readBigInt64BE(at)))?.batches ?? [],
+  }
+  if (lastOffset !== NONE) {
+    entry.batches.push({
+      lastSequence: bytes.readInt32BE(at + 10),
+      lastOffset,
+      offsetDelta: bytes.readInt32BE(at + 22),
+      timestamp: entry.lastTimestamp,
+    })
+  }
+  producers.set(entry.producerId, entry)
+}

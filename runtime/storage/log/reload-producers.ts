@@ -1,0 +1,78 @@
+/**
+ * Loads the producer state from disk: from the newest intact snapshot at or below the log end, and
+ * from the batches after it.
+ *
+ * As in Kafka, a missing snapshot at the start of a segment is written again. Once retention has
+ * removed the batches before it, only the snapshot knows their producers.
+ */
+import { nextOffset, storedOffset } from '../../../transport/records/batch.ts'
+import { joinPath } from '../../system/disk/disk.ts'
+import { keepUnreadable, MalformedFileError } from '../files/small-files.ts'
+import { expireProducers, type Producers, updateProducers } from '../producers/state.ts'
+import {
+  readProducerSnapshot,
+  SNAPSHOT_SUFFIX,
+  snapshotName,
+  writeProducerSnapshot,
+} from './producer-snapshot.ts'
+import { firstSegment, type LogState, segmentIndexAt } from './state.ts'
+import { findPosition, walkLog } from './walk.ts'
+
+/** Offsets of the producer snapshots in a log's folder, in rising order. */
+export function producerSnapshotOffsets(log: Pick<LogState, 'directory' | 'path'>): number[] {
+  return log.directory.disk
+    .readdir(log.path)
+    .filter((name) => /^\d{20}\.snapshot$/.test(name))
+    .map((name) => Number(name.slice(0, -SNAPSHOT_SUFFIX.length)))
+}
+
+export function dropProducerSnapshots(log: LogState, isUnwanted: (offset: number) => boolean) {
+  for (const offset of producerSnapshotOffsets(log).filter(isUnwanted)) {
+    log.unsyncedSnapshots.delete(offset)
+    log.directory.disk.unlink(joinPath(log.path, snapshotName(offset)))
+  }
+}
+
+export function loadProducers(log: LogState): Producers {
+  const { offset, producers } = newestSnapshot(log, log.endOffset)
+  log.producerChanges = []
+  replay(log, producers, offset)
+  const { config, shared } = log
+  expireProducers(producers, shared.clock.now(), config.producerIdExpirationMs)
+  return producers
+}
+
+/** The newest intact state of the producers at or below an offset; empty at the begin of the log. */
+export function newestSnapshot(
+  log: LogState,
+  upTo: number,
+): { offset: number; producers: Producers } {
+  // Ignore snapshots from before the first segment: the log was emptied since, or the batches after
+  // the snapshot are gone.
+  const begin = firstSegment(log).baseOffset
+  const usable = producerSnapshotOffsets(log).filter((offset) => begin <= offset && offset <= upTo)
+  for (const offset of usable.reverse()) {
+    try {
+      return { offset, producers: readProducerSnapshot(log.directory.disk, log.path, offset) }
+    } catch (error) {
+      if (!(error instanceof MalformedFileError)) throw error
+      keepUnreadable(log.directory.disk, error, log.shared.logger)
+    }
+  }
+  return { offset: begin, producers: new Map() }
+}
+
+function replay(log: LogState, producers: Producers, from: number) {
+  const first = Math.max(0, segmentIndexAt(log, from))
+  for (const segment of log.segments.slice(first)) {
+    if (segment.baseOffset > from) {
+      writeProducerSnapshot(log, segment.baseOffset, producers)
+    }
+    const position = from > segment.baseOffset ? findPosition(log, segment, from) : 0
+    walkLog(log, segment, position, 'headers', (b, at) => {
+      if (nextOffset(b, at) > log.endOffset) return false
+      if (storedOffset(b, at) >= from) updateProducers(producers, log.producerChanges, b, at)
+      return true
+    })
+  }
+}

@@ -1,0 +1,420 @@
+/** Creates a log, or loads one from its folder. */
+import { present } from '../../../actors/common/invariant.ts'
+import type { LogConfig, TopicPartition } from '../../../actors/ports/partition-log.ts'
+import { KafkaError, refuse } from '../../../transport/protocol/errors.ts'
+import {
+  baseOffset,
+  NONE,
+  partitionLeaderEpoch,
+  storedOffset,
+} from '../../../transport/records/batch.ts'
+import { joinPath } from '../../system/disk/disk.ts'
+import { CLEANED, finishSwaps, SWAP } from '../cleaner/swap.ts'
+import { readEpochs } from '../files/checkpoints.ts'
+import { DELETED_SUFFIX } from '../files/deletions.ts'
+import { entryCount } from '../files/entry-file.ts'
+import { writePartitionMetadata } from '../files/partition-metadata.ts'
+import { keepUnreadable, MalformedFileError, TEMPORARY } from '../files/small-files.ts'
+import { dropSegments } from '../log/drop-segments.ts'
+import { flush } from '../log/flush.ts'
+import {
+  assignEpoch,
+  type LeaderEpochs,
+  latestEpoch,
+  truncateEpochsFromEnd,
+  truncateEpochsFromStart,
+} from '../log/leader-epochs.ts'
+import { type Pause, recover } from '../log/recovery.ts'
+import {
+  dropProducerSnapshots,
+  loadProducers,
+  newestSnapshot,
+  producerSnapshotOffsets,
+} from '../log/reload-producers.ts'
+import { jitterOf } from '../log/roll.ts'
+import {
+  activeSegment,
+  checkOrder,
+  type Damage,
+  firstSegment,
+  type LogState,
+  type Shared,
+  type StorageDirectory,
+  segmentAt,
+  segmentIndexAt,
+} from '../log/state.ts'
+import { emptyTail } from '../log/tail-cache.ts'
+import { rebuildAborted, restoreTransactions } from '../log/transactions.ts'
+import { cutOverlap, truncateFullyAndStartAt } from '../log/truncate.ts'
+import { findPosition } from '../log/walk.ts'
+import { isAbortedIndexSound } from '../segment/aborted-index.ts'
+import { lastIndexedOffset } from '../segment/offset-index.ts'
+import {
+  ABORTED_INDEX_SUFFIX,
+  clearIndexes,
+  closeIndexes,
+  createSegment,
+  indexBatch,
+  LOG_SUFFIX,
+  OFFSET_INDEX_SUFFIX,
+  offsetName,
+  openSegment,
+  restoreTimestamps,
+  type Segment,
+  TIME_INDEX_SUFFIX,
+} from '../segment/segment.ts'
+import { lastIndexedTime } from '../segment/time-index.ts'
+import { walkBatches } from '../segment/walk.ts'
+
+export type LogOrigin = TopicPartition & {
+  shared: Shared
+  directory: StorageDirectory
+  path: string
+  topicId: string
+  config: LogConfig
+  checkpoints: LogState['checkpoints']
+}
+
+export type LogAsLeft = {
+  /** From the checkpoints; 0 if they do not name the log. */
+  startOffset: number
+  recoveryPoint: number
+  /** undefined if the checkpoint does not name the log. */
+  cleanedTo: number | undefined
+  /** The node stopped cleanly, so the files can be trusted. */
+  isClean: boolean
+  /** The log is never compacted. */
+  isDense?: boolean
+}
+
+/** Creates the folder of a partition with an empty log that begins at 0. */
+export function createLog(origin: LogOrigin): LogState {
+  const { directory, path, topicId } = origin
+  directory.disk.mkdir(path)
+  writePartitionMetadata(directory.disk, path, topicId)
+  const log = blankLog(origin)
+  log.segments.push(newSegment(log, 0))
+  log.namesChanged = true
+  log.rollJitterMs = jitterOf(log)
+  return log
+}
+
+export async function loadLog(origin: LogOrigin, left: LogAsLeft, pause: Pause): Promise<LogState> {
+  const quick = left.isClean ? trustAll(origin, left) : undefined
+  const log = quick ?? (await verify(origin, left, pause))
+  truncateEpochsFromEnd(log.epochs, log.endOffset)
+  completeEpochs(log)
+  truncateEpochsFromStart(log.epochs, firstSegment(log).baseOffset)
+  log.producers = loadProducers(log)
+  restoreTransactions(log)
+  log.rollJitterMs = jitterOf(log)
+  return log
+}
+
+/**
+ * Loads a log after a clean stop. @returns undefined if a clean stop cannot have left these files
+ */
+function trustAll(origin: LogOrigin, left: LogAsLeft): LogState | undefined {
+  const log = blankLog(origin)
+  const epochsKnown = findFiles(log, left)
+  try {
+    for (const segment of log.segments) trust(log, segment)
+    const active = activeSegment(log)
+    const { endOffset, position } = restoreTimestamps(active, log.shared.files)
+    if (position < active.sizeBytes || left.recoveryPoint > endOffset) return undefined
+    log.endOffset = endOffset
+    // As in Kafka: a clean stop has synced everything, whatever the checkpoint says.
+    log.recoveryPoint = endOffset
+    settle(log, left.recoveryPoint, endOffset)
+    if (!epochsKnown) rebuildEpochs(log)
+    return log
+  } catch (error) {
+    if (error instanceof KafkaError) return undefined
+    throw error
+  }
+}
+
+/**
+ * Loads a log after an unclean stop: reads what is above the recovery point, or everything if that
+ * is not enough.
+ */
+async function verify(origin: LogOrigin, left: LogAsLeft, pause: Pause): Promise<LogState> {
+  try {
+    return await verifyFrom(origin, left, left.recoveryPoint, pause)
+  } catch (error) {
+    if (!(error instanceof KafkaError) || left.recoveryPoint === 0) throw error
+    return verifyFrom(origin, left, 0, pause)
+  }
+}
+
+async function verifyFrom(
+  origin: LogOrigin,
+  left: LogAsLeft,
+  from: number,
+  pause: Pause,
+): Promise<LogState> {
+  const log = blankLog(origin)
+  const epochsKnown = findFiles(log, left)
+  log.recoveryPoint = Math.max(from, firstSegment(log).baseOffset)
+  log.namesChanged = true
+  const unsure = unsureFrom(log)
+  for (const segment of log.segments.slice(0, unsure)) trust(log, segment)
+  const before = log.segments[unsure - 1]
+  if (before !== undefined) {
+    await cutOverlap(log, before, segmentAt(log, unsure), pause)
+    // A truncation of this segment may not be durable either.
+    before.dirty = true
+    before.indexesDirty = true
+  }
+  const { recoveryPoint, isDense = false } = left
+  const { heldEnd, hasForeignGap } = await recover(log, { recoveryPoint, isDense, pause })
+  dropUnsureSnapshots(log)
+  log.unsyncedSnapshots = new Set(producerSnapshotOffsets(log))
+  // An index may be newer than its segment, and name transactions whose records got lost.
+  const isIndexed = log.segments.slice(unsure).some(({ aborted }) => aborted !== undefined)
+  if (log.transactions !== undefined || isIndexed) {
+    const { baseOffset: begin } = segmentAt(log, unsure)
+    rebuildAborted(log, unsure, newestSnapshot(log, begin))
+  }
+  settle(log, left.recoveryPoint, heldEnd)
+  // A recovery that begins at the first segment finds all epochs itself.
+  if (!epochsKnown && unsure > 0) rebuildEpochs(log)
+  // Raise the recovery point above the gap: the next start may find no sign of its cause.
+  if (hasForeignGap) await flush(log)
+  return log
+}
+
+/** @returns whether the epoch table could be read */
+function findFiles(log: LogState, left: LogAsLeft): boolean {
+  const epochsKnown = restoreEpochs(log)
+  finishSwaps(log)
+  findSegments(log)
+  dropBelow(log, left.startOffset)
+  log.cleanedTo = left.cleanedTo
+  if (log.segments.length === 0) {
+    log.segments.push(newSegment(log, left.startOffset))
+    log.namesChanged = true
+  }
+  log.startOffset = Math.max(left.startOffset, firstSegment(log).baseOffset)
+  log.recoveryPoint = Math.max(left.recoveryPoint, firstSegment(log).baseOffset)
+  // The last run may have removed files without syncing their names, even if it stopped cleanly.
+  log.dropsUnsynced = log.startOffset > 0
+  log.namesChanged ||= log.dropsUnsynced
+  return epochsKnown
+}
+
+function blankLog(origin: LogOrigin): LogState {
+  const { topic, partition, topicId, shared, directory, path, config, checkpoints } = origin
+  // Write out each property: V8 would add the properties of a copied object one by one, which takes
+  // ten times as long.
+  return {
+    topic,
+    partition,
+    topicId,
+    shared,
+    directory,
+    path,
+    config,
+    checkpoints,
+    segments: [],
+    startOffset: 0,
+    endOffset: 0,
+    recoveryPoint: 0,
+    checkpointedRecoveryPoint: 0,
+    damage: undefined,
+    cleanedTo: undefined,
+    cleaning: undefined,
+    epochs: { entries: [], changed: false },
+    producers: new Map(),
+    producerChanges: [],
+    transactions: undefined,
+    verifications: undefined,
+    tail: emptyTail(),
+    cursors: [],
+    namesChanged: false,
+    unsyncedSnapshots: new Set(),
+    syncingSnapshot: undefined,
+    leaving: [],
+    dropsUnsynced: false,
+    lowestEnd: 0,
+    flushing: undefined,
+    flushingNext: undefined,
+    lastFlushMs: shared.clock.now(),
+    rollJitterMs: 0,
+    isGone: false,
+  }
+}
+
+const newSegment = ({ shared, directory, path }: LogState, offset: number) =>
+  createSegment(shared.files, directory.disk, path, offset, shared.clock.now())
+
+/** @returns false if the epochs have to be read from the batches */
+function restoreEpochs(log: LogState): boolean {
+  try {
+    const entries = readEpochs(log.directory.disk, log.path)
+    log.epochs.entries = entries ?? []
+    return entries !== undefined
+  } catch (error) {
+    if (!(error instanceof MalformedFileError)) throw error
+    keepUnreadable(log.directory.disk, error, log.shared.logger)
+    return false
+  }
+}
+
+/** How the names begin that Samsa or Kafka give to files. All other files are left alone (S16). */
+const OWN_FILE = /^(\d{20}[.-]|set-aside-|([a-z-]+-checkpoint|quorum-state|partition\.metadata)\.)/
+
+function findSegments(log: LogState) {
+  const { disk } = log.directory
+  const leftovers: string[] = []
+  for (const name of disk.readdir(log.path)) {
+    if (!OWN_FILE.test(name)) continue
+    if (/^\d{20}\.log$/.test(name)) log.segments.push(segmentOf(log, name))
+    const path = joinPath(log.path, name)
+    // Remove the names at once: this run writes files of the same names.
+    if (name.endsWith(TEMPORARY)) disk.unlink(path)
+    else if (name.endsWith(CLEANED) || name.endsWith(SWAP)) {
+      disk.rename(path, path + DELETED_SUFFIX)
+      leftovers.push(path + DELETED_SUFFIX)
+    } else if (name.endsWith(DELETED_SUFFIX)) leftovers.push(path)
+  }
+  log.shared.deletions.later(disk, leftovers, 0)
+}
+
+/** Drops whole segments below the log start. After a power cut, some of them may be back (P15). */
+function dropBelow(log: LogState, startOffset: number) {
+  const first = segmentIndexAt(log, startOffset)
+  if (first <= 0) return
+  dropSegments(log, log.segments.splice(0, first), 0)
+  log.namesChanged = true
+  log.dropsUnsynced = true
+}
+
+function segmentOf(log: LogState, name: string): Segment {
+  const { disk } = log.directory
+  const offset = Number(name.slice(0, -LOG_SUFFIX.length))
+  const base = joinPath(log.path, offsetName(offset))
+  const file = present(disk.stat(base + LOG_SUFFIX), 'a listed file exists')
+  return openSegment(disk, log.path, offset, {
+    sizeBytes: file.sizeBytes,
+    modifiedMs: file.modifiedMs,
+    offsetBytes: disk.stat(base + OFFSET_INDEX_SUFFIX)?.sizeBytes,
+    timeBytes: disk.stat(base + TIME_INDEX_SUFFIX)?.sizeBytes,
+    abortedBytes: disk.stat(base + ABORTED_INDEX_SUFFIX)?.sizeBytes,
+  })
+}
+
+const unsureFrom = (log: LogState) =>
+  Math.max(
+    0,
+    log.segments.findLastIndex(({ baseOffset }) => baseOffset <= log.recoveryPoint),
+  )
+
+/**
+ * Uses the indexes of a segment as they are, unless they cannot belong to it.
+ *
+ * @throws KafkaError if only a recovery of the whole log can rebuild them
+ */
+function trust(log: LogState, segment: Segment) {
+  const { files } = log.shared
+  if (segment.aborted !== undefined && !isAbortedIndexSound(segment.aborted, files)) {
+    refuse('CORRUPT_MESSAGE', `${segment.aborted.file.path} has an unknown format`)
+  }
+  if (!areIndexesSound(log, segment)) rebuildIndexes(log, segment)
+  const indexed = lastIndexedTime(segment.times, files)
+  segment.maxTimestamp = indexed?.timestamp ?? -1
+  segment.maxTimestampOffset = segment.baseOffset + (indexed?.relativeOffset ?? -1)
+}
+
+function areIndexesSound(log: LogState, segment: Segment): boolean {
+  const { files } = log.shared
+  const { offsets, times, sizeBytes } = segment
+  if (!offsets.exists || !times.exists) return false
+  const isNeeded = sizeBytes > 0
+  const offset = lastIndexedOffset(offsets, files)
+  const time = lastIndexedTime(times, files)
+  if (offset === undefined) return !isNeeded || (time !== undefined && entryCount(times) <= 1)
+  if (offset.relativeOffset <= 0 && entryCount(offsets) > 1) return false
+  return offset.position < sizeBytes && (time === undefined || time.relativeOffset >= 0)
+}
+
+function rebuildIndexes(log: LogState, segment: Segment) {
+  const { files } = log.shared
+  clearIndexes(segment)
+  walkBatches(segment, files, 0, 'headers', (bytes, at, position) => {
+    indexBatch(segment, files, bytes, at, position, log.config.indexIntervalBytes)
+    return true
+  })
+  closeIndexes(segment, files)
+}
+
+/**
+ * Drops snapshots that may be wrong. Those above the recovery point may describe batches that a
+ * truncation has replaced. Those above the log end would describe the batches that come there next.
+ */
+const dropUnsureSnapshots = (log: LogState) =>
+  dropProducerSnapshots(log, (offset) => offset > Math.min(log.recoveryPoint, log.endOffset))
+
+/** A log that ends below what it certainly held has lost more than an unfinished write (S2). */
+const damageOf = (found: Damage): Damage | undefined =>
+  Math.max(found.recoveryPoint, found.heldEnd) > found.endOffset ? found : undefined
+
+/** @param heldEnd where the log once ended, as far as its bytes still show it */
+function settle(log: LogState, recoveryPoint: number, heldEnd: number) {
+  const { endOffset, startOffset } = log
+  log.damage = damageOf({ endOffset, recoveryPoint, heldEnd })
+  // The cleaner has never seen the records that will be appended there.
+  if (log.cleanedTo !== undefined) log.cleanedTo = Math.min(log.cleanedTo, endOffset)
+  if (endOffset < startOffset) {
+    // Without this, the truncation would write the log starts, and that file would lack all logs
+    // that are not loaded yet.
+    log.startOffset = endOffset
+    truncateFullyAndStartAt(log, startOffset)
+    // Otherwise a power cut might bring back old segments and remove the new one.
+    log.directory.disk.syncDirectory(log.path)
+  }
+  log.recoveryPoint = Math.min(log.recoveryPoint, log.endOffset)
+  log.checkpointedRecoveryPoint = Math.max(recoveryPoint, log.recoveryPoint)
+  checkOrder(log)
+}
+
+/**
+ * Adds the epochs before the first one in the file. Kafka's file begins at the log start, and a
+ * power cut may bring back segments that were removed (P14).
+ */
+function completeEpochs(log: LogState) {
+  const known = log.epochs.entries
+  const knownFrom = known[0]?.startOffset ?? log.endOffset
+  if (knownFrom <= firstSegment(log).baseOffset || isWithoutEpoch(log, knownFrom - 1)) return
+  rebuildEpochs(log, knownFrom)
+  for (const { epoch, startOffset } of known) assignEpoch(log.epochs, epoch, startOffset)
+}
+
+/**
+ * As in Kafka, the table begins after the last message of format 0 or 1. Without this check, each
+ * start would search all those messages for epochs.
+ */
+function isWithoutEpoch(log: LogState, offset: number): boolean {
+  const segment = segmentAt(log, segmentIndexAt(log, offset))
+  let epoch: number | undefined
+  walkBatches(segment, log.shared.files, findPosition(log, segment, offset), 'headers', (b, at) => {
+    epoch = partitionLeaderEpoch(b, at)
+    return false
+  })
+  return epoch === NONE
+}
+
+/** Reads the epochs from the batches below `upTo`. */
+function rebuildEpochs(log: LogState, upTo = log.endOffset) {
+  const epochs: LeaderEpochs = { entries: [], changed: true }
+  for (const segment of log.segments) {
+    if (segment.baseOffset >= upTo) break
+    walkBatches(segment, log.shared.files, 0, 'headers', (bytes, at) => {
+      if (storedOffset(bytes, at) >= upTo) return false
+      const epoch = partitionLeaderEpoch(bytes, at)
+      if (epoch > (latestEpoch(epochs) ?? -1)) assignEpoch(epochs, epoch, baseOffset(bytes, at))
+      return true
+    })
+  }
+  log.epochs = epochs
+}

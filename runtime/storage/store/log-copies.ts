@@ -1,0 +1,55 @@
+/**
+ * Chooses between copies of a log in several directories. A directory was offline and has returned,
+ * while the log was created again in another one.
+ */
+import { present } from '../../../actors/common/invariant.ts'
+import { type Log, StorageError } from '../../../actors/ports/partition-log.ts'
+import { isOnline, type LogCopy, putAside, type StoredLogs } from './stored-logs.ts'
+
+/** @param directoryOf the directory that the controller knows for a log; undefined if it has none */
+export function settleCopies(logs: StoredLogs, directoryOf: (copy: Log) => string | undefined) {
+  for (const [name, others] of logs.copies) {
+    const first = present(logs.byName.get(name), 'a copy is one of a stored log')
+    const highWatermark = logs.highWatermarks.get(name) ?? 0
+    const all = [{ ...first, highWatermark }, ...others]
+    const chosen = chosenAmong(all, directoryOf)
+    for (const copy of all) if (copy !== chosen) setCopyAside(logs, name, copy)
+    logs.byName.set(name, chosen)
+    logs.highWatermarks.set(name, chosen.highWatermark)
+  }
+  logs.copies.clear()
+}
+
+/** The copy in the directory that the controller knows, or else the most advanced one. */
+function chosenAmong(all: LogCopy[], directoryOf: (copy: Log) => string | undefined): LogCopy {
+  const rankOf = ({ log }: LogCopy) => [
+    directoryOf(log) === undefined ? 0 : 1,
+    log.latestEpoch() ?? -1,
+    log.endOffset(),
+  ]
+  return (
+    all.find(({ log }) => directoryOf(log) === log.directoryId) ??
+    all.reduce((best, each) => (compare(rankOf(each), rankOf(best)) > 0 ? each : best))
+  )
+}
+
+/** Compares by the first element that differs. */
+function compare(a: readonly number[], b: readonly number[]): number {
+  for (const [at, value] of a.entries()) {
+    const difference = value - (b[at] ?? 0)
+    if (difference !== 0) return difference
+  }
+  return 0
+}
+
+function setCopyAside(logs: StoredLogs, name: string, copy: LogCopy) {
+  const { directory } = copy.place
+  if (!isOnline(copy.place)) return
+  logs.logger.warn({ log: name, directory: directory.path }, 'second copy of a log set aside')
+  try {
+    putAside(logs, copy, 'stray')
+  } catch (error) {
+    // The directory has failed now. Leave the copy where it is.
+    if (!(error instanceof StorageError)) throw error
+  }
+}

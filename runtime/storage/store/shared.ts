@@ -1,0 +1,45 @@
+/** The parts that all logs of one store share. */
+
+import type { Clock } from '../../../actors/ports/clock.ts'
+import type { Logger } from '../../../actors/ports/logger.ts'
+import { createDeletions } from '../files/deletions.ts'
+import { createOpenFiles } from '../files/open-files.ts'
+import { createSyncQueue } from '../files/sync-queue.ts'
+import type { LogState, Shared } from '../log/state.ts'
+import { createTailCache } from '../log/tail-cache.ts'
+
+export type SharedOptions = {
+  clock: Clock
+  logger: Logger
+  /** How many files may be open at a time. */
+  openFilesMax: number
+  /** How many bytes of the newest records stay in memory. */
+  tailBytesMax: number
+  /**
+   * Whether a follower keeps the records in memory, too. If not, the memory that they arrived in is
+   * free after the append.
+   */
+  keepsFollowed: boolean
+  /**
+   * How many syncs run at a time. All stores together must stay below the size of the thread pool
+   * (4).
+   */
+  syncsMax: number
+}
+
+export const createShared = (options: SharedOptions): Shared => ({
+  clock: options.clock,
+  logger: options.logger,
+  files: createOpenFiles(options.openFilesMax),
+  syncs: createSyncQueue(options.syncsMax),
+  tail: createTailCache(options.tailBytesMax),
+  keepsFollowed: options.keepsFollowed,
+  deletions: createDeletions(options.clock),
+})
+
+/** Closes files and stops timers. Syncs that still run have no effect when they complete. */
+export function closeShared(shared: Shared, logs: Iterable<LogState>) {
+  for (const log of logs) log.isGone = true
+  shared.deletions.stop()
+  shared.files.closeAll()
+}

@@ -1,0 +1,81 @@
+/**
+ * The NATS subjects of a cluster. No other file spells one out.
+ *
+ * A node subscribes only below `samsa.<clusterId>.node.<nodeId>`, so that the permissions of a NATS
+ * server can keep it from answering for other nodes. Each connection of a node has its own inbox:
+ * the one for control messages, the one for bulk data, and those to other servers.
+ */
+import type { Lane } from '../link.ts'
+
+const nodeRoot = (clusterId: string, nodeId: number | '*'): string =>
+  `samsa.${token(clusterId)}.node.${nodeId}`
+
+/**
+ * The subject for requests to a node, one for each api. `Fetch.metadata` belongs to the quorum,
+ * `Fetch` to the partitions.
+ */
+export const inbox = (clusterId: string, nodeId: number, api: string, lane: Lane): string => {
+  const name = api.split('.').map(token).join('.')
+  return lane === 'control'
+    ? `${nodeRoot(clusterId, nodeId)}.${name}`
+    : `${nodeRoot(clusterId, nodeId)}.bulk.${name}`
+}
+
+/** The subject on which an incarnation of a node answers that it is alive. */
+export const alive = (clusterId: string, nodeId: number, incarnationId: string): string =>
+  `${nodeRoot(clusterId, nodeId)}.alive.${token(incarnationId)}`
+
+/** The subject on which all processes with the same node id are asked for their age. */
+export const sameNodeId = (clusterId: string, nodeId: number): string =>
+  `${nodeRoot(clusterId, nodeId)}.namesakes`
+
+/**
+ * Below this subject (one more token), an incarnation receives answers and messages about their
+ * transfer.
+ */
+export const answers = (
+  clusterId: string,
+  nodeId: number,
+  incarnationId: string,
+  connection: Lane | `ear${number}`,
+): string => `${nodeRoot(clusterId, nodeId)}.answers.${token(incarnationId)}.${connection}`
+
+/** Whether an answer goes to a connection that only probes peers. Its name in subjects is `ear<N>`. */
+export const isOfProbeConnection = (answersTo: string): boolean =>
+  /\.ear\d+\.[^.]+$/.test(answersTo)
+
+/** The position of the dot behind `samsa.<clusterId>.node.<nodeId>`. */
+function rootEnd(subject: string): number {
+  let at = -1
+  for (let tokens = 0; tokens < 4; tokens++) at = subject.indexOf('.', at + 1)
+  return at
+}
+
+const fromToken = '.from.'
+
+/** The same subject with `from.<senderId>` behind the id of the receiver. */
+export function withSender(subject: string, senderId: number | '*'): string {
+  const at = rootEnd(subject)
+  return `${subject.slice(0, at)}${fromToken}${senderId}${subject.slice(at)}`
+}
+
+/** The sender in a subject that `withSender` has made. */
+export const senderOf = (subject: string): number =>
+  Number.parseInt(subject.slice(rootEnd(subject) + fromToken.length), 10)
+
+export const isBelowNode = (subject: string, clusterId: string, nodeId: number): boolean =>
+  subject.startsWith(`${nodeRoot(clusterId, nodeId)}.`)
+
+/** All that the NATS user of a node needs. */
+export function permissionsOf(clusterId: string, nodeId: number, isSenderInSubject: boolean) {
+  const toAnyNode = `${nodeRoot(clusterId, '*')}.>`
+  return {
+    publish: isSenderInSubject ? withSender(toAnyNode, nodeId) : toAnyNode,
+    subscribe: `${nodeRoot(clusterId, nodeId)}.>`,
+  }
+}
+
+function token(text: string): string {
+  if (!/^[\w=-]+$/.test(text)) throw new Error(`'${text}' cannot be part of a NATS subject`)
+  return text
+}
