@@ -2,15 +2,18 @@
  * One client connection: may it be read, and how does it end?
  *
  * Source: Kafka's SocketServer (muting, idle and closing channels).
- * In:     changes of the connection's limits. Requests are no events here, so that serving them
- *         costs nothing.
- * Out:    what to do with the socket, and whether the client may ask for more than a login.
+ * In:     changes of the connection's load, the result of a login, and faults.
+ * Out:    what to do with the socket. The host reads the tags and `awaitsLogin` for each request.
+ * Bypass: requests and answers are no events, because an event costs more than a small request. For
+ *         the same reason the host sends `congested` only without the tag `muted`, and `relieved`
+ *         only with the tag `paused`. It pauses the socket itself while it checks a SASL token that
+ *         came without a request header.
  */
-import { setup } from 'xstate'
+import { assign, setup } from 'xstate'
 import { effect } from './effect.ts'
 
 type ConnectionEvent =
-  /** The requests or answers that wait for this client have reached their limit, or a quota throttles it. Sent once. */
+  /** The requests or answers that wait for this client have reached their limit, or a quota throttles it. */
   | { type: 'congested' }
   /** The waiting requests and answers are below their limit again, and no quota throttles the client. */
   | { type: 'relieved' }
@@ -35,19 +38,24 @@ export type ConnectionInput = {
   login?: { failureDelayMs: number }
 }
 
-const connectionSetup = setup({
+export const connection = setup({
   types: {
     input: {} as ConnectionInput,
-    context: {} as ConnectionInput,
+    context: {} as ConnectionInput & { awaitsLogin: boolean },
     events: {} as ConnectionEvent,
-    tags: {} as 'reading',
+    tags: {} as 'reading' | 'muted' | 'paused' | 'draining',
   },
   delays: {
     drainTimeout: 5_000, // ms; do not wait for long polls
     failedLogin: ({ context }) => context.login?.failureDelayMs ?? 0,
   },
-  guards: { asksForLogin: ({ context }) => context.login !== undefined },
+  guards: {
+    asksForLogin: ({ context }) => context.login !== undefined,
+    awaitsLogin: ({ context }) => context.awaitsLogin,
+  },
   actions: {
+    requireLogin: assign({ awaitsLogin: true }),
+    acceptLogin: assign({ awaitsLogin: false }),
     pauseReading: effect(),
     resumeReading: effect(),
     logAbuse: effect<{ why: string }>(),
@@ -60,48 +68,54 @@ const connectionSetup = setup({
     dropOpenRequests: effect(),
     unexpected: effect(),
   },
-})
-
-const faults = connectionSetup.createStateConfig({
-  on: {
-    refused: {
-      target: '#connection.refused',
-      actions: { type: 'logRefusal', params: ({ event }) => ({ why: event.why }) },
-    },
-    malformed: {
-      target: '#connection.closed',
-      actions: [{ type: 'logAbuse', params: ({ event }) => ({ why: event.why }) }, 'destroySocket'],
-    },
-    failed: {
-      target: '#connection.closed',
-      actions: [
-        { type: 'logFailure', params: ({ event }) => ({ why: event.why }) },
-        'destroySocket',
-      ],
-    },
-  },
-}).on
-
-export const connection = connectionSetup.createMachine({
+}).createMachine({
   id: 'connection',
   initial: 'opened',
   on: { '*': { actions: 'unexpected' } },
-  context: ({ input }) => input,
+  context: ({ input }) => ({ ...input, awaitsLogin: false }),
   states: {
     opened: {
       always: [{ guard: 'asksForLogin', target: 'authenticating' }, { target: 'serving' }],
     },
     authenticating: {
       description: 'Only the requests of a login are answered.',
+      entry: 'requireLogin',
       on: {
-        ...faults,
-        authenticated: { target: 'serving' },
+        refused: {
+          target: 'refused',
+          actions: { type: 'logRefusal', params: ({ event }) => ({ why: event.why }) },
+        },
+        malformed: {
+          target: 'closed',
+          actions: [
+            { type: 'logAbuse', params: ({ event }) => ({ why: event.why }) },
+            'destroySocket',
+          ],
+        },
+        failed: {
+          target: 'closed',
+          actions: [
+            { type: 'logFailure', params: ({ event }) => ({ why: event.why }) },
+            'destroySocket',
+          ],
+        },
+        authenticated: { target: 'serving', actions: 'acceptLogin' },
+        congested: {
+          description:
+            'A login takes a few small requests, so this client does not want to log in.',
+          target: 'closed',
+          actions: [
+            { type: 'logAbuse', params: { why: 'too many requests before the login' } },
+            'destroySocket',
+          ],
+        },
         drain: { target: 'draining' },
         disconnected: { target: 'closed' },
       },
     },
     refused: {
-      description: 'The client learns of it late, so that it takes long to guess a password.',
+      description: 'The answer is delayed, so that it takes long to guess a password.',
+      tags: 'paused',
       entry: 'pauseReading',
       after: { failedLogin: { target: 'closed', actions: ['answerRefusal', 'endSocket'] } },
       on: {
@@ -109,6 +123,8 @@ export const connection = connectionSetup.createMachine({
         failed: { target: 'closed', actions: 'destroySocket' },
         drain: { target: 'closed', actions: 'destroySocket' },
         disconnected: { target: 'closed' },
+        congested: { description: 'The client must wait for the whole delay.' },
+        relieved: { description: 'Nothing is read from a refused client.' },
       },
     },
     serving: {
@@ -122,18 +138,37 @@ export const connection = connectionSetup.createMachine({
         muted: {
           description:
             'Back-pressure: the client waits until there is room, and its throttle time has passed.',
+          tags: ['muted', 'paused'],
           entry: 'pauseReading',
           on: { relieved: { target: 'reading', actions: 'resumeReading' } },
         },
       },
       on: {
-        ...faults,
+        refused: {
+          target: 'refused',
+          actions: { type: 'logRefusal', params: ({ event }) => ({ why: event.why }) },
+        },
+        malformed: {
+          target: 'closed',
+          actions: [
+            { type: 'logAbuse', params: ({ event }) => ({ why: event.why }) },
+            'destroySocket',
+          ],
+        },
+        failed: {
+          target: 'closed',
+          actions: [
+            { type: 'logFailure', params: ({ event }) => ({ why: event.why }) },
+            'destroySocket',
+          ],
+        },
         expired: { target: 'closed', actions: ['logExpiry', 'destroySocket'] },
         drain: { target: 'draining' },
         disconnected: { target: 'closed' },
       },
     },
     draining: {
+      tags: ['draining', 'paused'],
       entry: 'pauseReading',
       after: { drainTimeout: { target: 'closed', actions: 'destroySocket' } },
       on: {
@@ -147,10 +182,16 @@ export const connection = connectionSetup.createMachine({
         },
         malformed: { target: 'closed', actions: 'destroySocket' },
         disconnected: { target: 'closed' },
-        congested: { description: 'Nothing is read while the connection drains.' },
+        congested: [
+          { guard: 'awaitsLogin', target: 'closed', actions: 'destroySocket' },
+          { description: 'Nothing is read while the connection drains.' },
+        ],
         relieved: { description: 'Nothing is read while the connection drains.' },
         drain: { description: 'It drains already.' },
-        authenticated: { description: 'The node stops, so nothing more is asked of it.' },
+        authenticated: {
+          actions: 'acceptLogin',
+          description: 'The connection continues to drain.',
+        },
         refused: { target: 'closed', actions: ['answerRefusal', 'endSocket'] },
       },
     },

@@ -12,6 +12,7 @@ import { ANONYMOUS } from '../requests/asker.ts'
 import { createDeparture } from '../requests/departure.ts'
 import { isAwaited, newRhythm } from './farewell.ts'
 import { close, type Row, type Service, serveRequests } from './requests.ts'
+import { awaitsLogin, isDraining, isLive } from './state.ts'
 
 export type ConnectionsOf<Host> = Service<Host> & { transitions?: Transitions | undefined }
 
@@ -55,10 +56,7 @@ export function hostConnections<Host>(of: ConnectionsOf<Host>) {
       open: [],
       waiting: [],
       requestBytes: 0,
-      isLive: true,
-      isCongested: false,
       throttles: 0,
-      isDraining: false,
       isReceivingLarge: false,
       workedMs: 0,
       workedUntil: 0,
@@ -68,7 +66,6 @@ export function hostConnections<Host>(of: ConnectionsOf<Host>) {
       software: undefined,
       principal: socket.certifiedName === undefined ? ANONYMOUS : `User:${socket.certifiedName}`,
       login: sasl && { mechanisms: sasl.mechanisms, clock },
-      isLoggingIn: sasl !== undefined,
       answerRefusal() {},
     }
     rows.set(socket.id, row)
@@ -88,9 +85,9 @@ export function hostConnections<Host>(of: ConnectionsOf<Host>) {
       proceed(row)
     },
     malformed: (why) => close(row, 'malformed', why),
-    frameBytesMax: () => (row.isLoggingIn ? sasl?.frameBytesMax() : undefined),
+    frameBytesMax: () => (awaitsLogin(row) ? sasl?.frameBytesMax() : undefined),
     closed() {
-      if (row.isLive) row.actor.send({ type: 'disconnected' })
+      if (isLive(row)) row.actor.send({ type: 'disconnected' })
     },
   })
 
@@ -99,7 +96,6 @@ export function hostConnections<Host>(of: ConnectionsOf<Host>) {
     const row = rowOf(connectionId)
     if (row === undefined) return
     rows.delete(connectionId)
-    row.isLive = false
     unread.closed(row.socket)
     row.waiting = []
     row.open = []
@@ -125,10 +121,9 @@ export function hostConnections<Host>(of: ConnectionsOf<Host>) {
     /** Starts no new requests, answers the open ones, and then ends each connection. */
     drain(): void {
       for (const row of [...rows.values()]) {
-        row.isDraining = true
         row.waiting = []
         row.actor.send({ type: 'drain' })
-        if (row.open.length === 0) row.actor.send({ type: 'settled' })
+        if (row.open.length === 0 && isDraining(row)) row.actor.send({ type: 'settled' })
       }
     },
     count: (): number => rows.size,

@@ -5,12 +5,15 @@ import { ApiVersions } from '../../transport/schemas/18-api-versions.ts'
 import { SaslAuthenticate } from '../../transport/schemas/36-sasl-authenticate.ts'
 import { hasExpired, type Login, takeToken } from '../security/login.ts'
 import type { Row } from './requests.ts'
+import { awaitsLogin, isLive } from './state.ts'
 
 /** A client without a session may ask only these. */
 const ofLogin: ReadonlySet<Api> = new Set<Api>([ApiVersions, SaslHandshake, SaslAuthenticate])
 
 /** Closes the connection if the request needs a session and there is none (W7, W8). */
-export function admits({ actor, isLoggingIn }: Row, login: Login, api: Api): boolean {
+export function admits(row: Row, login: Login, api: Api): boolean {
+  const { actor } = row
+  const isLoggingIn = awaitsLogin(row)
   if ((!isLoggingIn && !hasExpired(login)) || ofLogin.has(api)) return true
   if (isLoggingIn) actor.send({ type: 'malformed', why: `${api.name} came before the login` })
   else actor.send({ type: 'expired' })
@@ -24,10 +27,7 @@ export function noteLogin(row: Row, { refusal, session }: Login, answer: () => v
     row.actor.send({ type: 'refused', why: refusal })
     return
   }
-  if (row.isLoggingIn && session !== undefined) {
-    row.isLoggingIn = false
-    row.actor.send({ type: 'authenticated' })
-  }
+  if (session !== undefined && awaitsLogin(row)) row.actor.send({ type: 'authenticated' })
   answer()
 }
 
@@ -42,7 +42,7 @@ export async function takeBareToken(row: Row, login: Login, token: Buffer): Prom
   } catch {
     // The login has noted why it failed.
   }
-  if (!row.isLive) return
+  if (!isLive(row)) return
   noteLogin(row, login, () => {
     if (reply === undefined) return
     row.socket.write(framed([reply]))

@@ -10,8 +10,6 @@
  *
  * Each request has a budget, and a connection that has worked for a slice lets the others go first (W9).
  */
-import type { ActorRefFrom } from 'xstate'
-import type { connection } from '../../machines/connection.ts'
 import { giveBack, roomFor } from '../../transport/message-memory.ts'
 import {
   decodeRequest,
@@ -45,6 +43,7 @@ import type { Login, SaslListener } from '../security/login.ts'
 import { noteRequest, type Rhythm } from './farewell.ts'
 import type { Intercept } from './intercept.ts'
 import { admits, noteLogin, takeBareToken } from './logging-in.ts'
+import { awaitsLogin, type Hosted, isDraining, isLive, reportLoad } from './state.ts'
 import { limitByQuotas, meteredAnswers, type Throttled } from './throttle.ts'
 import type { Unread } from './unread.ts'
 
@@ -102,36 +101,30 @@ type Open = {
   isSliced: boolean
 }
 
-export type Row = Throttled & {
-  socket: Socket
-  actor: ActorRefFrom<typeof connection>
-  /** Requests in the order of their arrival. */
-  open: Open[]
-  /** Requests that are not started yet. */
-  waiting: Asked[]
-  requestBytes: number
-  /** False after the connection has ended. Late answers are then dropped. */
-  isLive: boolean
-  isCongested: boolean
-  isDraining: boolean
-  /** A large request is arriving, and `queued.max.request.bytes` is set. */
-  isReceivingLarge: boolean
-  /** The time in handlers since the last break. From a slice on, no request starts. */
-  workedMs: number
-  /** When the last handler returned, in monotonic ms. */
-  workedUntil: number
-  readonly rhythm: Rhythm
-  readonly departure: ReturnType<typeof createDeparture>
-  readonly hangUp: (why: string) => void
-  /** The client's principal on a listener without a login. */
-  readonly principal: string
-  readonly login: Login | undefined
-  /** Only the requests of a login are answered. */
-  isLoggingIn: boolean
-  /** Sends the answer to a failed login, which is held back for a while. */
-  answerRefusal(): void
-  software: { name: string; version: string } | undefined
-}
+export type Row = Hosted &
+  Throttled & {
+    socket: Socket
+    /** Requests in the order of their arrival. */
+    open: Open[]
+    /** Requests that are not started yet. */
+    waiting: Asked[]
+    requestBytes: number
+    /** A large request is arriving, and `queued.max.request.bytes` is set. */
+    isReceivingLarge: boolean
+    /** The time in handlers since the last break. From a slice on, no request starts. */
+    workedMs: number
+    /** When the last handler returned, in monotonic ms. */
+    workedUntil: number
+    readonly rhythm: Rhythm
+    readonly departure: ReturnType<typeof createDeparture>
+    readonly hangUp: (why: string) => void
+    /** The client's principal on a listener without a login. */
+    readonly principal: string
+    readonly login: Login | undefined
+    /** Sends the answer to a failed login, which is held back for a while. */
+    answerRefusal(): void
+    software: { name: string; version: string } | undefined
+  }
 
 export type Requests = {
   receive(row: Row, frame: Buffer): void
@@ -175,7 +168,7 @@ export function serveRequests<Host>(service: Service<Host>): Requests {
       row.workedUntil = now
       noteWork(row, now - begunAt)
     }
-    weigh(row)
+    reportLoad(row, isCongested(row))
   }
 
   /** Otherwise many requests that arrive together could take as long as their sender likes. */
@@ -225,7 +218,7 @@ export function serveRequests<Host>(service: Service<Host>): Requests {
   ): void {
     const { api } = handler
     const { apiVersion, correlationId } = header
-    const begunAt = meters?.isActive() && !row.isLoggingIn ? now : undefined
+    const begunAt = meters?.isActive() && !awaitsLogin(row) ? now : undefined
     const budget = openBudget(budgets, open, now)
     // Records have limits of their own, such as fetch.max.bytes.
     const bytesMax = hasRecords(api.key) ? Number.POSITIVE_INFINITY : budget.answerBytesMax
@@ -243,7 +236,7 @@ export function serveRequests<Host>(service: Service<Host>): Requests {
     }
     const told = tellOf(row, api.name, header)
     const give = (answer: Response<typeof api> | undefined): void => {
-      if (!row.isLive) return
+      if (!isLive(row)) return
       told?.()
       if (meter !== undefined)
         open.answer = encodeMetered(row, meter, { api, header, answer, bytesMax })
@@ -273,7 +266,7 @@ export function serveRequests<Host>(service: Service<Host>): Requests {
           give(given)
           // `answerEach` may have worked after an await, which lets no other client in.
           if (budget.answerBytes > 0) noteWork(row, clock.monotonic() - budget.sliceAt)
-          if (row.isLive) proceed(row)
+          if (isLive(row)) proceed(row)
         })
         later.catch(surprise)
       }
@@ -306,7 +299,7 @@ export function serveRequests<Host>(service: Service<Host>): Requests {
       if (lent !== undefined) giveBack(lent)
       if (answer !== undefined) send(row, framed(answer), hasRecords(key))
     }
-    if (row.isDraining && row.open.length === 0) row.actor.send({ type: 'settled' })
+    if (row.open.length === 0 && isDraining(row)) row.actor.send({ type: 'settled' })
   }
 
   /** @param isLent return the memory once the operating system has taken all bytes */
@@ -342,7 +335,7 @@ export function serveRequests<Host>(service: Service<Host>): Requests {
 
 /** Closes the connection with one log line. */
 export function close(row: Row, type: 'malformed' | 'failed', why: string): void {
-  if (row.isLive) row.actor.send({ type, why })
+  if (isLive(row)) row.actor.send({ type, why })
 }
 
 /** A request holds back those behind it. */
@@ -352,7 +345,11 @@ const isBlocked = ({ open }: Row): boolean => open.at(-1)?.isBlocking === true
 function takeNext(row: Row): Asked | undefined {
   const next = row.waiting[0]
   const mayStart =
-    next !== undefined && row.isLive && isReading(row) && mayBegin(row, next) && !isBlocked(row)
+    next !== undefined &&
+    isLive(row) &&
+    hasRoomForAnswers(row) &&
+    mayBegin(row, next) &&
+    !isBlocked(row)
   return mayStart && row.workedMs < SLICE_MS ? row.waiting.shift() : undefined
 }
 
@@ -368,7 +365,7 @@ function mayBegin({ open }: Row, { header }: Asked): boolean {
 const takeDone = ({ open }: Row): Open | undefined => (open[0]?.isDone ? open.shift() : undefined)
 
 /** Accept requests only while unsent answers are below the limit, and no quota throttles. */
-const isReading = ({ socket, throttles }: Row): boolean =>
+const hasRoomForAnswers = ({ socket, throttles }: Row): boolean =>
   throttles === 0 && socket.pendingBytes() < bounds.answerBytes
 
 /** Others had their turn while the connection had no request, so that time counts as a break. */
@@ -381,37 +378,26 @@ function noteRest(row: Row, now: number): void {
  * Requests wait only so that others go first. Stop reading meanwhile: a producer with acks=0 may have
  * closed its connection already, and noticing that would drop its requests.
  */
-const isPutOff = ({ waiting, open, workedMs, isLoggingIn }: Row): boolean =>
-  waiting.length > 0 && !isLoggingIn && (workedMs >= SLICE_MS || open.at(-1)?.isSliced === true)
+const isPutOff = (row: Row): boolean =>
+  row.waiting.length > 0 &&
+  !awaitsLogin(row) &&
+  (row.workedMs >= SLICE_MS || row.open.at(-1)?.isSliced === true)
 
 /**
  * A complete request does not count against `queued.max.request.bytes`. So leave a large one with its client
  * until it can start, as Kafka does.
  */
-const isLargeTooEarly = ({ isReceivingLarge, isLoggingIn, waiting, open }: Row): boolean =>
-  isReceivingLarge &&
-  !isLoggingIn &&
-  (waiting.length > 0 || (open[0]?.key ?? produceKey) !== produceKey)
+const isLargeTooEarly = (row: Row): boolean =>
+  row.isReceivingLarge &&
+  !awaitsLogin(row) &&
+  (row.waiting.length > 0 || (row.open[0]?.key ?? produceKey) !== produceKey)
 
-/** Sends the chart an event when a limit is reached, and when there is room again. */
-function weigh(row: Row): void {
-  const isCongested =
-    row.open.length + row.waiting.length >= bounds.requests ||
-    row.requestBytes >= bounds.requestBytes ||
-    !isReading(row) ||
-    isPutOff(row) ||
-    isLargeTooEarly(row)
-  if (isCongested === row.isCongested || !row.isLive) return
-  // A refused client is not read any more, and must wait for the whole delay.
-  if (row.login?.refusal !== undefined) return
-  // A login takes a few small requests, so this client does not want to log in.
-  if (row.isLoggingIn) {
-    close(row, 'malformed', 'too many requests before the login')
-    return
-  }
-  row.isCongested = isCongested
-  row.actor.send({ type: isCongested ? 'congested' : 'relieved' })
-}
+const isCongested = (row: Row): boolean =>
+  row.open.length + row.waiting.length >= bounds.requests ||
+  row.requestBytes >= bounds.requestBytes ||
+  !hasRoomForAnswers(row) ||
+  isPutOff(row) ||
+  isLargeTooEarly(row)
 
 /** Record the client's name and version only if ApiVersions accepted them. */
 function noteSoftware(row: Row, request: unknown, answer: unknown): void {

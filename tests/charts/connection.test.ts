@@ -139,7 +139,7 @@ const adapterOf = (sasl?: SaslListener): Adapter<ConnectionWorld> => ({
   machine: connection,
   input: { connectionId: 'c', ...(sasl && { login: { failureDelayMs } }) },
   open: () => world(sasl),
-  differs: () => null,
+  differs: ({ awaitsLogin }: { awaitsLogin: boolean }) => awaitsLogin,
   events: (snapshot) =>
     [
       ...(snapshot.value === 'authenticating'
@@ -148,9 +148,9 @@ const adapterOf = (sasl?: SaslListener): Adapter<ConnectionWorld> => ({
       ...(sasl && snapshot.value.serving === 'reading'
         ? [{ type: 'refused' }, { type: 'expired' }]
         : []),
-      // The event comes once, when the limit is passed.
+      // The host sends a load only if the chart has not acted on it yet.
       ...(snapshot.value.serving === 'muted' ? [] : [{ type: 'congested' }]),
-      ...(snapshot.value.serving === 'reading' ? [] : [{ type: 'relieved' }]),
+      ...(snapshot.hasTag('paused') ? [{ type: 'relieved' }] : []),
       { type: 'malformed' },
       { type: 'failed' },
       { type: 'drain' },

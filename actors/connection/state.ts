@@ -1,0 +1,21 @@
+/** Reads the state of a connection from its chart. These run for each request, and allocate nothing. */
+import type { ActorRefFrom } from 'xstate'
+import type { connection } from '../../machines/connection.ts'
+
+export type Hosted = { readonly actor: ActorRefFrom<typeof connection> }
+
+/** False after the connection has ended. Late answers are then dropped. */
+export const isLive = ({ actor }: Hosted): boolean => actor.getSnapshot().status === 'active'
+
+/** Only the requests of a login are answered. */
+export const awaitsLogin = ({ actor }: Hosted): boolean => actor.getSnapshot().context.awaitsLogin
+
+export const isDraining = ({ actor }: Hosted): boolean => actor.getSnapshot().hasTag('draining')
+
+/** Sends the load to the chart, unless the chart has acted on it already. */
+export function reportLoad({ actor }: Hosted, isCongested: boolean): void {
+  const state = actor.getSnapshot()
+  const isNews = isCongested ? !state.hasTag('muted') : state.hasTag('paused')
+  if (isNews && state.status === 'active')
+    actor.send({ type: isCongested ? 'congested' : 'relieved' })
+}
