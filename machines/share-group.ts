@@ -7,6 +7,7 @@
  * In:     changes of the group that the coordinator has appended, and the end of an operation.
  *         The coordinator refuses a request whose event the chart does not list in this state.
  * Out:    when the share coordinators are asked to initialize state.
+ * Bypass: other heartbeats are no events. An idle, empty group has no actor, which saves memory.
  */
 import { setup } from 'xstate'
 import { effect } from './effect.ts'

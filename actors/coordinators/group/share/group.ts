@@ -115,7 +115,9 @@ export const newTopicState = (topicName: string): TopicState => ({
   isDeleting: false,
 })
 
-export const stateOf = ({ members }: ShareGroup): string => (members.size > 0 ? 'Stable' : 'Empty')
+/** Only an empty group has no chart. */
+export const stateOf = ({ chart }: ShareGroup): string =>
+  chart?.getSnapshot().hasTag('Stable') ? 'Stable' : 'Empty'
 
 export function subscribedTopics({ members }: ShareGroup): Set<string> {
   const names = new Set<string>()
