@@ -3,7 +3,10 @@
  *
  * Source: KIP-848; the states are Kafka's ConsumerGroupState.
  * In:     changes of members and topics, and the progress of the members (`consumer-member.ts`).
- * Out:    new epochs, new target assignments, and the return to the classic protocol.
+ * Out:    new epochs, new target assignments, and the return to the classic protocol. ListGroups and
+ *         ConsumerGroupDescribe report the state.
+ * Bypass: a heartbeat that changes nothing is no event. `progressed` is not repeated with the same
+ *         facts, because every member of a large group takes a step in each rebalance.
  */
 import { setup } from 'xstate'
 import { effect } from './effect.ts'
@@ -11,22 +14,37 @@ import { invariant } from './invariant.ts'
 
 export type ConsumerGroupState = 'Empty' | 'Assigning' | 'Reconciling' | 'Stable' | 'Dead'
 
+export type GroupEpochs = {
+  groupEpoch: number
+  /** The group epoch for which the target assignment was computed. */
+  assignmentEpoch: number
+}
+
+export type GroupProgress = GroupEpochs & {
+  /** A member does not have the epoch or the partitions of its target yet. */
+  isMemberBehind: boolean
+}
+
 export type ConsumerGroupEvent =
+  /** The group has members, which were read from the log or taken over from a classic group. */
+  | ({ type: 'loaded' } & GroupProgress)
+  /** A member has changed its state or its epoch. */
+  | ({ type: 'progressed' } & GroupProgress)
   /** Subscriptions, their topics, racks or the assignor have changed. */
   | { type: 'subscriptionsChanged' }
   | { type: 'membersLeft'; remaining: number }
-  /** `consumer.assignment.interval.ms` has passed, and the target for the group epoch is computed. */
-  | { type: 'assignmentDue' }
-  | { type: 'allReconciled' }
-  /** A member left its target without a new epoch, such as a static member that restarts. */
-  | { type: 'memberBehind' }
+  /**
+   * `consumer.assignment.interval.ms` has passed, and a target is computed. Without epochs, it is the
+   * target for the group epoch.
+   */
+  | ({ type: 'assignmentDue' } & Partial<GroupEpochs>)
   /** Only classic members remain, and the migration policy allows a downgrade. */
   | { type: 'allClassic'; mustRebalance: boolean }
+  /** Short forms of `progressed`, for programs that import the chart. The coordinator sends neither. */
+  | { type: 'allReconciled' }
+  | { type: 'memberBehind' }
 
 type Input = { state: ConsumerGroupState }
-
-const was = (state: ConsumerGroupState, target: string) =>
-  ({ guard: { type: 'was', params: { state } }, target }) as const
 
 export const consumerGroup = setup({
   types: {
@@ -37,6 +55,9 @@ export const consumerGroup = setup({
   guards: {
     was: ({ context }, { state }: Input) => context.state === state,
     nobodyRemains: ({ event }) => event.type === 'membersLeft' && event.remaining === 0,
+    isTargetOutdated: ({ event }) =>
+      'groupEpoch' in event && (event.groupEpoch ?? 0) > (event.assignmentEpoch ?? 0),
+    isMemberBehind: ({ event }) => 'isMemberBehind' in event && event.isMemberBehind,
   },
   actions: {
     raiseEpoch: effect(),
@@ -52,28 +73,67 @@ export const consumerGroup = setup({
   context: ({ input }) => input,
   states: {
     stored: {
-      description: 'Between two decisions, a group is a row.',
+      description: 'The coordinator stores the state, and starts the chart from it for each event.',
       always: [
-        was('Assigning', 'Assigning'),
-        was('Reconciling', 'Reconciling'),
-        was('Stable', 'Stable'),
+        { guard: { type: 'was', params: { state: 'Assigning' } }, target: 'Assigning' },
+        { guard: { type: 'was', params: { state: 'Reconciling' } }, target: 'Reconciling' },
+        { guard: { type: 'was', params: { state: 'Stable' } }, target: 'Stable' },
         { target: 'Empty' },
       ],
     },
     Empty: {
       on: {
-        allReconciled: { target: 'Stable', description: 'The first member has no topics yet.' },
+        loaded: [
+          { guard: 'isTargetOutdated', target: 'Assigning' },
+          { guard: 'isMemberBehind', target: 'Reconciling' },
+          { target: 'Stable' },
+        ],
+        progressed: [
+          {
+            guard: 'isTargetOutdated',
+            target: 'Assigning',
+            actions: 'raiseEpoch',
+            description: 'Kafka before 4.4 leaves an empty group with a target of an older epoch.',
+          },
+          { target: 'Stable', description: 'The first member has no topics yet.' },
+        ],
+        allReconciled: 'Stable',
       },
     },
     Assigning: {
       description: 'The group epoch is ahead of the target assignment. Members keep consuming.',
-      on: { assignmentDue: { target: 'Reconciling', actions: 'assignPartitions' } },
+      on: {
+        assignmentDue: [
+          {
+            guard: 'isTargetOutdated',
+            actions: 'assignPartitions',
+            description: 'The group changed during the computation. Another target must follow.',
+          },
+          { target: 'Reconciling', actions: 'assignPartitions' },
+        ],
+        progressed: { description: 'Members still move to the previous target.' },
+      },
     },
     Reconciling: {
       description: 'Each member moves to its target at its own pace.',
-      on: { allReconciled: 'Stable' },
+      on: {
+        progressed: [{ guard: 'isMemberBehind' }, { target: 'Stable' }],
+        allReconciled: 'Stable',
+      },
     },
-    Stable: { on: { memberBehind: 'Reconciling' } },
+    Stable: {
+      on: {
+        progressed: [
+          {
+            guard: 'isMemberBehind',
+            target: 'Reconciling',
+            description: 'A member left its target without a new epoch: a static member restarts.',
+          },
+          { description: 'A member without topics has joined, or a static one has returned.' },
+        ],
+        memberBehind: 'Reconciling',
+      },
+    },
     Dead: { type: 'final' },
   },
   on: {

@@ -4,7 +4,10 @@
  *
  * Source: KIP-848; the states are Kafka's MemberState.
  * In:     each heartbeat that may change something, compared with the target.
- * Out:    the member's next assignment.
+ * Out:    the member's next assignment. Members of streams groups follow this chart, too, with tasks
+ *         in place of partitions.
+ * Bypass: the heartbeat of a stable member that has its target is no event. In a consumer group that
+ *         also holds if only the target's epoch is new, as it is for most members of a large group.
  */
 import { setup } from 'xstate'
 import { effect } from './effect.ts'
@@ -30,9 +33,6 @@ export type MemberEvent =
 
 type Input = { state: MemberState }
 
-const was = (state: MemberState) =>
-  ({ guard: { type: 'was', params: { state } }, target: state }) as const
-
 export const consumerMember = setup({
   types: { input: {} as Input, context: {} as Input, events: {} as MemberEvent },
   guards: {
@@ -55,8 +55,18 @@ export const consumerMember = setup({
   context: ({ input }) => input,
   states: {
     stored: {
-      description: 'Between two decisions, a member is a row.',
-      always: [was('unrevokedPartitions'), was('unreleasedPartitions'), { target: 'stable' }],
+      description: 'The coordinator stores the state, and starts the chart from it for each event.',
+      always: [
+        {
+          guard: { type: 'was', params: { state: 'unrevokedPartitions' } },
+          target: 'unrevokedPartitions',
+        },
+        {
+          guard: { type: 'was', params: { state: 'unreleasedPartitions' } },
+          target: 'unreleasedPartitions',
+        },
+        { target: 'stable' },
+      ],
     },
     stable: { on: { heartbeat: 'comparing' } },
     unrevokedPartitions: {

@@ -1,7 +1,60 @@
-/** Walks the chart of a consumer group. Its state must be the one that the next coordinator would load. */
+/** Walks the chart of a consumer group. Its state must be the one that Kafka derives from the epochs. */
+import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { stateOf } from '../../actors/coordinators/group/consumer/group.ts'
+import { createActor } from 'xstate'
+import { changeNow } from '../../actors/coordinators/group/common/change.ts'
+import { existingGroup } from '../../actors/coordinators/group/common/namespace.ts'
+import { type ConsumerGroup, isReconciled } from '../../actors/coordinators/group/consumer/group.ts'
+import { epochRecord } from '../../actors/coordinators/group/consumer/records.ts'
 import { consumerGroup } from '../../machines/consumer-group.ts'
+import { consumerWorld } from '../unit/actors/coordinators/group/consumers.ts'
 import { walkConsumers } from './consumer-walk.ts'
+import { changeDuringComputation, coverActors } from './random-walk.ts'
 
-walkConsumers('consumer-group', consumerGroup, (group) => assert.is(group.state, stateOf(group)))
+function stateInKafka(group: ConsumerGroup): string {
+  const members = [...group.members.values()]
+  if (members.length === 0) return 'Empty'
+  if (group.groupEpoch > group.assignmentEpoch) return 'Assigning'
+  return members.every((member) => isReconciled(group, member)) ? 'Stable' : 'Reconciling'
+}
+
+const coverage = coverActors('consumer-group', consumerGroup)
+
+walkConsumers(coverage, (group) => assert.is(group.state, stateInKafka(group)))
+
+test('a group that changes during a computation needs another target', () =>
+  changeDuringComputation('consumer'))
+
+test('an empty group with an outdated target gets a new epoch with its first member', async () => {
+  const on = await consumerWorld()
+  const member = on.member('a', { subscribedTopicNames: [] })
+  await member.join()
+  await member.leave()
+  const shard = on.broker.groups.shardFor('g')
+  const group = existingGroup<ConsumerGroup>(shard, 'g', 'consumer')
+  changeNow(shard, 'g', (c) => c.write(epochRecord({ ...group, groupEpoch: 7 })))
+  await on.failOver()
+  await member.join()
+  const { groupState, groupEpoch } = await on.describe()
+  assert.equal([groupState, groupEpoch], ['Assigning', 8])
+})
+
+test('a program may report progress in the short forms', () => {
+  for (const [state, type, next] of [
+    ['Empty', 'allReconciled', 'Stable'],
+    ['Reconciling', 'allReconciled', 'Stable'],
+    ['Stable', 'memberBehind', 'Reconciling'],
+  ] as const) {
+    const actor = createActor(consumerGroup.provide({}), { input: { state } }).start()
+    actor.send({ type })
+    assert.is(actor.getSnapshot().value, next)
+    coverage.toldInside(type)
+  }
+})
+
+test('every step of the chart is covered', () => {
+  const why = 'only programs that import the chart send it'
+  coverage.report({ allReconciled: why, memberBehind: why })
+})
+
+test.run()

@@ -1,9 +1,13 @@
 /**
- * The rows of a consumer group. A member is never changed, only replaced by `putMember`, which keeps
+ * The data of a consumer group. A member is never changed, only replaced by `putMember`, which keeps
  * the group's indexes up to date.
  */
 
-import type { ConsumerGroupState } from '../../../../machines/consumer-group.ts'
+import type {
+  ConsumerGroupEvent,
+  ConsumerGroupState,
+  GroupProgress,
+} from '../../../../machines/consumer-group.ts'
 import type { MemberState } from '../../../../machines/consumer-member.ts'
 import type { Clock } from '../../../ports/clock.ts'
 import type { Protocol } from '../classic/members.ts'
@@ -24,7 +28,7 @@ export const FIRST_EPOCH = 1
 /** Members with equal subscriptions share one object. `regex` is '' if there is none. */
 export type Subscription = { key: string; topicNames: ReadonlySet<string>; regex: string }
 
-/** The things that a member says about itself. */
+/** The settings that a member sends in its heartbeats. */
 export type Terms = Readonly<{
   instanceId: string | null
   rackId: string | null
@@ -51,7 +55,10 @@ export type Member = Readonly<{
 export type ConsumerGroup = {
   readonly type: 'consumer'
   readonly groupId: string
+  /** The result of the chart. It has no record. */
   state: ConsumerGroupState
+  /** The last event of the chart, which `reportProgress` does not repeat. */
+  lastEvent: ConsumerGroupEvent | undefined
   groupEpoch: number
   metadataHash: string
   /** The `metadataVersion()` at which the hash was last compared. */
@@ -86,6 +93,7 @@ export const newGroup = (groupId: string, clock: Clock): ConsumerGroup => ({
   type: 'consumer',
   groupId,
   state: 'Empty',
+  lastEvent: undefined,
   groupEpoch: FIRST_EPOCH,
   metadataHash: NO_TOPICS_HASH,
   hashedVersion: -1,
@@ -213,12 +221,11 @@ export function everyMember(group: ConsumerGroup, test: (member: Member) => bool
   return true
 }
 
-/** The state is not stored, because it follows from the epochs. */
-export function stateOf(group: ConsumerGroup): ConsumerGroupState {
-  if (group.members.size === 0) return 'Empty'
-  if (group.groupEpoch > group.assignmentEpoch) return 'Assigning'
-  return everyMember(group, (member) => isReconciled(group, member)) ? 'Stable' : 'Reconciling'
-}
+export const progressOf = (group: ConsumerGroup): GroupProgress => ({
+  groupEpoch: group.groupEpoch,
+  assignmentEpoch: group.assignmentEpoch,
+  isMemberBehind: !everyMember(group, (member) => isReconciled(group, member)),
+})
 
 /** False once the group was unloaded, deleted or downgraded. */
 export const isServed = ({ shard, group }: Place): boolean =>

@@ -22,6 +22,7 @@ import { upgrade } from './migration.ts'
 import { includes, type Listed, listOf } from './partitions.ts'
 import { tellMember } from './reconcile.ts'
 import { refreshRegexes } from './regexes.ts'
+import { reportLoaded } from './target.ts'
 import { renewSession, startRebalanceTimeout, startTimeouts } from './timeouts.ts'
 
 export type Heartbeat = Request<typeof ConsumerGroupHeartbeat>
@@ -59,6 +60,7 @@ function groupFor(changing: Changing, { groupId, memberEpoch }: Heartbeat): Cons
     )
   }
   const group = upgrade(changing, classic)
+  reportLoaded({ ...changing, group })
   c.afterwards(() => startTimeouts({ env, shard, group }))
   return group
 }

@@ -6,14 +6,16 @@
  */
 import type { Asker } from '../../../requests/handler.ts'
 import { prefixOf } from '../../base/prefix.ts'
+import { changeNow } from '../common/change.ts'
 import type { Environment } from '../common/environment.ts'
 import type { GroupKind } from '../common/group-kind.ts'
 import { memberEpochOffsets } from '../common/member-epochs.ts'
 import { PROTOCOL_TYPE } from './embedded-protocol.ts'
-import { type ConsumerGroup, type Member, stateOf, topicsOf } from './group.ts'
+import { type ConsumerGroup, type Member, topicsOf } from './group.ts'
 import { type Heartbeat, heartbeat, type Outcome } from './heartbeat.ts'
 import { groupTombstones } from './records.ts'
 import { replayers } from './replay.ts'
+import { reportLoaded } from './target.ts'
 import { startTimeouts } from './timeouts.ts'
 
 type ConsumerGroups = GroupKind<ConsumerGroup> & {
@@ -25,7 +27,7 @@ export const consumerGroups = (env: Environment): ConsumerGroups => ({
   recordTypes: [...replayers.keys()],
   replay: (shard, key, value) => replayers.get(prefixOf(key))?.(env.clock, shard, { key, value }),
   resume(shard, group) {
-    group.state = stateOf(group)
+    changeNow(shard, group.groupId, (c) => reportLoaded({ env, shard, group, c }))
     startTimeouts({ env, shard, group })
   },
   stop(_, { sessions, rebalances }) {

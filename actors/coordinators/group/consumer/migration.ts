@@ -27,7 +27,6 @@ import {
   newMember,
   type Place,
   putMember,
-  stateOf,
   topicsOf,
 } from './group.ts'
 import { listOf, ownedOf, targetOf } from './partitions.ts'
@@ -78,7 +77,6 @@ export function upgrade(changing: Changing, old: classic.Group): ConsumerGroup {
   }
   // During a rebalance the targets are incomplete. Without a hash, they are computed anew.
   if (old.state === 'Stable') group.metadataHash = env.metadataHash(topicsOf(group))
-  group.state = stateOf(group)
   replaceGroup(changing, group)
   groupRecords(group).forEach(c.write)
   c.afterwards(() => env.log.info({ groupId }, 'classic group upgraded to a consumer group'))

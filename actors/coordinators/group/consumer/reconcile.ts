@@ -25,7 +25,7 @@ import {
   union,
 } from './partitions.ts'
 import { currentRecord, memberTombstones } from './records.ts'
-import { noteProgress } from './target.ts'
+import { reportProgress } from './target.ts'
 
 type Difference = {
   /** The assigned partitions that are in the target, and the others. */
@@ -137,7 +137,7 @@ function storeStep(editing: Editing, member: Member, step: Member): Member {
     step.memberEpoch === AWAY_EPOCH ? step : { ...step, previousMemberEpoch: memberEpoch }
   editMember(editing, member.memberId, next)
   c.write(currentRecord(group.groupId, next))
-  noteProgress(editing)
+  reportProgress(editing)
   return next
 }
 

@@ -1,5 +1,6 @@
 /** Hosts the chart of a consumer group: raises its epoch and computes its target assignment. */
 
+import { isDeepStrictEqual } from 'node:util'
 import {
   type ConsumerGroupEvent,
   type ConsumerGroupState,
@@ -14,7 +15,7 @@ import { racksOf } from '../common/topic-hashes.ts'
 import type { Assignment, Subscriber, Topic } from './assignors/pools.ts'
 import { range } from './assignors/range.ts'
 import { uniform } from './assignors/uniform.ts'
-import { type ConsumerGroup, type Editing, type Place, stateOf, topicsOf } from './group.ts'
+import { type ConsumerGroup, type Editing, type Place, progressOf, topicsOf } from './group.ts'
 import { downgrade } from './migration.ts'
 import { isSameTarget, NOTHING } from './partitions.ts'
 import { epochRecord, targetEpochRecord, targetRecord } from './records.ts'
@@ -51,7 +52,7 @@ export function tellGroup(
       downgrade: (_, { mustRebalance }) => downgrade(editing, mustRebalance),
     },
   }).value as ConsumerGroupState
-  c.assign(group, { state })
+  c.assign(group, { state, lastEvent: event })
 }
 
 /** Brings the target up to date with topics and subscriptions. Each heartbeat does this. */
@@ -61,12 +62,15 @@ export function updateTarget(editing: Editing): void {
 }
 
 /** Called after a member has changed its state or its epoch. */
-export function noteProgress(editing: Editing): void {
-  const state = stateOf(editing.group)
-  if (state === editing.group.state) return
-  // Kafka before 4.4 leaves an empty group with a target of an older epoch.
-  if (state === 'Assigning') tellGroup(editing, { type: 'subscriptionsChanged' })
-  else tellGroup(editing, { type: state === 'Stable' ? 'allReconciled' : 'memberBehind' })
+export function reportProgress(editing: Editing): void {
+  const event = { type: 'progressed', ...progressOf(editing.group) } as const
+  if (!isDeepStrictEqual(event, editing.group.lastEvent)) tellGroup(editing, event)
+}
+
+/** Called when a group was read from the log or upgraded. A new group is `Empty` already. */
+export function reportLoaded(editing: Editing): void {
+  const { group } = editing
+  if (group.members.size > 0) tellGroup(editing, { type: 'loaded', ...progressOf(group) })
 }
 
 function haveTopicsChanged({ env, group, c }: Editing): boolean {
@@ -98,9 +102,8 @@ function assignPartitions(editing: Editing): void {
     isSame: isSameTarget,
     recordOf: (memberId, target) => targetRecord(groupId, memberId, target),
   })
-  if (plan?.epoch === groupEpoch) tellGroup(editing, { type: 'assignmentDue' }, plan)
-  // With the plan of an older epoch, the group stays in Assigning.
-  else if (plan !== undefined) storePlan(editing, plan)
+  if (plan === undefined) return
+  tellGroup(editing, { type: 'assignmentDue', groupEpoch, assignmentEpoch: plan.epoch }, plan)
 }
 
 function storePlan(editing: Editing, plan: Plan<Assignment>): void {

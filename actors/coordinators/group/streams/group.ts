@@ -1,7 +1,7 @@
 /** A streams group and its members in the memory of the coordinator. */
 
-import type { ConsumerGroupState } from '../../../../machines/consumer-group.ts'
 import type { MemberState } from '../../../../machines/consumer-member.ts'
+import type { StreamsGroupEvent, StreamsGroupState } from '../../../../machines/streams-group.ts'
 import type { Request } from '../../../../transport/protocol/api.ts'
 import type { Content } from '../../../../transport/protocol/record.ts'
 import type { StreamsGroupTopologyDescriptionUpdate } from '../../../../transport/schemas/93-streams-group-topology-description-update.ts'
@@ -69,6 +69,10 @@ export type StreamsGroup = {
   assignmentTimestamp: number
 
   // The fields below have no records.
+  /** The result of the chart. */
+  state: StreamsGroupState
+  /** The last event of the chart, which `reportProgress` does not repeat. */
+  lastEvent: StreamsGroupEvent | undefined
   /** The members that have a task in any role, or are revoking it. */
   readonly holders: Map<TaskId, Set<Member>>
   configured: (Configured & { metadataHash: string; metadataVersion: number }) | undefined
@@ -105,6 +109,8 @@ export const newGroup = (groupId: string, clock: Clock): StreamsGroup => ({
   targets: new Map(),
   assignmentEpoch: 1,
   assignmentTimestamp: 0,
+  state: 'Empty',
+  lastEvent: undefined,
   holders: new Map(),
   configured: undefined,
   planning: undefined,
@@ -146,18 +152,19 @@ export const newMember = (memberId: string): Member => ({
 export const isReconciled = (group: StreamsGroup, member: Member): boolean =>
   member.state === 'stable' && member.memberEpoch === group.assignmentEpoch
 
-/** While the topology is not ready, the group goes through the same states with no tasks to assign. */
-export const groupState = (group: StreamsGroup): ConsumerGroupState | 'NotReady' =>
-  group.members.size > 0 && group.metadata.validatedTopologyEpoch !== group.topology?.epoch
-    ? 'NotReady'
-    : assignmentState(group)
-
-export function assignmentState(group: StreamsGroup): ConsumerGroupState {
-  const { members, metadata } = group
-  if (members.size === 0) return 'Empty'
-  if (metadata.epoch > group.assignmentEpoch) return 'Assigning'
-  return [...members.values()].every((each) => isReconciled(group, each)) ? 'Stable' : 'Reconciling'
+export function isMemberBehind(group: StreamsGroup): boolean {
+  for (const member of group.members.values()) if (!isReconciled(group, member)) return true
+  return false
 }
+
+export const isTopologyReady = (
+  { topology }: StreamsGroup,
+  { validatedTopologyEpoch }: Pick<GroupMetadata, 'validatedTopologyEpoch'>,
+): boolean => validatedTopologyEpoch === topology?.epoch
+
+/** Kafka's name of the chart's state. */
+export const groupState = ({ state }: StreamsGroup): string =>
+  state === 'NotReadyAssigning' ? 'NotReady' : state
 
 const tasksOf = ({ assigned, revoking }: Member) => [...assigned.keys(), ...revoking.keys()]
 

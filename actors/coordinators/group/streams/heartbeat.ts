@@ -26,7 +26,14 @@ import { nextStep } from './reconcile.ts'
 import { memberRecord, topologyRecord } from './records.ts'
 import { AWAY_EPOCH, checkHeartbeat, type Heartbeat, invalid, JOIN_EPOCH } from './request.ts'
 import { missingTags, shutdown, staleTopology } from './status.ts'
-import { delayFirstAssignment, haveSameEntries, refresh, updateTarget } from './target.ts'
+import {
+  delayFirstAssignment,
+  haveSameEntries,
+  progressOf,
+  refresh,
+  tellGroup,
+  updateTarget,
+} from './target.ts'
 import {
   areSameTasks,
   roles,
@@ -101,6 +108,8 @@ function stay(changing: Changing, request: Heartbeat, caller: Caller): Answer {
   const isMemberChanged = updateMember(changing, member, { request, asker: caller.asker })
   const topology = agreeOnTopology(changing, request.topology)
   const configured = refresh(changing, topology, isMemberChanged)
+  // A member may join without a new epoch, such as a static one that returns.
+  if (isJoining && !isMemberChanged) tellGroup(changing, progressOf(group))
   if (owned !== undefined) checkTasksExist(owned, member, configured)
   const delay = updateTarget(changing)
   if (!isReconciled(group, member)) tellMember(changing, member, nextStep(group, member, owned))

@@ -1,5 +1,5 @@
 /** Streams groups (KIP-1071), as one of the coordinator's kinds of groups. */
-import { onceCommitted } from '../common/change.ts'
+import { changeNow, onceCommitted } from '../common/change.ts'
 import type { Environment } from '../common/environment.ts'
 import type { GroupKind } from '../common/group-kind.ts'
 import { memberEpochOffsets } from '../common/member-epochs.ts'
@@ -20,6 +20,7 @@ import { renewSession, watchRevocation } from './members.ts'
 import { activeSince } from './reconcile.ts'
 import { groupTombstones, recordTypes, replay } from './records.ts'
 import type { Heartbeat } from './request.ts'
+import { progressOf, tellGroup } from './target.ts'
 import { taskId } from './tasks.ts'
 import { inputTopics } from './topology.ts'
 
@@ -53,7 +54,9 @@ export function streamsGroups(env: Environment) {
 }
 
 function resumeGroup(place: Place): void {
-  const { env, group } = place
+  const { env, shard, group } = place
+  if (group.members.size > 0)
+    changeNow(shard, group.groupId, (c) => tellGroup({ ...place, c }, progressOf(group)))
   // Counting from 0 again could reach a member's epoch, and the member would miss a change.
   group.endpointEpoch = env.random.below(2 ** 30)
   for (const member of group.members.values()) {

@@ -11,6 +11,7 @@ import { existingMember } from '../common/member-epochs.ts'
 import { dropPlan } from '../common/planning.ts'
 import {
   type Changing,
+  isTopologyReady,
   type Member,
   NO_PROGRESS,
   newMember,
@@ -21,7 +22,7 @@ import {
 import type { Step } from './reconcile.ts'
 import { memberRecord, memberTombstones, progressRecord, targetRecord } from './records.ts'
 import { AWAY_EPOCH, type Heartbeat, invalid } from './request.ts'
-import { tellGroup } from './target.ts'
+import { reportProgress, tellGroup } from './target.ts'
 import { areSameTasks, NO_TASKS, someTask, tasksIn } from './tasks.ts'
 
 function staticMember({ members }: StreamsGroup, { memberId, instanceId }: Heartbeat) {
@@ -147,6 +148,7 @@ export function tellMember(changing: Changing, member: Member, step: Step): void
   if (state === 'removed' || !hasMoved) return
   setProgress(changing, member, { state, memberEpoch, previousMemberEpoch, assigned, revoking })
   c.write(progressRecord(group, member))
+  reportProgress(changing)
   c.afterwards(() => watchRevocation(changing, member))
 }
 
@@ -154,7 +156,11 @@ export function removeMember(changing: Changing, member: Member, reason: string)
   const { env, group, c } = changing
   const { memberId } = member
   tellMember(changing, member, { event: { type: 'fenced' } })
-  tellGroup(changing, { type: 'membersLeft', remaining: group.members.size })
+  tellGroup(changing, {
+    type: 'membersLeft',
+    remaining: group.members.size,
+    isTopologyReady: isTopologyReady(group, group.metadata),
+  })
   if (member.metadata.userEndpoint !== null)
     c.assign(group, { endpointEpoch: group.endpointEpoch + 1 })
   if (group.members.size === 0) c.assign(group, { shutdownBy: undefined })

@@ -1,16 +1,27 @@
 /**
- * The epoch of a streams group and its target assignment. The epoch rises when members, topics or
+ * Hosts the chart of a streams group, with its epoch and its target assignment. The epoch rises when members, topics or
  * configurations change. The target follows in a heartbeat, unless a configured delay is running.
- * The chart is that of a consumer group.
  */
 
-import { type ConsumerGroupEvent, consumerGroup } from '../../../../machines/consumer-group.ts'
-import { invariant, present } from '../../../common/invariant.ts'
+import { isDeepStrictEqual } from 'node:util'
+import {
+  type StreamsGroupEvent,
+  type StreamsGroupState,
+  streamsGroup,
+} from '../../../../machines/streams-group.ts'
+import { present } from '../../../common/invariant.ts'
 import { decide } from '../../../hosting/decide.ts'
 import { changeInBackground } from '../common/change.ts'
 import { type Plan, storeTargets, takePlan } from '../common/planning.ts'
 import { type Configured, configureTopology } from './configure.ts'
-import { assignmentState, type Changing, type GroupMetadata, NO_EPOCH } from './group.ts'
+import {
+  type Changing,
+  type GroupMetadata,
+  isMemberBehind,
+  isTopologyReady,
+  NO_EPOCH,
+  type StreamsGroup,
+} from './group.ts'
 import { groupRecord, targetEpochRecord, targetRecord } from './records.ts'
 import { type Status, status } from './status.ts'
 import { assignTasks } from './sticky.ts'
@@ -20,14 +31,14 @@ import { requiredTopics, type Topology } from './topology.ts'
 /** `basis` has the facts to store with a new epoch. `plan` comes with `assignmentDue`. */
 export function tellGroup(
   changing: Changing,
-  event: ConsumerGroupEvent,
+  event: StreamsGroupEvent,
   { basis, plan }: { basis?: Partial<GroupMetadata>; plan?: Plan<Tasks> } = {},
 ): void {
   const { env, group, c } = changing
-  decide(env, consumerGroup, {
+  const state = decide(env, streamsGroup, {
     id: `streams group ${group.groupId}`,
     entity: { groupId: group.groupId },
-    input: { state: assignmentState(group) },
+    input: { state: group.state },
     event,
     actions: {
       raiseEpoch() {
@@ -36,11 +47,25 @@ export function tellGroup(
         })
         c.write(groupRecord(group))
       },
-      assignPartitions: () => storePlan(changing, present(plan, 'a due assignment has its plan')),
+      assignTasks: () => storePlan(changing, present(plan, 'a due assignment has its plan')),
       assignNothing: () => completeTarget(changing, group.metadata.epoch, 0),
-      downgrade: () => invariant(false, 'a streams group has no classic members'),
     },
-  })
+  }).value as StreamsGroupState
+  c.assign(group, { state, lastEvent: event })
+}
+
+export const progressOf = (group: StreamsGroup): StreamsGroupEvent => ({
+  type: 'progressed',
+  groupEpoch: group.metadata.epoch,
+  assignmentEpoch: group.assignmentEpoch,
+  isMemberBehind: isMemberBehind(group),
+  isTopologyReady: isTopologyReady(group, group.metadata),
+})
+
+/** Called after a member has taken a step. */
+export function reportProgress(changing: Changing): void {
+  const event = progressOf(changing.group)
+  if (!isDeepStrictEqual(event, changing.group.lastEvent)) tellGroup(changing, event)
 }
 
 /** Applies the topology to the present topics, and raises the epoch if the target is out of date. */
@@ -68,8 +93,10 @@ export function refresh(
     basis.metadataHash === stored.metadataHash &&
     basis.validatedTopologyEpoch === stored.validatedTopologyEpoch &&
     haveSameEntries(basis.lastAssignmentConfigs, stored.lastAssignmentConfigs ?? [])
-  if (isMemberChanged || !isCurrent)
-    tellGroup(changing, { type: 'subscriptionsChanged' }, { basis })
+  if (isMemberChanged || !isCurrent) {
+    const event = { type: 'groupChanged', isTopologyReady: isTopologyReady(group, basis) } as const
+    tellGroup(changing, event, { basis })
+  }
   return configured
 }
 
@@ -111,7 +138,7 @@ export function delayFirstAssignment({ env, shard, group, c }: Changing): void {
 export function updateTarget(changing: Changing): Status | undefined {
   const { env, group } = changing
   if (group.delays.has('initialRebalance')) return delayed('initial rebalance delay')
-  if (group.assignmentEpoch >= group.metadata.epoch) return undefined
+  if (group.state !== 'Assigning' && group.state !== 'NotReadyAssigning') return undefined
   const config = env.groupConfig(group.groupId)
   // The age is negative if a clock was set back. The group must not wait for that.
   const ageMs = env.clock.now() - group.assignmentTimestamp
@@ -125,9 +152,8 @@ export function updateTarget(changing: Changing): Status | undefined {
     recordOf: (memberId, tasks) => targetRecord(group, memberId, tasks),
   })
   if (plan === undefined) return status('ASSIGNMENT_DELAYED', 'The assignment is being computed.')
-  if (plan.epoch === group.metadata.epoch) tellGroup(changing, { type: 'assignmentDue' }, { plan })
-  // With the plan of an older epoch, the group stays in Assigning.
-  else storePlan(changing, plan)
+  const epochs = { groupEpoch: group.metadata.epoch, assignmentEpoch: plan.epoch }
+  tellGroup(changing, { type: 'assignmentDue', ...epochs }, { plan })
   return undefined
 }
 
