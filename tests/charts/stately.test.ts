@@ -10,7 +10,6 @@ import { differences } from './stately.ts'
 const ADVICE = 'Write states, transitions and actions as literals inside createMachine().'
 
 for (const { file, machine } of await allCharts()) {
-  if (/^(connection|consumer-group|consumer-member)\.ts$/.test(file)) continue // being rewritten
   test(`machines/${file} opens in Stately`, () => {
     const found = differences(machine, readFileSync(new URL(file, machinesFolder), 'utf8'))
     assert.ok(found.length === 0, [ADVICE, ...found].join('\n'))
