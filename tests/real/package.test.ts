@@ -230,7 +230,8 @@ test('npm installs the packed file without running scripts, as npm 12 does', asy
 })
 
 const vitest = 'node_modules/vitest/vitest.mjs'
-const recipes = new Map([...recipesOf('README.md'), ...recipesOf('docs/testing.md')])
+const pages = ['README.md', 'docs/testing.md', 'docs/test-runners.md', 'docs/kafka-versions.md']
+const recipes = new Map(pages.flatMap((page) => [...recipesOf(page)]))
 
 const shown = new Set<string>()
 

@@ -20,13 +20,14 @@ export const javaArgs = (type: string, args: string[]) => [
 export const java = (type: string, args: string[], options: Parameters<typeof run>[2] = {}) =>
   run('java', javaArgs(type, args), options)
 
-/** The arguments of a `kafka-features` command in docs/operating.md, after `--bootstrap-server`. */
+/** The arguments of a `kafka-features` command in the docs, after `--bootstrap-server`. */
 export function featuresCommand(verb: 'upgrade' | 'disable'): string[] {
-  const manual = readFileSync(join(root, 'docs/operating.md'), 'utf8').replaceAll(/ \\\n +/g, ' ')
+  const page = verb === 'upgrade' ? 'docs/upgrading.md' : 'docs/migrating.md'
+  const manual = readFileSync(join(root, page), 'utf8').replaceAll(/ \\\n +/g, ' ')
   const found = new RegExp(`^\\$ kafka-features --bootstrap-server \\S+ (${verb} .*)$`, 'm').exec(
     manual,
   )
-  if (found?.[1] === undefined) throw new Error(`docs/operating.md has no command to ${verb}`)
+  if (found?.[1] === undefined) throw new Error(`${page} has no command to ${verb}`)
   return found[1].split(' ')
 }
 

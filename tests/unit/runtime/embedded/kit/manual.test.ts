@@ -1,13 +1,20 @@
-/** Runs each call that the tables of `docs/testing.md` recommend. */
+/** Runs each call that the tables of `docs/faults.md` and `docs/testing.md` recommend. */
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { suite } from 'uvu'
 import { type Cluster, startCluster } from '../../../../../runtime/index.ts'
 import { consuming, kafkaOf } from './support.ts'
 
-const page = readFileSync(new URL('../../../../../docs/testing.md', import.meta.url), 'utf8')
-const [, tables = ''] =
-  /^## What a test can make happen\n([\s\S]+?)^### The same leaders/m.exec(page) ?? []
+function between(page: string, from: string, to: string): string {
+  const text = readFileSync(new URL(`../../../../../docs/${page}`, import.meta.url), 'utf8')
+  const [begin, end] = [text.indexOf(`\n## ${from}\n`), text.indexOf(`\n## ${to}\n`)]
+  assert.ok(begin >= 0 && end > begin, `${page} lacks the sections "${from}" and "${to}"`)
+  return text.slice(begin, end)
+}
+
+const tables =
+  between('faults.md', 'What a test can make happen', 'Faults of requests') +
+  between('testing.md', 'Records without a client', 'What clients have asked')
 /** A row may need several calls, such as `kill` and `start`. */
 const rows = tables
   .split('\n')
