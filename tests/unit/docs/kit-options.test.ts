@@ -1,0 +1,33 @@
+/** The pages of the test kit name every option that it accepts. */
+import { readFileSync } from 'node:fs'
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import { effectFields, matchFields } from '../../../runtime/embedded/kit/faults/types.ts'
+import { patienceFields } from '../../../runtime/embedded/kit/patience.ts'
+import { produceFields, recordsFields } from '../../../runtime/embedded/kit/record-options.ts'
+import { filterFields } from '../../../runtime/embedded/kit/requests.ts'
+import { clusterFields } from '../../../runtime/embedded/kit/start-options.ts'
+import { topicFields } from '../../../runtime/embedded/kit/topics.ts'
+
+const sections: [page: string, heading: string, fields: object][] = [
+  ['testing.md', 'Options of `startCluster`', clusterFields()],
+  ['testing.md', 'Topics', topicFields()],
+  ['testing.md', 'Writing', produceFields()],
+  ['testing.md', 'Reading', recordsFields()],
+  ['testing.md', 'Timeouts', patienceFields()],
+  ['testing.md', 'What clients have asked', filterFields()],
+  ['faults.md', 'Faults of requests', { ...matchFields(), ...effectFields() }],
+]
+
+for (const [page, heading, fields] of sections) {
+  test(`${page} has all options under "${heading}"`, () => {
+    const text = readFileSync(new URL(`../../../docs/${page}`, import.meta.url), 'utf8')
+    const section = text.split(/^#+ /m).find((part) => part.startsWith(`${heading}\n`)) ?? ''
+    assert.equal(
+      Object.keys(fields).filter((name) => !section.includes(`\`${name}\``)),
+      [],
+    )
+  })
+}
+
+test.run()
