@@ -66,12 +66,12 @@ const charts = readdirSync(join(root, 'machines'), { recursive: true, encoding: 
  * Texts that few clients ask for become a file of their own, so that `import 'samsa'` need not parse
  * them. They import nothing, so that no module is there twice.
  */
-const documentation = 'actors/config/documentation/documentation'
+const DOCUMENTATION = 'actors/config/documentation/documentation'
 const documentationApart: Plugin = {
   name: 'documentation-apart',
   setup({ onResolve }) {
     onResolve({ filter: /\/documentation\.ts$/ }, ({ kind }) =>
-      kind === 'dynamic-import' ? { path: `../${documentation}.cjs`, external: true } : undefined,
+      kind === 'dynamic-import' ? { path: `../${DOCUMENTATION}.cjs`, external: true } : undefined,
     )
   },
 }
@@ -165,7 +165,7 @@ const [library, daily] = await Promise.all([
     },
     external: ['./library.cjs'],
   }),
-  build({ ...commonJs, entryPoints: [`${documentation}.ts`] }),
+  build({ ...commonJs, entryPoints: [`${DOCUMENTATION}.ts`] }),
   build({ ...commonJs, entryPoints: charts, packages: 'external' }),
   build({
     ...shared,

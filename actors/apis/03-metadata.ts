@@ -26,7 +26,7 @@ import type { BrokerState, TopicView } from '../metadata/image.ts'
 import { isInternal, isValidTopicName } from '../metadata/topic-names.ts'
 import { type Asker, handler } from '../requests/handler.ts'
 import { authorizedOperations, may, mayCreateTopic, maySee } from '../security/authorizer/rights.ts'
-import { clusterOperations, notAsked } from './common/authorized-operations.ts'
+import { clusterOperations, NOT_ASKED } from './common/authorized-operations.ts'
 import { endpointOf } from './common/located.ts'
 import { isReachable, offlineReplicas, usableLeader } from './common/topic-metadata.ts'
 import type { BrokerHost } from './hosts/broker.ts'
@@ -61,9 +61,9 @@ export const metadata = handler<typeof Metadata, BrokerHost>(
     clusterId: null,
     controllerId: -1,
     topics: (topics ?? []).map(({ name, topicId }) =>
-      noTopic(name ?? '', topicId, error, notAsked),
+      noTopic(name ?? '', topicId, error, NOT_ASKED),
     ),
-    clusterAuthorizedOperations: notAsked,
+    clusterAuthorizedOperations: NOT_ASKED,
     errorCode: errorCodes[error],
   }),
 )
@@ -87,7 +87,7 @@ function answer(request: MetadataRequest, asker: Asker, host: BrokerHost): Metad
     clusterAuthorizedOperations:
       apiVersion >= 8 && request.includeClusterAuthorizedOperations
         ? clusterOperations(asker)
-        : notAsked,
+        : NOT_ASKED,
     errorCode: errorCodes.NONE,
   }
 }
@@ -120,7 +120,7 @@ function topicsOf(
   const image = host.image()
   const { apiVersion } = asker
   const operationsOn = (name: string) =>
-    includeTopicAuthorizedOperations ? authorizedOperations(asker, 'Topic', name) : notAsked
+    includeTopicAuthorizedOperations ? authorizedOperations(asker, 'Topic', name) : NOT_ASKED
   const described = (topic: TopicView) => topicAnswer(topic, asker, host, operationsOn(topic.name))
   const asksForAll = topics === null || (apiVersion === 0 && topics.length === 0)
   if (asksForAll) {
@@ -139,7 +139,7 @@ function topicsOf(
     }
     if (topicId !== ZERO_UUID) {
       const topic = image.topicById(topicId)
-      if (topic === undefined) return noTopic(null, topicId, 'UNKNOWN_TOPIC_ID', notAsked)
+      if (topic === undefined) return noTopic(null, topicId, 'UNKNOWN_TOPIC_ID', NOT_ASKED)
       return may(asker, 'Topic:Describe', topic.name) ? described(topic) : forbidden(null, topicId)
     }
     const topicName = name ?? ''
@@ -228,7 +228,7 @@ const noTopic = (
 })
 
 const forbidden = (name: string | null, topicId: string): TopicAnswer => ({
-  ...noTopic(name, topicId, 'TOPIC_AUTHORIZATION_FAILED', notAsked),
+  ...noTopic(name, topicId, 'TOPIC_AUTHORIZATION_FAILED', NOT_ASKED),
   isInternal: false,
 })
 

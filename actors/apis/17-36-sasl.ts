@@ -13,7 +13,7 @@ import { handler } from '../requests/handler.ts'
 import { chooseMechanism, type Reply, takeToken } from '../security/login.ts'
 
 const WITH_BARE_TOKENS = 0
-const withoutSasl = 'This listener does not use SASL: set security.protocol=PLAINTEXT.'
+const WITHOUT_SASL = 'This listener does not use SASL: set security.protocol=PLAINTEXT.'
 
 export const saslHandshake = handler<typeof SaslHandshake, unknown>(
   SaslHandshake,
@@ -33,7 +33,7 @@ export const saslAuthenticate = handler<typeof SaslAuthenticate, unknown>(
   SaslAuthenticate,
   { versions: [0, 2], needs: {} },
   ({ authBytes }, { login }) => {
-    if (login === undefined) return { ...errorOf('ILLEGAL_SASL_STATE', withoutSasl), ...noReply }
+    if (login === undefined) return { ...errorOf('ILLEGAL_SASL_STATE', WITHOUT_SASL), ...noReply }
     const reply = takeToken(login, authBytes)
     return reply instanceof Promise ? reply.then(accepted) : accepted(reply)
   },

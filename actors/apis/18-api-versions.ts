@@ -45,7 +45,7 @@ export type Meant = { clusterId: string; nodeId: number }
 
 type Answer = Response<typeof ApiVersions>
 
-const produceKey = 0
+const PRODUCE_KEY = 0
 const clientSoftware = /^[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?$/
 
 /**
@@ -97,7 +97,7 @@ export const unsupportedApiVersions = ([minVersion, maxVersion]: Versions): Answ
 function advertised(table: Iterable<Handler<never>>): Answer['apiKeys'] {
   return Array.from(table, ({ api: { key }, versions: [minVersion, maxVersion] }) => ({
     apiKey: key,
-    minVersion: key === produceKey ? 0 : minVersion,
+    minVersion: key === PRODUCE_KEY ? 0 : minVersion,
     maxVersion,
   })).sort((a, b) => a.apiKey - b.apiKey)
 }

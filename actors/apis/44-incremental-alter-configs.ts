@@ -15,7 +15,7 @@ import { notBuiltAmong } from '../config/effects.ts'
 import { configOperations } from '../config/types.ts'
 import { incrementalAlterConfigs as decide } from '../controller/configs.ts'
 import type { Controller } from '../controller/controller.ts'
-import { electionsPerRun, uncleanRecords } from '../controller/elections.ts'
+import { ELECTIONS_PER_RUN, uncleanRecords } from '../controller/elections.ts'
 import type { Logger } from '../ports/logger.ts'
 import { handler } from '../requests/handler.ts'
 import { alterSome } from './common/alter-some.ts'
@@ -72,7 +72,7 @@ export const forwardIncrementalAlterConfigs = handler<
   failedConfigs,
 )
 
-const uncleanElection = 'unclean.leader.election.enable'
+const UNCLEAN_ELECTION = 'unclean.leader.election.enable'
 
 /**
  * Elects leaders for partitions that only an unclean election can help, so that they need not wait
@@ -83,7 +83,7 @@ export async function electWhereNowAllowed(
   { resources, validateOnly }: { resources: Named[]; validateOnly: boolean },
 ): Promise<void> {
   const touched = resources.some(({ configs }) =>
-    configs.some(({ name }) => name === uncleanElection),
+    configs.some(({ name }) => name === UNCLEAN_ELECTION),
   )
   if (validateOnly || !touched) return
   let elections: number
@@ -92,7 +92,7 @@ export async function electWhereNowAllowed(
       const records = uncleanRecords(cluster)
       return { records, answer: records.length }
     })
-  } while (elections === electionsPerRun)
+  } while (elections === ELECTIONS_PER_RUN)
 }
 
 export const accepted = (resources: Named[], responses: Answered[]): Named[] =>

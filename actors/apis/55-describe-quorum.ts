@@ -13,7 +13,7 @@ import { type ErrorName, errorCodes } from '../../transport/protocol/errors.ts'
 import { ZERO_UUID } from '../../transport/protocol/schema.ts'
 import { DescribeQuorum } from '../../transport/schemas/55-describe-quorum.ts'
 import type { Leadership } from '../quorum/leadership.ts'
-import { endpointsOf, type Replica, saidLeader, topicName, voters } from '../quorum/replica.ts'
+import { endpointsOf, type Replica, saidLeader, TOPIC_NAME, voters } from '../quorum/replica.ts'
 import { onlyPartition, type QuorumHost } from '../quorum/rpc.ts'
 import type { ReplicaKey } from '../quorum/types.ts'
 import { handler } from '../requests/handler.ts'
@@ -105,7 +105,7 @@ const emptyPartition = (error: ErrorName): Partition => ({
 const answer = (partition: Partition, nodes: Answer['nodes'] = []): Answer => ({
   errorCode: errorCodes.NONE,
   errorMessage: null,
-  topics: [{ topicName, partitions: [partition] }],
+  topics: [{ topicName: TOPIC_NAME, partitions: [partition] }],
   nodes,
 })
 

@@ -25,7 +25,7 @@ import { answerBytesMax } from '../requests/budget.ts'
 import { type Asker, type Handler, handler } from '../requests/handler.ts'
 import type { ControllerHost } from './hosts/controller.ts'
 
-const versionBytes = 2
+const VERSION_BYTES = 2
 
 /** @param forwardable the apis that may be in an envelope, by api key */
 export const envelope = (forwardable: () => ReadonlyMap<number, Handler<ControllerHost>>) =>
@@ -121,7 +121,7 @@ function watching(controller: Controller) {
 
 /** Kafka's default principal serde puts a version before the data. */
 function principalOf(bytes: Buffer | null): Sender {
-  if (bytes === null || bytes.length < versionBytes) {
+  if (bytes === null || bytes.length < VERSION_BYTES) {
     return refuse(
       'PRINCIPAL_DESERIALIZATION_FAILURE',
       'the Envelope lacks the principal of the client',
@@ -131,7 +131,7 @@ function principalOf(bytes: Buffer | null): Sender {
     DefaultPrincipalData,
     bytes.readInt16BE(0),
     bytes,
-    versionBytes,
+    VERSION_BYTES,
   )
   return { principal: `${type}:${name}`, isTokenAuthenticated: tokenAuthenticated }
 }

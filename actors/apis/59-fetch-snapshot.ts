@@ -10,7 +10,7 @@
 import type { Response } from '../../transport/protocol/api.ts'
 import { type ErrorName, errorCodes } from '../../transport/protocol/errors.ts'
 import { FetchSnapshot } from '../../transport/schemas/59-fetch-snapshot.ts'
-import { nodeEndpoints, type Replica, saidLeader, topicName } from '../quorum/replica.ts'
+import { nodeEndpoints, type Replica, saidLeader, TOPIC_NAME } from '../quorum/replica.ts'
 import { isForUs, type QuorumHost } from '../quorum/rpc.ts'
 import { handler } from '../requests/handler.ts'
 
@@ -25,7 +25,7 @@ export const fetchSnapshot = handler<typeof FetchSnapshot, QuorumHost>(
     if (!isForUs(replica, request)) return failure('INCONSISTENT_CLUSTER_ID')
     const [topic] = request.topics
     const asked = topic?.partitions[0]
-    if (topic?.name !== topicName || asked === undefined || asked.partition !== 0) {
+    if (topic?.name !== TOPIC_NAME || asked === undefined || asked.partition !== 0) {
       return failure('UNKNOWN_TOPIC_OR_PARTITION')
     }
     const { snapshotId, position, currentLeaderEpoch } = asked
@@ -67,7 +67,7 @@ function answer(
     ...failure('NONE'),
     topics: [
       {
-        name: topicName,
+        name: TOPIC_NAME,
         partitions: [
           {
             index: 0,

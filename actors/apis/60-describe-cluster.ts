@@ -15,7 +15,7 @@ import { DescribeCluster } from '../../transport/schemas/60-describe-cluster.ts'
 import type { BrokerEndpoint, MetadataImage } from '../metadata/image.ts'
 import type { Random } from '../ports/random.ts'
 import { type Asker, handler } from '../requests/handler.ts'
-import { clusterOperations, notAsked } from './common/authorized-operations.ts'
+import { clusterOperations, NOT_ASKED } from './common/authorized-operations.ts'
 import type { ControllerHost } from './hosts/controller.ts'
 
 type Asked = Request<typeof DescribeCluster>
@@ -25,15 +25,15 @@ type Node = Answer['brokers'][number]
 type Broker = { readonly clusterId: string; readonly random: Random; image(): MetadataImage }
 
 const versions = [0, 2] as const
-const brokerType = 1
-const controllerType = 2
+const BROKER_TYPE = 1
+const CONTROLLER_TYPE = 2
 
 export const describeCluster = handler<typeof DescribeCluster, Broker>(
   DescribeCluster,
   { versions, needs: {} },
   (request, asker, { clusterId, random, image }) => {
     const { listenerName, apiVersion } = asker
-    checkType(request, apiVersion, brokerType)
+    checkType(request, apiVersion, BROKER_TYPE)
     const shown = [...image().brokers().values()]
       .filter(({ fenced }) => request.includeFencedBrokers || !fenced)
       .sort((a, b) => a.id - b.id)
@@ -52,7 +52,7 @@ export const describeClusterControllers = handler<typeof DescribeCluster, Contro
   { versions, needs: { 'Cluster:Alter': true } },
   (request, asker, { clusterId, image, activeControllerId }) => {
     const { listenerName, apiVersion } = asker
-    checkType(request, apiVersion, controllerType)
+    checkType(request, apiVersion, CONTROLLER_TYPE)
     const brokers = [...image().controllers().values()]
       .sort((a, b) => a.id - b.id)
       .flatMap(({ id, endpoints }) => node(id, endpoints, listenerName, null, false))
@@ -64,7 +64,7 @@ export const describeClusterControllers = handler<typeof DescribeCluster, Contro
 function checkType({ endpointType }: Asked, apiVersion: number, mine: number): void {
   if (endpointType === mine) return
   if (apiVersion === 0) refuse('INVALID_REQUEST', `this listener describes endpoint type ${mine}`)
-  if (endpointType === brokerType || endpointType === controllerType) {
+  if (endpointType === BROKER_TYPE || endpointType === CONTROLLER_TYPE) {
     refuse('MISMATCHED_ENDPOINT_TYPE', `this listener describes endpoint type ${mine}`)
   }
   refuse('UNSUPPORTED_ENDPOINT_TYPE', `unknown endpoint type ${endpointType}`)
@@ -94,7 +94,7 @@ const answer = (
   ...cluster,
   clusterAuthorizedOperations: includeClusterAuthorizedOperations
     ? clusterOperations(asker)
-    : notAsked,
+    : NOT_ASKED,
 })
 
 function failed(_: Asked, error: ErrorName, errorMessage: string | null): Answer {
@@ -102,10 +102,10 @@ function failed(_: Asked, error: ErrorName, errorMessage: string | null): Answer
     throttleTimeMs: 0,
     errorCode: errorCodes[error],
     errorMessage,
-    endpointType: brokerType,
+    endpointType: BROKER_TYPE,
     clusterId: '',
     controllerId: -1,
     brokers: [],
-    clusterAuthorizedOperations: notAsked,
+    clusterAuthorizedOperations: NOT_ASKED,
   }
 }

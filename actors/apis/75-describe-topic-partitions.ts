@@ -15,7 +15,7 @@ import type { TopicView } from '../metadata/image.ts'
 import { isInternal, isValidTopicName } from '../metadata/topic-names.ts'
 import { handler } from '../requests/handler.ts'
 import { authorizedOperations, may, maySee } from '../security/authorizer/rights.ts'
-import { notAsked } from './common/authorized-operations.ts'
+import { NOT_ASKED } from './common/authorized-operations.ts'
 import { offlineReplicas, usableLeader } from './common/topic-metadata.ts'
 import type { BrokerHost } from './hosts/broker.ts'
 
@@ -128,7 +128,7 @@ const page = (topics: TopicAnswer[], nextCursor: Answer['nextCursor']): Answer =
 })
 
 const refused = (name: string, error: ErrorName): TopicAnswer => ({
-  ...noTopic(name, error, notAsked),
+  ...noTopic(name, error, NOT_ASKED),
   isInternal: false,
 })
 

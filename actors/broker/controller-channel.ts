@@ -50,7 +50,7 @@ const ENVELOPE_VERSION = 0
 /** These change nothing, so the controller may answer each copy anew. */
 const readOnly: ReadonlySet<number> = new Set([ListPartitionReassignments.key, DescribeQuorum.key])
 const PRINCIPAL_VERSION = 0
-const versionBytes = 2
+const VERSION_BYTES = 2
 
 /** The controller must not grant the copy of a request that it has refused (P1). */
 const isDecidedOnce = (api: Api): boolean => api.key === AlterPartition.key
@@ -205,7 +205,7 @@ const mayPass = (error: unknown): boolean =>
 /** Kafka's principal serde puts a version before the data. */
 function principalData({ principal, isTokenAuthenticated = false }: Asker): Buffer {
   const colon = principal.indexOf(':')
-  const version = Buffer.alloc(versionBytes)
+  const version = Buffer.alloc(VERSION_BYTES)
   version.writeInt16BE(PRINCIPAL_VERSION)
   const content = {
     type: principal.slice(0, Math.max(0, colon)),

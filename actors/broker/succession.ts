@@ -13,12 +13,12 @@ import type { Clock } from '../ports/clock.ts'
 
 type Ports = { link: Pick<Link, 'self' | 'probe'>; clock: Clock; image(): MetadataImage }
 
-const probeTimeoutMs = 20
-const pollMs = 10
+const PROBE_TIMEOUT_MS = 20
+const POLL_MS = 10
 /** Longer than a probe's grace period and an election. */
-const patienceMs = 1_000
+const PATIENCE_MS = 1_000
 /** Check only the first leaders of an answer. */
-const leadersMax = 16
+const LEADERS_MAX = 16
 
 export function createSuccession({ link, clock, image }: Ports): Succession {
   /** Requests that wait for the same incarnation share one promise. */
@@ -36,15 +36,15 @@ export function createSuccession({ link, clock, image }: Ports): Succession {
    * A process that ends closes its connections one by one, so the first question may get no answer.
    */
   async function isGone(target: Endpoint): Promise<boolean> {
-    const verdict = await link.probe(target, probeTimeoutMs)
-    const last = verdict === 'silent' ? await link.probe(target, probeTimeoutMs) : verdict
+    const verdict = await link.probe(target, PROBE_TIMEOUT_MS)
+    const last = verdict === 'silent' ? await link.probe(target, PROBE_TIMEOUT_MS) : verdict
     return last === 'noResponders'
   }
 
   async function fateOf(target: Endpoint): Promise<void> {
-    const deadline = clock.monotonic() + patienceMs
+    const deadline = clock.monotonic() + PATIENCE_MS
     while (stillLeads(target) && clock.monotonic() < deadline && (await isGone(target))) {
-      await new Promise<void>((resolve) => void clock.setTimeout(resolve, pollMs))
+      await new Promise<void>((resolve) => void clock.setTimeout(resolve, POLL_MS))
     }
   }
 
@@ -61,7 +61,7 @@ export function createSuccession({ link, clock, image }: Ports): Succession {
     const targets: Endpoint[] = []
     for (const nodeId of new Set(leaders)) {
       const target = leading(nodeId)
-      if (target !== undefined && targets.length < leadersMax) targets.push(target)
+      if (target !== undefined && targets.length < LEADERS_MAX) targets.push(target)
     }
     return targets.length === 0 ? undefined : Promise.all(targets.map(settled))
   }

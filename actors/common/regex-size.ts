@@ -14,7 +14,7 @@ const characterClass = String.raw`\[\^?\]?(?:\[:\^?[a-z]+:\]|\\[^]|[^\]\\])*\]?`
 const groupStart = String.raw`\((?:\?[a-zA-Z-]*:)?`
 const flags = String.raw`\(\?[a-zA-Z-]*\)`
 const repetition = String.raw`\{(\d+)(,\d*)?\}`
-const tokens = [quoted, escaped, characterClass, flags, groupStart, repetition, '[^]'].join('|')
+const TOKENS = [quoted, escaped, characterClass, flags, groupStart, repetition, '[^]'].join('|')
 
 export function estimatedSize(pattern: string): number {
   /** The sizes of the groups around the current one, so far. */
@@ -22,7 +22,7 @@ export function estimatedSize(pattern: string): number {
   let size = 0
   /** The size of the part that a repetition would repeat. */
   let last = 0
-  for (const [token, least, most] of pattern.matchAll(new RegExp(tokens, 'g'))) {
+  for (const [token, least, most] of pattern.matchAll(new RegExp(TOKENS, 'g'))) {
     // These are empty, so a repetition after them repeats the part before them.
     if (token === '\\Q\\E' || (token.startsWith('(?') && token.endsWith(')'))) continue
     if (token.startsWith('(')) {

@@ -40,7 +40,7 @@ function checkTogether(values: ReadonlyMap<string, string>, config: Config): voi
 }
 
 /** It can also be set for one listener. */
-const connectionRate = 'max.connection.creation.rate'
+const CONNECTION_RATE = 'max.connection.creation.rate'
 
 /**
  * @param values all values that the resource would have
@@ -78,7 +78,7 @@ export function validateBrokerConfigs(
       `[${stores.join(', ')}] can be dynamically updated only per-listener, as listener.name.NAME.${stores[0]}`,
     )
   }
-  const rates = [...values.keys()].filter((name) => name.endsWith(connectionRate))
+  const rates = [...values.keys()].filter((name) => name.endsWith(CONNECTION_RATE))
   const closed = ['max.connections', ...rates].find(
     (name) => values.has(name) && Number(values.get(name)) <= 0,
   )
@@ -90,7 +90,7 @@ export function validateBrokerConfigs(
   }
   asInvalidRequest(() => {
     for (const [name, value] of values) {
-      const definition = brokerConfigDefinition(rates.includes(name) ? connectionRate : name)
+      const definition = brokerConfigDefinition(rates.includes(name) ? CONNECTION_RATE : name)
       if (definition !== undefined) checkedValue(definition, value)
     }
     checkTogether(values, config)

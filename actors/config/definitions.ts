@@ -2,19 +2,19 @@
  * The definitions of all configurations, by Kafka's names: their types, defaults and bounds, and
  * the broker configurations that topics and groups inherit from.
  *
- * Source: Kafka 4.4.0, as tables in `tables/`. Samsa adds `natsTable`.
+ * Source: Kafka 4.4.0, as tables in `tables/`. Samsa adds `NATS_TABLE`.
  */
 import { invariant } from '../common/invariant.ts'
-import { brokerTable } from './tables/broker.ts'
-import { natsTable } from './tables/nats.ts'
+import { BROKER_TABLE } from './tables/broker.ts'
+import { NATS_TABLE } from './tables/nats.ts'
 import {
-  clientMetricsTable,
-  groupTable,
-  ipTable,
-  topicTable,
-  userClientTable,
+  CLIENT_METRICS_TABLE,
+  GROUP_TABLE,
+  IP_TABLE,
+  TOPIC_TABLE,
+  USER_CLIENT_TABLE,
 } from './tables/resources.ts'
-import { authorizerTable, securityTable } from './tables/security.ts'
+import { AUTHORIZER_TABLE, SECURITY_TABLE } from './tables/security.ts'
 import type { ConfigType, Definition, UpdateMode } from './types.ts'
 import { parseBound } from './validation.ts'
 
@@ -72,15 +72,15 @@ function resourceDefinitions(table: string): Definitions {
 }
 
 /** Kafka's configurations of a node. */
-export const brokerDefinitions = nodeDefinitions(brokerTable, securityTable)
+export const brokerDefinitions = nodeDefinitions(BROKER_TABLE, SECURITY_TABLE)
 /** Samsa's own configurations, in the same file. */
-export const natsDefinitions = nodeDefinitions(natsTable)
-export const authorizerDefinitions = nodeDefinitions(authorizerTable)
-export const topicDefinitions = resourceDefinitions(topicTable)
-export const groupDefinitions = resourceDefinitions(groupTable)
-export const userClientDefinitions = resourceDefinitions(userClientTable)
-export const ipDefinitions = resourceDefinitions(ipTable)
-export const clientMetricsDefinitions = resourceDefinitions(clientMetricsTable)
+export const natsDefinitions = nodeDefinitions(NATS_TABLE)
+export const authorizerDefinitions = nodeDefinitions(AUTHORIZER_TABLE)
+export const topicDefinitions = resourceDefinitions(TOPIC_TABLE)
+export const groupDefinitions = resourceDefinitions(GROUP_TABLE)
+export const userClientDefinitions = resourceDefinitions(USER_CLIENT_TABLE)
+export const ipDefinitions = resourceDefinitions(IP_TABLE)
+export const clientMetricsDefinitions = resourceDefinitions(CLIENT_METRICS_TABLE)
 
 export const brokerConfigDefinition = (name: string) => brokerDefinitions.get(name)
 export const topicConfigDefinition = (name: string) => topicDefinitions.get(name)

@@ -14,8 +14,8 @@ import { type ConfigValue, checkedValue, parseValue } from './validation.ts'
 
 type Overrides = ReadonlyMap<string, string>
 
-const minuteMs = 60_000
-const hourMs = 60 * minuteMs
+const MINUTE_MS = 60_000
+const HOUR_MS = 60 * MINUTE_MS
 
 /** The first alternative that is set applies, converted to ms. */
 function milliseconds(config: Config, ...alternatives: [name: string, unitMs: number][]): string {
@@ -31,14 +31,14 @@ const inheritedTimes: Record<string, (config: Config) => string> = {
     const text = milliseconds(
       config,
       ['log.retention.ms', 1],
-      ['log.retention.minutes', minuteMs],
-      ['log.retention.hours', hourMs],
+      ['log.retention.minutes', MINUTE_MS],
+      ['log.retention.hours', HOUR_MS],
     )
     return text.trim().startsWith('-') ? '-1' : text
   },
-  'segment.ms': (config) => milliseconds(config, ['log.roll.ms', 1], ['log.roll.hours', hourMs]),
+  'segment.ms': (config) => milliseconds(config, ['log.roll.ms', 1], ['log.roll.hours', HOUR_MS]),
   'segment.jitter.ms': (config) =>
-    milliseconds(config, ['log.roll.jitter.ms', 1], ['log.roll.jitter.hours', hourMs]),
+    milliseconds(config, ['log.roll.jitter.ms', 1], ['log.roll.jitter.hours', HOUR_MS]),
   'flush.ms': (config) =>
     milliseconds(config, ['log.flush.interval.ms', 1], ['log.flush.scheduler.interval.ms', 1]),
 }

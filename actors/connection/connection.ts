@@ -16,7 +16,7 @@ import { awaitsLogin, isDraining, isLive } from './state.ts'
 
 export type ConnectionsOf<Host> = Service<Host> & { transitions?: Transitions | undefined }
 
-const lookEveryMs = 10
+const LOOK_EVERY_MS = 10
 
 export function hostConnections<Host>(of: ConnectionsOf<Host>) {
   const { listenerName, clock, log, unread, sasl } = of
@@ -113,7 +113,7 @@ export function hostConnections<Host>(of: ConnectionsOf<Host>) {
         const look = (): void => {
           const span = { since, ms, now: clock.monotonic() }
           if (![...rows.values()].some(({ rhythm }) => isAwaited(rhythm, span))) resolve()
-          else clock.setTimeout(look, lookEveryMs)
+          else clock.setTimeout(look, LOOK_EVERY_MS)
         }
         look()
       })

@@ -18,16 +18,16 @@ export type Rhythm = {
 export const newRhythm = (now: number): Rhythm => ({ askedAt: now, pauseMs: 0 })
 
 /** Older pauses count less and less. */
-const fading = 0.9
+const FADING = 0.9
 
 export function noteRequest(rhythm: Rhythm, now: number): void {
-  rhythm.pauseMs = Math.max(now - rhythm.askedAt, rhythm.pauseMs * fading)
+  rhythm.pauseMs = Math.max(now - rhythm.askedAt, rhythm.pauseMs * FADING)
   rhythm.askedAt = now
 }
 
 /** A client that is silent for this many of its longest pauses has probably finished. */
-const pausesMax = 3
-const toleratedMs = 100
+const PAUSES_MAX = 3
+const TOLERATED_MS = 100
 
 /**
  * @param since when the last leadership moved away. Clients that asked later have learned of it.
@@ -39,6 +39,6 @@ export const isAwaited = (
 ): boolean =>
   askedAt < since &&
   now < since + ms &&
-  now < askedAt + pausesMax * pauseMs + toleratedMs &&
+  now < askedAt + PAUSES_MAX * pauseMs + TOLERATED_MS &&
   // A client that asks so rarely is unlikely to ask in time.
   pauseMs < 2 * ms

@@ -80,10 +80,10 @@ const bounds = {
   answerBytes: 4 * 1024 * 1024,
 } as const
 
-const produceKey = 0
-const fetchKey = 1
-const shareFetchKey = 78
-const hasRecords = (key: number): boolean => key === fetchKey || key === shareFetchKey
+const PRODUCE_KEY = 0
+const FETCH_KEY = 1
+const SHARE_FETCH_KEY = 78
+const hasRecords = (key: number): boolean => key === FETCH_KEY || key === SHARE_FETCH_KEY
 
 type Asked = { header: PeekedHeader; frame: Buffer }
 
@@ -189,7 +189,7 @@ export function serveRequests<Host>(service: Service<Host>): Requests {
       key: apiKey,
       bytes: frame.length,
       // Other requests may be partly kept in memory, such as the metadata of group members.
-      lent: apiKey === produceKey ? frame : undefined,
+      lent: apiKey === PRODUCE_KEY ? frame : undefined,
       answer: undefined,
       isDone: false,
       isBlocking: false,
@@ -358,7 +358,7 @@ function takeNext(row: Row): Asked | undefined {
  */
 function mayBegin({ open }: Row, { header }: Asked): boolean {
   const first = open[0]
-  return first === undefined || (header.apiKey === produceKey && first.key === produceKey)
+  return first === undefined || (header.apiKey === PRODUCE_KEY && first.key === PRODUCE_KEY)
 }
 
 /** Removes the oldest request if its answer can be sent now. */
@@ -390,7 +390,7 @@ const isPutOff = (row: Row): boolean =>
 const isLargeTooEarly = (row: Row): boolean =>
   row.isReceivingLarge &&
   !awaitsLogin(row) &&
-  (row.waiting.length > 0 || (row.open[0]?.key ?? produceKey) !== produceKey)
+  (row.waiting.length > 0 || (row.open[0]?.key ?? PRODUCE_KEY) !== PRODUCE_KEY)
 
 const isCongested = (row: Row): boolean =>
   row.open.length + row.waiting.length >= bounds.requests ||

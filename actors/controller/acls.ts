@@ -17,7 +17,7 @@ import {
 import { knowsAddressRanges } from '../metadata/metadata-version.ts'
 import { type AclFilter, ANY, aclSelector } from '../security/authorizer/filter.ts'
 import { CLUSTER_NAME, operationCodes, resources } from '../security/authorizer/rights.ts'
-import { type Cluster, type Decision, errorOf, noError, recordsMax } from './cluster.ts'
+import { type Cluster, type Decision, errorOf, noError, RECORDS_MAX } from './cluster.ts'
 
 type Created = Response<typeof CreateAcls>['results'][number]
 type Deleted = Response<typeof DeleteAcls>['filterResults'][number]
@@ -31,7 +31,7 @@ const validCodes: Record<(typeof codeFields)[number], number[]> = {
 }
 
 /** Filters may overlap, so the limit for records alone does not bound the answer. */
-const listedMax = 100 * recordsMax
+const LISTED_MAX = 100 * RECORDS_MAX
 
 /** Says why this is not a valid ACL, if it is not. */
 export function aclFault(acl: Acl): string | undefined {
@@ -97,10 +97,10 @@ export function deleteAcls({ image }: Cluster, filters: readonly AclFilter[]): D
     const selected = select(filter)
     for (const { id } of selected) ids.add(id)
     listed += selected.length
-    if (ids.size > recordsMax || listed > listedMax) {
+    if (ids.size > RECORDS_MAX || listed > LISTED_MAX) {
       refuse(
         'INVALID_REQUEST',
-        `Cannot remove more than ${recordsMax} acls in a single delete operation.`,
+        `Cannot remove more than ${RECORDS_MAX} acls in a single delete operation.`,
       )
     }
     return { ...noError, matchingAcls: selected.map((acl) => ({ ...noError, ...acl })) }

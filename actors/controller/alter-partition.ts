@@ -18,7 +18,7 @@ import {
   mayLead,
   ownRules,
 } from './cluster.ts'
-import { partitionChange, recovered, recovering } from './partition-change.ts'
+import { partitionChange, RECOVERED, RECOVERING } from './partition-change.ts'
 
 type Answer = Response<typeof AlterPartition>['topics']
 type Altered = Answer[number]['partitions'][number]
@@ -26,7 +26,7 @@ type Asked = Request<typeof AlterPartition>['topics'][number]['partitions'][numb
 type Member = { brokerId: number; brokerEpoch: number }
 
 /** A member without a broker epoch, as before KIP-903, is accepted without this check. */
-const anyEpoch = -1
+const ANY_EPOCH = -1
 
 /** @throws KafkaError STALE_BROKER_EPOCH */
 export function alterPartitions(
@@ -47,7 +47,7 @@ export function alterPartitions(
         const isr =
           apiVersion >= 3
             ? asked.newIsrWithEpochs
-            : asked.newIsr.map((id) => ({ brokerId: id, brokerEpoch: anyEpoch }))
+            : asked.newIsr.map((id) => ({ brokerId: id, brokerEpoch: ANY_EPOCH }))
         const error = validate(cluster, brokerId, before, asked, isr)
         if (error !== 'NONE') return refused(asked, error)
         const record = partitionChange(
@@ -78,7 +78,7 @@ const refused = ({ partitionIndex }: Asked, error: ErrorName): Altered => ({
   leaderId: 0,
   leaderEpoch: 0,
   isr: [],
-  leaderRecoveryState: recovered,
+  leaderRecoveryState: RECOVERED,
   partitionEpoch: 0,
 })
 
@@ -112,10 +112,10 @@ function validate(
   const distinct = new Set(ids).size === ids.length
   const within = ids.every((id) => before.replicas.includes(id))
   if (!distinct || !within || !ids.includes(asker)) return 'INVALID_REQUEST'
-  const known = leaderRecoveryState === recovered || leaderRecoveryState === recovering
-  const still = leaderRecoveryState === recovering
+  const known = leaderRecoveryState === RECOVERED || leaderRecoveryState === RECOVERING
+  const still = leaderRecoveryState === RECOVERING
   if (!known || (still && ids.length > 1)) return 'INVALID_REQUEST'
-  if (still && before.leaderRecoveryState === recovered) return 'INVALID_REQUEST'
+  if (still && before.leaderRecoveryState === RECOVERED) return 'INVALID_REQUEST'
   const isThere = ({ brokerId }: Member) => {
     const directory = directoryOn(before, brokerId)
     return (
@@ -130,5 +130,5 @@ function validate(
 
 function mayJoin({ image }: Cluster, { brokerId, brokerEpoch }: Member): boolean {
   const broker = image.brokers().get(brokerId)
-  return mayLead(broker) && (brokerEpoch === anyEpoch || brokerEpoch === broker.epoch)
+  return mayLead(broker) && (brokerEpoch === ANY_EPOCH || brokerEpoch === broker.epoch)
 }

@@ -8,7 +8,7 @@ import type { Clock } from '../ports/clock.ts'
 import type { Registrations } from './registrations.ts'
 
 /** Twice the time that a fetch of metadata waits. */
-const silenceMs = 1_000
+const SILENCE_MS = 1_000
 
 export type BrokerProcesses = {
   /** Ends the sessions of processes that have ended. Call it when a term begins. */
@@ -50,7 +50,7 @@ export function trackProcesses(ports: {
       if (incarnationId === undefined || lastHeard === undefined) return false
       if (incarnationId === ports.incarnationId) return false
       const heardAt = lastHeard({ nodeId: brokerId, incarnationId })
-      return heardAt === undefined || clock.monotonic() - heardAt > silenceMs
+      return heardAt === undefined || clock.monotonic() - heardAt > SILENCE_MS
     },
   }
 }

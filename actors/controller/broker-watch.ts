@@ -8,7 +8,7 @@ import type { Prober } from '../probe/probe.ts'
 import type { Watch } from '../probe/watchers.ts'
 import type { Controller } from './controller.ts'
 
-const leisureMs = 1_000
+const LEISURE_MS = 1_000
 
 export function watchBrokers(of: {
   prober: Prober
@@ -19,7 +19,7 @@ export function watchBrokers(of: {
   return prober.watch({
     targets: controller.incarnations,
     patienceMs: ({ nodeId }) =>
-      controller.isActive() || nodeId === leaderId() ? prober.intervalMs / 2 : leisureMs,
+      controller.isActive() || nodeId === leaderId() ? prober.intervalMs / 2 : LEISURE_MS,
     onDead: ({ nodeId, incarnationId }) => controller.brokerGone(nodeId, incarnationId),
     onAlive: ({ nodeId, incarnationId }) => controller.brokerHeard(nodeId, incarnationId),
   })

@@ -227,7 +227,7 @@ export function unregisterController(
   return { records: [{ type: 'UnregisterControllerRecord', controllerId }], answer: undefined }
 }
 
-const producerIdsPerBlock = 1_000
+const PRODUCER_IDS_PER_BLOCK = 1_000
 
 /**
  * Gives the broker a new block of producer ids. No id is in two blocks (I5).
@@ -241,12 +241,12 @@ export function allocateProducerIds(
 ): Decision<{ producerIdStart: number; producerIdLen: number }> {
   checkBrokerEpoch(cluster, brokerId, brokerEpoch)
   const producerIdStart = cluster.image.nextProducerId()
-  const nextProducerId = producerIdStart + producerIdsPerBlock
+  const nextProducerId = producerIdStart + PRODUCER_IDS_PER_BLOCK
   if (!Number.isSafeInteger(nextProducerId)) {
     refuse('UNKNOWN_SERVER_ERROR', 'all producer ids have been handed out')
   }
   return {
     records: [{ type: 'ProducerIdsRecord', brokerId, brokerEpoch, nextProducerId }],
-    answer: { producerIdStart, producerIdLen: producerIdsPerBlock },
+    answer: { producerIdStart, producerIdLen: PRODUCER_IDS_PER_BLOCK },
   }
 }

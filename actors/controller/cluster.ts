@@ -5,7 +5,7 @@ import type { MetadataRecord } from '../../transport/records/metadata.ts'
 import type { LayeredConfig } from '../config/config.ts'
 import { topicBool, topicInt } from '../config/topic-config.ts'
 import type { MutableImage } from '../metadata/create-image.ts'
-import { isOnlineDirectory, migratingDirectory } from '../metadata/directory-ids.ts'
+import { isOnlineDirectory, MIGRATING_DIRECTORY } from '../metadata/directory-ids.ts'
 import type { BrokerState } from '../metadata/image.ts'
 import type { Random } from '../ports/random.ts'
 import type { ChangeRules, Election } from './partition-change.ts'
@@ -38,7 +38,7 @@ export type Decision<T> = {
 }
 
 /** Kafka's limit for the records of one user operation, and of one batch. */
-export const recordsMax = 10_000
+export const RECORDS_MAX = 10_000
 
 export const mayLead = (broker: BrokerState | undefined): broker is BrokerState =>
   broker !== undefined && !broker.fenced && !broker.inControlledShutdown
@@ -55,7 +55,7 @@ export function directoryOf({ image }: Cluster, brokerId: number, partition: num
   const { logDirs = [], cordonedLogDirs = [] } = image.brokers().get(brokerId) ?? {}
   const open = logDirs.filter((id) => !cordonedLogDirs.includes(id))
   const usable = open.length > 0 ? open : logDirs
-  return usable[(partition + image.offset) % usable.length] ?? migratingDirectory
+  return usable[(partition + image.offset) % usable.length] ?? MIGRATING_DIRECTORY
 }
 
 export const topicConfigs = ({ image }: Cluster, name: string): ReadonlyMap<string, string> =>
@@ -115,10 +115,10 @@ export const errorOf = (name: ErrorName, errorMessage: string | null) => ({
 
 /** Checks Kafka's limit for one operation of any kind. */
 export function checkSize(records: readonly unknown[]): void {
-  if (records.length > recordsMax) {
+  if (records.length > RECORDS_MAX) {
     refuse(
       'POLICY_VIOLATION',
-      `the operation needs ${records.length} records, at most ${recordsMax} are allowed; ask for less`,
+      `the operation needs ${records.length} records, at most ${RECORDS_MAX} are allowed; ask for less`,
     )
   }
 }

@@ -16,7 +16,7 @@ import { registrationChange } from './elections.ts'
 export const takesReplicas = ({ logDirs, cordonedLogDirs = [] }: BrokerState): boolean =>
   logDirs.length === 0 || logDirs.some((directory) => !cordonedLogDirs.includes(directory))
 
-const cordonedLogDirs = 'cordoned.log.dirs'
+const CORDONED_LOG_DIRS = 'cordoned.log.dirs'
 type Values = ReadonlyMap<string, string>
 
 /**
@@ -29,16 +29,18 @@ export function checkCordonedLogDirs(
   { image }: Cluster,
   change: { before: Values; after: Values; isForwarded: boolean },
 ): void {
-  const [before, after] = [change.before, change.after].map((values) => values.get(cordonedLogDirs))
+  const [before, after] = [change.before, change.after].map((values) =>
+    values.get(CORDONED_LOG_DIRS),
+  )
   if (after === undefined || after === before) return
   if (!knowsCordons(image)) {
-    refuse('INVALID_CONFIG', `${cordonedLogDirs} requires metadata.version >= 4.3-IV0`)
+    refuse('INVALID_CONFIG', `${CORDONED_LOG_DIRS} requires metadata.version >= 4.3-IV0`)
   }
   const known = splitList(before ?? '')
   if (!change.isForwarded && !splitList(after).every((path) => known.includes(path))) {
     refuse(
       'INVALID_CONFIG',
-      `When updating ${cordonedLogDirs} via controllers, the new value must be a subset of the ` +
+      `When updating ${CORDONED_LOG_DIRS} via controllers, the new value must be a subset of the ` +
         'current one; ask the broker itself',
     )
   }

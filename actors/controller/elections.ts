@@ -135,7 +135,7 @@ function rulesByTopic(cluster: Cluster): (topicName: string) => ChangeRules {
 }
 
 /** How many leaders one run of a periodic task moves, as in Kafka. */
-export const electionsPerRun = 1_000
+export const ELECTIONS_PER_RUN = 1_000
 
 /**
  * Leaders that are not the preferred replica, if that replica could lead (auto.leader.rebalance).
@@ -150,11 +150,11 @@ export function balanceRecords(cluster: Cluster): PartitionChange[] {
     const rules = changeRules(cluster, topicName, 'preferred')
     const change = partitionChange(topicId, partition, {}, rules)
     if (change !== undefined) changes.push(change)
-    if (changes.length === electionsPerRun) break
+    if (changes.length === ELECTIONS_PER_RUN) break
   }
   return changes
 }
 
 /** Partitions without a leader whose topics now allow an unclean election. */
 export const uncleanRecords = (cluster: Cluster): PartitionChange[] =>
-  elected(cluster, cluster.image.partitionsWithoutLeader(), -1, electionsPerRun)
+  elected(cluster, cluster.image.partitionsWithoutLeader(), -1, ELECTIONS_PER_RUN)

@@ -21,12 +21,12 @@ type Known = {
 
 type Update = Request<typeof UpdateFeatures>['featureUpdates'][number]
 
-const upgrade = 1
-const safeDowngrade = 2
-const unsafeDowngrade = 3
-const metadataVersion = 'metadata.version'
+const UPGRADE = 1
+const SAFE_DOWNGRADE = 2
+const UNSAFE_DOWNGRADE = 3
+const METADATA_VERSION_FEATURE = 'metadata.version'
 /** This level belongs to the quorum, and has no metadata record. */
-const kraftVersion = 'kraft.version'
+const KRAFT_VERSION_FEATURE = 'kraft.version'
 
 /** @throws KafkaError INVALID_UPDATE_VERSION */
 export function updateFeatures(
@@ -38,7 +38,7 @@ export function updateFeatures(
   // If a feature is named twice, the last update applies.
   const updates = new Map(featureUpdates.map((update) => [update.feature, update]))
   const records = [...updates.values()].flatMap((update) => {
-    const mayFall = apiVersion === 0 ? update.allowDowngrade : update.upgradeType !== upgrade
+    const mayFall = apiVersion === 0 ? update.allowDowngrade : update.upgradeType !== UPGRADE
     return updated(cluster, update, known, mayFall)
   })
   return { records: validateOnly ? [] : records, answer: undefined }
@@ -52,10 +52,10 @@ function updated(
 ): MetadataRecord[] {
   const invalid = (why: string): never =>
     refuse('INVALID_UPDATE_VERSION', `Invalid update version ${level} for feature ${name}. ${why}`)
-  if (![upgrade, safeDowngrade, unsafeDowngrade].includes(upgradeType)) {
+  if (![UPGRADE, SAFE_DOWNGRADE, UNSAFE_DOWNGRADE].includes(upgradeType)) {
     invalid('The controller does not support the given upgrade type.')
   }
-  if (name === kraftVersion) {
+  if (name === KRAFT_VERSION_FEATURE) {
     const current = finalized.find((feature) => feature.name === name)?.maxVersionLevel ?? 0
     return level === current ? [] : invalid(`The quorum's level ${current} cannot be changed.`)
   }
@@ -68,8 +68,8 @@ function updated(
   if (level === before) return []
   if (level < before && !mayFall)
     invalid("Can't downgrade this feature without a downgrade type, safe or unsafe")
-  if (level > before && upgradeType !== upgrade) invalid("Can't downgrade to a newer version.")
-  if (name === metadataVersion && level < before && !isSafeDowngrade(before, level)) {
+  if (level > before && upgradeType !== UPGRADE) invalid("Can't downgrade to a newer version.")
+  if (name === METADATA_VERSION_FEATURE && level < before && !isSafeDowngrade(before, level)) {
     invalid(
       `Refusing to perform the requested downgrade: level ${level} cannot hold all of today's metadata`,
     )

@@ -24,9 +24,9 @@ export const FORWARDED_MS = 60_000
 const KEEP_MS = 2 * FORWARDED_MS
 const KEPT_BYTES_MAX = 16 * 1024 * 1024
 /** The memory of an answer in addition to its content. */
-const perAnswerBytes = 256
+const PER_ANSWER_BYTES = 256
 /** The memory for each partition in an answer. */
-const perPartitionBytes = 256
+const PER_PARTITION_BYTES = 256
 
 type Kept = { answer: Response<Api>; bytes: number; answeredAt: number }
 type Content = {
@@ -54,7 +54,8 @@ export function forwardedOnce(clock: Pick<Clock, 'monotonic'>, keptBytesMax = KE
     const { errorCode, responseData, topics = [] } = answer as Content
     if (errorCode === errorCodes.NOT_CONTROLLER) return
     const partitionCount = topics.reduce((sum, { partitions = [] }) => sum + partitions.length, 0)
-    const bytes = perAnswerBytes + (responseData?.length ?? 0) + partitionCount * perPartitionBytes
+    const bytes =
+      PER_ANSWER_BYTES + (responseData?.length ?? 0) + partitionCount * PER_PARTITION_BYTES
     kept.set(key, { answer, bytes, answeredAt: clock.monotonic() })
     keptBytes += bytes
     letGo()

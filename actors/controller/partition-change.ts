@@ -18,10 +18,10 @@ import type { PartitionState } from '../metadata/image.ts'
  */
 export type Election = 'online' | 'preferred' | 'unclean'
 
-export const recovered = 0
-export const recovering = 1
-export const noLeader = -1
-const unchanged = -2
+export const RECOVERED = 0
+export const RECOVERING = 1
+export const NO_LEADER = -1
+const UNCHANGED = -2
 
 export type PartitionTarget = {
   isr?: readonly number[]
@@ -73,14 +73,14 @@ export function partitionChange(
   // one.
   const lostReplica = before.replicas.some((id) => !aim.replicas.includes(id))
   const leaderRecoveryState = unclean
-    ? recovering
+    ? RECOVERING
     : (target.leaderRecoveryState ?? before.leaderRecoveryState)
   const replicasChanged = !equal(aim.replicas, before.replicas)
   const moved = target.directories !== undefined && !equal(target.directories, known.directories)
   const change: RecordOf<'PartitionChangeRecord'> = {
     ...unchangedPartition(topicId, before.partition),
     isr: isr.length > 0 && !equal(isr, before.isr) ? [...isr] : null,
-    leader: newLeader || lostReplica ? elected.leader : unchanged,
+    leader: newLeader || lostReplica ? elected.leader : UNCHANGED,
     replicas: replicasChanged ? [...aim.replicas] : null,
     removingReplicas: changedList(aim.removingReplicas, before.removingReplicas),
     addingReplicas: changedList(aim.addingReplicas, before.addingReplicas),
@@ -100,7 +100,7 @@ export const unchangedPartition = (
   partitionId,
   topicId,
   isr: null,
-  leader: unchanged,
+  leader: UNCHANGED,
   replicas: null,
   removingReplicas: null,
   addingReplicas: null,
@@ -145,12 +145,12 @@ function elect(before: PartitionState, aim: Target, rules: ChangeRules): Elected
   if (candidates.includes(before.leader)) return clean(before.leader)
   const [candidate] = candidates
   if (candidate !== undefined) return clean(candidate)
-  if (election !== 'unclean') return clean(noLeader)
+  if (election !== 'unclean') return clean(NO_LEADER)
   const alive = aim.replicas.filter(mayLead)
   // Unlike Kafka, prefer the other replicas, since one that is being added may have almost no data
   // yet.
   const any = alive.find((id) => !aim.addingReplicas.includes(id)) ?? alive[0]
-  return any === undefined ? clean(noLeader) : { leader: any, unclean: true }
+  return any === undefined ? clean(NO_LEADER) : { leader: any, unclean: true }
 }
 
 /** Whether a replica could lead: its broker is alive, and its log directory is not offline. */
@@ -173,7 +173,7 @@ const changedList = (next: readonly number[], before: readonly number[]): number
   equal(next, before) ? null : [...next]
 
 const isNothing = (change: RecordOf<'PartitionChangeRecord'>): boolean =>
-  change.leader === unchanged &&
+  change.leader === UNCHANGED &&
   change.leaderRecoveryState === -1 &&
   change.isr === null &&
   change.replicas === null &&

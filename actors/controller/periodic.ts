@@ -5,11 +5,11 @@
 import type { MetadataRecord } from '../../transport/records/metadata.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Cluster } from './cluster.ts'
-import { electionsPerRun } from './elections.ts'
+import { ELECTIONS_PER_RUN } from './elections.ts'
 import type { Writer } from './writer.ts'
 
 /** The pause between two runs of elections, as in Kafka, so that requests are served in between. */
-const nextRunMs = 10
+const NEXT_RUN_MS = 10
 
 export type Periodic = {
   /** @returns the number of records */
@@ -44,11 +44,11 @@ export function createPeriodic(ports: {
 
   function elect(recordsOf: (cluster: Cluster) => MetadataRecord[]): void {
     const term = writer.epoch()
-    if (write(recordsOf) < electionsPerRun) return
+    if (write(recordsOf) < ELECTIONS_PER_RUN) return
     // The run reached its limit. Continue soon instead of at the next interval.
     clock.setTimeout(() => {
       if (writer.epoch() === term) elect(recordsOf)
-    }, nextRunMs)
+    }, NEXT_RUN_MS)
   }
 
   return {

@@ -162,23 +162,23 @@ export function listReassignments(
   return { records: [], answer: [...byTopic.values()] }
 }
 
-const uncleanElection = 1
+const UNCLEAN_ELECTION = 1
 
 /** @throws KafkaError INVALID_REQUEST for an unknown kind of election */
 export function electLeaders(cluster: Cluster, request: Elections): Decision<Elected> {
   const { electionType, topicPartitions } = request
-  if (electionType !== 0 && electionType !== uncleanElection) {
+  if (electionType !== 0 && electionType !== UNCLEAN_ELECTION) {
     refuse('INVALID_REQUEST', `Unknown election type ${electionType}`)
   }
   const records: MetadataRecord[] = []
   const elect = (of: PartitionRef): ErrorName => {
     const { topicId, topicName, partition } = of
     const unneeded =
-      electionType === uncleanElection
+      electionType === UNCLEAN_ELECTION
         ? partition.leader !== -1
         : partition.leader === partition.replicas[0]
     if (unneeded) return 'ELECTION_NOT_NEEDED'
-    const election = electionType === uncleanElection ? 'unclean' : 'preferred'
+    const election = electionType === UNCLEAN_ELECTION ? 'unclean' : 'preferred'
     const rules = changeRules(cluster, topicName, election)
     const record = partitionChange(topicId, partition, {}, rules)
     if (record === undefined) {

@@ -12,9 +12,9 @@ import type { Clock } from '../ports/clock.ts'
 import type { Logger } from '../ports/logger.ts'
 import type { ControllerChannel } from '../requests/controller-channel.ts'
 
-const requestTimeoutMs = 30_000
-const retryMs = 1_000
-const offeredVersion = 0
+const REQUEST_TIMEOUT_MS = 30_000
+const RETRY_MS = 1_000
+const OFFERED_VERSION = 0
 
 export type SelfRegistration = {
   /** Called with each published image. */
@@ -47,9 +47,9 @@ export function registerSelf(of: {
       const request = { ...registration, zkMigrationReady: false }
       const answer = await channel.call(
         ControllerRegistration,
-        offeredVersion,
+        OFFERED_VERSION,
         request,
-        requestTimeoutMs,
+        REQUEST_TIMEOUT_MS,
       )
       if (answer.errorCode !== errorCodes.NONE) {
         why = `${errorName(answer.errorCode)}: ${answer.errorMessage}`
@@ -65,7 +65,7 @@ export function registerSelf(of: {
       return
     }
     log.warn({ controllerId, why }, 'controller not registered yet')
-    timer = clock.setTimeout(() => void ask(), retryMs)
+    timer = clock.setTimeout(() => void ask(), RETRY_MS)
   }
 
   return {
@@ -89,7 +89,7 @@ export function registerSelf(of: {
             : 'another process registered as this controller'
         log.warn({ controllerId, incarnationId: now }, why)
         state = 'asking'
-        timer = clock.setTimeout(() => void ask(), retryMs)
+        timer = clock.setTimeout(() => void ask(), RETRY_MS)
       }
     },
     stop() {

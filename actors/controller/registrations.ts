@@ -61,7 +61,7 @@ export type Registrations = {
   end(): void
 }
 
-const stallGraceMs = 1_000
+const STALL_GRACE_MS = 1_000
 
 export function hostRegistrations(ports: RegistrationPorts): Registrations {
   const { clock, cluster, writer, log, fail } = ports
@@ -125,7 +125,7 @@ export function hostRegistrations(ports: RegistrationPorts): Registrations {
         fenced,
         inControlledShutdown,
         sessionTimeoutMs,
-        stallGraceMs,
+        stallGraceMs: STALL_GRACE_MS,
       }),
       epoch: brokerEpoch,
       registrationOffset,
@@ -153,7 +153,7 @@ export function hostRegistrations(ports: RegistrationPorts): Registrations {
 
   return {
     begin() {
-      stalls = watchStalls(clock, stallGraceMs)
+      stalls = watchStalls(clock, STALL_GRACE_MS)
       trackRegistered()
     },
     track: (broker, registrationOffset) => track(broker, registrationOffset),

@@ -4,9 +4,9 @@
  */
 import type { Clock } from '../ports/clock.ts'
 
-const pulseMs = 250
+const PULSE_MS = 250
 /** A timer that fires this much too late means a stall. */
-const toleratedMs = 500
+const TOLERATED_MS = 500
 
 export type StallWatch = {
   /** There was no stall within the grace period before now. */
@@ -19,14 +19,14 @@ export function watchStalls(clock: Clock, graceMs: number): StallWatch {
   let stalledAt = Number.NEGATIVE_INFINITY
   const note = (): void => {
     const now = clock.monotonic()
-    if (now - last > pulseMs + toleratedMs) stalledAt = now
+    if (now - last > PULSE_MS + TOLERATED_MS) stalledAt = now
     last = now
   }
   const pulse = (): void => {
     note()
-    timer = clock.setTimeout(pulse, pulseMs)
+    timer = clock.setTimeout(pulse, PULSE_MS)
   }
-  let timer = clock.setTimeout(pulse, pulseMs)
+  let timer = clock.setTimeout(pulse, PULSE_MS)
   return {
     keptUp() {
       // The caller may run before the timer that is equally late.

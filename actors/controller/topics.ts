@@ -24,10 +24,10 @@ import {
   mayLead,
   noError,
   noSuchTopic,
-  recordsMax,
+  RECORDS_MAX,
 } from './cluster.ts'
 import { takesReplicas, uncordonedBrokers } from './cordoned.ts'
-import { recovered } from './partition-change.ts'
+import { RECOVERED } from './partition-change.ts'
 import { placeReplicas } from './placement.ts'
 import { repeatedIn } from './repeated.ts'
 
@@ -36,7 +36,7 @@ export type CreatedTopic = Response<typeof CreateTopics>['topics'][number]
 type DeletedTopic = Response<typeof DeleteTopics>['responses'][number]
 type EnlargedTopic = Response<typeof CreatePartitions>['results'][number]
 
-const metadataTopic = '__cluster_metadata'
+const METADATA_TOPIC = '__cluster_metadata'
 
 /** A KafkaError becomes the error of one entry. Any other exception fails the whole request. */
 export function attempt<T>(work: () => T, refused: (error: ErrorName, message: string) => T): T {
@@ -64,10 +64,10 @@ export function createTopics(
   { topics, validateOnly }: Request<typeof CreateTopics>,
 ): Decision<CreatedTopic[]> {
   const partitions = topics.reduce((sum, topic) => sum + requestedPartitions(cluster, topic), 0)
-  if (partitions > recordsMax) {
+  if (partitions > RECORDS_MAX) {
     refuse(
       'POLICY_VIOLATION',
-      `Excessively large number of partitions per request: ${partitions}, at most ${recordsMax}.`,
+      `Excessively large number of partitions per request: ${partitions}, at most ${RECORDS_MAX}.`,
     )
   }
   const records: MetadataRecord[] = []
@@ -171,8 +171,8 @@ function createTopic(
 function checkNewName({ image }: Cluster, name: string): void {
   const fault = topicNameFault(name)
   if (fault !== undefined) refuse('INVALID_TOPIC_EXCEPTION', `Topic name is invalid: ${fault}`)
-  if (name === metadataTopic)
-    refuse('INVALID_REQUEST', `${metadataTopic} is an internal topic, which no request can create`)
+  if (name === METADATA_TOPIC)
+    refuse('INVALID_REQUEST', `${METADATA_TOPIC} is an internal topic, which no request can create`)
   if (image.topicByName(name) !== undefined) {
     refuse('TOPIC_ALREADY_EXISTS', `Topic '${name}' already exists.`)
   }
@@ -303,7 +303,7 @@ function newPartition(
     leader,
     leaderEpoch: 0,
     partitionEpoch: 0,
-    leaderRecoveryState: recovered,
+    leaderRecoveryState: RECOVERED,
     elr: [],
     lastKnownElr: [],
   })
@@ -403,10 +403,10 @@ function addedPartitions(
       `The topic ${topic.name} currently has ${present} partition(s); ${count} would not be an increase.`,
     )
   }
-  if (added > recordsMax) {
+  if (added > RECORDS_MAX) {
     refuse(
       'INVALID_PARTITIONS',
-      `One request can add at most ${recordsMax} partitions, not ${added}.`,
+      `One request can add at most ${RECORDS_MAX} partitions, not ${added}.`,
     )
   }
   const first = topic.partition(0)

@@ -11,7 +11,7 @@ import { metadataVersion } from '../metadata/metadata-version.ts'
 import { createReplay, type Replay, replaySnapshot } from '../metadata/replay.ts'
 import type { Clock } from '../ports/clock.ts'
 import { NotLeaderError, type Quorum, RecordBatchTooLargeError } from '../quorum/types.ts'
-import { recordsMax } from './cluster.ts'
+import { RECORDS_MAX } from './cluster.ts'
 
 export type Writer = {
   image(): MutableImage
@@ -92,8 +92,8 @@ export function createWriter(quorum: Quorum, clock: Clock): Writer {
     },
     append,
     appendCut(records) {
-      for (let at = 0; at < records.length; at += recordsMax) {
-        append(records.slice(at, at + recordsMax))
+      for (let at = 0; at < records.length; at += RECORDS_MAX) {
+        append(records.slice(at, at + RECORDS_MAX))
       }
     },
     async committed() {

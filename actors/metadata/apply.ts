@@ -11,7 +11,7 @@ import type { MetadataRecord, RecordOf } from '../../transport/records/metadata.
 import type { ConfigResource } from '../config/types.ts'
 import { scramKey, withOwnBytes } from './credentials.ts'
 import type { Changes } from './delta.ts'
-import { directoryOn, migratingDirectory } from './directory-ids.ts'
+import { directoryOn, MIGRATING_DIRECTORY } from './directory-ids.ts'
 import type { BrokerState, PartitionState } from './image.ts'
 import {
   addAcl,
@@ -270,16 +270,16 @@ function topicsNamed(state: ImageState, record: RecordOf<'ClearElrRecord'>): Ite
 }
 
 function directoriesOf(named: string[], replicas: number, record: MetadataRecord): string[] {
-  if (named.length === 0) return Array.from({ length: replicas }, () => migratingDirectory)
+  if (named.length === 0) return Array.from({ length: replicas }, () => MIGRATING_DIRECTORY)
   if (named.length !== replicas) throw new ApplyError('each replica has one directory', record)
   return named
 }
 
 /** Before metadata.version 17, records change the replicas without naming directories. */
 const keptDirectories = (before: PartitionState, replicas: readonly number[] | null): string[] =>
-  replicas?.map((id) => directoryOn(before, id) ?? migratingDirectory) ?? before.directories
+  replicas?.map((id) => directoryOn(before, id) ?? MIGRATING_DIRECTORY) ?? before.directories
 
-const noLeaderChange = -2
+const NO_LEADER_CHANGE = -2
 
 /** The partition after this record. Fields that the record lacks stay as they were. */
 export function changedPartition(
@@ -291,7 +291,7 @@ export function changedPartition(
     record.directories === null
       ? keptDirectories(before, record.replicas)
       : directoriesOf(record.directories, replicas.length, record)
-  const sameLeader = record.leader === noLeaderChange
+  const sameLeader = record.leader === NO_LEADER_CHANGE
   return {
     partition: before.partition,
     replicas,

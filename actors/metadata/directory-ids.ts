@@ -2,11 +2,11 @@
 import type { PartitionState } from './image.ts'
 
 /** The replica was placed before directories had ids. */
-export const migratingDirectory = 'AAAAAAAAAAAAAAAAAAAAAA'
+export const MIGRATING_DIRECTORY = 'AAAAAAAAAAAAAAAAAAAAAA'
 /** The broker has not chosen a directory yet. */
-export const unassignedDirectory = 'AAAAAAAAAAAAAAAAAAAAAQ'
+export const UNASSIGNED_DIRECTORY = 'AAAAAAAAAAAAAAAAAAAAAQ'
 /** The directory is gone or damaged, so the replica holds nothing that counts. */
-export const lostDirectory = 'AAAAAAAAAAAAAAAAAAAAAg'
+export const LOST_DIRECTORY = 'AAAAAAAAAAAAAAAAAAAAAg'
 
 /** Kafka reserves the ids below 100; no directory of a broker has one. */
 export const isReservedDirectory = (id: string): boolean => id.startsWith('AAAAAAAAAAAAAAAAAAAAA')
@@ -16,9 +16,9 @@ export const isReservedDirectory = (id: string): boolean => id.startsWith('AAAAA
  * registered before metadata.version 17 has registered none.
  */
 export const isOnlineDirectory = (id: string, registered: readonly string[]): boolean =>
-  id === migratingDirectory ||
-  id === unassignedDirectory ||
-  (registered.length === 0 ? id !== lostDirectory : registered.includes(id))
+  id === MIGRATING_DIRECTORY ||
+  id === UNASSIGNED_DIRECTORY ||
+  (registered.length === 0 ? id !== LOST_DIRECTORY : registered.includes(id))
 
 /** The log directory of this broker's replica; undefined if the partition has no replica there. */
 export const directoryOn = (

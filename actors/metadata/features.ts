@@ -1,7 +1,7 @@
 /** The features that a node supports, and those that its cluster has finalized (KIP-584). */
 export type FeatureRange = { name: string; min: number; max: number }
 
-const metadataVersion = 'metadata.version'
+const METADATA_VERSION_FEATURE = 'metadata.version'
 
 /**
  * The first finalized feature that a node does not support, in a line for its user; undefined: there is none.
@@ -14,7 +14,7 @@ export function unsupportedFeature(
   isBroker: boolean,
 ): string | undefined {
   for (const [name, level] of finalized) {
-    if (!isBroker && name !== metadataVersion) continue
+    if (!isBroker && name !== METADATA_VERSION_FEATURE) continue
     const range = supported.find((feature) => feature.name === name)
     if (range !== undefined && level >= range.min && level <= range.max) continue
     const supports =

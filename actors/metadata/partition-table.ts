@@ -9,7 +9,7 @@ import { invariant } from '../common/invariant.ts'
 import type { PartitionState } from './image.ts'
 import { createPool } from './pool.ts'
 
-const none = -1
+const NONE = -1
 
 export type PartitionTable = {
   /** @returns the row number, which is valid until the row is removed */
@@ -40,14 +40,14 @@ type Chain = {
 }
 
 function createChain(capacity: number): Chain {
-  let next = new Int32Array(capacity).fill(none)
-  let previous = new Int32Array(capacity).fill(none)
+  let next = new Int32Array(capacity).fill(NONE)
+  let previous = new Int32Array(capacity).fill(NONE)
   const heads = new Map<number, { first: number; count: number }>()
   return {
     link(row, by) {
       const head = heads.get(by)
-      next[row] = head?.first ?? none
-      previous[row] = none
+      next[row] = head?.first ?? NONE
+      previous[row] = NONE
       if (head === undefined) heads.set(by, { first: row, count: 1 })
       else {
         previous[head.first] = row
@@ -60,13 +60,13 @@ function createChain(capacity: number): Chain {
       invariant(head !== undefined, 'a chained row has a chain', { row, by })
       const before = cell(previous, row)
       const behind = cell(next, row)
-      if (before === none) head.first = behind
+      if (before === NONE) head.first = behind
       else next[before] = behind
-      if (behind !== none) previous[behind] = before
+      if (behind !== NONE) previous[behind] = before
       if (--head.count === 0) heads.delete(by)
     },
     *rows(by) {
-      for (let row = heads.get(by)?.first ?? none; row !== none; row = cell(next, row)) yield row
+      for (let row = heads.get(by)?.first ?? NONE; row !== NONE; row = cell(next, row)) yield row
     },
     count: (by) => heads.get(by)?.count ?? 0,
     grow(capacity) {
@@ -194,7 +194,7 @@ export function createPartitionTable(): PartitionTable {
     },
     remove(row) {
       clear(row)
-      columns.topicSlot[row] = none
+      columns.topicSlot[row] = NONE
       free.push(row)
     },
     write(row, state) {
@@ -223,7 +223,7 @@ export function createPartitionTable(): PartitionTable {
     leaderships: (brokerId) => byLeader.count(brokerId),
     *notPreferred() {
       for (let row = 0; row < used; row++) {
-        if (columns.topicSlot[row] === none) continue
+        if (columns.topicSlot[row] === NONE) continue
         if (columns.leader[row] !== brokerLists.at(cell(columns.replicas, row))[0]) yield row
       }
     },

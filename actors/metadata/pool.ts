@@ -19,7 +19,7 @@ export type Pool<T extends number | string> = {
 type Use = { key: string; takers: number }
 
 /** Most lists are empty. That list is not counted and always exists. */
-const empty = 0
+const EMPTY = 0
 
 export function createPool<T extends number | string>(): Pool<T> {
   const ids = new Map<string, number>()
@@ -36,7 +36,7 @@ export function createPool<T extends number | string>(): Pool<T> {
 
   return {
     take(list) {
-      if (list.length === 0) return empty
+      if (list.length === 0) return EMPTY
       const key = list.join(',')
       const known = ids.get(key)
       if (known !== undefined) {
@@ -50,7 +50,7 @@ export function createPool<T extends number | string>(): Pool<T> {
       return id
     },
     letGo(id) {
-      if (id === empty) return false
+      if (id === EMPTY) return false
       const use = useOf(id)
       invariant(use.takers > 0, 'a shared list is let go no more often than it was taken', {
         id,

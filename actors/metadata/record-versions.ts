@@ -8,7 +8,7 @@
  * Samsa did. A record that carries such a field gets the first version that has it.
  */
 import { encodeMetadataRecord, type MetadataRecord } from '../../transport/records/metadata.ts'
-import { migratingDirectory } from './directory-ids.ts'
+import { MIGRATING_DIRECTORY } from './directory-ids.ts'
 import {
   CORDONS_LOG_DIRS,
   MIGRATES_FROM_ZOOKEEPER,
@@ -50,4 +50,4 @@ function recordVersion(record: MetadataRecord, level: number): number {
   }
 }
 
-const isAssigned = (directoryId: string): boolean => directoryId !== migratingDirectory
+const isAssigned = (directoryId: string): boolean => directoryId !== MIGRATING_DIRECTORY

@@ -16,7 +16,7 @@ import type { BrokerState, ControllerState, PartitionState } from './image.ts'
 import { quotaRecords } from './quotas.ts'
 import { type ImageState, resourceOf, type TopicRow } from './state.ts'
 
-const recordsPerSlice = 1_000
+const RECORDS_PER_SLICE = 1_000
 
 /**
  * Yields the records of the current image in slices. Only one snapshot is written at a time: a
@@ -49,7 +49,7 @@ function slices(
   return {
     next() {
       const slice: MetadataRecord[] = []
-      while (slice.length < recordsPerSlice) {
+      while (slice.length < RECORDS_PER_SLICE) {
         const { value, done } = records.next()
         if (done) {
           end()

@@ -58,7 +58,7 @@ export type Prober = {
   close(): void
 }
 
-const never = Number.NEGATIVE_INFINITY
+const NEVER = Number.NEGATIVE_INFINITY
 
 type Row = {
   target: Endpoint
@@ -71,9 +71,9 @@ type Row = {
 }
 
 /** Time between probes of a node that never answered or has ended. It will make itself heard. */
-const absentMs = 1_000
+const ABSENT_MS = 1_000
 /** Time between probes of a suspected node, however many requests find nobody there. */
-const doubtMs = 10
+const DOUBT_MS = 10
 
 /** Remembers when each node was last heard. If no other node is heard, this one may be cut off. */
 function createWitnesses() {
@@ -84,7 +84,7 @@ function createWitnesses() {
     },
     /** When any node but the target was last heard. */
     lastBeside({ nodeId }: Endpoint): number {
-      let latest = never
+      let latest = NEVER
       for (const [id, at] of heardAt) if (id !== nodeId && at > latest) latest = at
       return latest
     },
@@ -131,7 +131,7 @@ export function createProber(of: ProberOf): Prober {
       entity: { nodeId, incarnationId },
       input: { graceMs },
     })
-    const row = { target, actor, blindUntil: blindBefore, askedAt: never, open: [] }
+    const row = { target, actor, blindUntil: blindBefore, askedAt: NEVER, open: [] }
     rows.set(incarnationId, row)
     actor.start()
     heard(row)
@@ -144,7 +144,7 @@ export function createProber(of: ProberOf): Prober {
     for (const row of rows.values()) {
       row.blindUntil = blindBefore
       row.open = []
-      row.askedAt = never
+      row.askedAt = NEVER
       row.actor.send({ type: 'blinded' })
     }
   }
@@ -189,13 +189,13 @@ export function createProber(of: ProberOf): Prober {
     for (const row of rows.values()) {
       const { target, actor, askedAt } = row
       const isInDoubt = target.nodeId === nodeId && actor.getSnapshot().value === 'alive'
-      if (isInDoubt && now - askedAt >= doubtMs) ask(row).catch(halt)
+      if (isInDoubt && now - askedAt >= DOUBT_MS) ask(row).catch(halt)
     }
   }
 
   function isDue({ target, actor, askedAt }: Row, now: number): boolean {
-    if (actor.getSnapshot().value !== 'alive') return now - askedAt >= absentMs
-    return now - (link.lastHeard(target) ?? never) >= watchers.patienceMs(target, intervalMs / 2)
+    if (actor.getSnapshot().value !== 'alive') return now - askedAt >= ABSENT_MS
+    return now - (link.lastHeard(target) ?? NEVER) >= watchers.patienceMs(target, intervalMs / 2)
   }
 
   function listen(): void {

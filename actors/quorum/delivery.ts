@@ -47,7 +47,7 @@ type Told = {
 
 type Loading = { id: SnapshotId; steps: Iterator<unknown> }
 
-const sliceBytes = 256 * 1024
+const SLICE_BYTES = 256 * 1024
 
 /** A controller becomes active only after it has replayed all records of earlier epochs (R15). */
 const hasReplayedUpTo = (startOffset: number | undefined, { next }: Told): boolean =>
@@ -81,7 +81,7 @@ export function createDelivery(ports: {
     const hw = highWatermark()
     if (to.next >= hw) return false
     if (to.next < log.startOffset()) return tellSnapshot(to)
-    const bytes = log.read(to.next, sliceBytes, hw)
+    const bytes = log.read(to.next, SLICE_BYTES, hw)
     for (const at of batches(bytes)) {
       invariant(baseOffset(bytes, at) === to.next, 'R8: listeners get the records without gaps', {
         next: to.next,

@@ -10,15 +10,15 @@ import { batches, batchSize, checkBatch } from '../../transport/records/batch.ts
 import { FetchSnapshot } from '../../transport/schemas/59-fetch-snapshot.ts'
 import type { SnapshotId, SnapshotWriter } from '../ports/quorum-store.ts'
 import { ask } from './elections.ts'
-import { type Replica, topicName } from './replica.ts'
+import { type Replica, TOPIC_NAME } from './replica.ts'
 
 type Source = { leaderId: number; epoch: number; id: SnapshotId }
 
-const fetchSnapshotVersion = 1
+const FETCH_SNAPSHOT_VERSION = 1
 /**
  * Give up after so many failed or useless answers in a row. The next Fetch starts a new download.
  */
-const failuresMax = 5
+const FAILURES_MAX = 5
 
 /** @returns true if the snapshot has replaced the log */
 export async function downloadSnapshot(
@@ -55,12 +55,12 @@ async function pull(
   isCurrent: () => boolean,
 ): Promise<boolean> {
   const checked = batchChecker()
-  for (let failures = 0; failures < failuresMax; ) {
+  for (let failures = 0; failures < FAILURES_MAX; ) {
     const position = writer.sizeBytes()
     const answer = await ask(
       replica,
       FetchSnapshot,
-      fetchSnapshotVersion,
+      FETCH_SNAPSHOT_VERSION,
       leaderId,
       request(replica, { epoch, id, position }),
       replica.config.requestTimeoutMs,
@@ -115,7 +115,7 @@ const request = (
   maxBytes: config.fetchSnapshotMaxBytes,
   topics: [
     {
-      name: topicName,
+      name: TOPIC_NAME,
       partitions: [
         {
           partition: 0,

@@ -13,7 +13,7 @@ import { type ErrorName, errorName, KafkaError } from '../../transport/protocol/
 import { Vote } from '../../transport/schemas/52-vote.ts'
 import { BeginQuorumEpoch } from '../../transport/schemas/53-begin-quorum-epoch.ts'
 import { EndQuorumEpoch } from '../../transport/schemas/54-end-quorum-epoch.ts'
-import { type Replica, topicName, voters } from './replica.ts'
+import { type Replica, TOPIC_NAME, voters } from './replica.ts'
 import type { ReplicaKey } from './types.ts'
 
 export type Elections = {
@@ -26,9 +26,9 @@ export type Elections = {
   epochEnded(): Promise<void>
 }
 
-const voteVersion = 2
-const beginVersion = 1
-const endVersion = 1
+const VOTE_VERSION = 2
+const BEGIN_VERSION = 1
+const END_VERSION = 1
 
 /**
  * Sends one request of the quorum. A lost answer raises no error: the caller asks again if it needs
@@ -84,7 +84,7 @@ export function learn<P extends AnyAnswer>(
 
 /** The topics of a request: the quorum has one topic with one partition. */
 const onlyTopic = <P extends object>(partition: P) => [
-  { topicName, partitions: [{ partitionIndex: 0, ...partition }] },
+  { topicName: TOPIC_NAME, partitions: [{ partitionIndex: 0, ...partition }] },
 ]
 
 const voteRequest = (
@@ -167,7 +167,7 @@ export function createElections(replica: Replica): Elections {
       if (!preVote && replica.running())
         replica.send({ type: 'VoteResponse', from: voter, epoch, preVote, granted: false })
     }
-    const answer = await ask(replica, Vote, voteVersion, voter.id, request, voteTimeoutMs, {
+    const answer = await ask(replica, Vote, VOTE_VERSION, voter.id, request, voteTimeoutMs, {
       nobodyThere,
     })
     if (answer === undefined || !replica.running()) return false
@@ -191,7 +191,7 @@ export function createElections(replica: Replica): Elections {
   async function announce(voter: ReplicaKey, epoch: number): Promise<void> {
     const request = beginRequest(replica, voter, epoch)
     const timeoutMs = Math.min(config.requestTimeoutMs, config.fetchTimeoutMs / 2)
-    const answer = await ask(replica, BeginQuorumEpoch, beginVersion, voter.id, request, timeoutMs)
+    const answer = await ask(replica, BeginQuorumEpoch, BEGIN_VERSION, voter.id, request, timeoutMs)
     if (answer === undefined || !replica.running()) return
     const { error } = learn(replica, voter.id, answer)
     refused('BeginQuorumEpoch', voter.id, error)
@@ -204,7 +204,7 @@ export function createElections(replica: Replica): Elections {
       const answer = await ask(
         replica,
         EndQuorumEpoch,
-        endVersion,
+        END_VERSION,
         voter.id,
         request,
         voteTimeoutMs,

@@ -6,12 +6,12 @@
 import type { Request, Response } from '../../transport/protocol/api.ts'
 import { type ErrorName, errorCodes } from '../../transport/protocol/errors.ts'
 import { Fetch } from '../../transport/schemas/01-fetch.ts'
-import { type Replica, topicId } from './replica.ts'
+import { type Replica, TOPIC_ID } from './replica.ts'
 
 export const MetadataFetch = { ...Fetch, name: 'Fetch.metadata' }
-export const fetchVersion = 18
+export const FETCH_VERSION = 18
 /** The longest long poll, as in Kafka's quorum; ms. */
-export const fetchMaxWaitMs = 500
+export const FETCH_MAX_WAIT_MS = 500
 
 type FetchRequest = Request<typeof Fetch>
 export type FetchResponse = Response<typeof Fetch>
@@ -34,7 +34,7 @@ export function fetchRequest(
     topics: [
       {
         topic: '',
-        topicId,
+        topicId: TOPIC_ID,
         partitions: [
           {
             partition: 0,
@@ -70,7 +70,7 @@ export const fetchResponse = (
   responses: [
     {
       topic: '',
-      topicId,
+      topicId: TOPIC_ID,
       partitions: [
         {
           partitionIndex: 0,

@@ -10,10 +10,10 @@ import { errorName, KafkaError } from '../../transport/protocol/errors.ts'
 import { downloadSnapshot } from './download.ts'
 import { ask } from './elections.ts'
 import {
+  FETCH_MAX_WAIT_MS,
+  FETCH_VERSION,
   type FetchedPartition,
-  fetchMaxWaitMs,
   fetchRequest,
-  fetchVersion,
   MetadataFetch,
 } from './fetch-wire.ts'
 import { type Replica, voters } from './replica.ts'
@@ -31,8 +31,8 @@ export type Fetcher = {
  */
 type Outcome = 'again' | 'failed'
 
-const askAroundMs = 50
-const askAroundMaxMs = 500
+const ASK_AROUND_MS = 50
+const ASK_AROUND_MAX_MS = 500
 
 export function createFetcher(
   replica: Replica,
@@ -81,14 +81,14 @@ export function createFetcher(
     }
     if (replica.role().context.isSuspect && !log.isSuspect()) replica.send({ type: 'refetched' })
     // Keep the long poll short, so that a leader without news does not look like a silent one.
-    const maxWaitMs = Math.min(fetchMaxWaitMs, Math.floor(config.fetchTimeoutMs / 2))
+    const maxWaitMs = Math.min(FETCH_MAX_WAIT_MS, Math.floor(config.fetchTimeoutMs / 2))
     const request = fetchRequest(replica, { epoch, maxWaitMs })
     // Give up on an answer well before the fetch timeout, so that one lost answer costs no
     // election.
     const patienceMs = Math.min(config.requestTimeoutMs, Math.ceil(config.fetchTimeoutMs / 4))
     const timeoutMs = maxWaitMs + patienceMs
     let leader: Endpoint | undefined
-    const answer = await ask(replica, MetadataFetch, fetchVersion, leaderId, request, timeoutMs, {
+    const answer = await ask(replica, MetadataFetch, FETCH_VERSION, leaderId, request, timeoutMs, {
       answeredBy: (from) => {
         leader = from
       },
@@ -173,7 +173,7 @@ export function createFetcher(
     const replicaState = { replicaId: -1, replicaEpoch: -1 }
     const request = { ...fetchRequest(replica, { epoch, maxWaitMs: 0 }), replicaState }
     const timeoutMs = Math.min(config.requestTimeoutMs, config.electionTimeoutMs)
-    const answer = await ask(replica, MetadataFetch, fetchVersion, to, request, timeoutMs)
+    const answer = await ask(replica, MetadataFetch, FETCH_VERSION, to, request, timeoutMs)
     const partition = answer?.responses[0]?.partitions[0]
     if (partition === undefined || !replica.running()) return
     learn(to, partition)
@@ -186,12 +186,12 @@ export function createFetcher(
   }
 
   async function findLoop(isCurrent: () => boolean): Promise<void> {
-    let waitMs = askAroundMs
+    let waitMs = ASK_AROUND_MS
     while (isCurrent()) {
       await askNext()
       if (!isCurrent()) return
       await replica.sleep(waitMs)
-      waitMs = Math.min(Math.round(waitMs * 1.5), askAroundMaxMs)
+      waitMs = Math.min(Math.round(waitMs * 1.5), ASK_AROUND_MAX_MS)
     }
   }
 

@@ -73,10 +73,10 @@ export type HostedQuorum = Quorum & {
   abandon(): void
 }
 
-const leaveTakingMs = 1000
-const preVoteRetryMs = 10
+const LEAVE_TAKING_MS = 1000
+const PRE_VOTE_RETRY_MS = 10
 
-const damagedLog =
+const DAMAGED_LOG =
   'the metadata log lost records that were synced: this node does not vote until it has fetched ' +
   'them from a leader (only if no other controller has them, accept their loss: stop the node and ' +
   'remove recovery-point-offset-checkpoint from __cluster_metadata-0)'
@@ -87,7 +87,7 @@ const timingOf = (config: QuorumConfig): QuorumTiming => {
     electionTimeoutMs,
     fetchTimeoutMs,
     electionBackoffMaxMs,
-    preVoteRetryMs: Math.min(preVoteRetryMs, electionTimeoutMs),
+    preVoteRetryMs: Math.min(PRE_VOTE_RETRY_MS, electionTimeoutMs),
   }
 }
 
@@ -191,7 +191,7 @@ export function hostQuorum(options: QuorumOptions): HostedQuorum {
     if (snapshot !== undefined && snapshot.offset > 0) highWatermark = snapshot.offset
     const seed = random.below(0x7fff_ffff)
     const isSuspect = log.isSuspect()
-    if (isSuspect) logger.error({ ...self }, damagedLog)
+    if (isSuspect) logger.error({ ...self }, DAMAGED_LOG)
     const known = persisted.restore(log.lastEpoch())
     persisted.persist(known)
     state = 'running'
@@ -225,7 +225,7 @@ export function hostQuorum(options: QuorumOptions): HostedQuorum {
     const led = leader.current()
     if (running() && led !== undefined) {
       chart.send({ type: 'resign', epoch: led.epoch })
-      await Promise.race([elections.epochEnded(), sleep(leaveTakingMs)])
+      await Promise.race([elections.epochEnded(), sleep(LEAVE_TAKING_MS)])
     }
     abandon()
   }

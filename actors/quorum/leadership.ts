@@ -41,9 +41,9 @@ export type Leadership = {
   end(): void
 }
 
-const batchBytesMax = 8 * 1024 * 1024
+const BATCH_BYTES_MAX = 8 * 1024 * 1024
 /** Forget observers that have not fetched for five minutes, as Kafka does. */
-const observerSessionMs = 300_000
+const OBSERVER_SESSION_MS = 300_000
 
 export function startLeadership(
   replica: Replica,
@@ -110,9 +110,9 @@ export function startLeadership(
 
   function append(batch: Buffer): number {
     invariant(!ended, 'R6: only a leader appends')
-    if (batch.length > batchBytesMax) {
+    if (batch.length > BATCH_BYTES_MAX) {
       throw new RecordBatchTooLargeError(
-        `the metadata batch has ${batch.length} bytes, and the limit is ${batchBytesMax}`,
+        `the metadata batch has ${batch.length} bytes, and the limit is ${BATCH_BYTES_MAX}`,
       )
     }
     const { lastOffset } = log.appendAsLeader(batch, epoch, clock.now())
@@ -165,7 +165,7 @@ export function startLeadership(
       if (seen.isValid) advance()
       if (progress.majorityFetched(voters(replica))) {
         replica.send({ type: 'majorityFetched', epoch })
-        progress.forgetIdle(voters(replica), seen.nowMs - observerSessionMs)
+        progress.forgetIdle(voters(replica), seen.nowMs - OBSERVER_SESSION_MS)
       }
     },
     mayChangeVoters: () =>

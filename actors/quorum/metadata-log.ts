@@ -51,7 +51,7 @@ export type MetadataLog = {
   flush(): Promise<void>
 }
 
-const scanBytes = 1024 * 1024
+const SCAN_BYTES = 1024 * 1024
 
 export function createMetadataLog(ports: {
   log: Log
@@ -87,7 +87,7 @@ export function createMetadataLog(ports: {
   function noteSnapshot(id: SnapshotId): void {
     const reader = store.openSnapshot(id)
     invariant(reader !== undefined, 'R16: a listed snapshot can be opened', { ...id })
-    const head = reader.read(0, Math.min(reader.sizeBytes, scanBytes))
+    const head = reader.read(0, Math.min(reader.sizeBytes, SCAN_BYTES))
     for (const { record } of controlRecords(head)) voterSets.note(id.offset - 1, record)
   }
 
@@ -96,7 +96,7 @@ export function createMetadataLog(ports: {
     const snapshot = snapshots.find(({ offset }) => offset === log.startOffset())
     if (snapshot !== undefined) noteSnapshot(snapshot)
     for (let at = log.startOffset(); at < log.endOffset(); ) {
-      const bytes = log.read(at, scanBytes, log.endOffset(), true)
+      const bytes = log.read(at, SCAN_BYTES, log.endOffset(), true)
       if (bytes.length === 0) break
       for (const { offset, record } of controlRecords(bytes)) voterSets.note(offset, record)
       at = lastOffsetOf(bytes) + 1

@@ -12,8 +12,8 @@ import type { MetadataLog } from './metadata-log.ts'
 import type { QuorumEndpoint, ReplicaKey, Voter } from './types.ts'
 import type { VoterSets } from './voter-sets.ts'
 
-export const topicName = '__cluster_metadata'
-export const topicId = 'AAAAAAAAAAAAAAAAAAAAAQ'
+export const TOPIC_NAME = '__cluster_metadata'
+export const TOPIC_ID = 'AAAAAAAAAAAAAAAAAAAAAQ'
 
 /** Kafka's `controller.quorum.*` and `metadata.*`; ms and bytes. */
 export type QuorumConfig = {

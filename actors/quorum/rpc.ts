@@ -3,7 +3,7 @@ import type { QuorumEvent } from '../../machines/quorum/types.ts'
 import { isSame } from '../../machines/quorum/votes.ts'
 import { type ErrorName, errorCodes } from '../../transport/protocol/errors.ts'
 import type { Leadership } from './leadership.ts'
-import { nodeEndpoints, type Replica, saidLeader, topicName } from './replica.ts'
+import { nodeEndpoints, type Replica, saidLeader, TOPIC_NAME } from './replica.ts'
 import type { ReplicaKey } from './types.ts'
 
 export type QuorumRpc = {
@@ -24,7 +24,7 @@ export function onlyPartition<P>(
 ): P | undefined {
   const [topic] = topics
   const partition = topic?.partitions[0]
-  const isOurs = topics.length === 1 && topic?.topicName === topicName
+  const isOurs = topics.length === 1 && topic?.topicName === TOPIC_NAME
   return isOurs && topic.partitions.length === 1 && partition?.partitionIndex === 0
     ? partition
     : undefined
@@ -51,7 +51,7 @@ export function quorumAnswer<E extends object>(replica: Replica, error: ErrorNam
   }
   return {
     errorCode: errorCodes.NONE,
-    topics: [{ topicName, partitions: [partition] }],
+    topics: [{ topicName: TOPIC_NAME, partitions: [partition] }],
     nodeEndpoints: nodeEndpoints(replica, leaderId),
   }
 }

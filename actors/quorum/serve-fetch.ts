@@ -8,9 +8,9 @@ import type { Endpoint } from '../../transport/links/link.ts'
 import type { Request } from '../../transport/protocol/api.ts'
 import { LONG_MAX } from '../../transport/protocol/schema.ts'
 import type { Fetch } from '../../transport/schemas/01-fetch.ts'
-import { type FetchResponse, fetchFailure, fetchMaxWaitMs, fetchResponse } from './fetch-wire.ts'
+import { FETCH_MAX_WAIT_MS, type FetchResponse, fetchFailure, fetchResponse } from './fetch-wire.ts'
 import type { Leadership } from './leadership.ts'
-import { nodeEndpoints, type Replica, saidLeader, topicId } from './replica.ts'
+import { nodeEndpoints, type Replica, saidLeader, TOPIC_ID } from './replica.ts'
 
 type Asked = Request<typeof Fetch>['topics'][number]['partitions'][number]
 
@@ -79,7 +79,7 @@ export function serveFetch(
     }
     const topic = request.topics[0]
     const asked = topic?.partitions[0]
-    if (topic?.topicId !== topicId || asked === undefined || asked.partition !== 0) {
+    if (topic?.topicId !== TOPIC_ID || asked === undefined || asked.partition !== 0) {
       return fetchFailure('INVALID_REQUEST')
     }
     const maxBytes = Math.min(request.maxBytes, asked.partitionMaxBytes, config.fetchMaxBytes)
@@ -99,7 +99,7 @@ export function serveFetch(
     }
     const known = asked.highWatermark === LONG_MAX ? led.highWatermark() : asked.highWatermark
     const hasNews = !isValid || asked.fetchOffset < log.endOffset() || led.highWatermark() > known
-    const maxWaitMs = Math.min(request.maxWaitMs, fetchMaxWaitMs)
+    const maxWaitMs = Math.min(request.maxWaitMs, FETCH_MAX_WAIT_MS)
     if (hasNews || maxWaitMs <= 0) return answer(asked, maxBytes)
     return new Promise((resolve) => {
       const { fetchOffset: offset } = asked

@@ -80,11 +80,11 @@ export function writeBootstrapSnapshot(
   writer.freeze()
 }
 
-const chunkBytes = 1024 * 1024
+const CHUNK_BYTES = 1024 * 1024
 
 /** Reads whole batches piece by piece. A batch larger than a piece is read at once. */
 function* pieces(reader: SnapshotReader): Generator<Buffer> {
-  let size = chunkBytes
+  let size = CHUNK_BYTES
   for (let at = 0; at < reader.sizeBytes; ) {
     const bytes = reader.read(at, size)
     let whole = 0
@@ -96,7 +96,7 @@ function* pieces(reader: SnapshotReader): Generator<Buffer> {
     }
     yield bytes.subarray(0, whole)
     at += whole
-    size = chunkBytes
+    size = CHUNK_BYTES
   }
 }
 
@@ -104,7 +104,7 @@ function* pieces(reader: SnapshotReader): Generator<Buffer> {
  * When the last record in the snapshot was appended, by the leader's clock; -1 if it does not say.
  */
 export function lastContainedTimestampMs(reader: SnapshotReader): number {
-  const head = reader.read(0, Math.min(reader.sizeBytes, chunkBytes))
+  const head = reader.read(0, Math.min(reader.sizeBytes, CHUNK_BYTES))
   for (const { record } of controlRecords(head)) {
     if (record.type === 'snapshotHeader') return record.lastContainedLogTimestamp
   }

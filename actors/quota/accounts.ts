@@ -6,11 +6,11 @@
  */
 import { createHash } from 'node:crypto'
 
-export const generationMax = 20_000
+export const GENERATION_MAX = 20_000
 /** Kafka forgets idle clients after the same time. */
-const generationMs = 3_600_000
+const GENERATION_MS = 3_600_000
 /** A client id can have 32 KB. */
-const keyLengthMax = 128
+const KEY_LENGTH_MAX = 128
 
 /** @returns a function that finds or opens an account */
 export function createAccounts<Account>(open: () => Account) {
@@ -19,11 +19,11 @@ export function createAccounts<Account>(open: () => Account) {
   let begunAt = 0
   return (name: string, now: number): Account => {
     const key =
-      name.length > keyLengthMax ? createHash('sha256').update(name).digest('base64') : name
+      name.length > KEY_LENGTH_MAX ? createHash('sha256').update(name).digest('base64') : name
     const known = young.get(key)
     if (known !== undefined) return known
     const account = old.get(key) ?? open()
-    if (young.size >= generationMax || now - begunAt >= generationMs) {
+    if (young.size >= GENERATION_MAX || now - begunAt >= GENERATION_MS) {
       old = young
       young = new Map()
       begunAt = now

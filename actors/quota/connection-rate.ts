@@ -13,10 +13,10 @@ import { createAccounts } from './accounts.ts'
 import type { QuotaPorts } from './meter.ts'
 import { createRate, type Rate, windowOf } from './rate.ts'
 
-const rateName = 'max.connection.creation.rate'
-const noLimit = 2 ** 31 - 1
+const RATE_NAME = 'max.connection.creation.rate'
+const NO_LIMIT = 2 ** 31 - 1
 /** The most connections that wait at one listener, and the most that are held before closing. */
-export const waitingMax = 1_024
+export const WAITING_MAX = 1_024
 
 type Arrival = { address: string; decide(isAdmitted: boolean): void; timer?: Timer }
 type Verdict = { isAdmitted: boolean; afterMs: number }
@@ -32,7 +32,7 @@ export function createConnectionRates({ quotas, config, clock }: QuotaPorts) {
     Math.min(rate.throttleMs(perSecond, clock.monotonic(), 1), window.sampleMs)
 
   function charge(rate: Rate, perSecond: number): number {
-    if (perSecond >= noLimit || Number.isNaN(perSecond)) return 0
+    if (perSecond >= NO_LIMIT || Number.isNaN(perSecond)) return 0
     const ms = throttleMs(rate, perSecond)
     rate.add(1, clock.monotonic())
     return ms
@@ -49,12 +49,15 @@ export function createConnectionRates({ quotas, config, clock }: QuotaPorts) {
   /** `isExempt`: the broker's rate does not cover this listener. */
   return ({ name, isExempt }: { name: string; isExempt: boolean }): Admission => {
     const ofListener = createRate(window)
-    const ownRateName = `listener.name.${name.toLowerCase()}.${rateName}`
+    const ownRateName = `listener.name.${name.toLowerCase()}.${RATE_NAME}`
     return inTurn(clock, (address) => {
       const heldMs = chargeAddress(address)
       if (heldMs > 0) return { isAdmitted: false, afterMs: heldMs }
-      const brokerMs = isExempt ? 0 : charge(ofBroker, config.int(rateName))
-      const listenerMs = charge(ofListener, Number(config.layers(ownRateName)[0]?.value ?? noLimit))
+      const brokerMs = isExempt ? 0 : charge(ofBroker, config.int(RATE_NAME))
+      const listenerMs = charge(
+        ofListener,
+        Number(config.layers(ownRateName)[0]?.value ?? NO_LIMIT),
+      )
       return { isAdmitted: true, afterMs: Math.max(brokerMs, listenerMs) }
     })
   }
@@ -75,7 +78,7 @@ function inTurn(clock: QuotaPorts['clock'], judge: (address: string) => Verdict)
     for (const arrival of queue) {
       if (arrival.timer !== undefined) return
       const { isAdmitted, afterMs } = judge(arrival.address)
-      if (afterMs === 0 || (!isAdmitted && held.size >= waitingMax)) {
+      if (afterMs === 0 || (!isAdmitted && held.size >= WAITING_MAX)) {
         conclude(arrival, isAdmitted)
         continue
       }
@@ -91,7 +94,7 @@ function inTurn(clock: QuotaPorts['clock'], judge: (address: string) => Verdict)
 
   return {
     ask(address, decide) {
-      if (queue.size >= waitingMax) decide(false)
+      if (queue.size >= WAITING_MAX) decide(false)
       else queue.add({ address, decide })
       proceed()
     },

@@ -44,7 +44,7 @@ const fetches = new Set(['Fetch', 'ShareFetch'])
 /** The answers to these bring the controller's throttle time. */
 const mutations = new Set(['CreateTopics', 'DeleteTopics', 'CreatePartitions'])
 /** One percent of a second. */
-const percentMs = 10
+const PERCENT_MS = 10
 
 export function createMeters({ quotas, config, clock }: QuotaPorts): Meters {
   const window = windowOf(config)
@@ -118,7 +118,7 @@ function meterOf(
       const now = clock.monotonic()
       const fetchMs = withheldMs > 0 ? withheldMs : charge(fetched, answerBytes, now)
       // The limit keeps a pause of the garbage collector from stopping a client for long.
-      const timeMs = Math.min(charge(time, workedMs / percentMs, now), window.sampleMs)
+      const timeMs = Math.min(charge(time, workedMs / PERCENT_MS, now), window.sampleMs)
       const mutationMs = mutations.has(api.name) ? throttleTimeOf(answer) : 0
       return Math.max(produceMs, fetchMs, timeMs, mutationMs)
     },

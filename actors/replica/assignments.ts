@@ -5,7 +5,7 @@
  *         the same name but another id is moved aside and never reused (S11).
  */
 
-import { unassignedDirectory } from '../metadata/directory-ids.ts'
+import { UNASSIGNED_DIRECTORY } from '../metadata/directory-ids.ts'
 import type { MetadataDelta, MetadataImage, PartitionState, TopicView } from '../metadata/image.ts'
 import { StorageError, type TopicPartition } from '../ports/partition-log.ts'
 
@@ -38,7 +38,7 @@ function assignedOf(topic: TopicView, index: number, nodeId: number): Assigned |
     topicId: topic.id,
     partition: index,
     state,
-    directoryId: directoryId ?? unassignedDirectory,
+    directoryId: directoryId ?? UNASSIGNED_DIRECTORY,
   }
 }
 

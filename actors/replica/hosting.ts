@@ -3,7 +3,7 @@
  * are applied in slices, between which the event loop runs.
  */
 import type { Config } from '../config/config.ts'
-import { lostDirectory } from '../metadata/directory-ids.ts'
+import { LOST_DIRECTORY } from '../metadata/directory-ids.ts'
 import type { MetadataDelta, MetadataImage } from '../metadata/image.ts'
 import { tracksDirectories } from '../metadata/metadata-version.ts'
 import type { Clock } from '../ports/clock.ts'
@@ -56,7 +56,7 @@ export function createHosting(ports: Ports) {
     row.isWithheld = opened?.isWithheld ?? false
     table.add(row)
     if (row.log === undefined) charts.send(row, { type: 'goOffline' })
-    if (opened?.isDamaged && directoryId !== lostDirectory) tellDirectory(row, lostDirectory)
+    if (opened?.isDamaged && directoryId !== LOST_DIRECTORY) tellDirectory(row, LOST_DIRECTORY)
     return row
   }
 

@@ -5,7 +5,7 @@
  * Source: KIP-858 (log directories), Kafka's LogManager (stray logs).
  */
 
-import { directoryOn, isOnlineDirectory, lostDirectory } from '../metadata/directory-ids.ts'
+import { directoryOn, isOnlineDirectory, LOST_DIRECTORY } from '../metadata/directory-ids.ts'
 import type { MetadataImage, PartitionState } from '../metadata/image.ts'
 import type { Logger } from '../ports/logger.ts'
 import type { Log, LogStore } from '../ports/partition-log.ts'
@@ -51,7 +51,7 @@ export function createLocalLogs({ nodeId, store, log, settingsOf }: Ports) {
     const online = store.directories().filter((each) => each.online)
     const ids = online.map(({ id }) => id)
     if (isOnlineDirectory(directoryId, ids)) return false
-    const isGivenUp = own !== undefined && directoryId === lostDirectory
+    const isGivenUp = own !== undefined && directoryId === LOST_DIRECTORY
     return !isGivenUp && (state.replicas.length > 1 || store.hasOfflineDirectory())
   }
 
@@ -113,4 +113,4 @@ const stateOf = (image: MetadataImage, { topicId, partition }: Log): PartitionSt
  * no other replicas, the rest of the data is better than nothing.
  */
 const isDamaged = ({ directoryId, state }: Assigned, own: Log): boolean =>
-  state.replicas.length > 1 && (own.isSuspect() || directoryId === lostDirectory)
+  state.replicas.length > 1 && (own.isSuspect() || directoryId === LOST_DIRECTORY)

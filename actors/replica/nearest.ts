@@ -20,11 +20,11 @@ export type ChooseReplica = (
   reader: Reader,
 ) => number | undefined
 
-export const rackAware = 'org.apache.kafka.common.replica.RackAwareReplicaSelector'
+export const RACK_AWARE = 'org.apache.kafka.common.replica.RackAwareReplicaSelector'
 /** KIP-392's name for the default. Kafka has no class for it. */
-const leaderOnly = 'org.apache.kafka.common.replica.LeaderSelector'
+const LEADER_ONLY = 'org.apache.kafka.common.replica.LeaderSelector'
 
-export const replicaSelectors: readonly string[] = [rackAware, leaderOnly]
+export const replicaSelectors: readonly string[] = [RACK_AWARE, LEADER_ONLY]
 
 const fromLeader: ChooseReplica = () => undefined
 
@@ -32,7 +32,7 @@ type Ports = { nodeId: number; config: Pick<Config, 'text'>; image(): MetadataIm
 
 /** Reads `replica.selector.class` once, since it does not change while a broker runs. */
 export function chooseReplica({ nodeId, config, image }: Ports): ChooseReplica {
-  if (config.text('replica.selector.class') !== rackAware) return fromLeader
+  if (config.text('replica.selector.class') !== RACK_AWARE) return fromLeader
 
   return ({ context, followers }, fetchOffset, { rack, listenerName }) => {
     const brokers = image().brokers()

@@ -11,8 +11,8 @@ import { readFileSync } from 'node:fs'
 
 type Process = { parent: number; isZombie: boolean; command: string }
 
-const lookEveryMs = 500
-const ancestorsMax = 12
+const LOOK_EVERY_MS = 500
+const ANCESTORS_MAX = 12
 const launcher =
   /(^|[\s/])(npm|npx|pnpm|pnpx|yarn|yarnpkg|bunx|tsx)(-cli|\/dist\/cli)?(\.[cm]?js)?(\s|$)/
 const shell = /^(\S*\/)?(ba|da|z|k)?sh\s+(\S+\s+)*-\w*c\s/
@@ -47,7 +47,7 @@ function lookAt(pid: number): Process | undefined {
 function findLaunchers(): number[] {
   const found: number[] = []
   let above = process.ppid
-  for (let steps = 0; above > 1 && steps < ancestorsMax; steps++) {
+  for (let steps = 0; above > 1 && steps < ANCESTORS_MAX; steps++) {
     const ancestor = lookAt(above)
     if (ancestor === undefined) break
     // Only the first words name the program: `node build.js npm` is not npm.
@@ -77,6 +77,6 @@ function hasEnded(pid: number): boolean {
 export async function launcherEnded(): Promise<void> {
   if (launchers.length === 0) return new Promise(() => {})
   while (!launchers.some(hasEnded)) {
-    await new Promise((resolve) => setTimeout(resolve, lookEveryMs).unref())
+    await new Promise((resolve) => setTimeout(resolve, LOOK_EVERY_MS).unref())
   }
 }

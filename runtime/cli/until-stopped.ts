@@ -18,7 +18,7 @@ type Running = {
 }
 
 const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
-const sameMs = 1_000
+const SAME_MS = 1_000
 
 /** @throws the error that ended a node */
 export async function untilStopped({ stop, failed, onStopping }: Running): Promise<void> {
@@ -26,7 +26,7 @@ export async function untilStopped({ stop, failed, onStopping }: Running): Promi
   const asked = new Promise<'asked'>((resolve) => {
     for (const signal of signals) {
       process.on(signal, () => {
-        if (firstAt !== undefined && performance.now() - firstAt > sameMs) process.exit(130)
+        if (firstAt !== undefined && performance.now() - firstAt > SAME_MS) process.exit(130)
         firstAt ??= performance.now()
         resolve('asked')
       })

@@ -18,7 +18,7 @@ import {
 import { notBuiltAmong } from '../../actors/config/effects.ts'
 import { type DynamicLayers, layeredConfig } from '../../actors/config/layered-config.ts'
 import { checkedValue } from '../../actors/config/validation.ts'
-import { rackAware, replicaSelectors } from '../../actors/replica/nearest.ts'
+import { RACK_AWARE, replicaSelectors } from '../../actors/replica/nearest.ts'
 import type { AuthorizerSettings } from '../../actors/security/authorizer/standard.ts'
 import { KafkaError } from '../../transport/protocol/errors.ts'
 import { authorizerSettings } from './authorizer.ts'
@@ -236,11 +236,11 @@ function ofReplicaSelector(config: Config): string[] {
   if (!selector) return []
   if (!replicaSelectors.includes(selector)) {
     return [
-      `${name}: ${selector} is not available, so consumers read from leaders; use ${rackAware}`,
+      `${name}: ${selector} is not available, so consumers read from leaders; use ${RACK_AWARE}`,
     ]
   }
   if (
-    selector !== rackAware ||
+    selector !== RACK_AWARE ||
     config.text('broker.rack') ||
     !config.list('process.roles').includes('broker')
   )

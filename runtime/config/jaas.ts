@@ -11,12 +11,12 @@ export type LoginModule = { name: string; options: ReadonlyMap<string, string> }
 /** Words and quoted strings have a text; numbers and signs have none. */
 type Token = { text?: string; sign?: string }
 
-const letter = 'A-Za-z_$\\u00a0-\\uffff'
+const LETTER = 'A-Za-z_$\\u00a0-\\uffff'
 const tokenPattern = new RegExp(
   [
     // A single slash also begins a comment, and takes the next character in any case.
     '(?<skipped>[\\0- ]+|/\\*[^]*?(?:\\*/|$)|/[^]?[^\\n\\r]*)',
-    `(?<word>[${letter}][${letter}\\d.-]*)`,
+    `(?<word>[${LETTER}][${LETTER}\\d.-]*)`,
     // A string without its closing quote ends with the line.
     `(?<quote>["'])(?<quoted>(?:\\\\[^]|(?!\\k<quote>)[^\\\\\\n\\r])*)\\k<quote>?`,
     '(?<sign>[^])',

@@ -16,24 +16,24 @@ export function logDirsOf(config: Config): string[] {
   return [...new Set(config.list(name).map((text) => folderOf(name, text)))]
 }
 
-const cordoned = 'cordoned.log.dirs'
+const CORDONED = 'cordoned.log.dirs'
 const ALL = '*'
 
 /** Whether a log directory must not get new replicas, by the current configuration. */
 export const isCordonedIn =
   (config: Config) =>
   (path: string): boolean =>
-    config.list(cordoned).some((text) => text === ALL || resolve(text) === path)
+    config.list(CORDONED).some((text) => text === ALL || resolve(text) === path)
 
 /** @throws ConfigError */
 export function checkCordoned(config: Config, logDirs: readonly string[]): void {
-  const listed = config.list(cordoned)
+  const listed = config.list(CORDONED)
   if (listed.includes(ALL)) {
-    if (listed.length > 1) misconfigured(`${cordoned}: * stands for all; remove the others`)
+    if (listed.length > 1) misconfigured(`${CORDONED}: * stands for all; remove the others`)
     return
   }
   const unknown = listed.filter((text) => !logDirs.includes(resolve(text)))
   if (unknown.length > 0) {
-    misconfigured(`${cordoned}: ${unknown.join(', ')} must be present in log.dirs`)
+    misconfigured(`${CORDONED}: ${unknown.join(', ')} must be present in log.dirs`)
   }
 }

@@ -89,7 +89,7 @@ function folders(parameters: Parameters): Provider {
   }
 }
 
-const prefix = 'org.apache.kafka.common.config.provider.'
+const PREFIX = 'org.apache.kafka.common.config.provider.'
 const known: Record<string, (parameters: Parameters) => Provider> = {
   EnvVarConfigProvider: environment,
   FileConfigProvider: files,
@@ -104,13 +104,13 @@ function providersOf(properties: Properties): Map<string, Provider> {
       const name = `config.providers.${provider}`
       const className = properties.get(`${name}.class`)?.trim()
       if (className === undefined) return []
-      const create = className.startsWith(prefix)
-        ? known[className.slice(prefix.length)]
+      const create = className.startsWith(PREFIX)
+        ? known[className.slice(PREFIX.length)]
         : undefined
       if (create === undefined) {
         const offered = Object.keys(known).join(', ')
         return misconfigured(
-          `${name}.class: ${className} is not available; use ${prefix}{${offered}}`,
+          `${name}.class: ${className} is not available; use ${PREFIX}{${offered}}`,
         )
       }
       return [[provider, create({ name, of: (one) => properties.get(`${name}.param.${one}`) })]]

@@ -65,8 +65,8 @@ export type RunningNode = {
 }
 
 /** Kafka's broker also limits its hand-over. Tests and Ctrl-C should not wait longer than this. */
-const shutdownDeadlineMs = 10_000
-const kafkaListenersDrainMs = 1_000
+const SHUTDOWN_DEADLINE_MS = 10_000
+const KAFKA_LISTENERS_DRAIN_MS = 1_000
 
 /** @throws UserError with one line that says what to do */
 export async function startNode(options: NodeOptions): Promise<RunningNode> {
@@ -167,7 +167,7 @@ function serve(base: NodeBase, parts: Parts): RunningNode {
       if (life.isOver()) throw new Error(`node ${nodeId} ended before it served`)
     },
     leave: (handOverMs) => life.untilOver(shutdown.leave(handOverMs)),
-    async stop(handOverMs = shutdownDeadlineMs) {
+    async stop(handOverMs = SHUTDOWN_DEADLINE_MS) {
       if (!life.isOver()) await life.untilOver(shutdown.close(handOverMs))
     },
     kill: life.kill,
@@ -194,7 +194,7 @@ function shutdownOf(base: NodeBase, { metadata, controller, broker, listeners }:
   return {
     leave: (handOverMs: number) => leave(handOverMs),
     async close(handOverMs: number): Promise<void> {
-      const drainMs = Math.min(handOverMs, kafkaListenersDrainMs)
+      const drainMs = Math.min(handOverMs, KAFKA_LISTENERS_DRAIN_MS)
       await leave(handOverMs, handOverMs > 0 ? farewell : undefined)
       await Promise.all(listeners.map(({ drain }) => drain(drainMs)))
       controller?.controller.stop()

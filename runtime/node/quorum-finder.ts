@@ -20,20 +20,20 @@ import {
 import { DescribeQuorum } from '../../transport/schemas/55-describe-quorum.ts'
 import { frameReader } from '../../transport/tcp/frames.ts'
 
-const version = 2
-const attemptMs = 2_000
-const retryMs = 200
-const answerBytesMax = 1024 * 1024
-const linkAnswerMs = 1_000
+const VERSION = 2
+const ATTEMPT_MS = 2_000
+const RETRY_MS = 200
+const ANSWER_BYTES_MAX = 1024 * 1024
+const LINK_ANSWER_MS = 1_000
 
-const askedAtOnce = 256
+const ASKED_AT_ONCE = 256
 /** The last round asks the ids up to 16,383. Then the first one follows again. */
-const linkRounds = 4
+const LINK_ROUNDS = 4
 /**
  * Each round over the link asks the next ids, three times as many as all rounds before it. Most
  * clusters have low ids, and any node can answer.
  */
-const idsBelow = (round: number): number => (round < 0 ? 0 : askedAtOnce * 4 ** round)
+const idsBelow = (round: number): number => (round < 0 ? 0 : ASKED_AT_ONCE * 4 ** round)
 
 export type QuorumFinder = { ids(): readonly number[]; stop(): void }
 
@@ -79,7 +79,7 @@ export function findQuorum(servers: string[], { clock, log, link }: Ports): Quor
 
   async function askLink(): Promise<void> {
     if (link === undefined || !link.isUp()) return
-    const round = rounds++ % linkRounds
+    const round = rounds++ % LINK_ROUNDS
     const ids = await nodesOver(link, idsBelow(round - 1), idsBelow(round))
     if (ids.length === 0) return
     found(ids)
@@ -93,7 +93,7 @@ export function findQuorum(servers: string[], { clock, log, link }: Ports): Quor
     await Promise.all([askServer(), askLink()])
     clock.setTimeout(() => {
       if (state === 'asking') state = 'idle'
-    }, retryMs)
+    }, RETRY_MS)
   }
   void ask()
   return {
@@ -112,11 +112,11 @@ async function nodesOver(link: NonNullable<Ports['link']>, from: number, below: 
   const found: number[] = []
   const ask = async (id: number) => {
     if (id === link.self.nodeId) return
-    await link.request(id, 'namesakes', [], { timeoutMs: linkAnswerMs, lane: 'control' })
+    await link.request(id, 'namesakes', [], { timeoutMs: LINK_ANSWER_MS, lane: 'control' })
     found.push(id)
   }
-  for (let first = from; first < below && found.length === 0; first += askedAtOnce) {
-    await Promise.allSettled(Array.from({ length: askedAtOnce }, (_, at) => ask(first + at)))
+  for (let first = from; first < below && found.length === 0; first += ASKED_AT_ONCE) {
+    await Promise.allSettled(Array.from({ length: ASKED_AT_ONCE }, (_, at) => ask(first + at)))
   }
   return found
 }
@@ -128,8 +128,8 @@ function askOnce(server: string): Promise<number[]> {
   const header = { correlationId: 1, clientId: 'samsa' }
   const topic = { topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0 }] }
   return new Promise((resolve, reject) => {
-    const reader = frameReader(answerBytesMax)
-    const socket = connect({ host, port: Number(server.slice(at + 1)), timeout: attemptMs })
+    const reader = frameReader(ANSWER_BYTES_MAX)
+    const socket = connect({ host, port: Number(server.slice(at + 1)), timeout: ATTEMPT_MS })
     const settle = (act: () => void) => {
       socket.destroy()
       act()
@@ -138,7 +138,7 @@ function askOnce(server: string): Promise<number[]> {
     socket.on('timeout', () => settle(() => reject(new Error(`${server} does not answer`))))
     socket.on('close', () => reject(new Error(`${server} closed the connection`)))
     socket.on('connect', () => {
-      const request = encodeRequest(DescribeQuorum, version, header, { topics: [topic] })
+      const request = encodeRequest(DescribeQuorum, VERSION, header, { topics: [topic] })
       for (const chunk of framed(request)) socket.write(chunk)
     })
     socket.on('data', (chunk) => {
@@ -146,7 +146,7 @@ function askOnce(server: string): Promise<number[]> {
         reader.push(chunk)
         const frame = reader.next()
         if (frame === undefined) return
-        const answer = decodeResponse(DescribeQuorum, version, frame)
+        const answer = decodeResponse(DescribeQuorum, VERSION, frame)
         settle(() => resolve(idsIn(answer)))
       } catch (why) {
         settle(() => reject(why))

@@ -13,8 +13,8 @@ import { Script } from 'node:vm'
 import { crc32 } from 'node:zlib'
 
 /** Each version of Node, and each set of flags for V8, has a file of its own. */
-const maxFiles = 8
-const digestBytes = 8
+const MAX_FILES = 8
+const DIGEST_BYTES = 8
 
 export type Loaded = {
   exports: unknown
@@ -57,8 +57,8 @@ const digestOf = (source: Buffer, code: Buffer): Buffer =>
 function read(cache: string, source: Buffer): Buffer | undefined {
   try {
     const content = readFileSync(cache)
-    const code = content.subarray(0, -digestBytes)
-    return digestOf(source, code).equals(content.subarray(-digestBytes)) ? code : undefined
+    const code = content.subarray(0, -DIGEST_BYTES)
+    return digestOf(source, code).equals(content.subarray(-DIGEST_BYTES)) ? code : undefined
   } catch {
     return undefined
   }
@@ -70,7 +70,7 @@ function write(cache: string, source: Buffer, code: Buffer): void {
   const unfinished = `${cache}.${process.pid}`
   try {
     mkdirSync(folder, { recursive: true, mode: 0o755 })
-    for (const name of readdirSync(folder).slice(maxFiles - 1)) rmSync(join(folder, name))
+    for (const name of readdirSync(folder).slice(MAX_FILES - 1)) rmSync(join(folder, name))
     writeFileSync(unfinished, Buffer.concat([code, digestOf(source, code)]), { mode: 0o644 })
     renameSync(unfinished, cache)
   } catch {

@@ -11,7 +11,7 @@ import type { Clock } from '../../actors/ports/clock.ts'
 import type { Timer } from '../../transport/timers.ts'
 
 /** The longest delay that Node supports. Longer ones would fire at once. */
-const longestMs = 2_147_483_647
+const LONGEST_MS = 2_147_483_647
 
 type NodeTimer = NodeJS.Timeout | NodeJS.Immediate
 
@@ -34,7 +34,7 @@ export const isFaked = 'clock' in setTimeout || setTimeout.name.startsWith('boun
  * waiting, so use an immediate.
  */
 const start = (fn: () => void, ms: number): NodeTimer =>
-  ms > 0 ? setTimeout(fn, Math.min(ms, longestMs)) : setImmediate(fn)
+  ms > 0 ? setTimeout(fn, Math.min(ms, LONGEST_MS)) : setImmediate(fn)
 
 export const systemClock: Clock = {
   now: () => now(),

@@ -11,16 +11,16 @@ type SystemError = Error & { code?: string; port?: number; path?: string; addres
 /** Enough for thousands of connections and partitions. */
 const OPEN_FILES_ENOUGH = 65_536
 
-const anotherFolder = 'or choose another folder'
-const space = 'free some space, then start again'
+const ANOTHER_FOLDER = 'or choose another folder'
+const SPACE = 'free some space, then start again'
 
 /** Errors of files: the words that the system has for them, and what to do. */
 const fileErrors: Record<string, [words: string, remedy: () => string]> = {
-  EACCES: ['Permission denied', () => `run as its owner, ${anotherFolder}`],
-  EPERM: ['Operation not permitted', () => `run as its owner, ${anotherFolder}`],
-  EROFS: ['Read-only file system', () => `make it writable, ${anotherFolder}`],
-  ENOSPC: ['No space left on device', () => space],
-  EDQUOT: ['Disk quota exceeded', () => space],
+  EACCES: ['Permission denied', () => `run as its owner, ${ANOTHER_FOLDER}`],
+  EPERM: ['Operation not permitted', () => `run as its owner, ${ANOTHER_FOLDER}`],
+  EROFS: ['Read-only file system', () => `make it writable, ${ANOTHER_FOLDER}`],
+  ENOSPC: ['No space left on device', () => SPACE],
+  EDQUOT: ['Disk quota exceeded', () => SPACE],
   EIO: ['Input/output error', () => 'check the disk and the log of the system'],
   EMFILE: ['Too many open files', allowMoreFiles],
   ENFILE: ['Too many open files in system', () => 'raise the limit with sysctl fs.file-max'],

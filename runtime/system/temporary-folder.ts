@@ -9,11 +9,11 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { isKnown, pidNamespace } from './processes.ts'
 
-const prefix = 'samsa-'
+const PREFIX = 'samsa-'
 /** Loading `node:fs/promises` would take longer than all that is done here. */
 const readFolder = promisify(readdir)
 const removeFolder = promisify(rm)
-const ownerFile = 'owner.json'
+const OWNER_FILE = 'owner.json'
 
 type Owner = { pid: number; machine: string }
 
@@ -29,8 +29,8 @@ export function temporaryFolder(beforeExit: () => void): TemporaryFolder {
     process.on('exit', removeAll)
     void removeAbandoned()
   }
-  const path = mkdtempSync(join(tmpdir(), prefix))
-  writeFileSync(join(path, ownerFile), JSON.stringify(self()))
+  const path = mkdtempSync(join(tmpdir(), PREFIX))
+  writeFileSync(join(path, OWNER_FILE), JSON.stringify(self()))
   open.set(path, beforeExit)
   return {
     path,
@@ -54,7 +54,7 @@ function removeAll(): void {
 
 async function removeAbandoned(): Promise<void> {
   const names = await readFolder(tmpdir()).catch(() => [])
-  for (const name of names.filter((each) => each.startsWith(prefix))) {
+  for (const name of names.filter((each) => each.startsWith(PREFIX))) {
     const path = join(tmpdir(), name)
     if (isAbandoned(path))
       await removeFolder(path, { recursive: true, force: true }).catch(() => {})
@@ -66,7 +66,7 @@ async function removeAbandoned(): Promise<void> {
  */
 function isAbandoned(path: string): boolean {
   try {
-    const { pid, machine } = JSON.parse(readFileSync(join(path, ownerFile), 'utf8')) as Owner
+    const { pid, machine } = JSON.parse(readFileSync(join(path, OWNER_FILE), 'utf8')) as Owner
     return machine === self().machine && !isKnown(pid)
   } catch {
     return false

@@ -6,9 +6,9 @@
 import { serveQuorum } from '../../actors/apis/tables/quorum.ts'
 import { encodeControlBatch, votersRecord } from '../../actors/quorum/control-records.ts'
 import { encodeDataBatch } from '../../actors/quorum/data-records.ts'
-import { fetchResponse, fetchVersion, MetadataFetch } from '../../actors/quorum/fetch-wire.ts'
+import { FETCH_VERSION, fetchResponse, MetadataFetch } from '../../actors/quorum/fetch-wire.ts'
 import { type HostedQuorum, hostQuorum } from '../../actors/quorum/host.ts'
-import { topicName } from '../../actors/quorum/replica.ts'
+import { TOPIC_NAME } from '../../actors/quorum/replica.ts'
 import { writeBootstrapSnapshot } from '../../actors/quorum/snapshot-file.ts'
 import type { ReplicaKey } from '../../actors/quorum/types.ts'
 import type { QuorumContext, QuorumEvent } from '../../machines/quorum/types.ts'
@@ -77,7 +77,7 @@ const apis = {
   Vote: { schema: Vote, version: 2 },
   BeginQuorumEpoch: { schema: BeginQuorumEpoch, version: 1 },
   EndQuorumEpoch: { schema: EndQuorumEpoch, version: 1 },
-  'Fetch.metadata': { schema: MetadataFetch, version: fetchVersion },
+  'Fetch.metadata': { schema: MetadataFetch, version: FETCH_VERSION },
 }
 
 function read(api: string, message: Buffer): Pick<Held, 'what' | 'epoch'> {
@@ -229,7 +229,7 @@ export function answerOf(
   const partition = { partitionIndex: 0, errorCode: errorCodes[error], leaderId, leaderEpoch }
   const around = <P>(only: P) => ({
     errorCode: 0,
-    topics: [{ topicName, partitions: [only] }],
+    topics: [{ topicName: TOPIC_NAME, partitions: [only] }],
     nodeEndpoints: [],
   })
   switch (what) {
@@ -245,7 +245,7 @@ export function answerOf(
       const currentLeader = { leaderId, leaderEpoch }
       return encoded(
         MetadataFetch,
-        fetchVersion,
+        FETCH_VERSION,
         fetchResponse({ currentLeader, records, highWatermark: 0 }, error),
       )
     }
@@ -283,7 +283,7 @@ export async function peerAsks(
     const answer = await on.ask(candidate.id, Vote, 2, {
       clusterId,
       voterId: self.id,
-      topics: [{ topicName, partitions: [asked] }],
+      topics: [{ topicName: TOPIC_NAME, partitions: [asked] }],
     })
     const partition = answer.topics[0]?.partitions[0]
     on.note(`answer ${partition?.voteGranted ? 'granted' : 'refused'} ${partition?.errorCode}`)
@@ -295,7 +295,12 @@ export async function peerAsks(
     await on.ask(leaderId, BeginQuorumEpoch, 1, {
       clusterId,
       voterId: self.id,
-      topics: [{ topicName, partitions: [{ ...partition, voterDirectoryId: self.directoryId }] }],
+      topics: [
+        {
+          topicName: TOPIC_NAME,
+          partitions: [{ ...partition, voterDirectoryId: self.directoryId }],
+        },
+      ],
       leaderEndpoints: [],
     })
     return
@@ -305,7 +310,7 @@ export async function peerAsks(
     clusterId,
     topics: [
       {
-        topicName,
+        topicName: TOPIC_NAME,
         partitions: [
           {
             ...partition,
@@ -331,7 +336,7 @@ export async function peerFetches(
 ): Promise<void> {
   const { log } = on.quorum.rpc.replica
   on.lastFetchMs.set(from, on.clock.monotonic())
-  const answered = on.ask(from, MetadataFetch, fetchVersion, {
+  const answered = on.ask(from, MetadataFetch, FETCH_VERSION, {
     clusterId,
     replicaId: -1,
     replicaState: { replicaId: from, replicaEpoch: -1 },

@@ -1,7 +1,7 @@
 /** The time at which each incarnation was last heard, for a limited number of incarnations. */
 import { type Endpoint, senderKey } from './link.ts'
 
-const incarnationsMax = 4096
+const INCARNATIONS_MAX = 4096
 
 type Heard = { incarnationId: string; at: number }
 
@@ -17,7 +17,7 @@ export function heardTimes() {
         return
       }
       const key = senderKey(from)
-      if (times.size >= incarnationsMax && !times.has(key)) {
+      if (times.size >= INCARNATIONS_MAX && !times.has(key)) {
         forgetOldest(times)
         latest.clear()
       }

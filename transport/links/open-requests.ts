@@ -20,7 +20,7 @@ type Open = {
  * The cost of an open request in addition to its payload, so that the limit also holds for many
  * small ones.
  */
-const perRequestBytes = 512
+const PER_REQUEST_BYTES = 512
 
 export type OpenRequests = ReturnType<typeof openRequests>
 
@@ -90,7 +90,7 @@ export function openRequests(
       return new Promise((resolve, reject) => {
         const timer = deadline(id, to, timeoutMs)
         const askedAt = clock.monotonic()
-        const counted = bytes + perRequestBytes
+        const counted = bytes + PER_REQUEST_BYTES
         open.set(id, {
           to,
           bytes: counted,

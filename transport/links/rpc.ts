@@ -12,10 +12,10 @@ import { DecodeError, refuse } from '../protocol/errors.ts'
 import { foreignClaim } from './claimed-sender.ts'
 import type { Endpoint, Link, LinkHandler, RequestOptions } from './link.ts'
 
-const versionBytes = 2
-const requestIdBytes = 4
+const VERSION_BYTES = 2
+const REQUEST_ID_BYTES = 4
 /** This bit is free, because no api has so many versions. */
-const hasRequestId = 0x4000
+const HAS_REQUEST_ID = 0x4000
 
 export type CallOptions = RequestOptions & {
   /**
@@ -38,9 +38,9 @@ export async function call<A extends Api>(
   options: CallOptions,
 ): Promise<Response<A>> {
   const { requestId } = options
-  const head = Buffer.allocUnsafe(versionBytes + (requestId === undefined ? 0 : requestIdBytes))
-  head.writeInt16BE(requestId === undefined ? version : version | hasRequestId)
-  if (requestId !== undefined) head.writeInt32BE(requestId, versionBytes)
+  const head = Buffer.allocUnsafe(VERSION_BYTES + (requestId === undefined ? 0 : REQUEST_ID_BYTES))
+  head.writeInt16BE(requestId === undefined ? version : version | HAS_REQUEST_ID)
+  if (requestId !== undefined) head.writeInt32BE(requestId, VERSION_BYTES)
   const chunks = [head, ...encoder(api.request, version)(request)]
   const answer = await link.request(to, api.name, chunks, options)
   return decodeChunks(api.response, version, answer) as Response<A>
@@ -51,14 +51,14 @@ export type Head = { version: number; requestId: number | undefined; bytes: numb
 
 /** @throws DecodeError if the message is too short */
 export function headOf(message: Buffer): Head {
-  if (message.length < versionBytes) throw new DecodeError('a request has no version')
+  if (message.length < VERSION_BYTES) throw new DecodeError('a request has no version')
   const marked = message.readInt16BE(0)
-  if (marked < 0 || (marked & hasRequestId) === 0) {
-    return { version: marked, requestId: undefined, bytes: versionBytes }
+  if (marked < 0 || (marked & HAS_REQUEST_ID) === 0) {
+    return { version: marked, requestId: undefined, bytes: VERSION_BYTES }
   }
-  const bytes = versionBytes + requestIdBytes
+  const bytes = VERSION_BYTES + REQUEST_ID_BYTES
   if (message.length < bytes) throw new DecodeError('a request announces an id, but ends before it')
-  return { version: marked ^ hasRequestId, requestId: message.readInt32BE(versionBytes), bytes }
+  return { version: marked ^ HAS_REQUEST_ID, requestId: message.readInt32BE(VERSION_BYTES), bytes }
 }
 
 /** The version and the sender of a request. */

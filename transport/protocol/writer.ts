@@ -111,10 +111,10 @@ export function hash64(view: DataView, at: number, value: string, field: string)
   view.setUint32(at + 4, Number.parseInt(value.slice(8), 16))
 }
 
-const alphabet = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_'
+const ALPHABET = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_'
 /** The six bits of a base64 character by its code; 64 for other characters. */
 const sextets = new Uint8Array(128).fill(64)
-for (let i = 0; i < 64; i++) sextets[alphabet.charCodeAt(i)] = i
+for (let i = 0; i < 64; i++) sextets[ALPHABET.charCodeAt(i)] = i
 const sextet = (text: string, at: number): number => sextets[text.charCodeAt(at)] ?? 64
 
 export function uuid(view: DataView, at: number, value: string, field: string) {

@@ -2,7 +2,7 @@
 import { authorizedOperations, may, type Requester } from '../../security/authorizer/rights.ts'
 
 /** Int.MIN_VALUE: the client did not request the authorized operations. */
-export const notAsked = -2_147_483_648
+export const NOT_ASKED = -2_147_483_648
 
 /** A client that may not describe the cluster learns of none. */
 export const clusterOperations = (who: Requester): number =>

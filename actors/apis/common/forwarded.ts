@@ -15,8 +15,8 @@ export type Forwarder = { readonly controller: Pick<ControllerChannel, 'forward'
 /** ListPartitionReassignments and UpdateFeatures. */
 const untimed: ReadonlySet<number> = new Set([46, 57])
 
-const timeoutMsMin = 1_000
-const timeoutMsDefault = 30_000
+const TIMEOUT_MS_MIN = 1_000
+const TIMEOUT_MS_DEFAULT = 30_000
 
 /** @param timeoutMs the timeout in the client's request; omitted if the api has none */
 export const forwarded = <A extends Api>(
@@ -28,7 +28,7 @@ export const forwarded = <A extends Api>(
     message: string | null,
     asker: Asker,
   ) => Response<A>,
-  timeoutMs: (request: Request<A>) => number = () => timeoutMsDefault,
+  timeoutMs: (request: Request<A>) => number = () => TIMEOUT_MS_DEFAULT,
 ): Handler<Forwarder> =>
   handler<A, Forwarder>(
     api,
@@ -40,7 +40,7 @@ export const forwarded = <A extends Api>(
           'REQUEST_TIMED_OUT',
           `the request allows only ${askedMs} ms; choose a longer timeout`,
         )
-      return host.controller.forward(api, request, asker, Math.max(timeoutMsMin, askedMs))
+      return host.controller.forward(api, request, asker, Math.max(TIMEOUT_MS_MIN, askedMs))
     },
     failed,
   )

@@ -8,7 +8,7 @@ import { BeginQuorumEpoch } from '../../../transport/schemas/53-begin-quorum-epo
 import { EndQuorumEpoch } from '../../../transport/schemas/54-end-quorum-epoch.ts'
 import { FetchSnapshot } from '../../../transport/schemas/59-fetch-snapshot.ts'
 import { UpdateRaftVoter } from '../../../transport/schemas/82-update-raft-voter.ts'
-import { fetchVersion, MetadataFetch } from '../../quorum/fetch-wire.ts'
+import { FETCH_VERSION, MetadataFetch } from '../../quorum/fetch-wire.ts'
 import type { QuorumRpc } from '../../quorum/rpc.ts'
 import { serveFetch } from '../../quorum/serve-fetch.ts'
 import { askingNode } from '../../requests/asker.ts'
@@ -49,7 +49,7 @@ export function serveQuorum(quorum: Served): void {
   serve(FetchSnapshot, fetchSnapshot)
   serve(UpdateRaftVoter, updateRaftVoter)
   const fetch = serveFetch(replica, leadership)
-  serveApi(link, MetadataFetch, [fetchVersion, fetchVersion], (request, { from }) => {
+  serveApi(link, MetadataFetch, [FETCH_VERSION, FETCH_VERSION], (request, { from }) => {
     ready(MetadataFetch.name)
     return fetch(request, from)
   })

@@ -3,7 +3,7 @@
  *
  * Each line has a name, a colon and the text.
  */
-export const brokerDocumentation = `
+export const BROKER_DOCUMENTATION = `
 add.partitions.to.txn.retry.backoff.max.ms: The longest pause between two attempts to add a partition to a transaction while the one before still ends.
 add.partitions.to.txn.retry.backoff.ms: The first pause before a broker tries again to add a partition to a transaction; it doubles with each attempt.
 advertised.listeners: The addresses that clients connect to, if they differ from those that the node binds.

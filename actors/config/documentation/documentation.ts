@@ -3,15 +3,15 @@
  * start without these texts.
  */
 import type { ConfigResource } from '../types.ts'
-import { brokerDocumentation } from './broker.ts'
-import { groupsDocumentation } from './groups.ts'
+import { BROKER_DOCUMENTATION } from './broker.ts'
+import { GROUPS_DOCUMENTATION } from './groups.ts'
 import {
-  clientDocumentation,
-  clientMetricsDocumentation,
-  groupDocumentation,
-  topicDocumentation,
+  CLIENT_DOCUMENTATION,
+  CLIENT_METRICS_DOCUMENTATION,
+  GROUP_DOCUMENTATION,
+  TOPIC_DOCUMENTATION,
 } from './resources.ts'
-import { securityDocumentation } from './security.ts'
+import { SECURITY_DOCUMENTATION } from './security.ts'
 
 type Texts = ReadonlyMap<string, string>
 
@@ -29,9 +29,9 @@ const textsOf = (...tables: string[]): Texts =>
   )
 
 export const documentation: Readonly<Record<ConfigResource['type'] | 'client', Texts>> = {
-  broker: textsOf(brokerDocumentation, groupsDocumentation, securityDocumentation),
-  topic: textsOf(topicDocumentation),
-  group: textsOf(groupDocumentation),
-  'client-metrics': textsOf(clientMetricsDocumentation),
-  client: textsOf(clientDocumentation),
+  broker: textsOf(BROKER_DOCUMENTATION, GROUPS_DOCUMENTATION, SECURITY_DOCUMENTATION),
+  topic: textsOf(TOPIC_DOCUMENTATION),
+  group: textsOf(GROUP_DOCUMENTATION),
+  'client-metrics': textsOf(CLIENT_METRICS_DOCUMENTATION),
+  client: textsOf(CLIENT_DOCUMENTATION),
 }

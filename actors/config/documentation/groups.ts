@@ -3,7 +3,7 @@
  *
  * Each line has a name, a colon and the text.
  */
-export const groupsDocumentation = `
+export const GROUPS_DOCUMENTATION = `
 group.consumer.assignment.interval.ms: The least time between two assignments of a consumer group, so that a burst of changes causes one.
 group.consumer.assignor.offload.enable: Whether assignments of consumer groups are computed beside the coordinator's own thread.
 group.consumer.assignors: The ways in which the coordinator can spread partitions over the members of a consumer group; the first is the default.

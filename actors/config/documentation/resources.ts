@@ -3,7 +3,7 @@
  *
  * Each line has a name, a colon and the text.
  */
-export const topicDocumentation = `
+export const TOPIC_DOCUMENTATION = `
 cleanup.policy: What happens to old records of the topic: delete removes them by age and size, compact keeps the last of each key.
 compression.gzip.level: How hard gzip compresses if the topic's compression.type is gzip.
 compression.lz4.level: How hard lz4 compresses if the topic's compression.type is lz4.
@@ -44,7 +44,7 @@ segment.ms: After how long a partition begins a new segment, even if the old one
 unclean.leader.election.enable: Whether a replica that is not in sync may lead a partition of the topic when no other is left, which can lose records.
 `
 
-export const groupDocumentation = `
+export const GROUP_DOCUMENTATION = `
 consumer.assignment.interval.ms: The least time between two assignments of this consumer group.
 consumer.assignor.offload.enable: Whether assignments of this consumer group are computed beside the coordinator's own thread.
 consumer.heartbeat.interval.ms: How often members of this consumer group report to the coordinator.
@@ -74,7 +74,7 @@ streams.session.timeout.ms: How long a member of this streams group may send no 
 streams.task.offset.interval.ms: How often members of this group report how far the state of their tasks is.
 `
 
-export const clientDocumentation = `
+export const CLIENT_DOCUMENTATION = `
 SCRAM-SHA-256: The salted hash of a user's password for logins with SCRAM-SHA-256.
 SCRAM-SHA-512: The salted hash of a user's password for logins with SCRAM-SHA-512.
 consumer_byte_rate: How many bytes a second the client may read from each broker.
@@ -84,7 +84,7 @@ request_percentage: Which percentage of a broker thread's time the client's requ
 connection_creation_rate: How many connections a second the address may open.
 `
 
-export const clientMetricsDocumentation = `
+export const CLIENT_METRICS_DOCUMENTATION = `
 interval.ms: How often clients push the metrics of this subscription.
 match: Which clients push the metrics, as patterns of their properties such as client_id=.*; empty means all.
 metrics: The prefixes of the metrics to push; empty stops the subscription, * means all.

@@ -3,7 +3,7 @@
  *
  * Each line has a name, a colon and the text.
  */
-export const securityDocumentation = `
+export const SECURITY_DOCUMENTATION = `
 authorizer.class.name: The class that decides which operations each user may perform; without one, everything is allowed.
 delegation.token.expiry.check.interval.ms: How often the controller looks for delegation tokens that have expired.
 delegation.token.expiry.time.ms: How long a delegation token is valid before it has to be renewed.

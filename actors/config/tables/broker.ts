@@ -5,7 +5,7 @@
  * values include checks that Kafka makes outside of its definitions, such as the minimum of
  * `log.roll.ms`.
  */
-export const brokerTable = `
+export const BROKER_TABLE = `
 add.partitions.to.txn.retry.backoff.max.ms      int      read-only     100         [0,...]
 add.partitions.to.txn.retry.backoff.ms          int      read-only     20          [1,...]
 advertised.listeners                            list     read-only     null        non-empty

@@ -3,7 +3,7 @@
  *
  * Columns: name, type, how it is updated, default, valid values; `-` for an empty cell.
  */
-export const natsTable = `
+export const NATS_TABLE = `
 nats.servers              list      read-only  nats://127.0.0.1:4222
 nats.user                 string    read-only  null
 nats.password             password  read-only  null

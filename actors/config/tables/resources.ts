@@ -4,7 +4,7 @@
  *
  * Columns: name, type, default, broker synonym, valid values; `-` for an empty cell.
  */
-export const topicTable = `
+export const TOPIC_TABLE = `
 cleanup.policy                           list          delete      log.cleanup.policy                   [compact, delete]
 compression.gzip.level                   int           -1          compression.gzip.level               [1,...,9] or -1
 compression.lz4.level                    int           9           compression.lz4.level                [1,...,17]
@@ -45,7 +45,7 @@ segment.ms                               long          604800000   log.roll.ms  
 unclean.leader.election.enable           boolean       false       unclean.leader.election.enable
 `
 
-export const groupTable = `
+export const GROUP_TABLE = `
 consumer.assignment.interval.ms     int      1000        group.consumer.assignment.interval.ms     [0,...]
 consumer.assignor.offload.enable    boolean  true        group.consumer.assignor.offload.enable  -  internal
 consumer.heartbeat.interval.ms      int      5000        group.consumer.heartbeat.interval.ms      [1,...]
@@ -75,7 +75,7 @@ streams.session.timeout.ms          int      45000       group.streams.session.t
 streams.task.offset.interval.ms     int      60000       group.streams.task.offset.interval.ms  [1,...]  internal
 `
 
-export const userClientTable = `
+export const USER_CLIENT_TABLE = `
 SCRAM-SHA-256             string  null
 SCRAM-SHA-512             string  null
 consumer_byte_rate        long    9223372036854775807
@@ -84,11 +84,11 @@ producer_byte_rate        long    9223372036854775807
 request_percentage        double  2.147483647E9
 `
 
-export const ipTable = `
+export const IP_TABLE = `
 connection_creation_rate  int  2147483647  -  [0,...]
 `
 
-export const clientMetricsTable = `
+export const CLIENT_METRICS_TABLE = `
 interval.ms  int   300000
 match        list  ""
 metrics      list  ""

@@ -3,7 +3,7 @@
  *
  * Columns: name, type, how it is updated, default, valid values; `-` for an empty cell.
  */
-export const securityTable = `
+export const SECURITY_TABLE = `
 authorizer.class.name                           string    read-only   ""          non-null string
 delegation.token.expiry.check.interval.ms       long      read-only   3600000     [1,...]
 delegation.token.expiry.time.ms                 long      read-only   86400000    [1,...]
@@ -89,7 +89,7 @@ ssl.truststore.type                             string    per-broker  JKS
 `
 
 /** Kafka's StandardAuthorizer reads these from the node's properties. Kafka's own table lacks them. */
-export const authorizerTable = `
+export const AUTHORIZER_TABLE = `
 allow.everyone.if.no.acl.found  string  read-only  false
 super.users                     string  read-only  null
 `

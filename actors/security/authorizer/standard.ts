@@ -38,7 +38,7 @@ type Ports = {
 }
 
 const EVERYONE = 'User:*'
-const addressesKeptMax = 4_096
+const ADDRESSES_KEPT_MAX = 4_096
 /** No topic or group in practice has this in its name, so no literal pattern covers such a name. */
 const UNUSED_NAME = '\0'
 
@@ -126,7 +126,7 @@ function hostMatcher() {
     if (!range) return range === ''
     let bits = parsed.get(clientAddress)
     if (bits === undefined) {
-      if (parsed.size >= addressesKeptMax) parsed.clear()
+      if (parsed.size >= ADDRESSES_KEPT_MAX) parsed.clear()
       bits = addressBits(clientAddress)
       parsed.set(clientAddress, bits)
     }

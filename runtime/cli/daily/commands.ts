@@ -5,7 +5,7 @@
 import { type Command, Option } from 'commander'
 import { collect, count, repeatable } from '../common/options.ts'
 import type { CommonOptions } from './connected.ts'
-import { places } from './places.ts'
+import { PLACES } from './places.ts'
 
 /** The parts of the command line that `samsa.ts` shares. */
 export type Shared = {
@@ -170,7 +170,7 @@ function addConsume(program: Command, { running }: Shared): void {
     .description('print the records of a topic')
     .argument('<topic>')
     .option('-f, --follow', 'wait for new records, until Ctrl-C')
-    .option('--from <place>', `${places}; absent: beginning`)
+    .option('--from <place>', `${PLACES}; absent: beginning`)
     .addOption(
       new Option('--from-beginning', "as Kafka's console consumer").hideHelp().conflicts('from'),
     )
@@ -246,7 +246,7 @@ Examples:
   connecting(command.command('reset'))
     .description('continue from another place; the group must have no members')
     .argument('<group>')
-    .requiredOption('--to <place>', places)
+    .requiredOption('--to <place>', PLACES)
     .option('-t, --topic <name>', 'absent: all that it has read; repeatable', collect)
     .option('-p, --partition <n>', 'absent: all; repeatable', repeatable(count(0, PARTITIONS_MAX)))
     .option('--dry-run', 'only show the new offsets')

@@ -3,7 +3,7 @@ import type { Client } from '../../client/client.ts'
 import { type From, rangeOf } from '../../client/records.ts'
 import { parseDuration } from '../../embedded/kit/common/duration.ts'
 import { UserError } from '../../system/user-error.ts'
-import { places } from './places.ts'
+import { PLACES } from './places.ts'
 
 const words = new Map<string, From>([
   ['beginning', 'earliest'],
@@ -35,7 +35,7 @@ export function fromOf(text: string, now: number): From {
   if (/^-?\d+$/.test(text)) return Number(text)
   const ago = parseDuration(text)
   const time = ago === undefined ? timeOf(text) : now - ago
-  if (time === undefined) throw new UserError(`${text} is not a place in a topic; write ${places}`)
+  if (time === undefined) throw new UserError(`${text} is not a place in a topic; write ${PLACES}`)
   // Negative times have other meanings in ListOffsets.
   return time < 0 ? 'earliest' : new Date(Math.floor(time))
 }

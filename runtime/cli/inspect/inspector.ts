@@ -12,7 +12,7 @@ import { UserError } from '../../system/user-error.ts'
 import { createSampler } from './sampler.ts'
 
 const limits = { actorsMax: 100, quietEventsPerSecond: 20 }
-const announceEveryMs = 10_000
+const ANNOUNCE_EVERY_MS = 10_000
 
 function isListening(port: number): Promise<boolean> {
   return new Promise((resolve) => {
@@ -85,6 +85,6 @@ export async function inspector(
     (event) => stately.inspect.next?.(event),
     () => performance.now(),
   )
-  setInterval(announce, announceEveryMs).unref()
+  setInterval(announce, ANNOUNCE_EVERY_MS).unref()
   return inspect
 }

@@ -17,7 +17,7 @@ export type NatsConfigCommand = Omit<ServerOptions, 'clusterId' | 'routePassword
   out: string
 }
 
-const heading = '# Written by samsa nats-config, which replaces this file. It contains passwords.\n'
+const HEADING = '# Written by samsa nats-config, which replaces this file. It contains passwords.\n'
 
 /** @throws UserError, before any file is written */
 export function natsConfig(
@@ -44,7 +44,7 @@ export function natsConfig(
     path: join(command.out, `${name}.conf`),
     config,
   }))
-  const foreign = files.find(({ path }) => textOf(path)?.startsWith(heading) === false)
+  const foreign = files.find(({ path }) => textOf(path)?.startsWith(HEADING) === false)
   if (foreign !== undefined) {
     throw new UserError(
       `${foreign.path} was not written by this command; move it, or choose another --out`,
@@ -54,7 +54,7 @@ export function natsConfig(
   mkdirSync(command.out, { recursive: true })
   if (servers.length > 1) writeSecret(passwordFile, `${routePassword}\n`)
   for (const { path, config } of files) {
-    writeSecret(path, heading + blockText(config))
+    writeSecret(path, HEADING + blockText(config))
     terminal.log(`wrote ${path}`)
   }
   for (const { nodeId } of nodes.filter(({ nats }) => !nats.isSenderInSubject)) {

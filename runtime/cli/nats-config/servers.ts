@@ -22,10 +22,10 @@ type Node = Pick<NodeConfig, 'nodeId' | 'nats'> & { addresses: Address[] }
 type Server = Address & { routePort: number }
 
 /** NATS has the ports 4222 and 6222 by default. */
-const routePortOffset = 2_000
+const ROUTE_PORT_OFFSET = 2_000
 
 /** A busy node can miss the default of 2 s, and would conclude that its certificate is refused. */
-const handshakeSeconds = 10
+const HANDSHAKE_SECONDS = 10
 
 function wrong(why: string): never {
   throw new UserError(why)
@@ -103,7 +103,7 @@ function serversOf(nodes: Node[], { routePort: ports = [] }: ServerOptions): Ser
   }
   const servers = distinct.map((address, index) => ({
     ...address,
-    routePort: ports[index] ?? ports[0] ?? address.port + routePortOffset,
+    routePort: ports[index] ?? ports[0] ?? address.port + ROUTE_PORT_OFFSET,
   }))
   const places = new Set(servers.flatMap((server) => [placeOf(server), routePlaceOf(server)]))
   const isUsable =
@@ -146,7 +146,7 @@ function tlsOf(server: Server, nodes: Node[], options: ServerOptions): Block | u
     wrong(`the server at ${placeOf(server)} needs a certificate: give --cert-file and --key-file`)
   }
   const caFile = options.caFile ?? (near ?? nodes[0])?.nats.tls.caFile ?? undefined
-  return { cert_file: certFile, key_file: keyFile, ca_file: caFile, timeout: handshakeSeconds }
+  return { cert_file: certFile, key_file: keyFile, ca_file: caFile, timeout: HANDSHAKE_SECONDS }
 }
 
 /** The parts of TLS that concern nodes, and no routes. */

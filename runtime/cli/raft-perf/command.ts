@@ -30,7 +30,7 @@ export type RaftPerfOptions = {
   json?: boolean
 }
 
-const electedWithinMs = 20_000
+const ELECTED_WITHIN_MS = 20_000
 
 /** @throws UserError, or the error that ended a voter */
 export async function raftPerf(options: RaftPerfOptions): Promise<void> {
@@ -102,11 +102,11 @@ async function measure(quorum: PerfQuorum, options: RaftPerfOptions): Promise<vo
 }
 
 async function firstCommit(quorum: PerfQuorum): Promise<void> {
-  const until = performance.now() + electedWithinMs
+  const until = performance.now() + ELECTED_WITHIN_MS
   while (((await quorum.figures())?.records ?? 0) === 0) {
     if (performance.now() > until) {
       throw new UserError(
-        `nothing was committed within ${electedWithinMs / 1_000} s; with --nats, check that the server runs`,
+        `nothing was committed within ${ELECTED_WITHIN_MS / 1_000} s; with --nats, check that the server runs`,
       )
     }
     await sleep(20)

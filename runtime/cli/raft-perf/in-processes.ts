@@ -6,16 +6,16 @@ import type { LoadPlan } from './load.ts'
 import type { PerfQuorum } from './quorum.ts'
 
 /** The hidden subcommand of `samsa` that runs a voter. */
-export const voterCommand = 'raft-perf-voter'
+export const VOTER_COMMAND = 'raft-perf-voter'
 
 /** The first answer takes as long as the start of a process, which is slow on a busy machine. */
-const answerTimeoutMs = 60_000
+const ANSWER_TIMEOUT_MS = 60_000
 
 export async function startInProcesses(files: string[], plan: LoadPlan): Promise<PerfQuorum> {
   const [, program] = process.argv
   if (program === undefined) throw new Error('raft-perf needs the path of samsa in process.argv')
   const children = files.map((file) =>
-    fork(program, [voterCommand, file, JSON.stringify(plan)], {
+    fork(program, [VOTER_COMMAND, file, JSON.stringify(plan)], {
       stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
     }),
   )
@@ -59,8 +59,8 @@ function ask(child: ChildProcess, what: Asked['what']): Promise<Told> {
   return new Promise((resolve, reject) => {
     const timer = setTimeout(() => {
       child.off('message', hear)
-      reject(new Error(`voter ${child.pid} did not answer within ${answerTimeoutMs} ms`))
-    }, answerTimeoutMs)
+      reject(new Error(`voter ${child.pid} did not answer within ${ANSWER_TIMEOUT_MS} ms`))
+    }, ANSWER_TIMEOUT_MS)
     const hear = (told: Told) => {
       if (told.id !== id) return
       clearTimeout(timer)

@@ -3,9 +3,9 @@
  * memory.
  */
 
-const perMs = 10
+const PER_MS = 10
 /** Longer latencies are counted as this one. */
-const longestMs = 20_000
+const LONGEST_MS = 20_000
 
 export type Latencies = {
   add(ms: number): void
@@ -15,12 +15,12 @@ export type Latencies = {
 }
 
 export function createLatencies(): Latencies {
-  const counts = new Uint32Array(longestMs * perMs + 1)
+  const counts = new Uint32Array(LONGEST_MS * PER_MS + 1)
   let total = 0
   return {
     /** Called for each record. `bin` is inside the table, so its `!` needs no check. */
     add(ms) {
-      const bin = Math.min(counts.length - 1, Math.max(0, Math.round(ms * perMs)))
+      const bin = Math.min(counts.length - 1, Math.max(0, Math.round(ms * PER_MS)))
       counts[bin] = (counts[bin] ?? 0) + 1
       total++
     },
@@ -29,9 +29,9 @@ export function createLatencies(): Latencies {
       if (left === 0) return 0
       for (const [bin, count] of counts.entries()) {
         left -= count
-        if (left <= 0) return bin / perMs
+        if (left <= 0) return bin / PER_MS
       }
-      return longestMs
+      return LONGEST_MS
     },
     clear() {
       counts.fill(0)

@@ -43,10 +43,10 @@ export type Load = QuorumListener & {
 
 type Pending = { lastOffset: number; first: number; count: number; madeMs: number }
 
-const tickMs = 1
-const batchBytesMax = 1024 * 1024
+const TICK_MS = 1
+const BATCH_BYTES_MAX = 1024 * 1024
 /** Kafka's largest batch. */
-const inFlightBytesMax = 8 * 1024 * 1024
+const IN_FLIGHT_BYTES_MAX = 8 * 1024 * 1024
 
 /** A configuration record that takes `size` bytes in the log. */
 function recordOf(size: number): MetadataRecord {
@@ -58,8 +58,8 @@ function recordOf(size: number): MetadataRecord {
 export function createLoad(quorum: Quorum, clock: Clock, plan: LoadPlan): Load {
   const { recordSize, throughput, lingerMs } = plan
   const record = recordOf(recordSize)
-  const batchRecordsMax = Math.max(1, Math.floor(batchBytesMax / recordSize))
-  const inFlightMax = Math.max(batchRecordsMax, Math.floor(inFlightBytesMax / recordSize))
+  const batchRecordsMax = Math.max(1, Math.floor(BATCH_BYTES_MAX / recordSize))
+  const inFlightMax = Math.max(batchRecordsMax, Math.floor(IN_FLIGHT_BYTES_MAX / recordSize))
   const latencies = createLatencies()
   let epoch: number | undefined
   let startedMs = 0
@@ -100,7 +100,7 @@ export function createLoad(quorum: Quorum, clock: Clock, plan: LoadPlan): Load {
   function tick(of: number): void {
     if (stopped || epoch !== of) return
     make(of, clock.monotonic())
-    clock.setTimeout(() => tick(of), tickMs)
+    clock.setTimeout(() => tick(of), TICK_MS)
   }
 
   function commit({ first, count, madeMs }: Pending, nowMs: number): void {
@@ -134,7 +134,7 @@ export function createLoad(quorum: Quorum, clock: Clock, plan: LoadPlan): Load {
       if (epoch === undefined) return
       startedMs = clock.monotonic()
       begin()
-      clock.setTimeout(() => tick(of), tickMs)
+      clock.setTimeout(() => tick(of), TICK_MS)
     },
     begin,
     figures() {

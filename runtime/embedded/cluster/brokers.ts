@@ -6,7 +6,7 @@ import { holdingProcess } from '../kit/common/hold.ts'
 import type { Kit } from '../kit/kit.ts'
 import { checkedNode } from './checked.ts'
 import type { ClusterNode, Member } from './member.ts'
-import { nodesMax } from './start-options.ts'
+import { NODES_MAX } from './start-options.ts'
 
 type Ports = {
   /** Changed in place, since other parts of the cluster share them. */
@@ -46,8 +46,8 @@ export function brokersOf({ members, nodes, create, kit }: Ports) {
   }
 
   async function add(): Promise<ClusterNode> {
-    if (members.filter((each) => !first.has(each)).length >= nodesMax) {
-      throw new UserError(`${nodesMax} brokers were added already; remove one first`)
+    if (members.filter((each) => !first.has(each)).length >= NODES_MAX) {
+      throw new UserError(`${NODES_MAX} brokers were added already; remove one first`)
     }
     const member = create(++lastId)
     checkedNode(member.node)

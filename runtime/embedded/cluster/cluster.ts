@@ -38,8 +38,8 @@ import { resetCluster } from './reset.ts'
 import { checkOptions } from './start-options.ts'
 import type { Cluster } from './type.ts'
 
-const startTimeoutMs = 30_000
-const closeHandOverMs = 3_000
+const START_TIMEOUT_MS = 30_000
+const CLOSE_HAND_OVER_MS = 3_000
 
 /**
  * Starts a Kafka cluster in this process, and resolves when clients can use it.
@@ -133,7 +133,7 @@ async function start(given: ClusterOptions): Promise<Cluster> {
     const launched = await Promise.allSettled(members.map((member) => member.launch()))
     for (const launch of launched) if (launch.status === 'rejected') throw launch.reason
     await within(
-      startTimeoutMs,
+      START_TIMEOUT_MS,
       Promise.all(members.map((member) => member.ready(options.brokers ?? 3))),
       failed,
     )
@@ -257,7 +257,7 @@ async function killAll(members: Member[]): Promise<void> {
 async function stopAll(members: Member[]): Promise<void> {
   const controllers = members.filter(({ isController }) => isController)
   const running = controllers.filter(({ node }) => node.isRunning())
-  const handOverMs = running.length > controllers.length / 2 ? closeHandOverMs : 0
+  const handOverMs = running.length > controllers.length / 2 ? CLOSE_HAND_OVER_MS : 0
   // A node that fails does not keep the others from stopping.
   const left = await Promise.allSettled(members.map((member) => member.leave(handOverMs)))
   const stopped = await Promise.allSettled(members.map((member) => member.stop(0)))

@@ -18,7 +18,7 @@ import { UserError } from '../../system/user-error.ts'
 
 export type Layout = { brokers: number; controllers: number }
 
-const fileName = 'embedded.properties'
+const FILE_NAME = 'embedded.properties'
 
 /**
  * @returns whether an empty folder replaces the lost one of a node
@@ -26,7 +26,7 @@ const fileName = 'embedded.properties'
  * folder
  */
 export function claimFolder(folder: string, layout: Layout, warn: (text: string) => void): boolean {
-  const file = join(folder, fileName)
+  const file = join(folder, FILE_NAME)
   mkdirSync(folder, { recursive: true })
   const paths = readdirSync(folder).flatMap((name) =>
     /^node-\d+$/.test(name) ? [join(folder, name)] : [],
@@ -60,7 +60,7 @@ export function claimFolder(folder: string, layout: Layout, warn: (text: string)
 }
 
 function checkLayout(folder: string, layout: Layout): void {
-  const file = join(folder, fileName)
+  const file = join(folder, FILE_NAME)
   const stored = existsSync(file) ? readProperties(file) : new Map<string, string>()
   const held = {
     brokers: Number(stored.get('brokers')),

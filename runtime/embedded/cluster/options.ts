@@ -8,9 +8,9 @@ import type { ClusterOptions } from './start-options.ts'
 
 export type { ClusterOptions }
 
-const host = '127.0.0.1'
+const HOST = '127.0.0.1'
 export const anyPort = ({ security = 'PLAINTEXT' }: ClusterOptions): string =>
-  `${security}://${host}:0`
+  `${security}://${HOST}:0`
 
 /** Suitable for tests: small and fast. `config` overrides them. */
 const defaults = (brokers: number): Record<string, string> => ({
@@ -60,7 +60,7 @@ export function layout(options: ClusterOptions): Part[] {
     ...Array.from({ length: brokers }, (_, index) => ({
       id: index + 1,
       roles,
-      listeners: `${security}://${host}:${port(index)}`,
+      listeners: `${security}://${HOST}:${port(index)}`,
     })),
     ...Array.from({ length: controllers }, (_, index) => ({
       id: brokers + index + 1,

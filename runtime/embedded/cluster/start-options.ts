@@ -27,7 +27,7 @@ import { apiName } from '../kit/requests/requests.ts'
 import { type AclRule, ruleList } from '../kit/security/acl-rules.ts'
 import { belongsInConfig, configuration, type TopicsToCreate, topicOptions } from '../kit/topics.ts'
 
-export const nodesMax = 100
+export const NODES_MAX = 100
 
 /** The table of releases is loaded only if a test names one, and checks the name then. */
 const release = (): Shape<KafkaVersion> =>
@@ -58,12 +58,12 @@ export const clusterFields = () => ({
    * How many brokers, with the ids 1, 2, 3 and so on. Without `controllers`, each is a controller, too.
    * @default 3
    */
-  brokers: v.optional(whole(1, nodesMax)),
+  brokers: v.optional(whole(1, NODES_MAX)),
   /**
    * How many nodes are only controllers. Their ids follow those of the brokers.
    * @default 0
    */
-  controllers: v.optional(whole(0, nodesMax)),
+  controllers: v.optional(whole(0, NODES_MAX)),
   /**
    * The port of the first broker; the others take the next ones. 0: the system chooses free ports.
    * @default 0

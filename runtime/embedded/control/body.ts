@@ -62,7 +62,7 @@ function valueCounter() {
 }
 
 const tooLarge = (why: string) => new HttpError(413, `the body ${why}`)
-const advice = 'send less in one request'
+const ADVICE = 'send less in one request'
 
 /** @throws HttpError 413 as soon as the budget is used up */
 export async function readBody(
@@ -71,7 +71,7 @@ export async function readBody(
   share: Share,
 ): Promise<RawBody> {
   const checkBytes = (bytes: number) => {
-    if (bytes > budget.bytes) throw tooLarge(`exceeds ${budget.bytes} bytes; ${advice}`)
+    if (bytes > budget.bytes) throw tooLarge(`exceeds ${budget.bytes} bytes; ${ADVICE}`)
   }
   checkBytes(Number(request.headers['content-length'] ?? 0))
   const body: RawBody = { chunks: [], bytes: 0, values: 0 }
@@ -83,7 +83,7 @@ export async function readBody(
     checkBytes(body.bytes)
     body.values += valuesIn(chunk)
     if (body.values > budget.values) {
-      throw tooLarge(`has more than ${budget.values} JSON values; ${advice}`)
+      throw tooLarge(`has more than ${budget.values} JSON values; ${ADVICE}`)
     }
     share.hold(chunk.length)
     body.chunks.push(chunk)

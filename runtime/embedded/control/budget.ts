@@ -2,7 +2,7 @@
  * What a request to the control port may cost. The brokers share its heap and its event loop, and
  * two bytes of JSON can become an object of sixty.
  */
-const MiB = 1024 * 1024
+const MEBIBYTE = 1024 * 1024
 
 export type BodyBudget = {
   bytes: number
@@ -10,8 +10,8 @@ export type BodyBudget = {
   values: number
 }
 
-export const smallBody: BodyBudget = { bytes: MiB / 4, values: 20_000 }
-export const recordsBody: BodyBudget = { bytes: 32 * MiB, values: 500_000 }
+export const smallBody: BodyBudget = { bytes: MEBIBYTE / 4, values: 20_000 }
+export const recordsBody: BodyBudget = { bytes: 32 * MEBIBYTE, values: 500_000 }
 
 export const limits = {
   depth: 100,
@@ -23,11 +23,11 @@ export const limits = {
   acls: 10_000,
   /** Names, in all records together. */
   headers: 100_000,
-  answerBytes: 64 * MiB,
+  answerBytes: 64 * MEBIBYTE,
   /** Bodies and answers of all requests together. They lie outside the heap. */
-  heldBytes: 256 * MiB,
+  heldBytes: 256 * MEBIBYTE,
   /** The JSON of all faults that are set. */
-  faultBytes: MiB,
+  faultBytes: MEBIBYTE,
   connections: 1_000,
 } as const
 
@@ -40,7 +40,7 @@ export class HttpError extends Error {
 }
 
 /** Requests such as `kill` or `heal` never wait, since a large one may wait for their effect. */
-const negligible = 1 / 5_000
+const NEGLIGIBLE = 1 / 5_000
 
 /** One request's part of what all requests may use together. */
 export type Share = {
@@ -60,7 +60,7 @@ export function sharedBudget(): () => Share {
 
   async function inTurn<T>({ bytes, values }: BodyBudget, work: () => Promise<T>): Promise<T> {
     const cost = Math.max(bytes / recordsBody.bytes, values / recordsBody.values)
-    if (cost <= negligible) return work()
+    if (cost <= NEGLIGIBLE) return work()
     while (working.size > 0 && load() + cost > 1) await Promise.race(working.keys())
     const result = work()
     const forget = () => void working.delete(done)

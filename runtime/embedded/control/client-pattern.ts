@@ -7,14 +7,14 @@ import { KafkaError } from '../../../transport/protocol/errors.ts'
 import { UserError } from '../../system/user-error.ts'
 
 /** Clients repeat their ids, and RE2 is slower than JavaScript. */
-const answersKept = 100
-const keptIdLength = 200
+const ANSWERS_KEPT = 100
+const KEPT_ID_LENGTH = 200
 
 function matchedBy(regex: Regex, pattern: RegExp): RegExp {
   const answers = new Map<string, boolean>()
   function search(id: string): number {
     const fits = answers.get(id) ?? regex.matches(id)
-    if (answers.size < answersKept && id.length <= keptIdLength) answers.set(id, fits)
+    if (answers.size < ANSWERS_KEPT && id.length <= KEPT_ID_LENGTH) answers.set(id, fits)
     return fits ? 0 : -1
   }
   return Object.assign(pattern, { [Symbol.search]: search })

@@ -8,7 +8,7 @@ import { topicFields } from '../kit/topics.ts'
 import { limits, recordsBody } from './budget.ts'
 import { clientOf } from './client-pattern.ts'
 import { type Listing, slicesOf } from './listing.ts'
-import { askForLess, fromJsonRecords, jsonRecords, jsonRecordsOf } from './records.ts'
+import { ASK_FOR_LESS, fromJsonRecords, jsonRecords, jsonRecordsOf } from './records.ts'
 import { about, aboutAll, atMost, clientIdField, type Route, route } from './route.ts'
 
 const node = about(whole(), 'The id of the node', 2)
@@ -18,7 +18,7 @@ const { from, ...ofReading } = recordsFields()
 
 /** In a URL, the `+` of a zone arrives as a blank. */
 const ISO_TIME = /^\d{4}-\d\d-\d\d([T ]\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[ +-]\d\d:?\d\d))?$/
-const noPlace =
+const NO_PLACE =
   'write earliest, latest, an offset, or a time with its zone, such as 2026-12-31T12:00:00Z'
 
 export const dataRoutes: Route[] = [
@@ -91,7 +91,7 @@ export const dataRoutes: Route[] = [
         v.optional(
           tolerating<string | number | Date>(
             from.wrapped,
-            v.pipe(v.string(), v.regex(ISO_TIME, noPlace)),
+            v.pipe(v.string(), v.regex(ISO_TIME, NO_PLACE)),
           ),
         ),
         'Where to begin in each partition: earliest, latest, an offset, so many records before the end (negative), or a time such as 2026-12-31T12:00:00Z',
@@ -104,7 +104,7 @@ export const dataRoutes: Route[] = [
       const place = isTime ? new Date(given.replace(/ (?=[\d:]+$)/, '+')) : given
       check(from, place, 'from')
       const pieces = jsonRecordsOf(clientOfCluster(cluster), topic, { ...options, from: place })
-      return { field: 'records', pieces, advice: askForLess }
+      return { field: 'records', pieces, advice: ASK_FOR_LESS }
     },
   }),
   route({

@@ -2,17 +2,17 @@
 import { systemClock } from '../../system/clock.ts'
 import { HttpError, limits, type Share } from './budget.ts'
 
-const itemsPerTurn = 2_000
-const charactersPerChunk = 1024 * 1024
+const ITEMS_PER_TURN = 2_000
+const CHARACTERS_PER_CHUNK = 1024 * 1024
 
 export const nextTurn = (): Promise<void> =>
   new Promise((resolve) => void systemClock.setTimeout(resolve, 0))
 
 /** The items in slices, with a turn of the event loop after each. */
 export async function* slicesOf<T>(items: readonly T[]): AsyncGenerator<readonly T[]> {
-  for (let at = 0; at < items.length; at += itemsPerTurn) {
+  for (let at = 0; at < items.length; at += ITEMS_PER_TURN) {
     if (at > 0) await nextTurn()
-    yield items.slice(at, at + itemsPerTurn)
+    yield items.slice(at, at + ITEMS_PER_TURN)
   }
 }
 
@@ -47,7 +47,7 @@ export async function bytesOf({ field, pieces, advice }: Listing, share: Share):
     for (const item of piece) {
       text += separator + JSON.stringify(item)
       separator = ','
-      if (text.length > charactersPerChunk) flush()
+      if (text.length > CHARACTERS_PER_CHUNK) flush()
     }
     flush()
   }

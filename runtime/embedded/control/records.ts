@@ -63,10 +63,10 @@ export async function fromJsonRecords(given: readonly object[]): Promise<RecordT
   return records
 }
 
-export const askForLess = 'ask for a part, with partition, from and limit'
+export const ASK_FOR_LESS = 'ask for a part, with partition, from and limit'
 
 /** A fetch becomes objects all at once, so keep it small. */
-const partitionBytes = 64 * 1024
+const PARTITION_BYTES = 64 * 1024
 
 /** As text, one byte may become six characters, and those lie in the heap. */
 function jsonOf(record: ReceivedRecord): JsonRecord {
@@ -87,7 +87,10 @@ export async function* jsonRecordsOf(
   let left = limit
   for (const position of positions) {
     const reading = { topic, positions: new Map([position]), ends, leaders, isolation }
-    for await (const { partition, entries } of read(client, { ...reading, partitionBytes })) {
+    for await (const { partition, entries } of read(client, {
+      ...reading,
+      partitionBytes: PARTITION_BYTES,
+    })) {
       for await (const slice of slicesOf(entries.slice(0, left))) {
         yield slice.map((entry) => jsonOf(received(partition, entry)))
       }

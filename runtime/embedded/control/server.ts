@@ -82,7 +82,7 @@ function statusOf(why: unknown): number {
   return why instanceof UserError || why instanceof KafkaError ? 400 : 500
 }
 
-const messageMax = 10_000
+const MESSAGE_MAX = 10_000
 
 /** Many HTTP clients show the status line of an error, but not its body. */
 const reasonOf = (message: string): string => message.slice(0, 500).replace(/[^ -~]/g, '?')
@@ -110,7 +110,7 @@ async function serve(
     // Many clients read the answer only when they have sent their whole body.
     request.resume()
     const error = why instanceof KafkaError ? { code: why.code } : {}
-    const message = (why instanceof Error ? why.message : String(why)).slice(0, messageMax)
+    const message = (why instanceof Error ? why.message : String(why)).slice(0, MESSAGE_MAX)
     send(statusOf(why), jsonOf({ ...error, message }), reasonOf(message))
   }
   await closed

@@ -4,7 +4,7 @@ import { groupLag, type PartitionLag } from '../../client/lag.ts'
 import { offsetsOf } from '../../client/offsets.ts'
 import { read } from '../../client/reading.ts'
 
-const hasNoOffsets = 'has committed no offsets'
+const HAS_NO_OFFSETS = 'has committed no offsets'
 
 type Wanted = {
   group: string
@@ -18,7 +18,7 @@ export async function whyLagging(client: Client, wanted: Wanted): Promise<string
   const { group, recordsMax, hasTransactions } = wanted
   const found = await groupLag(client, group).catch(() => undefined)
   // A group that has committed nothing may not have begun, so it has no lag yet.
-  if (!found?.partitions.some(({ committed }) => committed !== null)) return hasNoOffsets
+  if (!found?.partitions.some(({ committed }) => committed !== null)) return HAS_NO_OFFSETS
   let left = 0
   for (const { topic, partition, lag } of found.partitions) {
     if (lag === null) return `reads ${topic}-${partition}, which has no leader that answers`

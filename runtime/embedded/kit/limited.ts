@@ -16,14 +16,14 @@ export const limitFields = () => ({
 export type Limit = OptionsOf<typeof limitFields>
 
 /** Without a size of their own, this many pieces are sent in a second. */
-const piecesPerSecond = 50
-const betweenPiecesMs = 1
+const PIECES_PER_SECOND = 50
+const BETWEEN_PIECES_MS = 1
 
 const pieceOf = ({ pieceBytes, bytesPerSecond }: Limit): number =>
   pieceBytes ??
   (bytesPerSecond === undefined
     ? Number.POSITIVE_INFINITY
-    : Math.max(1, Math.floor(bytesPerSecond / piecesPerSecond)))
+    : Math.max(1, Math.floor(bytesPerSecond / PIECES_PER_SECOND)))
 
 /** @returns the `write` of a socket, which obeys the limit that holds at the time */
 export function limitedWrite(
@@ -42,7 +42,7 @@ export function limitedWrite(
     const { bytesPerSecond, closeAfterBytes = Number.POSITIVE_INFINITY } = now
     const size = pieceOf(now)
     const tookMs = (bytes: number) =>
-      bytesPerSecond === undefined ? betweenPiecesMs : (bytes * 1_000) / bytesPerSecond
+      bytesPerSecond === undefined ? BETWEEN_PIECES_MS : (bytes * 1_000) / bytesPerSecond
     for (const [at, chunk] of chunks.entries()) {
       let rest = chunk.subarray(0, Math.max(0, closeAfterBytes - sent))
       sent += chunk.length

@@ -77,7 +77,7 @@ type Ports = {
   closed: Promise<void>
 }
 
-const lookEveryMs = 5
+const LOOK_EVERY_MS = 5
 const UNKNOWN = 'in an unknown state'
 
 export const partitionsOf = (topic: TopicView): PartitionState[] =>
@@ -96,7 +96,7 @@ export function createUntil({ client, image, running, troubleOf, closed }: Ports
         const found = await look()
         if (found !== undefined) return found
         if (isOver) return new Promise(() => {})
-        await new Promise<void>((resolve) => backgroundClock.setTimeout(resolve, lookEveryMs))
+        await new Promise<void>((resolve) => backgroundClock.setTimeout(resolve, LOOK_EVERY_MS))
       }
     }
     return patiently(looking(), why, { ...patience, closed }).finally(() => {

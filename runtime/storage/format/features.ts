@@ -16,13 +16,13 @@ import { TRANSACTION_VERSION } from '../../../actors/metadata/transaction-versio
 import type { MetadataRecord } from '../../../transport/records/metadata.ts'
 import { UserError } from '../../system/user-error.ts'
 
-const metadataVersion = 'metadata.version'
+const METADATA_VERSION_FEATURE = 'metadata.version'
 /**
  * The levels to choose from. `kraft.version` is stored in the voters' checkpoint, not in the
  * records.
  */
 const built: Record<string, readonly number[]> = {
-  [metadataVersion]: [...new Set(metadataVersionNames.values())],
+  [METADATA_VERSION_FEATURE]: [...new Set(metadataVersionNames.values())],
   'group.version': [0, 1],
   'kraft.version': [1],
   'share.version': [0, 1, 2],
@@ -48,7 +48,7 @@ export function bootstrapRecords(
   features: string[],
 ): MetadataRecord[] {
   const levels = new Map<string, number>()
-  if (releaseVersion !== undefined) levels.set(metadataVersion, levelOf(releaseVersion))
+  if (releaseVersion !== undefined) levels.set(METADATA_VERSION_FEATURE, levelOf(releaseVersion))
   for (const feature of features) {
     const { name, level } = checkedFeature(feature)
     if ((levels.get(name) ?? level) !== level) {
@@ -56,13 +56,13 @@ export function bootstrapRecords(
     }
     levels.set(name, level)
   }
-  const metadataLevel = levels.get(metadataVersion) ?? METADATA_VERSION
+  const metadataLevel = levels.get(METADATA_VERSION_FEATURE) ?? METADATA_VERSION
   const others = Object.entries(defaults(metadataLevel)).flatMap(([name, byDefault]) => {
     const level = levels.get(name) ?? byDefault
     // Level 0 has no record, as in Kafka.
     return level > 0 ? [featureLevel(name, level)] : []
   })
-  return [featureLevel(metadataVersion, metadataLevel), ...others]
+  return [featureLevel(METADATA_VERSION_FEATURE, metadataLevel), ...others]
 }
 
 const featureLevel = (name: string, level: number): MetadataRecord => ({

@@ -17,8 +17,8 @@ import { formatNodes } from './format.ts'
 import { metaOf } from './lost-meta.ts'
 
 const LOCK = '.samsa-format.lock'
-const retryMs = 50
-const retriesMax = 400
+const RETRY_MS = 50
+const RETRIES_MAX = 400
 
 const isFormatted = (node: NodeConfig): boolean =>
   [...node.logDirs, node.metadataLogDir].every((path) => metaOf(nodeDisk, path, node) !== undefined)
@@ -61,10 +61,10 @@ export async function formatOnce(node: NodeConfig, files: string[]): Promise<voi
   checkOneMachine(node, all)
   const folder = dirname(first.metadataLogDir)
   mkdirSync(folder, { recursive: true })
-  for (let tries = 0; tries < retriesMax && !isFormatted(node); tries++) {
+  for (let tries = 0; tries < RETRIES_MAX && !isFormatted(node); tries++) {
     const lock = nodeDisk.lock(join(folder, LOCK))
     if (typeof lock === 'string') {
-      await sleep(retryMs)
+      await sleep(RETRY_MS)
       continue
     }
     try {

@@ -23,7 +23,7 @@ const childProcess = () =>
  * There are two kinds of locks. Java takes the one of fcntl (F_OFD_SETLK on the whole file). A
  * machine without Perl has only the one of flock. On BSD and macOS, both calls use the same lock.
  */
-const perl = `
+const PERL = `
   sub isHeld { $! == 11 || $! == 13 || $! == 35 }
   my $wholeFile = pack("ssx4qqlx4", 1, 0, 0, 0, 0);
   exit 1 if $^O eq "linux" && !fcntl(STDIN, 37, $wholeFile) && isHeld();
@@ -31,7 +31,7 @@ const perl = `
   exit(isHeld() ? 1 : 2)`
 
 const helpers: [string, string[]][] = [
-  ['perl', ['-e', perl]],
+  ['perl', ['-e', PERL]],
   ['flock', ['-n', '0']],
 ]
 

@@ -3,7 +3,7 @@
  * has a random stream of its own, so that a change to one kind does not change the others.
  */
 
-import { rackAware } from '../../../actors/replica/nearest.ts'
+import { RACK_AWARE } from '../../../actors/replica/nearest.ts'
 import { cleanupFor } from '../checkers/cleanup.ts'
 import { withAuthorizer } from '../clients/acls.ts'
 import { demandingWorkers, shareConfig, workers } from '../clients/share-group.ts'
@@ -78,7 +78,7 @@ export function drawScript(options: DrawOptions): Script {
   if (maxPayload > 0) shape.nats = { maxPayload }
   const racks = random.fork('racks')
   const isRackAware = options.mix === undefined && racks.chance(1 / 3)
-  if (isRackAware) shape.config['replica.selector.class'] = rackAware
+  if (isRackAware) shape.config['replica.selector.class'] = RACK_AWARE
   const workload = random.fork('workload')
   const topics: TopicSpec[] = [
     { name: 'first', partitions: 1 + workload.below(4), configs: {} },

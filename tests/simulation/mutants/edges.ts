@@ -179,7 +179,7 @@ export const edgeMutants: Mutant[] = [
       instead(
         'actors/connection/requests.ts',
         'mayBegin',
-        '({ open }, { header }) => open.length < 99 || header.apiKey === produceKey',
+        '({ open }, { header }) => open.length < 99 || header.apiKey === PRODUCE_KEY',
       ),
       instead(
         'actors/connection/requests.ts',

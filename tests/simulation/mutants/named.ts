@@ -9,7 +9,7 @@ export const namedMutants: Mutant[] = [
       instead(
         'actors/controller/alter-partition.ts',
         'mayJoin',
-        '(cluster, member) => original(cluster, { ...member, brokerEpoch: anyEpoch })',
+        '(cluster, member) => original(cluster, { ...member, brokerEpoch: ANY_EPOCH })',
       ),
     ],
     run: { scenario: 'reboot-empty-stale-fetch' },

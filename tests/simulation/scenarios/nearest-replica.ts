@@ -1,4 +1,4 @@
-import { rackAware } from '../../../actors/replica/nearest.ts'
+import { RACK_AWARE } from '../../../actors/replica/nearest.ts'
 import { readNear } from '../clients/near-reader.ts'
 import { quietScript, type Scenario } from '../world/stage.ts'
 
@@ -7,7 +7,7 @@ export const scenario: Scenario = {
     'KIP-392: a consumer reads from the follower in its rack. This follower has an uncommitted ' +
     'record, and loses it when another broker is elected. The consumer must never see this ' +
     'record, and must miss no other.',
-  script: quietScript(392, { controllers: 3, config: { 'replica.selector.class': rackAware } }),
+  script: quietScript(392, { controllers: 3, config: { 'replica.selector.class': RACK_AWARE } }),
   async play(stage) {
     const { cluster } = stage
     await stage.within(5_000, 'the record is answered', stage.send(['first']))

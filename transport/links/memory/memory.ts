@@ -44,7 +44,7 @@ type Member = {
   handlerFailed(api: string, error: unknown): void
 }
 
-const defaultInFlightBytesMax = 256 * 1024 * 1024
+const DEFAULT_IN_FLIGHT_BYTES_MAX = 256 * 1024 * 1024
 
 export type MemoryNetworkOptions = {
   clock: LinkClock
@@ -54,7 +54,7 @@ export type MemoryNetworkOptions = {
 }
 
 export function memoryNetwork(of: MemoryNetworkOptions): MemoryNetwork {
-  const { clock, inFlightBytesMax = defaultInFlightBytesMax, chance = () => 0 } = of
+  const { clock, inFlightBytesMax = DEFAULT_IN_FLIGHT_BYTES_MAX, chance = () => 0 } = of
   const deliver = pacedDeliveries(clock)
   const members = new Map<number, Member>()
   const { pass, isCalm, ...conditions } = networkConditions(clock, chance)

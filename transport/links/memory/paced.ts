@@ -9,8 +9,8 @@ import type { Timers } from '../../timers.ts'
  * How much may be delivered before the event loop runs. A message costs one unit, and one more for
  * each 4 KiB.
  */
-const unitsPerTurn = 1024
-const bytesPerUnit = 4096
+const UNITS_PER_TURN = 1024
+const BYTES_PER_UNIT = 4096
 
 type Delivery = { run: () => void; units: number }
 
@@ -22,11 +22,11 @@ export function pacedDeliveries(timers: Timers) {
 
   function deliver(delivery: Delivery): void {
     // Set the timer only when the limit is near, so that an idle link does not wake the process.
-    if (!armed && spent >= unitsPerTurn / 2) {
+    if (!armed && spent >= UNITS_PER_TURN / 2) {
       armed = true
       timers.setTimeout(nextTurn, 0)
     }
-    if (spent >= unitsPerTurn) {
+    if (spent >= UNITS_PER_TURN) {
       waiting.push(delivery)
       return
     }
@@ -43,5 +43,5 @@ export function pacedDeliveries(timers: Timers) {
   }
 
   return (run: () => void, bytes: number): void =>
-    deliver({ run, units: 1 + Math.floor(bytes / bytesPerUnit) })
+    deliver({ run, units: 1 + Math.floor(bytes / BYTES_PER_UNIT) })
 }

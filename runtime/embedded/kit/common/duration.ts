@@ -15,7 +15,7 @@ type Unit = (typeof units)[number][1][number]
 /** Milliseconds, or a text such as `'30s'`, `'1 hour'`, `'7d'` or `'8 days'`. */
 export type Duration = number | `${number}${'' | ' '}${Unit}`
 
-export const durationExamples = "'500ms', '30s', '5m', '2h', '7d' or '8 days'"
+export const DURATION_EXAMPLES = "'500ms', '30s', '5m', '2h', '7d' or '8 days'"
 
 /** @returns the milliseconds; undefined unless the text is a number with a unit */
 export function parseDuration(text: string): number | undefined {
@@ -30,5 +30,5 @@ export function millisecondsOf(duration: number | string): number {
   const text = String(duration)
   const ms = parseDuration(text) ?? parseDuration(`${text}ms`)
   if (ms !== undefined) return ms
-  throw new UserError(`${duration} is no duration; write milliseconds, ${durationExamples}`)
+  throw new UserError(`${duration} is no duration; write milliseconds, ${DURATION_EXAMPLES}`)
 }

@@ -8,10 +8,10 @@
 import timers from 'node:timers'
 
 const { setInterval, clearInterval } = timers
-const longestMs = 2_147_483_647
+const LONGEST_MS = 2_147_483_647
 
 export async function holdingProcess<T>(work: Promise<T>): Promise<T> {
-  const timer = setInterval(() => {}, longestMs)
+  const timer = setInterval(() => {}, LONGEST_MS)
   try {
     return await work
   } finally {

@@ -16,9 +16,9 @@ export const patienceFields = () => ({
 })
 export type Patience = OptionsOf<typeof patienceFields>
 
-const defaultMs = 10_000
+const DEFAULT_MS = 10_000
 /** Jest and Vitest end a test after 5 s, and would hide why. Tell it before. */
-const warnAfterMs = 4_000
+const WARN_AFTER_MS = 4_000
 
 /** `closed` settles when the cluster is closed, so that nothing more can come. */
 type Waiting = Patience & { closed?: Promise<void> | undefined }
@@ -35,14 +35,14 @@ export function patiently<T>(
   const timers: ReturnType<typeof systemClock.setTimeout>[] = []
   const after = (ms: number, then: () => void) => timers.push(systemClock.setTimeout(then, ms))
   const late = new Promise<never>((_, reject) => {
-    const limitMs = Number(timeoutMs ?? defaultMs)
+    const limitMs = Number(timeoutMs ?? DEFAULT_MS)
     const fail = (why: string) => reject(new UserError(`${why}: ${printable(expected())}`))
     after(limitMs, () => fail(`waited ${limitMs / 1_000} s`))
     closed?.then(() => fail('the cluster was closed meanwhile'))
   })
   if (timeoutMs === undefined) {
-    const soFar = `waiting for ${warnAfterMs / 1_000} s now`
-    after(warnAfterMs, () => process.emitWarning(`${soFar}: ${printable(expected())}`, 'samsa'))
+    const soFar = `waiting for ${WARN_AFTER_MS / 1_000} s now`
+    after(WARN_AFTER_MS, () => process.emitWarning(`${soFar}: ${printable(expected())}`, 'samsa'))
   }
   return holdingProcess(Promise.race([coming, late])).finally(() => {
     for (const timer of timers) systemClock.clearTimeout(timer)

@@ -25,12 +25,12 @@ export type Optional<T> = v.OptionalSchema<Shape<T>, undefined>
 type Issue = v.BaseIssue<unknown>
 
 export const INT32_MAX = 2 ** 31 - 1
-const charactersShown = 80
-const namesShown = 20
+const CHARACTERS_SHOWN = 80
+const NAMES_SHOWN = 20
 const MISSING = 'is missing'
 
 const shortened = (text: string): string =>
-  text.length > charactersShown ? `${text.slice(0, charactersShown)}...` : text
+  text.length > CHARACTERS_SHOWN ? `${text.slice(0, CHARACTERS_SHOWN)}...` : text
 
 /** A value in a message: one short line, whatever it contains. */
 export const shown = (value: unknown): string =>
@@ -59,8 +59,8 @@ function closestTo(given: string, names: readonly string[]): string | undefined 
 /** @example 'Prodce: there is no such api; did you mean Produce?' */
 export function noSuch(given: unknown, what: string, names: readonly string[]): string {
   const closest = typeof given === 'string' ? closestTo(given, names) : undefined
-  const more = names.length > namesShown ? ', ...' : ''
-  const all = `there are ${names.slice(0, namesShown).join(', ') || 'none'}${more}`
+  const more = names.length > NAMES_SHOWN ? ', ...' : ''
+  const all = `there are ${names.slice(0, NAMES_SHOWN).join(', ') || 'none'}${more}`
   const hint = closest === undefined ? all : `did you mean ${closest}?`
   const name = typeof given === 'string' && given !== '' ? shownName(given) : shown(given)
   return `${name}: there is no such ${what}; ${hint}`

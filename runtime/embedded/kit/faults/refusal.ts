@@ -38,7 +38,7 @@ export type Refusal = {
   after: boolean
 }
 
-const message = 'injected fault'
+const MESSAGE = 'injected fault'
 
 export function refusals(nameOf: NameOf, fetched: FetchedPartitions) {
   /** Replaces what the answer says of these topics. */
@@ -64,7 +64,7 @@ export function refusals(nameOf: NameOf, fetched: FetchedPartitions) {
     const refused = handler.refuse(
       { ...request, topics, sessionEpoch: -1 } as Request<typeof Fetch>,
       error,
-      message,
+      MESSAGE,
       { ...asker, apiVersion: Math.min(asker.apiVersion, PARTITION_ERRORS_UNTIL) },
     ) as Fields
     const empty = { ...(answer as Fields), responses: [] }
@@ -80,7 +80,7 @@ export function refusals(nameOf: NameOf, fetched: FetchedPartitions) {
     const meant = narrowed(answer as Fields, wanted, nameOf)
     if (answer === undefined || meant === undefined) return answer
     const topics = (meant['topics'] as Fields[]).map(({ name, topicId }) => ({ name, topicId }))
-    const refused = handler.refuse({ ...request, topics } as Request<Api>, error, message, asker)
+    const refused = handler.refuse({ ...request, topics } as Request<Api>, error, MESSAGE, asker)
     const rest = narrowed(answer as Fields, allBut(wanted), nameOf) ?? { ...answer, topics: [] }
     return joined(rest, refused as Fields, nameOf) as Answer<Api>
   }
@@ -94,7 +94,7 @@ export function refusals(nameOf: NameOf, fetched: FetchedPartitions) {
     if (isFetch(asked) && !sessionErrors.has(error)) return refuseFetch(asked, refusal)
     if (handler.api === Metadata) return refuseMetadata(asked, refusal)
     const meant = wanted && narrowed(request as Fields, wanted, nameOf)
-    const refused = handler.refuse((meant ?? request) as Request<Api>, error, message, asker)
+    const refused = handler.refuse((meant ?? request) as Request<Api>, error, MESSAGE, asker)
     if (after) return replaced(await handle(request), refused, { wanted: meant && wanted })
     if (wanted === undefined || meant === undefined) return refused
     const rest = narrowed(request as Fields, allBut(wanted), nameOf)

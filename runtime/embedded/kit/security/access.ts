@@ -46,7 +46,7 @@ export type AccessPart = Omit<ClusterAccess, 'kafkajs'> & {
 }
 
 const KAFKA = 'org.apache.kafka.common.security'
-export const plainModule = `${KAFKA}.plain.PlainLoginModule required`
+export const PLAIN_MODULE = `${KAFKA}.plain.PlainLoginModule required`
 
 /** @param own the certificate of the client, if it shows one */
 export const byTls = (ca: string, own: OwnCertificate | undefined): AccessPart => ({
@@ -75,7 +75,7 @@ export function byPassword(
 ): AccessPart {
   const password = passwords[username]
   const mechanism = name.toLowerCase() as Lowercase<typeof name>
-  const module = name === 'PLAIN' ? plainModule : `${KAFKA}.scram.ScramLoginModule required`
+  const module = name === 'PLAIN' ? PLAIN_MODULE : `${KAFKA}.scram.ScramLoginModule required`
   return {
     kafkajs: { sasl: { mechanism, username, password } },
     librdkafka: { 'sasl.mechanisms': name, 'sasl.username': username, 'sasl.password': password },

@@ -47,10 +47,10 @@ export const ruleFields = () => ({
  */
 export type AclRule = OptionsOf<typeof ruleFields>
 
-const example = "{ user: 'client', allow: 'Read', topic: 'orders' }"
+const EXAMPLE = "{ user: 'client', allow: 'Read', topic: 'orders' }"
 
 export const ruleList = (): Shape<readonly AclRule[]> =>
-  list(options(ruleFields()), `a list, such as [${example}]`)
+  list(options(ruleFields()), `a list, such as [${EXAMPLE}]`)
 
 /** @throws UserError that says what is wrong with a rule */
 export function aclsOf(rules: readonly AclRule[]): Acl[] {
@@ -62,7 +62,7 @@ export function aclsOf(rules: readonly AclRule[]): Acl[] {
     )
     const fault =
       acls.length === 0
-        ? `name an operation and a resource, as in ${example}`
+        ? `name an operation and a resource, as in ${EXAMPLE}`
         : acls.map(aclFault).find(Boolean)
     if (fault !== undefined) throw new UserError(`${JSON.stringify(rule)}: ${fault}`)
     return acls

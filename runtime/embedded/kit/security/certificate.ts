@@ -18,10 +18,10 @@ const tags = {
   sequence: 0x30,
   set: 0x31,
 } as const
-const version = 0xa0
-const extensions = 0xa3
-const dnsName = 0x82
-const ipAddress = 0x87
+const VERSION = 0xa0
+const EXTENSIONS = 0xa3
+const DNS_NAME = 0x82
+const IP_ADDRESS = 0x87
 
 const oids = {
   ecdsaWithSha256: '2a8648ce3d040302',
@@ -69,20 +69,20 @@ export function createAuthority() {
   const issuer = nameOf('Samsa test cluster')
   const algorithm = sequence(oid('ecdsaWithSha256'))
   const hosts = sequence(
-    der(dnsName, Buffer.from('localhost')),
-    der(ipAddress, Buffer.from([127, 0, 0, 1])),
+    der(DNS_NAME, Buffer.from('localhost')),
+    der(IP_ADDRESS, Buffer.from([127, 0, 0, 1])),
   )
 
   function certify(subject: Buffer, publicKey: KeyObject, purpose: Buffer): string {
     const body = sequence(
-      der(version, der(tags.integer, Buffer.from([2]))),
+      der(VERSION, der(tags.integer, Buffer.from([2]))),
       der(tags.integer, Buffer.from([1]), randomBytes(8)),
       algorithm,
       issuer,
       always,
       subject,
       publicKey.export({ type: 'spki', format: 'der' }),
-      der(extensions, sequence(purpose)),
+      der(EXTENSIONS, sequence(purpose)),
     )
     return pemOf(sequence(body, algorithm, bits(sign('sha256', body, own.privateKey))))
   }

@@ -14,8 +14,8 @@ import {
   type ClusterAccess,
   type ClusterUser,
   keyStoreOf,
+  PLAIN_MODULE,
   passwords,
-  plainModule,
   trustStoreOf,
 } from './access.ts'
 import { createAuthority } from './certificate.ts'
@@ -96,7 +96,7 @@ async function saslLayer(
   const users = Object.entries(passwords).map(([user, password]) => `user_${user}="${password}"`)
   const config = {
     'sasl.enabled.mechanisms': [...new Set([saslMechanism, 'PLAIN'])].join(),
-    [`listener.name.${protocol.toLowerCase()}.plain.sasl.jaas.config`]: `${plainModule} ${users.join(' ')};`,
+    [`listener.name.${protocol.toLowerCase()}.plain.sasl.jaas.config`]: `${PLAIN_MODULE} ${users.join(' ')};`,
   }
   if (saslMechanism !== 'OAUTHBEARER')
     return { config, access: (user) => byPassword(saslMechanism, user) }

@@ -1,7 +1,7 @@
 /** A replica in an offline directory, or with a suspect log, does not lead. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { lostDirectory } from '../../../../actors/metadata/directory-ids.ts'
+import { LOST_DIRECTORY } from '../../../../actors/metadata/directory-ids.ts'
 import type { PartitionState } from '../../../../actors/metadata/image.ts'
 import { errorName } from '../../../../transport/protocol/errors.ts'
 import { CreateTopics } from '../../../../transport/schemas/19-create-topics.ts'
@@ -91,7 +91,7 @@ test('unknown partitions, replicas of other brokers and old broker epochs are re
 
 test('S2: a replica in a lost directory leaves the ISR and loses its leadership', async () => {
   const scene = await withTopic([7, 8])
-  assert.equal(await assign(scene, 7, lostDirectory), ['NONE', 'NONE'])
+  assert.equal(await assign(scene, 7, LOST_DIRECTORY), ['NONE', 'NONE'])
   const { leader, isr } = partition(scene.it)
   assert.equal([leader, isr], [8, [8]])
 })
@@ -99,7 +99,7 @@ test('S2: a replica in a lost directory leaves the ISR and loses its leadership'
 test('S2: a suspect replica that is the last of its ISR is not elected when its broker returns', async () => {
   const scene = await withTopic([7, 8])
   const { it } = scene
-  await assign(scene, 8, lostDirectory)
+  await assign(scene, 8, LOST_DIRECTORY)
   assert.equal([partition(it).leader, partition(it).isr], [7, [7]])
   const again = await it.register(7, {
     incarnationId: incarnation('7b'),
@@ -112,7 +112,7 @@ test('S2: a suspect replica that is the last of its ISR is not elected when its 
     logDirs: [first, second],
   })
   scene.epochs.set(7, epoch)
-  assert.equal(await assign(scene, 7, lostDirectory), ['NONE', 'NONE'], 'before it is unfenced')
+  assert.equal(await assign(scene, 7, LOST_DIRECTORY), ['NONE', 'NONE'], 'before it is unfenced')
   await it.beat(7, epoch)
   assert.equal([partition(it).leader, partition(it).isr], [-1, [7]], 'unavailable, not wrong')
   assert.equal(await assign(scene, 8, incarnation('directory8')), ['NONE', 'NONE'])
@@ -125,10 +125,10 @@ test('P18: if unclean elections are allowed, another replica leads instead of a 
   const configs = [{ name: 'unclean.leader.election.enable', value: 'true' }]
   const scene = await withTopic([7, 8], configs)
   const { it } = scene
-  await assign(scene, 8, lostDirectory)
+  await assign(scene, 8, LOST_DIRECTORY)
   await assign(scene, 8, incarnation('directory8'))
   assert.equal([partition(it).leader, partition(it).isr], [7, [7]])
-  await assign(scene, 7, lostDirectory)
+  await assign(scene, 7, LOST_DIRECTORY)
   assert.equal([partition(it).leader, partition(it).isr], [8, [8]])
 })
 

@@ -3,7 +3,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { describeQuorum } from '../../../../actors/apis/55-describe-quorum.ts'
 import { ask } from '../../../../actors/quorum/elections.ts'
-import { fetchRequest, fetchVersion, MetadataFetch } from '../../../../actors/quorum/fetch-wire.ts'
+import { FETCH_VERSION, fetchRequest, MetadataFetch } from '../../../../actors/quorum/fetch-wire.ts'
 import type { Asker } from '../../../../actors/requests/handler.ts'
 import type { Api, Request, Response } from '../../../../transport/protocol/api.ts'
 import { type ErrorName, errorName } from '../../../../transport/protocol/errors.ts'
@@ -128,7 +128,7 @@ test('R11: a fetch that is not on the leader’s log is answered with the point 
   const whole = await to({ fetchOffset: 0, lastFetchedEpoch: 0, highWatermark: -1 })
   assert.is(whole.highWatermark, end)
   assert.ok(whole.records!.length > 0)
-  assert.is(fetchVersion, 18)
+  assert.is(FETCH_VERSION, 18)
 })
 
 test('FetchSnapshot refuses an unknown snapshot and a wrong position', async () => {

@@ -1,7 +1,7 @@
 /** The rates of new connections, on a fake clock. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { waitingMax } from '../../../../actors/quota/connection-rate.ts'
+import { WAITING_MAX } from '../../../../actors/quota/connection-rate.ts'
 import { listenerQuotas } from '../../../../runtime/node/listener-quotas.ts'
 import { quotaWorld } from './support.ts'
 
@@ -36,11 +36,11 @@ test('above the broker’s rate, connections wait in turn, except at the inter-b
 test('a listener has its own rate and a bounded queue, which closes with it', () => {
   const { listener, clock } = broker({ 'listener.name.a.max.connection.creation.rate': '1' })
   const limited = listener('A')
-  const flood = limited.dial(10 + waitingMax + 5)
+  const flood = limited.dial(10 + WAITING_MAX + 5)
   assert.equal(flood, { admitted: 10, closed: 5 })
   assert.is(listener('B').dial(50).admitted, 50)
   limited.close()
-  assert.is(flood.closed, waitingMax + 5)
+  assert.is(flood.closed, WAITING_MAX + 5)
   assert.is(clock.pendingTimers(), 0)
 })
 

@@ -1,7 +1,7 @@
 /** Throttle times and the precedence of quotas, on a fake clock. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { createAccounts, generationMax } from '../../../../actors/quota/accounts.ts'
+import { createAccounts, GENERATION_MAX } from '../../../../actors/quota/accounts.ts'
 import { createMeters } from '../../../../actors/quota/meter.ts'
 import { createMutationQuotas } from '../../../../actors/quota/mutations.ts'
 import { matchesOf, quotaAmong } from '../../../../actors/quota/precedence.ts'
@@ -119,7 +119,7 @@ test('a flood of client ids displaces idle accounts, but no busy one', () => {
   const accountOf = createAccounts(() => ({}))
   const long = 'busy'.repeat(100)
   const [busy, idle] = [accountOf(long, 0), accountOf('idle', 0)]
-  for (let id = 0; id < 2 * generationMax; id++) {
+  for (let id = 0; id < 2 * GENERATION_MAX; id++) {
     accountOf(String(id), 0)
     if (id % 1_000 === 0) assert.is(accountOf(long, 0), busy)
   }

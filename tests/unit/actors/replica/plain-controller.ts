@@ -3,7 +3,7 @@
  * compare-and-set, producer ids, and log directories as reported.
  */
 import type { MutableImage } from '../../../../actors/metadata/create-image.ts'
-import { lostDirectory } from '../../../../actors/metadata/directory-ids.ts'
+import { LOST_DIRECTORY } from '../../../../actors/metadata/directory-ids.ts'
 
 import type { Link } from '../../../../transport/links/link.ts'
 import { serveApi } from '../../../../transport/links/rpc.ts'
@@ -143,7 +143,7 @@ export function servePlainController({ link, truth, apply, lastOffset, hooks }: 
 }
 
 const nameOf = (id: string) =>
-  id === lostDirectory ? 'lost' : Buffer.from(id, 'base64url').toString().trim()
+  id === LOST_DIRECTORY ? 'lost' : Buffer.from(id, 'base64url').toString().trim()
 
 const calm = {
   throttleTimeMs: 0,
