@@ -33,6 +33,7 @@ const usual: Traits = { run: 'short', needs: 'core', seconds: 1, node24: 'no', i
 /** By the beginning of a suite's path. A longer beginning overrides a shorter one. */
 export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/charts/every-chart.test.ts': { isBundled: false },
+  'tests/charts/page.test.ts': { isBundled: false },
   'tests/charts/stately.test.ts': { isBundled: false },
   'tests/charts/silence.test.ts': { isBundled: false },
 

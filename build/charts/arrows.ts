@@ -1,0 +1,47 @@
+/** Reduces a chart's transitions to the arrows between the children of one state, the level. */
+import type { AnyStateNode, AnyTransitionDefinition } from 'xstate'
+import { alternativesOf, childrenOf, conditionOf, eventOf, statesFrom } from './charts.ts'
+
+export const START = '[*]'
+export const ANY_STATE = 'anyState'
+
+export type Box = AnyStateNode | typeof START | typeof ANY_STATE
+
+/** `to` is a child of the level, or a state outside it. `event` and `guard` may be empty. */
+export type Arrow = { from: Box; to: AnyStateNode; event: string; guard: string }
+
+export function arrowsIn(level: AnyStateNode): Arrow[] {
+  const [initial] = level.initial.target
+  const children = childrenOf(level)
+  const childAround = (state: AnyStateNode) =>
+    children.find((child) => statesFrom(child).includes(state))
+  const transitions = statesFrom(level.machine.root).flatMap(alternativesOf).flat()
+  // With "any state", an initial state without transitions of its own would look like a dead end.
+  const spellsOut = !transitions.some(
+    ({ source, target }) => target && childAround(source) === initial,
+  )
+
+  function sourcesOf(transition: AnyTransitionDefinition, target: AnyStateNode): Box[] {
+    const [from, to] = [childAround(transition.source), childAround(target)]
+    if (from) return from === to && target !== to ? [] : [from]
+    if (!to) return []
+    if (transition.source !== level) return to === initial ? [] : [START]
+    return spellsOut ? children.filter((child) => passesOn(child, transition)) : [ANY_STATE]
+  }
+
+  const arrows = transitions.flatMap((transition) =>
+    (transition.target ?? []).flatMap((target: AnyStateNode) =>
+      sourcesOf(transition, target).map((from) => ({
+        from,
+        to: childAround(target) ?? target,
+        event: eventOf(transition),
+        guard: transition.guard ? conditionOf(transition.guard) : '',
+      })),
+    ),
+  )
+  return initial ? [{ from: START, to: initial, event: '', guard: '' }, ...arrows] : arrows
+}
+
+/** A state that has a transition without a guard for an event keeps that event from its parent. */
+const passesOn = (state: AnyStateNode, { eventType }: AnyTransitionDefinition): boolean =>
+  state.type !== 'final' && (state.transitions.get(eventType) ?? []).every(({ guard }) => guard)
