@@ -48,10 +48,10 @@ const program = new Command('samsa')
 A three-node cluster on ports 9092, 9093 and 9094, kept in ./data:
   $ samsa start
 
-The same for a test, gone afterwards, on free ports, for a script to read:
+A temporary cluster on free ports, with output for a script:
   $ samsa start --port 0 --ephemeral --json
 
-A cluster for the time that a command runs:
+A cluster that lives as long as a command:
   $ samsa run -- npm test
 
 Look into any Kafka cluster:
@@ -78,7 +78,7 @@ const clusterCommand = (command: Command, port: number): Command =>
     )
     .option(
       '-p, --port <port>',
-      `port of the first broker, the others follow; 0: any free ones; absent: ${port}`,
+      `port of the first broker, the others follow; 0: free ports; default: ${port}`,
       count(0, 65_535),
     )
     .option('--racks <names>', 'broker.rack of each broker in turn, such as a,b,c', (text) =>
@@ -91,11 +91,11 @@ const clusterCommand = (command: Command, port: number): Command =>
     )
     .option(
       '--control <port>',
-      'let tests in any language break the cluster, by HTTP on this port; 0: any free one',
+      'let tests in any language inject faults over HTTP on this port; 0: a free port',
     )
     .option(
       '--kafka-version <release>',
-      'offer clients the apis of an older Kafka release, from 2.8 on, such as 3.9',
+      'offer clients the APIs of an older Kafka release, from 2.8 on, such as 3.9',
     )
     .option('--acls', 'let clients do only what ACLs allow; the user admin may do everything')
     .option('--inspect', 'show the running statecharts in the Stately inspector')
@@ -129,7 +129,7 @@ clusterCommand(program.command('start'), KAFKA_PORT)
     `
 Examples:
   $ samsa start --brokers 1                       one node
-  $ samsa start --controllers 3 --brokers 5       controllers of their own
+  $ samsa start --controllers 3 --brokers 5       dedicated controllers
   $ samsa start --config num.partitions=6 --config auto.create.topics.enable=false`,
   )
   .action((options) =>
@@ -139,9 +139,9 @@ Examples:
   )
 
 clusterCommand(program.command('run'), 0)
-  .description('start a cluster, run a command beside it, and end as the command ends')
+  .description('start a cluster, run a command, and exit with its exit code')
   .argument('<command...>', 'what to run; put -- before it')
-  .option('-d, --data <dir>', 'keep everything here; absent: a temporary folder')
+  .option('-d, --data <dir>', 'keep everything here; default: a temporary folder')
   .addOption(new Option('--ephemeral', 'use a temporary folder; the default').conflicts('data'))
   .passThroughOptions()
   .addHelpText(
@@ -188,10 +188,10 @@ program
     collect,
   )
   .option('-t, --cluster-id <uuid>', 'the id of the cluster, the same for all its nodes')
-  .option('-s, --standalone', 'this controller is the only voter, so far')
+  .option('-s, --standalone', 'this controller is the only voter')
   .option('-I, --initial-controllers <voters>', 'id@host:port:directoryId,...')
-  .option('-N, --no-initial-controllers', 'this node joins a cluster that has its voters')
-  .option('-g, --ignore-formatted', 'leave folders alone that are formatted already')
+  .option('-N, --no-initial-controllers', 'this node joins an existing quorum, without a vote')
+  .option('-g, --ignore-formatted', 'skip folders that are already formatted')
   .option('-r, --release-version <version>', 'the features of a release, such as 4.4 or 4.3-IV0')
   .option('-f, --feature <name=level>', 'the level of one feature; repeatable', collect)
   .option(
@@ -208,7 +208,7 @@ All nodes of a cluster at once, so that the voters need not be typed:
 One node after the other, as with Kafka's tool:
   $ samsa format -t ID -c 1.properties -I 1@a:9093:DIR1,2@b:9093:DIR2,3@c:9093:DIR3
 
-A new disk or a further node, in a cluster that has run. Never repeat -I or -s there: the node could
+A new disk or a further node, in an existing cluster. Never repeat -I or -s there: the node could
 vote twice.
   $ samsa format -t ID -c 1.properties --no-initial-controllers --ignore-formatted`,
   )
@@ -218,11 +218,11 @@ program
   .command('nats-config')
   .description("write the configuration of the NATS servers from a cluster's property files")
   .requiredOption('-c, --config <file>', 'a property file; repeat it for all nodes', collect)
-  .option('-t, --cluster-id <uuid>', 'the id of the cluster; absent: that of a formatted node')
+  .option('-t, --cluster-id <uuid>', 'the id of the cluster; default: that of a formatted node')
   .option('-o, --out <dir>', 'the folder for the files', 'nats')
   .option(
     '--route-port <port>',
-    'where servers dial each other; once, or once for each server; absent: its port + 2000',
+    'the port for routes between servers, given once or for each server; default: its port + 2000',
     repeatable(count(1, 65_535)),
   )
   .option('--cert-file <path>', "the path of each server's certificate, on its machine")
@@ -279,7 +279,7 @@ program
   .option('--warm-up <n>', 'seconds of the same load before that', count(0, 3_600), 5)
   .option(
     '--nats <servers>',
-    'a process for each voter, which meet there; absent: all in this process',
+    'run a process for each voter, over these NATS servers; default: all in this process',
   )
   .addOption(
     new Option('--data <dir>', 'the disk to measure: logs are kept below, and removed').default(
@@ -300,8 +300,8 @@ Its controllers linger 25 ms, which is the default here, too; Samsa's own contro
 sync together what arrives meanwhile. Compare at equal settings:
 
   $ samsa raft-perf                                      what a linger of 25 ms costs
-  $ samsa raft-perf --linger 0                           what the quorum needs
-  $ samsa raft-perf --linger 0 --throughput 0            what it can do
+  $ samsa raft-perf --linger 0                           the latency without linger
+  $ samsa raft-perf --linger 0 --throughput 0            the highest throughput
   $ nats-server & samsa raft-perf --nats 127.0.0.1:4222  three processes`,
   )
   .action((options) =>

@@ -20,7 +20,7 @@ const connecting = (command: Command): Command =>
   command
     .option(
       '-b, --bootstrap-server <servers>',
-      'host:port,host:port; absent: $KAFKA_BOOTSTRAP_SERVERS, $KAFKA_BROKERS or 127.0.0.1:9092',
+      'host:port,host:port; default: $KAFKA_BOOTSTRAP_SERVERS, $KAFKA_BROKERS or 127.0.0.1:9092',
     )
     .option('--command-config <file>', "Kafka's client properties, for TLS and SASL")
     .option('--json', 'print JSON, for scripts')
@@ -49,7 +49,7 @@ export function addDailyCommands(program: Command, shared: Shared): void {
 
 function addTopics(program: Command, { running }: Shared): void {
   const command = connecting(program.command('topics'))
-    .description('list, describe, create, enlarge and delete topics')
+    .description('list, describe, create and delete topics, and add partitions')
     .argument('[names...]', 'topics to describe, also as patterns such as "order*"; none: a list')
     .option('--internal', "let the list and patterns include Kafka's internal topics")
     .addHelpText(
@@ -73,12 +73,12 @@ Examples:
     .argument('<names...>')
     .option(
       '-p, --partitions <n>',
-      "absent: the cluster's num.partitions",
+      "default: the cluster's num.partitions",
       count(1, PARTITIONS_MAX),
     )
     .option(
       '-r, --replication-factor <n>',
-      "absent: the cluster's default.replication.factor",
+      "default: the cluster's default.replication.factor",
       count(1, 32_767),
     )
     .option('--config <name=value>', 'a configuration of the topic; repeatable', collect)
@@ -108,7 +108,7 @@ function addProduce(program: Command, { running }: Shared): void {
   connecting(program.command('produce'))
     .description('write records to a topic')
     .argument('<topic>')
-    .argument('[values...]', 'one record each; absent: the lines of standard input')
+    .argument('[values...]', 'one record each; default: the lines of standard input')
     .option('-k, --key <key>', 'the key of all records')
     .addOption(
       new Option(
@@ -117,7 +117,7 @@ function addProduce(program: Command, { running }: Shared): void {
       ).conflicts(['key', 'fromJson']),
     )
     .option('-H, --header <name=value>', 'a header of all records; repeatable', collect)
-    .option('-p, --partition <n>', 'absent: chosen by key', count(0, PARTITIONS_MAX))
+    .option('-p, --partition <n>', 'default: chosen by key', count(0, PARTITIONS_MAX))
     .option('-f, --file <path>', 'read the lines of a file; repeatable', collect)
     .addOption(
       new Option('--whole', 'each file, or all of standard input, is one record').conflicts([
@@ -170,7 +170,7 @@ function addConsume(program: Command, { running }: Shared): void {
     .description('print the records of a topic')
     .argument('<topic>')
     .option('-f, --follow', 'wait for new records, until Ctrl-C')
-    .option('--from <place>', `${PLACES}; absent: beginning`)
+    .option('--from <place>', `${PLACES}; default: beginning`)
     .addOption(
       new Option('--from-beginning', "as Kafka's console consumer").hideHelp().conflicts('from'),
     )
@@ -182,10 +182,10 @@ function addConsume(program: Command, { running }: Shared): void {
     .addOption(
       new Option(
         '-g, --group <name>',
-        'read as a member of this group: continue where it has stopped, and commit',
+        'read as a member of this group: start at its committed offsets, and commit',
       ).conflicts('partition'),
     )
-    .option('-n, --max-messages <n>', 'end after so many records', count(1, 2 ** 53 - 1))
+    .option('-n, --max-messages <n>', 'exit after this many records', count(1, 2 ** 53 - 1))
     .addOption(
       new Option(
         '-K, --key-separator <text>',
@@ -213,10 +213,10 @@ Letters of --format: %s value, %k key, %S and %K their sizes, %t topic, %p parti
 A terminal shows the control characters of records as escapes. Pipes and files get the exact bytes.
 
 Examples:
-  $ samsa consume orders                           all records that there are
+  $ samsa consume orders                           all existing records
   $ samsa consume orders --from -10 --follow       the last ten of each partition, and new ones
   $ samsa consume orders --from 2h --json          since two hours ago, one JSON object a line
-  $ samsa consume orders --group billing --follow  shares the partitions with the group's others
+  $ samsa consume orders --group billing --follow  as a member of the group billing
   $ samsa consume orders --format '%p %o %k: %s\\n'`,
     )
     .action((topic, options) =>
@@ -247,8 +247,8 @@ Examples:
     .description('continue from another place; the group must have no members')
     .argument('<group>')
     .requiredOption('--to <place>', PLACES)
-    .option('-t, --topic <name>', 'absent: all that it has read; repeatable', collect)
-    .option('-p, --partition <n>', 'absent: all; repeatable', repeatable(count(0, PARTITIONS_MAX)))
+    .option('-t, --topic <name>', 'default: all topics of the group; repeatable', collect)
+    .option('-p, --partition <n>', 'default: all; repeatable', repeatable(count(0, PARTITIONS_MAX)))
     .option('--dry-run', 'only show the new offsets')
     .action((group, _, self) => {
       const options = self.optsWithGlobals()
@@ -286,7 +286,7 @@ Examples:
   $ samsa configs topic orders retention.ms         one value
   $ samsa configs topic orders retention.ms=86400000 cleanup.policy=delete
   $ samsa configs topic orders --delete retention.ms
-  $ samsa configs broker log.cleaner.threads=2      for all brokers
+  $ samsa configs broker log.retention.ms=86400000  for all brokers
   $ samsa configs group billing consumer.session.timeout.ms=50000`,
     )
     .action((type, name, settings, options) =>
