@@ -2,11 +2,11 @@
 import { readFileSync } from 'node:fs'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
+import { clusterFields } from '../../../runtime/embedded/cluster/start-options.ts'
+import { patienceFields } from '../../../runtime/embedded/kit/common/patience.ts'
 import { effectFields, matchFields } from '../../../runtime/embedded/kit/faults/types.ts'
-import { patienceFields } from '../../../runtime/embedded/kit/patience.ts'
 import { produceFields, recordsFields } from '../../../runtime/embedded/kit/record-options.ts'
-import { filterFields } from '../../../runtime/embedded/kit/requests.ts'
-import { clusterFields } from '../../../runtime/embedded/kit/start-options.ts'
+import { filterFields } from '../../../runtime/embedded/kit/requests/requests.ts'
 import { topicFields } from '../../../runtime/embedded/kit/topics.ts'
 
 const sections: [page: string, heading: string, fields: object][] = [
