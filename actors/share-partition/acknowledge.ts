@@ -4,12 +4,9 @@
  *
  * Source: KIP-932; KIP-1222 (renew); KIP-1191 (dead letters).
  */
+import type { ShareRecordEvent } from '../../machines/share-record.ts'
 import { refuse } from '../../transport/protocol/errors.ts'
 import {
-  ACKNOWLEDGED,
-  ARCHIVED,
-  ARCHIVING,
-  AVAILABLE,
   type InFlight,
   isLocked,
   narrow,
@@ -17,6 +14,7 @@ import {
   overlapping,
   type Span,
   sizeOf,
+  stateAfter,
 } from './in-flight.ts'
 import type { ShareSettings } from './settings.ts'
 
@@ -31,7 +29,12 @@ export const RENEW = 4
 export type AcknowledgementBatch = Offsets & { acknowledgeTypes: readonly number[] }
 
 type Rules = Pick<ShareSettings, 'deliveryCountLimit' | 'deadLetterTopic' | 'mayRenew'>
-type Acknowledging = { memberId: string; rules: Rules; renewedUntilMs: number }
+type Acknowledging = {
+  memberId: string
+  rules: Rules
+  renewedUntilMs: number
+  onRenewed(span: Span): void
+}
 
 /** @throws KafkaError INVALID_REQUEST */
 export function checkForm(batches: readonly AcknowledgementBatch[], isRenewAck: boolean): void {
@@ -68,9 +71,12 @@ export function acknowledge(
   for (const run of batches.flatMap(runsOf)) {
     for (const span of overlapping(flight, run)) {
       narrow(flight, span, run)
-      if (run.type === RENEW) span.lockedUntilMs = by.renewedUntilMs
-      else {
-        span.next = stateAfter(run.type, span, by.rules)
+      const next = stateAfter(span, eventOf(run.type, span, by.rules))
+      if (next === span.state) {
+        span.lockedUntilMs = by.renewedUntilMs
+        by.onRenewed(span)
+      } else {
+        span.next = next
         span.isRejected = run.type === REJECT
         changed.push(span)
       }
@@ -82,14 +88,18 @@ export function acknowledge(
 /** Releases locked records without their member. @returns the spans whose next state must be stored */
 export function release(flight: InFlight, isMeant: (span: Span) => boolean, rules: Rules): Span[] {
   const changed = flight.spans.filter((span) => isLocked(span) && isMeant(span))
-  for (const span of changed) span.next = stateAfter(RELEASE, span, rules)
+  for (const span of changed) span.next = stateAfter(span, eventOf(RELEASE, span, rules))
   return changed
 }
 
-function stateAfter(type: number, { deliveryCount }: Span, rules: Rules): number {
-  if (type === ACCEPT) return ACKNOWLEDGED
-  if (type === RELEASE && deliveryCount < rules.deliveryCountLimit) return AVAILABLE
-  return type === GAP || rules.deadLetterTopic === undefined ? ARCHIVED : ARCHIVING
+function eventOf(type: number, { deliveryCount }: Span, rules: Rules): ShareRecordEvent {
+  if (type === ACCEPT) return { type: 'accepted' }
+  if (type === GAP) return { type: 'gap' }
+  if (type === RENEW) return { type: 'renewed' }
+  const hasDeadLetterTopic = rules.deadLetterTopic !== undefined
+  if (type === REJECT) return { type: 'rejected', hasDeadLetterTopic }
+  const isAtDeliveryLimit = deliveryCount >= rules.deliveryCountLimit
+  return { type: 'released', isAtDeliveryLimit, hasDeadLetterTopic }
 }
 
 function checkLocks(

@@ -6,8 +6,6 @@
  *         the attempts of its neighbours.
  */
 import {
-  ACQUIRED,
-  ARCHIVED,
   extendTo,
   type InFlight,
   indexAt,
@@ -17,6 +15,7 @@ import {
   overlapping,
   type Span,
   sizeOf,
+  stateAfter,
 } from './in-flight.ts'
 import type { ShareSettings } from './settings.ts'
 
@@ -85,7 +84,7 @@ export function offer(acquisition: Acquisition, batch: Offsets): boolean {
 export function skip(acquisition: Acquisition, offsets: Offsets): void {
   for (const span of spansOf(acquisition, offsets).filter(isFree)) {
     narrow(acquisition.flight, span, offsets)
-    span.next = ARCHIVED
+    span.next = stateAfter(span, { type: 'skipped' })
     acquisition.skipped.push(span)
   }
 }
@@ -112,7 +111,7 @@ function allowance(acquisition: Acquisition, { deliveryCount, batch }: Span): nu
 function lock(acquisition: Acquisition, span: Span): void {
   const { flight, wish, terms, acquired } = acquisition
   acquisition.recordsLeft -= sizeOf(span)
-  span.state = ACQUIRED
+  span.state = stateAfter(span, { type: 'fetched' })
   span.deliveryCount++
   span.memberId = wish.memberId
   span.lockedUntilMs = terms.lockedUntilMs

@@ -2,17 +2,20 @@
  * Carries out the changes of records in flight: locks records, times the locks, stores each outcome at
  * the share coordinator, and passes failed records on to the dead-letter topic.
  */
+import { shareRecord } from '../../machines/share-record.ts'
 import { type AcknowledgementBatch, acknowledge, release } from './acknowledge.ts'
 import { beginAcquisition, type Wish } from './acquire.ts'
 import {
-  ARCHIVED,
   ARCHIVING,
+  AVAILABLE,
   commit,
   deliveryCompleteCount,
   isLocked,
+  nameOf,
   type Offsets,
   rollBack,
   type Span,
+  stateAfter,
   stateBatchesOf,
 } from './in-flight.ts'
 import { coordinatorFailure, hasEnded, readable, supersede } from './partition.ts'
@@ -31,6 +34,7 @@ export function deliver(share: SharePartition, wish: Wish, budget: Budget): Deli
   const skipsAborted = isolationLevel === 'read_committed'
   const source = { log: range.log, upTo: range.upTo, skipsAborted, typical: share.typical }
   const records = readAndAcquire(acquisition, source, budget)
+  for (const span of acquisition.acquired) report(share, span, AVAILABLE)
   storeInBackground(share, acquisition.skipped)
   if (records.length === 0) return undefined
   timeLocks(share)
@@ -53,10 +57,11 @@ export async function settle(
   memberId: string,
   batches: readonly AcknowledgementBatch[],
 ): Promise<Failure | undefined> {
-  const by = { memberId, rules: share.settings(), renewedUntilMs: lockEnd(share) }
+  const onRenewed = (span: Span) => report(share, span, span.state)
+  const by = { memberId, rules: share.settings(), renewedUntilMs: lockEnd(share), onRenewed }
   const changed = acknowledge(share.flight, batches, by)
   const failure = changed.length === 0 ? undefined : await store(share, changed)
-  if (failure === undefined) commit(share.flight, changed)
+  if (failure === undefined) commitAndReport(share, changed)
   else rollBack(changed)
   timeLocks(share)
   share.wake()
@@ -80,10 +85,27 @@ export function archive(share: SharePartition): void {
     .writeDeadLetters(share, due)
     .then(() => {
       share.isArchiving = false
-      for (const span of due) span.next = ARCHIVED
+      for (const span of due) span.next = stateAfter(span, { type: 'deadLetterDone' })
       storeInBackground(share, due)
     })
     .catch(share.ports.halt)
+}
+
+function commitAndReport(share: SharePartition, changed: readonly Span[]): void {
+  for (const span of changed) report(share, span, span.state)
+  commit(share.flight, changed)
+}
+
+function report({ ports, key, replica }: SharePartition, span: Span, from: number): void {
+  const { firstOffset, lastOffset, event, state, next = state } = span
+  if (!ports.transitions?.hasListeners || event === undefined) return
+  const { topic, partition } = replica
+  ports.transitions.report(shareRecord, {
+    entity: { groupId: key.groupId, topic, partition, firstOffset, lastOffset },
+    event,
+    from: nameOf(from),
+    to: nameOf(next),
+  })
 }
 
 const lockEnd = (share: SharePartition) =>
@@ -118,7 +140,7 @@ function storeInBackground(share: SharePartition, changed: Span[]): void {
   if (changed.length === 0 || hasEnded(share)) return
   store(share, changed)
     .then(() => {
-      commit(share.flight, changed)
+      commitAndReport(share, changed)
       share.wake()
     })
     .catch(share.ports.halt)

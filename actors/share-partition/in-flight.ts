@@ -1,12 +1,16 @@
 /**
  * The records in flight of a share partition: all offsets from the first unfinished record to the last
  * one that was delivered. Neighbours in the same state share a span, so most work is done once for a
- * batch, not once for a record.
+ * batch, not once for a record. `machines/share-record.ts` decides the next state of a span.
  *
  * Source: KIP-932; KIP-1191 (`archiving`). A record changes its state in two steps: `next` is set, and it
  *         becomes the state when the share coordinator has stored it. Acquiring is not stored.
  */
+
+import { type ShareRecordEvent, shareRecord } from '../../machines/share-record.ts'
+import { present } from '../common/invariant.ts'
 import type { StateBatch } from '../coordinators/share-state/types.ts'
+import { tableOf } from '../hosting/table.ts'
 
 /** Kafka's RecordState. */
 export const AVAILABLE = 0
@@ -15,6 +19,10 @@ export const ACKNOWLEDGED = 2
 /** On its way to the dead-letter topic. */
 export const ARCHIVING = 3
 export const ARCHIVED = 4
+/** The chart's names of these states. */
+const NAMES = ['available', 'acquired', 'acknowledged', 'archiving', 'archived'] as const
+export const nameOf = (state: number) => present(NAMES[state], 'a record has a known state')
+const table = tableOf(shareRecord)
 
 /** Both ends are included. */
 export type Offsets = { firstOffset: number; lastOffset: number }
@@ -23,6 +31,8 @@ export type Span = Offsets & {
   state: number
   /** The state that is being stored. Meanwhile the span is neither split nor acquired. */
   next: number | undefined
+  /** The latest event, which is reported when its state counts. */
+  event: ShareRecordEvent | undefined
   deliveryCount: number
   /** The owner of the lock and its end on the monotonic clock, while the state is ACQUIRED. */
   memberId: string
@@ -47,6 +57,12 @@ export const isFree = ({ state, next }: Span): boolean => state === AVAILABLE &&
 export const isLocked = ({ state, next }: Span): boolean => state === ACQUIRED && next === undefined
 const isFinished = (state: number): boolean => state === ACKNOWLEDGED || state === ARCHIVED
 
+/** Asks the chart. The caller stores the result, or makes it the span's state at once. */
+export function stateAfter(span: Span, event: ShareRecordEvent): number {
+  span.event = event
+  return NAMES.indexOf(table(nameOf(span.state), event))
+}
+
 /** Offsets between the stored batches were acquired at most, so they are available again. */
 export function restored(startOffset: number, stored: readonly StateBatch[]): InFlight {
   const flight: InFlight = { startOffset, endOffset: startOffset, spans: [] }
@@ -70,6 +86,7 @@ export function extendTo(flight: InFlight, lastOffset: number): Span | undefined
     lastOffset,
     state: AVAILABLE,
     next: undefined,
+    event: undefined,
     deliveryCount: 0,
     memberId: '',
     lockedUntilMs: 0,

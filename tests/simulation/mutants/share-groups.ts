@@ -51,7 +51,7 @@ export const shareMutants: Mutant[] = [
     rules: ['G17'],
     patches: [
       instead(
-        'actors/share-partition/acknowledge.ts',
+        'actors/share-partition/in-flight.ts',
         'stateAfter',
         '(...all) => original(...all) || ARCHIVED',
       ),

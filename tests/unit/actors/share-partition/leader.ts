@@ -5,6 +5,7 @@
 
 import { layeredConfig } from '../../../../actors/config/layered-config.ts'
 import type { ReadState, StateWrite } from '../../../../actors/coordinators/share-state/types.ts'
+import { createTransitions } from '../../../../actors/hosting/transitions.ts'
 import { createImage } from '../../../../actors/metadata/create-image.ts'
 import type { MetadataImage } from '../../../../actors/metadata/image.ts'
 import type { Log } from '../../../../actors/ports/partition-log.ts'
@@ -69,7 +70,9 @@ export function leader(configs: Record<string, string>, onAsked = (_: Asked) => 
       asked.push({ write, answer, fail: (code) => reject(new KafkaError(code, 'refused')) })
       onAsked(asked.at(-1)!)
     })
+  const transitions = createTransitions({ node: 1, clock, log: silentLogger })
   const shares = createShares({
+    transitions,
     ...{ clock, dataClock: clock, config: layeredConfig(new Map()), log: silentLogger },
     image: () => image,
     replicas: { find: () => replica },
@@ -80,7 +83,7 @@ export function leader(configs: Record<string, string>, onAsked = (_: Asked) => 
   const client = askingItself(1, 2)
   const limits = { maxWaitMs: 0, minBytes: 1, maxBytes: 1e6, maxRecords: 500, batchSize: 500 }
   return {
-    ...{ clock, content, replica, asked, letters, failures },
+    ...{ clock, content, replica, asked, letters, failures, transitions },
     close: shares.sessions.close,
     open(memberId: string): ShareSession {
       const session = shares.sessions.open({ groupId: 'jobs', memberId }, undefined)!

@@ -1,0 +1,31 @@
+/**
+ * Runs a chart as a table, for entities that are too many for actors. The chart computes each cell
+ * when it is first needed. It must have no context and no effects, and only a few different events.
+ *
+ * The host reports a transition itself (`transitions.ts`), because only it knows when one counts.
+ */
+import { type AnyStateMachine, type EventFromLogic, type StateValueFrom, transition } from 'xstate'
+import { invariant } from '../common/invariant.ts'
+
+/** @returns a function that gives the state after an event */
+export function tableOf<Chart extends AnyStateMachine>(chart: Chart) {
+  type State = StateValueFrom<Chart>
+  const cells = new Map<string, State>()
+
+  function compute(value: State, event: EventFromLogic<Chart>): State {
+    const before = chart.resolveState({ value, context: {} })
+    const [after, effects] = transition<AnyStateMachine>(chart, before, event)
+    const isExpected = before.status === 'active' && effects.length === 0
+    invariant(isExpected, `X1: ${chart.id} expects no ${event.type} in ${value}`)
+    return after.value
+  }
+
+  return (state: State, event: EventFromLogic<Chart>): State => {
+    const key = `${state} ${Object.values(event)}`
+    const known = cells.get(key)
+    if (known !== undefined) return known
+    const next = compute(state, event)
+    cells.set(key, next)
+    return next
+  }
+}
