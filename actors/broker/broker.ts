@@ -145,6 +145,7 @@ export function hostBroker(ports: BrokerPorts): Broker {
     dataClock: ports.dataClock ?? clock,
     askWithin: (timeoutMs) => brokers.askWithin(timeoutMs),
     createTopic: () => createShareStateTopic(host),
+    transitions,
   })
   const groups = ports.groups(replicas, shareState.persister)
   const producerIds = createProducerIds({ nodeId, brokerEpoch, controller })

@@ -19,7 +19,7 @@ import type { Clock } from '../../ports/clock.ts'
 import type { Logger } from '../../ports/logger.ts'
 import { StorageError, type TopicPartition } from '../../ports/partition-log.ts'
 import type { PartitionView, ReplicaManager } from '../../replica/types.ts'
-import type { Kind, Shard, Slices } from './shard.ts'
+import { isLoading, type Kind, type Shard, type Slices } from './shard.ts'
 
 /** How many bytes to replay before the event loop runs again. This takes a few milliseconds. */
 const SLICE_BYTES = 128 * 1024
@@ -45,7 +45,7 @@ export function load<S extends Shard>(kind: Kind<S>, shard: S, ports: LoadPorts)
 
   /** Unreadable records fail this partition. A broken invariant ends the node. */
   function guarded(step: () => void) {
-    if (shard.phase !== 'loading') return
+    if (!isLoading(shard)) return
     try {
       step()
     } catch (error) {
@@ -53,7 +53,7 @@ export function load<S extends Shard>(kind: Kind<S>, shard: S, ports: LoadPorts)
         ports.halt(error)
         return
       }
-      shard.phase = 'failed'
+      shard.actor.send({ type: 'loadFailed' })
       log.error({ err: error, ...of }, 'coordinator could not load its partition')
     }
   }
@@ -119,7 +119,7 @@ export function load<S extends Shard>(kind: Kind<S>, shard: S, ports: LoadPorts)
       later(0, () => resume(slices))
       return
     }
-    shard.phase = 'active'
+    shard.actor.send({ type: 'loaded' })
     log.info({ ...of, ms: Math.round(clock.monotonic() - beganAt) }, 'coordinator loaded')
   }
 

@@ -2,18 +2,21 @@
  * One partition of an internal topic that this broker coordinates. Each kind of coordinator adds
  * its own state.
  */
+import type { coordinatorPartition } from '../../../machines/coordinator-partition.ts'
+import type { HostedActor } from '../../hosting/host-chart.ts'
 import type { CoordinatorLog } from './log.ts'
 
 export type Shard = {
   readonly partition: number
-  leaderEpoch: number
-  /**
-   * 'failed': the log cannot be read. 'closed': another broker leads the partition, so late events
-   * are ignored.
-   */
-  phase: 'loading' | 'active' | 'failed' | 'closed'
+  readonly actor: HostedActor<typeof coordinatorPartition>
   readonly log: CoordinatorLog
 }
+
+export const isLoading = ({ actor }: Shard): boolean => actor.getSnapshot().hasTag('loading')
+export const isServing = ({ actor }: Shard): boolean => actor.getSnapshot().hasTag('serving')
+/** This broker no longer coordinates the partition, so late events are ignored. */
+export const isUnloaded = ({ actor }: Shard): boolean => actor.getSnapshot().hasTag('unloaded')
+export const leaderEpochOf = ({ actor }: Shard): number => actor.getSnapshot().context.leaderEpoch
 
 /** A task that yields where the event loop may run. */
 export type Slices = Generator<void, void>

@@ -4,8 +4,12 @@
  *
  * Coordinators of all kinds (groups, transactions, share groups) stand on this.
  */
+
+import { coordinatorPartition } from '../../../machines/coordinator-partition.ts'
 import { refuse } from '../../../transport/protocol/errors.ts'
 import type { Compression } from '../../../transport/records/batch.ts'
+import { hostChart } from '../../hosting/host-chart.ts'
+import type { Transitions } from '../../hosting/transitions.ts'
 import type { MetadataDelta, MetadataImage } from '../../metadata/image.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { Logger } from '../../ports/logger.ts'
@@ -13,7 +17,7 @@ import type { ReplicaManager } from '../../replica/types.ts'
 import { load } from './load.ts'
 import { coordinatorLog } from './log.ts'
 import { partitionOf } from './partition.ts'
-import type { Kind, Shard, Slices } from './shard.ts'
+import { isLoading, isServing, isUnloaded, type Kind, type Shard, type Slices } from './shard.ts'
 
 export type TopicPorts = {
   nodeId: number
@@ -22,6 +26,7 @@ export type TopicPorts = {
   replicas: ReplicaManager
   /** Called after a broken invariant, to end the node. */
   halt: (why: unknown) => void
+  transitions?: Transitions | undefined
 }
 
 export type TopicOptions = {
@@ -36,9 +41,9 @@ export type CoordinatedTopic<S extends Shard> = {
   /** Loads partitions that this broker now leads, and unloads the others. */
   onMetadata(image: MetadataImage, delta: MetadataDelta): void
   partitionFor(id: string): number
-  /** The shard of a partition in any phase, if this broker leads it. */
+  /** The shard of a partition in any state, if this broker leads it. */
   at(partition: number): S | undefined
-  /** The shard of an id in any phase, if this broker leads its partition. */
+  /** The shard of an id in any state, if this broker leads its partition. */
   find(id: string): S | undefined
   /** @throws KafkaError if the id cannot be served here now */
   shardFor(id: string): S
@@ -67,24 +72,33 @@ export function coordinatedTopic<S extends Shard>(
 
   function open(partition: number, leaderEpoch: number) {
     const of = { topic: kind.topic, partition }
-    const shard = kind.open({
+    const actions = {
+      load: () => load(kind, shard, ports),
+      unload() {
+        kind.unload(shard)
+        actor.send({ type: 'unloaded' })
+      },
+      closeLog() {
+        shard.log.close()
+        shards.delete(partition)
+        log.info(of, 'coordinator unloaded')
+      },
+    }
+    const actor = hostChart(ports, coordinatorPartition, { actions }).create({
+      id: `coordinator ${kind.topic}-${partition}`,
+      entity: of,
+      input: { leaderEpoch },
+    })
+    const shard: S = kind.open({
       partition,
-      leaderEpoch,
-      phase: 'loading',
+      actor,
       log: coordinatorLog(of, { clock, replicas, timeoutMs: writeTimeoutMs, compression }),
     })
     shards.set(partition, shard)
-    load(kind, shard, ports)
+    actor.start()
   }
 
-  function close(shard: S) {
-    const { partition } = shard
-    kind.unload(shard)
-    shard.phase = 'closed'
-    shard.log.close()
-    shards.delete(partition)
-    log.info({ topic: kind.topic, partition }, 'coordinator unloaded')
-  }
+  const resign = ({ actor }: Shard) => actor.send({ type: 'resigned' })
 
   function follow(image: MetadataImage) {
     const topic = image.topicByName(kind.topic)
@@ -95,7 +109,7 @@ export function coordinatedTopic<S extends Shard>(
     const isLed = ({ partition }: Shard) =>
       topic?.partition(partition)?.leader === nodeId &&
       replicas.get({ topic: kind.topic, partition })?.isLeader() === true
-    for (const shard of [...shards.values()]) if (isAnother || !isLed(shard)) close(shard)
+    for (const shard of [...shards.values()]) if (isAnother || !isLed(shard)) resign(shard)
     topicId = topic?.id ?? null
     if (topic === undefined) return
     // Ids are spread by hash, so a new number of partitions moves every id.
@@ -108,12 +122,8 @@ export function coordinatedTopic<S extends Shard>(
 
   function lead(partition: number, leaderEpoch: number) {
     const shard = shards.get(partition)
-    if (shard?.phase === 'failed' && leaderEpoch > shard.leaderEpoch) close(shard)
-    else if (shard !== undefined) {
-      shard.leaderEpoch = leaderEpoch
-      return
-    }
-    open(partition, leaderEpoch)
+    shard?.actor.send({ type: 'stillLeader', leaderEpoch })
+    if (shard === undefined || isUnloaded(shard)) open(partition, leaderEpoch)
   }
 
   function run(slices: Slices) {
@@ -127,7 +137,7 @@ export function coordinatedTopic<S extends Shard>(
 
   function* onLoaded(task: (shard: S) => Slices): Slices {
     for (const shard of [...shards.values()]) {
-      if (shard.phase !== 'active') continue
+      if (!isServing(shard)) continue
       yield* task(shard)
       yield
     }
@@ -137,9 +147,9 @@ export function coordinatedTopic<S extends Shard>(
     if (stopped) refuse('COORDINATOR_NOT_AVAILABLE', 'this broker is stopping')
   }
 
-  function refuseWhileLoading({ phase, partition }: Shard) {
-    if (phase !== 'loading') return
-    refuse('COORDINATOR_LOAD_IN_PROGRESS', `${kind.topic}-${partition} is being loaded`)
+  function refuseWhileLoading(shard: Shard) {
+    if (!isLoading(shard)) return
+    refuse('COORDINATOR_LOAD_IN_PROGRESS', `${kind.topic}-${shard.partition} is being loaded`)
   }
 
   return {
@@ -158,7 +168,7 @@ export function coordinatedTopic<S extends Shard>(
       refuseIfStopped()
       const partition = partitionFor(id)
       const shard = shards.get(partition)
-      if (shard === undefined || shard.phase === 'failed') {
+      if (shard === undefined || !(isServing(shard) || isLoading(shard))) {
         const name = `${kind.topic}-${partition}`
         refuse(
           'NOT_COORDINATOR',
@@ -172,16 +182,16 @@ export function coordinatedTopic<S extends Shard>(
       refuseIfStopped()
       const all = [...shards.values()]
       all.forEach(refuseWhileLoading)
-      return all.filter(({ phase }) => phase === 'active')
+      return all.filter(isServing)
     },
     inSlices: (task) => run(onLoaded(task)),
     stop() {
       stopped = true
-      for (const shard of [...shards.values()]) close(shard)
+      for (const shard of [...shards.values()]) resign(shard)
     },
     abandon() {
       stopped = true
-      for (const shard of shards.values()) shard.phase = 'closed'
+      for (const shard of shards.values()) shard.actor.send({ type: 'killed' })
       shards.clear()
     },
   }

@@ -2,8 +2,10 @@
  * The group coordinator of a broker: the group APIs on the partitions of `__consumer_offsets` that
  * the broker leads. The kinds of groups are listed in `kinds.ts`.
  */
+
 import { compressions } from '../../../transport/records/batch.ts'
 import { groupConfig } from '../../config/group-config.ts'
+import { isLoading, isServing } from '../base/shard.ts'
 import { coordinatedTopic } from '../base/topic.ts'
 import { describeGroup } from './classic/describe-groups.ts'
 import { checkName, classicProtocol } from './classic-protocol.ts'
@@ -93,10 +95,10 @@ export function createGroupCoordinator(ports: CoordinatorPorts): GroupCoordinato
     async endTransaction(partition, of) {
       // A load that is under way may have read the log before the marker came. A later one reads the marker.
       const shard = topic.at(partition)
-      while (shard?.phase === 'loading') {
+      while (shard !== undefined && isLoading(shard)) {
         await new Promise<void>((resolve) => void clock.setTimeout(resolve, LOADING_RETRY_MS))
       }
-      if (shard?.phase === 'active') endTransaction(shard, of)
+      if (shard !== undefined && isServing(shard)) endTransaction(shard, of)
     },
     deleteOffsets: (groupId, keys) => deleteOffsets(env, named(groupId), groupId, keys),
     deleteGroup: async (groupId) => deleteGroup(env, shardFor(groupId), groupId),

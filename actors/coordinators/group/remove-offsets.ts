@@ -4,10 +4,12 @@
  *
  * Source: KIP-211 (retention starts when a group becomes empty), KIP-496 (OffsetDelete), KIP-229.
  */
+
 import { type ErrorName, KafkaError, refuse } from '../../../transport/protocol/errors.ts'
 import { ZERO_UUID } from '../../../transport/protocol/schema.ts'
 import type { KeyValue } from '../base/log.ts'
 import type { Slices } from '../base/shard.ts'
+import { isServing } from '../base/shard.ts'
 import { isDeleted, offsetRulesOf } from './commit-offsets.ts'
 import { countUncommitted, onceCommitted } from './common/change.ts'
 import type { Environment } from './common/environment.ts'
@@ -162,7 +164,7 @@ export function* removeExpired(env: Environment, shard: Shard): Slices {
       slice = 0
       yield
     }
-    if (shard.phase !== 'active') return
+    if (!isServing(shard)) return
     const rules = env.kindOf(group).offsets
     if (rules === undefined || shard.groups.get(group.groupId) !== group) continue
     const age = ageOf(group, now, rules)
@@ -215,7 +217,7 @@ export function* removeTopics(
   let looked = 0
   for (const groupId of new Set([...shard.offsets.groups(), ...shard.pending.groups()])) {
     if (++looked % GROUPS_PER_SLICE === 0) yield
-    if (shard.phase !== 'active') return
+    if (!isServing(shard)) return
     const gone = allOffsets(shard, groupId, names).filter(([{ topic }, { topicId }]) =>
       isOneOf(topics, topic, topicId),
     )

@@ -3,11 +3,13 @@
  * the records before the oldest snapshot in use. Idle share partitions get a new snapshot from time
  * to time, so that they do not hold up the deletion.
  */
+
 import { KafkaError } from '../../../transport/protocol/errors.ts'
 import type { Timer } from '../../../transport/timers.ts'
 import { StorageError } from '../../ports/partition-log.ts'
 import type { Replicas } from '../../replica/manager.ts'
 import type { Slices } from '../base/shard.ts'
+import { isServing } from '../base/shard.ts'
 import type { Snapshot } from './records.ts'
 import type { Environment } from './requests.ts'
 import { committed, type Entry, type Shard, store } from './shard.ts'
@@ -92,7 +94,7 @@ function* prune({ config, replicas, halt }: Ports, shard: Shard): Slices {
   committed(shard)
     .then(async () => {
       const row = replicas.findByName({ topic: SHARE_STATE_TOPIC, partition: shard.partition })
-      if (shard.phase !== 'active' || row?.role !== 'leader') return
+      if (!isServing(shard) || row?.role !== 'leader') return
       const timeoutMs = config.int('share.coordinator.write.timeout.ms')
       await replicas.deleteRecordsBefore(row, Math.min(offset, row.highWatermark), timeoutMs)
     })

@@ -9,6 +9,7 @@ import type { Transitions } from '../../hosting/transitions.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { Logger } from '../../ports/logger.ts'
 import type { Write } from '../base/log.ts'
+import { isUnloaded, leaderEpochOf } from '../base/shard.ts'
 import type { Entry, Place, Shard } from './entry.ts'
 import type { createMarkers } from './markers.ts'
 import { noPartitions, type Partitions } from './partitions.ts'
@@ -62,7 +63,7 @@ export function hostTransactions(ports: HostPorts) {
   const isBusy = (entry: Entry): boolean => isStoring(entry) || isDecided(entry.transaction)
 
   const isHere = ({ shard, entry }: Place): boolean =>
-    shard.phase !== 'closed' && shard.entries.get(entry.transactionalId) === entry
+    !isUnloaded(shard) && shard.entries.get(entry.transactionalId) === entry
 
   function wake(place: Place, actorOf = charts.wake) {
     const { entry } = place
@@ -143,7 +144,7 @@ export function hostTransactions(ports: HostPorts) {
         producerId: transaction.producerId,
         producerEpoch: transaction.producerEpoch,
         isCommit: transaction.state === 'PrepareCommit',
-        coordinatorEpoch: shard.leaderEpoch,
+        coordinatorEpoch: leaderEpochOf(shard),
         transactionVersion: transaction.version,
       },
       partitions,

@@ -6,8 +6,10 @@
  * that memory always equals the log. A client gets its answer when the group's records are
  * committed, so that it never acts on a state that the next coordinator does not have.
  */
+
 import { KafkaError } from '../../../../transport/protocol/errors.ts'
 import type { KeyValue } from '../../base/log.ts'
+import { isUnloaded } from '../../base/shard.ts'
 import type { Environment } from './environment.ts'
 import type { Shard } from './shard.ts'
 
@@ -113,7 +115,7 @@ export function changeInBackground(
   { shard, groupId }: { shard: Shard; groupId: string },
   operate: (c: Change) => void,
 ): void {
-  if (shard.phase === 'closed') return
+  if (isUnloaded(shard)) return
   try {
     changeNow(shard, groupId, operate)
   } catch (error) {

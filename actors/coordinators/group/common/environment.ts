@@ -31,7 +31,7 @@ export type CoordinatorPorts = {
 export type Environment = CoordinatorPorts & {
   /** @throws KafkaError if the group cannot be served here now */
   shardFor(groupId: string): Shard
-  /** The shard of a group in any phase, if this broker leads its partition. */
+  /** The shard of a group in any state, if this broker leads its partition. */
   findShard(groupId: string): Shard | undefined
   /** Runs a task on every loaded shard, in slices between which the event loop runs. */
   inSlices(task: (shard: Shard) => Slices): void

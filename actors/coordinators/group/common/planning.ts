@@ -8,6 +8,7 @@
 
 import type { Clock } from '../../../ports/clock.ts'
 import type { KeyValue } from '../../base/log.ts'
+import { isUnloaded, type Shard } from '../../base/shard.ts'
 import type { Change } from './change.ts'
 import { advance, each, type Steps } from './steps.ts'
 
@@ -30,7 +31,7 @@ type Planned<Target> = {
 
 type Changing<Target> = {
   env: { clock: Clock; halt(why: unknown): void }
-  shard: { phase: string }
+  shard: Shard
   group: Planned<Target>
   c: Change
 }
@@ -65,7 +66,7 @@ function begin<Target>({ env, shard, group, c }: Changing<Target>, planner: Plan
     if (planning.changed === undefined) env.clock.setTimeout(goOn, 0)
   }
   function goOn(): void {
-    if (shard.phase === 'closed' || group.planning !== planning) return
+    if (isUnloaded(shard) || group.planning !== planning) return
     try {
       planning.changed = advance(steps, WORK_PER_SLICE)
       goOnLater()

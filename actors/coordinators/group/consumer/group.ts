@@ -10,6 +10,7 @@ import type {
 } from '../../../../machines/consumer-group.ts'
 import type { MemberState } from '../../../../machines/consumer-member.ts'
 import type { Clock } from '../../../ports/clock.ts'
+import { isUnloaded } from '../../base/shard.ts'
 import type { Protocol } from '../classic/members.ts'
 import type { Change } from '../common/change.ts'
 import { type Deadlines, deadlines } from '../common/deadlines.ts'
@@ -229,4 +230,4 @@ export const progressOf = (group: ConsumerGroup): GroupProgress => ({
 
 /** False once the group was unloaded, deleted or downgraded. */
 export const isServed = ({ shard, group }: Place): boolean =>
-  shard.phase !== 'closed' && shard.groups.get(group.groupId) === group
+  !isUnloaded(shard) && shard.groups.get(group.groupId) === group

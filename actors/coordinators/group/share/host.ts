@@ -1,7 +1,9 @@
 /** Hosts the chart of a share group. */
+
 import { type ShareGroupEvent, shareGroup } from '../../../../machines/share-group.ts'
 import { KafkaError } from '../../../../transport/protocol/errors.ts'
 import { hostChart } from '../../../hosting/host-chart.ts'
+import { isServing } from '../../base/shard.ts'
 import type { Place } from './group.ts'
 import { initializeState, missingState } from './state.ts'
 
@@ -39,7 +41,7 @@ function initialize(place: Place): void {
   initializeState(place, missingState(place), { isAltering: false })
     .catch((why: unknown) => {
       if (!(why instanceof KafkaError)) throw why
-      if (shard.phase !== 'active') return
+      if (!isServing(shard)) return
       env.log.warn(
         { groupId: group.groupId, error: why.code, why: why.message },
         'share partitions could not be initialized; the next heartbeat tries again',

@@ -4,8 +4,10 @@
  * result. So a new coordinator knows all state that may exist, and assigns only partitions that
  * certainly have some.
  */
+
 import { KafkaError, refuse } from '../../../../transport/protocol/errors.ts'
 import type { TopicView } from '../../../metadata/image.ts'
+import { isServing } from '../../base/shard.ts'
 import { type SharePartitionKey, UNKNOWN } from '../../share-state/types.ts'
 import { type Change, change, changeNow, onceCommitted } from '../common/change.ts'
 import { raiseEpoch } from './assignment.ts'
@@ -88,7 +90,7 @@ export async function initializeState(
     Array.from(startOffsets, ([partition, startOffset]) => async () => {
       const key = { groupId, topicId: topic.id, partition }
       await env.persister
-        .initialize(key, { stateEpoch, startOffset }, () => shard.phase === 'active')
+        .initialize(key, { stateEpoch, startOffset }, () => isServing(shard))
         .catch((why: unknown) => {
           // A late request for a deleted group of this name has left unused state, which will do.
           if (isAltering || codeOf(why) !== 'FENCED_STATE_EPOCH') throw why
@@ -122,7 +124,7 @@ export async function deleteState(place: Place, topicIds: readonly string[]): Pr
     }
     c.write(topicsRecord(group))
   })
-  const calls = keys.map((key) => () => env.persister.delete(key, () => shard.phase === 'active'))
+  const calls = keys.map((key) => () => env.persister.delete(key, () => isServing(shard)))
   const failure = await callAll(place, calls)
   if (failure !== undefined) throw failure
   changeNow(shard, groupId, (c) => forgetTopics(place, c, topicIds))
@@ -142,7 +144,7 @@ async function callAll({ shard }: Place, calls: (() => Promise<void>)[]) {
   for (let from = 0; from < calls.length; from += CALLS_MAX) {
     const some = calls.slice(from, from + CALLS_MAX)
     const results = await Promise.allSettled(some.map((call) => call()))
-    if (shard.phase !== 'active') refuse('NOT_COORDINATOR', 'the group has another coordinator')
+    if (!isServing(shard)) refuse('NOT_COORDINATOR', 'the group has another coordinator')
     for (const result of results) {
       if (result.status === 'fulfilled') continue
       if (!(result.reason instanceof KafkaError)) throw result.reason
