@@ -6,3 +6,6 @@ export type Timers = {
   setTimeout(fn: () => void, ms: number): Timer
   clearTimeout(timer: Timer): void
 }
+
+/** The clock for durations and timers. A `Clock` fits. */
+export type LinkClock = Timers & { monotonic(): number }

@@ -4,7 +4,8 @@
  * Source: KIP-1191, with the headers of Kafka 4.4.
  */
 import { BATCH_HEADER_BYTES, isControl } from '../../transport/records/batch.ts'
-import { type NewRecord, type RecordEntry, records } from '../../transport/records/records.ts'
+import type { RecordEntry } from '../../transport/records/entry.ts'
+import { type NewRecord, records } from '../../transport/records/records.ts'
 import { leaderLog, type Partition } from '../replica/partition.ts'
 import { endOf } from '../replica/read-partition.ts'
 import type { Span } from './in-flight.ts'

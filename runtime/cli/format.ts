@@ -1,6 +1,7 @@
 /** `samsa format`: prepares the log directories of one node, or of all nodes of a cluster at once. */
-import type { NodeConfig } from '../config/config.ts'
+
 import { nodeConfigOf } from '../config/node-file.ts'
+import type { NodeConfig } from '../config/types.ts'
 import { formatNodes } from '../storage/format/format.ts'
 import { UserError } from '../system/user-error.ts'
 

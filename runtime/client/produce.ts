@@ -2,7 +2,7 @@
  * Writes records. Keys choose their partition as in Kafka's Java client. Records without a key go
  * to each partition in turn.
  */
-import type { Compression } from '../../transport/records/batch.ts'
+import type { Compression } from '../../transport/records/compression.ts'
 import type { NewRecord } from '../../transport/records/records.ts'
 import { UserError } from '../system/user-error.ts'
 import type { Client } from './client.ts'

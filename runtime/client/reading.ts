@@ -1,7 +1,7 @@
 /** Reads the partitions of a topic from their leaders, all at the same time. */
 import type { Response } from '../../transport/protocol/api.ts'
 import { isRetriable, KafkaError } from '../../transport/protocol/errors.ts'
-import type { RecordEntry } from '../../transport/records/records.ts'
+import type { RecordEntry } from '../../transport/records/entry.ts'
 import { Fetch } from '../../transport/schemas/01-fetch.ts'
 import type { Client } from './client.ts'
 import { failureOf } from './failures.ts'

@@ -1,5 +1,5 @@
 /** Reads the records of a topic: all that it has now, or also those that come later. */
-import type { RecordEntry } from '../../transport/records/records.ts'
+import type { RecordEntry } from '../../transport/records/entry.ts'
 import { UserError } from '../system/user-error.ts'
 import type { Client } from './client.ts'
 import { headersByName, type ReceivedHeaders } from './content.ts'

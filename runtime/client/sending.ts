@@ -4,7 +4,7 @@
  * partition gets one batch at a time.
  */
 import { isRetriable, KafkaError, refuse } from '../../transport/protocol/errors.ts'
-import type { Compression } from '../../transport/records/batch.ts'
+import type { Compression } from '../../transport/records/compression.ts'
 import { encodeBatch, type NewRecord } from '../../transport/records/records.ts'
 import { Produce } from '../../transport/schemas/00-produce.ts'
 import { InitProducerId } from '../../transport/schemas/22-init-producer-id.ts'

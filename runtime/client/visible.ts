@@ -14,7 +14,8 @@ import {
   producerId,
 } from '../../transport/records/batch.ts'
 import { decodeControlRecord } from '../../transport/records/control.ts'
-import { type RecordEntry, records } from '../../transport/records/records.ts'
+import type { RecordEntry } from '../../transport/records/entry.ts'
+import { records } from '../../transport/records/records.ts'
 
 export type Aborted = { producerId: number; firstOffset: number }
 

@@ -2,10 +2,11 @@
  * Kafka's nodes talk through the inter-broker listener and the first controller listener. Here they
  * talk over NATS, so that connection must be as safe as the configuration says these listeners are.
  */
-import type { NodeConfig } from './config.ts'
+
 import { misconfigured } from './config-error.ts'
 import { clientAuthOf, settingsOf } from './listener-settings.ts'
 import { protocolMapOf } from './listeners.ts'
+import type { NodeConfig } from './types.ts'
 
 /**
  * A configuration that names a listener for other nodes. `otherwise` tells how to do without TLS and

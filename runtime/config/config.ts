@@ -19,59 +19,16 @@ import { notBuiltAmong } from '../../actors/config/effects.ts'
 import { type DynamicLayers, layeredConfig } from '../../actors/config/layered-config.ts'
 import { checkedValue } from '../../actors/config/validation.ts'
 import { RACK_AWARE, replicaSelectors } from '../../actors/replica/nearest.ts'
-import type { AuthorizerSettings } from '../../actors/security/authorizer/standard.ts'
 import { KafkaError } from '../../transport/protocol/errors.ts'
 import { authorizerSettings } from './authorizer.ts'
 import { checkBetweenNodes } from './between-nodes.ts'
 import { ConfigError, misconfigured, subjectOf } from './config-error.ts'
-import { type Listeners, listenersOf } from './listeners.ts'
+import { listenersOf } from './listeners.ts'
 import { checkCordoned, folderOf, logDirsOf } from './log-dirs.ts'
 import { refuseKeyIn } from './pem.ts'
 import { resolveReferences } from './providers.ts'
 import { closestName, isRemoved } from './spelling.ts'
-
-type Properties = ReadonlyMap<string, string>
-
-/** A voter in `controller.quorum.voters`. Only the id counts, the rest is for tools. */
-export type StaticVoter = { id: number; host: string; port: number }
-
-export type NatsSettings = {
-  servers: string[]
-  user: string | null
-  password: string | null
-  token: string | null
-  credsFile: string | null
-  isSenderInSubject: boolean
-  tls: {
-    caFile: string | null
-    certFile: string | null
-    keyFile: string | null
-    handshakeFirst: boolean
-  }
-}
-
-export type NodeConfig = {
-  config: LayeredConfig
-  /** The properties from the file. Both `node.id` and `broker.id` are set, whichever was given. */
-  properties: Properties
-  nodeId: number
-  roles: { broker: boolean; controller: boolean }
-  listeners: Listeners
-  /** Absolute paths. */
-  logDirs: string[]
-  /**
-   * The directory of `__cluster_metadata-0`: `metadata.log.dir`, or else the first log directory.
-   */
-  metadataLogDir: string
-  /** Empty with dynamic voters, which are stored in the metadata log (KIP-853). */
-  staticVoters: StaticVoter[]
-  bootstrapServers: string[]
-  nats: NatsSettings
-  /** Undefined: everybody may do everything. */
-  authorizer: AuthorizerSettings | undefined
-  /** One line each. */
-  warnings: string[]
-}
+import type { NatsSettings, NodeConfig, Properties, StaticVoter } from './types.ts'
 
 /** One warning for each name that neither Kafka nor Samsa knows. */
 function unknownNames(properties: Properties): string[] {

@@ -4,10 +4,11 @@
  * looks: quotes, and comments after a value, belong to the value.
  */
 import { isKnown, nodeConfigDefinition } from '../../actors/config/definitions.ts'
-import { type NodeConfig, nodeConfig } from './config.ts'
+import { nodeConfig } from './config.ts'
 import { ConfigError, misconfigured } from './config-error.ts'
 import { likelyMistake, lostBackslash, placesIn } from './places.ts'
 import { type Property, readPropertyLines, valuesOf } from './properties.ts'
+import type { NodeConfig } from './types.ts'
 
 const folders = ['log.dirs', 'log.dir', 'metadata.log.dir']
 

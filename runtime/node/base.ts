@@ -6,7 +6,7 @@ import {
 } from '../../actors/hosting/transitions.ts'
 import type { Logger } from '../../actors/ports/logger.ts'
 import type { Endpoint } from '../../transport/links/link.ts'
-import type { NodeConfig } from '../config/config.ts'
+import type { NodeConfig } from '../config/types.ts'
 import { checkFormatted } from '../storage/format/check-formatted.ts'
 import { openDirectories } from '../storage/store/directories.ts'
 import { mortalClock, mortalDisk } from './killable.ts'

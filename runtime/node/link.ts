@@ -6,7 +6,7 @@ import type { Logger } from '../../actors/ports/logger.ts'
 import type { Endpoint, Link } from '../../transport/links/link.ts'
 import type { NatsOptions } from '../../transport/links/nats/servers.ts'
 import { KafkaError } from '../../transport/protocol/errors.ts'
-import type { NatsSettings, NodeConfig } from '../config/config.ts'
+import type { NatsSettings, NodeConfig } from '../config/types.ts'
 import { UserError } from '../system/user-error.ts'
 
 export type LinkTo = (

@@ -8,7 +8,6 @@
  * are dropped and counted. If two live processes have the same node id, both are heard. Epochs
  * decide which of them counts, so a handler learns the sender's incarnation.
  */
-import type { Timers } from '../timers.ts'
 
 /** One end of a link: a node id, and the uuid that the process chose when it started. */
 export type Endpoint = { nodeId: number; incarnationId: string }
@@ -72,9 +71,6 @@ export type Dropped = {
   /** This is not a message of Samsa, or it exceeds a limit. */
   malformed: number
 }
-
-/** The clock for durations and timers. A `Clock` fits. */
-export type LinkClock = Timers & { monotonic(): number }
 
 export type Link = {
   readonly clusterId: string

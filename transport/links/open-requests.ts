@@ -2,8 +2,8 @@
  * The requests of a link that wait for an answer. Each has a deadline, and the number of bytes on
  * their way to one peer is limited.
  */
-import type { Timer } from '../timers.ts'
-import { type Endpoint, type LinkClock, LinkError, type LinkFailure } from './link.ts'
+import type { LinkClock, Timer } from '../timers.ts'
+import { type Endpoint, LinkError, type LinkFailure } from './link.ts'
 
 type Open = {
   to: number

@@ -11,6 +11,7 @@
  * be complete, and it is unpacked.
  */
 import { refuse } from '../protocol/errors.ts'
+import type { Compression } from './compression.ts'
 import { crc32c } from './crc32c.ts'
 import {
   checkMessage,
@@ -56,7 +57,6 @@ const CONTROL = 0x20
 const DELETE_HORIZON = 0x40
 
 export type TimestampType = 'CreateTime' | 'LogAppendTime'
-export type Compression = 'none' | 'gzip' | 'snappy' | 'lz4' | 'zstd'
 /** Codecs at the index of their code, for batches and configurations. */
 export const compressions: readonly Compression[] = ['none', 'gzip', 'snappy', 'lz4', 'zstd']
 

@@ -6,10 +6,11 @@
  */
 import { gunzipSync, gzipSync } from 'node:zlib'
 import { KafkaError } from '../protocol/errors.ts'
-import type { Compression } from './batch.ts'
 import { compressLz4, decompressLz4 } from './lz4.ts'
 import { compressSnappy, decompressSnappy } from './snappy.ts'
 import { compressZstd, decompressZstd } from './zstd.ts'
+
+export type Compression = 'none' | 'gzip' | 'snappy' | 'lz4' | 'zstd'
 
 /**
  * How many bytes the records of one batch may have once unpacked. Kafka has no such limit, because

@@ -12,9 +12,8 @@
  */
 import xxh32 from 'lz4js/xxh32.js'
 import { refuse } from '../protocol/errors.ts'
-import type { Compression } from './batch.ts'
-import { decompress, UNPACKED_BYTES_MAX } from './compression.ts'
-import type { RecordEntry } from './records.ts'
+import { type Compression, decompress, UNPACKED_BYTES_MAX } from './compression.ts'
+import type { RecordEntry } from './entry.ts'
 
 export const legacyLayout = {
   length: 8,

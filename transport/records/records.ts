@@ -11,7 +11,6 @@ import {
   baseOffset,
   baseTimestamp,
   batchSize,
-  type Compression,
   compression,
   encodeAttributes,
   isLegacy,
@@ -22,7 +21,8 @@ import {
   timestampType,
   writeHeader,
 } from './batch.ts'
-import { compress, decompress, UNPACKED_BYTES_MAX } from './compression.ts'
+import { type Compression, compress, decompress, UNPACKED_BYTES_MAX } from './compression.ts'
+import type { Header, RecordEntry } from './entry.ts'
 import { messageRecords } from './legacy.ts'
 import {
   type Cursor,
@@ -32,16 +32,6 @@ import {
   varintSize,
   writeVarint,
 } from './varint.ts'
-
-export type Header = { key: string; value: Buffer | null }
-
-export type RecordEntry = {
-  offset: number
-  timestamp: number
-  key: Buffer | null
-  value: Buffer | null
-  headers: Header[]
-}
 
 /**
  * The records of the batch at a position, in order.

@@ -8,7 +8,7 @@
  */
 import type { ErrorName } from '../../../transport/protocol/errors.ts'
 import { refuse } from '../../../transport/protocol/errors.ts'
-import type { Compression } from '../../../transport/records/batch.ts'
+import type { Compression } from '../../../transport/records/compression.ts'
 import { encodeBatch } from '../../../transport/records/records.ts'
 import { invariant } from '../../common/invariant.ts'
 import type { Clock } from '../../ports/clock.ts'

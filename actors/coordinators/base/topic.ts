@@ -7,7 +7,7 @@
 
 import { coordinatorPartition } from '../../../machines/coordinator-partition.ts'
 import { refuse } from '../../../transport/protocol/errors.ts'
-import type { Compression } from '../../../transport/records/batch.ts'
+import type { Compression } from '../../../transport/records/compression.ts'
 import { hostChart } from '../../hosting/host-chart.ts'
 import type { Transitions } from '../../hosting/transitions.ts'
 import type { MetadataDelta, MetadataImage } from '../../metadata/image.ts'

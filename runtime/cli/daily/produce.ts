@@ -1,6 +1,6 @@
 /** `samsa produce`: writes records from arguments, standard input or files. */
 import { createReadStream, readFileSync, statSync } from 'node:fs'
-import type { Compression } from '../../../transport/records/batch.ts'
+import type { Compression } from '../../../transport/records/compression.ts'
 import type { Client } from '../../client/client.ts'
 import { grouped } from '../../client/grouped.ts'
 import { type ProduceOptions, produce, type RecordToSend } from '../../client/produce.ts'

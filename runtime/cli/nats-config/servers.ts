@@ -4,7 +4,7 @@
  */
 import { type Address, parseAddress } from '../../../transport/links/nats/address.ts'
 import { permissionsOf } from '../../../transport/links/nats/subjects.ts'
-import type { NodeConfig } from '../../config/config.ts'
+import type { NodeConfig } from '../../config/types.ts'
 import { UserError } from '../../system/user-error.ts'
 import type { Block } from './syntax.ts'
 

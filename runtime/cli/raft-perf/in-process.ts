@@ -1,6 +1,6 @@
 /** Runs three voters in this process, connected through memory. */
 import { memoryNetwork } from '../../../transport/links/memory/memory.ts'
-import type { NodeConfig } from '../../config/config.ts'
+import type { NodeConfig } from '../../config/types.ts'
 import { systemClock } from '../../system/clock.ts'
 import type { LoadPlan } from './load.ts'
 import type { PerfQuorum } from './quorum.ts'

@@ -4,7 +4,7 @@
 
 import { serveQuorum } from '../../../actors/apis/tables/quorum.ts'
 import { hostQuorum } from '../../../actors/quorum/host.ts'
-import type { NodeConfig } from '../../config/config.ts'
+import type { NodeConfig } from '../../config/types.ts'
 import { type LinkTo, linkOf } from '../../node/link.ts'
 import { metadataLogConfig, quorumConfig } from '../../node/quorum-config.ts'
 import { systemWorld } from '../../node/world.ts'

@@ -6,7 +6,7 @@
 import type { Link } from '../../../transport/links/link.ts'
 import { memoryNetwork } from '../../../transport/links/memory/memory.ts'
 import { dialTcp } from '../../client/dial.ts'
-import type { NodeConfig } from '../../config/config.ts'
+import type { NodeConfig } from '../../config/types.ts'
 import { backgroundWorld, systemWorld } from '../../node/world.ts'
 import { formatNodes } from '../../storage/format/format.ts'
 import { backgroundClock, isFaked, systemClock } from '../../system/clock.ts'

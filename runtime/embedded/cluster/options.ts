@@ -1,8 +1,9 @@
 /** Turns the options of an embedded cluster into the configuration of each of its nodes. */
 import { join } from 'node:path'
 import { STANDARD_AUTHORIZER } from '../../config/authorizer.ts'
-import { type NodeConfig, nodeConfig } from '../../config/config.ts'
+import { nodeConfig } from '../../config/config.ts'
 import { isMisspelt } from '../../config/spelling.ts'
+import type { NodeConfig } from '../../config/types.ts'
 import { UserError } from '../../system/user-error.ts'
 import type { ClusterOptions } from './start-options.ts'
 

@@ -2,8 +2,8 @@
 import { connect } from 'node:tls'
 import type { ClientOptions } from '../../client/client.ts'
 import { dialBy } from '../../client/dial.ts'
-import type { NodeConfig } from '../../config/config.ts'
 import { securityOf } from '../../config/listener-security.ts'
+import type { NodeConfig } from '../../config/types.ts'
 
 export type OwnLogin = Pick<ClientOptions, 'credentials' | 'dial'>
 

@@ -23,6 +23,7 @@ import {
   producerEpoch,
   producerId,
 } from '../../../transport/records/batch.ts'
+import { unpack } from '../../../transport/records/unpack-batch.ts'
 import { entryCount } from '../files/entry-file.ts'
 import { dropDraft, isStopped } from '../log/cleaning.ts'
 import { flush, syncIndexes, syncLogFile } from '../log/flush.ts'
@@ -40,7 +41,7 @@ import {
   noteTransaction,
   type Transactions,
 } from './decided-transactions.ts'
-import { filterBatch, type RawRecord, rawRecords, unpack } from './filter-batch.ts'
+import { filterBatch, type RawRecord, rawRecords } from './filter-batch.ts'
 import { createOffsetMap, type OffsetMap } from './offset-map.ts'
 import { createDraft, replaceSegments, type SegmentGroup } from './swap.ts'
 

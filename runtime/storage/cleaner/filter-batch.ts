@@ -19,7 +19,6 @@ import {
   baseSequence,
   baseTimestamp,
   batchSize,
-  type Compression,
   compression,
   deleteHorizon,
   encodeAttributes,
@@ -37,10 +36,9 @@ import {
   timestampType,
   writeHeader,
 } from '../../../transport/records/batch.ts'
-import { compress, decompress, UNPACKED_BYTES_MAX } from '../../../transport/records/compression.ts'
+import { compress } from '../../../transport/records/compression.ts'
 import { isOtherControl } from '../../../transport/records/control.ts'
-import { messageRecords } from '../../../transport/records/legacy.ts'
-import { encodeBatch } from '../../../transport/records/records.ts'
+import { converted, unpack } from '../../../transport/records/unpack-batch.ts'
 import {
   type Cursor,
   readByte,
@@ -72,28 +70,6 @@ export type BatchRule = {
   newHorizonMs: number
   /** The segment has no room for a batch header around each plain message of format 0 or 1. */
   isTight: boolean
-}
-
-/** A message of format 0 or 1 as a batch. */
-function converted(b: Buffer, at: number, codec: Compression): Buffer {
-  const records = messageRecords(b, at)
-  return encodeBatch({
-    baseOffset: records[0]?.offset ?? NONE,
-    leaderEpoch: NONE,
-    records,
-    compression: codec,
-    timestampType: timestampType(b, at),
-  })
-}
-
-/**
- * @returns the bytes for `rawRecords`; for a message of format 0 or 1 they are a whole batch
- * @throws KafkaError INVALID_RECORD, CORRUPT_MESSAGE
- */
-export function unpack(b: Buffer, at: number): Buffer {
-  if (isLegacy(b, at)) return converted(b, at, 'none')
-  const packed = b.subarray(at + BATCH_HEADER_BYTES, at + batchSize(b, at))
-  return decompress(compression(b, at), packed, UNPACKED_BYTES_MAX)
 }
 
 /** @throws KafkaError INVALID_RECORD. The records that were yielded before are valid. */

@@ -6,7 +6,7 @@
 import { join } from 'node:path'
 import { present } from '../../../actors/common/invariant.ts'
 import type { Random } from '../../../actors/ports/random.ts'
-import type { NodeConfig } from '../../config/config.ts'
+import type { NodeConfig } from '../../config/types.ts'
 import type { Disk } from '../../system/disk/disk.ts'
 import { nodeDisk } from '../../system/disk/node-disk.ts'
 import { systemRandom } from '../../system/random.ts'

@@ -3,7 +3,7 @@
  * controllers.
  */
 import type { Voter } from '../../../actors/quorum/types.ts'
-import type { NodeConfig } from '../../config/config.ts'
+import type { NodeConfig } from '../../config/types.ts'
 import { UserError } from '../../system/user-error.ts'
 
 const kraftVersion = { min: 0, max: 1 }

@@ -15,11 +15,11 @@ import {
   storedOffset,
 } from '../../../transport/records/batch.ts'
 import { entryCount } from '../files/entry-file.ts'
+import type { Pause } from '../files/pause.ts'
 import { lastIndexedOffset, OFFSET_ENTRY_BYTES } from '../segment/offset-index.ts'
 import { isWhole } from '../segment/read-batches.ts'
 import { GAP_MAX, type Segment } from '../segment/segment.ts'
 import { walkBatches } from '../segment/walk.ts'
-import type { Pause } from './recovery.ts'
 import { activeSegment, type LogState, mayHaveGaps } from './state.ts'
 
 /** More zeros than a power cut leaves in an index. Kafka's default is ten times as much. */

@@ -12,7 +12,7 @@ import {
   timestampType,
 } from '../../../transport/records/batch.ts'
 import { records } from '../../../transport/records/records.ts'
-import { unpack } from '../cleaner/filter-batch.ts'
+import { unpack } from '../../../transport/records/unpack-batch.ts'
 import { latestTime, type Segment } from '../segment/segment.ts'
 import { type IndexedTime, timeBefore, timeUpTo } from '../segment/time-index.ts'
 import { findHead } from '../validation/record-heads.ts'

@@ -15,6 +15,7 @@ import {
   nextOffset,
   partitionLeaderEpoch,
 } from '../../../transport/records/batch.ts'
+import type { Pause } from '../files/pause.ts'
 import { isWhole } from '../segment/read-batches.ts'
 import {
   clearIndexes,
@@ -35,8 +36,6 @@ import { noteTransactional } from './transactions.ts'
 
 /** The event loop runs between slices. */
 const SLICE_BYTES = 4 * 1024 * 1024
-
-export type Pause = () => Promise<void>
 
 export type Recovery = {
   /** The records below this offset were durable. */

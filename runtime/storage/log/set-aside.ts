@@ -10,9 +10,9 @@ import { UNPACKED_BYTES_MAX } from '../../../transport/records/compression.ts'
 import { joinPath } from '../../system/disk/disk.ts'
 import { partitionName } from '../files/checkpoints.ts'
 import { closedFile } from '../files/open-files.ts'
+import type { Pause } from '../files/pause.ts'
 import { TEMPORARY } from '../files/small-files.ts'
 import { offsetName, type Segment } from '../segment/segment.ts'
-import type { Pause } from './recovery.ts'
 import type { LogState } from './state.ts'
 
 /** A disk that damages a log again and again must not fill up. The oldest find goes first. */

@@ -12,12 +12,11 @@ import type { CheckpointFiles } from '../files/checkpoints.ts'
 import type { Deletions } from '../files/deletions.ts'
 import type { OpenFiles } from '../files/open-files.ts'
 import type { SyncQueue } from '../files/sync-queue.ts'
-import type { ProducerChange, Producers } from '../producers/state.ts'
+import type { CompletedTransaction, ProducerChange, Producers } from '../producers/state.ts'
 import type { Verifications } from '../producers/verification.ts'
 import type { Segment } from '../segment/segment.ts'
 import type { LeaderEpochs } from './leader-epochs.ts'
 import type { LogTail, TailCache } from './tail-cache.ts'
-import type { Transactions } from './transactions.ts'
 
 /** The parts that all logs of a store share. */
 export type Shared = {
@@ -62,6 +61,13 @@ export type Cleaning = {
   isAborted: boolean
   /** The new segment, as long as it has not replaced the old ones. */
   draft: Segment | undefined
+}
+
+export type Transactions = {
+  /** Producer id → the first offset of its open transaction, the oldest one first. */
+  open: Map<number, number>
+  /** Their markers may not be committed yet. */
+  ended: CompletedTransaction[]
 }
 
 export type LogState = TopicPartition & {

@@ -19,13 +19,6 @@ import { noteAborted, type Segment } from '../segment/segment.ts'
 import { walkBatches } from '../segment/walk.ts'
 import { type LogState, segmentAt, segmentIndexAt } from './state.ts'
 
-export type Transactions = {
-  /** Producer id → the first offset of its open transaction, the oldest one first. */
-  open: Map<number, number>
-  /** Their markers may not be committed yet. */
-  ended: CompletedTransaction[]
-}
-
 function openIn(producers: Producers): Map<number, number> {
   const open: [number, number][] = []
   for (const { producerId: id, currentTxnFirstOffset: first } of producers.values()) {

@@ -2,12 +2,12 @@
 import { baseOffset, batchSize, nextOffset } from '../../../transport/records/batch.ts'
 import { joinPath } from '../../system/disk/disk.ts'
 import { LEADER_EPOCHS } from '../files/checkpoints.ts'
+import type { Pause } from '../files/pause.ts'
 import { takeBack } from '../producers/state.ts'
 import { createSegment, type Segment, truncateSegment } from '../segment/segment.ts'
 import { abortCleaning } from './cleaning.ts'
 import { dropSegments } from './drop-segments.ts'
 import { truncateEpochsFromEnd } from './leader-epochs.ts'
-import type { Pause } from './recovery.ts'
 import { dropProducerSnapshots, loadProducers } from './reload-producers.ts'
 import { setAside, usedBytes } from './set-aside.ts'
 import {

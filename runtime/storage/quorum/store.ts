@@ -33,6 +33,7 @@ import { truncateFullyAndStartAt } from '../log/truncate.ts'
 import type { Directories } from '../store/directories.ts'
 import { loadLog } from '../store/load-log.ts'
 import { logOf } from '../store/log.ts'
+import { METADATA_PARTITION } from '../store/log-folders.ts'
 import { closeShared, createShared } from '../store/shared.ts'
 import { REWRITE_VOTE } from './lost-votes.ts'
 import { QUORUM_STATE, readQuorumState, writeQuorumState } from './quorum-state.ts'
@@ -45,7 +46,6 @@ import {
   snapshotFileName,
 } from './snapshots.ts'
 
-export const METADATA_PARTITION = { topic: '__cluster_metadata', partition: 0 }
 const METADATA_TOPIC_ID = 'AAAAAAAAAAAAAAAAAAAAAQ'
 
 const OPEN_FILES_MAX = 16

@@ -14,6 +14,7 @@ import { readEpochs } from '../files/checkpoints.ts'
 import { DELETED_SUFFIX } from '../files/deletions.ts'
 import { entryCount } from '../files/entry-file.ts'
 import { writePartitionMetadata } from '../files/partition-metadata.ts'
+import type { Pause } from '../files/pause.ts'
 import { keepUnreadable, MalformedFileError, TEMPORARY } from '../files/small-files.ts'
 import { dropSegments } from '../log/drop-segments.ts'
 import { flush } from '../log/flush.ts'
@@ -24,7 +25,7 @@ import {
   truncateEpochsFromEnd,
   truncateEpochsFromStart,
 } from '../log/leader-epochs.ts'
-import { type Pause, recover } from '../log/recovery.ts'
+import { recover } from '../log/recovery.ts'
 import {
   dropProducerSnapshots,
   loadProducers,

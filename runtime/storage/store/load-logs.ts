@@ -14,11 +14,10 @@ import { NO_BROKER_EPOCH } from '../files/clean-marker.ts'
 import { PARTITION_METADATA, readTopicId } from '../files/partition-metadata.ts'
 import { pauseOf } from '../files/pause.ts'
 import { firstSegment, type LogState } from '../log/state.ts'
-import { METADATA_PARTITION } from '../quorum/store.ts'
 import type { Directories } from './directories.ts'
 import { loadLog } from './load-log.ts'
 import { logOf } from './log.ts'
-import { asideName, listFolders } from './log-folders.ts'
+import { asideName, listFolders, METADATA_PARTITION } from './log-folders.ts'
 import {
   isOnline,
   keep,

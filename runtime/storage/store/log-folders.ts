@@ -7,6 +7,8 @@ import { joinPath } from '../../system/disk/disk.ts'
 import { partitionName } from '../files/checkpoints.ts'
 import type { StorageDirectory } from '../log/state.ts'
 
+export const METADATA_PARTITION = { topic: '__cluster_metadata', partition: 0 }
+
 const NAME_CHARACTERS_MAX = 255
 
 export type Folder =

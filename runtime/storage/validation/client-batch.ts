@@ -20,7 +20,6 @@ import {
   baseSequence,
   baseTimestamp,
   batchSize,
-  type Compression,
   checkDense,
   compression,
   hasProducerId,
@@ -31,7 +30,11 @@ import {
   storedOffset,
   timestampType,
 } from '../../../transport/records/batch.ts'
-import { decompress, UNPACKED_BYTES_MAX } from '../../../transport/records/compression.ts'
+import {
+  type Compression,
+  decompress,
+  UNPACKED_BYTES_MAX,
+} from '../../../transport/records/compression.ts'
 import { type Scanned, scanRecords } from '../../../transport/records/scan.ts'
 import { type Cursor, readVarint } from '../../../transport/records/varint.ts'
 import { storedCodec } from './recompress.ts'

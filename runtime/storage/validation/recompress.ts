@@ -12,7 +12,6 @@ import {
   baseSequence,
   baseTimestamp,
   batchSize,
-  type Compression,
   compression,
   isControl,
   lastOffsetDelta,
@@ -23,7 +22,12 @@ import {
   recordCount,
   writeHeader,
 } from '../../../transport/records/batch.ts'
-import { compress, decompress, UNPACKED_BYTES_MAX } from '../../../transport/records/compression.ts'
+import {
+  type Compression,
+  compress,
+  decompress,
+  UNPACKED_BYTES_MAX,
+} from '../../../transport/records/compression.ts'
 import { scanRecords } from '../../../transport/records/scan.ts'
 import { takeLiterals } from '../../../transport/records/unpacking.ts'
 import {

@@ -1,11 +1,6 @@
 /** Record batches to produce: valid, unusual, and compressed with each codec. */
-import {
-  type Compression,
-  encodeAttributes,
-  layout,
-  writeHeader,
-} from '../../../transport/records/batch.ts'
-import { compress } from '../../../transport/records/compression.ts'
+import { encodeAttributes, layout, writeHeader } from '../../../transport/records/batch.ts'
+import { type Compression, compress } from '../../../transport/records/compression.ts'
 import { crc32c } from '../../../transport/records/crc32c.ts'
 import { encodeBatch, type NewBatch } from '../../../transport/records/records.ts'
 

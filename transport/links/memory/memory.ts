@@ -7,12 +7,12 @@
  * 'timeout'.
  */
 import { joined } from '../../joined.ts'
+import type { LinkClock } from '../../timers.ts'
 import { heardTimes } from '../heard.ts'
 import {
   type Dropped,
   type Endpoint,
   type Link,
-  type LinkClock,
   LinkError,
   type LinkHandler,
   nothingDropped,

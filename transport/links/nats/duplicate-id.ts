@@ -8,8 +8,8 @@
  * longer than a broker's session, as in a suspended machine, may have been replaced meanwhile. Its
  * age starts anew when it continues.
  */
-import type { Timer } from '../../timers.ts'
-import type { Endpoint, LinkClock } from '../link.ts'
+import type { LinkClock, Timer } from '../../timers.ts'
+import type { Endpoint } from '../link.ts'
 
 const askEveryMs = 1_000
 /** The default of broker.session.timeout.ms. */

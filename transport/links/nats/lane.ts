@@ -8,11 +8,11 @@
  * again: the other node does not notice the interruption, and waits until its deadline.
  */
 import { giveBack } from '../../message-memory.ts'
+import type { LinkClock } from '../../timers.ts'
 import {
   type Dropped,
   type Endpoint,
   type Lane,
-  type LinkClock,
   LinkError,
   type LinkHandler,
   senderKey,

@@ -6,12 +6,12 @@
  * needs no server.
  */
 
+import type { LinkClock } from '../../timers.ts'
 import { heardTimes } from '../heard.ts'
 import {
   type Endpoint,
   type Lane,
   type Link,
-  type LinkClock,
   LinkError,
   type LinkHandler,
   nothingDropped,

@@ -9,8 +9,8 @@
  * both groups have the same size, the one with the lowest node id stays, so that the two do not
  * swap places.
  */
-import type { Timer } from '../../timers.ts'
-import type { Endpoint, LinkClock } from '../link.ts'
+import type { LinkClock, Timer } from '../../timers.ts'
+import type { Endpoint } from '../link.ts'
 
 /** The servers that the node may use, by their index in its list. */
 export type ServerChoice = {

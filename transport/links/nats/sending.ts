@@ -5,7 +5,8 @@
  * the connection was down, or were being sent when it broke, are sent once it is up again.
  */
 import { giveBack } from '../../message-memory.ts'
-import type { Endpoint, LinkClock } from '../link.ts'
+import type { LinkClock } from '../../timers.ts'
+import type { Endpoint } from '../link.ts'
 import type { Connection } from './connection.ts'
 import { type Kind, kinds, type Prefix, prefixBytes, prefixWriter } from './prefix.ts'
 import { type Receiver, transfers } from './transfers.ts'

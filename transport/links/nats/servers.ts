@@ -9,7 +9,7 @@
  * that a password is wrong.
  */
 import { isIP } from 'node:net'
-import type { LinkClock } from '../link.ts'
+import type { LinkClock } from '../../timers.ts'
 import {
   type Address,
   AddressError,

@@ -10,16 +10,10 @@ import type { ErrorName } from '../../../../transport/protocol/errors.ts'
 import type { Fetch } from '../../../../transport/schemas/01-fetch.ts'
 import { Metadata } from '../../../../transport/schemas/03-metadata.ts'
 import { ConsumerGroupHeartbeat } from '../../../../transport/schemas/68-consumer-group-heartbeat.ts'
-import {
-  allBut,
-  type Fields,
-  joined,
-  type NameOf,
-  narrowed,
-  type Wanted,
-} from '../requests/fields.ts'
+import { allBut, type Fields, joined, type NameOf, narrowed } from '../requests/fields.ts'
 import { type FetchedPartitions, isFetch } from './fetched.ts'
 import { isShareRequest, refuseShare } from './share-refusal.ts'
+import type { Refusal } from './types.ts'
 
 /** These concern the whole request. All others stand at partitions. */
 const sessionErrors: ReadonlySet<ErrorName> = new Set([
@@ -29,14 +23,6 @@ const sessionErrors: ReadonlySet<ErrorName> = new Set([
 ])
 /** Up to this version, a refused Fetch without a session names each partition. */
 const PARTITION_ERRORS_UNTIL = 12
-
-export type Refusal = {
-  error: ErrorName
-  /** Absent: everything in the request. */
-  wanted: Wanted | undefined
-  /** Whether the broker does all that was asked, and only the answer shows an error. */
-  after: boolean
-}
 
 const MESSAGE = 'injected fault'
 

@@ -11,7 +11,7 @@ import { type ErrorName, errorCodes } from '../../../../transport/protocol/error
 import { ShareFetch } from '../../../../transport/schemas/78-share-fetch.ts'
 import { ShareAcknowledge } from '../../../../transport/schemas/79-share-acknowledge.ts'
 import type { NameOf } from '../requests/fields.ts'
-import type { Refusal } from './refusal.ts'
+import type { Refusal } from './types.ts'
 
 const ofWholeRequest: ReadonlySet<ErrorName> = new Set([
   'GROUP_AUTHORIZATION_FAILED',

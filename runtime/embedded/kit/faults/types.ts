@@ -21,7 +21,7 @@ import {
   tolerating,
   whole,
 } from '../common/shape.ts'
-import type { Fields } from '../requests/fields.ts'
+import type { Fields, Wanted } from '../requests/fields.ts'
 import { apiName, type ClientRequest, clientPattern } from '../requests/requests.ts'
 
 export const matchFields = () => ({
@@ -135,4 +135,12 @@ export type Fault = {
   release(): void
   /** Ends the fault, and releases what it holds. */
   remove(): void
+}
+
+export type Refusal = {
+  error: ErrorName
+  /** Absent: everything in the request. */
+  wanted: Wanted | undefined
+  /** Whether the broker does all that was asked, and only the answer shows an error. */
+  after: boolean
 }

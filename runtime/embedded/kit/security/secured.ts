@@ -1,10 +1,9 @@
 /** The options `security` and `saslMechanism` of a test cluster: listeners with TLS and logins, and their users. */
 import type { Clock } from '../../../../actors/ports/clock.ts'
 import { scramNamed } from '../../../../actors/security/scram-keys.ts'
-import type { SecurityProtocol } from '../../../config/listeners.ts'
+import type { SaslMechanism, SecurityProtocol } from '../../../config/listeners.ts'
 import { scramUserRecord } from '../../../storage/format/scram-users.ts'
 import { systemClock } from '../../../system/clock.ts'
-import type { ClusterOptions } from '../../cluster/options.ts'
 import type { Kit } from '../kit.ts'
 import {
   type AccessPart,
@@ -19,6 +18,11 @@ import {
   trustStoreOf,
 } from './access.ts'
 import { createAuthority } from './certificate.ts'
+
+type SecurityOptions = {
+  saslMechanism?: SaslMechanism | undefined
+  config?: Record<string, unknown> | undefined
+}
 
 export type Secured = {
   /** For all nodes. */
@@ -37,7 +41,7 @@ type Layer = {
 
 export async function secured(
   protocol: SecurityProtocol,
-  options: ClusterOptions,
+  options: SecurityOptions,
 ): Promise<Secured> {
   const tls = protocol.endsWith('SSL') ? tlsLayer(protocol, options) : undefined
   let clock: Pick<Clock, 'now'> = systemClock
@@ -69,7 +73,7 @@ export async function secured(
 }
 
 /** Without SASL, certificates name the users, unless the test has a trust store of its own. */
-function tlsLayer(protocol: SecurityProtocol, { config = {} }: ClusterOptions): Layer {
+function tlsLayer(protocol: SecurityProtocol, { config = {} }: SecurityOptions): Layer {
   const { certificate: ca, issue } = createAuthority()
   const namesUsers =
     protocol === 'SSL' && !Object.keys(config).some((name) => name.includes('ssl.truststore.'))
@@ -90,7 +94,7 @@ function tlsLayer(protocol: SecurityProtocol, { config = {} }: ClusterOptions): 
 /** PLAIN is always offered, because the kit's own client uses it. */
 async function saslLayer(
   protocol: SecurityProtocol,
-  { saslMechanism = 'PLAIN' }: ClusterOptions,
+  { saslMechanism = 'PLAIN' }: SecurityOptions,
   now: () => number,
 ): Promise<Layer> {
   const users = Object.entries(passwords).map(([user, password]) => `user_${user}="${password}"`)

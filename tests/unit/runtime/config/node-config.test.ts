@@ -5,9 +5,10 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { validateBrokerConfigs } from '../../../../actors/config/broker-config.ts'
 import { layeredConfig } from '../../../../actors/config/layered-config.ts'
-import { type NodeConfig, nodeConfig, withDynamic } from '../../../../runtime/config/config.ts'
+import { nodeConfig, withDynamic } from '../../../../runtime/config/config.ts'
 import { ConfigError } from '../../../../runtime/config/config-error.ts'
 import { parseProperties } from '../../../../runtime/config/properties.ts'
+import type { NodeConfig } from '../../../../runtime/config/types.ts'
 import type { KafkaError } from '../../../../transport/protocol/errors.ts'
 
 const test = suite('node configuration')

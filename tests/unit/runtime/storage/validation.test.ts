@@ -9,7 +9,6 @@ import type { LogConfig, RecordValidationError } from '../../../../actors/ports/
 import {
   BATCH_HEADER_BYTES,
   batches,
-  type Compression,
   checkBatch,
   compression,
   LOG_OVERHEAD,
@@ -17,7 +16,11 @@ import {
   maxTimestamp,
   timestampType,
 } from '../../../../transport/records/batch.ts'
-import { compress, UNPACKED_BYTES_MAX } from '../../../../transport/records/compression.ts'
+import {
+  type Compression,
+  compress,
+  UNPACKED_BYTES_MAX,
+} from '../../../../transport/records/compression.ts'
 import { crc32c } from '../../../../transport/records/crc32c.ts'
 import { encodeBatch, type NewBatch, records } from '../../../../transport/records/records.ts'
 import { append, batchOf, logConfig, of, readAll, topicId, withStorage } from './support.ts'

@@ -18,8 +18,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { type NodeConfig, nodeConfig } from '../../../../../runtime/config/config.ts'
+import { nodeConfig } from '../../../../../runtime/config/config.ts'
 import { parseProperties, readProperties } from '../../../../../runtime/config/properties.ts'
+import type { NodeConfig } from '../../../../../runtime/config/types.ts'
 import { checkFormatted } from '../../../../../runtime/storage/format/check-formatted.ts'
 import {
   bootstrapOf,
