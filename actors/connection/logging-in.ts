@@ -3,9 +3,12 @@ import { type Api, framed } from '../../transport/protocol/api.ts'
 import { SaslHandshake } from '../../transport/schemas/17-sasl-handshake.ts'
 import { ApiVersions } from '../../transport/schemas/18-api-versions.ts'
 import { SaslAuthenticate } from '../../transport/schemas/36-sasl-authenticate.ts'
+import type { Socket } from '../../transport/tcp/socket.ts'
 import { hasExpired, type Login, takeToken } from '../security/login.ts'
-import type { Row } from './requests.ts'
-import { awaitsLogin, isLive } from './state.ts'
+import { awaitsLogin, type Hosted, isLive } from './state.ts'
+
+/** The part of a connection that its login uses. */
+type Row = Hosted & { socket: Socket; answerRefusal(): void }
 
 /** A client without a session may ask only these. */
 const ofLogin: ReadonlySet<Api> = new Set<Api>([ApiVersions, SaslHandshake, SaslAuthenticate])
