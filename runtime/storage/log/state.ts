@@ -1,6 +1,6 @@
 /**
  * The state of one log in memory: its segments, offsets, epochs and producers. The functions in the
- * other files append, read, truncate and sync. `log.ts` offers them as the port that replicas use.
+ * other files append, read, truncate and sync. `store/log.ts` offers them to replicas as a port.
  */
 
 import { InvariantError, invariant } from '../../../actors/common/invariant.ts'

@@ -1,5 +1,5 @@
 /**
- * A log as the port that replicas use: its state, and the functions in the other files.
+ * A log as the port that replicas use: its state, and the functions of `log/` and `cleaner/`.
  *
  * All logs share the methods. A broker may have thousands of idle logs, and closures for each of
  * them would take more memory than everything else in it.
