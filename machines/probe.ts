@@ -9,13 +9,14 @@
  *
  * In:     results of probes and signs of life, with their times (monotonic ms).
  * Out:    `reportDead`, once each time the node is believed dead. It only ends a timeout early.
+ * Bypass: the messages of a node that is `alive` are no events, because they change nothing.
  */
 import { and, assign, setup } from 'xstate'
 import { effect } from './effect.ts'
 
 type ProbeEvent =
-  /** A message arrived from this incarnation, on any path. */
-  | { type: 'heard' }
+  /** A message arrived from this incarnation, on any path. Without `heardAt`, it has just arrived. */
+  | { type: 'heard'; heardAt?: number }
   /**
    * No process listened when a probe was sent at `sentAt`. `witnessedAt`: when another node last
    * answered.
@@ -54,6 +55,8 @@ export const probe = setup({
     allHaveVerdicts: ({ event }) => event.type === 'noResponders' && !event.isAnotherOpen,
     anotherAnswers: ({ context, event }) =>
       event.type === 'noResponders' && event.witnessedAt >= context.suspectedAt,
+    wasHeardBeforeSuspicion: ({ context, event }) =>
+      event.type === 'heard' && event.heardAt !== undefined && event.heardAt <= context.suspectedAt,
     isOfTheGrace: ({ context, event }) =>
       event.type === 'silent' && event.sentAt >= context.suspectedAt,
   },
@@ -102,7 +105,10 @@ export const probe = setup({
         },
       },
       on: {
-        heard: { target: 'alive' },
+        heard: [
+          { guard: 'wasHeardBeforeSuspicion', description: 'The node may have ended since then.' },
+          { target: 'alive' },
+        ],
         noResponders: [
           { guard: and(['graceIsOver', 'allHaveVerdicts', 'anotherAnswers']), target: 'dead' },
           { description: 'Wait until the grace period is over and another node answers.' },

@@ -65,6 +65,8 @@ type Row = {
   actor: ActorRefFrom<typeof probe>
   /** Ignore what was heard before this time: the link was down or the event loop stood still. */
   blindUntil: number
+  /** The `heardAt` of the last event, so that the chart gets each sign of life once. */
+  reportedAt: number
   askedAt: number
   /** When the unanswered probes were sent, for at most one grace period. */
   open: number[]
@@ -131,7 +133,14 @@ export function createProber(of: ProberOf): Prober {
       entity: { nodeId, incarnationId },
       input: { graceMs },
     })
-    const row = { target, actor, blindUntil: blindBefore, askedAt: NEVER, open: [] }
+    const row = {
+      target,
+      actor,
+      blindUntil: blindBefore,
+      reportedAt: NEVER,
+      askedAt: NEVER,
+      open: [],
+    }
     rows.set(incarnationId, row)
     actor.start()
     heard(row)
@@ -206,10 +215,10 @@ export function createProber(of: ProberOf): Prober {
   function heard(row: Row): void {
     const heardAt = link.lastHeard(row.target)
     if (heardAt === undefined || heardAt <= row.blindUntil) return
-    const { context, value } = row.actor.getSnapshot()
-    const isNews = value === 'unheard' || heardAt > context.suspectedAt
     witnesses.note(row.target, heardAt)
-    if (value !== 'alive' && isNews) row.actor.send({ type: 'heard' })
+    if (row.actor.getSnapshot().value === 'alive' || heardAt === row.reportedAt) return
+    row.reportedAt = heardAt
+    row.actor.send({ type: 'heard', heardAt })
   }
 
   async function ask(row: Row): Promise<void> {

@@ -111,6 +111,9 @@ const ofTwo = ({ open }: ProbeWorld) => open.filter(({ to }) => to === two)
 const nextTick = ({ clock, tickedAt }: ProbeWorld): Promise<void> =>
   clock.advance(tickedAt + intervalMs - clock.monotonic())
 
+const lateTick = ({ clock, tickedAt }: ProbeWorld) =>
+  clock.stall(tickedAt + intervalMs - clock.monotonic() + 200)
+
 /** Waits for the next probe of node 2. A node that seems absent is probed once a second. */
 async function nextProbe(on: ProbeWorld): Promise<Open> {
   const before = ofTwo(on).length
@@ -176,6 +179,7 @@ const adapter: Adapter<ProbeWorld> = {
     return [
       // A live node that is heard again is no news.
       ...(snapshot.value === 'alive' ? [] : [{ type: 'heard' }]),
+      ...(snapshot.value === 'suspected' ? [{ type: 'heard', heardAt: since }] : []),
       { type: 'blinded' },
       { type: 'delayed', at: since + 1 },
       { type: 'silent', sentAt: since - 1, isOfTheGrace: false },
@@ -192,11 +196,12 @@ const adapter: Adapter<ProbeWorld> = {
       case 'heard':
         await clock.advance(1)
         on.hears(two)
-        return nextTick(on)
+        // A late tick begins another grace period before it looks for messages.
+        return 'heardAt' in event ? lateTick(on) : nextTick(on)
       case 'blinded':
         return on.blind()
       case 'delayed':
-        return clock.stall(on.tickedAt + intervalMs - clock.monotonic() + 200)
+        return lateTick(on)
       case 'noResponders':
         return findNobody(on, event, before)
       case 'silent': {
