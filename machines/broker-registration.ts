@@ -43,6 +43,10 @@ export type Registration = {
 /** brokerGone: the process of this incarnation has ended, so its session ends early. */
 export type RegistrationEvent = Heartbeat | { type: 'brokerGone' }
 
+/** A broker that has not replayed its own registration would lead on stale metadata. */
+export const isCaughtUp = ({ registrationOffset }: Registration, replayedOffset: number): boolean =>
+  replayedOffset >= registrationOffset
+
 export const brokerRegistration = setup({
   types: {
     input: {} as Registration,
@@ -59,9 +63,8 @@ export const brokerRegistration = setup({
     givesUpLeading: ({ event }) =>
       event.type === 'BrokerHeartbeat' && (event.wantFence || event.leaderships === 0),
     handOverSeen: ({ event }) => event.type === 'BrokerHeartbeat' && event.handOverSeen,
-    // A broker that has not replayed its own registration would lead on stale metadata.
     caughtUp: ({ context, event }) =>
-      event.type === 'BrokerHeartbeat' && event.currentMetadataOffset >= context.registrationOffset,
+      event.type === 'BrokerHeartbeat' && isCaughtUp(context, event.currentMetadataOffset),
     /** Whether the controller's event loop ran on time. The host provides it. */
     keptUp: () => true,
   },

@@ -6,6 +6,7 @@
 import { match } from 'ts-pattern'
 import {
   brokerRegistration,
+  isCaughtUp,
   type Registration,
   type RegistrationChange,
 } from '../../machines/broker-registration.ts'
@@ -89,8 +90,6 @@ export function hostRegistrations(ports: RegistrationPorts): Registrations {
   }
   type Row = {
     actor: ReturnType<typeof host>
-    epoch: number
-    registrationOffset: number
     /** The last offset that the broker is known to have replayed. */
     replayedOffset: number
     /** The offset at which the broker began to hand over its leaderships. */
@@ -127,8 +126,6 @@ export function hostRegistrations(ports: RegistrationPorts): Registrations {
         sessionTimeoutMs,
         stallGraceMs: STALL_GRACE_MS,
       }),
-      epoch: brokerEpoch,
-      registrationOffset,
       replayedOffset: -1,
       handOverOffset: cluster.image.offset,
       heardAt,
@@ -182,7 +179,7 @@ export function hostRegistrations(ports: RegistrationPorts): Registrations {
       // session.
       if (shouldShutDown) row.heardAt = undefined
       return {
-        isCaughtUp: currentMetadataOffset >= row.registrationOffset,
+        isCaughtUp: isCaughtUp(decided.context, currentMetadataOffset),
         isFenced: decided.hasTag('fenced'),
         shouldShutDown,
       }
@@ -199,7 +196,8 @@ export function hostRegistrations(ports: RegistrationPorts): Registrations {
     },
     hasSession(brokerId, brokerEpoch) {
       const row = rows.get(brokerId)
-      if (row === undefined || row.epoch !== brokerEpoch || row.heardAt === undefined) return false
+      if (row?.heardAt === undefined) return false
+      if (row.actor.getSnapshot().context.brokerEpoch !== brokerEpoch) return false
       return clock.monotonic() - row.heardAt < sessionTimeoutMs
     },
     isUnheard: (brokerId) => rows.get(brokerId)?.isUnheard ?? false,
