@@ -15,8 +15,8 @@ export type SharePartitionEvent =
   /** `hasStartOffset` is false if the group has never read this partition. */
   | { type: 'stateRead'; stateEpoch: number; hasStartOffset: boolean }
   | { type: 'startOffsetStored' }
-  /** The share coordinator has refused, or has not answered. */
-  | { type: 'coordinatorFailed' }
+  /** The share coordinator has refused, or has not answered. `isOutdated`: it has refused this leader or this state. */
+  | { type: 'coordinatorFailed'; isOutdated?: boolean }
   | { type: 'sessionJoined' }
   /** Another leader or a newer state has replaced this one, or the topic was deleted. */
   | { type: 'superseded' }
@@ -31,6 +31,7 @@ export const sharePartition = setup({
   },
   guards: {
     hasStartOffset: ({ event }) => event.type === 'stateRead' && event.hasStartOffset,
+    isOutdated: ({ event }) => event.type === 'coordinatorFailed' && event.isOutdated === true,
     isSameState: ({ context, event }) =>
       event.type === 'stateRead' && event.hasStartOffset && event.stateEpoch === context.stateEpoch,
   },
@@ -89,10 +90,10 @@ export const sharePartition = setup({
       entry: 'readState',
       on: {
         stateRead: [{ guard: 'isSameState', target: 'active' }, { target: 'fenced' }],
-        coordinatorFailed: {
-          target: 'active',
-          description: 'The coordinator also checks each write.',
-        },
+        coordinatorFailed: [
+          { guard: 'isOutdated', target: 'fenced' },
+          { target: 'active', description: 'The coordinator also checks each write.' },
+        ],
         sessionJoined: { description: 'The state is being read already.' },
       },
     },

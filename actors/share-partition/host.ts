@@ -102,10 +102,8 @@ function ask(share: SharePartition, request: () => Promise<SharePartitionEvent>)
       const failure = coordinatorFailure(error)
       share.ports.log.debug({ ...share.key, why: failure.message }, 'share state was not loaded')
       // Java's client throws if a fetch reports a missing coordinator. Its next fetch tries again.
-      if (!failure.isOutdated) return { type: 'coordinatorFailed' }
-      share.failure = failure
-      const isLoaded = share.actor.getSnapshot().hasTag('takesAcknowledgements')
-      return { type: isLoaded ? 'superseded' : 'coordinatorFailed' }
+      if (failure.isOutdated) share.failure = failure
+      return { type: 'coordinatorFailed', isOutdated: failure.isOutdated }
     })
     .then((event) => {
       if (checkLeadership(share) !== undefined) share.actor.send(event)

@@ -38,7 +38,10 @@ function eventsIn(snapshot: AnyMachineSnapshot): SharePartitionEvent[] {
         { type: 'stateRead', stateEpoch: 1, hasStartOffset: false },
         { type: 'stateRead', stateEpoch: 2, hasStartOffset: true },
       ]
-  return [...always, ...answers, { type: 'coordinatorFailed' }]
+  const failures = [false, true].map(
+    (isOutdated) => ({ type: 'coordinatorFailed', isOutdated }) as const,
+  )
+  return [...always, ...answers, ...failures]
 }
 
 const seen: Record<string, Seen> = {
@@ -62,7 +65,9 @@ const adapter: Adapter<Awaited<ReturnType<typeof open>>> = {
       case 'startOffsetStored':
         return answer(1, 7)
       case 'coordinatorFailed':
-        return on.asked.shift()!.fail('COORDINATOR_NOT_AVAILABLE')
+        return on.asked
+          .shift()!
+          .fail(event.isOutdated ? 'FENCED_STATE_EPOCH' : 'COORDINATOR_NOT_AVAILABLE')
       case 'sessionJoined':
         return join()
       case 'superseded':
