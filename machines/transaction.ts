@@ -6,6 +6,9 @@
  *         `transaction-rules.ts` checks each request first.
  * Out:    when clients are answered, and when partitions get their markers. Tags are Kafka's names of the
  *         states. `storing` means that the next request has to wait.
+ * Bypass: `transaction-rules.ts` refuses requests and builds the next record, because the chart may
+ *         move only after the record is appended. A record that the chart does not expect, or
+ *         markers that contradict the record, end the node.
  */
 import { setup } from 'xstate'
 import { effect } from './effect.ts'
@@ -42,7 +45,7 @@ export const transaction = setup({
   },
   actions: {
     answer: effect(), // the record of this request is durable
-    sendMarkers: effect(), // to the leaders of all partitions of the transaction
+    sendMarkers: effect<{ isCommit: boolean }>(), // to the leaders of all partitions of the transaction
     storeCompletion: effect(),
     refuseAll: effect(),
     unexpected: ({ event }) => invariant(false, `X1: a transaction expects no ${event.type} now`),
@@ -122,7 +125,7 @@ export const transaction = setup({
       states: {
         storing: { tags: 'storing', on: { stored: 'marking' } },
         marking: {
-          entry: ['answer', 'sendMarkers'],
+          entry: ['answer', { type: 'sendMarkers', params: { isCommit: true } }],
           on: { marked: { actions: 'storeCompletion' }, completed: '#transaction.completeCommit' },
         },
       },
@@ -135,7 +138,7 @@ export const transaction = setup({
       states: {
         storing: { tags: 'storing', on: { stored: 'marking' } },
         marking: {
-          entry: ['answer', 'sendMarkers'],
+          entry: ['answer', { type: 'sendMarkers', params: { isCommit: false } }],
           on: { marked: { actions: 'storeCompletion' }, completed: '#transaction.completeAbort' },
         },
       },

@@ -1,7 +1,8 @@
 /** Hosts the charts of transactions, and stores each step before anyone learns of it. */
 
+import type { TagsFrom } from 'xstate'
 import { transaction as chart, type TransactionEvent } from '../../../machines/transaction.ts'
-import { completed, isDecided, type Transaction } from '../../../machines/transaction-rules.ts'
+import { completed, type Transaction } from '../../../machines/transaction-rules.ts'
 import { type ErrorName, KafkaError } from '../../../transport/protocol/errors.ts'
 import { invariant } from '../../common/invariant.ts'
 import { hostChart } from '../../hosting/host-chart.ts'
@@ -45,7 +46,7 @@ export function hostTransactions(ports: HostPorts) {
   const charts = hostChart(ports, chart, {
     actions: {
       answer: ({ context }) => answer(placeOf(context).entry, 'NONE'),
-      sendMarkers: ({ context }) => sendMarkers(placeOf(context)),
+      sendMarkers: ({ context }, { isCommit }) => sendMarkers(placeOf(context), isCommit),
       storeCompletion: ({ context }) => storeCompletion(placeOf(context)),
       refuseAll: ({ context }) => answer(placeOf(context).entry, 'NOT_COORDINATOR'),
     },
@@ -57,10 +58,15 @@ export function hostTransactions(ports: HostPorts) {
     waiting?.(error)
   }
 
-  const isStoring = ({ actor }: Entry): boolean => actor?.getSnapshot().hasTag('storing') === true
+  /** An id without an actor waits for nothing. */
+  const hasTag = ({ actor }: Entry, tag: TagsFrom<typeof chart>): boolean =>
+    actor?.getSnapshot().hasTag(tag) === true
+
+  const isStoring = (entry: Entry): boolean => hasTag(entry, 'storing')
 
   /** The next request would be refused, because a step is being stored or partitions lack their marker. */
-  const isBusy = (entry: Entry): boolean => isStoring(entry) || isDecided(entry.transaction)
+  const isBusy = (entry: Entry): boolean =>
+    isStoring(entry) || hasTag(entry, 'PrepareCommit') || hasTag(entry, 'PrepareAbort')
 
   const isHere = ({ shard, entry }: Place): boolean =>
     !isUnloaded(shard) && shard.entries.get(entry.transactionalId) === entry
@@ -88,8 +94,9 @@ export function hostTransactions(ports: HostPorts) {
 
   /** An id stays for days after its last transaction, and an actor would take most of its memory. */
   function dropIdleActor(entry: Entry): void {
-    if (isBusy(entry) || entry.transaction.state === 'Ongoing') return
-    entry.actor?.sleep()
+    const { actor } = entry
+    if (actor === undefined || isBusy(entry) || hasTag(entry, 'Ongoing')) return
+    actor.sleep()
     entry.actor = undefined
   }
 
@@ -135,15 +142,17 @@ export function hostTransactions(ports: HostPorts) {
     })
   }
 
-  function sendMarkers(place: Place): void {
+  function sendMarkers(place: Place, isCommit: boolean): void {
     const { shard, entry } = place
     const { transactionalId, transaction, partitions } = entry
+    const isAsStored = transaction.state === (isCommit ? 'PrepareCommit' : 'PrepareAbort')
+    invariant(isAsStored, 'T5: markers carry the outcome that is stored', { transactionalId })
     markers.send({
       outcome: {
         transactionalId,
         producerId: transaction.producerId,
         producerEpoch: transaction.producerEpoch,
-        isCommit: transaction.state === 'PrepareCommit',
+        isCommit,
         coordinatorEpoch: leaderEpochOf(shard),
         transactionVersion: transaction.version,
       },
@@ -184,7 +193,10 @@ export function hostTransactions(ports: HostPorts) {
       })
     },
     /** Continues a decided transaction that was loaded from the log. */
-    resume: (place: Place) => wake(place, charts.create),
+    resume(place: Place): void {
+      wake(place, charts.create)
+      dropIdleActor(place.entry)
+    },
     /** Removes ids that nobody has used for long. */
     forget(places: readonly Place[]): void {
       const [first] = places
