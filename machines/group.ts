@@ -5,6 +5,7 @@
  *         member id is given out before the member joins).
  * In:     requests that are already checked, each with the roster as it is after the request.
  * Out:    which members to answer or remove, and what to store. Tags are Kafka's names of the states.
+ * Bypass: heartbeats and offset commits are no events. Their handlers read the chart's state.
  */
 import { and, assign, not, setup } from 'xstate'
 import { effect } from './effect.ts'

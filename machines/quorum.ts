@@ -5,6 +5,8 @@
  *         Kafka's QuorumState. An observer is unattached or a follower, and has no vote.
  * In:     votes and epochs from the wire, and events of the log's data path.
  * Out:    effects in the order in which they must happen: persist first, then send.
+ * Bypass: records, offsets and the high watermark are no events, because each fetch moves them. The
+ *         leader named in a fetch answer is an event only if the follower does not know it.
  *
  * Unlike in Kafka, a node starts a new epoch only after a majority of pre-votes. Neither a pre-vote
  * from a newer epoch nor a resignation raises its epoch.

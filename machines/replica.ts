@@ -5,7 +5,9 @@
  * Source: KIP-497 (AlterPartition: a new member counts once it is proposed), KIP-320 and KIP-595
  *         (truncation by leader epoch), KIP-966 (min ISR and the high watermark).
  * In:     the partition in the metadata image, the followers' progress, answers to AlterPartition.
- * Out:    what to truncate, fetch and propose. Records and the followers' offsets are not events.
+ * Out:    what to truncate, fetch and propose.
+ * Bypass: appends, fetches and the followers' offsets are no events, because an event costs microseconds.
+ *         They read the role and the ISR that the chart has chosen.
  */
 import { and, assign, setup } from 'xstate'
 import { effect } from './effect.ts'
