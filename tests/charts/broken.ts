@@ -29,24 +29,35 @@ export const decides = (guards: Guards): Bug => {
   return (of) => ({ ...of, guards: { ...of.guards, ...guards } })
 }
 
+/** All actors that are created during `play` have the bug. */
+export async function withBug<T>(
+  machine: AnyStateMachine,
+  bug: Bug,
+  play: () => Promise<T>,
+): Promise<T> {
+  const { provide } = machine
+  machine.provide = (of) => provide.call(machine, bug(of as unknown as Provided) as never)
+  forgetShared(machine)
+  try {
+    return await play()
+  } finally {
+    machine.provide = provide
+    forgetShared(machine)
+  }
+}
+
 async function complaintOf<W extends World>(
   machine: AnyStateMachine,
   adapterOf: (coverage: Coverage) => Adapter<W>,
   plan: Plan,
   bug: Bug,
 ): Promise<string> {
-  const { provide } = machine
   const coverage = coverageOf('a broken actor', machine)
-  machine.provide = (of) => provide.call(machine, bug(of as unknown as Provided) as never)
-  forgetShared(machine)
   try {
-    await walk(machine, adapterOf(coverage), coverage, plan)
+    await withBug(machine, bug, () => walk(machine, adapterOf(coverage), coverage, plan))
     return 'nothing'
   } catch (error) {
     return (error as Error).message
-  } finally {
-    machine.provide = provide
-    forgetShared(machine)
   }
 }
 
