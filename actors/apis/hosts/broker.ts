@@ -15,7 +15,11 @@ import type { AskBroker } from '../../requests/ask-broker.ts'
 import type { ControllerChannel } from '../../requests/controller-channel.ts'
 import type { Shares } from '../../share-partition/manager.ts'
 
-/** Waits for the successors of leaders whose process has ended. @returns a promise if one of the leaders must be checked; it never rejects */
+/**
+ * Waits for the successors of leaders whose process has ended (`actors/broker/succession.ts`).
+ *
+ * @returns a promise if one of the leaders must be checked; it never rejects
+ */
 export type Succession = (leaders: Iterable<number>) => Promise<unknown> | undefined
 
 export type BrokerHost = Features & {
