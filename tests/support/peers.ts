@@ -70,6 +70,7 @@ const found = {
   kcat: () => inPath('kcat'),
   'nats-server': () => inPath('nats-server') || existsSync('/usr/sbin/nats-server'),
   openssl: () => inPath('openssl'),
+  perl: () => inPath('perl'),
   java: () => inPath('java'),
   go: () => inPath('go'),
   'kafka-jars': () => existsSync(join(kafkaLibs, `kafka_2.13-${kafkaVersion}.jar`)),

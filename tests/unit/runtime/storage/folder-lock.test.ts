@@ -4,7 +4,8 @@
  * file like Java.
  */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
-import { existsSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { readFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -12,12 +13,13 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { nodeDisk } from '../../../../runtime/system/disk/node-disk.ts'
 import { thisProcess } from '../../../../runtime/system/processes.ts'
+import { eventually } from '../../../real/support/processes.ts'
+import { skipUnless } from '../../../support/peers.ts'
 
 const test = suite('the lock of a folder')
 
 const namespaceOptions = ['--pid', '--fork', '--kill-child', '--mount-proc']
 const canUnshare = spawnSync('unshare', [...namespaceOptions, 'true']).status === 0
-const hasPerl = spawnSync('perl', ['-e', '1']).status === 0
 
 let folder = ''
 let path = ''
@@ -85,8 +87,7 @@ if (process.platform === 'linux') {
   })
 }
 
-const isZombie = (pid: number) =>
-  spawnSync('ps', ['-o', 'stat=', '-p', String(pid)], { encoding: 'utf8' }).stdout.startsWith('Z')
+const isZombie = (pid: number) => /^State:\s+Z/m.test(readFileSync(`/proc/${pid}/status`, 'utf8'))
 
 if (canUnshare) {
   const inContainer = () => ['unshare', ...namespaceOptions, ...takeIt()]
@@ -108,7 +109,7 @@ if (canUnshare) {
   })
 }
 
-if (process.platform === 'linux' && hasPerl) {
+if (process.platform === 'linux' && skipUnless('perl')) {
   /** Locks a file like Java's FileChannel.tryLock. */
   const lockAsKafka = `
     open(my $file, "+>>", shift) or die;
@@ -139,7 +140,13 @@ if (process.platform === 'linux' && hasPerl) {
   test('Kafka cannot take the lock while Samsa holds it, but it can afterwards', async () => {
     const lock = nodeDisk.lock(path)
     if (typeof lock === 'string') throw new Error(lock)
-    await sleep(500)
+    // A helper process takes the system's lock a moment later.
+    const isLocked = new RegExp(`OFDLCK .*:${statSync(path).ino} `)
+    await eventually(
+      'the system shows the lock',
+      () => readFile('/proc/locks', 'utf8'),
+      (locks) => isLocked.test(locks),
+    )
     assert.is((await begin(['perl', '-e', lockAsKafka, path])).output, 'refused')
     lock.release()
     assert.not(existsSync(path))
