@@ -12,6 +12,9 @@ import { realSuite } from './support/real-suite.ts'
 
 const test = realSuite('Procfiles')
 
+/** Up to six nodes compile the sources at the same time, beside other suites. */
+const READY_MS = 240_000
+
 let folder = ''
 let foreman: Program | undefined
 test.after.each(async () => {
@@ -39,7 +42,7 @@ async function roundTrip({ bootstrap, replicas }: ProcfileCopy) {
   await producer.send({ topic: 'greetings', messages: written.map((value) => ({ value })) })
   await producer.disconnect()
   const read = new Set<string>()
-  const consumer = kafka.consumer({ groupId: 'readers' })
+  const consumer = kafka.consumer({ groupId: 'readers', maxWaitTimeInMs: 100 })
   await consumer.connect()
   await consumer.subscribe({ topic: 'greetings', fromBeginning: true })
   await consumer.run({
@@ -71,7 +74,7 @@ for (const [shape, procfile, by] of shapes) {
     const program = foremen[by](folder)
     foreman = program
     await Promise.all(
-      copy.nodes.map((id) => program.line(new RegExp(`ready {2}node=${id}\\b`), 60_000)),
+      copy.nodes.map((id) => program.line(new RegExp(`ready {2}node=${id}\\b`), READY_MS)),
     )
     await roundTrip(copy)
     await killed(program, copy.nodes[0]!)

@@ -18,7 +18,8 @@ import { silentLogger } from '../../../../runtime/system/logging.ts'
 import { systemRandom } from '../../../../runtime/system/random.ts'
 import { memoryNetwork } from '../../../../transport/links/memory/memory.ts'
 import type { MetadataRecord } from '../../../../transport/records/metadata.ts'
-import { kafkaLibs, skipUnless } from '../../../support/peers.ts'
+import { javaArgs } from '../../../real/support/kafka-tools.ts'
+import { skipUnless } from '../../../support/peers.ts'
 import { config, directoryOf, record, voterOf } from './support/quorum-world.ts'
 
 const clusterId = 'AAAAAAAAQACAAAAAAAAAAQ'
@@ -178,15 +179,11 @@ if (skipUnless('java', 'kafka-jars')) {
     )
     const { stdout, stderr, status } = spawnSync(
       'java',
-      [
-        '-Xmx128m',
-        '-cp',
-        `${kafkaLibs}/*`,
-        'org.apache.kafka.tools.DumpLogSegments',
+      javaArgs('org.apache.kafka.tools.DumpLogSegments', [
         '--cluster-metadata-decoder',
         '--files',
         files.map((name) => join(path, name)).join(','),
-      ],
+      ]),
       { encoding: 'utf8', maxBuffer: 16 * 1024 * 1024 },
     )
     assert.is(status, 0, stderr)

@@ -96,7 +96,8 @@ test('--data keeps records over Ctrl-C and the next start', async () => {
   await ctrlC(before)
 
   const after = here('--brokers', '1')
-  const consumer = kafka(await after.line(/^ready/, 60_000)).consumer({ groupId: 'readers' })
+  const ready = await after.line(/^ready/, 60_000)
+  const consumer = kafka(ready).consumer({ groupId: 'readers', maxWaitTimeInMs: 100 })
   const read: string[] = []
   await consumer.connect()
   await consumer.subscribe({ topic: 'kept', fromBeginning: true })

@@ -113,7 +113,10 @@ test('members share the partitions, and take over those of one that leaves', asy
 
 test('a group may have members of other clients, too', async ({ client, cluster }) => {
   await createTopic(client, { topic: 'mixed', partitions: 2 })
-  const consumer = kafkaOf(cluster.bootstrapServers).consumer({ groupId: 'mixing' })
+  const consumer = kafkaOf(cluster.bootstrapServers).consumer({
+    groupId: 'mixing',
+    maxWaitTimeInMs: 100,
+  })
   await consumer.connect()
   await consumer.subscribe({ topic: 'mixed' })
   await consumer.run({ eachMessage: async () => {} })

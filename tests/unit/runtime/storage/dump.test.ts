@@ -13,7 +13,8 @@ import {
 import { TRANSACTION_TOPIC } from '../../../../actors/coordinators/transaction/types.ts'
 import { newTransaction, type Transaction } from '../../../../machines/transaction-rules.ts'
 import { openQuorumStore } from '../../../../runtime/storage/quorum/store.ts'
-import { kafkaLibs, skipUnless } from '../../../support/peers.ts'
+import { javaArgs } from '../../../real/support/kafka-tools.ts'
+import { skipUnless } from '../../../support/peers.ts'
 import { oldLog, recordsOf, writeSegments } from './old-log.ts'
 import { append, batchOf, logConfig, of, topicId, withStorage } from './support.ts'
 
@@ -22,15 +23,7 @@ const small = { segmentBytes: 20_000, indexIntervalBytes: 500 }
 function dump(files: string[], ...more: string[]): string {
   const { stdout, stderr, status } = spawnSync(
     'java',
-    [
-      '-Xmx256m',
-      '-cp',
-      `${kafkaLibs}/*`,
-      'org.apache.kafka.tools.DumpLogSegments',
-      '--files',
-      files.join(','),
-      ...more,
-    ],
+    javaArgs('org.apache.kafka.tools.DumpLogSegments', ['--files', files.join(','), ...more]),
     { encoding: 'utf8', maxBuffer: 64 * 1024 * 1024 },
   )
   assert.is(status, 0, stderr)

@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { eventually, root, start } from '../../../../real/support/processes.ts'
+import { bundleAll } from '../../../../support/bundles.ts'
 
 const test = suite('a cluster that was never closed')
 
@@ -19,12 +20,13 @@ test.after.each(() => rmSync(TMPDIR, { recursive: true, force: true }))
 
 const folders = () => readdirSync(TMPDIR).filter((name) => /^samsa-\w{6}$/.test(name))
 
-const importing = `import { startCluster } from ${JSON.stringify(join(root, 'runtime/index.ts'))}\n`
+const library = (await bundleAll(['runtime/index.ts']))('runtime/index.ts')
+const importing = `import { startCluster } from ${JSON.stringify(library)}\n`
 
 function script(text: string): string[] {
   const file = join(TMPDIR, 'script.mjs')
   writeFileSync(file, importing + text)
-  return ['--import', 'tsx/esm', file]
+  return [file]
 }
 
 const toItsEnd = (text: string) =>

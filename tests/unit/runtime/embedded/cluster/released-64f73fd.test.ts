@@ -24,7 +24,8 @@ type Read = {
 
 /** Reads `count` records of a topic, sorted by partition and offset. */
 async function read(bootstrap: string, topic: string, count: number): Promise<Read[]> {
-  const consumer = kafkaOf(bootstrap).consumer({ groupId: `reads-${topic}-${Math.random()}` })
+  const groupId = `reads-${topic}-${Math.random()}`
+  const consumer = kafkaOf(bootstrap).consumer({ groupId, maxWaitTimeInMs: 100 })
   await consumer.connect()
   await consumer.subscribe({ topic, fromBeginning: true })
   const records: Read[] = []

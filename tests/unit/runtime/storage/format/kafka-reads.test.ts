@@ -10,15 +10,16 @@ import { readProperties } from '../../../../../runtime/config/properties.ts'
 import { checkFormatted } from '../../../../../runtime/storage/format/check-formatted.ts'
 import { VOTERS_CHECKPOINT } from '../../../../../runtime/storage/format/checkpoints.ts'
 import { formatNodes } from '../../../../../runtime/storage/format/format.ts'
-import { kafkaLibs, skipUnless } from '../../../../support/peers.ts'
+import { javaArgs } from '../../../../real/support/kafka-tools.ts'
+import { skipUnless } from '../../../../support/peers.ts'
 
 const test = suite('Kafka reads formatted folders')
 
 const folder = mkdtempSync(join(tmpdir(), 'samsa-format-'))
 test.after(() => rmSync(folder, { recursive: true }))
 
-function java(...args: string[]): string {
-  const { stdout, stderr, status } = spawnSync('java', ['-cp', `${kafkaLibs}/*`, ...args], {
+function java(type: string, ...args: string[]): string {
+  const { stdout, stderr, status } = spawnSync('java', javaArgs(type, args), {
     encoding: 'utf8',
   })
   assert.is(status, 0, stderr)
