@@ -78,7 +78,7 @@ export const dataRoutes: Route[] = [
     method: 'GET',
     path: '/topics/{topic}/records',
     summary:
-      'All records of a topic. Bytes that are no text are in `keyBase64`, `valueBase64` and `headersBase64`',
+      'All records of a topic. Bytes that are not text are in `keyBase64`, `valueBase64` and `headersBase64`',
     query: {
       ...aboutAll(ofReading, {
         partition: 'Only this partition; it may be given several times',

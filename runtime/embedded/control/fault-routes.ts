@@ -41,7 +41,7 @@ const { when: _, ...jsonMatch } = { ...matchFields(), clientId: clientIdField }
 
 /** The requests that a fault is for. */
 const match = aboutAll(jsonMatch, {
-  api: ['Requests of this api, or of these', 'Produce'],
+  api: ['Requests of this API, or of a list of APIs', 'Produce'],
   topic: 'Requests that name this topic',
   partition: 'Together with `topic`: only this partition',
   group: 'Requests about this consumer group',
@@ -54,11 +54,14 @@ const match = aboutAll(jsonMatch, {
 })
 
 const effect = aboutAll(effectFields(), {
-  error: ["Answers with Kafka's error, and does nothing else", 'NOT_LEADER_OR_FOLLOWER'],
+  error: [
+    "Answers with Kafka's error, and does not carry out the request",
+    'NOT_LEADER_OR_FOLLOWER',
+  ],
   disconnect:
     '`"before"`: the connection ends, and the broker does nothing. `"after"`: the broker does what was asked, but the answer is lost',
   hold: 'The request waits until it is released',
-  delayMs: 'The request waits for so long',
+  delayMs: 'The request waits for this many milliseconds',
   silent: 'No answer ever comes, but the connection stays open',
   after:
     'With `error`, `hold` or `delayMs`: the broker does what was asked, and only its answer is changed or late',
@@ -111,7 +114,7 @@ export const faultRoutes: Route[] = [
   route({
     method: 'POST',
     path: '/faults/{fault}/release',
-    summary: 'Lets requests go on that a fault holds',
+    summary: 'Releases the requests that a fault holds',
     run: (context, { fault }) => keptOf(context, fault).fault.release(),
   }),
   route({

@@ -15,8 +15,8 @@ const nodeCalls = [
   ['kill', 'Ends a node as kill -9 does'],
   ['stop', 'Stops a node by a controlled shutdown'],
   ['start', 'Starts a node again, on its port and with its data'],
-  ['freeze', 'Lets a node stand still, as SIGSTOP does'],
-  ['thaw', 'Lets a frozen node go on'],
+  ['freeze', 'Freezes a node, as SIGSTOP does'],
+  ['thaw', 'Resumes a frozen node'],
 ] as const
 
 export const nodeRoutes: Route[] = [
@@ -62,20 +62,20 @@ export const nodeRoutes: Route[] = [
   route({
     method: 'DELETE',
     path: '/nodes/{node}/disk',
-    summary: 'Lets the disk of a node work again',
+    summary: 'Ends the disk faults of a node',
     run: ({ cluster }, { node }) => cluster.disk(node).heal(),
   }),
   route({
     method: 'POST',
     path: '/network/partition',
-    summary: 'Separates groups that cannot reach each other',
+    summary: 'Splits the nodes into groups that cannot reach each other',
     body: { groups: about(peerGroups(), 'Lists of nodes', [[1], [2, 3]]) },
     run: ({ cluster }, { groups }) => cluster.network.partition(groups),
   }),
   route({
     method: 'POST',
     path: '/network/cut',
-    summary: 'Lets no two of these reach each other, while all others still do',
+    summary: 'Cuts the connections between these peers, and no others',
     body: { peers },
     run: ({ cluster }, { peers: apart }) => cluster.network.cut(apart),
   }),
@@ -95,7 +95,7 @@ export const nodeRoutes: Route[] = [
   route({
     method: 'POST',
     path: '/network/lose',
-    summary: 'Loses a part of the messages between any two of these nodes',
+    summary: 'Drops a share of the messages between any two of these nodes',
     body: {
       nodes: about(list(whole(), 'a list of nodes, such as [1, 2]'), 'Ids of nodes', [1, 2]),
       rate: about(amount(0, 1), 'From 0 to 1', 0.1),
@@ -125,7 +125,7 @@ export const nodeRoutes: Route[] = [
   route({
     method: 'POST',
     path: '/clock/advance',
-    summary: 'Lets the time of the cluster jump ahead',
+    summary: 'Moves the time of the cluster ahead',
     body: {
       by: about(duration(), 'How far, such as `"8 days"` or `"8d"`, or in milliseconds', '8 days'),
     },

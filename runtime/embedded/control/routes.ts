@@ -46,7 +46,7 @@ export const routes: readonly Route[] = [
   route({
     method: 'POST',
     path: '/reset',
-    summary: 'Makes the cluster as it was at its start, for the next test',
+    summary: 'Restores the initial state of the cluster, for the next test',
     async run({ cluster, faults }) {
       await cluster.reset()
       faults.clear()
