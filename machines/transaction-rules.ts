@@ -169,10 +169,12 @@ const repeated: Repeated = { repeated: true }
 
 /** EndTxn of a client. */
 export const ended = (of: Transaction, producer: Producer, end: End): Outcome | Repeated =>
-  raisesEpoch(end.version) ? endedOnce(of, producer, end) : endedBefore(of, producer, end)
+  raisesEpoch(end.version)
+    ? endedWithEpochBump(of, producer, end)
+    : endedWithoutEpochBump(of, producer, end)
 
 /** Up to version 1, the epoch stays, so a repeated request looks like the first one. */
-function endedBefore(of: Transaction, producer: Producer, end: End): Outcome | Repeated {
+function endedWithoutEpochBump(of: Transaction, producer: Producer, end: End): Outcome | Repeated {
   if (of.producerId !== producer.producerId) return 'INVALID_PRODUCER_ID_MAPPING'
   if (of.producerEpoch !== producer.producerEpoch) return 'PRODUCER_FENCED'
   const wanted = end.isCommit ? 'Commit' : 'Abort'
@@ -182,7 +184,7 @@ function endedBefore(of: Transaction, producer: Producer, end: End): Outcome | R
 }
 
 /** From version 2 on, the epoch tells whether a request is the first one or a repetition (KIP-890). */
-function endedOnce(of: Transaction, producer: Producer, end: End): Outcome | Repeated {
+function endedWithEpochBump(of: Transaction, producer: Producer, end: End): Outcome | Repeated {
   const { producerId, producerEpoch } = producer
   const isAfterRotation =
     of.previousProducerId === producerId &&

@@ -43,9 +43,9 @@ import {
   type Located,
   locate,
   nameOf,
+  needsLeaderHint,
   nodeEndpoints,
   noLeader,
-  tellsLeader,
 } from './common/located.ts'
 import type { BrokerHost } from './hosts/broker.ts'
 
@@ -114,15 +114,15 @@ export const produce = handler<typeof Produce, BrokerHost>(
         departure: asker.departure,
         budget: asker.budget,
       })
-      const tell: (all: AppendResult[]) => Answer | undefined = acks === 0 ? unanswered : answer
-      return results instanceof Promise ? results.then(tell) : tell(results)
+      const answerOf: (all: AppendResult[]) => Answer | undefined = acks === 0 ? unanswered : answer
+      return results instanceof Promise ? results.then(answerOf) : answerOf(results)
     }
 
     function unanswered(appended: AppendResult[]): undefined {
       const refused = appended
         .map((result, at) => refusals.get(at) ?? result)
         .find(({ error }) => error !== 'NONE')
-      if (refused !== undefined) asker.hangUp?.(withoutAnswer(refused.error, refused.message))
+      if (refused !== undefined) asker.disconnect?.(withoutAnswer(refused.error, refused.message))
       return undefined
     }
 
@@ -160,7 +160,7 @@ export const produce = handler<typeof Produce, BrokerHost>(
             corrupt ??= { topic: topic.name, partition: index, why: result.message }
           }
           const answer = partitionAnswer(index, result)
-          if (asker.apiVersion >= LEADERS_SINCE && tellsLeader(result.error)) {
+          if (asker.apiVersion >= LEADERS_SINCE && needsLeaderHint(result.error)) {
             answer.currentLeader = currentLeader(host, topic, index)
             leaders.push(answer.currentLeader.leaderId)
           }
@@ -181,7 +181,7 @@ export const produce = handler<typeof Produce, BrokerHost>(
   },
   ({ acks, topicData }, error, message, asker) => {
     if (acks === 0) {
-      asker.hangUp?.(withoutAnswer(error, message))
+      asker.disconnect?.(withoutAnswer(error, message))
       return undefined
     }
     return {

@@ -15,7 +15,7 @@ import type { Request, Response } from '../../transport/protocol/api.ts'
 import { errorCodes } from '../../transport/protocol/errors.ts'
 import { Fetch } from '../../transport/schemas/01-fetch.ts'
 import type { Fetched, FetchOptions, TopicCheck } from '../replica/fetch.ts'
-import type { FetchWish } from '../replica/partition.ts'
+import type { FetchPartition } from '../replica/partition.ts'
 import { empty } from '../replica/read.ts'
 import type { FetchedPartition } from '../replica/read-partition.ts'
 import type { Asker } from '../requests/handler.ts'
@@ -26,9 +26,9 @@ import {
   type CurrentLeader,
   currentLeader,
   nameOf,
+  needsLeaderHint,
   nodeEndpoints,
   noLeader,
-  tellsLeader,
 } from './common/located.ts'
 import type { BrokerHost } from './hosts/broker.ts'
 
@@ -77,10 +77,10 @@ function optionsOf(request: FetchRequest, asker: Asker, host: BrokerHost): Fetch
   const replicaId = replicaIdOf(request)
   const leaderOnly = replicaId >= 0 || asker.apiVersion < FOLLOWER_READS_SINCE
   const maxBytes = Math.min(request.maxBytes, host.config.int('fetch.max.bytes'))
-  const wishes: FetchWish[] = []
+  const requestedPartitions: FetchPartition[] = []
   for (const { topic, topicId, partitions } of request.topics) {
     for (const each of partitions) {
-      wishes.push({
+      requestedPartitions.push({
         topic,
         topicId,
         partition: each.partition,
@@ -99,7 +99,7 @@ function optionsOf(request: FetchRequest, asker: Asker, host: BrokerHost): Fetch
     replicaEpoch: request.replicaState.replicaEpoch,
     reads: replicaId >= 0 ? 'replica' : level,
     usesTopicIds: asker.apiVersion >= TOPIC_IDS_SINCE,
-    wishes,
+    partitions: requestedPartitions,
     forgotten: request.forgottenTopicsData,
     maxWaitMs: Math.min(request.maxWaitMs, WAIT_MS_MAX),
     minBytes: Math.min(request.minBytes, maxBytes),
@@ -151,7 +151,7 @@ function answerOf(
       byTopic.set(key, answer)
     }
     let leader = noLeader
-    if (asker.apiVersion >= LEADERS_SINCE && tellsLeader(error)) {
+    if (asker.apiVersion >= LEADERS_SINCE && needsLeaderHint(error)) {
       leader = currentLeader(host, { name: topic, topicId }, partition)
       leaders.push(leader.leaderId)
     }

@@ -25,7 +25,7 @@ import { locate, namesPartitions } from './common/located.ts'
 import type { BrokerHost } from './hosts/broker.ts'
 
 type Topic = Request<typeof ListOffsets>['topics'][number]
-type Wanted = Topic['partitions'][number]
+type RequestedPartition = Topic['partitions'][number]
 type PartitionAnswer = Response<typeof ListOffsets>['topics'][number]['partitions'][number]
 
 const LATEST = -1
@@ -47,7 +47,7 @@ const LEADER_EPOCH_SINCE = 4
 const CONSUMER = -1
 const DEBUGGER = -2
 
-type Asking = { reader: ReaderKind; replicaId: number; apiVersion: number }
+type ReadContext = { reader: ReaderKind; replicaId: number; apiVersion: number }
 type Found = { timestamp: number; offset: number; leaderEpoch: number }
 const unknown: Found = { timestamp: -1, offset: -1, leaderEpoch: -1 }
 
@@ -73,7 +73,7 @@ export const listOffsets = handler<typeof ListOffsets, BrokerHost>(
       )
     }
 
-    function answerOf(name: string, wanted: Wanted): PartitionAnswer {
+    function answerOf(name: string, wanted: RequestedPartition): PartitionAnswer {
       const { partitionIndex } = wanted
       try {
         const found = { ...find(host, name, wanted, { reader, replicaId, apiVersion }) }
@@ -104,7 +104,7 @@ function merged(topics: Topic[]): Topic[] {
 }
 
 /** If a partition is requested twice, it is refused, and the answer lists it once. */
-function repeatedIn(partitions: Wanted[]): Set<number> {
+function repeatedIn(partitions: RequestedPartition[]): Set<number> {
   const seen = new Set<number>()
   const repeated = new Set<number>()
   for (const { partitionIndex } of partitions) {
@@ -128,8 +128,8 @@ const refusal = (partitionIndex: number, error: ErrorName): PartitionAnswer => (
 function find(
   host: BrokerHost,
   name: string,
-  { partitionIndex, currentLeaderEpoch, timestamp }: Wanted,
-  { reader, replicaId, apiVersion: version }: Asking,
+  { partitionIndex, currentLeaderEpoch, timestamp }: RequestedPartition,
+  { reader, replicaId, apiVersion: version }: ReadContext,
 ): Found {
   if (timestamp < EARLIEST_PENDING_UPLOAD || version < (since.get(timestamp) ?? 0)) {
     refuse('UNSUPPORTED_VERSION', `ListOffsets v${version} does not support timestamp ${timestamp}`)

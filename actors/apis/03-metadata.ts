@@ -33,7 +33,7 @@ import type { BrokerHost } from './hosts/broker.ts'
 
 type MetadataRequest = Request<typeof Metadata>
 type MetadataResponse = Response<typeof Metadata>
-type Asked = NonNullable<MetadataRequest['topics']>
+type RequestedTopics = NonNullable<MetadataRequest['topics']>
 type TopicAnswer = MetadataResponse['topics'][number]
 
 const TOPIC_IDS_SINCE = 12
@@ -162,7 +162,7 @@ function topicsOf(
  * If any topic is requested by id, those requested by name are ignored. A repeated topic is
  * answered once.
  */
-function requested(topics: Asked): Asked {
+function requested(topics: RequestedTopics): RequestedTopics {
   const seen = new Set<string>()
   const byId = topics.filter(({ topicId }) => topicId !== ZERO_UUID)
   return (byId.length > 0 ? byId : topics).filter(({ name, topicId }) => {

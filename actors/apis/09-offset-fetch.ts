@@ -26,7 +26,7 @@ const TOPIC_IDS_SINCE = 10
 type Fetch = Request<typeof OffsetFetch>
 type Answer = Response<typeof OffsetFetch>
 type Group = Fetch['groups'][number]
-type Wanted = NonNullable<Group['topics']>[number]
+type RequestedTopic = NonNullable<Group['topics']>[number]
 type AnswerGroup = Answer['groups'][number]
 type Topic = AnswerGroup['topics'][number]
 
@@ -59,9 +59,9 @@ const onlyGroup = ({ groupId, topics }: Fetch): Group => ({
   topics: topics?.map((topic) => ({ ...topic, topicId: ZERO_UUID })) ?? null,
 })
 
-type How = { asker: Requester; apiVersion: number; requireStable: boolean }
+type FetchContext = { asker: Requester; apiVersion: number; requireStable: boolean }
 
-function fetch(host: BrokerHost, group: Group, how: How): AnswerGroup {
+function fetch(host: BrokerHost, group: Group, how: FetchContext): AnswerGroup {
   try {
     demand(how.asker, 'Group:Describe', group.groupId)
     host.groups.checkFetcher(group)
@@ -78,8 +78,8 @@ function fetch(host: BrokerHost, group: Group, how: How): AnswerGroup {
 
 function fetchSome(
   host: BrokerHost,
-  { groupId, wanted }: { groupId: string; wanted: Wanted[] },
-  { asker, apiVersion, requireStable }: How,
+  { groupId, wanted }: { groupId: string; wanted: RequestedTopic[] },
+  { asker, apiVersion, requireStable }: FetchContext,
 ): Topic[] {
   const image = host.image()
   const byId = apiVersion >= TOPIC_IDS_SINCE
@@ -116,7 +116,7 @@ function fetchSome(
 function fetchAll(
   host: BrokerHost,
   groupId: string,
-  { asker, apiVersion, requireStable }: How,
+  { asker, apiVersion, requireStable }: FetchContext,
 ): Topic[] {
   const image = host.image()
   const topics = new Map<string, Topic>()

@@ -41,7 +41,7 @@ export const featuresOf = (
 })
 
 /** The node that a client expects at the address. */
-export type Meant = { clusterId: string; nodeId: number }
+export type ExpectedNode = { clusterId: string; nodeId: number }
 
 type Answer = Response<typeof ApiVersions>
 
@@ -54,7 +54,7 @@ const clientSoftware = /^[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?$/
  */
 export function apiVersions<Host extends Features>(
   table: () => Iterable<Handler<Host>>,
-  isOther: (meant: Meant, host: Host) => boolean = () => false,
+  isOther: (expected: ExpectedNode, host: Host) => boolean = () => false,
 ): Handler<Host> {
   return handler<typeof ApiVersions, Host>(
     ApiVersions,
@@ -68,8 +68,8 @@ export function apiVersions<Host extends Features>(
       } = request
       const named =
         asker.apiVersion < 3 || (clientSoftware.test(name) && clientSoftware.test(version))
-      const isHalfMeant = (clusterId === null) !== (nodeId === -1)
-      if (!named || isHalfMeant) return refusal('INVALID_REQUEST', [])
+      const isHalfGiven = (clusterId === null) !== (nodeId === -1)
+      if (!named || isHalfGiven) return refusal('INVALID_REQUEST', [])
       if (clusterId !== null && isOther({ clusterId, nodeId }, host)) {
         return refusal('REBOOTSTRAP_REQUIRED', [])
       }

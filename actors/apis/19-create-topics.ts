@@ -18,11 +18,11 @@ import { splitAllowed } from './common/allowed-topics.ts'
 import { forwarded } from './common/forwarded.ts'
 import type { ControllerHost } from './hosts/controller.ts'
 
-type Asked = Request<typeof CreateTopics>
+type CreateTopicsRequest = Request<typeof CreateTopics>
 const versions = [2, 7] as const
 
 const failed = (
-  { topics }: Asked,
+  { topics }: CreateTopicsRequest,
   error: ErrorName,
   message: string | null,
 ): Response<typeof CreateTopics> => ({

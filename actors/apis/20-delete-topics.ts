@@ -16,14 +16,14 @@ import { denialOf, may, maySee, type Requester } from '../security/authorizer/ri
 import { forwarded } from './common/forwarded.ts'
 import type { ControllerHost } from './hosts/controller.ts'
 
-type Asked = Request<typeof DeleteTopics>
+type DeleteTopicsRequest = Request<typeof DeleteTopics>
 const versions = [1, 6] as const
 
-const named = ({ topics, topicNames }: Asked): TopicToDelete[] =>
+const named = ({ topics, topicNames }: DeleteTopicsRequest): TopicToDelete[] =>
   topicNames.length > 0 ? topicNames.map((name) => ({ name, topicId: ZERO_UUID })) : topics
 
 const failed = (
-  request: Asked,
+  request: DeleteTopicsRequest,
   error: ErrorName,
   message: string | null,
 ): Response<typeof DeleteTopics> => ({

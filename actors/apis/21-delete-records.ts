@@ -18,7 +18,7 @@ import { may } from '../security/authorizer/rights.ts'
 import { locate, namesPartitions } from './common/located.ts'
 import type { BrokerHost } from './hosts/broker.ts'
 
-type Wanted = Request<typeof DeleteRecords>['topics'][number]['partitions'][number]
+type RequestedPartition = Request<typeof DeleteRecords>['topics'][number]['partitions'][number]
 type PartitionAnswer = Response<typeof DeleteRecords>['topics'][number]['partitions'][number]
 
 const HIGH_WATERMARK = -1
@@ -53,7 +53,7 @@ export const deleteRecords = handler<typeof DeleteRecords, BrokerHost>(
 async function deleteBefore(
   host: BrokerHost,
   name: string,
-  { partitionIndex, offset }: Wanted,
+  { partitionIndex, offset }: RequestedPartition,
   timeoutMs: number,
 ): Promise<PartitionAnswer> {
   try {

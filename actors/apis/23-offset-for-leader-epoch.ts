@@ -17,7 +17,9 @@ import type { BrokerHost } from './hosts/broker.ts'
 
 const NO_EPOCH = -1
 
-type Wanted = Request<typeof OffsetForLeaderEpoch>['topics'][number]['partitions'][number]
+type RequestedPartition = Request<
+  typeof OffsetForLeaderEpoch
+>['topics'][number]['partitions'][number]
 type PartitionAnswer = Response<typeof OffsetForLeaderEpoch>['topics'][number]['partitions'][number]
 
 export const offsetForLeaderEpoch = handler<typeof OffsetForLeaderEpoch, BrokerHost>(
@@ -48,7 +50,7 @@ export const offsetForLeaderEpoch = handler<typeof OffsetForLeaderEpoch, BrokerH
 function endOf(
   host: BrokerHost,
   name: string,
-  { partition, currentLeaderEpoch, leaderEpoch }: Wanted,
+  { partition, currentLeaderEpoch, leaderEpoch }: RequestedPartition,
 ): PartitionAnswer {
   const { row, error } = locate(host, { name, topicId: ZERO_UUID }, partition)
   if (row === undefined) return answer(partition, error)

@@ -38,8 +38,8 @@ type Describers = {
   ofTopic: ReturnType<typeof topicConfigDescriber>
   ofBroker(): DescribedConfig[]
 }
-type Asked = Request<typeof DescribeConfigs>
-type Resource = Asked['resources'][number]
+type DescribeConfigsRequest = Request<typeof DescribeConfigs>
+type Resource = DescribeConfigsRequest['resources'][number]
 type Result = Response<typeof DescribeConfigs>['results'][number]
 
 export const describeConfigs = handler<typeof DescribeConfigs, Host>(
@@ -66,10 +66,10 @@ export const describeConfigs = handler<typeof DescribeConfigs, Host>(
 
 /** The documentation by type of resource. Empty if the client did not ask for it. */
 type Documentation = Partial<Record<ConfigResource['type'], ReadonlyMap<string, string>>>
-type Asking = { asker: Asker; host: Host; documentation: Documentation }
-type DescribeContext = Asking & { describers: Describers }
+type ResourceContext = { asker: Asker; host: Host; documentation: Documentation }
+type DescribeContext = ResourceContext & { describers: Describers }
 
-function answer(request: Asked, asking: Asking) {
+function answer(request: DescribeConfigsRequest, asking: ResourceContext) {
   const { config } = asking.host
   let ofBroker: DescribedConfig[] | undefined
   const describers: Describers = {
@@ -87,7 +87,7 @@ function answer(request: Asked, asking: Asking) {
 }
 
 function described(
-  { includeSynonyms }: Asked,
+  { includeSynonyms }: DescribeConfigsRequest,
   resource: Resource,
   { asker, host, describers, documentation }: DescribeContext,
 ): Result {

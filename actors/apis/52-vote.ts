@@ -14,7 +14,13 @@ import type { Request, Response } from '../../transport/protocol/api.ts'
 import { Vote } from '../../transport/schemas/52-vote.ts'
 import type { MetadataLog } from '../quorum/metadata-log.ts'
 import type { QuorumHost, QuorumRpc } from '../quorum/rpc.ts'
-import { isForUs, isMeant, onlyPartition, quorumAnswer, quorumFailure } from '../quorum/rpc.ts'
+import {
+  isAddressee,
+  isOwnCluster,
+  onlyPartition,
+  quorumAnswer,
+  quorumFailure,
+} from '../quorum/rpc.ts'
 import { handler } from '../requests/handler.ts'
 
 type Partition = Request<typeof Vote>['topics'][number]['partitions'][number]
@@ -26,7 +32,7 @@ export const vote = handler<typeof Vote, QuorumHost>(
     const { rpc } = host.quorum
     const { replica } = rpc
     const refused = { voteGranted: false }
-    if (!isForUs(replica, request)) return quorumFailure('INCONSISTENT_CLUSTER_ID')
+    if (!isOwnCluster(replica, request)) return quorumFailure('INCONSISTENT_CLUSTER_ID')
     const asked = onlyPartition<Partition>(request.topics)
     if (asked === undefined || !isSound(asked)) {
       return quorumAnswer(replica, 'INVALID_REQUEST', refused)
@@ -34,7 +40,7 @@ export const vote = handler<typeof Vote, QuorumHost>(
     if (asked.replicaEpoch < replica.role().context.epoch) {
       return quorumAnswer(replica, 'FENCED_LEADER_EPOCH', refused)
     }
-    if (!isMeant(replica, { id: request.voterId, directoryId: asked.voterDirectoryId })) {
+    if (!isAddressee(replica, { id: request.voterId, directoryId: asked.voterDirectoryId })) {
       return quorumAnswer(replica, 'INVALID_VOTER_KEY', refused)
     }
     return quorumAnswer(replica, 'NONE', { voteGranted: decide(rpc, asked) })

@@ -7,7 +7,13 @@
 import type { Request, Response } from '../../transport/protocol/api.ts'
 import { BeginQuorumEpoch } from '../../transport/schemas/53-begin-quorum-epoch.ts'
 import type { QuorumHost } from '../quorum/rpc.ts'
-import { isForUs, isMeant, onlyPartition, quorumAnswer, quorumFailure } from '../quorum/rpc.ts'
+import {
+  isAddressee,
+  isOwnCluster,
+  onlyPartition,
+  quorumAnswer,
+  quorumFailure,
+} from '../quorum/rpc.ts'
 import { handler } from '../requests/handler.ts'
 
 type Partition = Request<typeof BeginQuorumEpoch>['topics'][number]['partitions'][number]
@@ -18,7 +24,7 @@ export const beginQuorumEpoch = handler<typeof BeginQuorumEpoch, QuorumHost>(
   (request, asker, host): Response<typeof BeginQuorumEpoch> => {
     const { rpc } = host.quorum
     const { replica } = rpc
-    if (!isForUs(replica, request)) return quorumFailure('INCONSISTENT_CLUSTER_ID')
+    if (!isOwnCluster(replica, request)) return quorumFailure('INCONSISTENT_CLUSTER_ID')
     const asked = onlyPartition<Partition>(request.topics)
     if (asked === undefined || asked.leaderId < 0 || asked.leaderEpoch < 0) {
       return quorumAnswer(replica, 'INVALID_REQUEST', {})
@@ -27,7 +33,7 @@ export const beginQuorumEpoch = handler<typeof BeginQuorumEpoch, QuorumHost>(
     if (epoch < replica.role().context.epoch) {
       return quorumAnswer(replica, 'FENCED_LEADER_EPOCH', {})
     }
-    if (!isMeant(replica, { id: request.voterId, directoryId: asked.voterDirectoryId })) {
+    if (!isAddressee(replica, { id: request.voterId, directoryId: asked.voterDirectoryId })) {
       return quorumAnswer(replica, 'INVALID_VOTER_KEY', {})
     }
     replica.send({ type: 'BeginQuorumEpoch', leaderId, epoch })

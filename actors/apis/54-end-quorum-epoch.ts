@@ -9,7 +9,7 @@ import { isSame } from '../../machines/quorum/votes.ts'
 import type { Request, Response } from '../../transport/protocol/api.ts'
 import { EndQuorumEpoch } from '../../transport/schemas/54-end-quorum-epoch.ts'
 import type { QuorumHost } from '../quorum/rpc.ts'
-import { isForUs, onlyPartition, quorumAnswer, quorumFailure } from '../quorum/rpc.ts'
+import { isOwnCluster, onlyPartition, quorumAnswer, quorumFailure } from '../quorum/rpc.ts'
 import type { ReplicaKey } from '../quorum/types.ts'
 import { handler } from '../requests/handler.ts'
 
@@ -20,7 +20,7 @@ export const endQuorumEpoch = handler<typeof EndQuorumEpoch, QuorumHost>(
   { versions: [0, 1], needs: { 'Cluster:ClusterAction': true } },
   (request, _, host): Response<typeof EndQuorumEpoch> => {
     const { replica } = host.quorum.rpc
-    if (!isForUs(replica, request)) return quorumFailure('INCONSISTENT_CLUSTER_ID')
+    if (!isOwnCluster(replica, request)) return quorumFailure('INCONSISTENT_CLUSTER_ID')
     const asked = onlyPartition<Partition>(request.topics)
     if (asked === undefined || asked.leaderId < 0 || asked.leaderEpoch < 0) {
       return quorumAnswer(replica, 'INVALID_REQUEST', {})

@@ -13,7 +13,13 @@ import { type ErrorName, errorCodes } from '../../transport/protocol/errors.ts'
 import { ZERO_UUID } from '../../transport/protocol/schema.ts'
 import { DescribeQuorum } from '../../transport/schemas/55-describe-quorum.ts'
 import type { Leadership } from '../quorum/leadership.ts'
-import { endpointsOf, type Replica, saidLeader, TOPIC_NAME, voters } from '../quorum/replica.ts'
+import {
+  advertisedLeader,
+  endpointsOf,
+  type Replica,
+  TOPIC_NAME,
+  voters,
+} from '../quorum/replica.ts'
 import { onlyPartition, type QuorumHost } from '../quorum/rpc.ts'
 import type { ReplicaKey } from '../quorum/types.ts'
 import { handler } from '../requests/handler.ts'
@@ -32,7 +38,7 @@ export const describeQuorum = handler<typeof DescribeQuorum, QuorumHost>(
     }
     const led = leadership()
     if (led === undefined) {
-      const { leaderId, epoch: leaderEpoch } = saidLeader(replica)
+      const { leaderId, epoch: leaderEpoch } = advertisedLeader(replica)
       return answer({ ...emptyPartition('NOT_LEADER_OR_FOLLOWER'), leaderId, leaderEpoch })
     }
     const response = described(replica, led)

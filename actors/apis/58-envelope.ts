@@ -79,7 +79,7 @@ async function decided(
   host: ControllerHost,
 ): Promise<Buffer> {
   const request = decodeRequest(inner.api, header, requestData, asker.budget)
-  const watched = watching(host.controller)
+  const watched = watchLeadership(host.controller)
   const answer = await inner.answer(
     request,
     asker,
@@ -99,18 +99,18 @@ async function decided(
 }
 
 /** Notices NOT_CONTROLLER, which the inner api can only report inside its own answer. */
-function watching(controller: Controller) {
-  let deposed = false
+function watchLeadership(controller: Controller) {
+  let hasLostLeadership = false
   const noticing = async <T>(work: Promise<T>): Promise<T> => {
     try {
       return await work
     } catch (error) {
-      if (error instanceof KafkaError && error.code === 'NOT_CONTROLLER') deposed = true
+      if (error instanceof KafkaError && error.code === 'NOT_CONTROLLER') hasLostLeadership = true
       throw error
     }
   }
   return {
-    isDeposed: () => deposed,
+    isDeposed: () => hasLostLeadership,
     controller: {
       ...controller,
       write: (decide) => noticing(controller.write(decide)),

@@ -10,8 +10,8 @@
 import type { Response } from '../../transport/protocol/api.ts'
 import { type ErrorName, errorCodes } from '../../transport/protocol/errors.ts'
 import { FetchSnapshot } from '../../transport/schemas/59-fetch-snapshot.ts'
-import { nodeEndpoints, type Replica, saidLeader, TOPIC_NAME } from '../quorum/replica.ts'
-import { isForUs, type QuorumHost } from '../quorum/rpc.ts'
+import { advertisedLeader, nodeEndpoints, type Replica, TOPIC_NAME } from '../quorum/replica.ts'
+import { isOwnCluster, type QuorumHost } from '../quorum/rpc.ts'
 import { handler } from '../requests/handler.ts'
 
 type Answer = Response<typeof FetchSnapshot>
@@ -22,7 +22,7 @@ export const fetchSnapshot = handler<typeof FetchSnapshot, QuorumHost>(
   { versions: [0, 1], needs: { 'Cluster:ClusterAction': true } },
   (request, asker, host) => {
     const { replica, leadership } = host.quorum.rpc
-    if (!isForUs(replica, request)) return failure('INCONSISTENT_CLUSTER_ID')
+    if (!isOwnCluster(replica, request)) return failure('INCONSISTENT_CLUSTER_ID')
     const [topic] = request.topics
     const asked = topic?.partitions[0]
     if (topic?.name !== TOPIC_NAME || asked === undefined || asked.partition !== 0) {
@@ -62,7 +62,7 @@ function answer(
   replica: Replica,
   partition: Partial<Partition> & Pick<Partition, 'snapshotId' | 'position'>,
 ): Answer {
-  const { leaderId, epoch: leaderEpoch } = saidLeader(replica)
+  const { leaderId, epoch: leaderEpoch } = advertisedLeader(replica)
   return {
     ...failure('NONE'),
     topics: [

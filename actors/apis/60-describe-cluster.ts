@@ -18,7 +18,7 @@ import { type Asker, handler } from '../requests/handler.ts'
 import { clusterOperations, NOT_ASKED } from './common/authorized-operations.ts'
 import type { ControllerHost } from './hosts/controller.ts'
 
-type Asked = Request<typeof DescribeCluster>
+type DescribeClusterRequest = Request<typeof DescribeCluster>
 type Answer = Response<typeof DescribeCluster>
 type Node = Answer['brokers'][number]
 
@@ -61,7 +61,11 @@ export const describeClusterControllers = handler<typeof DescribeCluster, Contro
   failed,
 )
 
-function checkType({ endpointType }: Asked, apiVersion: number, mine: number): void {
+function checkType(
+  { endpointType }: DescribeClusterRequest,
+  apiVersion: number,
+  mine: number,
+): void {
   if (endpointType === mine) return
   if (apiVersion === 0) refuse('INVALID_REQUEST', `this listener describes endpoint type ${mine}`)
   if (endpointType === BROKER_TYPE || endpointType === CONTROLLER_TYPE) {
@@ -83,7 +87,7 @@ function node(
 }
 
 const answer = (
-  { endpointType, includeClusterAuthorizedOperations }: Asked,
+  { endpointType, includeClusterAuthorizedOperations }: DescribeClusterRequest,
   asker: Asker,
   cluster: Pick<Answer, 'clusterId' | 'controllerId' | 'brokers'>,
 ): Answer => ({
@@ -97,7 +101,7 @@ const answer = (
     : NOT_ASKED,
 })
 
-function failed(_: Asked, error: ErrorName, errorMessage: string | null): Answer {
+function failed(_: DescribeClusterRequest, error: ErrorName, errorMessage: string | null): Answer {
   return {
     throttleTimeMs: 0,
     errorCode: errorCodes[error],

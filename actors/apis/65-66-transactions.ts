@@ -116,8 +116,8 @@ export const listTransactions = handler<typeof ListTransactions, BrokerHost>(
       pattern: patternOf(request.transactionalIdPattern),
     }
     const unknownStateFilters = request.stateFilters.filter((name) => !states.has(name))
-    const isNoneMeant = request.stateFilters.length > 0 && known.stateFilters.size === 0
-    const all = isNoneMeant ? [] : transactions.list()
+    const matchesNoState = request.stateFilters.length > 0 && known.stateFilters.size === 0
+    const all = matchesNoState ? [] : transactions.list()
     const fitting = answerEach(
       asker,
       all,

@@ -26,8 +26,8 @@ export const consumerGroupHeartbeat = handler<typeof ConsumerGroupHeartbeat, Bro
   (request, asker, host) => {
     checkConsumerGroupsEnabled(host)
     for (const name of request.subscribedTopicNames ?? []) demand(asker, 'Topic:Describe', name)
-    const flaw = flawOfNames(request, asker.apiVersion) ?? flawForEpoch(request)
-    if (flaw !== undefined) refuse('INVALID_REQUEST', flaw)
+    const problem = problemWithNames(request, asker.apiVersion) ?? problemForEpoch(request)
+    if (problem !== undefined) refuse('INVALID_REQUEST', problem)
     if (request.serverAssignor !== null)
       checkAssignor(request.serverAssignor, offeredAssignors(host.config))
     const outcome = host.groups.kinds.consumer.heartbeat(request, asker)
@@ -69,7 +69,7 @@ export function checkConsumerGroupsEnabled({ config, image }: BrokerHost): void 
 
 const isBlank = (text: string | null) => text?.trim() === ''
 
-function flawOfNames(request: Heartbeat, apiVersion: number): string | undefined {
+function problemWithNames(request: Heartbeat, apiVersion: number): string | undefined {
   const needsId = apiVersion >= OWN_MEMBER_ID_SINCE || request.memberEpoch !== JOIN_EPOCH
   if (needsId && isBlank(request.memberId)) return "MemberId can't be empty."
   if (isBlank(request.groupId)) return "GroupId can't be empty."
@@ -77,7 +77,7 @@ function flawOfNames(request: Heartbeat, apiVersion: number): string | undefined
   return isBlank(request.rackId) ? "RackId can't be empty." : undefined
 }
 
-function flawForEpoch(request: Heartbeat): string | undefined {
+function problemForEpoch(request: Heartbeat): string | undefined {
   const { memberEpoch } = request
   if (memberEpoch < AWAY_EPOCH) return 'MemberEpoch is invalid.'
   if (memberEpoch === AWAY_EPOCH && request.instanceId === null) return "InstanceId can't be null."

@@ -19,7 +19,7 @@ import { NOT_ASKED } from './common/authorized-operations.ts'
 import { offlineReplicas, usableLeader } from './common/topic-metadata.ts'
 import type { BrokerHost } from './hosts/broker.ts'
 
-type Asked = Request<typeof DescribeTopicPartitions>
+type DescribeRequest = Request<typeof DescribeTopicPartitions>
 type Answer = Response<typeof DescribeTopicPartitions>
 type TopicAnswer = Answer['topics'][number]
 type PartitionAnswer = TopicAnswer['partitions'][number]
@@ -100,7 +100,7 @@ export const describeTopicPartitions = handler<typeof DescribeTopicPartitions, B
     ),
 )
 
-function checkCursor({ cursor, topics }: Asked): void {
+function checkCursor({ cursor, topics }: DescribeRequest): void {
   if (cursor !== null && cursor.partitionIndex < 0) {
     refuse('INVALID_REQUEST', `the cursor names partition ${cursor.partitionIndex}; the first is 0`)
   }
@@ -115,7 +115,7 @@ function checkCursor({ cursor, topics }: Asked): void {
 }
 
 /** The names from the cursor on, sorted and without repetitions. */
-function namesOf({ topics, cursor }: Asked, all: Iterable<TopicView>): string[] {
+function namesOf({ topics, cursor }: DescribeRequest, all: Iterable<TopicView>): string[] {
   const names = topics.length > 0 ? topics.map(({ name }) => name) : Array.from(all, (t) => t.name)
   const from = cursor?.topicName ?? ''
   return [...new Set(names)].filter((name) => name >= from).sort()

@@ -24,8 +24,8 @@ export const shareGroupHeartbeat = handler<typeof ShareGroupHeartbeat, BrokerHos
   (request, asker, { groups, image }) => {
     checkShareGroupsEnabled(image())
     for (const name of request.subscribedTopicNames ?? []) demand(asker, 'Topic:Describe', name)
-    const flaw = flawOf(request)
-    if (flaw !== undefined) refuse('INVALID_REQUEST', flaw)
+    const problem = problemWith(request)
+    if (problem !== undefined) refuse('INVALID_REQUEST', problem)
     const client = { clientId: asker.clientId ?? '', clientHost: asker.clientAddress }
     const { memberId } = request
     const answer = (beaten: Beaten) => ({ throttleTimeMs: 0, ...noError, memberId, ...beaten })
@@ -42,7 +42,7 @@ export const shareGroupHeartbeat = handler<typeof ShareGroupHeartbeat, BrokerHos
   }),
 )
 
-function flawOf(request: Request<typeof ShareGroupHeartbeat>): string | undefined {
+function problemWith(request: Request<typeof ShareGroupHeartbeat>): string | undefined {
   const { groupId, memberId, memberEpoch, rackId, subscribedTopicNames } = request
   if (memberId.trim() === '' || memberId.length > MEMBER_ID_LENGTH_MAX) {
     return `Invalid member id in the request. It has 1 to ${MEMBER_ID_LENGTH_MAX} characters.`

@@ -21,18 +21,18 @@ import {
 } from '../share-partition/sessions.ts'
 import { WAIT_MS_MAX } from './01-fetch.ts'
 import {
-  type Asking,
   acknowledgeAll,
   hasAcknowledgements,
   memberOf,
   type Outcome,
+  type SessionContext,
   shareAnswer,
   shareNeeds,
   shareRefusal,
 } from './common/share-requests.ts'
 import type { BrokerHost } from './hosts/broker.ts'
 
-type Asked = Request<typeof ShareFetch>
+type ShareFetchRequest = Request<typeof ShareFetch>
 
 const BATCH_OPTIMIZED = 0
 const RECORD_LIMIT = 1
@@ -63,7 +63,7 @@ export const shareFetch = handler<typeof ShareFetch, BrokerHost>(
   shareRefusal,
 )
 
-function check(request: Asked): void {
+function check(request: ShareFetchRequest): void {
   const { isRenewAck, maxBytes, minBytes, maxRecords, maxWaitMs, shareAcquireMode: mode } = request
   if (isRenewAck && [maxBytes, minBytes, maxRecords, maxWaitMs].some((limit) => limit !== 0)) {
     refuse(
@@ -80,7 +80,11 @@ function check(request: Asked): void {
 }
 
 /** Clients ask again at once, so the refusal takes as long as an empty fetch. */
-async function refuseAfterWait({ maxWaitMs }: Asked, { departure }: Asker, { clock }: BrokerHost) {
+async function refuseAfterWait(
+  { maxWaitMs }: ShareFetchRequest,
+  { departure }: Asker,
+  { clock }: BrokerHost,
+) {
   let unwatch: (() => void) | undefined
   await new Promise<void>((resolve) => {
     const timer = clock.setTimeout(resolve, Math.max(0, Math.min(maxWaitMs, WAIT_MS_MAX)))
@@ -96,7 +100,10 @@ async function refuseAfterWait({ maxWaitMs }: Asked, { departure }: Asker, { clo
   )
 }
 
-function updatePartitions({ topics, forgottenTopicsData }: Asked, { host, session }: Asking): void {
+function updatePartitions(
+  { topics, forgottenTopicsData }: ShareFetchRequest,
+  { host, session }: SessionContext,
+): void {
   for (const { topicId, partitions } of topics) {
     for (const each of partitions)
       addPartition(session, { topicId, partition: each.partitionIndex })
@@ -114,7 +121,7 @@ function updatePartitions({ topics, forgottenTopicsData }: Asked, { host, sessio
   )
 }
 
-function fetch(request: Asked, { host, asker, session }: Asking) {
+function fetch(request: ShareFetchRequest, { host, asker, session }: SessionContext) {
   const maxBytes = Math.min(request.maxBytes, host.config.int('fetch.max.bytes'))
   return host.shares.fetch(session, {
     maxRecords: request.maxRecords,
@@ -128,7 +135,7 @@ function fetch(request: Asked, { host, asker, session }: Asking) {
 }
 
 function answerOf(
-  asking: Asking,
+  asking: SessionContext,
   fetched: Fetched[],
   acknowledged: Outcome[],
 ): Response<typeof ShareFetch> {

@@ -12,13 +12,13 @@ import { isSame } from '../../machines/quorum/votes.ts'
 import type { Request, Response } from '../../transport/protocol/api.ts'
 import { type ErrorName, errorCodes } from '../../transport/protocol/errors.ts'
 import { UpdateRaftVoter } from '../../transport/schemas/82-update-raft-voter.ts'
-import { endpointsOf, type Replica, saidLeader, voters } from '../quorum/replica.ts'
-import { isForUs, type QuorumHost } from '../quorum/rpc.ts'
+import { advertisedLeader, endpointsOf, type Replica, voters } from '../quorum/replica.ts'
+import { isOwnCluster, type QuorumHost } from '../quorum/rpc.ts'
 import { NotLeaderError, type Voter } from '../quorum/types.ts'
 import { handler } from '../requests/handler.ts'
 
 type Host = QuorumHost & { readonly quorum: { committed(offset: number): Promise<void> } }
-type Asked = Request<typeof UpdateRaftVoter>
+type UpdateVoterRequest = Request<typeof UpdateRaftVoter>
 type Answer = Response<typeof UpdateRaftVoter>
 
 export const updateRaftVoter = handler<typeof UpdateRaftVoter, Host>(
@@ -27,7 +27,7 @@ export const updateRaftVoter = handler<typeof UpdateRaftVoter, Host>(
   async (request, _, host) => {
     const { replica, leadership } = host.quorum.rpc
     const respond = (error: ErrorName) => answer(replica, error)
-    if (!isForUs(replica, request)) return failure('INCONSISTENT_CLUSTER_ID')
+    if (!isOwnCluster(replica, request)) return failure('INCONSISTENT_CLUSTER_ID')
     const led = leadership()
     const { epoch } = replica.role().context
     if (request.currentLeaderEpoch < epoch) return respond('FENCED_LEADER_EPOCH')
@@ -52,7 +52,7 @@ export const updateRaftVoter = handler<typeof UpdateRaftVoter, Host>(
   (_, error) => failure(error),
 )
 
-function withUpdate(set: Voter[], asked: Asked): Voter[] | undefined {
+function withUpdate(set: Voter[], asked: UpdateVoterRequest): Voter[] | undefined {
   const key = { id: asked.voterId, directoryId: asked.voterDirectoryId }
   const { minSupportedVersion: min, maxSupportedVersion: max } = asked.kRaftVersionFeature
   if (!set.some((voter) => isSame(voter, key))) return undefined
@@ -64,7 +64,10 @@ function withUpdate(set: Voter[], asked: Asked): Voter[] | undefined {
 }
 
 /** A voter must have endpoints and support the current kraft.version. */
-function isSound({ listeners, kRaftVersionFeature: range }: Asked, { voterSets }: Replica) {
+function isSound(
+  { listeners, kRaftVersionFeature: range }: UpdateVoterRequest,
+  { voterSets }: Replica,
+) {
   const level = voterSets.kraftVersion()
   return (
     listeners.length > 0 && range.minSupportedVersion <= level && level <= range.maxSupportedVersion
@@ -72,7 +75,7 @@ function isSound({ listeners, kRaftVersionFeature: range }: Asked, { voterSets }
 }
 
 function answer(replica: Replica, error: ErrorName): Answer {
-  const { leaderId, epoch: leaderEpoch } = saidLeader(replica)
+  const { leaderId, epoch: leaderEpoch } = advertisedLeader(replica)
   const [endpoint] = endpointsOf(replica, leaderId)
   const { host, port } = endpoint ?? { host: '', port: 0 }
   return { ...failure(error), currentLeader: { leaderId, leaderEpoch, host, port } }

@@ -62,13 +62,13 @@ const readSummary = handler<typeof ReadShareGroupStateSummary, BrokerHost>(
 
 export const shareStateHandlers = [initializeState, readState, writeState, deleteState, readSummary]
 
-async function answerEach<Asked extends { partition: number }, Fields extends object>(
-  { groupId, topics }: StateRequest<Asked>,
+async function answerEach<RequestedPartition extends { partition: number }, Fields extends object>(
+  { groupId, topics }: StateRequest<RequestedPartition>,
   blank: Fields,
-  act: (key: SharePartitionKey, asked: Asked) => Promise<Fields> | Promise<void>,
+  act: (key: SharePartitionKey, asked: RequestedPartition) => Promise<Fields> | Promise<void>,
 ): Promise<StateResponse<Fields & Outcome>> {
   if (groupId === '' || !topics.every(namesPartitions)) return { results: [] }
-  async function answer(topicId: string, asked: Asked) {
+  async function answer(topicId: string, asked: RequestedPartition) {
     const { partition } = asked
     try {
       const fields = (await act({ groupId, topicId, partition }, asked)) ?? blank
@@ -86,8 +86,8 @@ async function answerEach<Asked extends { partition: number }, Fields extends ob
 }
 
 function failed<Fields>(blank: Fields) {
-  type Asked = StateRequest<{ partition: number }>
-  return ({ topics }: Asked, error: ErrorName, errorMessage: string | null) => {
+  type RequestedPartition = StateRequest<{ partition: number }>
+  return ({ topics }: RequestedPartition, error: ErrorName, errorMessage: string | null) => {
     const fields = { ...blank, errorCode: errorCodes[error], errorMessage }
     return {
       results: topics.map(({ topicId, partitions }) => ({

@@ -24,8 +24,8 @@ import { type Asker, handler } from '../requests/handler.ts'
 import { demand, denialOf, may, maySee } from '../security/authorizer/rights.ts'
 import type { BrokerHost } from './hosts/broker.ts'
 
-type Wanted = Request<typeof DescribeShareGroupOffsets>['groups'][number]
-type Asked = { host: BrokerHost; asker: Asker; groupId: string }
+type RequestedGroup = Request<typeof DescribeShareGroupOffsets>['groups'][number]
+type GroupContext = { host: BrokerHost; asker: Asker; groupId: string }
 
 /** How many partitions to ask for at the same time. */
 const CALLS_MAX = 100
@@ -48,7 +48,7 @@ export const describeShareGroupOffsets = handler<typeof DescribeShareGroupOffset
   }),
 )
 
-async function ofGroup(asked: Asked, wanted: Wanted['topics']) {
+async function ofGroup(asked: GroupContext, wanted: RequestedGroup['topics']) {
   const { host, asker, groupId } = asked
   const visible = () =>
     host.groups.kinds.share
@@ -71,7 +71,7 @@ async function ofGroup(asked: Asked, wanted: Wanted['topics']) {
   }
 }
 
-async function ofTopic({ host, asker, groupId }: Asked, name: string, indexes: number[]) {
+async function ofTopic({ host, asker, groupId }: GroupContext, name: string, indexes: number[]) {
   if (!may(asker, 'Topic:Describe', name)) {
     const { error, message } = denialOf('Topic:Describe')
     const denied = { ...notSet, ...errorOf(error, message) }

@@ -86,9 +86,9 @@ export type Broker = {
   /**
    * Hands over the leaderships, then closes the logs cleanly, at the deadline in any case.
    *
-   * @param farewell called after the hand-over, so that clients can learn who leads now
+   * @param drainClients called after the hand-over, so that clients can learn who leads now
    */
-  shutdown(deadlineMs: number, farewell?: () => Promise<void>): Promise<void>
+  shutdown(deadlineMs: number, drainClients?: () => Promise<void>): Promise<void>
   /** Ends as after kill -9: nothing is sent or flushed. */
   abandon(): void
 }
@@ -215,21 +215,21 @@ export function hostBroker(ports: BrokerPorts): Broker {
         const self = now.brokers().get(nodeId)
         if (self?.incarnationId !== link.self.incarnationId || endsWithoutDirectory()) return
       }
-      const told = isCaughtUp ? delta : { ...delta, fromSnapshot: true }
+      const published = isCaughtUp ? delta : { ...delta, fromSnapshot: true }
       const isFirst = !isCaughtUp
       isCaughtUp = true
       const isOwn = ({ type, name }: ConfigResource) => type === 'broker' && name === `${nodeId}`
       // Its log directories may be cordoned now, or no more.
-      if (oneStops() || delta.changedConfigs.some(isOwn)) lifecycle.news()
-      replicas.onMetadata(now, told, () => {
-        groups.onMetadata(now, told)
-        transactions.onMetadata(now, told)
-        shareState.onMetadata(now, told)
-        shares.onMetadata(now, told)
+      if (oneStops() || delta.changedConfigs.some(isOwn)) lifecycle.heartbeatNow()
+      replicas.onMetadata(now, published, () => {
+        groups.onMetadata(now, published)
+        transactions.onMetadata(now, published)
+        shareState.onMetadata(now, published)
+        shares.onMetadata(now, published)
         brokers.onMetadata(now)
         // Report failed directories before the broker can be elected for partitions that were
         // there.
-        if (isFirst) replicas.whenDirectoriesTold(() => lifecycle.readyToUnfence())
+        if (isFirst) replicas.whenDirectoriesReported(() => lifecycle.readyToUnfence())
       })
     },
     start() {
@@ -238,11 +238,11 @@ export function hostBroker(ports: BrokerPorts): Broker {
       return lifecycle.unfenced
     },
     state: lifecycle.state,
-    async shutdown(deadlineMs, farewell) {
+    async shutdown(deadlineMs, drainClients) {
       const handsOver = deadlineMs > 0 && config.bool('controlled.shutdown.enable')
       if (handsOver) await lifecycle.shutdown(deadlineMs)
       else lifecycle.abandon()
-      if (handsOver && end === 'running' && hasSuccessors()) await farewell?.()
+      if (handsOver && end === 'running' && hasSuccessors()) await drainClients?.()
       if (end === 'ended') return
       end = 'ended'
       shares.stop()

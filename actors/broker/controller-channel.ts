@@ -57,7 +57,7 @@ const isDecidedOnce = (api: Api): boolean => api.key === AlterPartition.key
 
 type Attempt<T> = { answer: T } | 'again'
 
-type Question<T> = {
+type ControllerRequest<T> = {
   /** The name of the api, for errors. */
   what: string
   send: (controllerId: number, timeoutMs: number) => Promise<T>
@@ -120,7 +120,7 @@ export function createControllerChannel({ link, clock, leader }: Ports): Control
    * @throws KafkaError REQUEST_TIMED_OUT if no controller answers in time, or if the client has
    * disconnected
    */
-  async function ask<T>(question: Question<T>): Promise<T> {
+  async function ask<T>(question: ControllerRequest<T>): Promise<T> {
     const { what, send, isElsewhere, timeoutMs, attemptMs, isAwaited } = question
     const deadline = clock.monotonic() + timeoutMs
     for (;;) {
@@ -171,7 +171,7 @@ export function createControllerChannel({ link, clock, leader }: Ports): Control
       }
       const requestId = readOnly.has(api.key) ? undefined : nextRequestId()
       let isAwaited = true
-      const stay = asker.departure?.whenOver(() => {
+      const stopWatching = asker.departure?.whenOver(() => {
         isAwaited = false
       })
       const { errorCode, responseData } = await ask({
@@ -186,7 +186,7 @@ export function createControllerChannel({ link, clock, leader }: Ports): Control
         timeoutMs: Math.min(timeoutMs, FORWARDED_MS),
         attemptMs: FORWARDED_ATTEMPT_MS,
         isAwaited: () => isAwaited,
-      }).finally(stay)
+      }).finally(stopWatching)
       if (errorCode !== errorCodes.NONE || responseData === null) {
         throw new KafkaError(errorName(errorCode), `the controller refused ${api.name}`)
       }

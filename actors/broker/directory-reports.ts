@@ -50,9 +50,9 @@ export function createDirectoryReports(ports: Ports): DirectoryReports {
   function newlyCordoned(brokerEpoch: number): string[] | null {
     const self = image().brokers().get(nodeId)
     if (hidesCordoned || !knowsCordons(image()) || self?.epoch !== brokerEpoch) return null
-    const told = self.cordonedLogDirs ?? []
+    const reported = self.cordonedLogDirs ?? []
     const now = directories().flatMap(({ id, cordoned }) => (cordoned ? id : []))
-    return areSameDirectories(now, told) ? null : now
+    return areSameDirectories(now, reported) ? null : now
   }
 
   const failedDirectories = (): string[] =>

@@ -47,7 +47,7 @@ export type Lifecycle = {
   state(): string
   readyToUnfence(): void
   /** There is something that the controller should know at once. */
-  news(): void
+  heartbeatNow(): void
   /** A log directory went offline; others are left. */
   directoryFailed(directory: LogDirectory): void
   /** Performs a controlled shutdown. Resolves when the broker may stop, or at the deadline. */
@@ -68,7 +68,7 @@ export function hostLifecycle(ports: LifecyclePorts): Lifecycle {
   const reports = createDirectoryReports(ports)
   let lastRefusal: ErrorName | undefined
   /** Why the last registration failed. */
-  let trouble = 'no active controller answered'
+  let lastFailure = 'no active controller answered'
   let resolveUnfenced: () => void
   const unfenced = new Promise<void>((resolve) => {
     resolveUnfenced = resolve
@@ -78,11 +78,12 @@ export function hostLifecycle(ports: LifecyclePorts): Lifecycle {
   const charts = hostChart(ports, brokerLifecycle, {
     actions: {
       sendRegistration: ({ context }) => void register(context.sent),
-      sendHeartbeat: ({ context }, wants) => void beat(context.sent, context.brokerEpoch, wants),
+      sendHeartbeat: ({ context }, wants) =>
+        void sendHeartbeat(context.sent, context.brokerEpoch, wants),
       reportUnregistered: () =>
         ports.giveUp(
           `broker ${nodeId} could not register within ${registrationTimeoutMs} ms ` +
-            `(initial.broker.registration.timeout.ms): ${trouble}`,
+            `(initial.broker.registration.timeout.ms): ${lastFailure}`,
         ),
       unexpected: ({ event }) =>
         invariant(false, 'X1: the lifecycle of a broker handles each event', { event }),
@@ -106,7 +107,7 @@ export function hostLifecycle(ports: LifecyclePorts): Lifecycle {
   })
 
   /** Ignore answers that arrive after the chart has stopped. */
-  function tell(event: BrokerLifecycleEvent) {
+  function sendEvent(event: BrokerLifecycleEvent) {
     if (actor.getSnapshot().status === 'active') actor.send(event)
   }
 
@@ -136,26 +137,26 @@ export function hostLifecycle(ports: LifecyclePorts): Lifecycle {
       const error = errorName(errorCode)
       if (error === 'NONE') {
         log.info({ nodeId, brokerEpoch }, 'registered')
-        return tell({ type: 'BrokerRegistration', token, brokerEpoch })
+        return sendEvent({ type: 'BrokerRegistration', token, brokerEpoch })
       }
       if (error !== lastRefusal)
         log.warn({ nodeId, error }, 'the controller refused to register this broker; trying again')
       lastRefusal = error
-      trouble =
+      lastFailure =
         error === 'DUPLICATE_BROKER_REGISTRATION'
           ? `another broker is registered with id ${nodeId}, and it is alive (${error})`
           : `the controller refused it with ${error}`
     } catch (error) {
-      trouble = 'no active controller answered'
+      lastFailure = 'no active controller answered'
       log.info(
         { nodeId, err: error },
         'no controller answered the registration of this broker; trying again',
       )
     }
-    tell({ type: 'registrationFailed', token })
+    sendEvent({ type: 'registrationFailed', token })
   }
 
-  async function beat(
+  async function sendHeartbeat(
     token: number,
     brokerEpoch: number,
     wants: { wantFence: boolean; wantShutDown: boolean },
@@ -180,15 +181,15 @@ export function hostLifecycle(ports: LifecyclePorts): Lifecycle {
       const error = errorName(errorCode)
       if (error === 'NONE') {
         reports.confirmed(report)
-        return tell({ type: 'BrokerHeartbeat', token, isCaughtUp, isFenced, shouldShutDown })
+        return sendEvent({ type: 'BrokerHeartbeat', token, isCaughtUp, isFenced, shouldShutDown })
       }
       log.info({ nodeId, brokerEpoch, error }, 'the controller refused a heartbeat of this broker')
       const staleBrokerEpoch = error === 'STALE_BROKER_EPOCH'
-      tell({ type: 'heartbeatFailed', token, staleBrokerEpoch })
+      sendEvent({ type: 'heartbeatFailed', token, staleBrokerEpoch })
     } catch (error) {
       reports.unanswered(report)
       log.info({ nodeId, err: error }, 'no controller answered a heartbeat of this broker')
-      tell({ type: 'heartbeatFailed', token, staleBrokerEpoch: false })
+      sendEvent({ type: 'heartbeatFailed', token, staleBrokerEpoch: false })
     }
   }
 
@@ -197,17 +198,17 @@ export function hostLifecycle(ports: LifecyclePorts): Lifecycle {
     unfenced,
     brokerEpoch: () => actor.getSnapshot().context.brokerEpoch,
     state: () => outerState(actor.getSnapshot().value),
-    readyToUnfence: () => tell({ type: 'readyToUnfence' }),
-    news: () => tell({ type: 'newsForController' }),
+    readyToUnfence: () => sendEvent({ type: 'readyToUnfence' }),
+    heartbeatNow: () => sendEvent({ type: 'newsForController' }),
     directoryFailed(directory) {
       reports.failed(directory)
-      tell({ type: 'newsForController' })
+      sendEvent({ type: 'newsForController' })
     },
     shutdown: (deadlineMs) =>
       new Promise((resolve) => {
         actor.subscribe({ complete: resolve, error: () => resolve() })
         if (actor.getSnapshot().status !== 'active') resolve()
-        tell({ type: 'shutdown', deadlineMs })
+        sendEvent({ type: 'shutdown', deadlineMs })
       }),
     abandon: () => void actor.stop(),
   }

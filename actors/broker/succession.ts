@@ -16,7 +16,7 @@ type Ports = { link: Pick<Link, 'self' | 'probe'>; clock: Clock; image(): Metada
 const PROBE_TIMEOUT_MS = 20
 const POLL_MS = 10
 /** Longer than a probe's grace period and an election. */
-const PATIENCE_MS = 1_000
+const WAIT_MS_MAX = 1_000
 /** Check only the first leaders of an answer. */
 const LEADERS_MAX = 16
 
@@ -41,8 +41,8 @@ export function createSuccession({ link, clock, image }: Ports): Succession {
     return last === 'noResponders'
   }
 
-  async function fateOf(target: Endpoint): Promise<void> {
-    const deadline = clock.monotonic() + PATIENCE_MS
+  async function awaitSuccessor(target: Endpoint): Promise<void> {
+    const deadline = clock.monotonic() + WAIT_MS_MAX
     while (stillLeads(target) && clock.monotonic() < deadline && (await isGone(target))) {
       await new Promise<void>((resolve) => void clock.setTimeout(resolve, POLL_MS))
     }
@@ -52,9 +52,9 @@ export function createSuccession({ link, clock, image }: Ports): Succession {
     const { incarnationId } = target
     const already = waiting.get(incarnationId)
     if (already !== undefined) return already
-    const fate = fateOf(target).finally(() => waiting.delete(incarnationId))
-    waiting.set(incarnationId, fate)
-    return fate
+    const successor = awaitSuccessor(target).finally(() => waiting.delete(incarnationId))
+    waiting.set(incarnationId, successor)
+    return successor
   }
 
   return (leaders) => {

@@ -325,7 +325,7 @@ export function serveRequests<Host>(service: Service<Host>): Requests {
     bytesLeft: unread.bytesLeft,
     withholds: undefined,
     room: roomFor,
-    hangUp: row.hangUp,
+    disconnect: row.hangUp,
     clientSoftwareName: row.software?.name,
     clientSoftwareVersion: row.software?.version,
   })

@@ -22,7 +22,7 @@ import { partitionChange, RECOVERED, RECOVERING } from './partition-change.ts'
 
 type Answer = Response<typeof AlterPartition>['topics']
 type Altered = Answer[number]['partitions'][number]
-type Asked = Request<typeof AlterPartition>['topics'][number]['partitions'][number]
+type RequestedChange = Request<typeof AlterPartition>['topics'][number]['partitions'][number]
 type Member = { brokerId: number; brokerEpoch: number }
 
 /** A member without a broker epoch, as before KIP-903, is accepted without this check. */
@@ -72,7 +72,7 @@ export function alterPartitions(
   return { records, answer }
 }
 
-const refused = ({ partitionIndex }: Asked, error: ErrorName): Altered => ({
+const refused = ({ partitionIndex }: RequestedChange, error: ErrorName): Altered => ({
   partitionIndex,
   errorCode: errorCodes[error],
   leaderId: 0,
@@ -82,7 +82,7 @@ const refused = ({ partitionIndex }: Asked, error: ErrorName): Altered => ({
   partitionEpoch: 0,
 })
 
-const accepted = ({ partitionIndex }: Asked, now: PartitionState): Altered => ({
+const accepted = ({ partitionIndex }: RequestedChange, now: PartitionState): Altered => ({
   partitionIndex,
   errorCode: errorCodes.NONE,
   leaderId: now.leader,
@@ -96,7 +96,7 @@ function validate(
   cluster: Cluster,
   asker: number,
   before: PartitionState,
-  asked: Asked,
+  asked: RequestedChange,
   isr: readonly Member[],
 ): ErrorName {
   const { leaderEpoch, partitionEpoch, leaderRecoveryState } = asked

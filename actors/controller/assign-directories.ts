@@ -11,13 +11,13 @@ import { STORES_DIRECTORIES, tracksDirectories } from '../metadata/metadata-vers
 import { type Cluster, checkBrokerEpoch, type Decision, isOnline, ownRules } from './cluster.ts'
 import { partitionChange } from './partition-change.ts'
 
-type Asked = Request<typeof AssignReplicasToDirs>
+type AssignRequest = Request<typeof AssignReplicasToDirs>
 type Answer = Response<typeof AssignReplicasToDirs>['directories']
 
 /** @throws KafkaError STALE_BROKER_EPOCH, UNSUPPORTED_VERSION */
 export function assignToDirectories(
   cluster: Cluster,
-  { brokerId, brokerEpoch, directories }: Asked,
+  { brokerId, brokerEpoch, directories }: AssignRequest,
 ): Decision<Answer> {
   if (!tracksDirectories(cluster.image, brokerId)) {
     refuse(

@@ -14,7 +14,7 @@ export type BrokerProcesses = {
   /** Ends the sessions of processes that have ended. Call it when a term begins. */
   endSessions(): void
   gone(brokerId: number, incarnationId: string): void
-  heard(brokerId: number, incarnationId: string): void
+  noteAlive(brokerId: number, incarnationId: string): void
   /** The registered process has sent no message for longer than a live broker ever does. */
   isSilent(brokerId: number): boolean
 }
@@ -42,7 +42,7 @@ export function trackProcesses(ports: {
       if (predecessor !== ports.incarnationId) registrations.gone(nodeId, predecessor)
     },
     gone: (brokerId, incarnationId) => void gone.set(brokerId, incarnationId),
-    heard(brokerId, incarnationId) {
+    noteAlive(brokerId, incarnationId) {
       if (gone.get(brokerId) === incarnationId) gone.delete(brokerId)
     },
     isSilent(brokerId) {

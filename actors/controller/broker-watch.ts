@@ -8,19 +8,19 @@ import type { Prober } from '../probe/probe.ts'
 import type { Watch } from '../probe/watchers.ts'
 import type { Controller } from './controller.ts'
 
-const LEISURE_MS = 1_000
+const IDLE_PROBE_MS = 1_000
 
 export function watchBrokers(of: {
   prober: Prober
-  controller: Pick<Controller, 'isActive' | 'incarnations' | 'brokerGone' | 'brokerHeard'>
+  controller: Pick<Controller, 'isActive' | 'incarnations' | 'brokerGone' | 'noteBrokerAlive'>
   leaderId(): number
 }): Watch {
   const { prober, controller, leaderId } = of
   return prober.watch({
     targets: controller.incarnations,
-    patienceMs: ({ nodeId }) =>
-      controller.isActive() || nodeId === leaderId() ? prober.intervalMs / 2 : LEISURE_MS,
+    silenceMsMax: ({ nodeId }) =>
+      controller.isActive() || nodeId === leaderId() ? prober.intervalMs / 2 : IDLE_PROBE_MS,
     onDead: ({ nodeId, incarnationId }) => controller.brokerGone(nodeId, incarnationId),
-    onAlive: ({ nodeId, incarnationId }) => controller.brokerHeard(nodeId, incarnationId),
+    onAlive: ({ nodeId, incarnationId }) => controller.noteBrokerAlive(nodeId, incarnationId),
   })
 }

@@ -25,7 +25,7 @@ import type { Controller } from './controller.ts'
 import { offlineDirectoryRecords, reincarnationRecords, unregisterRecords } from './elections.ts'
 
 type Registering = Request<typeof BrokerRegistration>
-type Ports = Pick<Controller, 'hasSession' | 'isUnheard' | 'registered' | 'unregistered'>
+type Ports = Pick<Controller, 'hasSession' | 'isSilent' | 'registered' | 'unregistered'>
 
 /**
  * @returns the broker epoch
@@ -85,7 +85,7 @@ export function registerBroker(
 function isTaken(known: BrokerState, request: Registering, ports: Ports): boolean {
   if (known.incarnationId === request.incarnationId) return false
   if (!ports.hasSession(known.id, known.epoch)) return false
-  return !(ports.isUnheard(known.id) && holdsDirectoriesOf(request, known))
+  return !(ports.isSilent(known.id) && holdsDirectoriesOf(request, known))
 }
 
 const holdsDirectoriesOf = ({ logDirs }: Registering, known: BrokerState): boolean =>

@@ -32,7 +32,7 @@ import { repeatedIn } from './repeated.ts'
 type Resource = { resourceType: number; resourceName: string }
 type Altered = Response<typeof AlterConfigs>['responses']
 type Values = ReadonlyMap<string, string>
-type Asked<R> = {
+type AlterRequest<R> = {
   resources: readonly R[]
   validateOnly: boolean
   /**
@@ -44,7 +44,7 @@ type Asked<R> = {
 /** If a resource is refused, its error is in the answer. The function does not throw for it. */
 export function incrementalAlterConfigs(
   cluster: Cluster,
-  asked: Asked<Request<typeof IncrementalAlterConfigs>['resources'][number]>,
+  asked: AlterRequest<Request<typeof IncrementalAlterConfigs>['resources'][number]>,
 ): Decision<Altered> {
   return alterAll(cluster, asked, (of, before, { configs }) => {
     checkNamedOnce(configs)
@@ -61,7 +61,7 @@ export function incrementalAlterConfigs(
 /** Properties that the request does not name return to their defaults. */
 export function legacyAlterConfigs(
   cluster: Cluster,
-  asked: Asked<Request<typeof AlterConfigs>['resources'][number]>,
+  asked: AlterRequest<Request<typeof AlterConfigs>['resources'][number]>,
 ): Decision<Altered> {
   return alterAll(cluster, asked, (_, before, { configs }) => {
     checkNamedOnce(configs)
@@ -83,7 +83,7 @@ type Change = { after: Values; touched: string[] }
 
 function alterAll<R extends Resource>(
   cluster: Cluster,
-  { resources, validateOnly, isForwarded }: Asked<R>,
+  { resources, validateOnly, isForwarded }: AlterRequest<R>,
   change: (of: ConfigResource, before: Values, asked: R) => Change,
 ): Decision<Altered> {
   const records: MetadataRecord[] = []

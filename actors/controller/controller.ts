@@ -26,7 +26,7 @@ import { type Cluster, checkBrokerEpoch, checkSize, type Decision } from './clus
 import { expiredTokenRecords } from './delegation-tokens.ts'
 import { balanceRecords, uncleanRecords } from './elections.ts'
 import { createPeriodic } from './periodic.ts'
-import { type Beat, type BeatAnswer, hostRegistrations } from './registrations.ts'
+import { type Heartbeat, type HeartbeatAnswer, hostRegistrations } from './registrations.ts'
 import { createWriter, notController } from './writer.ts'
 
 export type ControllerPorts = {
@@ -70,7 +70,7 @@ export type Controller = QuorumListener & {
    *
    * @throws KafkaError STALE_BROKER_EPOCH, NOT_CONTROLLER
    */
-  heartbeat(beat: Beat): Promise<BeatAnswer>
+  heartbeat(request: Heartbeat): Promise<HeartbeatAnswer>
   /** A registration was written at this offset. The session starts with the first heartbeat. */
   registered(brokerId: number, registrationOffset: number): void
   unregistered(brokerId: number): void
@@ -80,14 +80,14 @@ export type Controller = QuorumListener & {
    * this term and not from a heartbeat, or it is silent for longer than a live broker, which
    * fetches metadata all the time.
    */
-  isUnheard(brokerId: number): boolean
+  isSilent(brokerId: number): boolean
   /**
    * A probe found that nobody answers for this incarnation. This only ends its session. A standby
    * remembers it until it becomes active.
    */
   brokerGone(brokerId: number, incarnationId: string): void
   /** The incarnation is alive after all. */
-  brokerHeard(brokerId: number, incarnationId: string): void
+  noteBrokerAlive(brokerId: number, incarnationId: string): void
   /** The registered incarnations, which a prober should watch. */
   incarnations(): { nodeId: number; incarnationId: string }[]
   stop(): void
@@ -212,10 +212,10 @@ export function hostController(ports: ControllerPorts): Controller {
         writer.append(records)
       }),
     writeCut: (decide) => decided(decide, (records) => writer.appendCut(records)),
-    async heartbeat(beat) {
+    async heartbeat(request) {
       if (writer.epoch() === undefined) throw notController('another node is the active controller')
-      checkBrokerEpoch(cluster, beat.brokerId, beat.brokerEpoch)
-      const answer = appending(() => registrations.heartbeat(beat))
+      checkBrokerEpoch(cluster, request.brokerId, request.brokerEpoch)
+      const answer = appending(() => registrations.heartbeat(request))
       await writer.committed()
       return answer
     },
@@ -226,12 +226,12 @@ export function hostController(ports: ControllerPorts): Controller {
     },
     unregistered: (brokerId) => registrations.drop(brokerId),
     hasSession: (brokerId, brokerEpoch) => registrations.hasSession(brokerId, brokerEpoch),
-    isUnheard: (brokerId) => registrations.isUnheard(brokerId) || processes.isSilent(brokerId),
+    isSilent: (brokerId) => registrations.hasNoHeartbeat(brokerId) || processes.isSilent(brokerId),
     brokerGone(brokerId, incarnationId) {
       processes.gone(brokerId, incarnationId)
       if (writer.epoch() !== undefined) registrations.gone(brokerId, incarnationId)
     },
-    brokerHeard: processes.heard,
+    noteBrokerAlive: processes.noteAlive,
     incarnations: () => incarnationsIn(writer.image()),
     handleCommit: (batch) =>
       replaying(() => {

@@ -10,14 +10,16 @@ import { isSameSecret } from '../security/scram-keys.ts'
 import { hmacOf, isExpired, requiredTokenSecret } from '../security/tokens.ts'
 import type { Cluster, Decision } from './cluster.ts'
 
-type Wanted = Pick<DelegationToken, 'owner' | 'requester' | 'renewers'> & { maxLifetimeMs: number }
+type TokenRequest = Pick<DelegationToken, 'owner' | 'requester' | 'renewers'> & {
+  maxLifetimeMs: number
+}
 
 /** A request to let a token expire `periodMs` from now. */
 export type NewExpiry = { hmac: Buffer; principal: string; periodMs: number }
 
 export function createToken(
   cluster: Cluster,
-  { owner, requester, renewers, maxLifetimeMs }: Wanted,
+  { owner, requester, renewers, maxLifetimeMs }: TokenRequest,
 ): Decision<DelegationToken & { hmac: Buffer }> {
   const { config, random } = cluster
   const secret = secretOf(cluster)

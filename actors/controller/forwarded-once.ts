@@ -41,7 +41,7 @@ export function forwardedOnce(clock: Pick<Clock, 'monotonic'>, keptBytesMax = KE
   const kept = new Map<string, Kept>()
   let keptBytes = 0
 
-  function letGo(): void {
+  function evict(): void {
     const now = clock.monotonic()
     for (const [key, { bytes, answeredAt }] of kept) {
       if (now - answeredAt <= KEEP_MS && keptBytes <= keptBytesMax) return
@@ -58,7 +58,7 @@ export function forwardedOnce(clock: Pick<Clock, 'monotonic'>, keptBytesMax = KE
       PER_ANSWER_BYTES + (responseData?.length ?? 0) + partitionCount * PER_PARTITION_BYTES
     kept.set(key, { answer, bytes, answeredAt: clock.monotonic() })
     keptBytes += bytes
-    letGo()
+    evict()
   }
 
   async function decided(key: string, decide: () => Response<Api> | Promise<Response<Api>>) {
@@ -77,7 +77,7 @@ export function forwardedOnce(clock: Pick<Clock, 'monotonic'>, keptBytesMax = KE
     requestId: number,
     decide: () => Response<Api> | Promise<Response<Api>>,
   ): Response<Api> | Promise<Response<Api>> => {
-    letGo()
+    evict()
     const key = `${senderKey(from)} ${requestId}`
     const before = kept.get(key)?.answer ?? open.get(key)
     if (before !== undefined) return before

@@ -56,7 +56,7 @@ export function partitionChange(
   rules: ChangeRules,
 ): RecordOf<'PartitionChangeRecord'> | undefined {
   const before = { ...known, directories: target.directories ?? known.directories }
-  const aim = completed(
+  const desired = completed(
     {
       isr: target.isr ?? before.isr,
       replicas: target.replicas ?? before.replicas,
@@ -65,28 +65,28 @@ export function partitionChange(
     },
     rules,
   )
-  const elected = elect(before, aim, rules)
+  const elected = elect(before, desired, rules)
   const newLeader = elected.leader !== before.leader
   const unclean = newLeader && elected.unclean
-  const isr = unclean ? [elected.leader] : aim.isr
+  const isr = unclean ? [elected.leader] : desired.isr
   // A replica that was removed must notice it, so raise the leader epoch: its fetches carry the old
   // one.
-  const lostReplica = before.replicas.some((id) => !aim.replicas.includes(id))
+  const lostReplica = before.replicas.some((id) => !desired.replicas.includes(id))
   const leaderRecoveryState = unclean
     ? RECOVERING
     : (target.leaderRecoveryState ?? before.leaderRecoveryState)
-  const replicasChanged = !equal(aim.replicas, before.replicas)
+  const replicasChanged = !equal(desired.replicas, before.replicas)
   const moved = target.directories !== undefined && !equal(target.directories, known.directories)
   const change: RecordOf<'PartitionChangeRecord'> = {
     ...unchangedPartition(topicId, before.partition),
     isr: isr.length > 0 && !equal(isr, before.isr) ? [...isr] : null,
     leader: newLeader || lostReplica ? elected.leader : UNCHANGED,
-    replicas: replicasChanged ? [...aim.replicas] : null,
-    removingReplicas: changedList(aim.removingReplicas, before.removingReplicas),
-    addingReplicas: changedList(aim.addingReplicas, before.addingReplicas),
+    replicas: replicasChanged ? [...desired.replicas] : null,
+    removingReplicas: changedList(desired.removingReplicas, before.removingReplicas),
+    addingReplicas: changedList(desired.addingReplicas, before.addingReplicas),
     leaderRecoveryState:
       leaderRecoveryState === before.leaderRecoveryState ? -1 : leaderRecoveryState,
-    directories: replicasChanged || moved ? directories(before, aim.replicas, rules) : null,
+    directories: replicasChanged || moved ? directories(before, desired.replicas, rules) : null,
   }
   return isNothing(change) ? undefined : change
 }
@@ -115,41 +115,42 @@ export const unchangedPartition = (
  * replicas leave than come, all that stay must be in the ISR. Unlike Kafka, it also waits if
  * completion would shrink the ISR below min.insync.replicas (P19).
  */
-function completed(aim: Target, { minIsr }: ChangeRules): Target {
-  const { removingReplicas: removing } = aim
-  if (aim.addingReplicas.length + removing.length === 0) return aim
+function completed(desired: Target, { minIsr }: ChangeRules): Target {
+  const { removingReplicas: removing } = desired
+  if (desired.addingReplicas.length + removing.length === 0) return desired
   // A replica that an earlier reassignment added and this one does not want is in both lists.
-  const adding = aim.addingReplicas.filter((id) => !removing.includes(id))
-  const isr = aim.isr.filter((id) => !removing.includes(id))
-  const replicas = aim.replicas.filter((id) => !removing.includes(id))
+  const adding = desired.addingReplicas.filter((id) => !removing.includes(id))
+  const isr = desired.isr.filter((id) => !removing.includes(id))
+  const replicas = desired.replicas.filter((id) => !removing.includes(id))
   const holds = (ids: readonly number[]) => ids.every((id) => isr.includes(id))
-  const enough = isr.length === aim.isr.length || isr.length >= Math.min(minIsr, replicas.length)
+  const enough =
+    isr.length === desired.isr.length || isr.length >= Math.min(minIsr, replicas.length)
   const over =
     isr.length > 0 &&
     enough &&
     holds(adding) &&
     (adding.length >= removing.length || holds(replicas))
-  return over ? { isr, replicas, removingReplicas: [], addingReplicas: [] } : aim
+  return over ? { isr, replicas, removingReplicas: [], addingReplicas: [] } : desired
 }
 
 type Elected = { leader: number; unclean: boolean }
 
-function elect(before: PartitionState, aim: Target, rules: ChangeRules): Elected {
+function elect(before: PartitionState, desired: Target, rules: ChangeRules): Elected {
   const { election } = rules
   const mayLead = (id: number) => mayLeadPartition(before, id, rules)
-  const candidates = aim.replicas.filter((id) => aim.isr.includes(id) && mayLead(id))
+  const candidates = desired.replicas.filter((id) => desired.isr.includes(id) && mayLead(id))
   const clean = (leader: number): Elected => ({ leader, unclean: false })
-  const first = aim.replicas[0]
+  const first = desired.replicas[0]
   invariant(first !== undefined, 'a partition has replicas', { partition: before.partition })
   if (election === 'preferred' && candidates.includes(first)) return clean(first)
   if (candidates.includes(before.leader)) return clean(before.leader)
   const [candidate] = candidates
   if (candidate !== undefined) return clean(candidate)
   if (election !== 'unclean') return clean(NO_LEADER)
-  const alive = aim.replicas.filter(mayLead)
+  const alive = desired.replicas.filter(mayLead)
   // Unlike Kafka, prefer the other replicas, since one that is being added may have almost no data
   // yet.
-  const any = alive.find((id) => !aim.addingReplicas.includes(id)) ?? alive[0]
+  const any = alive.find((id) => !desired.addingReplicas.includes(id)) ?? alive[0]
   return any === undefined ? clean(NO_LEADER) : { leader: any, unclean: true }
 }
 

@@ -43,11 +43,11 @@ export function createPeriodic(ports: {
   }
 
   function elect(recordsOf: (cluster: Cluster) => MetadataRecord[]): void {
-    const term = writer.epoch()
+    const startEpoch = writer.epoch()
     if (write(recordsOf) < ELECTIONS_PER_RUN) return
     // The run reached its limit. Continue soon instead of at the next interval.
     clock.setTimeout(() => {
-      if (writer.epoch() === term) elect(recordsOf)
+      if (writer.epoch() === startEpoch) elect(recordsOf)
     }, NEXT_RUN_MS)
   }
 

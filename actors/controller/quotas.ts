@@ -11,8 +11,8 @@ import { type Cluster, checkSize, type Decision, errorOf, noError } from './clus
 import { repeatedIn } from './repeated.ts'
 import { attempt } from './topics.ts'
 
-type Asked = Request<typeof AlterClientQuotas>
-type Entry = Asked['entries'][number]
+type AlterQuotasRequest = Request<typeof AlterClientQuotas>
+type Entry = AlterQuotasRequest['entries'][number]
 type Result = Response<typeof AlterClientQuotas>['entries'][number]
 
 type Quotas = ReadonlyMap<string, Definition>
@@ -20,7 +20,7 @@ type Quotas = ReadonlyMap<string, Definition>
 const invalid = (why: string): never => refuse('INVALID_REQUEST', why)
 
 /** @throws KafkaError POLICY_VIOLATION if the request needs too many records */
-export function alterQuotas(cluster: Cluster, request: Asked): Decision<Result[]> {
+export function alterQuotas(cluster: Cluster, request: AlterQuotasRequest): Decision<Result[]> {
   const records: MetadataRecord[] = []
   const results = new Map<string, Result>()
   for (const { entity: parts, ops } of request.entries) {

@@ -24,7 +24,7 @@ import {
 import { mayLeadPartition, partitionChange } from './partition-change.ts'
 import { checkAssignment, replicationFactorOf } from './topics.ts'
 
-type Asked = Request<typeof AlterPartitionReassignments>
+type ReassignmentsRequest = Request<typeof AlterPartitionReassignments>
 type Reassigned = Response<typeof AlterPartitionReassignments>['responses']
 type Ongoing = Response<typeof ListPartitionReassignments>['topics']
 type Elections = Request<typeof ElectLeaders>
@@ -47,7 +47,7 @@ function partitionOf({ image }: Cluster, topicName: string, index: number): Part
 
 export function alterReassignments(
   cluster: Cluster,
-  { topics, allowReplicationFactorChange }: Asked,
+  { topics, allowReplicationFactorChange }: ReassignmentsRequest,
 ): Decision<Reassigned> {
   const records: MetadataRecord[] = []
   const answer = topics.map(({ name, partitions }) => ({

@@ -35,7 +35,7 @@ export type RegistrationPorts = {
 }
 
 /** The content of a BrokerHeartbeat. */
-export type Beat = {
+export type Heartbeat = {
   brokerId: number
   brokerEpoch: number
   currentMetadataOffset: number
@@ -43,7 +43,7 @@ export type Beat = {
   wantShutDown: boolean
 }
 
-export type BeatAnswer = { isCaughtUp: boolean; isFenced: boolean; shouldShutDown: boolean }
+export type HeartbeatAnswer = { isCaughtUp: boolean; isFenced: boolean; shouldShutDown: boolean }
 
 export type Registrations = {
   /** Starts with the brokers in the image. */
@@ -52,13 +52,13 @@ export type Registrations = {
   track(broker: BrokerState, registrationOffset: number): void
   drop(brokerId: number): void
   /** @throws the exception of the append */
-  heartbeat(beat: Beat): BeatAnswer
+  heartbeat(request: Heartbeat): HeartbeatAnswer
   /** A probe found that nobody answers for this incarnation. */
   gone(brokerId: number, incarnationId: string): void
   /** This incarnation of the broker has sent a heartbeat within the session timeout. */
   hasSession(brokerId: number, brokerEpoch: number): boolean
   /** The broker was unfenced at the start of this term, and has sent no heartbeat since. */
-  isUnheard(brokerId: number): boolean
+  hasNoHeartbeat(brokerId: number): boolean
   end(): void
 }
 
@@ -95,8 +95,8 @@ export function hostRegistrations(ports: RegistrationPorts): Registrations {
     /** The offset at which the broker began to hand over its leaderships. */
     handOverOffset: number
     /** The last heartbeat in monotonic ms; undefined if there was none in this session. */
-    heardAt: number | undefined
-    isUnheard: boolean
+    lastHeartbeatAt: number | undefined
+    hasNoHeartbeat: boolean
   }
 
   function append(brokerId: number, change: RegistrationChange): void {
@@ -113,7 +113,7 @@ export function hostRegistrations(ports: RegistrationPorts): Registrations {
     }
   }
 
-  function track(broker: BrokerState, registrationOffset: number, heardAt?: number): void {
+  function track(broker: BrokerState, registrationOffset: number, lastHeartbeatAt?: number): void {
     drop(broker.id)
     const { id: brokerId, epoch: brokerEpoch, fenced, inControlledShutdown } = broker
     rows.set(brokerId, {
@@ -128,8 +128,8 @@ export function hostRegistrations(ports: RegistrationPorts): Registrations {
       }),
       replayedOffset: -1,
       handOverOffset: cluster.image.offset,
-      heardAt,
-      isUnheard: heardAt !== undefined,
+      lastHeartbeatAt,
+      hasNoHeartbeat: lastHeartbeatAt !== undefined,
     })
   }
 
@@ -158,8 +158,8 @@ export function hostRegistrations(ports: RegistrationPorts): Registrations {
     heartbeat({ brokerId, currentMetadataOffset, wantFence, wantShutDown }) {
       const row = rows.get(brokerId)
       invariant(row !== undefined, 'M6: every registered broker is tracked', { brokerId })
-      row.heardAt = clock.monotonic()
-      row.isUnheard = false
+      row.lastHeartbeatAt = clock.monotonic()
+      row.hasNoHeartbeat = false
       row.replayedOffset = Math.max(row.replayedOffset, currentMetadataOffset)
       refused = undefined
       if (!isDone(row)) {
@@ -177,7 +177,7 @@ export function hostRegistrations(ports: RegistrationPorts): Registrations {
       const shouldShutDown = decided.hasTag('shouldShutDown')
       // The broker stops on purpose, so its next incarnation need not wait for the end of the
       // session.
-      if (shouldShutDown) row.heardAt = undefined
+      if (shouldShutDown) row.lastHeartbeatAt = undefined
       return {
         isCaughtUp: isCaughtUp(decided.context, currentMetadataOffset),
         isFenced: decided.hasTag('fenced'),
@@ -187,7 +187,7 @@ export function hostRegistrations(ports: RegistrationPorts): Registrations {
     gone(brokerId, incarnationId) {
       const row = rows.get(brokerId)
       if (row === undefined || !isRegistered(cluster, brokerId, incarnationId)) return
-      row.heardAt = undefined
+      row.lastHeartbeatAt = undefined
       log.info(
         { brokerId, incarnationId },
         'the process of the broker has ended: nobody answers for it',
@@ -196,11 +196,11 @@ export function hostRegistrations(ports: RegistrationPorts): Registrations {
     },
     hasSession(brokerId, brokerEpoch) {
       const row = rows.get(brokerId)
-      if (row?.heardAt === undefined) return false
+      if (row?.lastHeartbeatAt === undefined) return false
       if (row.actor.getSnapshot().context.brokerEpoch !== brokerEpoch) return false
-      return clock.monotonic() - row.heardAt < sessionTimeoutMs
+      return clock.monotonic() - row.lastHeartbeatAt < sessionTimeoutMs
     },
-    isUnheard: (brokerId) => rows.get(brokerId)?.isUnheard ?? false,
+    hasNoHeartbeat: (brokerId) => rows.get(brokerId)?.hasNoHeartbeat ?? false,
     end() {
       stalls?.stop()
       stalls = undefined

@@ -4,7 +4,7 @@
  */
 import type { Clock } from '../ports/clock.ts'
 
-const PULSE_MS = 250
+const TICK_MS = 250
 /** A timer that fires this much too late means a stall. */
 const TOLERATED_MS = 500
 
@@ -19,14 +19,14 @@ export function watchStalls(clock: Clock, graceMs: number): StallWatch {
   let stalledAt = Number.NEGATIVE_INFINITY
   const note = (): void => {
     const now = clock.monotonic()
-    if (now - last > PULSE_MS + TOLERATED_MS) stalledAt = now
+    if (now - last > TICK_MS + TOLERATED_MS) stalledAt = now
     last = now
   }
   const pulse = (): void => {
     note()
-    timer = clock.setTimeout(pulse, PULSE_MS)
+    timer = clock.setTimeout(pulse, TICK_MS)
   }
-  let timer = clock.setTimeout(pulse, PULSE_MS)
+  let timer = clock.setTimeout(pulse, TICK_MS)
   return {
     keptUp() {
       // The caller may run before the timer that is equally late.

@@ -46,19 +46,19 @@ export const notController = (why: string): KafkaError => new KafkaError('NOT_CO
 export function createWriter(quorum: Quorum, clock: Clock): Writer {
   let image = createImage()
   let replay: Replay = createReplay(image)
-  let term: number | undefined
+  let activeEpoch: number | undefined
   let committedOffset = -1
 
   function append(records: readonly MetadataRecord[]): number {
-    if (term === undefined)
+    if (activeEpoch === undefined)
       throw new NotLeaderError('this node is not the active controller any more')
     invariant(records.length > 0, 'a batch holds records')
     const appendTimestampMs = clock.now()
     const lastOffset = quorum.endOffset() + records.length - 1
     try {
       // Apply first, so that a record that cannot be applied never reaches the log.
-      replay.apply({ lastOffset, epoch: term, appendTimestampMs, records })
-      const appended = quorum.append(term, [...records], metadataVersion(image))
+      replay.apply({ lastOffset, epoch: activeEpoch, appendTimestampMs, records })
+      const appended = quorum.append(activeEpoch, [...records], metadataVersion(image))
       invariant(appended === lastOffset, 'a record takes the offset that was foreseen', {
         appended,
         lastOffset,
@@ -80,14 +80,14 @@ export function createWriter(quorum: Quorum, clock: Clock): Writer {
 
   return {
     image: () => image,
-    epoch: () => term,
+    epoch: () => activeEpoch,
     openTransaction: () => replay.open() !== undefined,
     begin(epoch) {
-      term = epoch
+      activeEpoch = epoch
       image.openJournal()
     },
     end() {
-      term = undefined
+      activeEpoch = undefined
       image.revertJournal()
     },
     append,
@@ -105,10 +105,13 @@ export function createWriter(quorum: Quorum, clock: Clock): Writer {
       }
     },
     handleCommit(batch) {
-      if (term === undefined || batch.lastOffset > image.offset) {
+      if (activeEpoch === undefined || batch.lastOffset > image.offset) {
         // An active controller receives foreign batches only if they have no metadata records, such
         // as those of the quorum itself.
-        invariant(term === undefined || batch.records.length === 0, 'R15: one writer an epoch')
+        invariant(
+          activeEpoch === undefined || batch.records.length === 0,
+          'R15: one writer an epoch',
+        )
         replay.apply(batch)
         image.settle()
       }
@@ -117,7 +120,7 @@ export function createWriter(quorum: Quorum, clock: Clock): Writer {
     },
     *handleLoadSnapshot(snapshot) {
       const next = yield* replaySnapshot(snapshot)
-      invariant(term === undefined, 'R16: a leader never loads a snapshot')
+      invariant(activeEpoch === undefined, 'R16: a leader never loads a snapshot')
       image = next
       replay = createReplay(image)
     },

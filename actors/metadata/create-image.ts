@@ -10,7 +10,7 @@ import type { ConfigResource } from '../config/types.ts'
 import { applyRecord } from './apply.ts'
 import type { Changes } from './delta.ts'
 import type { MetadataImage, PartitionState } from './image.ts'
-import { configKey, createState, type ImageState, lookalike, resourceOf } from './state.ts'
+import { configKey, createState, type ImageState, metricName, resourceOf } from './state.ts'
 
 export type PartitionRef = { topicId: string; topicName: string; partition: PartitionState }
 
@@ -112,8 +112,8 @@ export function createImage(): MutableImage {
     leaderships: (brokerId) => state.partitions.leaderships(brokerId),
     partitionCount: () => state.partitions.size(),
     topicsLike(name) {
-      const alike = lookalike(name)
-      return (alike === undefined ? undefined : state.lookalikes.get(alike)) ?? noNames
+      const alike = metricName(name)
+      return (alike === undefined ? undefined : state.collidingNames.get(alike)) ?? noNames
     },
   }
 }

@@ -157,8 +157,8 @@ export function createPartitionTable(): PartitionTable {
     unchainIsr(row)
     byLeader.unlink(row, cell(columns.leader, row))
     moving.delete(row)
-    directoryLists.letGo(cell(columns.directories, row))
-    for (const name of sharedLists) brokerLists.letGo(cell(columns[name], row))
+    directoryLists.release(cell(columns.directories, row))
+    for (const name of sharedLists) brokerLists.release(cell(columns[name], row))
   }
 
   function chainIsr(row: number): void {

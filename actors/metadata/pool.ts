@@ -10,7 +10,7 @@ export type Pool<T extends number | string> = {
    */
   take(list: readonly T[]): number
   /** @returns true if nobody uses the list any more, so that its id may be given to another one */
-  letGo(id: number): boolean
+  release(id: number): boolean
   /** The list is frozen, because many rows share it. */
   at(id: number): T[]
   size(): number
@@ -49,7 +49,7 @@ export function createPool<T extends number | string>(): Pool<T> {
       ids.set(key, id)
       return id
     },
-    letGo(id) {
+    release(id) {
       if (id === EMPTY) return false
       const use = useOf(id)
       invariant(use.takers > 0, 'a shared list is let go no more often than it was taken', {

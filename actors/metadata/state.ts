@@ -30,7 +30,7 @@ export type ImageState = {
   readonly topicsById: Map<string, TopicRow>
   readonly topicsByName: Map<string, TopicRow>
   /** Topic names that collide in metrics, where '.' and '_' are the same. */
-  readonly lookalikes: Map<string, readonly string[]>
+  readonly collidingNames: Map<string, readonly string[]>
   readonly slots: (TopicRow | undefined)[]
   readonly freeSlots: number[]
   readonly partitions: PartitionTable
@@ -56,7 +56,7 @@ export function createState(): ImageState {
     controllers: new Map(),
     topicsById: new Map(),
     topicsByName: new Map(),
-    lookalikes: new Map(),
+    collidingNames: new Map(),
     slots: [],
     freeSlots: [],
     partitions: createPartitionTable(),
@@ -162,9 +162,9 @@ function insertTopic(state: ImageState, topic: TopicRow): void {
   state.slots[topic.slot] = topic
   state.topicsById.set(topic.id, topic)
   state.topicsByName.set(topic.name, topic)
-  const alike = lookalike(topic.name)
+  const alike = metricName(topic.name)
   if (alike === undefined) return
-  state.lookalikes.set(alike, [...(state.lookalikes.get(alike) ?? []), topic.name])
+  state.collidingNames.set(alike, [...(state.collidingNames.get(alike) ?? []), topic.name])
 }
 
 function deleteTopic(state: ImageState, topic: TopicRow): void {
@@ -172,15 +172,15 @@ function deleteTopic(state: ImageState, topic: TopicRow): void {
   state.freeSlots.push(topic.slot)
   state.topicsById.delete(topic.id)
   state.topicsByName.delete(topic.name)
-  const alike = lookalike(topic.name)
+  const alike = metricName(topic.name)
   if (alike === undefined) return
-  const others = (state.lookalikes.get(alike) ?? []).filter((name) => name !== topic.name)
-  if (others.length === 0) state.lookalikes.delete(alike)
-  else state.lookalikes.set(alike, others)
+  const others = (state.collidingNames.get(alike) ?? []).filter((name) => name !== topic.name)
+  if (others.length === 0) state.collidingNames.delete(alike)
+  else state.collidingNames.set(alike, others)
 }
 
 /** The topic's name in Kafka's metrics; undefined if no other name can collide with it. */
-export const lookalike = (name: string): string | undefined =>
+export const metricName = (name: string): string | undefined =>
   /[._]/.test(name) ? name.replaceAll('.', '_') : undefined
 
 type Own = TopicRow & { readonly partitions: PartitionTable }

@@ -64,7 +64,7 @@ type Row = {
   target: Endpoint
   actor: ActorRefFrom<typeof probe>
   /** Ignore what was heard before this time: the link was down or the event loop stood still. */
-  blindUntil: number
+  validSince: number
   /** The `heardAt` of the last event, so that the chart gets each sign of life once. */
   reportedAt: number
   askedAt: number
@@ -75,7 +75,7 @@ type Row = {
 /** Time between probes of a node that never answered or has ended. It will make itself heard. */
 const ABSENT_MS = 1_000
 /** Time between probes of a suspected node, however many requests find nobody there. */
-const DOUBT_MS = 10
+const SUSPECT_PROBE_MS = 10
 
 /** Remembers when each node was last heard. If no other node is heard, this one may be cut off. */
 function createWitnesses() {
@@ -107,14 +107,14 @@ export function createProber(of: ProberOf): Prober {
   /**
    * Rises whenever the link was down or the loop stood still. Verdicts on earlier probes are void.
    */
-  let sight = 0
-  let blindBefore = clock.monotonic()
+  let linkGeneration = 0
+  let validSince = clock.monotonic()
   let isOpen = true
 
   const charts = hostChart(of, probe, {
     actions: {
-      reportDead: ({ self }) => watchers.tellDead(rowOf(self.id).target),
-      reportAlive: ({ self }) => watchers.tellAlive(rowOf(self.id).target),
+      reportDead: ({ self }) => watchers.notifyDead(rowOf(self.id).target),
+      reportAlive: ({ self }) => watchers.notifyAlive(rowOf(self.id).target),
       askNow: ({ self }) => look(rowOf(self.id)),
       unexpected: ({ event }) =>
         invariant(false, 'X1: the chart of a probe handles each event', event),
@@ -136,22 +136,22 @@ export function createProber(of: ProberOf): Prober {
     const row = {
       target,
       actor,
-      blindUntil: blindBefore,
+      validSince,
       reportedAt: NEVER,
       askedAt: NEVER,
       open: [],
     }
     rows.set(incarnationId, row)
     actor.start()
-    heard(row)
+    noteContact(row)
   }
 
-  function blinded(): void {
-    sight++
-    blindBefore = clock.monotonic()
+  function invalidateProbes(): void {
+    linkGeneration++
+    validSince = clock.monotonic()
     witnesses.clear()
     for (const row of rows.values()) {
-      row.blindUntil = blindBefore
+      row.validSince = validSince
       row.open = []
       row.askedAt = NEVER
       row.actor.send({ type: 'blinded' })
@@ -160,7 +160,7 @@ export function createProber(of: ProberOf): Prober {
 
   function tick(lateMs: number): void {
     const now = clock.monotonic()
-    if (lateMs > stallMs) blinded()
+    if (lateMs > stallMs) invalidateProbes()
     else if (lateMs > stallMs / 2) {
       for (const { actor } of rows.values()) actor.send({ type: 'delayed', at: now })
     }
@@ -168,9 +168,9 @@ export function createProber(of: ProberOf): Prober {
     watchers.choose((target) => {
       if (!rows.has(target.incarnationId)) open(target)
     })
-    tidy()
+    dropUnwatched()
     for (const { target, actor } of rows.values()) {
-      if (actor.getSnapshot().hasTag('dead')) watchers.tellDead(target)
+      if (actor.getSnapshot().hasTag('dead')) watchers.notifyDead(target)
     }
     if (!link.isUp()) return
     const isSuspecting = isAnySuspected()
@@ -179,7 +179,7 @@ export function createProber(of: ProberOf): Prober {
   }
 
   /** Drops the rows of nodes that nobody watches. */
-  function tidy(): void {
+  function dropUnwatched(): void {
     for (const [incarnationId, { actor }] of rows) {
       if (watchers.wants(incarnationId)) continue
       rows.delete(incarnationId)
@@ -188,33 +188,33 @@ export function createProber(of: ProberOf): Prober {
   }
 
   function look(row: Row): void {
-    heard(row)
+    noteContact(row)
     if (link.isUp()) ask(row).catch(halt)
   }
 
-  function doubt(nodeId: number): void {
+  function probeSuspect(nodeId: number): void {
     if (!isOpen || !link.isUp()) return
     const now = clock.monotonic()
     for (const row of rows.values()) {
       const { target, actor, askedAt } = row
-      const isInDoubt = target.nodeId === nodeId && actor.getSnapshot().value === 'alive'
-      if (isInDoubt && now - askedAt >= DOUBT_MS) ask(row).catch(halt)
+      const isSuspect = target.nodeId === nodeId && actor.getSnapshot().value === 'alive'
+      if (isSuspect && now - askedAt >= SUSPECT_PROBE_MS) ask(row).catch(halt)
     }
   }
 
   function isDue({ target, actor, askedAt }: Row, now: number): boolean {
     if (actor.getSnapshot().value !== 'alive') return now - askedAt >= ABSENT_MS
-    return now - (link.lastHeard(target) ?? NEVER) >= watchers.patienceMs(target, intervalMs / 2)
+    return now - (link.lastHeard(target) ?? NEVER) >= watchers.silenceMsMax(target, intervalMs / 2)
   }
 
   function listen(): void {
-    for (const row of rows.values()) heard(row)
+    for (const row of rows.values()) noteContact(row)
   }
 
-  /** Tells the chart that its target was heard, unless that was before `blindUntil`. */
-  function heard(row: Row): void {
+  /** Tells the chart that its target was heard, unless that was before `validSince`. */
+  function noteContact(row: Row): void {
     const heardAt = link.lastHeard(row.target)
-    if (heardAt === undefined || heardAt <= row.blindUntil) return
+    if (heardAt === undefined || heardAt <= row.validSince) return
     witnesses.note(row.target, heardAt)
     if (row.actor.getSnapshot().value === 'alive' || heardAt === row.reportedAt) return
     row.reportedAt = heardAt
@@ -223,15 +223,15 @@ export function createProber(of: ProberOf): Prober {
 
   async function ask(row: Row): Promise<void> {
     const sentAt = clock.monotonic()
-    const seenWith = sight
+    const seenWith = linkGeneration
     row.askedAt = sentAt
     row.open.push(sentAt)
     const verdict = await link.probe(row.target, graceMs)
-    if (seenWith !== sight || rows.get(row.target.incarnationId) !== row) return
+    if (seenWith !== linkGeneration || rows.get(row.target.incarnationId) !== row) return
     row.open.splice(row.open.indexOf(sentAt), 1)
     const at = clock.monotonic()
     if (verdict === 'alive') witnesses.note(row.target, at)
-    heard(row)
+    noteContact(row)
     if (verdict === 'silent') row.actor.send({ type: 'silent', sentAt })
     if (verdict !== 'noResponders') return
     const { suspectedAt } = row.actor.getSnapshot().context
@@ -241,24 +241,25 @@ export function createProber(of: ProberOf): Prober {
   }
 
   async function askWitness(witness: Endpoint): Promise<void> {
-    const seenWith = sight
+    const seenWith = linkGeneration
     const verdict = await link.probe(witness, graceMs)
-    if (verdict === 'alive' && seenWith === sight) witnesses.note(witness, clock.monotonic())
+    if (verdict === 'alive' && seenWith === linkGeneration)
+      witnesses.note(witness, clock.monotonic())
   }
 
   const isAnySuspected = (): boolean =>
     [...rows.values()].some(({ actor }) => actor.getSnapshot().value === 'suspected')
 
   link.onChange(() => {
-    if (isOpen) blinded()
+    if (isOpen) invalidateProbes()
   })
-  link.onNobodyThere(doubt)
+  link.onNobodyThere(probeSuspect)
 
   return {
     intervalMs,
     watch(watched) {
       const watch = watchers.add(watched, () => {
-        tidy()
+        dropUnwatched()
         if (watchers.isEmpty()) ticker.stop()
       })
       // Start at a random time. Otherwise two nodes that start together would always probe each
@@ -271,7 +272,7 @@ export function createProber(of: ProberOf): Prober {
     close() {
       isOpen = false
       watchers.clear()
-      tidy()
+      dropUnwatched()
       ticker.stop()
     },
   }

@@ -5,7 +5,7 @@ export type Watched = {
   /** The nodes to probe; asked at each tick. */
   targets(): Iterable<Endpoint>
   /** How long a target may be silent before it is probed; absent: half an interval. */
-  patienceMs?(target: Endpoint): number
+  silenceMsMax?(target: Endpoint): number
   /** Called once each time a process is found ended, also if that was before it became a target. */
   onDead(target: Endpoint): void
   /** Called when a node that counted as ended is heard again. */
@@ -26,11 +26,11 @@ export type Watchers = {
   choose(found: (target: Endpoint) => void): void
   wants(incarnationId: string): boolean
   /** How long the least patient watcher lets the target be silent. */
-  patienceMs(target: Endpoint, otherwiseMs: number): number
+  silenceMsMax(target: Endpoint, otherwiseMs: number): number
   /** Tells those that want to know about the target and were not told yet. */
-  tellDead(target: Endpoint): void
+  notifyDead(target: Endpoint): void
   /** Tells those that were told of its death. */
-  tellAlive(target: Endpoint): void
+  notifyAlive(target: Endpoint): void
   clear(): void
 }
 
@@ -71,15 +71,15 @@ export function createWatchers(ownId: number): Watchers {
       for (const watcher of watchers) chooseFor(watcher, found)
     },
     wants: (incarnationId) => watchers.some(({ wanted }) => wanted.has(incarnationId)),
-    patienceMs(target, otherwiseMs) {
+    silenceMsMax(target, otherwiseMs) {
       let least = Number.POSITIVE_INFINITY
-      for (const { wanted, patienceMs } of watchers) {
+      for (const { wanted, silenceMsMax } of watchers) {
         if (!wanted.has(target.incarnationId)) continue
-        least = Math.min(least, patienceMs?.(target) ?? otherwiseMs)
+        least = Math.min(least, silenceMsMax?.(target) ?? otherwiseMs)
       }
       return least
     },
-    tellDead(target) {
+    notifyDead(target) {
       const { incarnationId } = target
       for (const { wanted, dead, onDead } of watchers) {
         if (!wanted.has(incarnationId) || dead.has(incarnationId)) continue
@@ -87,7 +87,7 @@ export function createWatchers(ownId: number): Watchers {
         onDead(target)
       }
     },
-    tellAlive(target) {
+    notifyAlive(target) {
       for (const { dead, onAlive } of watchers) {
         if (dead.delete(target.incarnationId)) onAlive?.(target)
       }

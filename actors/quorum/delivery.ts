@@ -36,7 +36,7 @@ export type Delivery = {
   stop(): void
 }
 
-type Told = {
+type ListenerContext = {
   listener: QuorumListener
   /** The first offset that the listener has not received yet. */
   next: number
@@ -50,7 +50,7 @@ type Loading = { id: SnapshotId; steps: Iterator<unknown> }
 const SLICE_BYTES = 256 * 1024
 
 /** A controller becomes active only after it has replayed all records of earlier epochs (R15). */
-const hasReplayedUpTo = (startOffset: number | undefined, { next }: Told): boolean =>
+const hasReplayedUpTo = (startOffset: number | undefined, { next }: ListenerContext): boolean =>
   startOffset === undefined || next > startOffset
 
 export function createDelivery(ports: {
@@ -67,7 +67,7 @@ export function createDelivery(ports: {
   halt: (why: unknown) => void
 }): Delivery {
   const { log, running, highWatermark, leader, later, halt } = ports
-  const told: Told[] = []
+  const contexts: ListenerContext[] = []
   let delivering = false
   let again = false
   let continued = false
@@ -77,10 +77,10 @@ export function createDelivery(ports: {
    */
   let decoded: CommittedBatch | undefined
 
-  function tellBatches(to: Told): boolean {
+  function deliverBatches(to: ListenerContext): boolean {
     const hw = highWatermark()
     if (to.next >= hw) return false
-    if (to.next < log.startOffset()) return tellSnapshot(to)
+    if (to.next < log.startOffset()) return deliverSnapshot(to)
     const bytes = log.read(to.next, SLICE_BYTES, hw)
     for (const at of batches(bytes)) {
       invariant(baseOffset(bytes, at) === to.next, 'R8: listeners get the records without gaps', {
@@ -92,12 +92,12 @@ export function createDelivery(ports: {
       to.next = nextOffset(bytes, at)
       to.listener.handleCommit(batch)
       if (stopped) return false
-      tellLeader(to)
+      deliverLeaderChange(to)
     }
     return to.next < highWatermark()
   }
 
-  function tellSnapshot(to: Told): boolean {
+  function deliverSnapshot(to: ListenerContext): boolean {
     const id = log.latestSnapshot()
     const reader = id && log.openSnapshot(id)
     invariant(id !== undefined && reader !== undefined, 'R16: a snapshot precedes the log start')
@@ -110,7 +110,7 @@ export function createDelivery(ports: {
     to.loading = undefined
     to.next = id.offset
     // No batch may follow if the snapshot ends in the epoch that this replica leads.
-    tellLeader(to)
+    deliverLeaderChange(to)
     return to.next < highWatermark()
   }
 
@@ -131,10 +131,10 @@ export function createDelivery(ports: {
     return decoded
   }
 
-  function tellLeader(to: Told): void {
+  function deliverLeaderChange(to: ListenerContext): void {
     const { leaderId, epoch, startOffset } = leader()
-    const isTold = to.leader.leaderId === leaderId && to.leader.epoch === epoch
-    if (isTold || !hasReplayedUpTo(startOffset, to)) return
+    const isDelivered = to.leader.leaderId === leaderId && to.leader.epoch === epoch
+    if (isDelivered || !hasReplayedUpTo(startOffset, to)) return
     to.leader = { leaderId, epoch }
     to.listener.handleLeaderChange({ leaderId, epoch })
   }
@@ -149,9 +149,9 @@ export function createDelivery(ports: {
       while (again && !stopped) {
         again = false
         more = false
-        for (const to of told) {
-          tellLeader(to)
-          more = tellBatches(to) || more
+        for (const to of contexts) {
+          deliverLeaderChange(to)
+          more = deliverBatches(to) || more
         }
       }
       if (more && !continued) {
@@ -171,11 +171,11 @@ export function createDelivery(ports: {
 
   return {
     listen(listener) {
-      told.push({ listener, next: 0, leader: { leaderId: -1, epoch: 0 }, loading: undefined })
+      contexts.push({ listener, next: 0, leader: { leaderId: -1, epoch: 0 }, loading: undefined })
       later(deliver)
     },
     deliver,
-    behind: () => told.reduce((least, { next }) => Math.min(least, next), highWatermark()),
+    behind: () => contexts.reduce((least, { next }) => Math.min(least, next), highWatermark()),
     stop() {
       stopped = true
     },

@@ -33,7 +33,7 @@ const END_VERSION = 1
 /**
  * Sends one request of the quorum. A lost answer raises no error: the caller asks again if it needs
  * to.
- * @param told `nobodyThere` is called when nobody listens at the target, so no answer will come
+ * @param callbacks `nobodyThere` is called when nobody listens at the target, so no answer will come
  * @returns undefined if there is no answer, or one that cannot be decoded
  */
 export async function ask<A extends Api>(
@@ -43,10 +43,10 @@ export async function ask<A extends Api>(
   to: number,
   request: Request<A>,
   timeoutMs: number,
-  told: { nobodyThere?: () => void; answeredBy?: (from: Endpoint) => void } = {},
+  callbacks: { nobodyThere?: () => void; answeredBy?: (from: Endpoint) => void } = {},
 ): Promise<Response<A> | undefined> {
   try {
-    const { answeredBy } = told
+    const { answeredBy } = callbacks
     const options = { timeoutMs, lane: 'control' as const, ...(answeredBy && { answeredBy }) }
     return await call(link, api, version, to, request, options)
   } catch (error) {
@@ -55,7 +55,7 @@ export async function ask<A extends Api>(
       { api: api.name, to, why: error.message },
       'a node of the metadata quorum did not answer',
     )
-    if (error instanceof LinkError && error.failure === 'noResponders') told.nobodyThere?.()
+    if (error instanceof LinkError && error.failure === 'noResponders') callbacks.nobodyThere?.()
     return undefined
   }
 }
@@ -179,7 +179,7 @@ export function createElections(replica: Replica): Elections {
     return true
   }
 
-  async function canvass(voter: ReplicaKey, epoch: number): Promise<void> {
+  async function requestVote(voter: ReplicaKey, epoch: number): Promise<void> {
     let waitMs = config.retryBackoffMs
     do {
       if (await askVote(voter, epoch, false)) return
@@ -188,7 +188,7 @@ export function createElections(replica: Replica): Elections {
     } while (inEpoch(epoch, 'candidate'))
   }
 
-  async function announce(voter: ReplicaKey, epoch: number): Promise<void> {
+  async function sendBeginQuorumEpoch(voter: ReplicaKey, epoch: number): Promise<void> {
     const request = beginRequest(replica, voter, epoch)
     const timeoutMs = Math.min(config.requestTimeoutMs, config.fetchTimeoutMs / 2)
     const answer = await ask(replica, BeginQuorumEpoch, BEGIN_VERSION, voter.id, request, timeoutMs)
@@ -198,7 +198,7 @@ export function createElections(replica: Replica): Elections {
     if (error === 'NONE') begun.add(`${keyOf(voter)}@${epoch}`)
   }
 
-  async function takeLeave(voter: ReplicaKey, epoch: number, successors: ReplicaKey[]) {
+  async function sendEndQuorumEpoch(voter: ReplicaKey, epoch: number, successors: ReplicaKey[]) {
     const request = endRequest(replica, epoch, successors)
     do {
       const answer = await ask(
@@ -239,7 +239,7 @@ export function createElections(replica: Replica): Elections {
     },
     sendVoteRequests({ epoch }) {
       for (const voter of others()) {
-        once(`vote ${keyOf(voter)}@${epoch}`, () => canvass(voter, epoch))
+        once(`vote ${keyOf(voter)}@${epoch}`, () => requestVote(voter, epoch))
       }
     },
     beginEpoch({ epoch }, lastFetchMs) {
@@ -248,13 +248,13 @@ export function createElections(replica: Replica): Elections {
         const key = `${keyOf(voter)}@${epoch}`
         const silent = (lastFetchMs(voter) ?? Number.NEGATIVE_INFINITY) < since
         if (begun.has(key) && !silent) continue
-        once(`begin ${key}`, () => announce(voter, epoch))
+        once(`begin ${key}`, () => sendBeginQuorumEpoch(voter, epoch))
       }
     },
     endEpoch({ epoch }, successors) {
       begun.clear()
-      const told = others().map((voter) => takeLeave(voter, epoch, successors))
-      ending = Promise.all(told).then(() => {})
+      const callbacks = others().map((voter) => sendEndQuorumEpoch(voter, epoch, successors))
+      ending = Promise.all(callbacks).then(() => {})
       replica.spawn(() => ending)
     },
     epochEnded: () => ending,

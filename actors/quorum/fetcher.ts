@@ -31,8 +31,8 @@ export type Fetcher = {
  */
 type Outcome = 'again' | 'failed'
 
-const ASK_AROUND_MS = 50
-const ASK_AROUND_MAX_MS = 500
+const DISCOVERY_BACKOFF_MS = 50
+const DISCOVERY_BACKOFF_MAX_MS = 500
 
 export function createFetcher(
   replica: Replica,
@@ -85,8 +85,8 @@ export function createFetcher(
     const request = fetchRequest(replica, { epoch, maxWaitMs })
     // Give up on an answer well before the fetch timeout, so that one lost answer costs no
     // election.
-    const patienceMs = Math.min(config.requestTimeoutMs, Math.ceil(config.fetchTimeoutMs / 4))
-    const timeoutMs = maxWaitMs + patienceMs
+    const attemptTimeoutMs = Math.min(config.requestTimeoutMs, Math.ceil(config.fetchTimeoutMs / 4))
+    const timeoutMs = maxWaitMs + attemptTimeoutMs
     let leader: Endpoint | undefined
     const answer = await ask(replica, MetadataFetch, FETCH_VERSION, leaderId, request, timeoutMs, {
       answeredBy: (from) => {
@@ -186,12 +186,12 @@ export function createFetcher(
   }
 
   async function findLoop(isCurrent: () => boolean): Promise<void> {
-    let waitMs = ASK_AROUND_MS
+    let waitMs = DISCOVERY_BACKOFF_MS
     while (isCurrent()) {
       await askNext()
       if (!isCurrent()) return
       await replica.sleep(waitMs)
-      waitMs = Math.min(Math.round(waitMs * 1.5), ASK_AROUND_MAX_MS)
+      waitMs = Math.min(Math.round(waitMs * 1.5), DISCOVERY_BACKOFF_MAX_MS)
     }
   }
 

@@ -25,11 +25,11 @@ import { watchLeader } from './leader-watch.ts'
 import { createMetadataLog } from './metadata-log.ts'
 import { createPersistedState } from './persisted-state.ts'
 import {
+  advertisedLeader,
   endpointsOf,
   type QuorumConfig,
   type Replica,
   type Role,
-  saidLeader,
   voterKeys,
   voters,
 } from './replica.ts'
@@ -73,7 +73,7 @@ export type HostedQuorum = Quorum & {
   abandon(): void
 }
 
-const LEAVE_TAKING_MS = 1000
+const RESIGN_TIMEOUT_MS = 1000
 const PRE_VOTE_RETRY_MS = 10
 
 const DAMAGED_LOG =
@@ -164,7 +164,7 @@ export function hostQuorum(options: QuorumOptions): HostedQuorum {
     running,
     highWatermark: () => highWatermark,
     leader: () => {
-      const { leaderId, epoch } = saidLeader(replica)
+      const { leaderId, epoch } = advertisedLeader(replica)
       return { leaderId, epoch, startOffset: leader.current()?.epochStartOffset }
     },
     later: (next) => void clock.setTimeout(next, 0),
@@ -225,7 +225,7 @@ export function hostQuorum(options: QuorumOptions): HostedQuorum {
     const led = leader.current()
     if (running() && led !== undefined) {
       chart.send({ type: 'resign', epoch: led.epoch })
-      await Promise.race([elections.epochEnded(), sleep(LEAVE_TAKING_MS)])
+      await Promise.race([elections.epochEnded(), sleep(RESIGN_TIMEOUT_MS)])
     }
     abandon()
   }
@@ -244,7 +244,8 @@ export function hostQuorum(options: QuorumOptions): HostedQuorum {
     stop,
     abandon,
     listen: delivery.listen,
-    leaderAndEpoch: () => (chart.hasStarted() ? saidLeader(replica) : { leaderId: -1, epoch: 0 }),
+    leaderAndEpoch: () =>
+      chart.hasStarted() ? advertisedLeader(replica) : { leaderId: -1, epoch: 0 },
     highWatermark: () => highWatermark,
     endOffset: () => log.endOffset(),
     voters: () => voters(replica),

@@ -27,11 +27,11 @@ export function watchLeader(replica: Replica, prober: Prober): LeaderWatch {
     if (!isWatched || leads?.epoch !== context.epoch) return []
     if (!includes(voters(replica), replica.self)) return []
     // The voter lost its election and follows the dead leader again. Let it try again at each tick.
-    if (state === 'follower' && watch?.isDead(leads.endpoint)) tell(leads)
+    if (state === 'follower' && watch?.isDead(leads.endpoint)) reportGone(leads)
     return [leads.endpoint]
   }
 
-  const tell = ({ epoch, endpoint }: { epoch: number; endpoint: Endpoint }): void =>
+  const reportGone = ({ epoch, endpoint }: { epoch: number; endpoint: Endpoint }): void =>
     replica.send({ type: 'leaderGone', leaderId: endpoint.nodeId, epoch })
 
   return {
@@ -49,7 +49,7 @@ export function watchLeader(replica: Replica, prober: Prober): LeaderWatch {
             { leaderId: nodeId, incarnationId },
             'the process of the metadata quorum leader has ended',
           )
-          tell(leads)
+          reportGone(leads)
         },
       })
     },

@@ -7,7 +7,7 @@ import type { Clock } from '../ports/clock.ts'
 
 export type Parked = {
   /** The replica that asks, and its incarnation. */
-  who: string
+  fetcherKey: string
   offset: number
   /** The high watermark that the fetcher knows. */
   highWatermark: number
@@ -24,28 +24,28 @@ export type ParkedFetches = {
 export function createParkedFetches(clock: Clock): ParkedFetches {
   const parked = new Map<string, { fetch: Parked; timer: ReturnType<Clock['setTimeout']> }>()
 
-  function release(who: string): void {
-    const entry = parked.get(who)
+  function release(fetcherKey: string): void {
+    const entry = parked.get(fetcherKey)
     if (entry === undefined) return
-    parked.delete(who)
+    parked.delete(fetcherKey)
     clock.clearTimeout(entry.timer)
     entry.fetch.answer()
   }
 
   return {
     park(fetch, maxWaitMs) {
-      release(fetch.who)
-      const timer = clock.setTimeout(() => release(fetch.who), maxWaitMs)
-      parked.set(fetch.who, { fetch, timer })
+      release(fetch.fetcherKey)
+      const timer = clock.setTimeout(() => release(fetch.fetcherKey), maxWaitMs)
+      parked.set(fetch.fetcherKey, { fetch, timer })
     },
     wake(endOffset, highWatermark) {
       for (const { fetch } of [...parked.values()]) {
-        const news = fetch.offset < endOffset || fetch.highWatermark < highWatermark
-        if (news) release(fetch.who)
+        const hasNewData = fetch.offset < endOffset || fetch.highWatermark < highWatermark
+        if (hasNewData) release(fetch.fetcherKey)
       }
     },
     wakeAll() {
-      for (const who of [...parked.keys()]) release(who)
+      for (const fetcherKey of [...parked.keys()]) release(fetcherKey)
     },
   }
 }

@@ -77,7 +77,7 @@ export function nodeEndpoints(replica: Replica, leaderId: number) {
 }
 
 /** The leader that others are told. A resigned leader no longer counts. */
-export function saidLeader(replica: Replica): { leaderId: number; epoch: number } {
+export function advertisedLeader(replica: Replica): { leaderId: number; epoch: number } {
   const { state, context } = replica.role()
   const { epoch, leaderId } = context
   const led = leaderId === replica.self.id && state !== 'leader'

@@ -3,7 +3,7 @@ import type { QuorumEvent } from '../../machines/quorum/types.ts'
 import { isSame } from '../../machines/quorum/votes.ts'
 import { type ErrorName, errorCodes } from '../../transport/protocol/errors.ts'
 import type { Leadership } from './leadership.ts'
-import { nodeEndpoints, type Replica, saidLeader, TOPIC_NAME } from './replica.ts'
+import { advertisedLeader, nodeEndpoints, type Replica, TOPIC_NAME } from './replica.ts'
 import type { ReplicaKey } from './types.ts'
 
 export type QuorumRpc = {
@@ -30,18 +30,20 @@ export function onlyPartition<P>(
     : undefined
 }
 
-export const isForUs = ({ clusterId }: Replica, asked: { clusterId: string | null }): boolean =>
-  asked.clusterId === null || asked.clusterId === clusterId
+export const isOwnCluster = (
+  { clusterId }: Replica,
+  asked: { clusterId: string | null },
+): boolean => asked.clusterId === null || asked.clusterId === clusterId
 
 /**
  * True if a request addresses this replica. An absent voter (-1 or the zero uuid) addresses anyone.
  */
-export const isMeant = ({ self }: Replica, voter: ReplicaKey): boolean =>
+export const isAddressee = ({ self }: Replica, voter: ReplicaKey): boolean =>
   voter.id < 0 || isSame(voter, self)
 
 /** An answer of Vote, BeginQuorumEpoch or EndQuorumEpoch, with the current epoch and leader. */
 export function quorumAnswer<E extends object>(replica: Replica, error: ErrorName, extra: E) {
-  const { leaderId, epoch } = saidLeader(replica)
+  const { leaderId, epoch } = advertisedLeader(replica)
   const partition = {
     partitionIndex: 0,
     errorCode: errorCodes[error],

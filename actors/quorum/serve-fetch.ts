@@ -10,9 +10,9 @@ import { LONG_MAX } from '../../transport/protocol/schema.ts'
 import type { Fetch } from '../../transport/schemas/01-fetch.ts'
 import { FETCH_MAX_WAIT_MS, type FetchResponse, fetchFailure, fetchResponse } from './fetch-wire.ts'
 import type { Leadership } from './leadership.ts'
-import { nodeEndpoints, type Replica, saidLeader, TOPIC_ID } from './replica.ts'
+import { advertisedLeader, nodeEndpoints, type Replica, TOPIC_ID } from './replica.ts'
 
-type Asked = Request<typeof Fetch>['topics'][number]['partitions'][number]
+type RequestedPartition = Request<typeof Fetch>['topics'][number]['partitions'][number]
 
 export function serveFetch(
   replica: Replica,
@@ -21,12 +21,12 @@ export function serveFetch(
   const { clusterId, log, clock, config } = replica
 
   const currentLeader = () => {
-    const { leaderId, epoch } = saidLeader(replica)
+    const { leaderId, epoch } = advertisedLeader(replica)
     return { leaderId, leaderEpoch: epoch }
   }
 
-  function refusal(asked: Asked) {
-    const { epoch } = saidLeader(replica)
+  function refusal(asked: RequestedPartition) {
+    const { epoch } = advertisedLeader(replica)
     const valid =
       asked.fetchOffset >= 0 && asked.lastFetchedEpoch >= 0 && asked.currentLeaderEpoch >= 0
     if (!valid) return 'INVALID_REQUEST'
@@ -35,7 +35,7 @@ export function serveFetch(
   }
 
   /** Builds the answer from the current state. */
-  function answer(asked: Asked, maxBytes: number): FetchResponse {
+  function answer(asked: RequestedPartition, maxBytes: number): FetchResponse {
     const led = leadership()
     const refused = refusal(asked)
     const leader = currentLeader()
@@ -98,14 +98,15 @@ export function serveFetch(
       led.contact({ replica: replicaKey, incarnationId, offset, isValid, ...times })
     }
     const known = asked.highWatermark === LONG_MAX ? led.highWatermark() : asked.highWatermark
-    const hasNews = !isValid || asked.fetchOffset < log.endOffset() || led.highWatermark() > known
+    const hasNewData =
+      !isValid || asked.fetchOffset < log.endOffset() || led.highWatermark() > known
     const maxWaitMs = Math.min(request.maxWaitMs, FETCH_MAX_WAIT_MS)
-    if (hasNews || maxWaitMs <= 0) return answer(asked, maxBytes)
+    if (hasNewData || maxWaitMs <= 0) return answer(asked, maxBytes)
     return new Promise((resolve) => {
       const { fetchOffset: offset } = asked
-      const who = `${replicaKey.id}:${replicaKey.directoryId}:${from.incarnationId}`
+      const fetcherKey = `${replicaKey.id}:${replicaKey.directoryId}:${from.incarnationId}`
       const fetch = {
-        who,
+        fetcherKey,
         offset,
         highWatermark: known,
         answer: () => resolve(answer(asked, maxBytes)),

@@ -30,7 +30,7 @@ export type SnapshotHead = {
 export type SnapshotBatches = {
   head(of: SnapshotHead): Buffer
   data(records: MetadataRecord[], metadataVersion?: number): Buffer
-  foot(): Buffer
+  footer(): Buffer
 }
 
 /** Encodes batches in the order of the calls. Each one takes the next offsets. */
@@ -63,7 +63,7 @@ export function snapshotBatches(id: SnapshotId, nowMs: number): SnapshotBatches 
         metadataVersion,
       })
     },
-    foot: () => control([{ type: 'snapshotFooter', version: 0 }], nowMs),
+    footer: () => control([{ type: 'snapshotFooter', version: 0 }], nowMs),
   }
 }
 
@@ -76,7 +76,7 @@ export function writeBootstrapSnapshot(
 ): void {
   const bytes = snapshotBatches({ offset: 0, epoch: 0 }, of.nowMs)
   writer.append(bytes.head({ lastContainedTimestampMs: 0, kraftVersion: 1, voters: of.voters }))
-  writer.append(bytes.foot())
+  writer.append(bytes.footer())
   writer.freeze()
 }
 

@@ -57,7 +57,7 @@ async function writeSnapshot(
         return undefined
       }
     }
-    writer.append(bytes.foot())
+    writer.append(bytes.footer())
     const sizeBytes = writer.sizeBytes()
     writer.freeze()
     const { retentionBytes, retentionMs } = config

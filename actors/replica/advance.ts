@@ -11,7 +11,7 @@ import type { Log } from '../ports/partition-log.ts'
 import { highWatermark } from './high-watermark.ts'
 import { type Follower, isCaughtUp, isEligible, isStored } from './isr.ts'
 import { countedEnd, hasMinIsr, isSynced, leaderLog, type Partition } from './partition.ts'
-import { pokeConsumers } from './poke.ts'
+import { wakeConsumerFetches } from './poke.ts'
 
 type Ports = {
   clock: Clock
@@ -52,7 +52,7 @@ export function createAdvance({ clock, image, lagMsMax, halt }: Ports) {
     const next = highWatermark(countedEnd(own), counted(partition, own), partition.highWatermark)
     if (!raise(partition, next)) return
     completeWaiters(partition)
-    pokeConsumers(partition)
+    wakeConsumerFetches(partition)
   }
 
   /** Records that are appended meanwhile share the next sync. */

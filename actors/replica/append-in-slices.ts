@@ -21,13 +21,13 @@ type Steps<Batch, Written> = {
   /** Wakes the followers, and waits for what `acks` asks for. */
   settle(written: Written[]): Later<AppendResult[]>
   /** The batch is not tried, and its producer will send it again. */
-  putOff(batch: Batch, error: KafkaError): AppendResult
+  postpone(batch: Batch, error: KafkaError): AppendResult
 }
 
 export function appendInSlices<Batch, Written extends { result: AppendResult }>(
   all: readonly Batch[],
   budget: Budget,
-  { write, settle, putOff }: Steps<Batch, Written>,
+  { write, settle, postpone }: Steps<Batch, Written>,
 ): Later<AppendResult[]> {
   let next = 0
 
@@ -52,7 +52,7 @@ export function appendInSlices<Batch, Written extends { result: AppendResult }>(
       }
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error
-      slices.push(all.slice(next).map((batch) => putOff(batch, error)))
+      slices.push(all.slice(next).map((batch) => postpone(batch, error)))
     }
     return (await Promise.all(slices)).flat()
   }

@@ -23,7 +23,7 @@ import {
   type Partition,
   waitForCommit,
 } from './partition.ts'
-import { pokeFollowers } from './poke.ts'
+import { wakeFollowerFetches } from './poke.ts'
 import type { AppendOptions, AppendResult } from './types.ts'
 
 export type Appending = {
@@ -44,7 +44,7 @@ const refused = (error: ErrorName, message: string | null = null): AppendResult 
 })
 
 /** Errors for which Kafka's leader does not report its log start; for all others it does. */
-const tellsNoLogStart: ReadonlySet<ErrorName> = new Set([
+const errorsWithoutLogStart: ReadonlySet<ErrorName> = new Set([
   'MESSAGE_TOO_LARGE',
   'RECORD_LIST_TOO_LARGE',
   'CORRUPT_MESSAGE',
@@ -52,7 +52,7 @@ const tellsNoLogStart: ReadonlySet<ErrorName> = new Set([
 
 function refusedBy(log: Log, error: KafkaError): AppendResult {
   const result = refused(error.code, error.message)
-  if (!tellsNoLogStart.has(error.code)) result.logStartOffset = log.startOffset()
+  if (!errorsWithoutLogStart.has(error.code)) result.logStartOffset = log.startOffset()
   if (error instanceof RecordValidationError) result.recordErrors = error.recordErrors
   return result
 }
@@ -72,7 +72,7 @@ const notWritten = (result: AppendResult): Written => ({ result, partition: unde
  * A producer that the log does not know may begin with any sequence. So the log must learn of its first batch, or
  * the next one, which may be in flight, would overtake it (T10). A guard has told the log already.
  */
-function putOff({ partition, records, guard }: Appending, why: KafkaError): AppendResult {
+function postpone({ partition, records, guard }: Appending, why: KafkaError): AppendResult {
   const log = partition?.removed || partition?.role === 'offline' ? undefined : partition?.log
   if (log !== undefined && guard === undefined && baseSequence(records, 0) === 0) {
     log.startVerification({
@@ -143,7 +143,7 @@ export function createAppends({ clock, leading }: Ports) {
         if (error !== 'NONE') results[index] = refused(error)
         if (--left > 0) return
         clock.clearTimeout(timer)
-        stay?.()
+        stopWatching?.()
         resolve(results)
       }
       const giveUp = () => {
@@ -152,7 +152,7 @@ export function createAppends({ clock, leading }: Ports) {
         for (const index of [...waiting.keys()]) answer(index, 'REQUEST_TIMED_OUT')
       }
       const timer = clock.setTimeout(giveUp, timeoutMs)
-      let stay: (() => void) | undefined
+      let stopWatching: (() => void) | undefined
       written.forEach(({ partition, end }, index) => {
         if (!isPending(partition, end)) return
         const waiter: CommitWaiter = {
@@ -163,7 +163,7 @@ export function createAppends({ clock, leading }: Ports) {
         waiting.set(index, waiter)
         waitForCommit(partition, waiter)
       })
-      stay = departure?.whenOver(giveUp)
+      stopWatching = departure?.whenOver(giveUp)
     })
   }
 
@@ -185,7 +185,7 @@ export function createAppends({ clock, leading }: Ports) {
     const grown: Partition[] = []
     for (const { partition } of written) if (partition !== undefined) grown.push(partition)
     for (const partition of grown) leading.advance(partition)
-    pokeFollowers(grown)
+    wakeFollowerFetches(grown)
     if (options.requiredAcks === -1) return whenAllCommitted(written, options)
     // A coordinator waits for the commit itself.
     const isAwaited = options.requiredAcks === 1 && options.origin === 'client'
@@ -211,7 +211,7 @@ export function createAppends({ clock, leading }: Ports) {
       return appendInSlices(all, budget, {
         write: (each) => write(each, options),
         settle: (written) => settle(written, options),
-        putOff,
+        postpone,
       })
     },
   }

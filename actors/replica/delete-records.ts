@@ -8,7 +8,7 @@ import type { ErrorName } from '../../transport/protocol/errors.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Partition } from './partition.ts'
-import { pokeAll } from './poke.ts'
+import { wakeAllFetches } from './poke.ts'
 
 export type Deleted = { error: ErrorName; lowWatermark: number }
 
@@ -66,5 +66,5 @@ function advanceStart(partition: Partition, offset: number): void {
   const { log } = partition
   if (log === undefined || offset <= log.startOffset()) return
   log.advanceStartOffset(offset)
-  pokeAll(partition)
+  wakeAllFetches(partition)
 }

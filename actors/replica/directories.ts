@@ -26,9 +26,9 @@ const REPLICAS_MAX = 2_250
 const TIMEOUT_MS = 5_000
 const RETRY_MS = 100
 
-export type DirectoryNews = ReturnType<typeof createDirectoryNews>
+export type DirectoryAssignments = ReturnType<typeof createDirectoryAssignments>
 
-export function createDirectoryNews(ports: Ports) {
+export function createDirectoryAssignments(ports: Ports) {
   const { nodeId, clock, log, brokerEpoch, controller, halt } = ports
   const wanted = new Map<Partition, string>()
   let waiting: (() => void)[] = []
@@ -37,12 +37,12 @@ export function createDirectoryNews(ports: Ports) {
   let retry: Timer | undefined
 
   /** @returns whether the controller has accepted the report, or never will */
-  async function ask(news: [Partition, string][]): Promise<boolean> {
+  async function ask(assignments: [Partition, string][]): Promise<boolean> {
     try {
       const answer = await controller.call(
         AssignReplicasToDirs,
         0,
-        { brokerId: nodeId, brokerEpoch: brokerEpoch(), directories: byDirectory(news) },
+        { brokerId: nodeId, brokerEpoch: brokerEpoch(), directories: byDirectory(assignments) },
         TIMEOUT_MS,
       )
       const error = errorName(answer.errorCode)
@@ -65,9 +65,9 @@ export function createDirectoryNews(ports: Ports) {
     // Collect all reports of this turn in one request.
     await null
     while (wanted.size > 0 && !isStopped) {
-      const news = [...wanted].slice(0, REPLICAS_MAX)
-      if (await ask(news)) {
-        for (const [partition, id] of news) {
+      const assignments = [...wanted].slice(0, REPLICAS_MAX)
+      if (await ask(assignments)) {
+        for (const [partition, id] of assignments) {
           if (wanted.get(partition) === id) wanted.delete(partition)
         }
       } else await pause()
@@ -85,7 +85,7 @@ export function createDirectoryNews(ports: Ports) {
     })
 
   return {
-    tell(partition: Partition, directoryId: string): void {
+    report(partition: Partition, directoryId: string): void {
       if (isStopped) return
       wanted.set(partition, directoryId)
       if (!isAsking) askAll().catch(halt)
@@ -107,9 +107,9 @@ export function createDirectoryNews(ports: Ports) {
   }
 }
 
-function byDirectory(news: [Partition, string][]) {
+function byDirectory(assignments: [Partition, string][]) {
   const directories = new Map<string, Map<string, number[]>>()
-  for (const [{ topicId, partition }, id] of news) {
+  for (const [{ topicId, partition }, id] of assignments) {
     const topics = directories.get(id) ?? new Map<string, number[]>()
     directories.set(id, topics)
     topics.set(topicId, [...(topics.get(topicId) ?? []), partition])

@@ -10,7 +10,7 @@
 import { KafkaError } from '../../transport/protocol/errors.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Random } from '../ports/random.ts'
-import { type FetchEntry, type FetchSession, type FetchWish, unwatch } from './partition.ts'
+import { type FetchEntry, type FetchPartition, type FetchSession, unwatch } from './partition.ts'
 import type { ReaderKind } from './readable.ts'
 
 /** The part of a Fetch request that concerns its session. */
@@ -21,7 +21,7 @@ export type SessionRequest = {
   replicaEpoch: number
   reads: ReaderKind
   usesTopicIds: boolean
-  wishes: FetchWish[]
+  partitions: FetchPartition[]
   forgotten: { topic: string; topicId: string; partitions: number[] }[]
 }
 
@@ -52,7 +52,7 @@ export function createFetchSessions({ clock, random, slots, evictionMs }: Ports)
       for (const entry of partitions.values()) detach(entry)
     }
     session.entries.clear()
-    session.news.clear()
+    session.dirty.clear()
     session.parked?.giveUp()
   }
 
@@ -86,14 +86,14 @@ export function createFetchSessions({ clock, random, slots, evictionMs }: Ports)
       reads: request.reads,
       usesTopicIds: request.usesTopicIds,
       entries: new Map(),
-      news: new Set(),
+      dirty: new Set(),
       parked: undefined,
       lastFetchMs: nowMs,
       size: 0,
     }
     if (kept) cache.set(session.id, session)
     if (session.replicaId >= 0) reporters.set(session.replicaId, session)
-    for (const wish of request.wishes) wishFor(session, wish)
+    for (const requested of request.partitions) updatePartition(session, requested)
     return session
   }
 
@@ -129,13 +129,13 @@ export function createFetchSessions({ clock, random, slots, evictionMs }: Ports)
       session.replicaEpoch = request.replicaEpoch
       if (isOvertaken) reporters.set(session.replicaId, session)
       for (const partitions of session.entries.values()) {
-        for (const entry of partitions.values()) session.news.add(entry)
+        for (const entry of partitions.values()) session.dirty.add(entry)
       }
     }
     session.lastFetchMs = nowMs
     cache.delete(session.id)
     cache.set(session.id, session)
-    for (const wish of request.wishes) wishFor(session, wish)
+    for (const requested of request.partitions) updatePartition(session, requested)
     for (const { topic, topicId, partitions } of request.forgotten) {
       for (const partition of partitions) forget(session, topicId, topic, partition)
     }
@@ -173,16 +173,16 @@ export function createFetchSessions({ clock, random, slots, evictionMs }: Ports)
      * Restores a session whose answer is not sent. After an empty answer to a full fetch, clients
      * start a new session.
      *
-     * @param news the entries that were read, in their former order
+     * @param read the entries that were read, in their former order
      * @returns the session id for the answer
      */
-    takeBack(session: FetchSession, news: readonly FetchEntry[], isFull: boolean): number {
+    takeBack(session: FetchSession, read: readonly FetchEntry[], isFull: boolean): number {
       if (isFull) {
         close(session)
         return 0
       }
-      session.news.clear()
-      for (const entry of news) session.news.add(Object.assign(entry, nothingSent))
+      session.dirty.clear()
+      for (const entry of read) session.dirty.add(Object.assign(entry, nothingSent))
       return session.id
     },
     size: () => cache.size,
@@ -193,33 +193,33 @@ export function createFetchSessions({ clock, random, slots, evictionMs }: Ports)
   }
 }
 
-const nothingSent = { toldHighWatermark: -2, toldLogStartOffset: -2 }
+const nothingSent = { sentHighWatermark: -2, sentLogStartOffset: -2 }
 
-function wishFor(session: FetchSession, wish: FetchWish): void {
-  const key = session.usesTopicIds ? wish.topicId : wish.topic
+function updatePartition(session: FetchSession, requested: FetchPartition): void {
+  const key = session.usesTopicIds ? requested.topicId : requested.topic
   let partitions = session.entries.get(key)
   if (partitions === undefined) {
     partitions = new Map()
     session.entries.set(key, partitions)
   }
-  let entry = partitions.get(wish.partition)
+  let entry = partitions.get(requested.partition)
   if (entry === undefined) {
     // `...wish` must be last. Otherwise Node 20 gives each entry a hidden class of its own, which
     // is slow to read.
-    entry = { session, at: undefined, toldHighWatermark: -2, toldLogStartOffset: -2, ...wish }
-    partitions.set(wish.partition, entry)
+    entry = { session, at: undefined, sentHighWatermark: -2, sentLogStartOffset: -2, ...requested }
+    partitions.set(requested.partition, entry)
     session.size++
   } else {
     // In a new leader epoch, a follower has started again, and has ignored the values that it got
     // before.
-    if (entry.currentLeaderEpoch !== wish.currentLeaderEpoch) Object.assign(entry, nothingSent)
-    entry.fetchOffset = wish.fetchOffset
-    entry.currentLeaderEpoch = wish.currentLeaderEpoch
-    entry.lastFetchedEpoch = wish.lastFetchedEpoch
-    entry.logStartOffset = wish.logStartOffset
-    entry.partitionMaxBytes = wish.partitionMaxBytes
+    if (entry.currentLeaderEpoch !== requested.currentLeaderEpoch) Object.assign(entry, nothingSent)
+    entry.fetchOffset = requested.fetchOffset
+    entry.currentLeaderEpoch = requested.currentLeaderEpoch
+    entry.lastFetchedEpoch = requested.lastFetchedEpoch
+    entry.logStartOffset = requested.logStartOffset
+    entry.partitionMaxBytes = requested.partitionMaxBytes
   }
-  session.news.add(entry)
+  session.dirty.add(entry)
 }
 
 function forget(session: FetchSession, topicId: string, topic: string, partition: number): void {
@@ -229,7 +229,7 @@ function forget(session: FetchSession, topicId: string, topic: string, partition
   if (partitions === undefined || entry === undefined) return
   partitions.delete(partition)
   if (partitions.size === 0) session.entries.delete(key)
-  session.news.delete(entry)
+  session.dirty.delete(entry)
   session.size--
   detach(entry)
 }

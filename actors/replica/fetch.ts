@@ -104,7 +104,7 @@ export function createFetches(ports: Ports) {
   function available(entry: FetchEntry, options: FetchOptions): number {
     const position = currentPosition(entry, options)
     if (position.kind !== 'readable') return Number.POSITIVE_INFINITY
-    if (entry.session.replicaId >= 0 && hasBoundsToTell(entry, position.partition)) {
+    if (entry.session.replicaId >= 0 && hasUnsentBounds(entry, position.partition)) {
       return Number.POSITIVE_INFINITY
     }
     return readableBytes(position.log, entry, position.upTo, options.minBytes)
@@ -140,23 +140,23 @@ export function createFetches(ports: Ports) {
       bytesLeft: Math.min(options.maxBytes, options.bytesLeft?.() ?? options.maxBytes),
       isEmpty: true,
     }
-    const entries = [...session.news]
+    const entries = [...session.dirty]
     for (const entry of entries) {
       const position = currentPosition(entry, options)
       const refusal = errors.get(entry)
       const fetched =
         refusal === undefined ? readPartition(entry, position, reading) : nothingOf(entry, refusal)
-      if (isFull || hasNews(fetched) || !isKnown(entry, fetched)) partitions.push(fetched)
+      if (isFull || mustRespond(fetched) || !isKnown(entry, fetched)) partitions.push(fetched)
       // A follower that must truncate ignores the high watermark, so it gets it again afterwards.
-      entry.toldHighWatermark = fetched.diverging === undefined ? fetched.highWatermark : -1
-      entry.toldLogStartOffset = fetched.logStartOffset
-      if (hasNews(fetched)) {
+      entry.sentHighWatermark = fetched.diverging === undefined ? fetched.highWatermark : -1
+      entry.sentLogStartOffset = fetched.logStartOffset
+      if (mustRespond(fetched)) {
         // Next time, the entry comes after the others. It stays in the set until a fetch finds no
         // data, because a client that fetches the same offset again does not name the partition
         // again.
-        session.news.delete(entry)
-        session.news.add(entry)
-      } else if (!fetched.hasMore) session.news.delete(entry)
+        session.dirty.delete(entry)
+        session.dirty.add(entry)
+      } else if (!fetched.hasMore) session.dirty.delete(entry)
     }
     if (options.withholds?.(partitions.reduce((sum, { records }) => sum + records.length, 0))) {
       return { sessionId: sessions.takeBack(session, entries, isFull), partitions: [] }
@@ -175,16 +175,16 @@ export function createFetches(ports: Ports) {
       // A client that fetches again no longer waits for its previous fetch.
       session.parked?.giveUp()
       if (options.checkTopic !== undefined) noteForbidden(session, options.checkTopic)
-      const errors = noteProgress(session, [...session.news])
+      const errors = noteProgress(session, [...session.dirty])
       const respond = () => collect(session, options, isFull, errors)
       const cannotWait = options.maxWaitMs <= 0 || session.size === 0 || errors.size > 0
       const isEnough = countAvailable(options)
-      if (cannotWait || isEnough(session.news)) return respond()
+      if (cannotWait || isEnough(session.dirty)) return respond()
       return new Promise((resolve, reject) => {
-        let stay: (() => void) | undefined
+        let stopWatching: (() => void) | undefined
         const leave = () => {
           clock.clearTimeout(timer)
-          stay?.()
+          stopWatching?.()
           if (session.parked === parked) session.parked = undefined
         }
         const finish = () => {
@@ -206,7 +206,7 @@ export function createFetches(ports: Ports) {
         }
         const timer = clock.setTimeout(finish, options.maxWaitMs)
         session.parked = parked
-        stay = options.departure?.whenOver(() => {
+        stopWatching = options.departure?.whenOver(() => {
           parked.giveUp()
           // This closes a session for a single request. A cached one may continue.
           sessions.release(session, isFull)
@@ -217,11 +217,11 @@ export function createFetches(ports: Ports) {
 }
 
 /** A client that has lost a right gets the error for idle partitions of its session, too. */
-function noteForbidden({ entries, news }: FetchSession, checkTopic: TopicCheck): void {
+function noteForbidden({ entries, dirty }: FetchSession, checkTopic: TopicCheck): void {
   for (const partitions of entries.values()) {
     const [first] = partitions.values()
     if (first === undefined || checkTopic(first, 'first') === 'NONE') continue
-    for (const entry of partitions.values()) news.add(entry)
+    for (const entry of partitions.values()) dirty.add(entry)
   }
 }
 
@@ -230,13 +230,18 @@ function noteForbidden({ entries, news }: FetchSession, checkTopic: TopicCheck):
  * new high watermark at once if consumers read from them. Otherwise these consumers would have to
  * wait for the next record.
  */
-const hasBoundsToTell = (entry: FetchEntry, { log, highWatermark, isReadAtFollowers }: Partition) =>
-  entry.toldLogStartOffset !== log?.startOffset() ||
-  (isReadAtFollowers && entry.toldHighWatermark !== highWatermark)
+const hasUnsentBounds = (entry: FetchEntry, { log, highWatermark, isReadAtFollowers }: Partition) =>
+  entry.sentLogStartOffset !== log?.startOffset() ||
+  (isReadAtFollowers && entry.sentHighWatermark !== highWatermark)
 
 /** The answer must name the partition even if the client knows its high watermark and log start. */
-const hasNews = ({ error, diverging, records, preferredReadReplica }: FetchedPartition): boolean =>
+const mustRespond = ({
+  error,
+  diverging,
+  records,
+  preferredReadReplica,
+}: FetchedPartition): boolean =>
   error !== 'NONE' || diverging !== undefined || records.length > 0 || preferredReadReplica >= 0
 
 const isKnown = (entry: FetchEntry, { highWatermark, logStartOffset }: FetchedPartition): boolean =>
-  entry.toldHighWatermark === highWatermark && entry.toldLogStartOffset === logStartOffset
+  entry.sentHighWatermark === highWatermark && entry.sentLogStartOffset === logStartOffset

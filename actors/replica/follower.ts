@@ -16,7 +16,7 @@ import type { SendToReplica } from './charts.ts'
 import { createFetcher, type Fetcher, type FetcherSettings } from './fetcher.ts'
 import { askLeaderOffsets, EARLIEST, LATEST } from './leader-offsets.ts'
 import type { Partition } from './partition.ts'
-import { pokeConsumers } from './poke.ts'
+import { wakeConsumerFetches } from './poke.ts'
 import { empty } from './read.ts'
 import { type FetchedData, isDiverging, type Taken } from './take-answer.ts'
 import { createTruncation } from './truncation.ts'
@@ -178,7 +178,7 @@ function takeBounds(partition: Partition, own: Log, data: FetchedData): void {
   if (data.logStartOffset > own.startOffset() && data.logStartOffset <= highWatermark) {
     own.advanceStartOffset(data.logStartOffset)
   }
-  if (moved) pokeConsumers(partition)
+  if (moved) wakeConsumerFetches(partition)
 }
 
 /**

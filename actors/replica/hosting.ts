@@ -11,12 +11,12 @@ import type { Logger } from '../ports/logger.ts'
 import type { LogStore } from '../ports/partition-log.ts'
 import { type Assigned, localChanges, orOffline, type Removed } from './assignments.ts'
 import type { ReplicaCharts } from './charts.ts'
-import type { DirectoryNews } from './directories.ts'
+import type { DirectoryAssignments } from './directories.ts'
 import type { Followers } from './follower.ts'
 import type { Leading } from './leader.ts'
 import { createLocalLogs } from './local-logs.ts'
 import { newPartition, type Partition } from './partition.ts'
-import { pokeAll } from './poke.ts'
+import { wakeAllFetches } from './poke.ts'
 import { inSlices } from './slices.ts'
 import type { ReplicaTable } from './table.ts'
 import { topicSettings } from './topic-settings.ts'
@@ -32,20 +32,21 @@ type Ports = {
   charts: ReplicaCharts
   leading: Leading
   following: Followers
-  directoryNews: DirectoryNews
+  directoryAssignments: DirectoryAssignments
   halt(why: unknown): void
 }
 
 export function createHosting(ports: Ports) {
-  const { nodeId, log, image, store, table, charts, leading, following, directoryNews } = ports
+  const { nodeId, log, image, store, table, charts, leading, following, directoryAssignments } =
+    ports
   const settingsOf = topicSettings(ports.config, image)
   const logs = createLocalLogs({ nodeId, store, log, settingsOf })
   const steps = inSlices(ports.clock, ports.halt)
   let isFirstImage = true
   let stopped = false
 
-  function tellDirectory(row: Partition, directoryId: string) {
-    if (tracksDirectories(image(), nodeId)) directoryNews.tell(row, directoryId)
+  function reportDirectory(row: Partition, directoryId: string) {
+    if (tracksDirectories(image(), nodeId)) directoryAssignments.report(row, directoryId)
   }
 
   function createReplica(assigned: Assigned): Partition {
@@ -56,7 +57,7 @@ export function createHosting(ports: Ports) {
     row.isWithheld = opened?.isWithheld ?? false
     table.add(row)
     if (row.log === undefined) charts.send(row, { type: 'goOffline' })
-    if (opened?.isDamaged && directoryId !== LOST_DIRECTORY) tellDirectory(row, LOST_DIRECTORY)
+    if (opened?.isDamaged && directoryId !== LOST_DIRECTORY) reportDirectory(row, LOST_DIRECTORY)
     return row
   }
 
@@ -73,7 +74,7 @@ export function createHosting(ports: Ports) {
     row.replicas = state.replicas
     const { log: own } = row
     if (own !== undefined && own.directoryId !== assigned.directoryId) {
-      tellDirectory(row, own.directoryId)
+      reportDirectory(row, own.directoryId)
     }
     if (own?.isSuspect() && known !== undefined && state.isr.includes(nodeId)) own.trust()
     leading.setMinIsr(row, settingsOf(row.topic).minIsr)
@@ -95,8 +96,8 @@ export function createHosting(ports: Ports) {
     leading.endLeading(row)
     charts.stop(row)
     table.delete(of)
-    pokeAll(row)
-    directoryNews.forget(row)
+    wakeAllFetches(row)
+    directoryAssignments.forget(row)
     row.log = undefined
   }
 

@@ -23,7 +23,7 @@ import {
   noteFetch,
 } from './isr.ts'
 import { type FetchEntry, leaderLog, type Partition, takeWaiters } from './partition.ts'
-import { pokeAll } from './poke.ts'
+import { wakeAllFetches } from './poke.ts'
 
 type Ports = {
   nodeId: number
@@ -81,7 +81,7 @@ export function createLeading({ nodeId, clock, log, image, lagMsMax, send, halt 
       // The chart reports the leader role only after this event.
       partition.role = 'leader'
       advance(partition)
-      pokeAll(partition)
+      wakeAllFetches(partition)
     },
 
     endLeading(partition: Partition): void {
@@ -91,7 +91,7 @@ export function createLeading({ nodeId, clock, log, image, lagMsMax, send, halt 
       partition.role = 'assigned'
       for (const waiter of takeWaiters(partition)) if (!waiter.gone) waiter.done(false)
       for (const look of partition.startWaiters) look()
-      pokeAll(partition)
+      wakeAllFetches(partition)
     },
 
     /** The controller changed the replicas of a partition that this broker continues to lead. */

@@ -23,7 +23,7 @@ import { createAlterPartitions } from './alter-partition.ts'
 import { type Appending, createAppends } from './append.ts'
 import { hostReplicaCharts } from './charts.ts'
 import { createDeletions, type Deleted } from './delete-records.ts'
-import { createDirectoryNews } from './directories.ts'
+import { createDirectoryAssignments } from './directories.ts'
 import { createFetches, type Fetched, type FetchOptions } from './fetch.ts'
 import { createFetchSessions } from './fetch-session.ts'
 import type { FetcherSettings } from './fetcher.ts'
@@ -32,7 +32,7 @@ import { createHosting } from './hosting.ts'
 import { createLeading } from './leader.ts'
 import { chooseReplica } from './nearest.ts'
 import { type FetchEntry, type Partition, viewOf, waitForCommit } from './partition.ts'
-import { pokeAll } from './poke.ts'
+import { wakeAllFetches } from './poke.ts'
 import { createReplicaTable } from './table.ts'
 import type { AppendOptions, AppendResult, ReplicaManager } from './types.ts'
 import { createUpkeep } from './upkeep.ts'
@@ -77,7 +77,7 @@ export type Replicas = ReplicaManager & {
    */
   onMetadata(image: MetadataImage, delta: MetadataDelta, done: () => void): void
   /** Calls back when the controller knows the log directories of all replicas. */
-  whenDirectoriesTold(then: () => void): void
+  whenDirectoriesReported(then: () => void): void
   start(): void
   /**
    * Ends fetching, timers and waiting requests, and leaves the logs as they are. `abandon` sends no
@@ -109,7 +109,7 @@ export function createReplicas(ports: ReplicaPorts): Replicas {
     effects: {
       beginLeading: (partition) => leading.beginLeading(partition),
       endLeading: (partition) => leading.endLeading(partition),
-      beginFollowing: (partition) => pokeAll(partition),
+      beginFollowing: (partition) => wakeAllFetches(partition),
       truncate: (partition, to) => following.truncate(partition, to),
       startFetching: (partition) => following.start(partition),
       stopFetching: (partition) => following.stop(partition),
@@ -127,7 +127,7 @@ export function createReplicas(ports: ReplicaPorts): Replicas {
     send,
     timeoutMs: () => CONTROLLER_TIMEOUT_MS,
   })
-  const directoryNews = createDirectoryNews({
+  const directoryAssignments = createDirectoryAssignments({
     ...ports,
     // The epoch in the image, which can be there before the answer to the registration.
     brokerEpoch: () => image().brokers().get(nodeId)?.epoch ?? -1,
@@ -153,11 +153,18 @@ export function createReplicas(ports: ReplicaPorts): Replicas {
     table,
     leading,
     changed: (partition) => {
-      pokeAll(partition)
+      wakeAllFetches(partition)
       following.startMoved(partition)
     },
   })
-  const hosting = createHosting({ ...ports, table, charts, leading, following, directoryNews })
+  const hosting = createHosting({
+    ...ports,
+    table,
+    charts,
+    leading,
+    following,
+    directoryAssignments,
+  })
 
   /** The chart is still handling an event, so send the next one afterwards. */
   function reviewSoon(partition: Partition) {
@@ -176,7 +183,7 @@ export function createReplicas(ports: ReplicaPorts): Replicas {
       if (row.log?.directoryId !== directory.id) continue
       row.log = undefined
       send(row, { type: 'goOffline' })
-      pokeAll(row)
+      wakeAllFetches(row)
     }
     ports.directoryFailed(directory, why)
   })
@@ -186,7 +193,7 @@ export function createReplicas(ports: ReplicaPorts): Replicas {
     hosting.stop()
     upkeep.stop()
     alterPartitions.stop()
-    directoryNews.stop()
+    directoryAssignments.stop()
     following.stopAll()
   }
 
@@ -215,7 +222,7 @@ export function createReplicas(ports: ReplicaPorts): Replicas {
     fetch: (options) => fetches.fetch(options),
     deleteRecordsBefore: createDeletions({ clock, image }),
     onMetadata: hosting.onMetadata,
-    whenDirectoriesTold: (then) => directoryNews.whenTold(then),
+    whenDirectoriesReported: (then) => directoryAssignments.whenTold(then),
     start: () => upkeep.start(),
     stop: () => {
       halted()

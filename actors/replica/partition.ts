@@ -23,7 +23,7 @@ export type CommitWaiter = {
 }
 
 /** One partition in a Fetch request. */
-export type FetchWish = {
+export type FetchPartition = {
   topic: string
   topicId: string
   partition: number
@@ -35,13 +35,13 @@ export type FetchWish = {
   partitionMaxBytes: number
 }
 
-export type FetchEntry = FetchWish & {
+export type FetchEntry = FetchPartition & {
   readonly session: FetchSession
   /** The partition that the entry gets news from. */
   at: Partition | undefined
   /** The values in the last answer, which need not be repeated. */
-  toldHighWatermark: number
-  toldLogStartOffset: number
+  sentHighWatermark: number
+  sentLogStartOffset: number
 }
 
 /** A fetch that waits for data. */
@@ -64,7 +64,7 @@ export type FetchSession = {
   readonly usesTopicIds: boolean
   readonly entries: Map<string, Map<number, FetchEntry>>
   /** Entries that may have news, the longest waiting first. */
-  readonly news: Set<FetchEntry>
+  readonly dirty: Set<FetchEntry>
   parked: ParkedFetch | undefined
   lastFetchMs: number
   size: number

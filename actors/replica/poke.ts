@@ -8,32 +8,32 @@ import type { FetchEntry, FetchSession, Partition } from './partition.ts'
  * Wakes followers after these logs have grown. One answer contains records of as many logs as
  * possible.
  */
-export function pokeFollowers(grown: readonly Partition[]): void {
+export function wakeFollowerFetches(grown: readonly Partition[]): void {
   const sessions = new Set<FetchSession>()
   for (const { replicaFetches } of grown) {
     for (const entry of replicaFetches) {
-      entry.session.news.add(entry)
+      entry.session.dirty.add(entry)
       if (entry.session.parked !== undefined) sessions.add(entry.session)
     }
   }
-  for (const { news, parked } of sessions) parked?.look(news)
+  for (const { dirty, parked } of sessions) parked?.look(dirty)
 }
 
 /**
  * Wakes consumers after the high watermark has moved. Followers get it with their next answer, or
  * at once if consumers read from them.
  */
-export function pokeConsumers(partition: Partition): void {
-  if (partition.isReadAtFollowers) poke(partition.replicaFetches)
-  for (const entry of partition.replicaFetches) entry.session.news.add(entry)
-  poke(partition.consumerFetches)
+export function wakeConsumerFetches(partition: Partition): void {
+  if (partition.isReadAtFollowers) wakeFetches(partition.replicaFetches)
+  for (const entry of partition.replicaFetches) entry.session.dirty.add(entry)
+  wakeFetches(partition.consumerFetches)
   wakeShareGroups(partition)
 }
 
 /** Called after a change of role, epoch or log start. */
-export function pokeAll(partition: Partition): void {
-  poke(partition.replicaFetches)
-  poke(partition.consumerFetches)
+export function wakeAllFetches(partition: Partition): void {
+  wakeFetches(partition.replicaFetches)
+  wakeFetches(partition.consumerFetches)
   wakeShareGroups(partition)
 }
 
@@ -44,12 +44,12 @@ export function pokeAll(partition: Partition): void {
 export function beginReadingAtFollowers(partition: Partition): void {
   if (partition.isReadAtFollowers) return
   partition.isReadAtFollowers = true
-  poke(partition.replicaFetches)
+  wakeFetches(partition.replicaFetches)
 }
 
-function poke(entries: Set<FetchEntry>): void {
+function wakeFetches(entries: Set<FetchEntry>): void {
   if (entries.size === 0) return
-  for (const entry of entries) entry.session.news.add(entry)
+  for (const entry of entries) entry.session.dirty.add(entry)
   for (const entry of [...entries]) entry.session.parked?.look([entry])
 }
 

@@ -36,8 +36,8 @@ export function createTakeAnswer({ partitions: followed, find, take }: TakeAnswe
     // high watermark and log start still count, since the leader does not repeat them.
     const isLate = mine < sentIn || partition.log?.endOffset() !== sentOffset
     if (isLate && !hasBounds(data)) return
-    const news = isLate ? { ...data, records: null } : data
-    const taken = take(partition, news, error, following.isRefused)
+    const usable = isLate ? { ...data, records: null } : data
+    const taken = take(partition, usable, error, following.isRefused)
     following.isRefused = taken === 'retry' && error === 'NONE' && !isDiverging(data)
     if (taken === 'retry') followed.retryLater(following)
     else if (taken === 'gone') followed.remove(partition)
@@ -54,12 +54,12 @@ export function createTakeAnswer({ partitions: followed, find, take }: TakeAnswe
         if (following !== undefined && following.namedIn <= mine) handleOne(mine, following, data)
       }
     }
-    letGo(answer)
+    releaseBuffers(answer)
   }
 }
 
 /** The logs have written the records and keep no reference to this memory. */
-function letGo({ responses }: FetchResponse): void {
+function releaseBuffers({ responses }: FetchResponse): void {
   for (const { partitions } of responses) {
     for (const { records } of partitions) if (records !== null) giveBack(records)
   }

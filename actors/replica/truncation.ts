@@ -6,7 +6,7 @@
 import type { Logger } from '../ports/logger.ts'
 import { type Log, StorageError } from '../ports/partition-log.ts'
 import type { Partition } from './partition.ts'
-import { pokeAll } from './poke.ts'
+import { wakeAllFetches } from './poke.ts'
 import { endOfEpoch } from './read.ts'
 
 export function createTruncation(log: Logger) {
@@ -19,21 +19,21 @@ export function createTruncation(log: Logger) {
     }
     own.truncateTo(Math.min(offset, own.endOffset()))
     partition.highWatermark = Math.min(partition.highWatermark, own.endOffset())
-    pokeAll(partition)
+    wakeAllFetches(partition)
   }
 
-  function beginAnew(partition: Partition, own: Log, start: number): void {
+  function truncateFullyAndStartAt(partition: Partition, own: Log, start: number): void {
     const { topic, partition: index } = partition
     const fields = { topic, partition: index, start, end: own.endOffset() }
     log.warn(fields, "log emptied, because it does not overlap with the leader's")
     own.truncateFullyAndStartAt(start)
     partition.highWatermark = start
-    pokeAll(partition)
+    wakeAllFetches(partition)
   }
 
   return {
     truncateTo,
-    beginAnew,
+    beginAnew: truncateFullyAndStartAt,
     /**
      * If the leader named an end, truncate to the smaller one of it and our own end for that epoch.
      * Otherwise, a log with leader epochs waits for the first fetch, and an older one keeps only

@@ -26,9 +26,9 @@ export function createDeparture(): Departure & { over(): void } {
     },
     over() {
       isOver = true
-      const told = waiting
+      const callbacks = waiting
       waiting = undefined
-      for (const then of told ?? []) then()
+      for (const then of callbacks ?? []) then()
     },
   }
 }

@@ -56,7 +56,7 @@ export type Asker = Requester & {
    * Closes the client's connection, which is the only way to report an error if the client wants no
    * answer. Absent if the request did not come over a client's connection.
    */
-  hangUp?: (why: string) => void
+  disconnect?: (why: string) => void
   /** Set by the test kit, to refuse some partitions of a share session. */
   injectedError?: (of: { topicId: string; partition: number }) => ErrorName | undefined
   /** A broker forwarded the request in an Envelope. The other fields describe the client. */

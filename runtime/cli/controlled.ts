@@ -3,7 +3,7 @@ import type { ControlServer } from '../embedded/control/server.ts'
 import type { ClusterArguments } from './cluster-arguments.ts'
 
 /** Serves the test kit over HTTP, if `--control` asks for it. */
-export async function controlled(
+export async function startControlServer(
   cluster: Cluster,
   { control }: ClusterArguments,
 ): Promise<ControlServer | undefined> {

@@ -9,7 +9,7 @@ import { startCluster } from '../embedded/cluster/cluster.ts'
 import { UserError } from '../system/user-error.ts'
 import { type ClusterArguments, clusterOptions } from './cluster-arguments.ts'
 import { letHeapGrow } from './common/heap.ts'
-import { controlled } from './controlled.ts'
+import { startControlServer } from './controlled.ts'
 import { launcherEnded } from './launchers.ts'
 
 const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
@@ -49,7 +49,7 @@ export async function run([name, ...args]: string[], options: ClusterArguments):
 
   const cluster = await startCluster(await clusterOptions(options))
   const { bootstrapServers: servers } = cluster
-  const control = await controlled(cluster, options)
+  const control = await startControlServer(cluster, options)
   let outcome: Ended = { code: 0, signal: asked ?? null }
   if (asked === undefined) {
     child = spawn(name, args, {

@@ -9,11 +9,11 @@ import type { ControlServer } from '../embedded/control/server.ts'
 import { printable } from '../system/printable.ts'
 import { type ClusterArguments, clusterOptions } from './cluster-arguments.ts'
 import { letHeapGrow } from './common/heap.ts'
-import { controlled } from './controlled.ts'
+import { startControlServer } from './controlled.ts'
 import { untilStopped } from './until-stopped.ts'
 
 /** Prints progress for people, or one JSON object per line for scripts. */
-function teller(json: boolean) {
+function progressPrinter(json: boolean) {
   return (event: string, fields: Record<string, string>, line: string) => {
     console.log(json ? JSON.stringify({ event, ...fields }) : line)
   }
@@ -25,12 +25,12 @@ export async function start(
   defaultPort: number,
 ): Promise<void> {
   letHeapGrow()
-  const tell = teller(options.json ?? false)
+  const print = progressPrinter(options.json ?? false)
   const importing = import('../embedded/cluster/cluster.ts')
   // A wrong option is told before anything begins.
   const given = await clusterOptions(options, defaultPort)
   const folder = options.ephemeral ? 'a temporary folder' : resolve(options.data)
-  tell(
+  print(
     'starting',
     { nodes: described(options), folder },
     pc.dim(`starting ${described(options)} in ${printable(folder)}`),
@@ -41,9 +41,9 @@ export async function start(
   let removeFiles = () => {}
   const ready = starting.then(async (cluster) => {
     const { bootstrapServers: servers } = cluster
-    control = await controlled(cluster, options)
+    control = await startControlServer(cluster, options)
     const more = control === undefined ? '' : `  control=${pc.bold(control.url)}`
-    tell(
+    print(
       'ready',
       { 'bootstrap.servers': servers, ...(control && { control: control.url }) },
       `ready  bootstrap.servers=${pc.bold(servers)}${more}`,
@@ -55,7 +55,7 @@ export async function start(
         options.ephemeral ? undefined : options.data,
       )
       removeFiles = remove
-      tell(
+      print(
         'clients',
         files,
         `clients  kcat -F ${files.kcat}  --command-config ${files.java}\nadmin  --command-config ${files.admin}`,
@@ -63,7 +63,7 @@ export async function start(
       const { tokenEndpoint } = cluster.access().oauth ?? {}
       if (tokenEndpoint !== undefined) {
         const allowed = `-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls=${tokenEndpoint}`
-        tell('oauth', { tokenEndpoint }, `oauth  Java clients need KAFKA_OPTS=${allowed}`)
+        print('oauth', { tokenEndpoint }, `oauth  Java clients need KAFKA_OPTS=${allowed}`)
       }
     }
   })
@@ -76,12 +76,12 @@ export async function start(
       removeFiles()
     },
     failed: Promise.all([starting, ready]).then(([cluster]) => cluster.failed),
-    onStopping: () => tell('stopping', {}, pc.dim('stopping; once more to stop at once')),
+    onStopping: () => print('stopping', {}, pc.dim('stopping; once more to stop at once')),
   })
   await stopped.catch(async (why: unknown) => {
     // The node may have failed because the disk is full.
     if (options.ephemeral) await starting.then((cluster) => cluster.close())
     throw why
   })
-  tell('stopped', {}, pc.dim('stopped'))
+  print('stopped', {}, pc.dim('stopped'))
 }

@@ -15,7 +15,7 @@ import type { SendOptions } from './connection.ts'
 import { type Dial, dialTcp } from './dial.ts'
 import { NobodyAnswers } from './first-answer.ts'
 import type { Sparse } from './message.ts'
-import { createPool, isForNow } from './pool.ts'
+import { createPool, isRetriableError } from './pool.ts'
 import type { Credentials } from './sasl.ts'
 
 export type ClientOptions = {
@@ -142,7 +142,8 @@ export function openClient(options: ClientOptions): Client {
         return await pool.at(address).send(api, body, sending)
       } catch (why) {
         // It may come back with another address, so ask for it next time.
-        if (isForNow(why)) brokers = new Map([...brokers].filter(([, each]) => each !== address))
+        if (isRetriableError(why))
+          brokers = new Map([...brokers].filter(([, each]) => each !== address))
         throw why
       }
     },
@@ -158,7 +159,8 @@ export function openClient(options: ClientOptions): Client {
       repeated(work, {
         clock,
         timeoutMs: apiTimeoutMs,
-        mayRepeat: (why) => isForNow(why) && !pool.isClosed() && (newTopic || !isUnknownTopic(why)),
+        mayRepeat: (why) =>
+          isRetriableError(why) && !pool.isClosed() && (newTopic || !isUnknownTopic(why)),
       }),
     fork: () => openClient(options),
     close: pool.close,
@@ -166,11 +168,11 @@ export function openClient(options: ClientOptions): Client {
   return client
 }
 
-type Patience = { clock: Clock; timeoutMs: number; mayRepeat(why: unknown): boolean }
+type RetryOptions = { clock: Clock; timeoutMs: number; mayRepeat(why: unknown): boolean }
 
 async function repeated<T>(
   work: () => Promise<T>,
-  { clock, timeoutMs, mayRepeat }: Patience,
+  { clock, timeoutMs, mayRepeat }: RetryOptions,
 ): Promise<T> {
   const deadline = clock.monotonic() + timeoutMs
   for (let waitMs = RETRY_FIRST_MS; ; waitMs = Math.min(waitMs * 2, RETRY_LONGEST_MS)) {

@@ -9,7 +9,7 @@ export class NobodyAnswers extends KafkaError {
   }
 }
 
-export type Patience = {
+export type Timeouts = {
   timers: Timers
   /** After so long, the next broker is asked, too. Absent: only after a failure. */
   silenceMs?: number | undefined
@@ -25,7 +25,7 @@ export type Patience = {
 export function firstAnswer<T, B>(
   brokers: readonly B[],
   ask: (broker: B) => Promise<T>,
-  { timers, silenceMs, isFinal }: Patience,
+  { timers, silenceMs, isFinal }: Timeouts,
 ): Promise<T> {
   return new Promise((resolve, reject) => {
     const failures: unknown[] = []

@@ -22,9 +22,9 @@ export type ListedOffsets = {
   failure: KafkaError | undefined
 }
 
-type Wanted = { topic: string; partition: number; leader: number }
+type PartitionAtLeader = { topic: string; partition: number; leader: number }
 
-const wantedIn = (topics: ClusterMetadata['topics']): Wanted[] =>
+const wantedIn = (topics: ClusterMetadata['topics']): PartitionAtLeader[] =>
   topics.flatMap(({ name, partitions }) =>
     partitions.map(({ partitionIndex, leaderId }) => ({
       topic: name ?? '',
@@ -39,7 +39,7 @@ export function setIn(offsets: ByPartition, topic: string, partition: number, va
   ofTopic.set(partition, value)
 }
 
-function requestOf(wanted: Wanted[], at: OffsetAt, isolation: Isolation) {
+function requestOf(wanted: PartitionAtLeader[], at: OffsetAt, isolation: Isolation) {
   const timestamp = typeof at === 'number' ? at : timestamps[at]
   const topics = grouped(wanted, ({ topic }) => topic)
   return {

@@ -38,7 +38,7 @@ const onlyAsks = /^(Metadata|Find|List|Describe)/
 const nameOf = ({ host, port }: Address) => `${host}:${port}`
 
 /** The same request may succeed later, or at another broker. */
-export const isForNow = (why: unknown): boolean =>
+export const isRetriableError = (why: unknown): boolean =>
   why instanceof KafkaError && isRetriable(why.code)
 
 export function createPool(options: ConnectionOptions): Pool {
@@ -68,7 +68,7 @@ export function createPool(options: ConnectionOptions): Pool {
         {
           timers: options.clock,
           silenceMs: onlyAsks.test(api.name) ? SILENCE_MS : undefined,
-          isFinal: (why) => isClosed || !isForNow(why),
+          isFinal: (why) => isClosed || !isRetriableError(why),
         },
       )
     },

@@ -29,8 +29,8 @@ export type Reading = {
 }
 
 type Answer = Response<typeof Fetch>['responses'][number]['partitions'][number]
-type Asked = { partition: number; offset: number }
-type Fetched = { node: number; asked: Asked[]; answers: Answer[]; why?: KafkaError }
+type FetchPosition = { partition: number; offset: number }
+type Fetched = { node: number; asked: FetchPosition[]; answers: Answer[]; why?: KafkaError }
 
 /** Later versions name topics by id. */
 const FETCH_UP_TO = 12
@@ -44,7 +44,7 @@ const RETRY_MS = 50
 async function fetchFrom(
   client: Client,
   node: number,
-  asked: Asked[],
+  asked: FetchPosition[],
   { topic, isolation, partitionBytes = PARTITION_BYTES }: Reading,
 ): Promise<Fetched> {
   const partitions = asked.map(({ partition, offset }) => ({
@@ -69,9 +69,9 @@ async function fetchFrom(
   }
 }
 
-function unread({ positions, ends }: Reading, leaders: Leaders): Map<number, Asked[]> {
+function unread({ positions, ends }: Reading, leaders: Leaders): Map<number, FetchPosition[]> {
   const left = [...positions].map(([partition, offset]) => ({ partition, offset }))
-  const isUnread = ({ partition, offset }: Asked) =>
+  const isUnread = ({ partition, offset }: FetchPosition) =>
     ends === undefined || offset < (ends.get(partition) ?? 0)
   return grouped(left.filter(isUnread), ({ partition }) => leaders.get(partition) ?? -1)
 }

@@ -5,7 +5,7 @@ import { type Dial, dialBy } from './dial.ts'
 
 const untrusted = /SELF_SIGNED_CERT|UNABLE_TO_(GET_ISSUER|VERIFY_LEAF)|CERT_SIGNATURE_FAILURE/
 
-function wordsOf({ code = '', message, reason }: Error & { code?: string; reason?: string }) {
+function messageOf({ code = '', message, reason }: Error & { code?: string; reason?: string }) {
   if (untrusted.test(code)) {
     return `the broker's certificate is not trusted (${message}); name its authority in ssl.truststore.location`
   }
@@ -37,7 +37,7 @@ export const dialTls =
         events.bytes(chunk)
       },
       closed(why) {
-        const words = (why && wordsOf(why)) ?? silent()
+        const words = (why && messageOf(why)) ?? silent()
         events.closed(words === undefined ? why : new Error(words, { cause: why }))
       },
     })

@@ -9,8 +9,8 @@ import type { Endpoint } from '../../transport/links/link.ts'
 import type { NodeConfig } from '../config/types.ts'
 import { checkFormatted } from '../storage/format/check-formatted.ts'
 import { openDirectories } from '../storage/store/directories.ts'
-import { mortalClock, mortalDisk } from './killable.ts'
-import { beginNodeLife } from './life.ts'
+import { killableClock, killableDisk } from './killable.ts'
+import { createNodeLifecycle } from './life.ts'
 import { type LinkTo, linkOf } from './link.ts'
 import { nodeLoggers } from './loggers.ts'
 import { systemWorld, type World } from './world.ts'
@@ -36,10 +36,10 @@ export async function openBase(options: BaseOptions) {
   const log = loggers.of('root')
   const { random, openListener, nodesInProcess = 1, ...world } = options.world ?? systemWorld
   const formatting = checkFormatted(node, world.disk, random)
-  const life = beginNodeLife(log)
-  const clock = mortalClock(world.clock, life)
-  const dataClock = world.dataClock === undefined ? clock : mortalClock(world.dataClock, life)
-  const disk = mortalDisk(world.disk, life)
+  const life = createNodeLifecycle(log)
+  const clock = killableClock(world.clock, life)
+  const dataClock = world.dataClock === undefined ? clock : killableClock(world.dataClock, life)
+  const disk = killableDisk(world.disk, life)
   const directories = openDirectories({
     disk,
     logDirs: node.logDirs,

@@ -6,9 +6,9 @@ import type { Clock } from '../../actors/ports/clock.ts'
 import type { Timer } from '../../transport/timers.ts'
 import type { Disk } from '../system/disk/disk.ts'
 
-export type Life = { isOver(): boolean; end(): void; onEnd(then: () => void): void }
+export type KillSwitch = { isOver(): boolean; end(): void; onEnd(then: () => void): void }
 
-export function beginLife(): Life {
+export function createKillSwitch(): KillSwitch {
   const endings: (() => void)[] = []
   let over = false
   return {
@@ -22,9 +22,9 @@ export function beginLife(): Life {
   }
 }
 
-export function mortalClock(clock: Clock, life: Life): Clock {
+export function killableClock(clock: Clock, killSwitch: KillSwitch): Clock {
   const pending = new Set<Timer>()
-  life.onEnd(() => {
+  killSwitch.onEnd(() => {
     for (const timer of pending) clock.clearTimeout(timer)
     pending.clear()
   })
@@ -32,7 +32,7 @@ export function mortalClock(clock: Clock, life: Life): Clock {
     now: clock.now,
     monotonic: clock.monotonic,
     setTimeout(fn, ms) {
-      if (life.isOver()) return clock.setTimeout(() => {}, 0)
+      if (killSwitch.isOver()) return clock.setTimeout(() => {}, 0)
       const timer = clock.setTimeout(() => {
         pending.delete(timer)
         fn()
@@ -51,13 +51,13 @@ export function mortalClock(clock: Clock, life: Life): Clock {
  * Create a promise for each wait, since a shared one would keep references to all that ever waited
  * for it.
  */
-const forever = () => new Promise<never>(() => {})
+const neverSettles = () => new Promise<never>(() => {})
 
 /** Calls of a killed node throw. Its open file descriptors are closed at the kill. */
-export function mortalDisk(disk: Disk, life: Life): Disk {
+export function killableDisk(disk: Disk, killSwitch: KillSwitch): Disk {
   const open = new Set<number>()
   const locks = new Set<() => void>()
-  life.onEnd(() => {
+  killSwitch.onEnd(() => {
     for (const fd of open) disk.close(fd)
     for (const release of locks) release()
     open.clear()
@@ -65,19 +65,19 @@ export function mortalDisk(disk: Disk, life: Life): Disk {
   })
   const alive = <Args extends unknown[], T>(act: (...args: Args) => T) => {
     return (...args: Args): T => {
-      if (life.isOver()) throw new Error('this node was killed')
+      if (killSwitch.isOver()) throw new Error('this node was killed')
       return act(...args)
     }
   }
   const aliveLater = <Args extends unknown[]>(act: (...args: Args) => Promise<void>) => {
     return async (...args: Args): Promise<void> => {
-      if (life.isOver()) return forever()
+      if (killSwitch.isOver()) return neverSettles()
       try {
         await act(...args)
       } catch (cause) {
-        if (!life.isOver()) throw cause
+        if (!killSwitch.isOver()) throw cause
       }
-      if (life.isOver()) await forever()
+      if (killSwitch.isOver()) await neverSettles()
     }
   }
   return {

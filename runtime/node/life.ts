@@ -2,12 +2,12 @@
 import type { Logger } from '../../actors/ports/logger.ts'
 import { StorageError } from '../../actors/ports/partition-log.ts'
 import { UserError } from '../system/user-error.ts'
-import { beginLife } from './killable.ts'
+import { createKillSwitch } from './killable.ts'
 
-export type NodeLife = ReturnType<typeof beginNodeLife>
+export type NodeLifecycle = ReturnType<typeof createNodeLifecycle>
 
-export function beginNodeLife(log: Logger) {
-  const { isOver, end, onEnd } = beginLife()
+export function createNodeLifecycle(log: Logger) {
+  const { isOver, end, onEnd } = createKillSwitch()
   const atKill: (() => void)[] = []
   let failure: Error | undefined
   let fail: (why: Error) => void = () => {}

@@ -21,7 +21,7 @@ import type { Accept, Address, Socket, SocketEvents } from '../../transport/tcp/
 import { securityOf } from '../config/listener-security.ts'
 import { type SecurityProtocol, securityProtocols } from '../config/listeners.ts'
 import type { NodeConfig } from '../config/types.ts'
-import { ownName, toldHost } from '../system/own-name.ts'
+import { advertisedHost, ownName } from '../system/own-name.ts'
 import { type ListenerQuotas, listenerQuotas } from './listener-quotas.ts'
 import { renewedHandshakes } from './renewed-handshakes.ts'
 import { saslListener } from './security/sasl-listener.ts'
@@ -39,7 +39,7 @@ export type BoundListener = {
   /** Serves waiting and future clients. */
   open(): void
   /** Lets clients learn that this broker no longer leads anything, for at most `ms`. */
-  farewell(ms: number): Promise<void>
+  drainClients(ms: number): Promise<void>
   /** Answers all requests that have arrived, then closes, after `ms` in any case. */
   drain(ms: number): Promise<void>
   destroy(): void
@@ -83,13 +83,13 @@ export async function openListeners<B, C>(
   const ofController = { ...shared, quotasOf: listenerQuotas(ports, controller) }
   try {
     for (const listener of broker) {
-      const told = advertisedBroker.find(({ name }) => name === listener.name) ?? listener
-      if (ports.broker) bound.push(await bind(ofBroker, listener, told, ports.broker, false))
+      const advertised = advertisedBroker.find(({ name }) => name === listener.name) ?? listener
+      if (ports.broker) bound.push(await bind(ofBroker, listener, advertised, ports.broker, false))
     }
     for (const listener of controller) {
-      const told = advertisedController.find(({ name }) => name === listener.name) ?? listener
+      const advertised = advertisedController.find(({ name }) => name === listener.name) ?? listener
       if (ports.controller)
-        bound.push(await bind(ofController, listener, told, ports.controller, true))
+        bound.push(await bind(ofController, listener, advertised, ports.controller, true))
     }
   } catch (why) {
     for (const { destroy } of bound) destroy()
@@ -122,7 +122,7 @@ async function bind<Host>(
     nameOfMachine: () => Promise<string>
   },
   { name, host, port }: Named,
-  told: Named,
+  advertised: Named,
   { table, authorizer, host: served }: Served<Host>,
   isController: boolean,
 ): Promise<BoundListener> {
@@ -149,7 +149,7 @@ async function bind<Host>(
     ...(intercept && { intercept }),
     sasl: mechanisms && (await saslListener(mechanisms, ports)),
   })
-  const door = openLater(connections.accept)
+  const acceptor = openLater(connections.accept)
   const listener = ports.openListener(
     {
       host,
@@ -169,7 +169,7 @@ async function bind<Host>(
         idleMs: config.int('connections.max.idle.ms'),
       }),
     },
-    door.accept,
+    acceptor.accept,
   )
   const at = await listener.listen()
   const destroy = () => void listener.close()
@@ -178,12 +178,12 @@ async function bind<Host>(
     protocol,
     isController,
     advertised: {
-      host: await toldHost(told.host, nameOfMachine),
-      port: told.port === 0 ? at.port : told.port,
+      host: await advertisedHost(advertised.host, nameOfMachine),
+      port: advertised.port === 0 ? at.port : advertised.port,
     },
     bound: { host, port: at.port },
-    open: door.open,
-    farewell: connections.farewell,
+    open: acceptor.open,
+    drainClients: connections.farewell,
     async drain(ms) {
       listener.stopAccepting()
       connections.drain()

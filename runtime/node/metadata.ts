@@ -7,7 +7,7 @@ import { type HostedQuorum, hostQuorum } from '../../actors/quorum/host.ts'
 import type { Endpoint, Link } from '../../transport/links/link.ts'
 import { withDynamic } from '../config/config.ts'
 import { openQuorumStore } from '../storage/quorum/store.ts'
-import { toldHost } from '../system/own-name.ts'
+import { advertisedHost } from '../system/own-name.ts'
 import type { NodeBase } from './base.ts'
 import { endIfUnsupported, explainNewerRecord } from './features.ts'
 import { metadataLogConfig, quorumConfig } from './quorum-config.ts'
@@ -73,7 +73,7 @@ async function joinQuorum(
   life.onEnd(finder.stop)
   const endpoints = node.listeners.advertisedController.map(async (listener) => ({
     ...listener,
-    host: await toldHost(listener.host),
+    host: await advertisedHost(listener.host),
   }))
   const quorum = hostQuorum({
     clusterId: formatting.clusterId,

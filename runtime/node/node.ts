@@ -178,24 +178,24 @@ function serve(base: NodeBase, parts: Parts): RunningNode {
 /** The steps of a controlled shutdown. */
 function shutdownOf(base: NodeBase, { metadata, controller, broker, listeners }: Parts) {
   /** A Kafka broker serves for this long after its hand-over. */
-  const farewellMs = metadata.config.int('broker.heartbeat.interval.ms')
+  const afterHandOverMs = metadata.config.int('broker.heartbeat.interval.ms')
   let left: Promise<void> | undefined
 
-  function leave(handOverMs: number, farewell?: () => Promise<void>): Promise<void> {
-    left ??= broker?.shutdown(handOverMs, farewell) ?? Promise.resolve()
+  function leave(handOverMs: number, drainClients?: () => Promise<void>): Promise<void> {
+    left ??= broker?.shutdown(handOverMs, drainClients) ?? Promise.resolve()
     return left
   }
 
-  async function farewell(): Promise<void> {
+  async function drainClients(): Promise<void> {
     const ofBroker = listeners.filter(({ isController }) => !isController)
-    await Promise.all(ofBroker.map((listener) => listener.farewell(farewellMs)))
+    await Promise.all(ofBroker.map((listener) => listener.drainClients(afterHandOverMs)))
   }
 
   return {
     leave: (handOverMs: number) => leave(handOverMs),
     async close(handOverMs: number): Promise<void> {
       const drainMs = Math.min(handOverMs, KAFKA_LISTENERS_DRAIN_MS)
-      await leave(handOverMs, handOverMs > 0 ? farewell : undefined)
+      await leave(handOverMs, handOverMs > 0 ? drainClients : undefined)
       await Promise.all(listeners.map(({ drain }) => drain(drainMs)))
       controller?.controller.stop()
       await metadata.quorum.stop()

@@ -11,7 +11,7 @@ import { misconfigured } from '../config/config-error.ts'
 /** Reading the files for each of many connections would hold up the others. */
 const LOOK_EVERY_MS = 1_000
 
-const wordsOf = (why: unknown): string => (why instanceof Error ? why.message : String(why))
+const messageOf = (why: unknown): string => (why instanceof Error ? why.message : String(why))
 
 /**
  * @param read the settings as they are now
@@ -35,7 +35,7 @@ export async function renewedHandshakes(
       )
     } catch (why) {
       return misconfigured(
-        `ssl.keystore.location: its key, its password or ssl.cipher.suites cannot be used: ${wordsOf(why)}`,
+        `ssl.keystore.location: its key, its password or ssl.cipher.suites cannot be used: ${messageOf(why)}`,
       )
     }
   }
@@ -51,7 +51,7 @@ export async function renewedHandshakes(
       current = now
       log.info({}, 'new connections get the new certificate')
     } catch (why) {
-      log.error({ why: wordsOf(why) }, 'new certificate cannot be used; the old one stays')
+      log.error({ why: messageOf(why) }, 'new certificate cannot be used; the old one stays')
     }
   }
 

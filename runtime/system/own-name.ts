@@ -14,5 +14,5 @@ export async function ownName(): Promise<string> {
 }
 
 /** The host that is advertised for a listener. */
-export const toldHost = async (host: string, nameOfMachine = ownName): Promise<string> =>
+export const advertisedHost = async (host: string, nameOfMachine = ownName): Promise<string> =>
   host === '' || host === '0.0.0.0' ? nameOfMachine() : host

@@ -134,13 +134,13 @@ const adapter: Adapter<BrokerWorld> = {
   async cause(on, event: Planned, before) {
     const { lifecycle, asked } = on
     if (event.type === 'readyToUnfence') return lifecycle.readyToUnfence()
-    if (event.type === 'newsForController') return lifecycle.news()
+    if (event.type === 'newsForController') return lifecycle.heartbeatNow()
     if (event.type === 'shutdown') return void lifecycle.shutdown(event.deadlineMs)
     const isBeat = event.type === 'BrokerHeartbeat' || event.type === 'heartbeatFailed'
     const api = isBeat ? 'BrokerHeartbeat' : 'BrokerRegistration'
     const { sent } = contextOf(before)
     const open = asked.find((each) => each.api === api && each.token === sent)
-    if (event.isLate) lifecycle.news()
+    if (event.isLate) lifecycle.heartbeatNow()
     if (open === undefined) return
     asked.splice(asked.indexOf(open), 1)
     const error =

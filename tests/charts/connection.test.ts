@@ -86,7 +86,7 @@ async function world(sasl?: SaslListener): Promise<ConnectionWorld> {
     table: handlerTable([versions, saslHandshake, saslAuthenticate, describeUserScramCredentials]),
     sasl,
     intercept({ request, asker, handle }) {
-      on.hangUp = asker.hangUp
+      on.hangUp = asker.disconnect
       return handle(request)
     },
     host: { image: createImage },

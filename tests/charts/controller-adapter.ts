@@ -187,7 +187,7 @@ async function leadInVain(on: ControllerWorld, epoch: number, fault: Fault): Pro
   on.fault = fault
   await quorum.lead(epoch)
   on.fault = undefined
-  for (const id of brokers) of.brokerHeard(id, incarnation(`of${id}`))
+  for (const id of brokers) of.noteBrokerAlive(id, incarnation(`of${id}`))
 }
 
 async function endLate(on: ControllerWorld, before: AnyMachineSnapshot): Promise<void> {

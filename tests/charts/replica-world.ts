@@ -248,7 +248,7 @@ export async function world({ leader, isr, fails }: Start): Promise<BrokerWorld>
         replicaEpoch: epochOf(id),
         usesTopicIds: true,
         reads: 'replica',
-        wishes: [
+        partitions: [
           {
             ...of,
             topicId,

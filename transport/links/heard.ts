@@ -3,12 +3,12 @@ import { type Endpoint, senderKey } from './link.ts'
 
 const INCARNATIONS_MAX = 4096
 
-type Heard = { incarnationId: string; at: number }
+type Contact = { incarnationId: string; at: number }
 
-export function heardTimes() {
-  const times = new Map<string, Heard>()
+export function createLastContacts() {
+  const times = new Map<string, Contact>()
   /** By node id. It saves building a key for each message. */
-  const latest = new Map<number, Heard>()
+  const latest = new Map<number, Contact>()
   return {
     note(from: Endpoint, at: number): void {
       const known = latest.get(from.nodeId)
@@ -29,7 +29,7 @@ export function heardTimes() {
   }
 }
 
-function forgetOldest(times: Map<string, Heard>): void {
+function forgetOldest(times: Map<string, Contact>): void {
   let oldest: string | undefined
   let oldestAt = Number.POSITIVE_INFINITY
   for (const [key, { at }] of times) {

@@ -170,9 +170,9 @@ export function absentOf(of: Node): unknown {
 }
 
 /** The place of a field in one version. */
-export type Place = 'ordinary' | 'tagged' | 'lacking'
+export type FieldPlacement = 'ordinary' | 'tagged' | 'lacking'
 
-export function placeOf(of: Node, version: number): Place {
+export function placeOf(of: Node, version: number): FieldPlacement {
   if (version < of.since || version > of.until) return 'lacking'
   return of.tag === undefined ? 'ordinary' : 'tagged'
 }

@@ -10,19 +10,19 @@
 import { giveBack, hold, roomFor } from '../message-memory.ts'
 
 const scratch = Buffer.allocUnsafeSlow(64 * 1024)
-const lengthBytes = 4
+const LENGTH_BYTES = 4
 /** Do not read directly into less space than this, since more bytes may have arrived. */
-const directFrom = 8 * 1024
+const DIRECT_FROM = 8 * 1024
 /** How much memory to reserve for a frame, as a multiple of its received bytes, and the minimum. */
-const reservedTimes = 4
-const reservedMin = 1024
+const RESERVED_TIMES = 4
+const RESERVED_MIN = 1024
 
 /** The announced length is negative or above the limit. */
 export class FrameError extends Error {}
 
 /** How much memory to reserve for a frame after `received` bytes of it. */
 const bytesToReserve = (declared: number, received: number): number =>
-  Math.min(declared, Math.max(reservedMin, received * reservedTimes))
+  Math.min(declared, Math.max(RESERVED_MIN, received * RESERVED_TIMES))
 
 export type FrameReader = ReturnType<typeof frameReader>
 
@@ -33,7 +33,7 @@ export function frameReader(limit: number | (() => number)) {
   /** The frame that is being received, as far as memory is reserved for it. */
   let frame: Buffer | undefined
   /** The number of received bytes of the length prefix while `frame` is undefined. */
-  const prefix = Buffer.allocUnsafe(lengthBytes)
+  const prefix = Buffer.allocUnsafe(LENGTH_BYTES)
   let declared = 0
   let arrived = 0
   let completed = 0
@@ -69,10 +69,10 @@ export function frameReader(limit: number | (() => number)) {
   /** The end of the last complete frame within the bytes. */
   function endOfWhole(bytes: Buffer, from: number): number {
     let at = from
-    while (bytes.length - at >= lengthBytes) {
+    while (bytes.length - at >= LENGTH_BYTES) {
       const length = checked(bytes.readInt32BE(at))
-      if (length < 0 || length > bytes.length - at - lengthBytes) return at
-      at += lengthBytes + length
+      if (length < 0 || length > bytes.length - at - LENGTH_BYTES) return at
+      at += LENGTH_BYTES + length
     }
     return at
   }
@@ -82,7 +82,7 @@ export function frameReader(limit: number | (() => number)) {
     const own = roomFor(to - from)
     bytes.copy(own, 0, from, to)
     for (let at = 0; at < own.length; ) {
-      const begin = at + lengthBytes
+      const begin = at + LENGTH_BYTES
       at = begin + own.readInt32BE(at)
       whole.push(own.subarray(begin, at))
       if (at < own.length) hold(own)
@@ -92,7 +92,7 @@ export function frameReader(limit: number | (() => number)) {
   function begin(bytes: Buffer, from: number): number {
     const copied = bytes.copy(prefix, arrived, from)
     arrived += copied
-    if (arrived < lengthBytes) return from + copied
+    if (arrived < LENGTH_BYTES) return from + copied
     declared = checked(prefix.readInt32BE(0))
     arrived = 0
     if (declared === 0) whole.push(Buffer.alloc(0))
@@ -122,7 +122,7 @@ export function frameReader(limit: number | (() => number)) {
      * runs.
      */
     room(): Buffer {
-      if (frame === undefined || frame.length - arrived < directFrom) return scratch
+      if (frame === undefined || frame.length - arrived < DIRECT_FROM) return scratch
       return frame.subarray(arrived)
     },
     /** Reports how many bytes were read into the last `room`. */

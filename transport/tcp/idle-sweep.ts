@@ -35,6 +35,6 @@ export function idleSweep(rows: Iterable<Idling>, clock: LinkClock, idleMs: () =
   }
 }
 
-const sweepMsMax = 10_000
+const SWEEP_MS_MAX = 10_000
 export const sweepEveryMs = (idleMs: number): number =>
-  idleMs < 0 ? sweepMsMax : Math.max(50, Math.min(idleMs / 4, sweepMsMax))
+  idleMs < 0 ? SWEEP_MS_MAX : Math.max(50, Math.min(idleMs / 4, SWEEP_MS_MAX))

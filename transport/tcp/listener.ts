@@ -309,12 +309,12 @@ function connect(accepted: NetSocket, of: Admitted, accept: Accept): Row {
 }
 
 const endOfTurn = Promise.resolve()
-const joinBelow = 4 * 1024
+const JOIN_BELOW = 4 * 1024
 
 /** Joining small neighbouring chunks costs less than writing them one by one. */
 function compact(chunks: Buffer[]): Buffer[] {
   const total = chunks.reduce((sum, { length }) => sum + length, 0)
-  if (total <= joinBelow) return [Buffer.concat(chunks, total)]
+  if (total <= JOIN_BELOW) return [Buffer.concat(chunks, total)]
   return chunks
 }
 

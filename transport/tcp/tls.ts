@@ -76,16 +76,16 @@ function trustWithoutRoots(
   if (ca) server._sharedCreds?.context.setAllowPartialTrustChain?.()
 }
 
-const untrusted = 'was not issued by an authority in the trust store'
+const UNTRUSTED = 'was not issued by an authority in the trust store'
 const refusals: Partial<Record<string, string>> = {
   CERT_HAS_EXPIRED: 'has expired, or that of its issuer has',
   CERT_NOT_YET_VALID: 'is not valid yet',
   INVALID_PURPOSE: 'is not meant for clients: its extended key usage lacks clientAuth',
-  CERT_SIGNATURE_FAILURE: untrusted,
-  DEPTH_ZERO_SELF_SIGNED_CERT: untrusted,
-  SELF_SIGNED_CERT_IN_CHAIN: untrusted,
-  UNABLE_TO_GET_ISSUER_CERT_LOCALLY: untrusted,
-  UNABLE_TO_VERIFY_LEAF_SIGNATURE: untrusted,
+  CERT_SIGNATURE_FAILURE: UNTRUSTED,
+  DEPTH_ZERO_SELF_SIGNED_CERT: UNTRUSTED,
+  SELF_SIGNED_CERT_IN_CHAIN: UNTRUSTED,
+  UNABLE_TO_GET_ISSUER_CERT_LOCALLY: UNTRUSTED,
+  UNABLE_TO_VERIFY_LEAF_SIGNATURE: UNTRUSTED,
   UNABLE_TO_GET_ISSUER_CERT: 'has an issuer whose root authority is not in the trust store',
 }
 

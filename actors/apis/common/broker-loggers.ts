@@ -79,10 +79,14 @@ function checkChange({ name, configOperation, value }: Change, levels: LogLevels
 }
 
 /** As in Kafka, brokers and controllers ask for different rights. */
-type Asking = { host: LoggersHost; asker: Requester; right: Right }
+type AlterContext = { host: LoggersHost; asker: Requester; right: Right }
 
 /** Checks all changes of a resource before it makes the first one. */
-function alterLoggers(resource: Resource, { host, asker, right }: Asking, validateOnly: boolean) {
+function alterLoggers(
+  resource: Resource,
+  { host, asker, right }: AlterContext,
+  validateOnly: boolean,
+) {
   try {
     demand(asker, right)
     checkNode(resource.resourceName, host.nodeId)
@@ -102,7 +106,7 @@ function alterLoggers(resource: Resource, { host, asker, right }: Asking, valida
 /** @param alterOthers alters the other resources; not called if there are none */
 export const alterWithLoggers = (
   request: Altering,
-  asking: Asking,
+  asking: AlterContext,
   alterOthers: (rest: Altering) => Promise<AlterAnswer>,
 ): Promise<AlterAnswer> =>
   alterSome<Resource, Altering>(

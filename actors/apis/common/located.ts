@@ -56,7 +56,7 @@ export type CurrentLeader = { leaderId: number; leaderEpoch: number }
 export const noLeader: CurrentLeader = Object.freeze({ leaderId: -1, leaderEpoch: -1 })
 
 /** After these errors, a client needs the current leader. */
-export const tellsLeader = (error: ErrorName): boolean =>
+export const needsLeaderHint = (error: ErrorName): boolean =>
   error === 'NOT_LEADER_OR_FOLLOWER' || error === 'FENCED_LEADER_EPOCH'
 
 export function currentLeader(host: Host, of: TopicRef, partition: number): CurrentLeader {

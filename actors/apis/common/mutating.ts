@@ -7,7 +7,7 @@ import type { ControllerHost } from '../hosts/controller.ts'
  * @param strictSince the first version that knows THROTTLING_QUOTA_EXCEEDED. Older requests
  * succeed, and their connection is muted afterwards.
  */
-export const mutating = (
+export const withMutationQuota = (
   inner: Handler<ControllerHost>,
   { strictSince }: { strictSince: number },
 ): Handler<ControllerHost> => ({

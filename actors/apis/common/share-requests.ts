@@ -7,15 +7,15 @@ import type { Asker } from '../../requests/handler.ts'
 import { FINAL_EPOCH } from '../../share-partition/sessions.ts'
 import type { Failure, Member, PartitionId, ShareSession } from '../../share-partition/types.ts'
 import type { BrokerHost } from '../hosts/broker.ts'
-import { type CurrentLeader, currentLeader, nodeEndpoints, tellsLeader } from './located.ts'
+import { type CurrentLeader, currentLeader, needsLeaderHint, nodeEndpoints } from './located.ts'
 
 type ShareRequest = Request<typeof ShareAcknowledge>
-export type Asking = { host: BrokerHost; asker: Asker; session: ShareSession }
+export type SessionContext = { host: BrokerHost; asker: Asker; session: ShareSession }
 export type Outcome = PartitionId & { failure: Failure | undefined }
 
 const MEMBER_ID_LENGTH_MAX = 36
 /** Kafka sends zeros where the client needs no leader. */
-const leaderNotTold: CurrentLeader = Object.freeze({ leaderId: 0, leaderEpoch: 0 })
+const noLeaderHint: CurrentLeader = Object.freeze({ leaderId: 0, leaderEpoch: 0 })
 
 export const shareNeeds = {
   'Group:Read': ({ groupId }: ShareRequest) => groupId,
@@ -40,7 +40,7 @@ export const hasAcknowledgements = ({ topics }: ShareRequest): boolean =>
 /** Applies the acknowledgements of a request, and then closes the session if it is the last one. */
 export async function acknowledgeAll(
   { topics, isRenewAck, shareSessionEpoch }: ShareRequest,
-  { host: { shares }, asker, session }: Asking,
+  { host: { shares }, asker, session }: SessionContext,
 ): Promise<Outcome[]> {
   const outcomes = await Promise.all(
     topics.flatMap(({ topicId, partitions }) =>
@@ -55,23 +55,23 @@ export async function acknowledgeAll(
 }
 
 /** Groups the partitions by topic, and names the current leader of those that have moved (KIP-951). */
-export function shareAnswer<Each extends Outcome, Told>(
-  { host, asker, session }: Asking,
+export function shareAnswer<Each extends Outcome, PartitionAnswer>(
+  { host, asker, session }: SessionContext,
   outcomes: Iterable<Each>,
-  tell: (outcome: Each, leader: CurrentLeader) => Told,
+  answerOf: (outcome: Each, leader: CurrentLeader) => PartitionAnswer,
 ) {
-  const topics = new Map<string, { topicId: string; partitions: Told[] }>()
+  const topics = new Map<string, { topicId: string; partitions: PartitionAnswer[] }>()
   const leaders: number[] = []
   for (const outcome of outcomes) {
     const { topicId, partition, failure } = outcome
-    let leader = leaderNotTold
-    if (failure !== undefined && tellsLeader(failure.code)) {
+    let leader = noLeaderHint
+    if (failure !== undefined && needsLeaderHint(failure.code)) {
       leader = currentLeader(host, { name: '', topicId }, partition)
       leaders.push(leader.leaderId)
     }
     const topic = topics.get(topicId) ?? { topicId, partitions: [] }
     topics.set(topicId, topic)
-    topic.partitions.push(tell(outcome, leader))
+    topic.partitions.push(answerOf(outcome, leader))
   }
   return {
     throttleTimeMs: 0,

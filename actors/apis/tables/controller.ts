@@ -47,17 +47,17 @@ import { allocateProducerIds } from '../67-allocate-producer-ids.ts'
 import { controllerRegistration } from '../70-controller-registration.ts'
 import { assignReplicasToDirs } from '../73-assign-replicas-to-dirs.ts'
 import { unregisterController } from '../94-unregister-controller.ts'
-import { mutating } from '../common/mutating.ts'
+import { withMutationQuota } from '../common/mutating.ts'
 import type { ControllerHost } from '../hosts/controller.ts'
 
 /** Requests of clients that brokers forward in an Envelope. */
 const forwardable: HandlerTable<ControllerHost> = handlerTable<ControllerHost>([
-  mutating(createTopics, { strictSince: 6 }),
-  mutating(deleteTopics, { strictSince: 5 }),
+  withMutationQuota(createTopics, { strictSince: 6 }),
+  withMutationQuota(deleteTopics, { strictSince: 5 }),
   createAcls,
   deleteAcls,
   alterConfigs,
-  mutating(createPartitions, { strictSince: 3 }),
+  withMutationQuota(createPartitions, { strictSince: 3 }),
   createDelegationToken,
   renewDelegationToken,
   expireDelegationToken,

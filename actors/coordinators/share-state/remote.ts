@@ -15,9 +15,9 @@ import { type Persister, type SharePartitionKey, UNKNOWN } from './types.ts'
 const PARTITIONS_PER_REQUEST = 100
 
 /** The five apis of the share coordinator differ only in the fields of a partition. */
-export type StateRequest<Asked> = {
+export type StateRequest<PartitionRequest> = {
   groupId: string
-  topics: { topicId: string; partitions: Asked[] }[]
+  topics: { topicId: string; partitions: PartitionRequest[] }[]
 }
 export type StateResponse<Result> = { results: { topicId: string; partitions: Result[] }[] }
 export type Outcome = { partition: number; errorCode: number; errorMessage: string | null }
@@ -54,10 +54,10 @@ export function remoteCoordinator(nodeId: number, ask: AskBroker): Persister {
   }
 }
 
-function batched<Asked, Result extends Outcome>(
-  send: (request: StateRequest<Asked>) => Promise<StateResponse<Result>>,
+function batched<PartitionRequest, Result extends Outcome>(
+  send: (request: StateRequest<PartitionRequest>) => Promise<StateResponse<Result>>,
 ) {
-  type Batch = StateRequest<Asked> & { answer: Promise<StateResponse<Result>> }
+  type Batch = StateRequest<PartitionRequest> & { answer: Promise<StateResponse<Result>> }
   /** By group id. */
   const unsent = new Map<string, Batch>()
 
@@ -72,7 +72,7 @@ function batched<Asked, Result extends Outcome>(
     return batch
   }
 
-  return async ({ groupId, topicId }: SharePartitionKey, asked: Asked) => {
+  return async ({ groupId, topicId }: SharePartitionKey, asked: PartitionRequest) => {
     const { topics, answer } = unsent.get(groupId) ?? begin(groupId)
     // Each call has an entry of its own, and the answer keeps their order.
     const index = topics.push({ topicId, partitions: [asked] }) - 1

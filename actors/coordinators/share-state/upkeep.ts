@@ -50,7 +50,7 @@ export function createUpkeep(ports: Ports) {
 }
 
 /** The next round tries again after these errors. */
-function ignoreForNow(why: unknown): void {
+function ignoreRetriable(why: unknown): void {
   if (!(why instanceof KafkaError || why instanceof StorageError)) throw why
 }
 
@@ -65,7 +65,7 @@ function* rewrite(shard: Shard, decide: (entry: Entry) => Snapshot | null | unde
       if (value !== undefined) store(shard, { type: 'snapshot', key, value })
     } catch (why) {
       // The log may refuse just this snapshot, for its size.
-      ignoreForNow(why)
+      ignoreRetriable(why)
     }
   }
 }
@@ -98,7 +98,7 @@ function* prune({ config, replicas, halt }: Ports, shard: Shard): Slices {
       const timeoutMs = config.int('share.coordinator.write.timeout.ms')
       await replicas.deleteRecordsBefore(row, Math.min(offset, row.highWatermark), timeoutMs)
     })
-    .catch(ignoreForNow)
+    .catch(ignoreRetriable)
     .catch(halt)
   yield
 }

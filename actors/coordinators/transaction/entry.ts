@@ -21,7 +21,7 @@ export type Entry = {
 
 export type Shard = CoordinatedPartition & { readonly entries: Map<string, Entry> }
 
-export type Place = { shard: Shard; entry: Entry }
+export type EntryScope = { shard: Shard; entry: Entry }
 
 export const newEntry = (
   transactionalId: string,

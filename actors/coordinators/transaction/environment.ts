@@ -5,7 +5,7 @@ import type { Config } from '../../config/config.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { Logger } from '../../ports/logger.ts'
 import type { CoordinatedTopic } from '../base/topic.ts'
-import type { Place, Shard } from './entry.ts'
+import type { EntryScope, Shard } from './entry.ts'
 import type { Host } from './host.ts'
 import type { ProducerIds } from './producer-ids.ts'
 
@@ -30,9 +30,9 @@ export function shardOf({ topic }: Environment, transactionalId: string): Shard 
  * How long a request waits for the end of the last transaction. Clients that are told to try again do so only
  * after 20 ms or more, while the end usually takes a few.
  */
-const PATIENCE_MS = 100
+const END_WAIT_MS = 100
 
-function find(env: Environment, transactionalId: string): Place {
+function find(env: Environment, transactionalId: string): EntryScope {
   const shard = shardOf(env, transactionalId)
   const entry = shard.entries.get(transactionalId)
   if (entry === undefined) {
@@ -50,15 +50,15 @@ function find(env: Environment, transactionalId: string): Place {
 export async function whenFree<T>(
   env: Environment,
   transactionalId: string,
-  act: (place: Place) => Promise<T>,
+  act: (scope: EntryScope) => Promise<T>,
 ): Promise<T> {
   const { clock, host } = env
-  const deadline = clock.monotonic() + PATIENCE_MS
+  const deadline = clock.monotonic() + END_WAIT_MS
   for (;;) {
     const leftMs = deadline - clock.monotonic()
     await host.whenFree(find(env, transactionalId).entry, leftMs)
-    const place = find(env, transactionalId)
-    if (!host.isStoring(place.entry)) return act(place)
+    const scope = find(env, transactionalId)
+    if (!host.isStoring(scope.entry)) return act(scope)
     if (clock.monotonic() < deadline) continue
     refuse('CONCURRENT_TRANSACTIONS', `${transactionalId}: the last request is being stored`)
   }
@@ -80,10 +80,10 @@ export async function stored(
 export const withProducerId = <T>(
   env: Environment,
   transactionalId: string,
-  act: (place: Place, newProducerId: number) => Promise<T>,
+  act: (scope: EntryScope, newProducerId: number) => Promise<T>,
 ): Promise<T> =>
-  whenFree(env, transactionalId, async (place) => {
-    if (!needsProducerId(place.entry.transaction)) return act(place, NONE)
+  whenFree(env, transactionalId, async (scope) => {
+    if (!needsProducerId(scope.entry.transaction)) return act(scope, NONE)
     const newProducerId = await env.producerIds.next()
     return whenFree(env, transactionalId, (again) => act(again, newProducerId))
   })

@@ -11,7 +11,7 @@ import type { Clock } from '../../ports/clock.ts'
 import type { Logger } from '../../ports/logger.ts'
 import type { Write } from '../base/log.ts'
 import { isUnloaded, leaderEpochOf } from '../base/shard.ts'
-import type { Entry, Place, Shard } from './entry.ts'
+import type { Entry, EntryScope, Shard } from './entry.ts'
 import type { createMarkers } from './markers.ts'
 import { noPartitions, type Partitions } from './partitions.ts'
 import { transactionRecord, transactionTombstone } from './records.ts'
@@ -23,7 +23,7 @@ export type HostPorts = {
   /** The finalized transaction.version. */
   transactionVersion(): number
   /** undefined if this broker no longer coordinates the id. */
-  locate(transactionalId: string): Place | undefined
+  locate(transactionalId: string): EntryScope | undefined
   halt: (why: unknown) => void
   transitions?: Transitions | undefined
 }
@@ -37,10 +37,10 @@ export type Host = ReturnType<typeof hostTransactions>
 export function hostTransactions(ports: HostPorts) {
   const { clock, log, markers, locate, halt } = ports
 
-  const placeOf = ({ transactionalId }: { transactionalId: string }): Place => {
-    const place = locate(transactionalId)
-    invariant(place !== undefined, 'a chart has its transaction', { transactionalId })
-    return place
+  const placeOf = ({ transactionalId }: { transactionalId: string }): EntryScope => {
+    const scope = locate(transactionalId)
+    invariant(scope !== undefined, 'a chart has its transaction', { transactionalId })
+    return scope
   }
 
   const charts = hostChart(ports, chart, {
@@ -68,11 +68,11 @@ export function hostTransactions(ports: HostPorts) {
   const isBusy = (entry: Entry): boolean =>
     isStoring(entry) || hasTag(entry, 'PrepareCommit') || hasTag(entry, 'PrepareAbort')
 
-  const isHere = ({ shard, entry }: Place): boolean =>
+  const isHere = ({ shard, entry }: EntryScope): boolean =>
     !isUnloaded(shard) && shard.entries.get(entry.transactionalId) === entry
 
-  function wake(place: Place, actorOf = charts.wake) {
-    const { entry } = place
+  function wake(scope: EntryScope, actorOf = charts.wake) {
+    const { entry } = scope
     const { transactionalId, transaction } = entry
     const actor = actorOf({
       id: `transaction ${transactionalId}`,
@@ -84,12 +84,12 @@ export function hostTransactions(ports: HostPorts) {
     return actor
   }
 
-  function tell(place: Place, type: TransactionEvent['type']): void {
-    if (!isHere(place)) return
-    const { entry } = place
+  function sendEvent(scope: EntryScope, type: TransactionEvent['type']): void {
+    if (!isHere(scope)) return
+    const { entry } = scope
     entry.actor?.send({ type })
     dropIdleActor(entry)
-    if (!isBusy(entry)) letGo(entry)
+    if (!isBusy(entry)) wakeWaiters(entry)
   }
 
   /** An id stays for days after its last transaction, and an actor would take most of its memory. */
@@ -100,13 +100,13 @@ export function hostTransactions(ports: HostPorts) {
     entry.actor = undefined
   }
 
-  function letGo(entry: Entry): void {
+  function wakeWaiters(entry: Entry): void {
     const { waiting } = entry
     entry.waiting = undefined
     for (const go of waiting ?? []) go()
   }
 
-  function write({ shard, entry }: Place, step: Write): void {
+  function write({ shard, entry }: EntryScope, step: Write): void {
     try {
       shard.log.write(step)
     } catch (refusal) {
@@ -121,12 +121,12 @@ export function hostTransactions(ports: HostPorts) {
    * @returns the error for the client, when the record is committed or cannot be any more
    * @throws KafkaError if nothing was appended
    */
-  function store(place: Place, step: Step, next: Transaction, partitions: Partitions) {
-    const { entry } = place
+  function store(scope: EntryScope, step: Step, next: Transaction, partitions: Partitions) {
+    const { entry } = scope
     const { transactionalId } = entry
-    const actor = entry.actor ?? wake(place)
+    const actor = entry.actor ?? wake(scope)
     return new Promise<ErrorName>((resolve) => {
-      write(place, {
+      write(scope, {
         records: [transactionRecord(transactionalId, next, partitions, ports.transactionVersion())],
         apply() {
           entry.transaction = next
@@ -134,7 +134,7 @@ export function hostTransactions(ports: HostPorts) {
           entry.answer = resolve
           actor.send({ type: step })
         },
-        committed: () => tell(place, 'stored'),
+        committed: () => sendEvent(scope, 'stored'),
         done(error) {
           if (error !== 'NONE') answer(entry, error)
         },
@@ -142,8 +142,8 @@ export function hostTransactions(ports: HostPorts) {
     })
   }
 
-  function sendMarkers(place: Place, isCommit: boolean): void {
-    const { shard, entry } = place
+  function sendMarkers(scope: EntryScope, isCommit: boolean): void {
+    const { shard, entry } = scope
     const { transactionalId, transaction, partitions } = entry
     const isAsStored = transaction.state === (isCommit ? 'PrepareCommit' : 'PrepareAbort')
     invariant(isAsStored, 'T5: markers carry the outcome that is stored', { transactionalId })
@@ -157,17 +157,17 @@ export function hostTransactions(ports: HostPorts) {
         transactionVersion: transaction.version,
       },
       partitions,
-      isCurrent: () => isHere(place) && entry.transaction === transaction,
-      done: () => tell(place, 'marked'),
+      isCurrent: () => isHere(scope) && entry.transaction === transaction,
+      done: () => sendEvent(scope, 'marked'),
     })
   }
 
   /** The markers are written, so this must succeed as long as this broker is the coordinator. */
-  function storeCompletion(place: Place): void {
-    const { transaction, transactionalId } = place.entry
+  function storeCompletion(scope: EntryScope): void {
+    const { transaction, transactionalId } = scope.entry
     log.debug({ transactionalId, state: transaction.state }, 'all partitions have the marker')
-    store(place, 'completed', completed(transaction, clock.now()), noPartitions).catch((error) => {
-      if (error instanceof KafkaError) clock.setTimeout(() => tell(place, 'marked'), RETRY_MS)
+    store(scope, 'completed', completed(transaction, clock.now()), noPartitions).catch((error) => {
+      if (error instanceof KafkaError) clock.setTimeout(() => sendEvent(scope, 'marked'), RETRY_MS)
       else halt(error)
     })
   }
@@ -177,7 +177,7 @@ export function hostTransactions(ports: HostPorts) {
     /** True while the last step is not durable yet. */
     isStoring,
     /** Resolves when the id is free for the next request, or after this time. */
-    whenFree(entry: Entry, patienceMs: number): Promise<void> {
+    whenFree(entry: Entry, timeoutMs: number): Promise<void> {
       if (!isBusy(entry)) return Promise.resolve()
       return new Promise((resolve) => {
         const go = () => {
@@ -187,26 +187,26 @@ export function hostTransactions(ports: HostPorts) {
         const timer = clock.setTimeout(() => {
           entry.waiting?.delete(go)
           resolve()
-        }, patienceMs)
+        }, timeoutMs)
         entry.waiting ??= new Set()
         entry.waiting.add(go)
       })
     },
     /** Continues a decided transaction that was loaded from the log. */
-    resume(place: Place): void {
-      wake(place, charts.create)
-      dropIdleActor(place.entry)
+    resume(scope: EntryScope): void {
+      wake(scope, charts.create)
+      dropIdleActor(scope.entry)
     },
     /** Removes ids that nobody has used for long. */
-    forget(places: readonly Place[]): void {
-      const [first] = places
+    forget(scopes: readonly EntryScope[]): void {
+      const [first] = scopes
       if (first === undefined) return
       first.shard.log.write({
-        records: places.map(({ entry }) => transactionTombstone(entry.transactionalId)),
+        records: scopes.map(({ entry }) => transactionTombstone(entry.transactionalId)),
         apply() {
-          for (const place of places) {
-            const { shard, entry } = place
-            const actor = entry.actor ?? wake(place)
+          for (const scope of scopes) {
+            const { shard, entry } = scope
+            const actor = entry.actor ?? wake(scope)
             actor.send({ type: 'expired' })
             shard.entries.delete(entry.transactionalId)
           }
@@ -215,7 +215,7 @@ export function hostTransactions(ports: HostPorts) {
     },
     unload(shard: Shard): void {
       for (const entry of shard.entries.values()) {
-        letGo(entry)
+        wakeWaiters(entry)
         if (entry.actor === undefined) continue
         entry.actor.send({ type: 'unloaded' })
         entry.actor.stop()

@@ -79,8 +79,8 @@ export async function joinTransaction(
 ): Promise<(KafkaError | undefined)[]> {
   const { transactionalId, partitions, verifyOnly } = join
   const { clock, config } = host
-  const patienceMs = verifyOnly ? 0 : config.int('add.partitions.to.txn.retry.backoff.max.ms')
-  const deadline = clock.monotonic() + patienceMs
+  const timeoutMs = verifyOnly ? 0 : config.int('add.partitions.to.txn.retry.backoff.max.ms')
+  const deadline = clock.monotonic() + timeoutMs
   let errors = await ask(host, join)
   // The last transaction is being completed.
   while (errors.includes('CONCURRENT_TRANSACTIONS') && clock.monotonic() < deadline) {

@@ -13,7 +13,7 @@ import {
   type Transaction,
 } from '../../../machines/transaction-rules.ts'
 import { type ErrorName, refuse } from '../../../transport/protocol/errors.ts'
-import { type Entry, newEntry, type Place } from './entry.ts'
+import { type Entry, type EntryScope, newEntry } from './entry.ts'
 import { type Environment, shardOf, stored, whenFree, withProducerId } from './environment.ts'
 import { each, has, noPartitions, partitionsOf } from './partitions.ts'
 import type { Ending, InitProducer, Joining } from './types.ts'
@@ -30,10 +30,10 @@ function granted(outcome: Outcome, transactionalId: string): Transaction {
 }
 
 /** Aborts the open transaction of a producer that is gone, or that another one replaces. */
-export function fence(env: Environment, place: Place, newProducerId: number): Promise<void> {
-  const { transaction, partitions } = place.entry
+export function fence(env: Environment, scope: EntryScope, newProducerId: number): Promise<void> {
+  const { transaction, partitions } = scope.entry
   const end = { version: env.transactionVersion(), newProducerId, nowMs: env.clock.now() }
-  return stored(env, place, 'aborting', fenced(transaction, end), partitions)
+  return stored(env, scope, 'aborting', fenced(transaction, end), partitions)
 }
 
 async function createIfNew(env: Environment, transactionalId: string): Promise<void> {
@@ -56,18 +56,18 @@ export async function initProducer(
   }
   await createIfNew(env, transactionalId)
   const attempt = () =>
-    withProducerId(env, transactionalId, async (place, newProducerId) => {
-      const { transaction } = place.entry
+    withProducerId(env, transactionalId, async (scope, newProducerId) => {
+      const { transaction } = scope.entry
       if (transaction.state === 'Ongoing') {
         if (producer !== undefined && producer.producerId !== transaction.producerId) {
           refuse('PRODUCER_FENCED', `${transactionalId} belongs to another producer`)
         }
-        await fence(env, place, newProducerId)
+        await fence(env, scope, newProducerId)
         return undefined
       }
       const request = { producer, timeoutMs, newProducerId, nowMs: env.clock.now() }
       const next = granted(initialised(transaction, request), transactionalId)
-      await stored(env, place, 'initialised', next, noPartitions)
+      await stored(env, scope, 'initialised', next, noPartitions)
       return producerOf(next)
     })
   // The second attempt gives an epoch above the one that was fenced.
@@ -81,13 +81,13 @@ export const addPartitions = (
   { transactionalId, producer, partitions: added }: Joining,
   version: number,
 ): Promise<void> =>
-  whenFree(env, transactionalId, async (place) => {
-    const { transaction, partitions } = place.entry
+  whenFree(env, transactionalId, async (scope) => {
+    const { transaction, partitions } = scope.entry
     const outcome = extended(transaction, producer, { version, nowMs: env.clock.now() })
     const next = granted(outcome, transactionalId)
     const isKnown = added.every((partition) => has(partitions, partition))
     if (transaction.state === 'Ongoing' && isKnown) return
-    await stored(env, place, 'extended', next, partitionsOf([...each(partitions), ...added]))
+    await stored(env, scope, 'extended', next, partitionsOf([...each(partitions), ...added]))
   })
 
 /**
@@ -110,7 +110,7 @@ export async function verifyPartitions(
   const entry = shardOf(env, transactionalId).entries.get(transactionalId)
   if (entry === undefined) return wanted.map(() => 'INVALID_PRODUCER_ID_MAPPING')
   if (!env.host.isStoring(entry)) return judged(entry)
-  return whenFree(env, transactionalId, async (place) => judged(place.entry))
+  return whenFree(env, transactionalId, async (scope) => judged(scope.entry))
 }
 
 /** @returns the producer as it begins its next transaction */
@@ -119,18 +119,18 @@ export function endTransaction(
   { transactionalId, producer, isCommit }: Ending,
   version: number,
 ): Promise<Producer> {
-  const end = async (place: Place, newProducerId: number): Promise<Producer> => {
-    const { transaction, partitions } = place.entry
+  const end = async (scope: EntryScope, newProducerId: number): Promise<Producer> => {
+    const { transaction, partitions } = scope.entry
     const how = { isCommit, version, newProducerId, nowMs: env.clock.now() }
     const outcome = ended(transaction, producer, how)
     if (typeof outcome === 'object' && 'repeated' in outcome) return producerOf(transaction)
     const next = granted(outcome, transactionalId)
-    await stored(env, place, isCommit ? 'committing' : 'aborting', next, partitions)
+    await stored(env, scope, isCommit ? 'committing' : 'aborting', next, partitions)
     // The client may go on before the markers are written, as the producer that it is then.
     if (next.nextProducerId === NONE) return producerOf(next)
     return { producerId: next.nextProducerId, producerEpoch: 0 }
   }
   return raisesEpoch(version)
     ? withProducerId(env, transactionalId, end)
-    : whenFree(env, transactionalId, (place) => end(place, NONE))
+    : whenFree(env, transactionalId, (scope) => end(scope, NONE))
 }

@@ -31,7 +31,7 @@ export function createUpkeep(env: Environment, halt: (why: unknown) => void) {
   }
 
   /** The next round tries again. */
-  function ignoreForNow(why: unknown): void {
+  function ignoreRetriable(why: unknown): void {
     if (!(why instanceof KafkaError)) halt(why)
   }
 
@@ -39,15 +39,15 @@ export function createUpkeep(env: Environment, halt: (why: unknown) => void) {
     for (const entry of [...shard.entries.values()]) {
       const { transactionalId, transaction } = entry
       if (!isTimedOut(transaction, clock.now()) || host.isStoring(entry)) continue
-      withProducerId(env, transactionalId, async (place, newProducerId) => {
+      withProducerId(env, transactionalId, async (scope, newProducerId) => {
         // The client may have ended it in the meantime.
-        if (!isTimedOut(place.entry.transaction, clock.now())) return
+        if (!isTimedOut(scope.entry.transaction, clock.now())) return
         log.info(
           { transactionalId },
           'transaction aborted: it was open for longer than its timeout',
         )
-        await fence(env, place, newProducerId)
-      }).catch(ignoreForNow)
+        await fence(env, scope, newProducerId)
+      }).catch(ignoreRetriable)
       yield
     }
   }
@@ -66,7 +66,7 @@ export function createUpkeep(env: Environment, halt: (why: unknown) => void) {
       try {
         host.forget(unused.map((entry) => ({ shard, entry })))
       } catch (why) {
-        ignoreForNow(why)
+        ignoreRetriable(why)
       }
       yield
     }

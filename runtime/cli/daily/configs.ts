@@ -8,7 +8,7 @@ import {
 } from '../../client/configs.ts'
 import { UserError } from '../../system/user-error.ts'
 import { pairsOf } from '../common/pairs.ts'
-import { type CommonOptions, connected, show, warn } from './connected.ts'
+import { type CommonOptions, show, warn, withClient } from './connected.ts'
 import { closest } from './names.ts'
 import { lines, table } from './table.ts'
 
@@ -114,7 +114,7 @@ export const configs = (
   [type, name, ...settings]: [type: string, name: string | undefined, ...settings: string[]],
   options: ConfigsOptions,
 ): Promise<void> =>
-  connected(options, async (client) => {
+  withClient(options, async (client) => {
     const isSetting = (text: string | undefined) => text?.includes('=') ?? false
     // The name may be left out for the defaults of all brokers.
     const resource = resourceOf(type, isSetting(name) ? undefined : name)
@@ -126,10 +126,10 @@ export const configs = (
       if (names.length > 0) throw new UserError(`${names[0]}: write name=value to set it`)
       await checkNames(client, resource, changes)
       await alterConfigs(client, resource, changes)
-      const told = [...changes].map(([key, value]) =>
+      const messages = [...changes].map(([key, value]) =>
         value === null ? `deleted ${key}` : `set ${key}=${value}`,
       )
-      return show(options, Object.fromEntries(changes), () => lines(told))
+      return show(options, Object.fromEntries(changes), () => lines(messages))
     }
     if (options.all && isAllBrokers(resource)) {
       throw new UserError(`--all needs the id of a broker, as in ${withDefaults(resource)}`)

@@ -13,7 +13,7 @@ export type CommonOptions = {
 
 const DEFAULT_SERVER = '127.0.0.1:9092'
 /** How long a person waits for a broker that comes back. */
-const PATIENCE_MS = 20_000
+const RETRY_TIMEOUT_MS = 20_000
 
 export type Properties = ReadonlyMap<string, string>
 
@@ -40,7 +40,7 @@ function explained(why: unknown): unknown {
 }
 
 /** @throws UserError */
-export async function connected(
+export async function withClient(
   options: CommonOptions,
   work: (client: Client, properties?: Properties) => Promise<void>,
 ): Promise<void> {
@@ -49,7 +49,7 @@ export async function connected(
     ...file?.security,
     bootstrapServers: serversOf(options, file?.properties),
     clientId: 'samsa-cli',
-    apiTimeoutMs: PATIENCE_MS,
+    apiTimeoutMs: RETRY_TIMEOUT_MS,
   })
   try {
     await work(client, file?.properties)

@@ -8,7 +8,7 @@ import type { Isolation } from '../../client/offsets.ts'
 import { arrivals, type ReceivedRecord } from '../../client/records.ts'
 import { printable } from '../../system/printable.ts'
 import { UserError } from '../../system/user-error.ts'
-import { type CommonOptions, connected, type Properties, warn } from './connected.ts'
+import { type CommonOptions, type Properties, warn, withClient } from './connected.ts'
 import { unescaped } from './escapes.ts'
 import { progress } from './progress.ts'
 import { formatter } from './record-format.ts'
@@ -102,7 +102,7 @@ function withProperties(command: ConsumeCommand, properties?: Properties): Consu
 }
 
 export const run = (topic: string, given: ConsumeCommand): Promise<void> =>
-  connected(given, async (client, properties) => {
+  withClient(given, async (client, properties) => {
     const command = withProperties(given, properties)
     const print = printerOf(command)
     const shown = progress('read')

@@ -9,7 +9,7 @@ import { type ByPartition, setIn } from '../../client/offsets.ts'
 import { rangeOf } from '../../client/records.ts'
 import { printable } from '../../system/printable.ts'
 import { UserError } from '../../system/user-error.ts'
-import { type CommonOptions, connected, show } from './connected.ts'
+import { type CommonOptions, show, withClient } from './connected.ts'
 import { lagTable } from './lag-table.ts'
 import { chosen } from './names.ts'
 import { counted, lines, table } from './table.ts'
@@ -67,7 +67,7 @@ function detailed(description: GroupLag): string {
 
 /** Without names, lists the groups; with names, describes them. */
 export const groups = (names: string[], options: CommonOptions): Promise<void> =>
-  connected(options, async (client) => {
+  withClient(options, async (client) => {
     const found = await namedGroups(client, names)
     const describe = ({ group, type }: GroupListing) => describeGroup(client, group, type)
     if (names.length === 0) {
@@ -123,7 +123,7 @@ const newGroup = (group: string): GroupLag => ({
 })
 
 export const reset = (group: string, options: ResetOptions): Promise<void> =>
-  connected(options, async (client) => {
+  withClient(options, async (client) => {
     const [found] = (await listGroups(client)).filter((each) => each.group === group)
     const lag =
       found === undefined
@@ -140,7 +140,7 @@ export const reset = (group: string, options: ResetOptions): Promise<void> =>
   })
 
 export const remove = (names: string[], options: CommonOptions): Promise<void> =>
-  connected(options, async (client) => {
+  withClient(options, async (client) => {
     const found = (await namedGroups(client, names)).map(({ group }) => group)
     for (const group of found) await deleteGroup(client, group)
     show(options, found, () => lines(found.map((group) => `deleted ${group}`)))

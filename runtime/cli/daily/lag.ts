@@ -1,13 +1,13 @@
 /** `samsa lag`: tells how many records groups have not read yet. */
 import { describeGroup } from '../../client/group-members.ts'
 import { groupLag } from '../../client/lag.ts'
-import { type CommonOptions, connected, show } from './connected.ts'
+import { type CommonOptions, show, withClient } from './connected.ts'
 import { namedGroups, ofEach } from './groups.ts'
 import { lagSummary, lagTable } from './lag-table.ts'
 
 /** Without names, one line for each topic of all groups; with names, one for each partition. */
 export const lag = (names: string[], options: CommonOptions): Promise<void> =>
-  connected(options, async (client) => {
+  withClient(options, async (client) => {
     const groups = await namedGroups(client, names)
     const all = await ofEach(groups, async ({ group, type }) =>
       groupLag(client, await describeGroup(client, group, type)),

@@ -1,7 +1,7 @@
 /** `samsa nodes`: lists brokers and controllers. */
 import { describeCluster, type NodeDescription } from '../../client/nodes.ts'
 import { printable } from '../../system/printable.ts'
-import { type CommonOptions, connected, show } from './connected.ts'
+import { type CommonOptions, show, withClient } from './connected.ts'
 import { table } from './table.ts'
 
 function stateOf({ address, isBroker }: NodeDescription): string {
@@ -10,7 +10,7 @@ function stateOf({ address, isBroker }: NodeDescription): string {
 }
 
 export const nodes = (options: CommonOptions): Promise<void> =>
-  connected(options, async (client) => {
+  withClient(options, async (client) => {
     const cluster = await describeCluster(client)
     const head = ['NODE', 'ADDRESS', 'RACK', 'ROLE', 'QUORUM', 'BEHIND', 'LEADS', 'REPLICAS']
     const rows = cluster.nodes.map((node) => [

@@ -8,7 +8,7 @@ import type { Written } from '../../client/sending.ts'
 import { printable } from '../../system/printable.ts'
 import { UserError } from '../../system/user-error.ts'
 import { pairOf } from '../common/pairs.ts'
-import { type CommonOptions, connected, warn } from './connected.ts'
+import { type CommonOptions, warn, withClient } from './connected.ts'
 import { unescaped } from './escapes.ts'
 import { linesOf } from './lines.ts'
 import { progress } from './progress.ts'
@@ -183,7 +183,7 @@ async function sendAll(
 }
 
 export const run = (topic: string, values: string[], command: ProduceCommand): Promise<void> =>
-  connected(command, async (client) => {
+  withClient(command, async (client) => {
     const { acks = 'all', compression } = command
     checkCommand(values, command)
     const complete = completed(command)

@@ -11,7 +11,7 @@ import {
 } from '../../client/topics.ts'
 import { printable } from '../../system/printable.ts'
 import { pairsOf } from '../common/pairs.ts'
-import { type CommonOptions, connected, show } from './connected.ts'
+import { type CommonOptions, show, withClient } from './connected.ts'
 import { chosen } from './names.ts'
 import { counted, lines, table } from './table.ts'
 
@@ -50,7 +50,7 @@ export type ListOptions = CommonOptions & { internal?: boolean }
 
 /** Without names, lists the topics; with names, describes them. */
 export const topics = (names: string[], options: ListOptions): Promise<void> =>
-  connected(options, async (client) => {
+  withClient(options, async (client) => {
     if (names.length > 0) return describe(client, names, options)
     const all = await describeTopics(client)
     const shown = all.filter(({ isInternal }) => options.internal || !isInternal)
@@ -97,7 +97,7 @@ export type CreateOptions = CommonOptions & {
 }
 
 /** Shows the topics that were changed, and then the first failure. */
-function tell<T extends { topic: string }>(
+function showOutcomes<T extends { topic: string }>(
   options: CommonOptions,
   outcomes: readonly Outcome<T>[],
   text: (changed: Outcome<T>) => string,
@@ -111,7 +111,7 @@ function tell<T extends { topic: string }>(
 }
 
 export const create = (names: string[], options: CreateOptions): Promise<void> =>
-  connected(options, async (client) => {
+  withClient(options, async (client) => {
     const usage = { option: '--config', form: 'name=value, such as retention.ms=86400000' }
     const config = Object.fromEntries(pairsOf(options.config ?? [], usage))
     const { partitions, replicationFactor, ifNotExists } = options
@@ -119,7 +119,7 @@ export const create = (names: string[], options: CreateOptions): Promise<void> =
     const outcomes = await createTopics(client, wanted)
     const isLeftAlone = ({ failure }: Outcome<unknown>) =>
       ifNotExists && failure?.code === 'TOPIC_ALREADY_EXISTS'
-    tell(
+    showOutcomes(
       options,
       outcomes.filter((outcome) => !isLeftAlone(outcome)),
       ({ topic, partitions: count, replicationFactor: copies }) =>
@@ -130,17 +130,17 @@ export const create = (names: string[], options: CreateOptions): Promise<void> =
 export type AlterOptions = CommonOptions & { partitions: number }
 
 export const alter = (names: string[], options: AlterOptions): Promise<void> =>
-  connected(options, async (client) => {
+  withClient(options, async (client) => {
     const { partitions } = options
     const found = await namedTopics(client, names)
     for (const topic of found) await setPartitionCount(client, topic, partitions)
     const changed = found.map((topic) => ({ topic, partitions }))
-    const told = found.map((topic) => `${topic} has ${counted(partitions, 'partition')} now`)
-    show(options, changed, () => lines(told))
+    const messages = found.map((topic) => `${topic} has ${counted(partitions, 'partition')} now`)
+    show(options, changed, () => lines(messages))
   })
 
 export const remove = (names: string[], options: CommonOptions): Promise<void> =>
-  connected(options, async (client) => {
+  withClient(options, async (client) => {
     const found = await namedTopics(client, names)
-    tell(options, await deleteTopics(client, found), ({ topic }) => `deleted ${topic}`)
+    showOutcomes(options, await deleteTopics(client, found), ({ topic }) => `deleted ${topic}`)
   })

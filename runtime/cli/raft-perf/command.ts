@@ -82,22 +82,22 @@ function startQuorum(options: RaftPerfOptions, folder: string): Promise<PerfQuor
 }
 
 async function measure(quorum: PerfQuorum, options: RaftPerfOptions): Promise<void> {
-  const tell = (event: string, fields: object, line: string) => {
+  const print = (event: string, fields: object, line: string) => {
     if (options.json) console.log(JSON.stringify({ event, ...fields }))
     else console.error(pc.dim(line))
   }
   await firstCommit(quorum)
-  tell('warming', { pids: quorum.pids }, `three voters; ${options.warmUp} s of load to warm up`)
+  print('warming', { pids: quorum.pids }, `three voters; ${options.warmUp} s of load to warm up`)
   await sleep(options.warmUp * 1_000)
   await quorum.begin()
   const before = await quorum.figures()
-  tell('measuring', {}, `measuring ${options.seconds} s`)
+  print('measuring', {}, `measuring ${options.seconds} s`)
   await sleep(options.seconds * 1_000)
   const measured = await quorum.figures()
   if (measured === undefined || measured.epoch !== before?.epoch) {
     throw new UserError('the leader changed during the measurement; run it again')
   }
-  if (options.json) tell('measured', summary(measured, options), '')
+  if (options.json) print('measured', summary(measured, options), '')
   else console.log(table(measured, options))
 }
 

@@ -34,7 +34,9 @@ export async function startInProcess(
       for (const voter of voters) voter.begin()
     },
     async figures() {
-      const figures = voters.map((voter) => voter.figures()).find((told) => told !== undefined)
+      const figures = voters
+        .map((voter) => voter.figures())
+        .find((reports) => reports !== undefined)
       const { user, system } = process.cpuUsage(began)
       return figures && { ...figures, cpuSeconds: (user + system) / 1e6 }
     },

@@ -1,7 +1,7 @@
 /** Runs three voters in processes of their own, connected by a NATS server. */
 import { type ChildProcess, fork } from 'node:child_process'
 import { once } from 'node:events'
-import type { Asked, Told } from './child.ts'
+import type { Command, Report } from './child.ts'
 import type { LoadPlan } from './load.ts'
 import type { PerfQuorum } from './quorum.ts'
 
@@ -27,7 +27,7 @@ export async function startInProcesses(files: string[], plan: LoadPlan): Promise
       })
     }
   })
-  const askAll = (what: Asked['what']) => Promise.all(children.map((child) => ask(child, what)))
+  const askAll = (what: Command['what']) => Promise.all(children.map((child) => ask(child, what)))
   return {
     pids: children.flatMap(({ pid }) => pid ?? []),
     failed,
@@ -35,9 +35,9 @@ export async function startInProcesses(files: string[], plan: LoadPlan): Promise
       await askAll('begin')
     },
     async figures() {
-      const told = await askAll('figures')
-      const figures = told.find((one) => one.figures !== undefined)?.figures
-      const cpuSeconds = told.reduce((sum, one) => sum + one.cpuSeconds, 0)
+      const reports = await askAll('figures')
+      const figures = reports.find((one) => one.figures !== undefined)?.figures
+      const cpuSeconds = reports.reduce((sum, one) => sum + one.cpuSeconds, 0)
       return figures && { ...figures, cpuSeconds }
     },
     async close() {
@@ -54,20 +54,20 @@ export async function startInProcesses(files: string[], plan: LoadPlan): Promise
 
 let asked = 0
 
-function ask(child: ChildProcess, what: Asked['what']): Promise<Told> {
+function ask(child: ChildProcess, what: Command['what']): Promise<Report> {
   const id = ++asked
   return new Promise((resolve, reject) => {
     const timer = setTimeout(() => {
-      child.off('message', hear)
+      child.off('message', onReport)
       reject(new Error(`voter ${child.pid} did not answer within ${ANSWER_TIMEOUT_MS} ms`))
     }, ANSWER_TIMEOUT_MS)
-    const hear = (told: Told) => {
-      if (told.id !== id) return
+    const onReport = (reports: Report) => {
+      if (reports.id !== id) return
       clearTimeout(timer)
-      child.off('message', hear)
-      resolve(told)
+      child.off('message', onReport)
+      resolve(reports)
     }
-    child.on('message', hear)
-    if (child.connected) child.send({ id, what } satisfies Asked)
+    child.on('message', onReport)
+    if (child.connected) child.send({ id, what } satisfies Command)
   })
 }

@@ -4,7 +4,7 @@
  */
 import * as v from 'valibot'
 import { UserError } from '../../system/user-error.ts'
-import { patienceFields } from '../kit/common/patience.ts'
+import { timeoutFields } from '../kit/common/patience.ts'
 import {
   amount,
   check,
@@ -100,7 +100,7 @@ function checked<Of extends object>(target: Of, prefix: string, signatures: Sign
 
 const topic = () => name('topic')
 const group = () => name('group')
-const patience = () => v.optional(options(patienceFields()))
+const patience = () => v.optional(options(timeoutFields()))
 const place = () => ({ topic: topic(), partition: numeral(whole()) })
 
 export const duration = (): Shape<number | string> =>

@@ -2,13 +2,13 @@
  * Tells the packaged library when a cluster has closed. Most of the code has run by then, and the test that
  * used the cluster is over.
  */
-let tell: (() => void) | undefined
+let onClose: (() => void) | undefined
 
 export function onFirstClose(listener: () => void): void {
-  tell = listener
+  onClose = listener
 }
 
 export function clusterClosed(): void {
-  tell?.()
-  tell = undefined
+  onClose?.()
+  onClose = undefined
 }

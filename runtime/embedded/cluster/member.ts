@@ -133,8 +133,8 @@ export function hostMember(
     launched: () => launching ?? Promise.resolve(),
     address() {
       const [listener] = config.listeners.advertisedBroker
-      const told = latest?.listeners.find(({ name }) => name === listener?.name)
-      return told === undefined ? undefined : `${told.host}:${told.port}`
+      const advertised = latest?.listeners.find(({ name }) => name === listener?.name)
+      return advertised === undefined ? undefined : `${advertised.host}:${advertised.port}`
     },
     boundAddress: () =>
       latest?.bound.find(({ name }) => name === config.listeners.advertisedBroker[0]?.name),

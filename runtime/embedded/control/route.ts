@@ -1,7 +1,7 @@
 /** One operation of the HTTP interface: what OpenAPI says of it, and what it does. */
 import * as v from 'valibot'
 import type { Cluster } from '../cluster/type.ts'
-import { patienceFields } from '../kit/common/patience.ts'
+import { timeoutFields } from '../kit/common/patience.ts'
 import {
   type Entries,
   isObject,
@@ -110,7 +110,7 @@ export const aboutAll = <Of extends Entries>(
 
 export const waitText = { timeoutMs: 'How long to wait; 10000 if absent' }
 /** The part of a query that says how long to wait. */
-export const patience = aboutAll(patienceFields(), waitText)
+export const patience = aboutAll(timeoutFields(), waitText)
 
 export const clientIdField = v.optional(text())
 

@@ -43,7 +43,7 @@ export function faultyDisk(disk: Disk, clock: Clock): { disk: Disk; faults: Disk
   /** Syncs that wait, until their time is over or the disk is healed. */
   const waiting = new Set<() => void>()
 
-  const drag = (): Promise<void> =>
+  const slowDown = (): Promise<void> =>
     new Promise((resolve) => {
       waiting.add(resolve)
       clock.setTimeout(() => {
@@ -69,7 +69,7 @@ export function faultyDisk(disk: Disk, clock: Clock): { disk: Disk; faults: Disk
     <Args extends unknown[]>(act: (...args: Args) => Promise<void>) =>
     async (...args: Args): Promise<void> => {
       check('sync')
-      if (slowMs > 0) await drag()
+      if (slowMs > 0) await slowDown()
       return act(...args)
     }
 
@@ -106,7 +106,7 @@ export function faultyDisk(disk: Disk, clock: Clock): { disk: Disk; faults: Disk
       heal() {
         isFull = false
         slowMs = 0
-        for (const goOn of waiting) goOn()
+        for (const resume of waiting) resume()
         waiting.clear()
         failing.clear()
         isHealthy = true

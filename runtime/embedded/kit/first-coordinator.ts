@@ -14,7 +14,7 @@ import { FindCoordinator } from '../../../transport/schemas/10-find-coordinator.
 import { fieldsOf, groupsOf, transactionsOf } from './requests/fields.ts'
 
 /** If no broker can be the coordinator, the client learns so after this time. */
-const PATIENCE_MS = 1_000
+const TIMEOUT_MS = 1_000
 const LOOK_EVERY_MS = 2
 
 type Coordinators = Pick<BrokerHost, 'groups' | 'transactions'>
@@ -50,7 +50,7 @@ export function awaitingCoordinators(clock: Clock, brokers: () => readonly Coord
       ...asked,
       async handle(request) {
         await asked.handle(request) // creates the topic
-        const deadline = clock.monotonic() + PATIENCE_MS
+        const deadline = clock.monotonic() + TIMEOUT_MS
         while (!areFound() && clock.monotonic() < deadline) {
           await new Promise<void>((resolve) => void clock.setTimeout(resolve, LOOK_EVERY_MS))
         }

@@ -13,22 +13,22 @@ type Coordinator = {
 export function coordinatorOf(
   group: string,
   image: MetadataImage | undefined,
-  troubleOf: (broker: number) => string | undefined,
+  whyUnavailable: (broker: number) => string | undefined,
 ): Coordinator {
   const topic = image?.topicByName(OFFSETS_TOPIC)
   const state = topic?.partition(partitionOf(group, topic.partitionCount()))
   if (state === undefined) return { isThere: true, note: '' }
   const { leader, replicas } = state
   if (leader < 0) {
-    const brokers = replicas.map((id) => `broker ${id} ${troubleOf(id) ?? 'is not in sync'}`)
+    const brokers = replicas.map((id) => `broker ${id} ${whyUnavailable(id) ?? 'is not in sync'}`)
     return { isThere: false, note: `; its coordinator is dead: ${brokers.join(', ')}` }
   }
-  const trouble = troubleOf(leader)
+  const trouble = whyUnavailable(leader)
   if (trouble !== undefined) {
     return { isThere: false, note: `; its coordinator, broker ${leader}, ${trouble}` }
   }
   const [first = leader] = replicas
-  const former = troubleOf(first)
+  const former = whyUnavailable(first)
   const note = `; its first coordinator, broker ${first}, ${former}, so its members must find broker ${leader} and may join again`
   return { isThere: true, note: former === undefined ? '' : note }
 }

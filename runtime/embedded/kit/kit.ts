@@ -128,7 +128,7 @@ export function createKit({ world, network, log, chance, ...cluster }: Ports): K
     }
   }
 
-  function troubleOf(id: number): string | undefined {
+  function whyUnavailable(id: number): string | undefined {
     if (!cluster.running().includes(id)) return 'is dead'
     if (nodes.get(id)?.gate.isFrozen()) return 'is frozen'
     return sockets.get(id)?.isCutOff() ? 'is cut off from clients' : undefined
@@ -192,7 +192,7 @@ export function createKit({ world, network, log, chance, ...cluster }: Ports): K
         broker?.host.config.text('authorizer.class.name'),
       ),
     writeMetadata: metadataWriter({ nodes: observed, running: cluster.running, closed }),
-    until: createUntil({ client, image, running: cluster.running, troubleOf, closed }),
+    until: createUntil({ client, image, running: cluster.running, whyUnavailable, closed }),
     closed,
     checkOpen,
     close() {

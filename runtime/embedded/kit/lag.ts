@@ -6,7 +6,7 @@ import { read } from '../../client/reading.ts'
 
 const HAS_NO_OFFSETS = 'has committed no offsets'
 
-type Wanted = {
+type LagOptions = {
   group: string
   recordsMax: number
   /** Without transactions, each offset is a record, so the topics need not be read. */
@@ -14,7 +14,7 @@ type Wanted = {
 }
 
 /** @returns undefined if the group has at most so many records left, otherwise the reason */
-export async function whyLagging(client: Client, wanted: Wanted): Promise<string | undefined> {
+export async function whyLagging(client: Client, wanted: LagOptions): Promise<string | undefined> {
   const { group, recordsMax, hasTransactions } = wanted
   const found = await groupLag(client, group).catch(() => undefined)
   // A group that has committed nothing may not have begun, so it has no lag yet.

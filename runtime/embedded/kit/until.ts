@@ -8,7 +8,7 @@ import type { Client } from '../../client/client.ts'
 import { describeGroup } from '../../client/group-members.ts'
 import { groupLag } from '../../client/lag.ts'
 import { backgroundClock } from '../../system/clock.ts'
-import { type Patience, patienceFields, patiently } from './common/patience.ts'
+import { type TimeoutOptions, timeoutFields, withTimeout } from './common/patience.ts'
 import { type OptionsOf, whole } from './common/shape.ts'
 import { coordinatorOf } from './group-coordinator.ts'
 import { whyLagging } from './lag.ts'
@@ -18,16 +18,16 @@ export const leaderFields = () => ({
   is: v.optional(whole()),
   /** Another node than this one must be the leader. */
   not: v.optional(whole()),
-  ...patienceFields(),
+  ...timeoutFields(),
 })
 
 export type Until = {
   /** Clients can use all running brokers: the controller has unfenced them. */
-  ready(patience?: Patience): Promise<void>
+  ready(patience?: TimeoutOptions): Promise<void>
   /** The topic exists, and each of its partitions has a leader. */
-  topic(name: string, patience?: Patience): Promise<void>
+  topic(name: string, patience?: TimeoutOptions): Promise<void>
   /** All replicas are in sync: of this topic, or of all topics. */
-  inSync(topic?: string, patience?: Patience): Promise<void>
+  inSync(topic?: string, patience?: TimeoutOptions): Promise<void>
   /**
    * The partition has a leader, which is one of these nodes or none of those.
    * @returns its node id
@@ -38,19 +38,19 @@ export type Until = {
    * The group is in this state. 'Stable': all members have their partitions. 'Empty': it has no members. 'Dead':
    * there is no such group. A share group is 'Stable' once it has fetched from all its partitions.
    */
-  group(group: string, state: GroupState, patience?: Patience): Promise<void>
+  group(group: string, state: GroupState, patience?: TimeoutOptions): Promise<void>
   /** A reassignment is complete: exactly these nodes have replicas, in this order, and all are in sync. */
   moved(
     topic: string,
     partition: number,
     replicas: readonly number[],
-    patience?: Patience,
+    patience?: TimeoutOptions,
   ): Promise<void>
   /**
    * The group has at most this many records left to read. Markers of transactions and aborted records do not count.
    * While a leader does not answer, the lag is unknown.
    */
-  lag(group: string, records: number, patience?: Patience): Promise<void>
+  lag(group: string, records: number, patience?: TimeoutOptions): Promise<void>
 }
 
 export const groupStates = [
@@ -72,7 +72,7 @@ type Ports = {
   /** The brokers that run. */
   running(): readonly number[]
   /** Why clients cannot use this broker, such as 'is dead'. */
-  troubleOf(broker: number): string | undefined
+  whyUnavailable(broker: number): string | undefined
   /** Settles when the cluster is closed. */
   closed: Promise<void>
 }
@@ -83,12 +83,12 @@ const UNKNOWN = 'in an unknown state'
 export const partitionsOf = (topic: TopicView): PartitionState[] =>
   Array.from({ length: topic.partitionCount() }, (_, at) => topic.partition(at) ?? []).flat()
 
-export function createUntil({ client, image, running, troubleOf, closed }: Ports): Until {
+export function createUntil({ client, image, running, whyUnavailable, closed }: Ports): Until {
   /** @param look returns undefined while it is too early; asking may fail meanwhile */
   function wait<T>(
     look: () => T | undefined | Promise<T | undefined>,
     why: () => string,
-    patience?: Patience,
+    patience?: TimeoutOptions,
   ): Promise<T> {
     let isOver = false
     const looking = async (): Promise<T> => {
@@ -99,7 +99,7 @@ export function createUntil({ client, image, running, troubleOf, closed }: Ports
         await new Promise<void>((resolve) => backgroundClock.setTimeout(resolve, LOOK_EVERY_MS))
       }
     }
-    return patiently(looking(), why, { ...patience, closed }).finally(() => {
+    return withTimeout(looking(), why, { ...patience, closed }).finally(() => {
       isOver = true
     })
   }
@@ -118,7 +118,7 @@ export function createUntil({ client, image, running, troubleOf, closed }: Ports
     })
   }
 
-  const coordinator = (group: string) => coordinatorOf(group, image(), troubleOf)
+  const coordinator = (group: string) => coordinatorOf(group, image(), whyUnavailable)
 
   const fenced = () => running().filter((id) => image()?.brokers().get(id)?.fenced !== false)
 

@@ -4,7 +4,7 @@ import { KafkaError } from '../../../transport/protocol/errors.ts'
 import type { MetadataRecord } from '../../../transport/records/metadata.ts'
 import type { NodeParts } from '../../node/node.ts'
 import { backgroundClock } from '../../system/clock.ts'
-import { patiently } from './common/patience.ts'
+import { withTimeout } from './common/patience.ts'
 
 /**
  * Resolves when all running brokers have the records. After a failover, `decide` is called again.
@@ -56,7 +56,7 @@ export function metadataWriter({ nodes, running, closed }: Ports): WriteMetadata
       offset === undefined
         ? 'no controller has committed the change'
         : `the change has not reached broker ${behind(offset).join(', ')}`
-    return patiently(writeAndWait(), expected, { closed }).finally(() => {
+    return withTimeout(writeAndWait(), expected, { closed }).finally(() => {
       isAwaited = false
     })
   }

@@ -5,7 +5,7 @@
  */
 import type { Logger } from '../../../actors/ports/logger.ts'
 import { type Disk, joinPath } from '../../system/disk/disk.ts'
-import { naming } from '../../system/disk/naming.ts'
+import { withPathInErrors } from '../../system/disk/naming.ts'
 
 export const TEMPORARY = '.tmp'
 
@@ -47,7 +47,7 @@ function writeDraft(disk: Disk, directory: string, name: string, content: string
   const path = joinPath(directory, name + TEMPORARY)
   const fd = disk.open(path, 'create')
   try {
-    naming(path, () => disk.write(fd, Buffer.from(content), 0))
+    withPathInErrors(path, () => disk.write(fd, Buffer.from(content), 0))
     return fd
   } catch (error) {
     disk.close(fd)

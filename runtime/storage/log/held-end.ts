@@ -25,7 +25,7 @@ export const SEARCH_BYTES_MAX = 16 * 1024 * 1024
  * @returns the end of the last intact batch of this segment from position `from` on; 0 if there is
  * none
  */
-export function heldEndBehind(segment: Segment, files: OpenFiles, from: number): number {
+export function lastIntactEnd(segment: Segment, files: OpenFiles, from: number): number {
   let heldEnd = 0
   for (let position: number | undefined = from; position !== undefined; ) {
     const stopped: number = walkBatches(segment, files, position, 'whole', (bytes, at) => {

@@ -28,7 +28,7 @@ import {
 import { walkBatches } from '../segment/walk.ts'
 import { dropSegments } from './drop-segments.ts'
 import { firstOffset, isGapExplained, isLeftByKilledKafka, showsCompaction } from './gaps.ts'
-import { heldEndBehind, SEARCH_BYTES_MAX } from './held-end.ts'
+import { lastIntactEnd, SEARCH_BYTES_MAX } from './held-end.ts'
 import { assignEpoch, epochAt, latestEpoch, truncateEpochsFromEnd } from './leader-epochs.ts'
 import { isUnfinishedBatch, type Rest, setAside, usedBytes } from './set-aside.ts'
 import { type LogState, mayHaveGaps, segmentAt, segmentIndexAt } from './state.ts'
@@ -97,8 +97,8 @@ async function cut(log: LogState, rest: Rest, { recoveryPoint, pause }: Recovery
   const { segment, position, offset } = rest
   const later = log.segments.splice(log.segments.indexOf(segment) + 1)
   const last = later.findLast(({ sizeBytes }) => sizeBytes > 0)
-  const heldHere = heldEndBehind(segment, files, position)
-  const heldThere = last === undefined ? 0 : heldEndBehind(last, files, 0)
+  const heldHere = lastIntactEnd(segment, files, position)
+  const heldThere = last === undefined ? 0 : lastIntactEnd(last, files, 0)
 
   const kept: Segment[] = []
   for (const each of later) if ((await usedBytes(log, each, 0, pause)) > 0) kept.push(each)
@@ -164,7 +164,7 @@ async function recoverSegment(log: LogState, segment: Segment, epochBefore: numb
           position: where + batchSize(bytes, at),
           offset: nextOffset(bytes, at),
         }
-        if (how.isDense || !goesOn(log, next)) return false
+        if (how.isDense || !continuesAfterGap(log, next)) return false
         log.cleanedTo = log.startOffset
       }
       epoch = Math.max(epoch, own)
@@ -184,7 +184,7 @@ async function recoverSegment(log: LogState, segment: Segment, epochBefore: numb
  * gap, although no checkpoint says so: Kafka forgets that once a topic is no longer compacted.
  * Otherwise the offset of that batch may be damaged, since no CRC covers it.
  */
-function goesOn(log: LogState, { segment, position, offset }: Rest): boolean {
+function continuesAfterGap(log: LogState, { segment, position, offset }: Rest): boolean {
   if (position === segment.sizeBytes) {
     return (log.segments[log.segments.indexOf(segment) + 1]?.baseOffset ?? NONE) >= offset
   }

@@ -50,14 +50,14 @@ export function setFileAside(log: LogState, why: string, file: WholeFile) {
 const pathOf = (log: LogState, number: number, offset: number) =>
   joinPath(log.path, `set-aside-${number}-${offsetName(offset)}.batches`)
 
-const findsIn = ({ directory, path }: LogState) =>
+const setAsideFilesIn = ({ directory, path }: LogState) =>
   directory.disk.readdir(path).flatMap((name) => {
     const number = SET_ASIDE.exec(name)?.[1]
     return number === undefined ? [] : [{ number: Number(number), path: joinPath(path, name) }]
   })
 
 const nextNumber = (log: LogState) =>
-  findsIn(log).reduce((last, { number }) => Math.max(last, number), 0) + 1
+  setAsideFilesIn(log).reduce((last, { number }) => Math.max(last, number), 0) + 1
 
 function move(log: LogState, number: number, { path, offset }: WholeFile): string {
   const to = pathOf(log, number, offset)
@@ -74,7 +74,7 @@ function finish(log: LogState, why: string, keptAs: string[]) {
     { log: name, why, keptAs },
     'bytes taken out of a log and set aside; delete these files if their records are not needed',
   )
-  const finds = findsIn(log)
+  const finds = setAsideFilesIn(log)
   const numbers = [...new Set(finds.map(({ number }) => number))].sort((a, b) => b - a)
   const old = finds.filter(({ number }) => numbers.indexOf(number) >= FINDS_MAX)
   if (old.length === 0) return

@@ -48,7 +48,7 @@ export const isSuspect = ({ damage, recoveryPoint }: LogState): boolean =>
  * The offset for the recovery point checkpoint. For a suspect log it is the old recovery point, so
  * that the log stays suspect after a restart.
  */
-export const promisedOffset = ({ damage, recoveryPoint }: LogState): number =>
+export const recoveryPointToCheckpoint = ({ damage, recoveryPoint }: LogState): number =>
   Math.max(recoveryPoint, damage?.recoveryPoint ?? 0)
 
 /** Where a read ended. The next read from that offset needs no index. */

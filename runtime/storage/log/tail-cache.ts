@@ -40,7 +40,7 @@ export const emptyTail = (): LogTail => ({ entries: [], head: 0, firstOffset: 0 
 /** Moving the remaining entries pays only if most have gone. */
 const isMostlyPast = (head: number, length: number) => head > 64 && head * 2 > length
 
-function letGo(tail: LogTail, firstOffset: number) {
+function dropOldest(tail: LogTail, firstOffset: number) {
   tail.entries[tail.head] = past
   tail.head++
   tail.firstOffset = firstOffset
@@ -63,7 +63,7 @@ export function createTailCache(bytesMax: number): TailCache {
       bytesHeld -= entry.sizeBytes
       if (entry === charged) charged = undefined
       // The oldest entry of the cache is also the oldest one of its log.
-      if (entry.owner !== undefined) letGo(entry.owner, entry.nextOffset)
+      if (entry.owner !== undefined) dropOldest(entry.owner, entry.nextOffset)
     }
     if (isMostlyPast(head, queue.length)) {
       queue.splice(0, head)

@@ -3,7 +3,7 @@ import { baseOffset, batchSize, nextOffset } from '../../../transport/records/ba
 import { joinPath } from '../../system/disk/disk.ts'
 import { LEADER_EPOCHS } from '../files/checkpoints.ts'
 import type { Pause } from '../files/pause.ts'
-import { takeBack } from '../producers/state.ts'
+import { revertFrom } from '../producers/state.ts'
 import { createSegment, type Segment, truncateSegment } from '../segment/segment.ts'
 import { abortCleaning } from './cleaning.ts'
 import { dropSegments } from './drop-segments.ts'
@@ -50,7 +50,7 @@ export function truncateTo(log: LogState, offset: number) {
 
 /** Returns the producers to their state at an offset (I4). */
 function restoreProducers(log: LogState, offset: number) {
-  if (!takeBack(log.producers, log.producerChanges, offset)) log.producers = loadProducers(log)
+  if (!revertFrom(log.producers, log.producerChanges, offset)) log.producers = loadProducers(log)
   restoreTransactions(log)
 }
 

@@ -262,18 +262,22 @@ export function expireProducers(producers: Producers, nowMs: number, expirationM
  * Reverts the changes from an offset on. @returns false if not all of them are known, so the log
  * must be read
  */
-export function takeBack(producers: Producers, changes: ProducerChange[], offset: number): boolean {
+export function revertFrom(
+  producers: Producers,
+  changes: ProducerChange[],
+  offset: number,
+): boolean {
   for (let last = changes.at(-1); last !== undefined; last = changes.at(-1)) {
     if (last.lastOffset < offset) break
     changes.pop()
     if (last.before === undefined) producers.delete(last.producerId)
     else producers.set(last.producerId, last.before)
   }
-  return !knowsFrom(producers, offset)
+  return !hasStateFrom(producers, offset)
 }
 
 /** Whether the known state of any producer comes from an offset at or above this one. */
-function knowsFrom(producers: Producers, offset: number): boolean {
+function hasStateFrom(producers: Producers, offset: number): boolean {
   for (const { batches, currentTxnFirstOffset, markerOffset } of producers.values()) {
     if (markerOffset >= offset || (currentTxnFirstOffset ?? NONE) >= offset) return true
     if ((batches.at(-1)?.lastOffset ?? NONE) >= offset) return true

@@ -28,7 +28,7 @@ import { pauseOf } from '../files/pause.ts'
 import { MalformedFileError, replaceFile } from '../files/small-files.ts'
 import { closeLogCleanly } from '../log/close.ts'
 import { advanceStartOffset } from '../log/retention.ts'
-import { firstSegment, promisedOffset } from '../log/state.ts'
+import { firstSegment, recoveryPointToCheckpoint } from '../log/state.ts'
 import { truncateFullyAndStartAt } from '../log/truncate.ts'
 import type { Directories } from '../store/directories.ts'
 import { loadLog } from '../store/load-log.ts'
@@ -81,7 +81,7 @@ export async function openQuorumStore(options: QuorumStoreOptions): Promise<Open
     keepsFollowed: true,
     syncsMax: SYNCS_MAX,
   })
-  const promise = { ...notKept, write: () => writePromise() }
+  const promise = { ...notKept, write: () => writeRecoveryPoint() }
   const logStarts = {
     ...notKept,
     async writeLater() {
@@ -112,7 +112,7 @@ export async function openQuorumStore(options: QuorumStoreOptions): Promise<Open
   const state = await loadLog(origin, asLeft, pauseOf(clock))
   state.namesChanged ||= isNew
   dropParts(disk, path)
-  compareWithPromise()
+  compareWithRecoveryPoint()
   const keptAs = setDamagedAside(shared.files, disk, path, state.startOffset)
   if (keptAs.length > 0) shared.logger.warn({ keptAs }, 'damaged metadata snapshots set aside')
   startAtSnapshot()
@@ -134,8 +134,8 @@ export async function openQuorumStore(options: QuorumStoreOptions): Promise<Open
     }
   }
 
-  function writePromise() {
-    const offset = promisedOffset(state)
+  function writeRecoveryPoint() {
+    const offset = recoveryPointToCheckpoint(state)
     writeOffset(disk, path, RECOVERY_POINTS, offset)
     state.checkpointedRecoveryPoint = offset
   }
@@ -144,14 +144,14 @@ export async function openQuorumStore(options: QuorumStoreOptions): Promise<Open
    * All of this log is synced. So records after a damaged batch had been synced and may be
    * acknowledged.
    */
-  function compareWithPromise() {
+  function compareWithRecoveryPoint() {
     const promised = readOffset(disk, path, RECOVERY_POINTS)
     const heldEnd = state.damage?.heldEnd ?? 0
     const recoveryPoint = Math.max(promised, heldEnd)
     state.checkpointedRecoveryPoint = Math.max(state.checkpointedRecoveryPoint, promised)
     if (recoveryPoint <= state.endOffset) return
     state.damage = { endOffset: state.endOffset, recoveryPoint, heldEnd }
-    if (recoveryPoint > promised) writePromise()
+    if (recoveryPoint > promised) writeRecoveryPoint()
   }
 
   /** A node with a log must have its quorum state: without it, the node might vote twice (R2). */
@@ -193,7 +193,7 @@ export async function openQuorumStore(options: QuorumStoreOptions): Promise<Open
     },
     async closeCleanly() {
       await closeLogCleanly(state)
-      writePromise()
+      writeRecoveryPoint()
       closeShared(shared, [state])
     },
     abandon: () => closeShared(shared, [state]),

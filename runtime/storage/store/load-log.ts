@@ -158,28 +158,28 @@ async function verifyFrom(
   const epochsKnown = findFiles(log, left)
   log.recoveryPoint = Math.max(from, firstSegment(log).baseOffset)
   log.namesChanged = true
-  const unsure = unsureFrom(log)
-  for (const segment of log.segments.slice(0, unsure)) trust(log, segment)
-  const before = log.segments[unsure - 1]
+  const firstUnflushed = firstUnflushedSegment(log)
+  for (const segment of log.segments.slice(0, firstUnflushed)) trust(log, segment)
+  const before = log.segments[firstUnflushed - 1]
   if (before !== undefined) {
-    await cutOverlap(log, before, segmentAt(log, unsure), pause)
+    await cutOverlap(log, before, segmentAt(log, firstUnflushed), pause)
     // A truncation of this segment may not be durable either.
     before.dirty = true
     before.indexesDirty = true
   }
   const { recoveryPoint, isDense = false } = left
   const { heldEnd, hasForeignGap } = await recover(log, { recoveryPoint, isDense, pause })
-  dropUnsureSnapshots(log)
+  dropStaleSnapshots(log)
   log.unsyncedSnapshots = new Set(producerSnapshotOffsets(log))
   // An index may be newer than its segment, and name transactions whose records got lost.
-  const isIndexed = log.segments.slice(unsure).some(({ aborted }) => aborted !== undefined)
+  const isIndexed = log.segments.slice(firstUnflushed).some(({ aborted }) => aborted !== undefined)
   if (log.transactions !== undefined || isIndexed) {
-    const { baseOffset: begin } = segmentAt(log, unsure)
-    rebuildAborted(log, unsure, newestSnapshot(log, begin))
+    const { baseOffset: begin } = segmentAt(log, firstUnflushed)
+    rebuildAborted(log, firstUnflushed, newestSnapshot(log, begin))
   }
   settle(log, left.recoveryPoint, heldEnd)
   // A recovery that begins at the first segment finds all epochs itself.
-  if (!epochsKnown && unsure > 0) rebuildEpochs(log)
+  if (!epochsKnown && firstUnflushed > 0) rebuildEpochs(log)
   // Raise the recovery point above the gap: the next start may find no sign of its cause.
   if (hasForeignGap) await flush(log)
   return log
@@ -305,7 +305,7 @@ function segmentOf(log: LogState, name: string): Segment {
   })
 }
 
-const unsureFrom = (log: LogState) =>
+const firstUnflushedSegment = (log: LogState) =>
   Math.max(
     0,
     log.segments.findLastIndex(({ baseOffset }) => baseOffset <= log.recoveryPoint),
@@ -353,7 +353,7 @@ function rebuildIndexes(log: LogState, segment: Segment) {
  * Drops snapshots that may be wrong. Those above the recovery point may describe batches that a
  * truncation has replaced. Those above the log end would describe the batches that come there next.
  */
-const dropUnsureSnapshots = (log: LogState) =>
+const dropStaleSnapshots = (log: LogState) =>
   dropProducerSnapshots(log, (offset) => offset > Math.min(log.recoveryPoint, log.endOffset))
 
 /** A log that ends below what it certainly held has lost more than an unfinished write (S2). */

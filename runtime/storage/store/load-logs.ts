@@ -19,11 +19,11 @@ import { loadLog } from './load-log.ts'
 import { logOf } from './log.ts'
 import { asideName, listFolders, METADATA_PARTITION } from './log-folders.ts'
 import {
+  type DirectoryLogs,
   isOnline,
   keep,
   type LogIdentity,
   originOf,
-  type Place,
   renameFolder,
   type StoredLogs,
 } from './stored-logs.ts'
@@ -52,7 +52,7 @@ export async function loadLogs(logs: StoredLogs, directories: Directories, confi
   throw allDirectoriesFailed([...new Set(paths)], last)
 }
 
-async function loadDirectory(logs: StoredLogs, place: Place, configOf: ConfigOf) {
+async function loadDirectory(logs: StoredLogs, place: DirectoryLogs, configOf: ConfigOf) {
   const { directory } = place
   const { clock, deletions } = logs.shared
   const pause = pauseOf(clock)
@@ -79,7 +79,7 @@ async function loadDirectory(logs: StoredLogs, place: Place, configOf: ConfigOf)
   if ([...place.logs].some(isAhead)) place.checkpoints.recoveryPoints.write()
 }
 
-function setUnnamedAside({ logger, random }: StoredLogs, place: Place, of: TopicPartition) {
+function setUnnamedAside({ logger, random }: StoredLogs, place: DirectoryLogs, of: TopicPartition) {
   const keptAs = renameFolder(place, of, asideName(of, random.uuid(), 'stray'))
   logger.warn(
     { directory: place.directory.path, log: partitionName(of), keptAs },
@@ -87,7 +87,7 @@ function setUnnamedAside({ logger, random }: StoredLogs, place: Place, of: Topic
   )
 }
 
-async function load(logs: StoredLogs, place: Place, identity: LogIdentity) {
+async function load(logs: StoredLogs, place: DirectoryLogs, identity: LogIdentity) {
   const { directory, left } = place
   const name = partitionName(identity)
   const asLeft = {

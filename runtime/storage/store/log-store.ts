@@ -11,7 +11,7 @@ import type { Random } from '../../../actors/ports/random.ts'
 import { type CheckpointFiles, type OffsetEntry, partitionName } from '../files/checkpoints.ts'
 import { NO_BROKER_EPOCH, writeCleanMarker } from '../files/clean-marker.ts'
 import { closeLogCleanly } from '../log/close.ts'
-import { type LogState, promisedOffset } from '../log/state.ts'
+import { type LogState, recoveryPointToCheckpoint } from '../log/state.ts'
 import type { Directories } from './directories.ts'
 import { createLog } from './load-log.ts'
 import { loadLogs } from './load-logs.ts'
@@ -19,11 +19,11 @@ import { settleCopies } from './log-copies.ts'
 import { closeShared, createShared } from './shared.ts'
 import { checkpointFiles, readCheckpoints } from './store-checkpoints.ts'
 import {
+  type DirectoryLogs,
   forgetOffline,
   isOnline,
   keep,
   originOf,
-  type Place,
   type StoredLogs,
   take,
 } from './stored-logs.ts'
@@ -96,7 +96,7 @@ export async function openLogStore(options: LogStoreOptions): Promise<LogStore> 
       return found !== undefined && isOnline(found.place) ? found.log : undefined
     },
     create({ topic, partition }, topicId, config, directoryId) {
-      const place = choosePlace(places, directoryId, isCordoned)
+      const place = chooseDirectory(places, directoryId, isCordoned)
       const identity = { topic, partition, topicId, config }
       forgetOffline(logs, identity)
       place.forget(partitionName(identity))
@@ -126,7 +126,7 @@ export async function openLogStore(options: LogStoreOptions): Promise<LogStore> 
     },
     async closeCleanly(brokerEpoch, given) {
       noteHighWatermarks(given)
-      await Promise.all(places.map((place) => closePlace(place, brokerEpoch)))
+      await Promise.all(places.map((place) => closeDirectory(place, brokerEpoch)))
       closeShared(shared, statesIn(places))
     },
     abandon: () => closeShared(shared, statesIn(places)),
@@ -147,7 +147,7 @@ function emptyStore(options: LogStoreOptions): StoredLogs {
     disk.onTooManyOpenFiles(shared.files.closeSome)
   }
   const highWatermarks = new Map<string, number>()
-  const places = directories.logs.map((directory): Place => {
+  const places = directories.logs.map((directory): DirectoryLogs => {
     const logs = new Set<LogState>()
     const left = readCheckpoints(directory, logger)
     const { files, forget } = checkpointFiles(directory, left, () => [...logs], highWatermarks)
@@ -161,10 +161,11 @@ function openFilesMax({ directories, nodesInProcess = 1 }: LogStoreOptions): num
   return Math.min(OPEN_FILES_MAX, Math.ceil((ofProcess * OPEN_FILES_SHARE) / nodesInProcess))
 }
 
-const statesIn = (places: readonly Place[]): LogState[] => places.flatMap(({ logs }) => [...logs])
+const statesIn = (places: readonly DirectoryLogs[]): LogState[] =>
+  places.flatMap(({ logs }) => [...logs])
 
 /** One directory without the marker is enough: acknowledged records may be missing there. */
-function previousBrokerEpoch(places: readonly Place[]): number {
+function previousBrokerEpoch(places: readonly DirectoryLogs[]): number {
   const [epoch = NO_BROKER_EPOCH, ...others] = new Set(
     places.map(({ directory }) => directory.previousBrokerEpoch),
   )
@@ -172,11 +173,11 @@ function previousBrokerEpoch(places: readonly Place[]): number {
 }
 
 /** The directory for a new log: the one that is asked for, or the one with the fewest logs. */
-function choosePlace(
-  places: readonly Place[],
+function chooseDirectory(
+  places: readonly DirectoryLogs[],
   directoryId: string | undefined,
   isCordoned: (path: string) => boolean,
-): Place {
+): DirectoryLogs {
   const online = places.filter(isOnline)
   const named = online.find(({ directory }) => directory.id === directoryId)
   if (named !== undefined) return named
@@ -189,18 +190,18 @@ function choosePlace(
 }
 
 /** If a write fails, the directory is offline now, and its listeners handle that. */
-async function checkpointAll(places: readonly Place[], what: keyof CheckpointFiles) {
+async function checkpointAll(places: readonly DirectoryLogs[], what: keyof CheckpointFiles) {
   const online = places.filter(isOnline)
   await Promise.allSettled(online.map(({ checkpoints }) => checkpoints[what].writeLater()))
 }
 
 /** Writes the marker last, and only if everything before it was written. */
-async function closePlace(place: Place, brokerEpoch: number) {
+async function closeDirectory(place: DirectoryLogs, brokerEpoch: number) {
   if (!isOnline(place)) return
   const { directory, logs, checkpoints } = place
   try {
     await Promise.all([...logs].map(closeLogCleanly))
-    for (const log of logs) log.checkpointedRecoveryPoint = promisedOffset(log)
+    for (const log of logs) log.checkpointedRecoveryPoint = recoveryPointToCheckpoint(log)
     for (const file of Object.values(checkpoints)) file.write()
     writeCleanMarker(directory.disk, directory.path, brokerEpoch)
   } catch (error) {

@@ -27,7 +27,7 @@ import { expireVerifications, startVerification } from '../producers/verificatio
 type Held = Log & { readonly state: LogState }
 
 /** The state of a log that may be used: it was not removed, and its store is not closed. */
-function here({ state }: Held): LogState {
+function usableState({ state }: Held): LogState {
   const { isGone, topic, partition } = state
   invariant(!isGone, 'a removed log is left alone', { topic, partition })
   return state
@@ -64,13 +64,13 @@ const methods: Omit<Log, 'topic' | 'partition' | 'topicId' | 'directoryId'> & Th
     if (!config.cleanupPolicy.includes('compact')) abortCleaning(this.state)
   },
   appendAsLeader(records, how) {
-    return appendAsLeader(here(this), records, how)
+    return appendAsLeader(usableState(this), records, how)
   },
   appendAsFollower(records, leaderEpoch, gaps) {
-    return appendAsFollower(here(this), records, leaderEpoch, gaps)
+    return appendAsFollower(usableState(this), records, leaderEpoch, gaps)
   },
   read(from, maxBytes, upTo, minOneBatch, room = Buffer.allocUnsafeSlow) {
-    return read(here(this), { from, maxBytes, upTo, minOneBatch, room })
+    return read(usableState(this), { from, maxBytes, upTo, minOneBatch, room })
   },
   latestEpoch() {
     return latestEpoch(this.state.epochs)
@@ -82,60 +82,60 @@ const methods: Omit<Log, 'topic' | 'partition' | 'topicId' | 'directoryId'> & Th
     return endOffsetFor(this.state.epochs, epoch, this.state.endOffset)
   },
   assignEpoch(epoch, startOffset) {
-    assignEpoch(here(this).epochs, epoch, startOffset)
+    assignEpoch(usableState(this).epochs, epoch, startOffset)
   },
   truncateTo(offset) {
-    truncateTo(here(this), offset)
+    truncateTo(usableState(this), offset)
   },
   truncateFullyAndStartAt(offset) {
-    truncateFullyAndStartAt(here(this), offset)
+    truncateFullyAndStartAt(usableState(this), offset)
   },
   advanceStartOffset(offset) {
-    const log = here(this)
+    const log = usableState(this)
     if (offset <= log.startOffset) return
     advanceStartOffset(log, offset, log.shared.clock.now())
     storeStartOffset(log)
   },
   offsetForTimestamp(timestamp, upTo) {
-    return offsetForTimestamp(here(this), timestamp, upTo)
+    return offsetForTimestamp(usableState(this), timestamp, upTo)
   },
   maxTimestamp(upTo) {
-    return maxTimestampOf(here(this), upTo)
+    return maxTimestampOf(usableState(this), upTo)
   },
   bytesBetween(from, to) {
-    return bytesBetween(here(this), from, to)
+    return bytesBetween(usableState(this), from, to)
   },
   flush() {
-    return flush(here(this))
+    return flush(usableState(this))
   },
   flushIfDue(nowMs) {
-    flushIfDue(here(this), nowMs)
+    flushIfDue(usableState(this), nowMs)
   },
   applyRetention(highWatermark, nowMs) {
-    return applyRetention(here(this), highWatermark, nowMs)
+    return applyRetention(usableState(this), highWatermark, nowMs)
   },
   expireProducers(nowMs) {
-    const { producers, config } = here(this)
+    const { producers, config } = usableState(this)
     expireProducers(producers, nowMs, config.producerIdExpirationMs)
     expireVerifications(this.state, nowMs, config.producerIdExpirationMs)
   },
   roll() {
-    roll(here(this), this.state.shared.clock.now())
+    roll(usableState(this), this.state.shared.clock.now())
   },
   cleanable(lastStableOffset, nowMs) {
-    return cleanable(here(this), lastStableOffset, nowMs)
+    return cleanable(usableState(this), lastStableOffset, nowMs)
   },
   clean(lastStableOffset, nowMs, limits) {
-    return clean(here(this), lastStableOffset, nowMs, limits)
+    return clean(usableState(this), lastStableOffset, nowMs, limits)
   },
   lastStableOffset(highWatermark) {
     return lastStableOffset(this.state, highWatermark)
   },
   startVerification(of) {
-    return startVerification(here(this), of, this.state.shared.clock.now())
+    return startVerification(usableState(this), of, this.state.shared.clock.now())
   },
   abortedTransactions(from, to) {
-    return abortedTransactions(here(this), from, to)
+    return abortedTransactions(usableState(this), from, to)
   },
   producers() {
     return [...this.state.producers.values()].map(describe)

@@ -30,7 +30,12 @@ import {
   replaceFileLater,
 } from '../files/small-files.ts'
 import { isSnapshotDurable } from '../log/producer-snapshot.ts'
-import { firstSegment, type LogState, promisedOffset, type StorageDirectory } from '../log/state.ts'
+import {
+  firstSegment,
+  type LogState,
+  recoveryPointToCheckpoint,
+  type StorageDirectory,
+} from '../log/state.ts'
 
 /** A damaged checkpoint counts as an empty one: everything is read from the logs again. */
 export function readCheckpoints(directory: StorageDirectory, logger: Logger): DirectoryCheckpoints {
@@ -133,7 +138,7 @@ export function checkpointFiles(
   const files = {
     recoveryPoints: file(RECOVERY_POINTS, left.recoveryPoints, (log) => {
       checkInLog(log, log.recoveryPoint)
-      const offset = promisedOffset(log)
+      const offset = recoveryPointToCheckpoint(log)
       log.checkpointedRecoveryPoint = Math.max(log.checkpointedRecoveryPoint, offset)
       return offset
     }),

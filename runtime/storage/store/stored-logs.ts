@@ -21,7 +21,7 @@ import { logOf } from './log.ts'
 import { asideName } from './log-folders.ts'
 
 /** A log directory and its logs. */
-export type Place = {
+export type DirectoryLogs = {
   readonly directory: OpenDirectory
   /** The checkpoints as the last run left them. */
   readonly left: DirectoryCheckpoints
@@ -31,7 +31,11 @@ export type Place = {
   readonly logs: Set<LogState>
 }
 
-export type StoredLog = { readonly place: Place; readonly state: LogState; readonly log: Log }
+export type StoredLog = {
+  readonly place: DirectoryLogs
+  readonly state: LogState
+  readonly log: Log
+}
 export type LogCopy = StoredLog & { readonly highWatermark: number }
 
 /** All maps have the names of partitions as their keys. */
@@ -39,20 +43,21 @@ export type StoredLogs = {
   readonly shared: Shared
   readonly random: Random
   readonly logger: Logger
-  readonly places: readonly Place[]
+  readonly places: readonly DirectoryLogs[]
   readonly byName: Map<string, StoredLog>
   /** Further copies of logs that are also in `byName`. */
   readonly copies: Map<string, LogCopy[]>
   readonly highWatermarks: Map<string, number>
 }
 
-export const isOnline = ({ directory }: Place): boolean => directory.disk.failure() === undefined
+export const isOnline = ({ directory }: DirectoryLogs): boolean =>
+  directory.disk.failure() === undefined
 
 export type LogIdentity = TopicPartition & { topicId: string; config: LogConfig }
 
 export const originOf = (
   { shared }: StoredLogs,
-  { directory, checkpoints }: Place,
+  { directory, checkpoints }: DirectoryLogs,
   { topic, partition, topicId, config }: LogIdentity,
 ): LogOrigin => ({
   topic,
@@ -65,7 +70,7 @@ export const originOf = (
   checkpoints,
 })
 
-export function keep(logs: StoredLogs, place: Place, state: LogState): Log {
+export function keep(logs: StoredLogs, place: DirectoryLogs, state: LogState): Log {
   const log = logOf(state)
   logs.byName.set(partitionName(state), { place, state, log })
   place.logs.add(state)
@@ -95,14 +100,18 @@ export function putAside({ shared, random }: StoredLogs, { place, state }: Store
 }
 
 /** From now on, the log and its files are left alone. */
-function leave({ logs }: Place, state: LogState) {
+function leave({ logs }: DirectoryLogs, state: LogState) {
   state.isGone = true
   dropTail(state.tail)
   logs.delete(state)
 }
 
 /** Renames the folder of a partition at once. @returns its new path */
-export function renameFolder({ directory }: Place, of: TopicPartition, name: string): string {
+export function renameFolder(
+  { directory }: DirectoryLogs,
+  of: TopicPartition,
+  name: string,
+): string {
   const path = joinPath(directory.path, name)
   directory.disk.rename(joinPath(directory.path, partitionName(of)), path)
   // If a power cut undoes the renaming, the next run finds the folder again and treats it as a

@@ -1,5 +1,5 @@
 /** Adds the path to an error of the system. Node leaves it out if the call got a file handle. */
-export function naming<T>(path: string, act: () => T): T {
+export function withPathInErrors<T>(path: string, act: () => T): T {
   try {
     return act()
   } catch (error) {

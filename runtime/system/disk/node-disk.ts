@@ -23,7 +23,7 @@ import {
 import { promisify } from 'node:util'
 import { openFilesMax } from '../open-files-max.ts'
 import type { Disk, FileStat, OpenMode } from './disk.ts'
-import { naming } from './naming.ts'
+import { withPathInErrors } from './naming.ts'
 import { lockFile } from './node-lock.ts'
 
 const flags: Record<OpenMode, string> = { read: 'r', write: 'r+', create: 'w+' }
@@ -55,7 +55,7 @@ export const nodeDisk: Disk = {
   openFilesMax,
   unlink: (path) => unlinkSync(path),
   readFile: (path) => unlessMissing(() => readFileSync(path)),
-  writeFile: (path, bytes) => naming(path, () => writeFileSync(path, bytes)),
+  writeFile: (path, bytes) => withPathInErrors(path, () => writeFileSync(path, bytes)),
   sync: (fd) => fsyncSync(fd),
   syncDirectory(path) {
     const fd = openDirectory(path)
@@ -77,7 +77,7 @@ export const nodeDisk: Disk = {
     }
   },
   removeTree: (path) => promises.rm(path, { recursive: true, force: true }),
-  lock: (path) => naming(path, () => lockFile(path)),
+  lock: (path) => withPathInErrors(path, () => lockFile(path)),
 }
 
 function stat(path: string): FileStat {

@@ -4,7 +4,7 @@
  * forgets to change `node.id`.
  */
 import type { MetadataImage } from '../../../actors/metadata/image.ts'
-import { beginLife, mortalClock, mortalDisk } from '../../../runtime/node/killable.ts'
+import { createKillSwitch, killableClock, killableDisk } from '../../../runtime/node/killable.ts'
 import {
   type NodeOptions,
   type NodeParts,
@@ -59,7 +59,7 @@ export function createSecondProcesses(ports: Ports) {
 
   async function startTwin(node: SimNode): Promise<unknown> {
     const { machine, disk, id } = node
-    const life = beginLife()
+    const life = createKillSwitch()
     let spoke: string | undefined
     const none = (what: string) => (): never => {
       spoke = what
@@ -71,8 +71,8 @@ export function createSecondProcesses(ports: Ports) {
         link: none('link'),
         log: loggerOf(trace, { node: id, twin: true }),
         world: {
-          clock: mortalClock(machine, life),
-          disk: mortalDisk(disk, life),
+          clock: killableClock(machine, life),
+          disk: killableDisk(disk, life),
           random: random.fork(`node ${id} twin`),
           openListener: none('listener'),
         },
@@ -104,7 +104,7 @@ export function createSecondProcesses(ports: Ports) {
       directories: [{ path, id: chance.uuid() }],
     }
     format(node)
-    const life = beginLife()
+    const life = createKillSwitch()
     const namesake: Namesake = { parts: undefined, endedBy: undefined, end }
     const row = { id, namesake }
     let running: RunningNode | undefined
@@ -141,8 +141,8 @@ export function createSecondProcesses(ports: Ports) {
       },
       log: loggerOf(trace, { node: id, namesake: number }),
       world: {
-        clock: mortalClock(machine, life),
-        disk: mortalDisk(disk, life),
+        clock: killableClock(machine, life),
+        disk: killableDisk(disk, life),
         random: chance.fork('node'),
         openListener(listenerOptions, accept) {
           const listener = sockets.listenerFor(id, machine)(listenerOptions, accept)

@@ -146,7 +146,7 @@ export const nodeMutants: Mutant[] = [
     patches: [
       instead(
         'actors/broker/lifecycle.ts',
-        'tell',
+        'sendEvent',
         '(event) => original(event.type === "readyToUnfence" ? { ...event, type: "unknown" } : event)',
       ),
     ],
@@ -189,7 +189,7 @@ export const nodeMutants: Mutant[] = [
   {
     name: 'a probe counts although its own link has just reconnected',
     rules: ['N7', 'scenario'],
-    patches: [instead('actors/probe/probe.ts', 'blinded', '() => {}')],
+    patches: [instead('actors/probe/probe.ts', 'invalidateProbes', '() => {}')],
     run: { scenario: 'peer-reconnects-late' },
   },
   {

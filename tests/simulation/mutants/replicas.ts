@@ -177,9 +177,9 @@ export const replicaMutants: Mutant[] = [
       instead(
         'actors/controller/partition-change.ts',
         'elect',
-        `(before, aim, rules) => {
+        `(before, desired, rules) => {
   const election = rules.election === 'online' ? 'unclean' : rules.election
-  return original(before, aim, { ...rules, election })
+  return original(before, desired, { ...rules, election })
 }`,
       ),
     ],
@@ -253,7 +253,7 @@ export const replicaMutants: Mutant[] = [
       instead(
         'actors/controller/partition-change.ts',
         'completed',
-        '(aim, rules) => original(aim, { ...rules, minIsr: 0 })',
+        '(desired, rules) => original(desired, { ...rules, minIsr: 0 })',
       ),
     ],
     run: { scenario: 'reassignment-keeps-min-isr' },

@@ -131,7 +131,7 @@ export const transactionMutants: Mutant[] = [
     patches: [
       instead(
         'machines/transaction-rules.ts',
-        'endedOnce',
+        'endedWithEpochBump',
         `(of, { producerId, producerEpoch }, end) => {
           const isLate = of.state === 'Ongoing' && of.producerEpoch === producerEpoch + 1
           return original(of, { producerId, producerEpoch: producerEpoch + (isLate ? 1 : 0) }, end)
@@ -161,7 +161,7 @@ export const transactionMutants: Mutant[] = [
     patches: [
       instead(
         'actors/coordinators/transaction/host.ts',
-        'tell',
+        'sendEvent',
         `(place, type) => {
           const isStoring = place.entry.actor?.getSnapshot().hasTag('storing') === true
           if (type !== 'stored' || isStoring) original(place, type)
@@ -172,7 +172,7 @@ export const transactionMutants: Mutant[] = [
         'store',
         `(place, step, next, partitions) => {
           const stored = original(place, step, next, partitions)
-          if (step === 'committing' || step === 'aborting') tell(place, 'stored')
+          if (step === 'committing' || step === 'aborting') sendEvent(place, 'stored')
           return stored
         }`,
       ),

@@ -6,7 +6,7 @@
 import type { Intercept } from '../../../actors/connection/intercept.ts'
 import type { MetadataImage } from '../../../actors/metadata/image.ts'
 import { nodeConfig } from '../../../runtime/config/config.ts'
-import { beginLife, mortalClock, mortalDisk } from '../../../runtime/node/killable.ts'
+import { createKillSwitch, killableClock, killableDisk } from '../../../runtime/node/killable.ts'
 import { type NodeParts, type RunningNode, startNode } from '../../../runtime/node/node.ts'
 import { writeMetaProperties } from '../../../runtime/storage/files/meta-properties.ts'
 import { replaceFile } from '../../../runtime/storage/files/small-files.ts'
@@ -287,7 +287,7 @@ export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimClus
     trace.note('start', { node: node.id, life: number })
     // A node that is still starting has no `kill` yet, so end the clock, the disk and the sockets
     // that it uses.
-    const life = beginLife()
+    const life = createKillSwitch()
     let running: RunningNode | undefined
     const end = () => {
       running?.kill()
@@ -305,8 +305,8 @@ export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimClus
       log: loggerOf(trace, { node: node.id }),
       ...(detail && { onTransition: tracedCharts(detail) }),
       world: {
-        clock: mortalClock(machine, life),
-        disk: mortalDisk(detail ? tracedDisk(disk, detail, node.id) : disk, life),
+        clock: killableClock(machine, life),
+        disk: killableDisk(detail ? tracedDisk(disk, detail, node.id) : disk, life),
         random: random.fork(`node ${node.id} life ${number}`),
         openListener(listenerOptions, accept) {
           const listener = sockets.listenerFor(node.id, machine)(listenerOptions, accept)

@@ -23,8 +23,8 @@ import type {
 import { natsLink } from '../../../transport/links/nats/nats.ts'
 import {
   kinds,
+  PREFIX_BYTES,
   type Prefix,
-  prefixBytes,
   readPrefix,
 } from '../../../transport/links/nats/prefix.ts'
 import { giveBack } from '../../../transport/message-memory.ts'
@@ -182,10 +182,10 @@ export function createNatsNetwork(
         from: from.nodeId,
         to,
         what,
-        bytes: payload.subarray(prefixBytes),
+        bytes: payload.subarray(PREFIX_BYTES),
         deliver: once,
         alter(bytes) {
-          publication.payload = Buffer.concat([payload.subarray(0, prefixBytes), bytes])
+          publication.payload = Buffer.concat([payload.subarray(0, PREFIX_BYTES), bytes])
         },
       })
     ) {

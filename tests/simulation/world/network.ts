@@ -5,7 +5,7 @@
  *
  * The content of a message must not change between sending and arrival (S12).
  */
-import { heardTimes } from '../../../transport/links/heard.ts'
+import { createLastContacts } from '../../../transport/links/heard.ts'
 import {
   type Dropped,
   type Endpoint,
@@ -324,7 +324,7 @@ export function createNetwork(
   }
 
   function link({ clusterId, self, machine, onHandlerError }: LinkOptions): Link {
-    const heard = heardTimes()
+    const heard = createLastContacts()
     const listeners: ((up: boolean) => void)[] = []
     const missing: ((nodeId: number) => void)[] = []
     let state: 'new' | 'open' | 'closed' = 'new'

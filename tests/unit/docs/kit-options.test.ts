@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { clusterFields } from '../../../runtime/embedded/cluster/start-options.ts'
-import { patienceFields } from '../../../runtime/embedded/kit/common/patience.ts'
+import { timeoutFields } from '../../../runtime/embedded/kit/common/patience.ts'
 import { effectFields, matchFields } from '../../../runtime/embedded/kit/faults/types.ts'
 import { produceFields, recordsFields } from '../../../runtime/embedded/kit/record-options.ts'
 import { filterFields } from '../../../runtime/embedded/kit/requests/requests.ts'
@@ -14,7 +14,7 @@ const sections: [page: string, heading: string, fields: object][] = [
   ['testing.md', 'Topics', topicFields()],
   ['testing.md', 'Writing', produceFields()],
   ['testing.md', 'Reading', recordsFields()],
-  ['testing.md', 'Timeouts', patienceFields()],
+  ['testing.md', 'Timeouts', timeoutFields()],
   ['testing.md', 'What clients have asked', filterFields()],
   ['faults.md', 'Faults of requests', { ...matchFields(), ...effectFields() }],
 ]

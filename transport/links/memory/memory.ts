@@ -8,7 +8,7 @@
  */
 import { joined } from '../../joined.ts'
 import type { LinkClock } from '../../timers.ts'
-import { heardTimes } from '../heard.ts'
+import { createLastContacts } from '../heard.ts'
 import {
   type Dropped,
   type Endpoint,
@@ -167,7 +167,7 @@ function memoryLink(
   network: Network,
 ): Link {
   const { clock, deliver, members } = network
-  const heard = heardTimes()
+  const heard = createLastContacts()
   const listeners: ((up: boolean) => void)[] = []
   const missing: ((nodeId: number) => void)[] = []
   let state: 'new' | 'up' | 'closed' = 'new'

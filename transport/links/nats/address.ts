@@ -25,7 +25,7 @@ export type Address = {
  */
 export class AddressError extends Error {}
 
-const defaultPort = 4222
+const DEFAULT_PORT = 4222
 const parts = /^(?:([a-z][a-z0-9+.-]*):\/\/)?(.*)$/is
 
 /** @throws AddressError */
@@ -61,10 +61,10 @@ export function parseAddress(text: string): Address | string {
 
 /** `1.2.3.4:4222`, `name`, `[::1]:4222` or `::1`. */
 function placeIn(text: string): { host: string; port: number } | undefined {
-  if (isIP(text) === 6) return { host: text, port: defaultPort }
+  if (isIP(text) === 6) return { host: text, port: DEFAULT_PORT }
   const [, ipv6, name, digits] = /^(?:\[([^\]]+)\]|([^:[\]\s]+))(?::(\d+))?$/.exec(text) ?? []
   const host = ipv6 ?? name
-  const port = digits === undefined ? defaultPort : Number(digits)
+  const port = digits === undefined ? DEFAULT_PORT : Number(digits)
   if (host === undefined || port < 1 || port > 65_535) return undefined
   return { host, port }
 }

@@ -71,12 +71,12 @@ export class RefusalError extends Error {}
  * The longest pause between two rounds over all servers if one refuses the node. Somebody must
  * change a configuration first.
  */
-const refusedRedialMsMax = 1_000
+const REFUSED_REDIAL_MS_MAX = 1_000
 /** How long a reconnect takes, with the pause before it and the subscriptions. */
-export const reconnectMs = 100
-const firstRedialMs = 200
+export const RECONNECT_MS = 100
+const FIRST_REDIAL_MS = 200
 /** How long a stale socket may take to close by itself. */
-const staleSocketMs = 200
+const STALE_SOCKET_MS = 200
 
 export function natsConnection(servers: Servers, state: ConnectionState): Connection {
   const { clock, onChange, onRefused, onTrouble } = state
@@ -117,7 +117,7 @@ export function natsConnection(servers: Servers, state: ConnectionState): Connec
    * Tries one server after another until one accepts the node. The first time, a refusal is thrown.
    */
   async function reach(isFirst: boolean): Promise<NatsConnection> {
-    for (let waitMs = Math.max(isFirst ? firstRedialMs : 0, servers.redialMs); ; ) {
+    for (let waitMs = Math.max(isFirst ? FIRST_REDIAL_MS : 0, servers.redialMs); ; ) {
       const failed = new Map<Server, DialError>()
       for (;;) {
         const server = servers.next(new Set(failed.keys()))
@@ -137,7 +137,7 @@ export function natsConnection(servers: Servers, state: ConnectionState): Connec
       const isRefused = logFailure(servers, failed, isFirst)
       await new Promise<void>((resolve) => clock.setTimeout(resolve, waitMs))
       if (closed) throw closedError()
-      if (isRefused) waitMs = Math.min(2 * waitMs, refusedRedialMsMax)
+      if (isRefused) waitMs = Math.min(2 * waitMs, REFUSED_REDIAL_MS_MAX)
     }
   }
 
@@ -154,7 +154,7 @@ export function natsConnection(servers: Servers, state: ConnectionState): Connec
         if (isWorthLogging(status)) onTrouble(describe(status))
       } else if (status.type === 'staleConnection') {
         if (live === current) change(false)
-        clock.setTimeout(() => destroySocket(live), staleSocketMs)
+        clock.setTimeout(() => destroySocket(live), STALE_SOCKET_MS)
       }
     }
   }

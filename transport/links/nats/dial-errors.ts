@@ -26,9 +26,9 @@ type Failure = { reason: string; isRefusal: boolean }
 
 /** Error codes of nats.js for which waiting does not help. */
 const refusals = new Set(['AUTHORIZATION_VIOLATION', 'BAD_AUTHENTICATION', 'TLS'])
-const badCreds = 'BAD_CREDS'
+const BAD_CREDS = 'BAD_CREDS'
 /** The server lacks an option that the node demands. The only such option is TLS. */
-const withoutTls = 'SERVER_OPT_NA'
+const WITHOUT_TLS = 'SERVER_OPT_NA'
 
 const untrusted = new Set([
   'DEPTH_ZERO_SELF_SIGNED_CERT',
@@ -51,8 +51,9 @@ export function reasonOf(error: unknown, known: Known): Failure {
   const said = error.message.replace(/^'(.*)'$/, '$1')
   const refused = (reason: string): Failure => ({ reason, isRefusal: true })
 
-  if (code === withoutTls) return refused('it offers no TLS')
-  if (code === badCreds) return refused('nats.creds.file: it holds no token and key of a NATS user')
+  if (code === WITHOUT_TLS) return refused('it offers no TLS')
+  if (code === BAD_CREDS)
+    return refused('nats.creds.file: it holds no token and key of a NATS user')
   if (refusals.has(code)) return refused(said)
   if (untrusted.has(code)) {
     return refused(`its certificate is not signed by a CA that this node trusts (${said})`)

@@ -33,8 +33,8 @@ export type Dial = {
   giveUp(): void
 }
 
-const pingIntervalMs = 1_000
-const dialTimeoutMs = 2_000
+const PING_INTERVAL_MS = 1_000
+const DIAL_TIMEOUT_MS = 2_000
 
 const GIVEN_UP = 'this connection attempt was given up'
 
@@ -106,9 +106,9 @@ function settingsFor(
     // Leave this to Node: the system's resolver knows /etc/hosts, and Node tries all addresses of a
     // name.
     resolve: false,
-    pingInterval: pingIntervalMs,
+    pingInterval: PING_INTERVAL_MS,
     maxPingOut: 2,
-    timeout: dialTimeoutMs,
+    timeout: DIAL_TIMEOUT_MS,
     ...credentials,
     // nats.js passes these options to Node's TLS. It compares a certificate with the name of the
     // server, or with its address if it has no name.

@@ -11,15 +11,15 @@
 import type { LinkClock, Timer } from '../../timers.ts'
 import type { Endpoint } from '../link.ts'
 
-const askEveryMs = 1_000
+const ASK_EVERY_MS = 1_000
 /** The default of broker.session.timeout.ms. */
-const stillMsMax = 9_000
+const STILL_MS_MAX = 9_000
 /**
  * The two ages come from two clocks, and with a delay. If they differ by less than this, the
  * incarnation ids decide.
  */
-const sameAgeMs = 100
-const ageBytes = 8
+const SAME_AGE_MS = 100
+const AGE_BYTES = 8
 
 export type AgeAnswer = { from: Endpoint; answer: Buffer }
 
@@ -41,22 +41,22 @@ export function watchDuplicateId({ self, clock, ask, onOlderProcess }: Ports) {
 
   function ageMs(): number {
     const now = clock.monotonic()
-    if (timer !== undefined && now - checkedAt > stillMsMax) startedAt = now
+    if (timer !== undefined && now - checkedAt > STILL_MS_MAX) startedAt = now
     return now - startedAt
   }
 
   function isOlder({ from, answer }: AgeAnswer): boolean {
-    if (answer.length < ageBytes) return false
+    if (answer.length < AGE_BYTES) return false
     const olderMs = answer.readDoubleBE() - ageMs()
-    if (Math.abs(olderMs) > sameAgeMs) return olderMs > 0
+    if (Math.abs(olderMs) > SAME_AGE_MS) return olderMs > 0
     return from.incarnationId < self.incarnationId
   }
 
   function check(): void {
     ageMs()
     checkedAt = clock.monotonic()
-    timer = clock.setTimeout(check, askEveryMs)
-    ask(askEveryMs).then(
+    timer = clock.setTimeout(check, ASK_EVERY_MS)
+    ask(ASK_EVERY_MS).then(
       (other) => {
         if (timer === undefined || !isOlder(other)) return
         stop()
@@ -76,7 +76,7 @@ export function watchDuplicateId({ self, clock, ask, onOlderProcess }: Ports) {
     stop,
     /** The answer to another process with this id. */
     age(): Buffer[] {
-      const age = Buffer.alloc(ageBytes)
+      const age = Buffer.alloc(AGE_BYTES)
       age.writeDoubleBE(ageMs())
       return [age]
     },

@@ -19,7 +19,7 @@ import {
 } from '../link.ts'
 import { openRequests } from '../open-requests.ts'
 import type { Connect, NatsMessage } from './connection.ts'
-import { type Kind, kinds, type Prefix, prefixBytes, readPrefix } from './prefix.ts'
+import { type Kind, kinds, PREFIX_BYTES, type Prefix, readPrefix } from './prefix.ts'
 import { joins } from './reassembly.ts'
 import { refusedSubscriptions } from './refused-subscriptions.ts'
 import { natsSending } from './sending.ts'
@@ -50,16 +50,16 @@ export type LaneOptions = {
   onTrouble(what: string): void
 }
 
-const mebibyte = 1024 * 1024
-const inFlightBytesMax = 64 * mebibyte
-const bounds = { messageBytesMax: 256 * mebibyte, joiningBytesMax: 512 * mebibyte }
+const MEBIBYTE = 1024 * 1024
+const IN_FLIGHT_BYTES_MAX = 64 * MEBIBYTE
+const bounds = { messageBytesMax: 256 * MEBIBYTE, joiningBytesMax: 512 * MEBIBYTE }
 
 export type NatsLane = ReturnType<typeof natsLane>
 
 export function natsLane(options: LaneOptions) {
   const { clusterId, self, clock, lane, dropped, onTrouble } = options
   const answersHere = answers(clusterId, self.nodeId, self.incarnationId, lane)
-  const open = openRequests(clock, inFlightBytesMax, options.nobodyThere)
+  const open = openRequests(clock, IN_FLIGHT_BYTES_MAX, options.nobodyThere)
   const arriving = joins(clock, bounds)
   const refused = refusedSubscriptions({ clock, connection: () => connection, onTrouble })
   const connection = options.connect({
@@ -150,7 +150,7 @@ export function natsLane(options: LaneOptions) {
     } else if (kind === kinds.otherIncarnation) {
       open.fail(id, 'noResponders', `node ${from.nodeId} is another incarnation now`)
     } else if (kind === kinds.answer) {
-      const whole = join(prefix, data.subarray(prefixBytes))
+      const whole = join(prefix, data.subarray(PREFIX_BYTES))
       if (whole === undefined) open.goesOn(id)
       else open.answer(id, [whole], from)
     }
@@ -183,7 +183,7 @@ export function natsLane(options: LaneOptions) {
       options.onStale(from)
       return
     }
-    const message = join(prefix, data.subarray(prefixBytes))
+    const message = join(prefix, data.subarray(PREFIX_BYTES))
     if (message === undefined) return
     const refuse = (error: unknown): void => {
       options.handlerFailed(api, error)

@@ -10,15 +10,15 @@ import { roomFor } from '../../message-memory.ts'
 
 const scratch = Buffer.allocUnsafeSlow(64 * 1024)
 /** If less than this is missing, read into the scratch buffer, because more may have arrived. */
-const directFrom = 8 * 1024
+const DIRECT_FROM = 8 * 1024
 
-const crlfBytes = 2
-const newline = 0x0a
+const CRLF_BYTES = 2
+const NEWLINE = 0x0a
 const [digit0, digit9] = [0x30, 0x39]
 const [h, m] = [0x68, 0x6d]
-const toLower = 0x20
+const TO_LOWER = 0x20
 /** The largest payload that a NATS server can be configured to accept. */
-const payloadBytesMax = 64 * 1024 * 1024
+const PAYLOAD_BYTES_MAX = 64 * 1024 * 1024
 
 export type MessageReader = ReturnType<typeof messageReader>
 
@@ -53,7 +53,7 @@ export function messageReader(parse: (messages: Uint8Array) => void) {
     line = bytes.subarray(0, 0)
     let at = 0
     for (;;) {
-      const lineEnd = bytes.indexOf(newline, at)
+      const lineEnd = bytes.indexOf(NEWLINE, at)
       if (lineEnd < 0) break
       const end = lineEnd + 1 + payloadBehind(bytes, at, lineEnd)
       if (end > bytes.length) {
@@ -72,7 +72,7 @@ export function messageReader(parse: (messages: Uint8Array) => void) {
   return {
     /** The memory for the next bytes. Fill it before any other reader asks for room. */
     room(): Buffer {
-      if (whole === undefined || whole.length - held < directFrom) return scratch
+      if (whole === undefined || whole.length - held < DIRECT_FROM) return scratch
       return whole.subarray(held)
     },
     /** Call this after so many bytes were read into the last `room`. */
@@ -93,15 +93,15 @@ const asItIs = (bytes: Uint8Array): Uint8Array => bytes
  */
 function payloadBehind(bytes: Uint8Array, at: number, lineEnd: number): number {
   const first = bytes[at]
-  if (first === undefined || ((first | toLower) !== m && (first | toLower) !== h)) return 0
+  if (first === undefined || ((first | TO_LOWER) !== m && (first | TO_LOWER) !== h)) return 0
   let size = 0
   let factor = 1
-  for (let i = lineEnd - crlfBytes; i > at; i--) {
+  for (let i = lineEnd - CRLF_BYTES; i > at; i--) {
     const byte = bytes[i]
     if (byte === undefined || byte < digit0 || byte > digit9) break
     size += (byte - digit0) * factor
     factor *= 10
   }
-  if (size > payloadBytesMax) throw new Error(`NATS announces a message of ${size} bytes`)
-  return size + crlfBytes
+  if (size > PAYLOAD_BYTES_MAX) throw new Error(`NATS announces a message of ${size} bytes`)
+  return size + CRLF_BYTES
 }

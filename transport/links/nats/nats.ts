@@ -7,7 +7,7 @@
  */
 
 import type { LinkClock } from '../../timers.ts'
-import { heardTimes } from '../heard.ts'
+import { createLastContacts } from '../heard.ts'
 import {
   type Endpoint,
   type Lane,
@@ -17,7 +17,7 @@ import {
   nothingDropped,
   type ProbeVerdict,
 } from '../link.ts'
-import { type Connect, natsConnection, reconnectMs, type Wire } from './connection.ts'
+import { type Connect, natsConnection, RECONNECT_MS, type Wire } from './connection.ts'
 import { type AgeAnswer, watchDuplicateId } from './duplicate-id.ts'
 import { type LaneOptions, natsLane } from './lane.ts'
 import { probeConnections } from './probe-connections.ts'
@@ -41,8 +41,8 @@ export type NatsLinkOptions = {
   onTrouble?: (what: string) => void
 }
 
-const clockTimeoutMs = 1_000
-const probeRedialMs = 1_000
+const CLOCK_TIMEOUT_MS = 1_000
+const PROBE_REDIAL_MS = 1_000
 const laneNames: Lane[] = ['control', 'bulk']
 
 function wireTo(nats: NatsOptions, options: NatsLinkOptions): Wire {
@@ -56,7 +56,7 @@ function wireTo(nats: NatsOptions, options: NatsLinkOptions): Wire {
       connectTo(index) {
         const only = { ...nats, servers: nats.servers.slice(index, index + 1) }
         const connect: Connect = (state) =>
-          natsConnection(natsServers(only, { clock, log() {}, redialMs: probeRedialMs }), state)
+          natsConnection(natsServers(only, { clock, log() {}, redialMs: PROBE_REDIAL_MS }), state)
         return withSenders(connect, senders)
       },
     },
@@ -82,7 +82,7 @@ export function natsLink(options: NatsLinkOptions): Link {
   } = options
   const wire = 'connect' in nats ? nats : wireTo(nats, options)
   const { servers = onlyServer(wire.connect) } = wire
-  const heard = heardTimes()
+  const heard = createLastContacts()
   const dropped = nothingDropped()
   const ages = staleness()
   /** Incarnations whose clocks are being compared with this node's. */
@@ -171,7 +171,7 @@ export function natsLink(options: NatsLinkOptions): Link {
     asked.add(incarnationId)
     const subject = alive(clusterId, nodeId, incarnationId)
     const done = () => void asked.delete(incarnationId)
-    lanes.control.ask(subject, { nodeId, incarnationId }, [], clockTimeoutMs).then(done, done)
+    lanes.control.ask(subject, { nodeId, incarnationId }, [], CLOCK_TIMEOUT_MS).then(done, done)
   }
 
   function laneChanged(): void {
@@ -200,7 +200,7 @@ export function natsLink(options: NatsLinkOptions): Link {
     clusterId,
     self,
     dropped,
-    reconnectMs,
+    reconnectMs: RECONNECT_MS,
     async connect() {
       if (state !== 'new') throw new LinkError('closed', 'this link was connected before')
       state = 'open'

@@ -12,8 +12,8 @@
  */
 import type { Endpoint } from '../link.ts'
 
-export const prefixBytes = 64
-const layout = 1
+export const PREFIX_BYTES = 64
+const LAYOUT = 1
 
 export const kinds = {
   request: 1,
@@ -53,8 +53,8 @@ export function uuidBytes(id: string): Buffer {
 
 /** Writes the prefixes of one sender. The constant fields are prepared once. */
 export function prefixWriter(self: Endpoint) {
-  const template = Buffer.alloc(prefixBytes)
-  template.writeInt8(layout, 0)
+  const template = Buffer.alloc(PREFIX_BYTES)
+  template.writeInt8(LAYOUT, 0)
   template.writeInt32BE(self.nodeId, 4)
   uuidBytes(self.incarnationId).copy(template, 8)
 
@@ -75,11 +75,11 @@ export function prefixWriter(self: Endpoint) {
 
 /** @returns undefined if the message is too short for a prefix */
 export const readSenderId = (message: Buffer): number | undefined =>
-  message.length < prefixBytes ? undefined : message.readInt32BE(4)
+  message.length < PREFIX_BYTES ? undefined : message.readInt32BE(4)
 
 /** @returns undefined if this is not a message of Samsa */
 export function readPrefix(message: Buffer): Prefix | undefined {
-  if (message.length < prefixBytes || message[0] !== layout) return undefined
+  if (message.length < PREFIX_BYTES || message[0] !== LAYOUT) return undefined
   const kind = message.readUInt8(1)
   if (kind < kinds.request || kind > kinds.credit) return undefined
   const isForAny = message.readUInt32BE(24) === 0 && message.readUInt32BE(28) === 0

@@ -22,7 +22,7 @@ export type Protocol = {
 
 export type Parser = { state: number; parse(bytes: Uint8Array): void }
 /** The state of the parser between two messages. */
-export const betweenMessages = 0
+export const BETWEEN_MESSAGES = 0
 
 /** The part of the server's first message that Samsa needs. */
 export type ServerInfo = { tls_verify?: boolean }

@@ -25,8 +25,8 @@ type ProbeConnection = { lane: NatsLane; timer: Timer | undefined }
  * Wait before the report. If a password has changed on all servers, the node's own connection is
  * down by then, too.
  */
-const beforeReportMs = 3_000
-const afterRefusalMs = 60_000
+const BEFORE_REPORT_MS = 3_000
+const AFTER_REFUSAL_MS = 60_000
 
 export function probeConnections({ clusterId, clock, open, isUp, onRefused }: Ports) {
   const probes = new Map<number, ProbeConnection>()
@@ -47,13 +47,13 @@ export function probeConnections({ clusterId, clock, open, isUp, onRefused }: Po
       () => void reported.delete(server),
       (why) => {
         if (probes.get(server) !== probe) return
-        later(beforeReportMs, () => {
+        later(BEFORE_REPORT_MS, () => {
           // If the node's own connection is down, it reports the reason itself.
           if (isUp() && !reported.has(server)) {
             reported.add(server)
             onRefused(why)
           }
-          later(afterRefusalMs, again)
+          later(AFTER_REFUSAL_MS, again)
         })
       },
     )

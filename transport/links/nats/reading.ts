@@ -14,14 +14,14 @@ import type { Socket } from 'node:net'
 import type { NatsConnection } from 'nats'
 import { readingInto } from '../../tcp/reading-into.ts'
 import { type MessageReader, messageReader } from './messages.ts'
-import { betweenMessages, type Protocol, protocolOf } from './private.ts'
+import { BETWEEN_MESSAGES, type Protocol, protocolOf } from './private.ts'
 
 /** @param connection a new one, without subscriptions */
 export function readDirectly(connection: NatsConnection): void {
   const protocol = protocolOf(connection)
   if (protocol === undefined) return
   const { parser, transport } = protocol
-  if (parser.state !== betweenMessages || transport?.socket === undefined) return
+  if (parser.state !== BETWEEN_MESSAGES || transport?.socket === undefined) return
   const reader = passWholeMessages(protocol)
   if (!canTakeOver(transport.socket)) return
   const socket = takeOver(transport.socket, reader)

@@ -12,8 +12,8 @@ type Ports = {
   onTrouble: (what: string) => void
 }
 
-const firstWaitMs = 500
-const longestWaitMs = 5_000
+const FIRST_WAIT_MS = 500
+const LONGEST_WAIT_MS = 5_000
 
 export function refusedSubscriptions({ clock, connection, onTrouble }: Ports) {
   const refused = new Set<Subscribed>()
@@ -38,7 +38,7 @@ export function refusedSubscriptions({ clock, connection, onTrouble }: Ports) {
         return
       }
       if (isUp) askAgain()
-      wait(Math.min(2 * ms, longestWaitMs))
+      wait(Math.min(2 * ms, LONGEST_WAIT_MS))
     }, ms)
   }
 
@@ -50,7 +50,7 @@ export function refusedSubscriptions({ clock, connection, onTrouble }: Ports) {
       onTrouble(
         `NATS refuses the subscription to ${subscribed.subject} (${why}); retrying until it accepts`,
       )
-      wait(firstWaitMs)
+      wait(FIRST_WAIT_MS)
     },
     askAgain,
     stop(): void {

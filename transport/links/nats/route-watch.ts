@@ -40,32 +40,32 @@ type Peer = {
   askedAt: number | undefined
 }
 
-const tickMs = 500
+const TICK_MS = 500
 /** The timeout of a probe. */
-const probeTimeoutMs = 1_000
+const PROBE_TIMEOUT_MS = 1_000
 /**
  * How long a peer may leave a request unanswered before it is probed. A fetch that waits for
  * records can take longer; then the probe shows that the peer is alive.
  */
-const unansweredMs = 1_000
+const UNANSWERED_MS = 1_000
 /** The pause after a search that did not help. It doubles each time. */
-const firstPauseMs = 2_000
-const longestPauseMs = 60_000
+const FIRST_PAUSE_MS = 2_000
+const LONGEST_PAUSE_MS = 60_000
 /**
  * After this many searches, the other group of the same size has not moved. It may have no other
  * server, so this node moves.
  */
-const searchesBeforeTieMove = 3
+const SEARCHES_BEFORE_TIE_MOVE = 3
 /** The pause after a move, because both sides need a moment to find each other. */
-const settleMs = 10_000
+const SETTLE_MS = 10_000
 /** A peer that was not heard for this long is ignored. */
-const forgottenMs = 600_000
+const FORGOTTEN_MS = 600_000
 /**
  * Wait this long and probe again before a move. By then, a peer that was only reconnecting can be
  * reached again, and the routes have forwarded its subscriptions.
  */
-const confirmMs = 200
-const peersMax = 4_096
+const CONFIRM_MS = 200
+const PEERS_MAX = 4_096
 
 export function watchRoutes(ports: Ports) {
   const { self, clock, servers, isUp, isReachable, log } = ports
@@ -79,7 +79,7 @@ export function watchRoutes(ports: Ports) {
 
   async function reachableOf(known: readonly Endpoint[], server?: number): Promise<Endpoint[]> {
     const reachable = await Promise.all(
-      known.map((peer) => isReachable(peer, probeTimeoutMs, server)),
+      known.map((peer) => isReachable(peer, PROBE_TIMEOUT_MS, server)),
     )
     return known.filter((_, at) => reachable[at])
   }
@@ -87,20 +87,20 @@ export function watchRoutes(ports: Ports) {
   const others = () => servers.names.map((_, at) => at).filter((at) => at !== servers.current())
 
   function tick(): void {
-    timer = clock.setTimeout(tick, tickMs)
+    timer = clock.setTimeout(tick, TICK_MS)
     ports.connectProbesTo(others())
     const now = clock.monotonic()
     if (isSearching || !isUp() || now < nextSearchAt) return
-    const known = [...peers.values()].filter(({ heardAt }) => now - heardAt < forgottenMs)
-    if (known.every(({ askedAt = now }) => now - askedAt < unansweredMs)) {
+    const known = [...peers.values()].filter(({ heardAt }) => now - heardAt < FORGOTTEN_MS)
+    if (known.every(({ askedAt = now }) => now - askedAt < UNANSWERED_MS)) {
       failedSearches = 0
       return
     }
     isSearching = true
     void search(known.map(({ endpoint }) => endpoint)).then((outcome) => {
       isSearching = false
-      const pauseMs = Math.min(firstPauseMs * 2 ** failedSearches, longestPauseMs)
-      nextSearchAt = clock.monotonic() + (outcome === 'moved' ? settleMs : pauseMs)
+      const pauseMs = Math.min(FIRST_PAUSE_MS * 2 ** failedSearches, LONGEST_PAUSE_MS)
+      nextSearchAt = clock.monotonic() + (outcome === 'moved' ? SETTLE_MS : pauseMs)
       failedSearches = outcome === 'failed' ? failedSearches + 1 : 0
     })
   }
@@ -116,9 +116,9 @@ export function watchRoutes(ports: Ports) {
     const isWorthIt = (group: readonly Endpoint[]) =>
       best !== undefined &&
       (isBetter(best.reachable, group) ||
-        (failedSearches >= searchesBeforeTieMove && best.reachable.length === group.length))
+        (failedSearches >= SEARCHES_BEFORE_TIE_MOVE && best.reachable.length === group.length))
     if (best === undefined || !isWorthIt([self, ...here])) return 'failed'
-    await wait(confirmMs)
+    await wait(CONFIRM_MS)
     const again = [self, ...(await reachableOf(known))]
     if (timer === undefined || !isUp() || servers.current() !== from) return 'failed'
     if (!isWorthIt(again)) return 'failed'
@@ -155,7 +155,7 @@ export function watchRoutes(ports: Ports) {
       if (peer?.endpoint.incarnationId === from.incarnationId) {
         peer.heardAt = at
         peer.askedAt = undefined
-      } else if (from.nodeId !== self.nodeId && (peer !== undefined || peers.size < peersMax)) {
+      } else if (from.nodeId !== self.nodeId && (peer !== undefined || peers.size < PEERS_MAX)) {
         peers.set(from.nodeId, { endpoint: from, heardAt: at, askedAt: undefined })
       }
     },

@@ -8,9 +8,9 @@ import { giveBack } from '../../message-memory.ts'
 import type { LinkClock } from '../../timers.ts'
 import type { Endpoint } from '../link.ts'
 import type { Connection } from './connection.ts'
-import { type Kind, kinds, type Prefix, prefixBytes, prefixWriter } from './prefix.ts'
+import { type Kind, kinds, PREFIX_BYTES, type Prefix, prefixWriter } from './prefix.ts'
 import { type Receiver, transfers } from './transfers.ts'
-import { copiedBytesMax } from './writing.ts'
+import { COPIED_BYTES_MAX } from './writing.ts'
 
 export type Outbound = {
   kind: Kind
@@ -25,13 +25,13 @@ export type Outbound = {
 
 type Ports = { self: Endpoint; clock: LinkClock; connection: Connection }
 
-const mebibyte = 1024 * 1024
-const windowBytes = 4 * mebibyte
-const partBytesMax = mebibyte
+const MEBIBYTE = 1024 * 1024
+const WINDOW_BYTES = 4 * MEBIBYTE
+const PART_BYTES_MAX = MEBIBYTE
 
 export function natsSending({ self, clock, connection }: Ports) {
   const writePrefix = prefixWriter(self)
-  const leaving = transfers(clock, windowBytes)
+  const leaving = transfers(clock, WINDOW_BYTES)
   let connections = 0
   const unsentAnswers: { until: number; give(): void }[] = []
 
@@ -41,8 +41,8 @@ export function natsSending({ self, clock, connection }: Ports) {
     chunks: Buffer[],
     bytes: number,
   ): void {
-    const isCopied = bytes <= copiedBytesMax
-    const payload = Buffer.allocUnsafe(prefixBytes + (isCopied ? bytes : 0))
+    const isCopied = bytes <= COPIED_BYTES_MAX
+    const payload = Buffer.allocUnsafe(PREFIX_BYTES + (isCopied ? bytes : 0))
     writePrefix(payload, {
       kind,
       connection: connections,
@@ -55,7 +55,7 @@ export function natsSending({ self, clock, connection }: Ports) {
       transfer: place.transfer,
     })
     if (isCopied) {
-      let at = prefixBytes
+      let at = PREFIX_BYTES
       for (const chunk of chunks) at += chunk.copy(payload, at)
     }
     if (isCopied) connection.publish(subject, [payload], reply)
@@ -63,7 +63,7 @@ export function natsSending({ self, clock, connection }: Ports) {
   }
 
   /** The most bytes that one message can carry after its prefix. */
-  const bytesOfPart = (): number => Math.min(partBytesMax, connection.maxPayload()) - prefixBytes
+  const bytesOfPart = (): number => Math.min(PART_BYTES_MAX, connection.maxPayload()) - PREFIX_BYTES
 
   function send(message: Outbound, chunks: Buffer[]): void {
     const total = chunks.reduce((sum, { length }) => sum + length, 0)

@@ -60,20 +60,20 @@ type Ports = {
   redialMs?: number
 }
 
-const defaultRedialMs = 45
+const DEFAULT_REDIAL_MS = 45
 
-const repeatMs = 60_000
+const REPEAT_MS = 60_000
 /**
  * How often one connection may follow the other at most, in case each server refuses one of them.
  */
-const followMs = 10_000
-const reportedMax = 64
+const FOLLOW_MS = 10_000
+const REPORTED_MAX = 64
 
 export type Servers = ReturnType<typeof natsServers>
 
 /** @throws AddressError */
 export function natsServers(options: NatsOptions, ports: Ports) {
-  const { clock, log, redialMs = defaultRedialMs } = ports
+  const { clock, log, redialMs = DEFAULT_REDIAL_MS } = ports
   const configured: Server[] = parseAddresses(options.servers)
   const [first] = configured
   if (first === undefined) throw new AddressError('give at least one address')
@@ -128,7 +128,7 @@ export function natsServers(options: NatsOptions, ports: Ports) {
       home = server
       const now = clock.monotonic()
       const apart = [...connections].filter(({ at }) => at !== undefined && at !== server)
-      if (apart.length === 0 || now - followedAt < followMs) return
+      if (apart.length === 0 || now - followedAt < FOLLOW_MS) return
       followedAt = now
       for (const other of apart) other.leave()
     },
@@ -161,7 +161,7 @@ export function natsServers(options: NatsOptions, ports: Ports) {
      */
     logFailure(about: 'refused' | 'unreached', what: string): void {
       const now = clock.monotonic()
-      if (now - (complaints.get(about) ?? Number.NEGATIVE_INFINITY) < repeatMs) return
+      if (now - (complaints.get(about) ?? Number.NEGATIVE_INFINITY) < REPEAT_MS) return
       complaints.set(about, now)
       log(what)
     },
@@ -179,7 +179,7 @@ function reportedServers(
   configured: readonly Server[],
 ): Server[] {
   const { credentials, isSecure, host, tlsName = host } = teller
-  return addresses.slice(0, reportedMax).flatMap((text) => {
+  return addresses.slice(0, REPORTED_MAX).flatMap((text) => {
     const address = parseAddress(text)
     if (typeof address === 'string') return []
     const isKnown = configured.some(

@@ -13,9 +13,9 @@
  * Two clocks may drift apart by this much from one window to the next, so a smaller delay is
  * ignored.
  */
-const toleranceMs = 100
-const windowMs = 60_000
-const sendersMax = 4096
+const TOLERANCE_MS = 100
+const WINDOW_MS = 60_000
+const SENDERS_MAX = 4096
 
 type ClockDifference = { least: number; leastBefore: number; windowFrom: number }
 
@@ -32,11 +32,11 @@ export function staleness() {
   function heard(sender: string, took: number, now: number): ClockDifference {
     let difference = senders.get(sender)
     if (difference === undefined) {
-      if (senders.size >= sendersMax) forgetOldest()
+      if (senders.size >= SENDERS_MAX) forgetOldest()
       difference = { least: took, leastBefore: took, windowFrom: now }
       senders.set(sender, difference)
     }
-    if (now - difference.windowFrom > windowMs) {
+    if (now - difference.windowFrom > WINDOW_MS) {
       difference.leastBefore = difference.least
       difference.least = took
       difference.windowFrom = now
@@ -64,7 +64,8 @@ export function staleness() {
 }
 
 /** @param delayMs how much longer a message took than the fastest one */
-const isTooLate = (delayMs: number, timeoutMs: number): boolean => delayMs > timeoutMs + toleranceMs
+const isTooLate = (delayMs: number, timeoutMs: number): boolean =>
+  delayMs > timeoutMs + TOLERANCE_MS
 
 const lesser = (a: number, b: number): number => (isLess(a, b) ? a : b)
 

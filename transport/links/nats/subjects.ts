@@ -51,17 +51,17 @@ function rootEnd(subject: string): number {
   return at
 }
 
-const fromToken = '.from.'
+const FROM_TOKEN = '.from.'
 
 /** The same subject with `from.<senderId>` behind the id of the receiver. */
 export function withSender(subject: string, senderId: number | '*'): string {
   const at = rootEnd(subject)
-  return `${subject.slice(0, at)}${fromToken}${senderId}${subject.slice(at)}`
+  return `${subject.slice(0, at)}${FROM_TOKEN}${senderId}${subject.slice(at)}`
 }
 
 /** The sender in a subject that `withSender` has made. */
 export const senderOf = (subject: string): number =>
-  Number.parseInt(subject.slice(rootEnd(subject) + fromToken.length), 10)
+  Number.parseInt(subject.slice(rootEnd(subject) + FROM_TOKEN.length), 10)
 
 export const isBelowNode = (subject: string, clusterId: string, nodeId: number): boolean =>
   subject.startsWith(`${nodeRoot(clusterId, nodeId)}.`)

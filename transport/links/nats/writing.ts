@@ -9,7 +9,7 @@ import { type Protocol, protocolOf } from './private.ts'
 
 const crlf = Buffer.from('\r\n')
 /** Up to this size, a copy costs less than one more buffer to write. */
-export const copiedBytesMax = 4_096
+export const COPIED_BYTES_MAX = 4_096
 
 const lent = new WeakSet<Uint8Array>()
 
@@ -24,7 +24,7 @@ export function writeDirectly(connection: NatsConnection): void {
   protocol.flushPending = () => {
     const { connected, infoReceived, outbound, transport } = protocol
     const socket = transport?.isClosed ? undefined : transport?.socket
-    const isSmall = outbound.size() <= copiedBytesMax
+    const isSmall = outbound.size() <= COPIED_BYTES_MAX
     if (isSmall || !connected || !infoReceived || socket === undefined) {
       flushPending.call(protocol)
       return
@@ -76,7 +76,7 @@ export function publish(
 function* withSmallJoined(buffers: readonly Uint8Array[]): Generator<Uint8Array> {
   let small: Uint8Array[] = []
   for (const bytes of buffers) {
-    if (bytes.length <= copiedBytesMax) {
+    if (bytes.length <= COPIED_BYTES_MAX) {
       small.push(bytes)
       continue
     }

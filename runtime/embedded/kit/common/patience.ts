@@ -6,7 +6,7 @@ import { UserError } from '../../../system/user-error.ts'
 import { holdingProcess } from './hold.ts'
 import { milliseconds, numeral, type OptionsOf } from './shape.ts'
 
-export const patienceFields = () => ({
+export const timeoutFields = () => ({
   /**
    * How long to wait, in milliseconds, before the promise rejects with what was seen instead. Test runners
    * have limits of their own, 5 s in Jest and Vitest, so a warning tells it after 4 s.
@@ -14,20 +14,20 @@ export const patienceFields = () => ({
    */
   timeoutMs: v.optional(numeral(milliseconds())),
 })
-export type Patience = OptionsOf<typeof patienceFields>
+export type TimeoutOptions = OptionsOf<typeof timeoutFields>
 
 const DEFAULT_MS = 10_000
 /** Jest and Vitest end a test after 5 s, and would hide why. Tell it before. */
 const WARN_AFTER_MS = 4_000
 
 /** `closed` settles when the cluster is closed, so that nothing more can come. */
-type Waiting = Patience & { closed?: Promise<void> | undefined }
+type Waiting = TimeoutOptions & { closed?: Promise<void> | undefined }
 
 /**
  * @param expected what did not come, as in `no Produce request met the fault`
  * @throws UserError after the time, or when the cluster is closed
  */
-export function patiently<T>(
+export function withTimeout<T>(
   coming: Promise<T>,
   expected: () => string,
   { timeoutMs, closed }: Waiting = {},

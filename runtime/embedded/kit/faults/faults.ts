@@ -14,15 +14,15 @@ import type { Answer } from '../../../../actors/requests/handler.ts'
 import type { Api } from '../../../../transport/protocol/api.ts'
 import { completed } from '../../../client/message.ts'
 import { occurrences } from '../common/occurrences.ts'
-import { type Patience, patiently } from '../common/patience.ts'
+import { type TimeoutOptions, withTimeout } from '../common/patience.ts'
 import {
   type Fields,
   fieldsOf,
   groupsOf,
   type NameOf,
   namesPartition,
+  partitionFilterOf,
   transactionsOf,
-  wantedOf,
 } from '../requests/fields.ts'
 import { fitsClient, type Requests } from '../requests/requests.ts'
 import { fetchedPartitions, isFetch } from './fetched.ts'
@@ -94,12 +94,12 @@ export function createFaults({ clock, log, chance, nameOf, requests, closed }: P
     if (hold) await released
   }
 
-  async function meet(fault: Active, asked: Intercepted, node: number): Promise<Answer<Api>> {
+  async function applyFault(fault: Active, asked: Intercepted, node: number): Promise<Answer<Api>> {
     const { effect, match } = fault
     const { error, disconnect, after = false, silent, throttleMs } = effect
     const { asker, handler, handle, request } = asked
     const seen = effect.answer && requests.describe(asked, node)
-    const hangUp = (): undefined => asker.hangUp?.('injected fault') as undefined
+    const hangUp = (): undefined => asker.disconnect?.('injected fault') as undefined
     const { clientId, connectionId } = asker
     const fields = { fault: effect, node, api: handler.api.name, clientId, connectionId }
     log.info(fields, 'injected fault')
@@ -109,7 +109,7 @@ export function createFaults({ clock, log, chance, nameOf, requests, closed }: P
     if (!after) await waitFor(fault)
     if (disconnect === 'before') return hangUp()
     const { topic, partition } = match
-    const wanted = topic === undefined ? undefined : wantedOf(topic, partition)
+    const wanted = topic === undefined ? undefined : partitionFilterOf(topic, partition)
     const given =
       error === undefined ? await handle(request) : await refuse(asked, { error, wanted, after })
     if (after) await waitFor(fault)
@@ -125,7 +125,7 @@ export function createFaults({ clock, log, chance, nameOf, requests, closed }: P
   }
 
   /** The error message if no request meets the fault in time. */
-  function unmet({ match: { api, topic, clientId } }: Active): string {
+  function timeoutMessage({ match: { api, topic, clientId } }: Active): string {
     const asked = new Map<string, number>()
     for (const each of requests.find()) asked.set(each.api, (asked.get(each.api) ?? 0) + 1)
     const meant = [[api].flat().join(' or '), topic, clientId].filter(Boolean).join(', ')
@@ -140,7 +140,7 @@ export function createFaults({ clock, log, chance, nameOf, requests, closed }: P
         requests.note(asked, node)
         if (isFetch(asked)) fetched.note(asked)
         const fault = active.length === 0 ? undefined : take(asked, node)
-        return fault === undefined ? asked.handle(asked.request) : meet(fault, asked, node)
+        return fault === undefined ? asked.handle(asked.request) : applyFault(fault, asked, node)
       },
     add(match: FaultMatch, effect: FaultEffect): Fault {
       let release = () => {}
@@ -150,8 +150,8 @@ export function createFaults({ clock, log, chance, nameOf, requests, closed }: P
       const met = occurrences()
       const fault: Active = { match, effect, seen: 0, met, released, release }
       active.push(fault)
-      const used = (times = 1, patience?: Patience) =>
-        patiently(met.reached(times), () => unmet(fault), { ...patience, closed })
+      const used = (times = 1, patience?: TimeoutOptions) =>
+        withTimeout(met.reached(times), () => timeoutMessage(fault), { ...patience, closed })
       return {
         get count() {
           return met.count()

@@ -2,7 +2,7 @@
 import { types } from 'node:util'
 import * as v from 'valibot'
 import { type ErrorName, errorCodes } from '../../../../transport/protocol/errors.ts'
-import type { Patience } from '../common/patience.ts'
+import type { TimeoutOptions } from '../common/patience.ts'
 import {
   amount,
   callback,
@@ -21,7 +21,7 @@ import {
   tolerating,
   whole,
 } from '../common/shape.ts'
-import type { Fields, Wanted } from '../requests/fields.ts'
+import type { Fields, PartitionFilter } from '../requests/fields.ts'
 import { apiName, type ClientRequest, clientPattern } from '../requests/requests.ts'
 
 export const matchFields = () => ({
@@ -128,9 +128,9 @@ export type Fault = {
   /** How many requests have met the fault. */
   readonly count: number
   /** Resolves when this many requests have met the fault; 1 if nothing is given. */
-  used(times?: number, patience?: Patience): Promise<void>
+  used(times?: number, patience?: TimeoutOptions): Promise<void>
   /** The same, for `hold`: resolves when a request waits. */
-  reached(times?: number, patience?: Patience): Promise<void>
+  reached(times?: number, patience?: TimeoutOptions): Promise<void>
   /** Lets all requests go on that wait because of `hold`, also those that are still to come. */
   release(): void
   /** Ends the fault, and releases what it holds. */
@@ -140,7 +140,7 @@ export type Fault = {
 export type Refusal = {
   error: ErrorName
   /** Absent: everything in the request. */
-  wanted: Wanted | undefined
+  wanted: PartitionFilter | undefined
   /** Whether the broker does all that was asked, and only the answer shows an error. */
   after: boolean
 }

@@ -52,7 +52,7 @@ function narrowed<Host extends Features>(
         ? {
             ...handler,
             versions,
-            answer: (...of) => told(handler.answer(...of), { ...release, apis }),
+            answer: (...of) => asRelease(handler.answer(...of), { ...release, apis }),
           }
         : { ...handler, versions },
     )
@@ -60,13 +60,13 @@ function narrowed<Host extends Features>(
   return handlerTable(offered)
 }
 
-type Told = Response<typeof ApiVersions>
+type ApiVersionsResponse = Response<typeof ApiVersions>
 type Later = Answer<Api> | Promise<Answer<Api>>
 
 /** The answer to an ApiVersions request, as a broker of this release gives it. */
-function told(answer: Later, release: Release): Later {
-  if (answer instanceof Promise) return answer.then((given) => told(given, release))
-  const { apiKeys, supportedFeatures, finalizedFeatures, ...rest } = answer as Told
+function asRelease(answer: Later, release: Release): Later {
+  if (answer instanceof Promise) return answer.then((given) => asRelease(given, release))
+  const { apiKeys, supportedFeatures, finalizedFeatures, ...rest } = answer as ApiVersionsResponse
   return {
     ...rest,
     apiKeys: apiKeys.flatMap(({ apiKey, minVersion, maxVersion }) => {
@@ -81,5 +81,5 @@ function told(answer: Later, release: Release): Later {
       const level = Math.min(maxVersionLevel, release.features.get(name) ?? 0)
       return level > 0 ? [{ name, minVersionLevel: level, maxVersionLevel: level }] : []
     }),
-  } satisfies Told
+  } satisfies ApiVersionsResponse
 }

@@ -8,17 +8,17 @@ import type { Api, Request } from '../../../../transport/protocol/api.ts'
 export type Fields = Readonly<Record<string, unknown>>
 
 /** Whether this partition is meant. `partition` is undefined if the api names only topics. */
-export type Wanted = (topic: string, partition: number | undefined) => boolean
+export type PartitionFilter = (topic: string, partition: number | undefined) => boolean
 export type NameOf = (topicId: string) => string | undefined
 
 /** An api that names only topics means all of their partitions. */
-export const wantedOf =
-  (topic: string, partition: number | undefined): Wanted =>
+export const partitionFilterOf =
+  (topic: string, partition: number | undefined): PartitionFilter =>
   (name, index) =>
     name === topic && (partition === undefined || (index ?? partition) === partition)
 
 export const allBut =
-  (wanted: Wanted): Wanted =>
+  (wanted: PartitionFilter): PartitionFilter =>
   (topic, partition) =>
     !wanted(topic, partition)
 
@@ -54,7 +54,7 @@ function indexOf(row: unknown): number | undefined {
   return isFields(row) && name !== undefined ? Number(row[name]) : undefined
 }
 
-function narrowTopic(row: unknown, wanted: Wanted, nameOf: NameOf): unknown[] {
+function narrowTopic(row: unknown, wanted: PartitionFilter, nameOf: NameOf): unknown[] {
   const topic = topicOf(row, nameOf)
   const partitions = isFields(row) ? listIn(row, partitionLists) : undefined
   if (!isFields(row) || partitions === undefined) return wanted(topic, undefined) ? [row] : []
@@ -68,7 +68,11 @@ function narrowTopic(row: unknown, wanted: Wanted, nameOf: NameOf): unknown[] {
  *
  * @returns undefined if nothing is left, or if the message has no list of topics
  */
-export function narrowed<T extends object>(of: T, wanted: Wanted, nameOf: NameOf): T | undefined {
+export function narrowed<T extends object>(
+  of: T,
+  wanted: PartitionFilter,
+  nameOf: NameOf,
+): T | undefined {
   const topics = listIn(of as Fields, topicLists)
   if (topics === undefined) return undefined
   const [name, all] = topics
@@ -108,7 +112,7 @@ export function namesPartition(
   nameOf: NameOf,
 ): boolean {
   if (partition === undefined) return topicsOf(request, nameOf).includes(topic)
-  return narrowed(request, wantedOf(topic, partition), nameOf) !== undefined
+  return narrowed(request, partitionFilterOf(topic, partition), nameOf) !== undefined
 }
 
 const GROUP_KEY = 0

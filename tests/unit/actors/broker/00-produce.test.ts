@@ -147,7 +147,7 @@ test('a refused request with acks=0 closes its connection, as it gets no answer'
   await withBrokers([1], async (rig) => {
     rig.createTopic('orders')
     const whys: string[] = []
-    const asker = { hangUp: (why: string) => void whys.push(why) }
+    const asker = { disconnect: (why: string) => void whys.push(why) }
     const ask = (records: Buffer, index = 0) =>
       produceTo(rig, 1, 'orders', records, { acks: 0, index, asker })
     assert.is(await ask(batchOf(['a'])), undefined)

@@ -113,7 +113,7 @@ test('a death noticed on standby is cancelled when the broker is heard again', a
   await it.brokers(7)
   await it.quorum.depose('kept')
   it.controller.brokerGone(7, registration(7).incarnationId)
-  it.controller.brokerHeard(7, registration(7).incarnationId)
+  it.controller.noteBrokerAlive(7, registration(7).incarnationId)
   await it.quorum.lead(3)
   await settle()
   assert.is(it.committed().brokers().get(7)?.fenced, false)

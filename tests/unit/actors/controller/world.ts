@@ -171,7 +171,7 @@ export function world(properties: Record<string, string> = {}) {
     halt: (why) => faults.push(why),
     bootstrapRecords,
     listenToBrokers() {
-      for (const id of heard) controller.brokerHeard(id, registration(id).incarnationId)
+      for (const id of heard) controller.noteBrokerAlive(id, registration(id).incarnationId)
     },
     lastHeard: ({ nodeId }) => silentSince.get(nodeId) ?? clock.monotonic(),
   })

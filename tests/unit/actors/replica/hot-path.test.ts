@@ -112,7 +112,7 @@ test('an append checks one partition of a waiting reader, not all of them', asyn
     })
     const reading = replicas.fetch({
       ...{ sessionId: 0, sessionEpoch: -1, replicaId: -1, replicaEpoch: -1, usesTopicIds: false },
-      ...{ wishes, forgotten: [], maxWaitMs: 500, maxBytes: 1e7, leaderOnly: true },
+      ...{ partitions: wishes, forgotten: [], maxWaitMs: 500, maxBytes: 1e7, leaderOnly: true },
       reads: 'read_uncommitted',
       minBytes: 3 * PARTITIONS * batchOf(['a']).length,
     })
@@ -186,9 +186,9 @@ test('V8 gives all entries of a fetch session one hidden class', () => {
   }))
   const { session } = sessions.of({
     ...{ sessionId: 0, sessionEpoch: 0, replicaId: -1, replicaEpoch: -1, usesTopicIds: false },
-    ...{ wishes, forgotten: [], reads: 'read_uncommitted' },
+    ...{ partitions: wishes, forgotten: [], reads: 'read_uncommitted' },
   })
-  const [one, other] = [...session.news].slice(-2)
+  const [one, other] = [...session.dirty].slice(-2)
   assert.ok(areAlike(one, other))
 })
 

@@ -10,7 +10,7 @@ import { createImage } from '../../../../actors/metadata/create-image.ts'
 import type { MetadataImage } from '../../../../actors/metadata/image.ts'
 import type { Log } from '../../../../actors/ports/partition-log.ts'
 import { newPartition } from '../../../../actors/replica/partition.ts'
-import { pokeAll } from '../../../../actors/replica/poke.ts'
+import { wakeAllFetches } from '../../../../actors/replica/poke.ts'
 import { askingItself } from '../../../../actors/requests/asker.ts'
 import type { AcknowledgementBatch } from '../../../../actors/share-partition/acknowledge.ts'
 import type { ShareFetchOptions } from '../../../../actors/share-partition/fetch.ts'
@@ -99,12 +99,12 @@ export function leader(configs: Record<string, string>, onAsked = (_: Asked) => 
       const bytes = batchOf(Array(count).fill('job'), { baseOffset: first })
       content.batches.push({ first, end: first + count, bytes })
       replica.highWatermark = first + count
-      pokeAll(replica)
+      wakeAllFetches(replica)
     },
     /** After more than one epoch, another broker may have led meanwhile. */
     raiseEpoch(by: number): void {
       replica.context = { ...replica.context, leaderEpoch: replica.context.leaderEpoch + by }
-      pokeAll(replica)
+      wakeAllFetches(replica)
     },
   }
 }

@@ -3,13 +3,13 @@ import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { beginLife, mortalDisk } from '../../../../runtime/node/killable.ts'
+import { createKillSwitch, killableDisk } from '../../../../runtime/node/killable.ts'
 import type { Disk } from '../../../../runtime/system/disk/disk.ts'
 
 test('the memory of a killed node is freed, even if the node was waiting for its disk', async () => {
-  const life = beginLife()
+  const life = createKillSwitch()
   let synced = (): void => {}
-  const disk = mortalDisk(
+  const disk = killableDisk(
     {
       datasync: () =>
         new Promise<void>((resolve) => {

@@ -2,7 +2,12 @@
  * One node's storage, as in `withStorage`, but on a simulated disk and clock and with power cuts.
  */
 import type { LogConfig, LogStore } from '../../../../actors/ports/partition-log.ts'
-import { beginLife, type Life, mortalClock, mortalDisk } from '../../../../runtime/node/killable.ts'
+import {
+  createKillSwitch,
+  type KillSwitch,
+  killableClock,
+  killableDisk,
+} from '../../../../runtime/node/killable.ts'
 import { writeMetaProperties } from '../../../../runtime/storage/files/meta-properties.ts'
 import { openDirectories } from '../../../../runtime/storage/store/directories.ts'
 import { openLogStore } from '../../../../runtime/storage/store/log-store.ts'
@@ -23,7 +28,7 @@ export function simulatedStorage(chance: SeededRandom, config: LogConfig) {
   disk.mkdir(folder)
   writeMetaProperties(disk, folder, { clusterId, nodeId: 1, directoryId: chance.uuid() })
   disk.syncAll()
-  let life: Life | undefined
+  let life: KillSwitch | undefined
 
   /** Lets time pass until the work is done. */
   async function until<T>(work: Promise<T>): Promise<T> {
@@ -54,12 +59,12 @@ export function simulatedStorage(chance: SeededRandom, config: LogConfig) {
     until,
     pass: (ms: number) => scheduler.run(() => false, ms),
     start(): Promise<LogStore> {
-      life = beginLife()
-      const mortal = mortalDisk(disk, life)
+      life = createKillSwitch()
+      const mortal = killableDisk(disk, life)
       return until(
         openLogStore({
           directories: openDirectories({ disk: mortal, logDirs: [folder], nodeId: 1, clusterId }),
-          clock: mortalClock(machine, life),
+          clock: killableClock(machine, life),
           random: countingRandom(),
           logger: silentLogger,
           configOf: () => config,

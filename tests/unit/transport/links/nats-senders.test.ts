@@ -13,7 +13,7 @@ import { completed } from '../../../../runtime/client/message.ts'
 import { systemClock } from '../../../../runtime/system/clock.ts'
 import type { Endpoint, Link } from '../../../../transport/links/link.ts'
 import { natsLink } from '../../../../transport/links/nats/nats.ts'
-import { kinds, prefixBytes, prefixWriter } from '../../../../transport/links/nats/prefix.ts'
+import { kinds, PREFIX_BYTES, prefixWriter } from '../../../../transport/links/nats/prefix.ts'
 import { call, serveApi } from '../../../../transport/links/rpc.ts'
 import type { Request } from '../../../../transport/protocol/api.ts'
 import { BrokerHeartbeat } from '../../../../transport/schemas/63-broker-heartbeat.ts'
@@ -72,7 +72,7 @@ function linkOf(id: number): Link {
 }
 
 function requestFrom(sender: Endpoint, text: string): Buffer {
-  const prefix = Buffer.alloc(prefixBytes)
+  const prefix = Buffer.alloc(PREFIX_BYTES)
   prefixWriter(sender)(prefix, {
     ...{ kind: kinds.request, connection: 1, incarnationId: null, correlationId: 1 },
     ...{

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { suite } from 'uvu'
-import { patiently } from '../../../../../runtime/embedded/kit/common/patience.ts'
+import { withTimeout } from '../../../../../runtime/embedded/kit/common/patience.ts'
 import { startCluster } from '../../../../../runtime/index.ts'
 
 const test = suite('waiting for an event')
@@ -12,7 +12,7 @@ test('a warning tells what is missing before a test runner ends the test', async
     happen = resolve
   })
   const warned = once(process, 'warning')
-  const waiting = patiently(event, () => 'there is no topic orders')
+  const waiting = withTimeout(event, () => 'there is no topic orders')
   const [warning] = await warned
   assert.match(String(warning), /waiting for 4 s now: there is no topic orders/)
   happen()
@@ -20,7 +20,7 @@ test('a warning tells what is missing before a test runner ends the test', async
 })
 
 test('the error tells it, too', async () => {
-  const waiting = patiently(new Promise(() => {}), () => 'no group', { timeoutMs: 1 })
+  const waiting = withTimeout(new Promise(() => {}), () => 'no group', { timeoutMs: 1 })
   await assert.rejects(waiting, /waited 0.001 s: no group/)
 })
 
