@@ -46,7 +46,7 @@ import {
   needsLeaderHint,
   nodeEndpoints,
   noLeader,
-} from './common/located.ts'
+} from './common/locate-partition.ts'
 import type { BrokerHost } from './hosts/broker.ts'
 
 type Answer = Response<typeof Produce>

@@ -29,7 +29,7 @@ import {
   needsLeaderHint,
   nodeEndpoints,
   noLeader,
-} from './common/located.ts'
+} from './common/locate-partition.ts'
 import type { BrokerHost } from './hosts/broker.ts'
 
 type FetchRequest = Request<typeof Fetch>

@@ -21,7 +21,7 @@ import { andThen, answerEach } from '../requests/budget.ts'
 import { handler } from '../requests/handler.ts'
 import { may } from '../security/authorizer/rights.ts'
 import { levelOf } from './common/isolation-level.ts'
-import { locate, namesPartitions } from './common/located.ts'
+import { locate, namesPartitions } from './common/locate-partition.ts'
 import type { BrokerHost } from './hosts/broker.ts'
 
 type Topic = Request<typeof ListOffsets>['topics'][number]

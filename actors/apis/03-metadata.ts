@@ -27,7 +27,7 @@ import { isInternal, isValidTopicName } from '../metadata/topic-names.ts'
 import { type Asker, handler } from '../requests/handler.ts'
 import { authorizedOperations, may, mayCreateTopic, maySee } from '../security/authorizer/rights.ts'
 import { clusterOperations, NOT_ASKED } from './common/authorized-operations.ts'
-import { endpointOf } from './common/located.ts'
+import { endpointOf } from './common/locate-partition.ts'
 import { isReachable, offlineReplicas, usableLeader } from './common/topic-metadata.ts'
 import type { BrokerHost } from './hosts/broker.ts'
 

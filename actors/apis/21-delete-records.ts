@@ -15,7 +15,7 @@ import { StorageError } from '../ports/partition-log.ts'
 import { checkLeaderEpoch } from '../replica/read.ts'
 import { handler } from '../requests/handler.ts'
 import { may } from '../security/authorizer/rights.ts'
-import { locate, namesPartitions } from './common/located.ts'
+import { locate, namesPartitions } from './common/locate-partition.ts'
 import type { BrokerHost } from './hosts/broker.ts'
 
 type RequestedPartition = Request<typeof DeleteRecords>['topics'][number]['partitions'][number]

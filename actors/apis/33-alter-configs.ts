@@ -9,7 +9,6 @@ import { AlterConfigs } from '../../transport/schemas/33-alter-configs.ts'
 import { legacyAlterConfigs as decide } from '../controller/configs.ts'
 import { handler } from '../requests/handler.ts'
 import { accepted, electWhereNowAllowed, warnOfNoEffect } from './44-incremental-alter-configs.ts'
-import { alterSome } from './common/alter-some.ts'
 import { refuseForbidden } from './common/config-rights.ts'
 import {
   ALTER_TIMEOUT_MS,
@@ -17,6 +16,7 @@ import {
   type ConfigForwarder,
   failedConfigs,
 } from './common/forwarded-configs.ts'
+import { alterSome } from './common/split-resources.ts'
 import type { ControllerHost } from './hosts/controller.ts'
 
 const versions = [0, 2] as const

@@ -18,7 +18,6 @@ import type { Controller } from '../controller/controller.ts'
 import { ELECTIONS_PER_RUN, uncleanRecords } from '../controller/elections.ts'
 import type { Logger } from '../ports/logger.ts'
 import { handler } from '../requests/handler.ts'
-import { alterSome } from './common/alter-some.ts'
 import { alterWithLoggers, type LoggersHost } from './common/broker-loggers.ts'
 import { refuseForbidden } from './common/config-rights.ts'
 import {
@@ -27,6 +26,7 @@ import {
   type ConfigForwarder,
   failedConfigs,
 } from './common/forwarded-configs.ts'
+import { alterSome } from './common/split-resources.ts'
 import type { ControllerHost } from './hosts/controller.ts'
 
 const versions = [0, 1] as const

@@ -12,7 +12,7 @@ import { checkLeaderEpoch } from '../replica/read.ts'
 import { andThen, answerEach } from '../requests/budget.ts'
 import { handler } from '../requests/handler.ts'
 import { may } from '../security/authorizer/rights.ts'
-import { locate } from './common/located.ts'
+import { locate } from './common/locate-partition.ts'
 import type { BrokerHost } from './hosts/broker.ts'
 
 type PartitionAnswer = Response<typeof DescribeProducers>['topics'][number]['partitions'][number]

@@ -15,7 +15,7 @@ import { ReadShareGroupStateSummary } from '../../transport/schemas/87-read-shar
 import type { Outcome, StateRequest, StateResponse } from '../coordinators/share-state/remote.ts'
 import type { ReadState, SharePartitionKey } from '../coordinators/share-state/types.ts'
 import { handler } from '../requests/handler.ts'
-import { namesPartitions } from './common/located.ts'
+import { namesPartitions } from './common/locate-partition.ts'
 import type { BrokerHost } from './hosts/broker.ts'
 
 const needs = { 'Cluster:ClusterAction': true } as const

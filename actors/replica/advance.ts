@@ -11,7 +11,7 @@ import type { Log } from '../ports/partition-log.ts'
 import { highWatermark } from './high-watermark.ts'
 import { type Follower, isCaughtUp, isEligible, isStored } from './isr.ts'
 import { countedEnd, hasMinIsr, isSynced, leaderLog, type Partition } from './partition.ts'
-import { wakeConsumerFetches } from './poke.ts'
+import { wakeConsumerFetches } from './wake-fetches.ts'
 
 type Ports = {
   clock: Clock

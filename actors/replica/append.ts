@@ -23,8 +23,8 @@ import {
   type Partition,
   waitForCommit,
 } from './partition.ts'
-import { wakeFollowerFetches } from './poke.ts'
 import type { AppendOptions, AppendResult } from './types.ts'
+import { wakeFollowerFetches } from './wake-fetches.ts'
 
 export type Appending = {
   partition: Partition | undefined

@@ -8,7 +8,7 @@ import type { ErrorName } from '../../transport/protocol/errors.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Partition } from './partition.ts'
-import { wakeAllFetches } from './poke.ts'
+import { wakeAllFetches } from './wake-fetches.ts'
 
 export type Deleted = { error: ErrorName; lowWatermark: number }
 

@@ -12,11 +12,11 @@ import type { Clock } from '../ports/clock.ts'
 import type { Room } from '../ports/partition-log.ts'
 import type { Departure } from '../requests/departure.ts'
 import type { FetchSessions, SessionRequest } from './fetch-session.ts'
-import type { ChooseReplica, Reader } from './nearest.ts'
 import type { FetchEntry, FetchSession, ParkedFetch } from './partition.ts'
 import { type Partition, unwatch, watch } from './partition.ts'
 import { type Position, positionOf, readableBytes, refused } from './read.ts'
 import { type FetchedPartition, nothingOf, type Reading, readPartition } from './read-partition.ts'
+import type { ChooseReplica, Reader } from './replica-selector.ts'
 
 /** Returns NONE if the client may read the topic. Only the first check of a fetch logs a denial. */
 export type TopicCheck = (entry: FetchEntry, ask: 'first' | 'again') => ErrorName

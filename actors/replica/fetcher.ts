@@ -16,9 +16,9 @@ import type { Fetch } from '../../transport/schemas/01-fetch.ts'
 import { InvariantError } from '../common/invariant.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Logger } from '../ports/logger.ts'
+import { createTakeAnswer, type TakeAnswerPorts } from './fetch-response.ts'
 import { createFollowed, RETRY_MS } from './followed.ts'
 import type { Partition } from './partition.ts'
-import { createTakeAnswer, type TakeAnswerPorts } from './take-answer.ts'
 
 type FetchRequest = Request<typeof Fetch>
 type FetchResponse = Response<typeof Fetch>

@@ -13,13 +13,13 @@ import type { Clock } from '../ports/clock.ts'
 import type { Logger } from '../ports/logger.ts'
 import { type Log, StorageError } from '../ports/partition-log.ts'
 import type { SendToReplica } from './charts.ts'
+import { type FetchedData, isDiverging, type Taken } from './fetch-response.ts'
 import { createFetcher, type Fetcher, type FetcherSettings } from './fetcher.ts'
 import { askLeaderOffsets, EARLIEST, LATEST } from './leader-offsets.ts'
 import type { Partition } from './partition.ts'
-import { wakeConsumerFetches } from './poke.ts'
 import { empty } from './read.ts'
-import { type FetchedData, isDiverging, type Taken } from './take-answer.ts'
 import { createTruncation } from './truncation.ts'
+import { wakeConsumerFetches } from './wake-fetches.ts'
 
 type Ports = {
   nodeId: number

@@ -16,10 +16,10 @@ import type { Followers } from './follower.ts'
 import type { Leading } from './leader.ts'
 import { createLocalLogs } from './local-logs.ts'
 import { newPartition, type Partition } from './partition.ts'
-import { wakeAllFetches } from './poke.ts'
 import { inSlices } from './slices.ts'
 import type { ReplicaTable } from './table.ts'
 import { topicSettings } from './topic-settings.ts'
+import { wakeAllFetches } from './wake-fetches.ts'
 
 type Ports = {
   nodeId: number

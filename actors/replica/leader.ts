@@ -23,7 +23,7 @@ import {
   noteFetch,
 } from './isr.ts'
 import { type FetchEntry, leaderLog, type Partition, takeWaiters } from './partition.ts'
-import { wakeAllFetches } from './poke.ts'
+import { wakeAllFetches } from './wake-fetches.ts'
 
 type Ports = {
   nodeId: number

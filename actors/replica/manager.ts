@@ -30,12 +30,12 @@ import type { FetcherSettings } from './fetcher.ts'
 import { createFollowing } from './follower.ts'
 import { createHosting } from './hosting.ts'
 import { createLeading } from './leader.ts'
-import { chooseReplica } from './nearest.ts'
 import { type FetchEntry, type Partition, viewOf, waitForCommit } from './partition.ts'
-import { wakeAllFetches } from './poke.ts'
+import { chooseReplica } from './replica-selector.ts'
 import { createReplicaTable } from './table.ts'
 import type { AppendOptions, AppendResult, ReplicaManager } from './types.ts'
 import { createUpkeep } from './upkeep.ts'
+import { wakeAllFetches } from './wake-fetches.ts'
 
 export type ReplicaPorts = {
   nodeId: number

@@ -7,9 +7,9 @@ import type { ErrorName } from '../../transport/protocol/errors.ts'
 import { batches, nextOffset } from '../../transport/records/batch.ts'
 import type { Room } from '../ports/partition-log.ts'
 import type { FetchEntry, Partition } from './partition.ts'
-import { beginReadingAtFollowers } from './poke.ts'
 import { type Divergence, empty, type Position, readRecords } from './read.ts'
 import { lastStableOffset } from './readable.ts'
+import { beginReadingAtFollowers } from './wake-fetches.ts'
 
 export type FetchedPartition = {
   topic: string

@@ -6,8 +6,8 @@
 import type { Logger } from '../ports/logger.ts'
 import { type Log, StorageError } from '../ports/partition-log.ts'
 import type { Partition } from './partition.ts'
-import { wakeAllFetches } from './poke.ts'
 import { endOfEpoch } from './read.ts'
+import { wakeAllFetches } from './wake-fetches.ts'
 
 export function createTruncation(log: Logger) {
   function truncateTo(partition: Partition, own: Log, offset: number): void {

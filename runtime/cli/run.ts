@@ -9,7 +9,7 @@ import { startCluster } from '../embedded/cluster/cluster.ts'
 import { UserError } from '../system/user-error.ts'
 import { type ClusterArguments, clusterOptions } from './cluster-arguments.ts'
 import { letHeapGrow } from './common/heap.ts'
-import { startControlServer } from './controlled.ts'
+import { startControlServer } from './control-server.ts'
 import { launcherEnded } from './launchers.ts'
 
 const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const

@@ -9,7 +9,7 @@ import type { ControlServer } from '../embedded/control/server.ts'
 import { printable } from '../system/printable.ts'
 import { type ClusterArguments, clusterOptions } from './cluster-arguments.ts'
 import { letHeapGrow } from './common/heap.ts'
-import { startControlServer } from './controlled.ts'
+import { startControlServer } from './control-server.ts'
 import { untilStopped } from './until-stopped.ts'
 
 /** Prints progress for people, or one JSON object per line for scripts. */

@@ -1,6 +1,6 @@
 /** Reads a file of client properties as Kafka's clients do: references are resolved, and values are trimmed. */
 import { nearest } from '../config/edit-distance.ts'
-import { placesIn } from '../config/places.ts'
+import { placesIn } from '../config/error-location.ts'
 import { readPropertyLines, valuesOf } from '../config/properties.ts'
 import { resolveReferences } from '../config/providers.ts'
 import { UserError } from '../system/user-error.ts'

@@ -8,7 +8,7 @@ import { failureOf } from './failures.ts'
 import { grouped } from './grouped.ts'
 import { type Leaders, leadersOf } from './leaders.ts'
 import { type Isolation, isolationLevels, offsetsOf } from './offsets.ts'
-import { visibleRecords } from './visible.ts'
+import { visibleRecords } from './visible-records.ts'
 
 /** Records of one partition, in offset order. */
 export type Chunk = { partition: number; entries: RecordEntry[] }

@@ -18,7 +18,7 @@ import {
 import { notBuiltAmong } from '../../actors/config/effects.ts'
 import { type DynamicLayers, layeredConfig } from '../../actors/config/layered-config.ts'
 import { checkedValue } from '../../actors/config/validation.ts'
-import { RACK_AWARE, replicaSelectors } from '../../actors/replica/nearest.ts'
+import { RACK_AWARE, replicaSelectors } from '../../actors/replica/replica-selector.ts'
 import { KafkaError } from '../../transport/protocol/errors.ts'
 import { authorizerSettings } from './authorizer.ts'
 import { checkBetweenNodes } from './between-nodes.ts'

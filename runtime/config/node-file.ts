@@ -6,7 +6,7 @@
 import { isKnown, nodeConfigDefinition } from '../../actors/config/definitions.ts'
 import { nodeConfig } from './config.ts'
 import { ConfigError, misconfigured } from './config-error.ts'
-import { likelyMistake, lostBackslash, placesIn } from './places.ts'
+import { likelyMistake, lostBackslash, placesIn } from './error-location.ts'
 import { type Property, readPropertyLines, valuesOf } from './properties.ts'
 import type { NodeConfig } from './types.ts'
 

@@ -2,8 +2,8 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { play, type Result } from './simulate.ts'
+import { enact, type Scenario } from './world/harness.ts'
 import { parseScript } from './world/script.ts'
-import { enact, type Scenario } from './world/stage.ts'
 import type { TraceEvent } from './world/trace.ts'
 
 const folder = new URL('./scenarios/', import.meta.url)
@@ -31,7 +31,7 @@ export function scenariosEntry(names: readonly string[]): string {
   return [
     `import { parseScript } from './world/script.ts'`,
     `import { play } from './simulate.ts'`,
-    `import { enact } from './world/stage.ts'`,
+    `import { enact } from './world/harness.ts'`,
     `import { tellTried } from './runner/tried.ts'`,
     ...names.map(imported),
     ...names.map(played),

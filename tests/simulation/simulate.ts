@@ -7,9 +7,9 @@ import { uncompacted } from './checkers/cleanup.ts'
 import { areMoved } from './checkers/reassignment.ts'
 import { type Clients, createClients } from './clients/workload.ts'
 import { type DrawOptions, drawScript } from './draw/draw.ts'
+import type { MessageFault } from './world/paths.ts'
 import type { Action, Fault, Operation, Script } from './world/script.ts'
 import type { TraceEvent } from './world/trace.ts'
-import type { MessageFault } from './world/ways.ts'
 import {
   createWorld,
   haveEqualImages,

@@ -11,7 +11,7 @@ import { configOperations as operations } from '../../config/types.ts'
 import { errorOf, noError } from '../../controller/cluster.ts'
 import type { LogLevels } from '../../ports/logger.ts'
 import { demand, type Requester, type Right } from '../../security/authorizer/rights.ts'
-import { type AlterAnswer, alterSome } from './alter-some.ts'
+import { type AlterAnswer, alterSome } from './split-resources.ts'
 
 export const BROKER_LOGGER = 8
 

@@ -9,7 +9,7 @@ import {
   type Requester,
   type Right,
 } from '../../security/authorizer/rights.ts'
-import type { NamedResource } from './alter-some.ts'
+import type { NamedResource } from './split-resources.ts'
 
 export function configRight(
   operation: 'DescribeConfigs' | 'AlterConfigs',

@@ -10,8 +10,8 @@ import { splitList } from '../../config/validation.ts'
 import { errorOf } from '../../controller/cluster.ts'
 import { resourceTypes } from '../../metadata/apply.ts'
 import type { LogDirectory } from '../../ports/partition-log.ts'
-import { type AlterAnswer, alterSome, type NamedResource } from './alter-some.ts'
 import type { Forwarder } from './forwarded.ts'
+import { type AlterAnswer, alterSome, type NamedResource } from './split-resources.ts'
 
 export type ConfigForwarder = Forwarder & {
   readonly nodeId: number

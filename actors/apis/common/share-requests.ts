@@ -7,7 +7,12 @@ import type { Asker } from '../../requests/handler.ts'
 import { FINAL_EPOCH } from '../../share-partition/sessions.ts'
 import type { Failure, Member, PartitionId, ShareSession } from '../../share-partition/types.ts'
 import type { BrokerHost } from '../hosts/broker.ts'
-import { type CurrentLeader, currentLeader, needsLeaderHint, nodeEndpoints } from './located.ts'
+import {
+  type CurrentLeader,
+  currentLeader,
+  needsLeaderHint,
+  nodeEndpoints,
+} from './locate-partition.ts'
 
 type ShareRequest = Request<typeof ShareAcknowledge>
 export type SessionContext = { host: BrokerHost; asker: Asker; session: ShareSession }

@@ -2,7 +2,7 @@
 import type { ErrorName } from '../../../transport/protocol/errors.ts'
 import { isOnlineDirectory } from '../../metadata/directory-ids.ts'
 import type { BrokerState, MetadataImage, PartitionState } from '../../metadata/image.ts'
-import { endpointOf, isAlive } from './located.ts'
+import { endpointOf, isAlive } from './locate-partition.ts'
 
 /** The broker is alive, and clients of this listener can reach it. */
 export const isReachable = (broker: BrokerState | undefined, listenerName: string): boolean =>

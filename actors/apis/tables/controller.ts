@@ -47,7 +47,7 @@ import { allocateProducerIds } from '../67-allocate-producer-ids.ts'
 import { controllerRegistration } from '../70-controller-registration.ts'
 import { assignReplicasToDirs } from '../73-assign-replicas-to-dirs.ts'
 import { unregisterController } from '../94-unregister-controller.ts'
-import { withMutationQuota } from '../common/mutating.ts'
+import { withMutationQuota } from '../common/mutation-quota.ts'
 import type { ControllerHost } from '../hosts/controller.ts'
 
 /** Requests of clients that brokers forward in an Envelope. */

@@ -4,8 +4,8 @@
  */
 import { type Command, Option } from 'commander'
 import { collect, count, repeatable } from '../common/options.ts'
-import type { CommonOptions } from './connected.ts'
-import { PLACES } from './places.ts'
+import { PLACES } from './position-help.ts'
+import type { CommonOptions } from './with-client.ts'
 
 /** The parts of the command line that `samsa.ts` shares. */
 export type Shared = {

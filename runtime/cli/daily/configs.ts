@@ -8,9 +8,9 @@ import {
 } from '../../client/configs.ts'
 import { UserError } from '../../system/user-error.ts'
 import { pairsOf } from '../common/pairs.ts'
-import { type CommonOptions, show, warn, withClient } from './connected.ts'
 import { closest } from './names.ts'
 import { lines, table } from './table.ts'
+import { type CommonOptions, show, warn, withClient } from './with-client.ts'
 
 export type ConfigsOptions = CommonOptions & {
   all?: boolean

@@ -8,11 +8,11 @@ import type { Isolation } from '../../client/offsets.ts'
 import { arrivals, type ReceivedRecord } from '../../client/records.ts'
 import { printable } from '../../system/printable.ts'
 import { UserError } from '../../system/user-error.ts'
-import { type CommonOptions, type Properties, warn, withClient } from './connected.ts'
 import { unescaped } from './escapes.ts'
+import { checkReached, fromOf } from './position.ts'
 import { progress } from './progress.ts'
 import { formatter } from './record-format.ts'
-import { checkReached, fromOf } from './where.ts'
+import { type CommonOptions, type Properties, warn, withClient } from './with-client.ts'
 
 export type ConsumeCommand = CommonOptions & {
   from?: string

@@ -9,11 +9,11 @@ import { type ByPartition, setIn } from '../../client/offsets.ts'
 import { rangeOf } from '../../client/records.ts'
 import { printable } from '../../system/printable.ts'
 import { UserError } from '../../system/user-error.ts'
-import { type CommonOptions, show, withClient } from './connected.ts'
 import { lagTable } from './lag-table.ts'
 import { chosen } from './names.ts'
+import { checkReached, fromOf } from './position.ts'
 import { counted, lines, table } from './table.ts'
-import { checkReached, fromOf } from './where.ts'
+import { type CommonOptions, show, withClient } from './with-client.ts'
 
 const kind = { what: 'group', verbs: ['reset', 'delete'] }
 

@@ -1,9 +1,9 @@
 /** `samsa lag`: tells how many records groups have not read yet. */
 import { describeGroup } from '../../client/group-members.ts'
 import { groupLag } from '../../client/lag.ts'
-import { type CommonOptions, show, withClient } from './connected.ts'
 import { namedGroups, ofEach } from './groups.ts'
 import { lagSummary, lagTable } from './lag-table.ts'
+import { type CommonOptions, show, withClient } from './with-client.ts'
 
 /** Without names, one line for each topic of all groups; with names, one for each partition. */
 export const lag = (names: string[], options: CommonOptions): Promise<void> =>

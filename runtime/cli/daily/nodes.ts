@@ -1,8 +1,8 @@
 /** `samsa nodes`: lists brokers and controllers. */
 import { describeCluster, type NodeDescription } from '../../client/nodes.ts'
 import { printable } from '../../system/printable.ts'
-import { type CommonOptions, show, withClient } from './connected.ts'
 import { table } from './table.ts'
+import { type CommonOptions, show, withClient } from './with-client.ts'
 
 function stateOf({ address, isBroker }: NodeDescription): string {
   if (!isBroker) return 'controller'

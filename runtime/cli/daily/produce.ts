@@ -8,11 +8,11 @@ import type { Written } from '../../client/sending.ts'
 import { printable } from '../../system/printable.ts'
 import { UserError } from '../../system/user-error.ts'
 import { pairOf } from '../common/pairs.ts'
-import { type CommonOptions, warn, withClient } from './connected.ts'
 import { unescaped } from './escapes.ts'
 import { linesOf } from './lines.ts'
 import { progress } from './progress.ts'
 import { counted } from './table.ts'
+import { type CommonOptions, warn, withClient } from './with-client.ts'
 
 export type ProduceCommand = CommonOptions & {
   key?: string

@@ -11,9 +11,9 @@ import {
 } from '../../client/topics.ts'
 import { printable } from '../../system/printable.ts'
 import { pairsOf } from '../common/pairs.ts'
-import { type CommonOptions, show, withClient } from './connected.ts'
 import { chosen } from './names.ts'
 import { counted, lines, table } from './table.ts'
+import { type CommonOptions, show, withClient } from './with-client.ts'
 
 const topicKind = { what: 'topic', verbs: ['create', 'alter', 'delete'] }
 

@@ -4,7 +4,6 @@
  */
 import * as v from 'valibot'
 import { UserError } from '../../system/user-error.ts'
-import { timeoutFields } from '../kit/common/patience.ts'
 import {
   amount,
   check,
@@ -20,10 +19,11 @@ import {
   text,
   whole,
 } from '../kit/common/shape.ts'
+import { timeoutFields } from '../kit/common/timeout.ts'
 import { checkFault } from '../kit/faults/check.ts'
 import { effectFields, type Fault, matchFields, misplaced } from '../kit/faults/types.ts'
 import { type DiskFaults, diskOperations, slowFields } from '../kit/faulty-disk.ts'
-import { limitFields } from '../kit/limited.ts'
+import { limitFields } from '../kit/limited-write.ts'
 import { delayFields, type NetworkFaults, peerGroups, peerList } from '../kit/network.ts'
 import {
   firstOffset,

@@ -5,7 +5,7 @@ import { duration } from '../cluster/checked.ts'
 import { millisecondsOf } from '../kit/common/duration.ts'
 import { amount, list, oneOf, whole } from '../kit/common/shape.ts'
 import { diskOperations, slowFields } from '../kit/faulty-disk.ts'
-import { limitFields } from '../kit/limited.ts'
+import { limitFields } from '../kit/limited-write.ts'
 import { delayFields, peerGroups, peerList } from '../kit/network.ts'
 import { about, aboutAll, type Route, route } from './route.ts'
 

@@ -1,7 +1,6 @@
 /** One operation of the HTTP interface: what OpenAPI says of it, and what it does. */
 import * as v from 'valibot'
 import type { Cluster } from '../cluster/type.ts'
-import { timeoutFields } from '../kit/common/patience.ts'
 import {
   type Entries,
   isObject,
@@ -12,6 +11,7 @@ import {
   type ValuesOf,
   whole,
 } from '../kit/common/shape.ts'
+import { timeoutFields } from '../kit/common/timeout.ts'
 import type { Fault } from '../kit/faults/types.ts'
 import { offset } from '../kit/record-options.ts'
 import { groupStates } from '../kit/until.ts'

@@ -3,7 +3,7 @@ import * as v from 'valibot'
 import type { MemoryNetwork } from '../../../transport/links/memory/memory.ts'
 import { UserError } from '../../system/user-error.ts'
 import { either, list, milliseconds, type OptionsOf, type Shape, whole } from './common/shape.ts'
-import type { Limit } from './limited.ts'
+import type { Limit } from './limited-write.ts'
 import type { ClientSockets } from './sockets.ts'
 
 /** The id of a node, or all clients together. */

@@ -8,7 +8,7 @@ import type { Accept, Socket, SocketEvents } from '../../../transport/tcp/socket
 import type { World } from '../../node/world.ts'
 import type { Gate } from './gate.ts'
 import { createLane } from './lane.ts'
-import { type Limit, limitedWrite } from './limited.ts'
+import { type Limit, limitedWrite } from './limited-write.ts'
 
 export type ClientSockets = {
   openListener: World['openListener']

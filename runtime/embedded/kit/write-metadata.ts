@@ -4,7 +4,7 @@ import { KafkaError } from '../../../transport/protocol/errors.ts'
 import type { MetadataRecord } from '../../../transport/records/metadata.ts'
 import type { NodeParts } from '../../node/node.ts'
 import { backgroundClock } from '../../system/clock.ts'
-import { withTimeout } from './common/patience.ts'
+import { withTimeout } from './common/timeout.ts'
 
 /**
  * Resolves when all running brokers have the records. After a failover, `decide` is called again.

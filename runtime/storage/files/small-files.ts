@@ -5,7 +5,7 @@
  */
 import type { Logger } from '../../../actors/ports/logger.ts'
 import { type Disk, joinPath } from '../../system/disk/disk.ts'
-import { withPathInErrors } from '../../system/disk/naming.ts'
+import { withPathInErrors } from '../../system/disk/error-path.ts'
 
 export const TEMPORARY = '.tmp'
 

@@ -28,7 +28,7 @@ import {
 import { walkBatches } from '../segment/walk.ts'
 import { dropSegments } from './drop-segments.ts'
 import { firstOffset, isGapExplained, isLeftByKilledKafka, showsCompaction } from './gaps.ts'
-import { lastIntactEnd, SEARCH_BYTES_MAX } from './held-end.ts'
+import { lastIntactEnd, SEARCH_BYTES_MAX } from './intact-end.ts'
 import { assignEpoch, epochAt, latestEpoch, truncateEpochsFromEnd } from './leader-epochs.ts'
 import { isUnfinishedBatch, type Rest, setAside, usedBytes } from './set-aside.ts'
 import { type LogState, mayHaveGaps, segmentAt, segmentIndexAt } from './state.ts'

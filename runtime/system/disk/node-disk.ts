@@ -23,7 +23,7 @@ import {
 import { promisify } from 'node:util'
 import { openFilesMax } from '../open-files-max.ts'
 import type { Disk, FileStat, OpenMode } from './disk.ts'
-import { withPathInErrors } from './naming.ts'
+import { withPathInErrors } from './error-path.ts'
 import { lockFile } from './node-lock.ts'
 
 const flags: Record<OpenMode, string> = { read: 'r', write: 'r+', create: 'w+' }

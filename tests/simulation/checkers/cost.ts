@@ -3,7 +3,7 @@
  * same operations run in two clusters, one of which has ten times the topics. The cost is the
  * number of records, and the number and bytes of the messages between nodes.
  */
-import { enact, quietScript, type Stage } from '../world/stage.ts'
+import { enact, quietScript, type Stage } from '../world/harness.ts'
 import { must } from './violation.ts'
 
 type Cost = { records: number; messages: number; bytes: number }

@@ -13,8 +13,8 @@ import { allAcls } from '../../support/authorizer.ts'
 import { must } from '../checkers/violation.ts'
 import type { SimNode } from '../world/cluster.ts'
 import type { World } from '../world/world.ts'
-import { fetchFrom, produceTo } from './asker.ts'
 import { type Client, NoAnswerError } from './client.ts'
+import { fetchFrom, produceTo } from './single-requests.ts'
 
 /** The other clients keep all rights, because no ACL covers their resources. */
 export const withAuthorizer = {

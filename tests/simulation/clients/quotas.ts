@@ -1,7 +1,7 @@
 /** Sets quotas in scenarios, and checks from the client's side that they hold (Q1). */
 import { AlterClientQuotas } from '../../../transport/schemas/49-alter-client-quotas.ts'
 import { must } from '../checkers/violation.ts'
-import type { Stage } from '../world/stage.ts'
+import type { Stage } from '../world/harness.ts'
 
 /** Resolves when every node knows the quota, which must be the first one of the cluster. */
 export async function setQuota(stage: Stage, clientId: string, op: { key: string; value: number }) {

@@ -7,8 +7,8 @@ import { Fetch } from '../../../transport/schemas/01-fetch.ts'
 import { ListOffsets } from '../../../transport/schemas/02-list-offsets.ts'
 import { OffsetForLeaderEpoch } from '../../../transport/schemas/23-offset-for-leader-epoch.ts'
 import type { SimCluster } from '../world/cluster.ts'
+import type { Ask, Foe } from './bad-client.ts'
 import { fetchRequest } from './consumer.ts'
-import type { Ask, Foe } from './foe.ts'
 
 /** Higher than any offset. */
 const beyond = 1e12

@@ -6,8 +6,8 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Api } from '../../../transport/protocol/api.ts'
 import { type ErrorName, errorCodes } from '../../../transport/protocol/errors.ts'
+import { createFoe } from './bad-client.ts'
 import type { Client } from './client.ts'
-import { createFoe } from './foe.ts'
 import { actAsZombie } from './zombie-member.ts'
 
 const [home, other] = [1, 2]

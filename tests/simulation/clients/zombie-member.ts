@@ -4,7 +4,7 @@
  */
 import { errorCodes } from '../../../transport/protocol/errors.ts'
 import { must } from '../checkers/violation.ts'
-import type { Foe } from './foe.ts'
+import type { Foe } from './bad-client.ts'
 import { type GroupRequests, groupRequests, type Identity } from './group-requests.ts'
 
 /** @param wrongOffset returns an offset that no valid commit uses */

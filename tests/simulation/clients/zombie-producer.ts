@@ -6,7 +6,7 @@
 import { errorCodes } from '../../../transport/protocol/errors.ts'
 import type { ProducerChecker } from '../checkers/producer.ts'
 import { must } from '../checkers/violation.ts'
-import type { Foe } from './foe.ts'
+import type { Foe } from './bad-client.ts'
 import { createLocator } from './locator.ts'
 import { produceTo, takeProducerId } from './raw-produce.ts'
 

@@ -3,11 +3,12 @@
  * has a random stream of its own, so that a change to one kind does not change the others.
  */
 
-import { RACK_AWARE } from '../../../actors/replica/nearest.ts'
+import { RACK_AWARE } from '../../../actors/replica/replica-selector.ts'
 import { cleanupFor } from '../checkers/cleanup.ts'
 import { withAuthorizer } from '../clients/acls.ts'
 import { demandingWorkers, shareConfig, workers } from '../clients/share-group.ts'
 import { streamsConfig } from '../clients/streams-groups.ts'
+import type { MessageFault } from '../world/paths.ts'
 import { type SeededRandom, seededRandom } from '../world/random.ts'
 import {
   type Action,
@@ -18,7 +19,6 @@ import {
   type Timed,
   type TopicSpec,
 } from '../world/script.ts'
-import type { MessageFault } from '../world/ways.ts'
 import { drawFaults, type FaultName, faultNames } from './faults.ts'
 import { drawNats, drawShape, type ShapeOptions } from './shape.ts'
 import { drawTransactions } from './transactions.ts'

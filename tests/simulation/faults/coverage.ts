@@ -3,7 +3,7 @@
  * happened. An entry without a name is covered elsewhere, or says why it is not covered.
  */
 import type { FaultName } from '../draw/faults.ts'
-import type { MessageFault } from '../world/ways.ts'
+import type { MessageFault } from '../world/paths.ts'
 
 export type CoveredName = FaultName | MessageFault
 

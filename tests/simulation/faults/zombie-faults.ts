@@ -3,7 +3,7 @@
  * readers with wrong metadata. Each answer that they get is checked.
  */
 
-import { createFoe, type Foe, OverError } from '../clients/foe.ts'
+import { createFoe, type Foe, OverError } from '../clients/bad-client.ts'
 import { readAstray } from '../clients/stale-reader.ts'
 import { actAsZombie } from '../clients/zombie-member.ts'
 import { sendAsZombie } from '../clients/zombie-producer.ts'

@@ -47,7 +47,7 @@ export const namedMutants: Mutant[] = [
   {
     name: 'a follower ignores the high watermark of an answer without new records',
     rules: ['L4'],
-    patches: [instead('actors/replica/take-answer.ts', 'hasBounds', '() => false')],
+    patches: [instead('actors/replica/fetch-response.ts', 'hasBounds', '() => false')],
     run: { scenario: 'same-records-twice' },
   },
   {

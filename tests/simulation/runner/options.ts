@@ -6,7 +6,7 @@ import { faultNames } from '../draw/faults.ts'
 import { type WorkloadName, workloadNames } from '../draw/workload.ts'
 import { coverageTable } from '../faults/coverage.ts'
 import { scenarioNames } from '../scenarios.ts'
-import { messageFaults } from '../world/ways.ts'
+import { messageFaults } from '../world/paths.ts'
 
 export type Options = {
   seeds: { first: number; last: number } | undefined

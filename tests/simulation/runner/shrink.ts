@@ -5,6 +5,7 @@
  */
 
 import { play } from '../simulate.ts'
+import { quietNetwork } from '../world/paths.ts'
 import {
   LEDGER,
   type ProducerSpec,
@@ -12,7 +13,6 @@ import {
   type TopicSpec,
   type TransactorSpec,
 } from '../world/script.ts'
-import { quietNetwork } from '../world/ways.ts'
 import { type Told, tell } from './told.ts'
 
 export type Shrunk = { script: Script; told: Told }

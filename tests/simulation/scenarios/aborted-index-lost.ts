@@ -1,6 +1,6 @@
-import { startLateReader } from '../clients/late-reader.ts'
-import { startTransactor } from '../clients/lone-transactor.ts'
-import { quietScript, type Scenario } from '../world/stage.ts'
+import { startLateReader } from '../clients/late-consumer.ts'
+import { startTransactor } from '../clients/scripted-transactor.ts'
+import { quietScript, type Scenario } from '../world/harness.ts'
 
 export const scenario: Scenario = {
   lesson:

@@ -1,5 +1,5 @@
 import type { SimNode } from '../world/cluster.ts'
-import { quietScript, type Scenario, type Stage } from '../world/stage.ts'
+import { quietScript, type Scenario, type Stage } from '../world/harness.ts'
 
 const script = quietScript(54, { controllers: 3, replicas: [1, 2, 3] })
 script.workload.topics[0]!.configs = { 'flush.messages': '1' }

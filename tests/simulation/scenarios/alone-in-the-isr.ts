@@ -1,4 +1,4 @@
-import { quietScript, type Scenario } from '../world/stage.ts'
+import { quietScript, type Scenario } from '../world/harness.ts'
 
 const script = quietScript(32, { controllers: 3 })
 script.workload.producers.push({ name: 'content-with-one', acks: 1, inFlightMax: 1 })

@@ -1,4 +1,4 @@
-import { quietScript, type Scenario, type Stage } from '../world/stage.ts'
+import { quietScript, type Scenario, type Stage } from '../world/harness.ts'
 
 const brokers = [1, 2, 3]
 const script = quietScript(56, { partitions: 4 })

@@ -1,4 +1,4 @@
-import { quietScript, type Scenario } from '../world/stage.ts'
+import { quietScript, type Scenario } from '../world/harness.ts'
 
 const maxPayload = 64 * 1024
 const bytes = 900 * 1024

@@ -1,6 +1,6 @@
-import { fetchFrom } from '../clients/asker.ts'
 import { NoAnswerError } from '../clients/client.ts'
-import { quietScript, type Scenario } from '../world/stage.ts'
+import { fetchFrom } from '../clients/single-requests.ts'
+import { quietScript, type Scenario } from '../world/harness.ts'
 
 export const scenario: Scenario = {
   lesson:

@@ -1,5 +1,5 @@
-import { reassign } from '../clients/asker.ts'
-import { quietScript, type Scenario } from '../world/stage.ts'
+import { reassign } from '../clients/single-requests.ts'
+import { quietScript, type Scenario } from '../world/harness.ts'
 
 const replicas = [1, 2, 3]
 

@@ -2,8 +2,8 @@ import { errorCodes } from '../../../transport/protocol/errors.ts'
 import type { Client } from '../clients/client.ts'
 import { createMember, type Member, type MemberEvents } from '../clients/group-member.ts'
 import { groupRequests } from '../clients/group-requests.ts'
-import { findCoordinator } from '../clients/lone-member.ts'
-import { quietScript, type Scenario } from '../world/stage.ts'
+import { findCoordinator } from '../clients/single-member.ts'
+import { quietScript, type Scenario } from '../world/harness.ts'
 
 const groups = ['head', 'middle', 'tail']
 const partitions = 6

@@ -1,7 +1,7 @@
 import { errorCodes } from '../../../transport/protocol/errors.ts'
 import { groupRequests, type Identity } from '../clients/group-requests.ts'
-import { findCoordinator, joinAlone } from '../clients/lone-member.ts'
-import { quietScript, type Scenario } from '../world/stage.ts'
+import { findCoordinator, joinAlone } from '../clients/single-member.ts'
+import { quietScript, type Scenario } from '../world/harness.ts'
 
 const groupId = 'readers'
 const topic = 'first'

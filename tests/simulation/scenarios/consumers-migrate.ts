@@ -1,6 +1,6 @@
 import { createGroups } from '../clients/groups.ts'
 import { consumerTimes } from '../draw/workload.ts'
-import { quietScript, type Scenario } from '../world/stage.ts'
+import { quietScript, type Scenario } from '../world/harness.ts'
 
 const group = 'migrating'
 const script = quietScript(849, { partitions: 6, config: consumerTimes })

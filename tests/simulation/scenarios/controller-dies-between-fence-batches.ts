@@ -1,5 +1,5 @@
 import { METADATA } from '../checkers/quorum.ts'
-import { quietScript, type Scenario } from '../world/stage.ts'
+import { quietScript, type Scenario } from '../world/harness.ts'
 
 const partitions = 5_300
 const dead = 3

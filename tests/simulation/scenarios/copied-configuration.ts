@@ -1,5 +1,5 @@
 import { UserError } from '../../../runtime/system/user-error.ts'
-import { quietScript, type Scenario } from '../world/stage.ts'
+import { quietScript, type Scenario } from '../world/harness.ts'
 
 export const scenario: Scenario = {
   lesson:

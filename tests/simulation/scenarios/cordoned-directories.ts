@@ -1,6 +1,6 @@
 import { errorCodes } from '../../../transport/protocol/errors.ts'
 import { IncrementalAlterConfigs } from '../../../transport/schemas/44-incremental-alter-configs.ts'
-import { quietScript, type Scenario, type Stage } from '../world/stage.ts'
+import { quietScript, type Scenario, type Stage } from '../world/harness.ts'
 
 const BROKER = 4
 const SET = 0

@@ -1,6 +1,6 @@
 import { layout } from '../../../transport/records/batch.ts'
 import { METADATA } from '../checkers/quorum.ts'
-import { quietScript, type Scenario } from '../world/stage.ts'
+import { quietScript, type Scenario } from '../world/harness.ts'
 
 /** How a batch is altered on its way to a follower. */
 const alterations: Record<string, (batch: Buffer) => void> = {

@@ -5,7 +5,7 @@ import { Produce } from '../../../transport/schemas/00-produce.ts'
 import { DescribeGroups } from '../../../transport/schemas/15-describe-groups.ts'
 import { DescribeConfigs } from '../../../transport/schemas/32-describe-configs.ts'
 import { NO_TOPIC_ID } from '../clients/client.ts'
-import { quietScript, type Scenario, type Stage } from '../world/stage.ts'
+import { quietScript, type Scenario, type Stage } from '../world/harness.ts'
 
 const MIB = 1024 * 1024
 const errorsOf = (answers: { errorCode: number }[]) =>

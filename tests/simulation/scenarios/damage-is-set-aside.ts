@@ -1,7 +1,7 @@
 import { METADATA } from '../checkers/quorum.ts'
 import { must } from '../checkers/violation.ts'
 import type { SimNode } from '../world/cluster.ts'
-import { quietScript, type Scenario, type Stage } from '../world/stage.ts'
+import { quietScript, type Scenario, type Stage } from '../world/harness.ts'
 
 /** Gives a batch in the middle of a log the magic 3. @returns all bytes from that batch on */
 function damage(stage: Stage, node: SimNode, log: string): Buffer {

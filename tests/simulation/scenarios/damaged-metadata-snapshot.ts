@@ -1,6 +1,6 @@
 import { METADATA } from '../checkers/quorum.ts'
 import type { SimNode } from '../world/cluster.ts'
-import { cutMetadata, quietScript, type Scenario, type Stage } from '../world/stage.ts'
+import { cutMetadata, quietScript, type Scenario, type Stage } from '../world/harness.ts'
 
 const snapshotsOf = ({ disk, directory }: SimNode) =>
   disk

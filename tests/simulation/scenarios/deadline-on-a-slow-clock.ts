@@ -1,4 +1,4 @@
-import { quietScript, type Scenario } from '../world/stage.ts'
+import { quietScript, type Scenario } from '../world/harness.ts'
 
 /** replica.fetch.wait.max.ms, and the time that a follower allows for the network. */
 const timeoutMs = 500 + 2_500

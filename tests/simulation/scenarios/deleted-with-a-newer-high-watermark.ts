@@ -1,6 +1,6 @@
-import { produceTo } from '../clients/asker.ts'
-import { remove } from '../clients/topic-lives.ts'
-import { quietScript, type Scenario } from '../world/stage.ts'
+import { produceTo } from '../clients/single-requests.ts'
+import { remove } from '../clients/topic-operations.ts'
+import { quietScript, type Scenario } from '../world/harness.ts'
 
 const topic = 'again'
 const replicas = [1, 2, 3]

@@ -1,7 +1,7 @@
 import { must } from '../checkers/violation.ts'
 import { withAuthorizer } from '../clients/acls.ts'
-import { fetchFrom } from '../clients/asker.ts'
-import { cutMetadata, quietScript, type Scenario, type Stage } from '../world/stage.ts'
+import { fetchFrom } from '../clients/single-requests.ts'
+import { cutMetadata, quietScript, type Scenario, type Stage } from '../world/harness.ts'
 
 const quiet = quietScript(801, { controllers: 3, config: { ...withAuthorizer, ...cutMetadata } })
 

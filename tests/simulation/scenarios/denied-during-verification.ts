@@ -1,10 +1,10 @@
 import { errorCodes } from '../../../transport/protocol/errors.ts'
 import { deny, withAuthorizer } from '../clients/acls.ts'
 import { groupRequests } from '../clients/group-requests.ts'
-import { ledByAnother, startTransactor } from '../clients/lone-transactor.ts'
+import { ledByAnother, startTransactor } from '../clients/scripted-transactor.ts'
 import { transactionRequests } from '../clients/transaction-requests.ts'
+import { quietScript, type Scenario } from '../world/harness.ts'
 import type { Message } from '../world/network.ts'
-import { quietScript, type Scenario } from '../world/stage.ts'
 
 const id = 'teller'
 const topic = 'guarded'

@@ -6,9 +6,9 @@ import { encodeBatch } from '../../../transport/records/records.ts'
 import { Produce } from '../../../transport/schemas/00-produce.ts'
 import { must } from '../checkers/violation.ts'
 import { NO_TOPIC_ID } from '../clients/client.ts'
-import { startTransactor } from '../clients/lone-transactor.ts'
 import { takeProducerId } from '../clients/raw-produce.ts'
-import { quietScript, type Scenario, type Stage } from '../world/stage.ts'
+import { startTransactor } from '../clients/scripted-transactor.ts'
+import { quietScript, type Scenario, type Stage } from '../world/harness.ts'
 
 const id = 'teller'
 /** Clients never see a later one. */

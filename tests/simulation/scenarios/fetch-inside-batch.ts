@@ -1,5 +1,5 @@
-import { fetchFrom } from '../clients/asker.ts'
-import { quietScript, type Scenario } from '../world/stage.ts'
+import { fetchFrom } from '../clients/single-requests.ts'
+import { quietScript, type Scenario } from '../world/harness.ts'
 
 export const scenario: Scenario = {
   lesson:

@@ -1,6 +1,6 @@
 import { errorCodes } from '../../../transport/protocol/errors.ts'
-import { ledByAnother, startTransactor } from '../clients/lone-transactor.ts'
-import { quietScript, type Scenario } from '../world/stage.ts'
+import { ledByAnother, startTransactor } from '../clients/scripted-transactor.ts'
+import { quietScript, type Scenario } from '../world/harness.ts'
 
 const topic = 'fresh'
 

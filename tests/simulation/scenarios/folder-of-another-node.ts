@@ -1,5 +1,5 @@
 import { META_PROPERTIES } from '../../../runtime/storage/files/meta-properties.ts'
-import { quietScript, type Scenario } from '../world/stage.ts'
+import { quietScript, type Scenario } from '../world/harness.ts'
 
 export const scenario: Scenario = {
   lesson:

@@ -3,7 +3,7 @@ import { must } from '../checkers/violation.ts'
 import { setQuota, watchRate } from '../clients/quotas.ts'
 import { produceTo } from '../clients/raw-produce.ts'
 import type { SimNode } from '../world/cluster.ts'
-import { cutMetadata, quietScript, type Scenario, type Stage } from '../world/stage.ts'
+import { cutMetadata, quietScript, type Scenario, type Stage } from '../world/harness.ts'
 
 const perSecond = 1_000
 const batchBytes = 500

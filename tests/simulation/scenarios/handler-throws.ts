@@ -1,9 +1,9 @@
 import { errorCodes } from '../../../transport/protocol/errors.ts'
 import { groupRequests } from '../clients/group-requests.ts'
-import { findCoordinator, joinAlone } from '../clients/lone-member.ts'
 import { produceTo } from '../clients/raw-produce.ts'
+import { findCoordinator, joinAlone } from '../clients/single-member.ts'
 import type { SimNode } from '../world/cluster.ts'
-import { quietScript, type Scenario } from '../world/stage.ts'
+import { quietScript, type Scenario } from '../world/harness.ts'
 
 /** The next call of this method runs, and then throws an unexpected error. */
 function throwOnce<Name extends string>(

@@ -3,7 +3,7 @@ import { recordRequests } from '../../../runtime/embedded/kit/requests/requests.
 import { silentLogger } from '../../../runtime/system/logging.ts'
 import { errorCodes } from '../../../transport/protocol/errors.ts'
 import { produceTo, takeProducerId } from '../clients/raw-produce.ts'
-import { quietScript, type Scenario } from '../world/stage.ts'
+import { quietScript, type Scenario } from '../world/harness.ts'
 import type { World } from '../world/world.ts'
 
 function faultsOf({ cluster }: World): Faults {

@@ -1,5 +1,5 @@
 import { NoAnswerError } from '../clients/client.ts'
-import { quietScript, type Scenario } from '../world/stage.ts'
+import { quietScript, type Scenario } from '../world/harness.ts'
 
 const kills = 200
 /**

@@ -1,6 +1,6 @@
 import { errorCodes } from '../../../transport/protocol/errors.ts'
 import { DeleteTopics } from '../../../transport/schemas/20-delete-topics.ts'
-import { quietScript, type Scenario } from '../world/stage.ts'
+import { quietScript, type Scenario } from '../world/harness.ts'
 
 export const scenario: Scenario = {
   lesson:

@@ -1,5 +1,5 @@
-import { processAndLeave, shareScript } from '../world/share-stage.ts'
-import type { Scenario } from '../world/stage.ts'
+import type { Scenario } from '../world/harness.ts'
+import { processAndLeave, shareScript } from '../world/share-setup.ts'
 
 export const scenario: Scenario = {
   lesson:

@@ -1,6 +1,6 @@
 import { errorCodes } from '../../../transport/protocol/errors.ts'
-import { latestOffsetAt } from '../clients/asker.ts'
-import { quietScript, type Scenario } from '../world/stage.ts'
+import { latestOffsetAt } from '../clients/single-requests.ts'
+import { quietScript, type Scenario } from '../world/harness.ts'
 
 export const scenario: Scenario = {
   lesson:

@@ -1,9 +1,9 @@
 import { LEADER_EPOCHS } from '../../../runtime/storage/files/checkpoints.ts'
 import { offsetName } from '../../../runtime/storage/segment/segment.ts'
 import { oldCodecs, oldMessages } from '../../support/old-messages.ts'
-import { startLateReader } from '../clients/late-reader.ts'
+import { startLateReader } from '../clients/late-consumer.ts'
 import type { SimNode } from '../world/cluster.ts'
-import { quietScript, type Scenario } from '../world/stage.ts'
+import { quietScript, type Scenario } from '../world/harness.ts'
 
 const formats = ([0, 1] as const).flatMap((magic) => oldCodecs.map((codec) => ({ magic, codec })))
 const values = Array.from({ length: formats.length * 3 }, (_, offset) => `old-${offset}`)

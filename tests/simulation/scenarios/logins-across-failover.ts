@@ -8,7 +8,7 @@ import { DescribeUserScramCredentials } from '../../../transport/schemas/50-desc
 import { AlterUserScramCredentials } from '../../../transport/schemas/51-alter-user-scram-credentials.ts'
 import { must } from '../checkers/violation.ts'
 import { loginAddressOf, type SimNode } from '../world/cluster.ts'
-import { cutMetadata, quietScript, type Scenario, type Stage } from '../world/stage.ts'
+import { cutMetadata, quietScript, type Scenario, type Stage } from '../world/harness.ts'
 
 const [scram] = scramMechanisms
 const sessionMs = 4_000

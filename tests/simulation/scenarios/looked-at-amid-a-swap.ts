@@ -1,5 +1,5 @@
 import { keyOfValue } from '../checkers/cleanup.ts'
-import { quietScript, type Scenario } from '../world/stage.ts'
+import { quietScript, type Scenario } from '../world/harness.ts'
 
 const topic = 'compacted'
 const script = quietScript(92, { config: { 'log.cleaner.backoff.ms': '6000' } })

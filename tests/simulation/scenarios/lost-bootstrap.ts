@@ -2,7 +2,7 @@ import { batches } from '../../../transport/records/batch.ts'
 import { decodeMetadataRecord } from '../../../transport/records/metadata.ts'
 import { records } from '../../../transport/records/records.ts'
 import { METADATA } from '../checkers/quorum.ts'
-import { quietScript, type Scenario, type Stage } from '../world/stage.ts'
+import { quietScript, type Scenario, type Stage } from '../world/harness.ts'
 import type { World } from '../world/world.ts'
 
 /** These voters win the elections, one after the other. */

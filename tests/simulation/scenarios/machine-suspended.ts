@@ -1,4 +1,4 @@
-import { quietScript, type Scenario } from '../world/stage.ts'
+import { quietScript, type Scenario } from '../world/harness.ts'
 
 const suspendedMs = 12_000
 /** A simulated clock cannot stop, so it almost stands still. */

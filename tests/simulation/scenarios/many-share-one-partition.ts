@@ -1,6 +1,6 @@
 import { workers } from '../clients/share-group.ts'
-import { shareScript } from '../world/share-stage.ts'
-import type { Scenario } from '../world/stage.ts'
+import type { Scenario } from '../world/harness.ts'
+import { shareScript } from '../world/share-setup.ts'
 
 export const scenario: Scenario = {
   lesson:

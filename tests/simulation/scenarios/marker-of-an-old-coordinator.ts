@@ -1,7 +1,7 @@
 import { errorCodes } from '../../../transport/protocol/errors.ts'
 import { WriteTxnMarkers } from '../../../transport/schemas/27-write-txn-markers.ts'
-import { startTransactor } from '../clients/lone-transactor.ts'
-import { quietScript, type Scenario } from '../world/stage.ts'
+import { startTransactor } from '../clients/scripted-transactor.ts'
+import { quietScript, type Scenario } from '../world/harness.ts'
 
 export const scenario: Scenario = {
   lesson:

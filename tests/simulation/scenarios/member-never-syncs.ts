@@ -2,8 +2,8 @@ import type { Response } from '../../../transport/protocol/api.ts'
 import { errorCodes } from '../../../transport/protocol/errors.ts'
 import type { JoinGroup } from '../../../transport/schemas/11-join-group.ts'
 import { groupRequests, type Identity, rebalanceTimeoutMs } from '../clients/group-requests.ts'
-import { findCoordinator } from '../clients/lone-member.ts'
-import { quietScript, type Scenario, type Stage } from '../world/stage.ts'
+import { findCoordinator } from '../clients/single-member.ts'
+import { quietScript, type Scenario, type Stage } from '../world/harness.ts'
 
 type Joined = Response<typeof JoinGroup>
 

@@ -1,6 +1,6 @@
 import { METADATA } from '../checkers/quorum.ts'
 import type { SimNode } from '../world/cluster.ts'
-import { quietScript, type Scenario, type Stage } from '../world/stage.ts'
+import { quietScript, type Scenario, type Stage } from '../world/harness.ts'
 
 const voters = [4, 5, 6, 7, 8]
 

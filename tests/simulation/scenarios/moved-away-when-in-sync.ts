@@ -1,5 +1,5 @@
+import { quietScript, type Scenario } from '../world/harness.ts'
 import type { Message } from '../world/network.ts'
-import { quietScript, type Scenario } from '../world/stage.ts'
 
 const [leader, newcomer] = [5, 4]
 const replicas = [leader, 2, 3]

@@ -1,6 +1,6 @@
-import { RACK_AWARE } from '../../../actors/replica/nearest.ts'
-import { readNear } from '../clients/near-reader.ts'
-import { quietScript, type Scenario } from '../world/stage.ts'
+import { RACK_AWARE } from '../../../actors/replica/replica-selector.ts'
+import { readNear } from '../clients/rack-consumer.ts'
+import { quietScript, type Scenario } from '../world/harness.ts'
 
 export const scenario: Scenario = {
   lesson:

@@ -1,5 +1,5 @@
-import { startTransactor } from '../clients/lone-transactor.ts'
-import { quietScript, type Scenario } from '../world/stage.ts'
+import { startTransactor } from '../clients/scripted-transactor.ts'
+import { quietScript, type Scenario } from '../world/harness.ts'
 
 const lostMs = 3_000
 

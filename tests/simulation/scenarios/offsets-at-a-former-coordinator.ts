@@ -1,7 +1,7 @@
 import { NoAnswerError } from '../clients/client.ts'
 import { groupRequests } from '../clients/group-requests.ts'
-import { startTransactor } from '../clients/lone-transactor.ts'
-import { quietScript, type Scenario } from '../world/stage.ts'
+import { startTransactor } from '../clients/scripted-transactor.ts'
+import { quietScript, type Scenario } from '../world/harness.ts'
 
 const id = 'teller'
 const patienceMs = 120_000

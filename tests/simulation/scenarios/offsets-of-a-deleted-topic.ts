@@ -1,8 +1,8 @@
 import { errorCodes } from '../../../transport/protocol/errors.ts'
 import { groupRequests } from '../clients/group-requests.ts'
-import { findCoordinator } from '../clients/lone-member.ts'
-import { make, remove, write } from '../clients/topic-lives.ts'
-import { quietScript, type Scenario } from '../world/stage.ts'
+import { findCoordinator } from '../clients/single-member.ts'
+import { make, remove, write } from '../clients/topic-operations.ts'
+import { quietScript, type Scenario } from '../world/harness.ts'
 
 const groupId = 'readers'
 const topic = 'again'

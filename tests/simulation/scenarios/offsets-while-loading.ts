@@ -1,8 +1,8 @@
 import { errorCodes } from '../../../transport/protocol/errors.ts'
 import { NoAnswerError } from '../clients/client.ts'
 import { type GroupRequests, groupRequests, type Identity } from '../clients/group-requests.ts'
-import { findCoordinator } from '../clients/lone-member.ts'
-import { quietScript, type Scenario, type Stage } from '../world/stage.ts'
+import { findCoordinator } from '../clients/single-member.ts'
+import { quietScript, type Scenario, type Stage } from '../world/harness.ts'
 
 const partitions = 20
 const groups = 1_000

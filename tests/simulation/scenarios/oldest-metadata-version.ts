@@ -8,7 +8,7 @@ import {
   encodeBootstrap,
 } from '../../../runtime/storage/format/checkpoints.ts'
 import { UpdateFeatures } from '../../../transport/schemas/57-update-features.ts'
-import { cutMetadata, quietScript, type Scenario, type Stage } from '../world/stage.ts'
+import { cutMetadata, quietScript, type Scenario, type Stage } from '../world/harness.ts'
 import { isHealthy, isReady } from '../world/world.ts'
 
 const feature = 'metadata.version'

@@ -1,5 +1,5 @@
 import type { SimNode } from '../world/cluster.ts'
-import { quietScript, type Scenario, type Stage } from '../world/stage.ts'
+import { quietScript, type Scenario, type Stage } from '../world/harness.ts'
 
 const partitions = 6
 const all = Array.from({ length: partitions }, (_, partition) => partition)

@@ -1,5 +1,5 @@
 import { DiskError } from '../world/disk.ts'
-import { quietScript, type Scenario, type Stage } from '../world/stage.ts'
+import { quietScript, type Scenario, type Stage } from '../world/harness.ts'
 
 type Kind = { operation: 'read' | 'write' | 'sync'; code: string }
 

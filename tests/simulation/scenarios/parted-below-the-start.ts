@@ -1,4 +1,4 @@
-import { quietScript, type Scenario } from '../world/stage.ts'
+import { quietScript, type Scenario } from '../world/harness.ts'
 
 const topic = 'bounded'
 const script = quietScript(86, {

@@ -1,7 +1,7 @@
 import { errorCodes } from '../../../transport/protocol/errors.ts'
-import { ledByAnother, startTransactor } from '../clients/lone-transactor.ts'
+import { ledByAnother, startTransactor } from '../clients/scripted-transactor.ts'
+import { quietScript, type Scenario } from '../world/harness.ts'
 import type { Message } from '../world/network.ts'
-import { quietScript, type Scenario } from '../world/stage.ts'
 
 const refusals = {
   classic: errorCodes.INVALID_TXN_STATE,

@@ -3,7 +3,7 @@ import { batches, nextOffset } from '../../../transport/records/batch.ts'
 import { Fetch } from '../../../transport/schemas/01-fetch.ts'
 import { checkWhole, fetchRequest } from '../clients/consumer.ts'
 import { staleReads } from '../faults/stale-reads.ts'
-import { quietScript, type Scenario } from '../world/stage.ts'
+import { quietScript, type Scenario } from '../world/harness.ts'
 
 const records = 40
 

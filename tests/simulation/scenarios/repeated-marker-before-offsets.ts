@@ -1,8 +1,8 @@
 import { WriteTxnMarkers } from '../../../transport/schemas/27-write-txn-markers.ts'
 import { groupRequests } from '../clients/group-requests.ts'
-import { startTransactor } from '../clients/lone-transactor.ts'
+import { startTransactor } from '../clients/scripted-transactor.ts'
+import { quietScript, type Scenario } from '../world/harness.ts'
 import type { Message } from '../world/network.ts'
-import { quietScript, type Scenario } from '../world/stage.ts'
 
 const id = 'teller'
 const offsetsTopic = '__consumer_offsets'

@@ -1,6 +1,6 @@
 import { errorCodes } from '../../../transport/protocol/errors.ts'
 import { produceTo, takeProducerId } from '../clients/raw-produce.ts'
-import { quietScript, type Scenario } from '../world/stage.ts'
+import { quietScript, type Scenario } from '../world/harness.ts'
 
 export const scenario: Scenario = {
   lesson:

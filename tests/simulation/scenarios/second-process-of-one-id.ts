@@ -3,7 +3,7 @@ import { errorCodes } from '../../../transport/protocol/errors.ts'
 import { AlterPartition } from '../../../transport/schemas/56-alter-partition.ts'
 import { BrokerRegistration } from '../../../transport/schemas/62-broker-registration.ts'
 import { BrokerHeartbeat } from '../../../transport/schemas/63-broker-heartbeat.ts'
-import { quietScript, type Scenario } from '../world/stage.ts'
+import { quietScript, type Scenario } from '../world/harness.ts'
 
 export const scenario: Scenario = {
   lesson:

@@ -1,7 +1,7 @@
 import { errorCodes } from '../../../transport/protocol/errors.ts'
 import { NoAnswerError } from '../clients/client.ts'
 import { produceTo, takeProducerId } from '../clients/raw-produce.ts'
-import { quietScript, type Scenario } from '../world/stage.ts'
+import { quietScript, type Scenario } from '../world/harness.ts'
 
 const script = quietScript(53, { controllers: 3, replicas: [1, 2, 3] })
 const [topic] = script.workload.topics

@@ -1,5 +1,5 @@
+import { quietScript, type Scenario } from '../world/harness.ts'
 import type { Message } from '../world/network.ts'
-import { quietScript, type Scenario } from '../world/stage.ts'
 
 const batches = 60
 const bytes = 400_000

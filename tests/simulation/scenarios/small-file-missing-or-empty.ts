@@ -1,6 +1,6 @@
 import { replaceFile } from '../../../runtime/storage/files/small-files.ts'
 import type { SimNode } from '../world/cluster.ts'
-import { quietScript, type Scenario, type Stage } from '../world/stage.ts'
+import { quietScript, type Scenario, type Stage } from '../world/harness.ts'
 
 const script = quietScript(49, {
   config: { 'metadata.log.max.record.bytes.between.snapshots': '500' },

@@ -1,7 +1,7 @@
 import type { MutableImage } from '../../../actors/metadata/create-image.ts'
 import { METADATA } from '../checkers/quorum.ts'
-import { deleteTopic } from '../clients/asker.ts'
-import { quietScript, type Scenario } from '../world/stage.ts'
+import { deleteTopic } from '../clients/single-requests.ts'
+import { quietScript, type Scenario } from '../world/harness.ts'
 
 export const scenario: Scenario = {
   lesson:

@@ -1,5 +1,5 @@
 import { streamsConfig } from '../clients/streams-groups.ts'
-import { quietScript, type Scenario } from '../world/stage.ts'
+import { quietScript, type Scenario } from '../world/harness.ts'
 
 const group = 'application'
 const script = quietScript(71, { partitions: 8, config: streamsConfig })

@@ -5,7 +5,7 @@ import { Fetch } from '../../../transport/schemas/01-fetch.ts'
 import { must } from '../checkers/violation.ts'
 import { setQuota, watchRate } from '../clients/quotas.ts'
 import { produceTo } from '../clients/raw-produce.ts'
-import { quietScript, type Scenario, type Stage } from '../world/stage.ts'
+import { quietScript, type Scenario, type Stage } from '../world/harness.ts'
 
 const perSecond = 1_000
 const topic = 'pair'

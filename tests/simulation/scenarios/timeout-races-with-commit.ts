@@ -1,7 +1,7 @@
 import { errorCodes } from '../../../transport/protocol/errors.ts'
 import { must } from '../checkers/violation.ts'
-import { startTransactor } from '../clients/lone-transactor.ts'
-import { quietScript, type Scenario } from '../world/stage.ts'
+import { startTransactor } from '../clients/scripted-transactor.ts'
+import { quietScript, type Scenario } from '../world/harness.ts'
 
 const timeoutMs = 1_000
 

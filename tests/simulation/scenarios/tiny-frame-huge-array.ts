@@ -1,5 +1,5 @@
 import { ApiVersions } from '../../../transport/schemas/18-api-versions.ts'
-import { quietScript, type Scenario, type Stage } from '../world/stage.ts'
+import { quietScript, type Scenario, type Stage } from '../world/harness.ts'
 
 const growthMax = 1024 * 1024
 

@@ -1,5 +1,5 @@
 import { METADATA } from '../checkers/quorum.ts'
-import { quietScript, type Scenario } from '../world/stage.ts'
+import { quietScript, type Scenario } from '../world/harness.ts'
 
 export const scenario: Scenario = {
   lesson:

@@ -3,7 +3,7 @@ import { batches } from '../../../transport/records/batch.ts'
 import { records } from '../../../transport/records/records.ts'
 import { produceTo } from '../clients/raw-produce.ts'
 import type { SimNode } from '../world/cluster.ts'
-import { quietScript, type Scenario } from '../world/stage.ts'
+import { quietScript, type Scenario } from '../world/harness.ts'
 
 const topic = 'compacted'
 const key = 'k'

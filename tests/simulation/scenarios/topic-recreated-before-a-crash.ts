@@ -1,6 +1,6 @@
-import { fetchFrom } from '../clients/asker.ts'
-import { make, remove, write } from '../clients/topic-lives.ts'
-import { quietScript, type Scenario } from '../world/stage.ts'
+import { fetchFrom } from '../clients/single-requests.ts'
+import { make, remove, write } from '../clients/topic-operations.ts'
+import { quietScript, type Scenario } from '../world/harness.ts'
 
 export const scenario: Scenario = {
   lesson:

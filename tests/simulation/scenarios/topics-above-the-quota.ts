@@ -2,7 +2,7 @@ import { errorName } from '../../../transport/protocol/errors.ts'
 import { CreateTopics } from '../../../transport/schemas/19-create-topics.ts'
 import { must } from '../checkers/violation.ts'
 import { setQuota, watchRate } from '../clients/quotas.ts'
-import { quietScript, type Scenario, type Stage } from '../world/stage.ts'
+import { quietScript, type Scenario, type Stage } from '../world/harness.ts'
 
 const numPartitions = 3
 

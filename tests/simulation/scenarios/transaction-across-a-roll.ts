@@ -2,7 +2,7 @@ import { errorCodes } from '../../../transport/protocol/errors.ts'
 import { uncompacted } from '../checkers/cleanup.ts'
 import { produceTo } from '../clients/raw-produce.ts'
 import { createTransactionalProducer } from '../clients/transactional-producer.ts'
-import { quietScript, type Scenario } from '../world/stage.ts'
+import { quietScript, type Scenario } from '../world/harness.ts'
 
 const compacted = (name: string) => ({
   name,

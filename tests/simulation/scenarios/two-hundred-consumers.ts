@@ -1,6 +1,6 @@
 import { must } from '../checkers/violation.ts'
 import { createGroups } from '../clients/groups.ts'
-import { quietScript, type Scenario, type Stage } from '../world/stage.ts'
+import { quietScript, type Scenario, type Stage } from '../world/harness.ts'
 
 const group = 'crowd'
 /** Each partition is checked throughout the ten minutes, so more of them would cost too much. */

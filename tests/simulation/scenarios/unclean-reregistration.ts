@@ -1,5 +1,5 @@
 import type { SimNode } from '../world/cluster.ts'
-import { quietScript, type Scenario, type Stage } from '../world/stage.ts'
+import { quietScript, type Scenario, type Stage } from '../world/harness.ts'
 
 /** Cuts the power of a broker, which loses all that was not synced, and starts it again at once. */
 async function restart(stage: Stage, node: SimNode): Promise<void> {

@@ -4,7 +4,7 @@ import { Produce } from '../../../transport/schemas/00-produce.ts'
 import { Fetch } from '../../../transport/schemas/01-fetch.ts'
 import { NO_TOPIC_ID } from '../clients/client.ts'
 import { fetchRequest } from '../clients/consumer.ts'
-import { quietScript, type Scenario, type Stage } from '../world/stage.ts'
+import { quietScript, type Scenario, type Stage } from '../world/harness.ts'
 
 const from = { topic: 'first', partition: 0, offset: 0 }
 

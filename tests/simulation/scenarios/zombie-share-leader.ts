@@ -2,8 +2,8 @@ import { SHARE_STATE_TOPIC } from '../../../actors/coordinators/share-state/type
 import { ACCEPT, type Delivery } from '../checkers/share.ts'
 import { workers } from '../clients/share-group.ts'
 import { shareRequests } from '../clients/share-requests.ts'
-import { processAndLeave, shareScript } from '../world/share-stage.ts'
-import type { Scenario } from '../world/stage.ts'
+import type { Scenario } from '../world/harness.ts'
+import { processAndLeave, shareScript } from '../world/share-setup.ts'
 
 const script = shareScript(72, { 'group.share.record.lock.duration.ms': '20000' })
 // The leader of the partition is not the share coordinator.

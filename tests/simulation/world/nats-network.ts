@@ -29,14 +29,14 @@ import {
 } from '../../../transport/links/nats/prefix.ts'
 import { giveBack } from '../../../transport/message-memory.ts'
 import { crc32c } from '../../../transport/records/crc32c.ts'
-import { createGone } from '../checkers/gone.ts'
+import { createGone } from '../checkers/unreachable.ts'
 import { must } from '../checkers/violation.ts'
 import type { LinkOptions, SimNetwork } from './network.ts'
+import { createWays, delayOf, networkDefaults, queueMsMax, strikes } from './paths.ts'
 import type { SeededRandom } from './random.ts'
 import type { Machine, Scheduler } from './scheduler.ts'
 import { type Connected, createServers, notConnected, servers } from './servers.ts'
 import type { Trace } from './trace.ts'
-import { createWays, delayOf, networkDefaults, queueMsMax, strikes } from './ways.ts'
 
 type Publication = {
   from: Peer

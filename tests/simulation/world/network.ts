@@ -5,7 +5,7 @@
  *
  * The content of a message must not change between sending and arrival (S12).
  */
-import { createLastContacts } from '../../../transport/links/heard.ts'
+import { createLastContacts } from '../../../transport/links/last-contacts.ts'
 import {
   type Dropped,
   type Endpoint,
@@ -18,12 +18,8 @@ import {
   type RequestOptions,
 } from '../../../transport/links/link.ts'
 import { type OpenRequests, openRequests } from '../../../transport/links/open-requests.ts'
-import { createGone, type Gone } from '../checkers/gone.ts'
-import { joined, type Sent, seal } from '../checkers/sent.ts'
-import type { SeededRandom } from './random.ts'
-import type { Machine, Scheduler } from './scheduler.ts'
-import { type Connected, createServers, notConnected } from './servers.ts'
-import type { Trace } from './trace.ts'
+import { joined, type Sent, seal } from '../checkers/sent-content.ts'
+import { createGone, type Gone } from '../checkers/unreachable.ts'
 import {
   createWays,
   delayOf,
@@ -33,7 +29,11 @@ import {
   queueMsMax,
   strikes,
   type Ways,
-} from './ways.ts'
+} from './paths.ts'
+import type { SeededRandom } from './random.ts'
+import type { Machine, Scheduler } from './scheduler.ts'
+import { type Connected, createServers, notConnected } from './servers.ts'
+import type { Trace } from './trace.ts'
 
 export type SimNetwork = Ways & {
   readonly gone: Gone

@@ -10,7 +10,7 @@ import type { ClientFaultName } from '../faults/client-faults.ts'
 import type { Damage } from '../faults/damage.ts'
 import type { ZombieFault } from '../faults/zombie-faults.ts'
 import type { ClusterShape } from './cluster.ts'
-import type { NetworkFaults } from './ways.ts'
+import type { NetworkFaults } from './paths.ts'
 
 /**
  * A node by its id, or by its role at the time of the action: `controller`, or `leader of first-0`.

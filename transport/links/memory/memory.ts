@@ -8,7 +8,7 @@
  */
 import { joined } from '../../joined.ts'
 import type { LinkClock } from '../../timers.ts'
-import { createLastContacts } from '../heard.ts'
+import { createLastContacts } from '../last-contacts.ts'
 import {
   type Dropped,
   type Endpoint,

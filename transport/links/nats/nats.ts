@@ -7,7 +7,7 @@
  */
 
 import type { LinkClock } from '../../timers.ts'
-import { createLastContacts } from '../heard.ts'
+import { createLastContacts } from '../last-contacts.ts'
 import {
   type Endpoint,
   type Lane,

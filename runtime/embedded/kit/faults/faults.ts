@@ -14,7 +14,7 @@ import type { Answer } from '../../../../actors/requests/handler.ts'
 import type { Api } from '../../../../transport/protocol/api.ts'
 import { completed } from '../../../client/message.ts'
 import { occurrences } from '../common/occurrences.ts'
-import { type TimeoutOptions, withTimeout } from '../common/patience.ts'
+import { type TimeoutOptions, withTimeout } from '../common/timeout.ts'
 import {
   type Fields,
   fieldsOf,

@@ -2,7 +2,6 @@
 import { types } from 'node:util'
 import * as v from 'valibot'
 import { type ErrorName, errorCodes } from '../../../../transport/protocol/errors.ts'
-import type { TimeoutOptions } from '../common/patience.ts'
 import {
   amount,
   callback,
@@ -21,6 +20,7 @@ import {
   tolerating,
   whole,
 } from '../common/shape.ts'
+import type { TimeoutOptions } from '../common/timeout.ts'
 import type { Fields, PartitionFilter } from '../requests/fields.ts'
 import { apiName, type ClientRequest, clientPattern } from '../requests/requests.ts'
 

@@ -1,7 +1,7 @@
 /** Which records a consumer sees of a log with transactions. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { visibleRecords } from '../../../../runtime/client/visible.ts'
+import { visibleRecords } from '../../../../runtime/client/visible-records.ts'
 import { encodeControlRecord } from '../../../../transport/records/control.ts'
 import { encodeBatch } from '../../../../transport/records/records.ts'
 

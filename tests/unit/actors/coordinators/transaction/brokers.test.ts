@@ -16,7 +16,7 @@ import {
 import { OFFSETS_TOPIC } from '../../../../../actors/coordinators/group/types.ts'
 import { TRANSACTION_TOPIC } from '../../../../../actors/coordinators/transaction/types.ts'
 import type { Producer } from '../../../../../machines/transaction-rules.ts'
-import { visibleRecords } from '../../../../../runtime/client/visible.ts'
+import { visibleRecords } from '../../../../../runtime/client/visible-records.ts'
 import { type ErrorName, errorName, refuse } from '../../../../../transport/protocol/errors.ts'
 import { LONG_MAX, ZERO_UUID } from '../../../../../transport/protocol/schema.ts'
 import { Produce } from '../../../../../transport/schemas/00-produce.ts'

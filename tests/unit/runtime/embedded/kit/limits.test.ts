@@ -2,7 +2,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createLane } from '../../../../../runtime/embedded/kit/lane.ts'
-import { limitedWrite } from '../../../../../runtime/embedded/kit/limited.ts'
+import { limitedWrite } from '../../../../../runtime/embedded/kit/limited-write.ts'
 import { type Cluster, startCluster } from '../../../../../runtime/index.ts'
 import { ApiVersions } from '../../../../../transport/schemas/18-api-versions.ts'
 import type { Socket } from '../../../../../transport/tcp/socket.ts'

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { suite } from 'uvu'
-import { withTimeout } from '../../../../../runtime/embedded/kit/common/patience.ts'
+import { withTimeout } from '../../../../../runtime/embedded/kit/common/timeout.ts'
 import { startCluster } from '../../../../../runtime/index.ts'
 
 const test = suite('waiting for an event')

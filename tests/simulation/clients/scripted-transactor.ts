@@ -1,7 +1,7 @@
 /** A transactional producer that scenarios lead by the hand. Each request is repeated until it is answered for good. */
 import { errorCodes, errorName, isRetriable } from '../../../transport/protocol/errors.ts'
 import type { SimNode } from '../world/cluster.ts'
-import type { Stage } from '../world/stage.ts'
+import type { Stage } from '../world/harness.ts'
 import { type Client, NoAnswerError } from './client.ts'
 import { findCoordinatorOf } from './locator.ts'
 import {

@@ -1,7 +1,7 @@
 /** The beginning that the scenarios of share groups have in common. */
 import { present } from '../../../actors/common/invariant.ts'
 import { shareConfig, workers } from '../clients/share-group.ts'
-import { quietScript, type Stage } from './stage.ts'
+import { quietScript, type Stage } from './harness.ts'
 
 export function shareScript(seed: number, config: Record<string, string> = {}) {
   const script = quietScript(seed, { controllers: 1, config: { ...shareConfig, ...config } })

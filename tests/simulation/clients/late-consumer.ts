@@ -1,6 +1,6 @@
 /** A consumer with read_committed that a scenario starts after its records were written. */
 
-import type { Stage } from '../world/stage.ts'
+import type { Stage } from '../world/harness.ts'
 import { createConsumer } from './consumer.ts'
 
 /** Reads partition 0 of `first` from its beginning. `read` grows until `stop`. */

@@ -14,10 +14,10 @@ import { resolve } from '../faults/faults.ts'
 import { comeRight, comeToRest, isOperation, prepare, type Result, settle } from '../simulate.ts'
 import type { SimNode } from './cluster.ts'
 import type { Message } from './network.ts'
+import { quietNetwork } from './paths.ts'
 import { seededRandom } from './random.ts'
 import type { Action, Script, Target } from './script.ts'
 import type { TraceEvent } from './trace.ts'
-import { quietNetwork } from './ways.ts'
 import { createWorld, type World } from './world.ts'
 
 export type Scenario = {

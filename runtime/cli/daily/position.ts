@@ -3,7 +3,7 @@ import type { Client } from '../../client/client.ts'
 import { type From, rangeOf } from '../../client/records.ts'
 import { parseDuration } from '../../embedded/kit/common/duration.ts'
 import { UserError } from '../../system/user-error.ts'
-import { PLACES } from './places.ts'
+import { PLACES } from './position-help.ts'
 
 const words = new Map<string, From>([
   ['beginning', 'earliest'],

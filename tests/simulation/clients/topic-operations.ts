@@ -1,8 +1,8 @@
 /** Creates, writes and deletes topics for scenarios. */
 import { errorCodes } from '../../../transport/protocol/errors.ts'
-import type { Stage } from '../world/stage.ts'
-import { deleteTopic, produceTo } from './asker.ts'
+import type { Stage } from '../world/harness.ts'
 import { createTopic } from './client.ts'
+import { deleteTopic, produceTo } from './single-requests.ts'
 
 /** Repeats each request until it succeeds, since a leader may not know yet that it is one. */
 export async function write(stage: Stage, topic: string, values: string[]): Promise<void> {

@@ -1,6 +1,6 @@
 /** Requests of a group with a single member, for scenarios. */
 import { errorCodes } from '../../../transport/protocol/errors.ts'
-import type { Stage } from '../world/stage.ts'
+import type { Stage } from '../world/harness.ts'
 import type { GroupRequests, Identity } from './group-requests.ts'
 
 /** Asks until a broker names the coordinator. */

@@ -10,10 +10,10 @@ import { Fetch } from '../../../transport/schemas/01-fetch.ts'
 import { must } from '../checkers/violation.ts'
 import { rackOf } from '../world/cluster.ts'
 import type { World } from '../world/world.ts'
-import { EARLIEST, offsetAt } from './asker.ts'
 import { NoAnswerError } from './client.ts'
 import { checkWhole, fetchRequest } from './consumer.ts'
 import { createLocator, type Leader } from './locator.ts'
+import { EARLIEST, offsetAt } from './single-requests.ts'
 
 export type NearReader = {
   /** The records in the order in which they were read. */
