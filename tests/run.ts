@@ -1,5 +1,6 @@
 /** `npm test` and `npm run test:all`. `npm test -- --help` tells how to use them. */
 
+import { randomInt } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { constants } from 'node:os'
 import { runChild } from './runner/child.ts'
@@ -10,6 +11,7 @@ import { runQueue } from './runner/queue.ts'
 import { jsonReport, type Result, tableOf, textReport } from './runner/report.ts'
 import { bundleAll, bundleSamsa } from './support/bundles.ts'
 import { INSTALL_SCRIPT, missingPeers, node24 } from './support/peers.ts'
+import { PORT_RANGES } from './support/ports.ts'
 
 const { options, words, refuse } = parseOptions()
 const strict = process.env['CI'] === 'true'
@@ -55,13 +57,21 @@ async function launchOf(job: Job): Promise<{ command: string[]; env: NodeJS.Proc
   }
 }
 
+/** The first is random, so that two runs on one machine seldom meet. */
+const firstRange = randomInt(PORT_RANGES)
+const freeRanges = Array.from({ length: PORT_RANGES }, (_, at) => (firstRange + at) % PORT_RANGES)
+
 async function run(job: Job): Promise<Result> {
+  const { command, env } = await launchOf(job)
+  const range = freeRanges.shift()
   const exit = await runChild({
-    ...(await launchOf(job)),
+    command,
+    env: { ...env, SAMSA_PORT_RANGE: range?.toString() },
     cwd: root,
     timeoutMs: (options.timeout ?? limitSeconds(job)) * 1_000,
     hasLowPriority: job.needs === 'spare',
   })
+  if (range !== undefined) freeRanges.push(range)
   const outcome = job.kind === 'check' ? checkOutcomeOf(exit) : outcomeOf({ ...exit, strict })
   return { ...exit, ...outcome, job }
 }

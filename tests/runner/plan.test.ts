@@ -34,10 +34,13 @@ test('each entry of suites.ts belongs to a suite that exists', () => {
   assert.equal(Object.keys(traitsByPath).filter(isStale), [])
 })
 
-/** Queues jobs on two cores. `end` ends some, and returns the names of those that run then. */
+/**
+ * Queues jobs on two cores. The first letter of a name stands for the file. `end` ends some jobs,
+ * and returns the names of those that run then.
+ */
 function queueOf(needsByName: Record<string, Need>) {
   const running = new Map<string, () => void>()
-  const jobs = Object.entries(needsByName).map(([name, needs]) => ({ name, needs }))
+  const jobs = Object.entries(needsByName).map(([name, needs]) => ({ name, needs, file: name[0] }))
   const done = runQueue(jobs, 2, ({ name }) => new Promise((end) => running.set(name, end)))
   async function end(...names: string[]): Promise<string> {
     for (const name of names) {
@@ -57,6 +60,15 @@ test('suites that wait run beside those that compute, two of each', async () => 
   assert.is(await queue.end('y', 'z'), 'a b')
   assert.is(await queue.end('a'), 'b c')
   await queue.end('b', 'c')
+  await queue.done
+})
+
+test('a suite does not run beside its own repetition', async () => {
+  const queue = queueOf({ a20: 'core', a24: 'core', b: 'core' })
+  assert.is(await queue.end(), 'a20 b')
+  assert.is(await queue.end('b'), 'a20')
+  assert.is(await queue.end('a20'), 'a24')
+  await queue.end('a24')
   await queue.done
 })
 

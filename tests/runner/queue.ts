@@ -1,16 +1,17 @@
 /** One queue for all jobs. A job starts as soon as the machine has room for what it needs. */
 import type { Need } from './suites.ts'
 
-type Queued = { needs: Need }
+type Queued = { needs: Need; file?: string }
 
 /**
  * Each kind of need has `places` places. A job that needs the machine alone is not overtaken, or it
- * would wait until the end.
+ * would wait until the end. A suite never runs beside its repetition on another Node version.
  */
 function nextOf<Job extends Queued>(waiting: Job[], running: Job[], places: number) {
   const count = (need: Need) => running.filter(({ needs }) => needs === need).length
   let isReserved = count('alone') > 0
   for (const job of waiting) {
+    if (job.file !== undefined && running.some(({ file }) => file === job.file)) continue
     if (job.needs === 'alone') {
       if (!isReserved && count('core') + count('waits') === 0) return job
       isReserved = true

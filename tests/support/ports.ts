@@ -2,11 +2,20 @@
  * Free ports for servers that are killed and started again. They lie below the range from which
  * systems take the ports of outgoing connections. Otherwise a client that redials a dead server can
  * get the server's own port and connect to itself.
+ *
+ * The port of a dead server looks free. So the runner gives each running suite a range of its own.
  */
+import { randomInt } from 'node:crypto'
 import { createServer } from 'node:net'
 
-const lowest = 12_000
-const highest = 31_999
+const LOWEST = 12_000
+export const PORT_RANGES = 20
+const RANGE_SIZE = 1_000
+/** An embedded cluster also takes the ports that follow its first one. */
+const STEP = 4
+
+const range = Number(process.env['SAMSA_PORT_RANGE'] ?? randomInt(PORT_RANGES))
+let offset = STEP * randomInt(RANGE_SIZE / STEP)
 
 export const isFree = (port: number): Promise<boolean> =>
   new Promise((resolve) => {
@@ -15,12 +24,13 @@ export const isFree = (port: number): Promise<boolean> =>
     server.listen(port, '127.0.0.1', () => server.close(() => resolve(true)))
   })
 
-/** Returns ports that are free at the moment of the check. */
+/** Returns ports that are free at the moment of the check, and that it has not returned lately. */
 export async function freePorts(count: number): Promise<number[]> {
   const found = new Set<number>()
   while (found.size < count) {
-    const port = lowest + Math.floor(Math.random() * (highest - lowest))
-    if (!found.has(port) && (await isFree(port))) found.add(port)
+    offset = (offset + STEP) % RANGE_SIZE
+    const port = LOWEST + range * RANGE_SIZE + offset
+    if (await isFree(port)) found.add(port)
   }
   return [...found]
 }
