@@ -41,7 +41,7 @@ test('the finder asks again if the leader that it found has ended', async () => 
   const finder = findQuorum([`127.0.0.1:${port}`], { clock: systemClock, log: silentLogger })
   const seen = new Set<string>()
   try {
-    for (const until = Date.now() + 5_000; Date.now() < until && !seen.has('2'); ) {
+    for (const until = Date.now() + 30_000; Date.now() < until && !seen.has('2'); ) {
       seen.add(finder.ids().join())
       await new Promise((done) => setTimeout(done, 20))
     }

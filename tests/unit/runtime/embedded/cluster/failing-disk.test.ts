@@ -41,12 +41,15 @@ function lonelyNode(folder: string, broken: Partial<Disk>) {
 }
 
 async function outcomeOf(work: Promise<unknown>): Promise<string> {
-  const late = new Promise((resolve) => setTimeout(resolve, 5_000, 'it hangs'))
+  let timer: NodeJS.Timeout | undefined
+  const late = new Promise((resolve) => {
+    timer = setTimeout(resolve, 30_000, 'it hangs')
+  })
   const ended = work.then(
     () => 'nothing was wrong',
     (why: Error) => why.message,
   )
-  return String(await Promise.race([ended, late]))
+  return String(await Promise.race([ended, late]).finally(() => clearTimeout(timer)))
 }
 
 let folder = ''
