@@ -36,7 +36,9 @@ export async function shareGroupStage(settings: Settings = {}) {
   }
   const actors: { getSnapshot(): { status: string } }[] = []
   on.inspect = ({ type, actorRef }) => {
-    if (type === '@xstate.actor') actors.push(actorRef)
+    // The coordinator's partition has an actor, too.
+    if (type === '@xstate.actor' && 'id' in actorRef && actorRef.id === groupId)
+      actors.push(actorRef)
   }
   let it = broker(on, 1, settings)
   await it.hear()
