@@ -4,6 +4,8 @@ import { alternativesOf, childrenOf, conditionOf, eventOf, statesFrom } from './
 
 export const START = '[*]'
 export const ANY_STATE = 'anyState'
+/** The guard of a transition that is taken when the guards before it do not hold. */
+export const ELSE = 'else'
 
 export type Box = AnyStateNode | typeof START | typeof ANY_STATE
 
@@ -35,11 +37,16 @@ export function arrowsIn(level: AnyStateNode): Arrow[] {
         from,
         to: childAround(target) ?? target,
         event: eventOf(transition),
-        guard: transition.guard ? conditionOf(transition.guard) : '',
+        guard: guardOf(transition),
       })),
     ),
   )
   return initial ? [{ from: START, to: initial, event: '', guard: '' }, ...arrows] : arrows
+}
+
+function guardOf(transition: AnyTransitionDefinition): string {
+  if (transition.guard) return conditionOf(transition.guard)
+  return alternativesOf(transition.source).some(([first]) => first === transition) ? '' : ELSE
 }
 
 /** A state that has a transition without a guard for an event keeps that event from its parent. */

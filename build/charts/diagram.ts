@@ -3,16 +3,18 @@
  * shows one level: first the chart's outer states, then the inside of each larger state.
  */
 import type { AnyStateMachine, AnyStateNode } from 'xstate'
-import { ANY_STATE, type Arrow, arrowsIn, type Box, START } from './arrows.ts'
+import { ANY_STATE, type Arrow, arrowsIn, type Box, ELSE, START } from './arrows.ts'
 import { childrenOf, statesFrom } from './charts.ts'
 
 /** A state with more inner states gets a diagram of its own. */
 const INNER_STATES_MAX = 2
 /** A diagram with more guarded events leaves their guards out. */
-const GUARDED_ARROWS_MAX = 14
+const GUARDED_ARROWS_MAX = 17
 /** If the chart starts by choosing among more states, a sentence names them instead of arrows. */
 const STARTS_MAX = 3
 const LABEL_COLUMNS = 24
+/** On curved arrows, Mermaid prints neighbouring labels over each other. */
+const STRAIGHT_ARROWS = '%%{init: {"flowchart": {"curve": "linear"}}}%%'
 
 export type Diagram = {
   /** The path of the state whose inside is drawn. It is empty for the whole chart. */
@@ -36,7 +38,7 @@ function diagramOf(scope: AnyStateNode): Diagram {
   if (dashed.length > 0) {
     lines.push('classDef dashed fill:none,stroke-dasharray:4', `class ${dashed.join(',')} dashed`)
   }
-  const mermaid = ['stateDiagram-v2', ...lines.map(indent)].join('\n')
+  const mermaid = [STRAIGHT_ARROWS, 'stateDiagram-v2', ...lines.map(indent)].join('\n')
   return { inside: scope.path.join('.'), mermaid, notes }
 }
 
@@ -96,7 +98,7 @@ function simplified(level: AnyStateNode): { arrows: Arrow[]; notes: string[] } {
   const [initial] = level.initial.target
   const starts = arrows.filter(({ from, event }) => from === initial && event === 'always')
   if (starts.length > STARTS_MAX) {
-    const guarded = starts.filter(({ guard }) => guard)
+    const guarded = starts.filter(({ guard }) => guard !== ELSE)
     const names = new Set(guarded.map(({ to }) => `\`${to.key}\``))
     notes.push(`Without an event, \`${initial?.key}\` can also lead to ${[...names].join(', ')}.`)
     arrows = arrows.filter((arrow) => !guarded.includes(arrow))
@@ -105,7 +107,7 @@ function simplified(level: AnyStateNode): { arrows: Arrow[]; notes: string[] } {
     ({ from, event, guard }) => guard && event !== 'always' && from !== ANY_STATE,
   )
   if (detailed.length > GUARDED_ARROWS_MAX) {
-    notes.push('This diagram leaves out the guards of the events that only some states handle.')
+    notes.push('To stay readable, this diagram leaves out most guards.')
     arrows = arrows.map((arrow) => (detailed.includes(arrow) ? { ...arrow, guard: '' } : arrow))
   }
   return { arrows, notes }
@@ -114,7 +116,7 @@ function simplified(level: AnyStateNode): { arrows: Arrow[]; notes: string[] } {
 /** One event with all the guards under which it follows an arrow. */
 function labelOf([event, arrows]: [string, Arrow[]]): string {
   const all = [...new Set(arrows.map(({ guard }) => guard))]
-  if (all.includes('')) return event === 'always' ? '[else]' : event
+  if (all.includes('')) return event
   // `a and b` adds nothing to `a`.
   const guards = all.filter((guard) => !all.some((other) => guard.startsWith(`${other} and `)))
   const condition = guards.map((guard) => wrap(`[${guard}]`)).join(' or<br>')
