@@ -5,8 +5,9 @@ import type { ClusterOptions } from '../embedded/cluster/options.ts'
 import type { LogLevel } from '../system/logging.ts'
 import { UserError } from '../system/user-error.ts'
 import { pairsOf } from './common/pairs.ts'
+import type { InspectArguments } from './inspect/option.ts'
 
-export type ClusterArguments = {
+export type ClusterArguments = InspectArguments & {
   brokers: number
   controllers: number
   port?: number
@@ -15,7 +16,6 @@ export type ClusterArguments = {
   data?: string
   ephemeral?: boolean
   json?: boolean
-  inspect?: boolean
   logLevel: LogLevel
   config?: string[]
   /** Where to serve the test kit over HTTP: a port, or host:port. */
@@ -53,9 +53,6 @@ export async function clusterOptions(
   }
   const release = given.kafkaVersion === undefined ? {} : await releaseNamed(given.kafkaVersion)
   const { streamLogger } = await import('../system/logging.ts')
-  const inspect = given.inspect
-    ? await (await import('./inspect/inspector.ts')).inspector()
-    : undefined
   return {
     brokers,
     controllers,
@@ -72,6 +69,5 @@ export async function clusterOptions(
     }),
     keepAlive: true,
     log: streamLogger(process.stderr, { level, ...(given.json ? { json: true } : {}) }),
-    ...(inspect === undefined ? {} : { inspect }),
   }
 }

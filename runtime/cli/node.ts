@@ -9,11 +9,11 @@ import { formatOnce } from '../storage/format/first-start.ts'
 import { type LogLevel, streamLogger } from '../system/logging.ts'
 import { letHeapGrow } from './common/heap.ts'
 import { pairsOf } from './common/pairs.ts'
+import { type InspectArguments, inspected } from './inspect/option.ts'
 import { untilStopped } from './until-stopped.ts'
 
-export type NodeOptions = {
+export type NodeOptions = InspectArguments & {
   override?: string[]
-  inspect?: boolean
   logLevel: LogLevel
   json?: boolean
   formatWith?: string[]
@@ -34,14 +34,11 @@ export async function node(file: string, options: NodeOptions): Promise<void> {
   for (const warning of config.warnings) log.warn({}, warning)
   checkFormatted(config)
   const { startNode } = await import('../node/node.ts')
-  const inspect = options.inspect
-    ? await (await import('./inspect/inspector.ts')).inspector(`node-${config.nodeId}/`)
-    : undefined
   const running = await startNode({
     node: config,
     link: 'nats',
     log,
-    ...(inspect === undefined ? {} : { inspect }),
+    onTransition: await inspected(options),
   })
   const stopped = untilStopped({
     stop: () => running.stop(),

@@ -5,11 +5,12 @@
  */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { constants } from 'node:os'
-import { startCluster } from '../embedded/cluster/cluster.ts'
+import { startObservedCluster } from '../embedded/cluster/cluster.ts'
 import { UserError } from '../system/user-error.ts'
 import { type ClusterArguments, clusterOptions } from './cluster-arguments.ts'
 import { letHeapGrow } from './common/heap.ts'
 import { startControlServer } from './control-server.ts'
+import { inspected } from './inspect/option.ts'
 import { launcherEnded } from './launchers.ts'
 
 const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
@@ -47,7 +48,10 @@ export async function run([name, ...args]: string[], options: ClusterArguments):
   for (const signal of signals) process.on(signal, pass)
   void launcherEnded().then(() => pass('SIGTERM'))
 
-  const cluster = await startCluster(await clusterOptions(options))
+  const cluster = await startObservedCluster(
+    await clusterOptions(options),
+    await inspected(options),
+  )
   const { bootstrapServers: servers } = cluster
   const control = await startControlServer(cluster, options)
   let outcome: Ended = { code: 0, signal: asked ?? null }

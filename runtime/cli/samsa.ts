@@ -30,6 +30,11 @@ const logLevel = () =>
     'silent',
   ])
 
+const inspectPort = () =>
+  new Option('--inspect-port <port>', 'like --inspect, on this port; 0: any free one').argParser(
+    count(0, 65_535),
+  )
+
 /** The package refers to itself by name, which works from the sources and from the built files. */
 const { version } = createRequire(import.meta.url)('samsa/package.json') as { version: string }
 
@@ -99,6 +104,7 @@ const clusterCommand = (command: Command, port: number): Command =>
     )
     .option('--acls', 'let clients do only what ACLs allow; the user admin may do everything')
     .option('--inspect', 'show the running statecharts in the Stately inspector')
+    .addOption(inspectPort())
     .addOption(logLevel().default('warn'))
 
 clusterCommand(program.command('start'), KAFKA_PORT)
@@ -170,6 +176,7 @@ program
   )
   .option('--json', 'log JSON at a terminal, too')
   .option('--inspect', 'show the running statecharts in the Stately inspector')
+  .addOption(inspectPort())
   .option(
     '--format-with <files...>',
     'on its first start, format it together with the nodes of these files',

@@ -10,6 +10,7 @@ import { printable } from '../system/printable.ts'
 import { type ClusterArguments, clusterOptions } from './cluster-arguments.ts'
 import { letHeapGrow } from './common/heap.ts'
 import { startControlServer } from './control-server.ts'
+import { inspected } from './inspect/option.ts'
 import { untilStopped } from './until-stopped.ts'
 
 /** Prints progress for people, or one JSON object per line for scripts. */
@@ -29,14 +30,15 @@ export async function start(
   const importing = import('../embedded/cluster/cluster.ts')
   // A wrong option is told before anything begins.
   const given = await clusterOptions(options, defaultPort)
+  const onTransition = await inspected(options)
   const folder = options.ephemeral ? 'a temporary folder' : resolve(options.data)
   print(
     'starting',
     { nodes: described(options), folder },
     pc.dim(`starting ${described(options)} in ${printable(folder)}`),
   )
-  const { startCluster } = await importing
-  const starting = startCluster(given)
+  const { startObservedCluster } = await importing
+  const starting = startObservedCluster(given, onTransition)
   let control: ControlServer | undefined
   let removeFiles = () => {}
   const ready = starting.then(async (cluster) => {

@@ -1,90 +1,101 @@
 /**
- * `--inspect`: shows running actors in the Stately inspector, in a browser on this machine.
+ * `--inspect`: serves a page that shows the running charts in Stately's inspector. Samsa only answers
+ * browsers on this machine, and connects to nothing itself.
  *
- * The first process on the machine opens the relay; others join it. `@statelyai/inspect` is
- * loaded here only, and need not be installed.
+ * The server of `@statelyai/inspect` does not fit: it listens on all interfaces, answers any web page,
+ * and cannot report that its port is taken.
  */
-import { connect } from 'node:net'
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { createServer, type Server, type ServerResponse } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import { performance } from 'node:perf_hooks'
-import type { StatelyInspectionEvent } from '@statelyai/inspect'
-import type { InspectionEvent } from 'xstate'
+import type { TransitionListener } from '../../../actors/hosting/transitions.ts'
 import { UserError } from '../../system/user-error.ts'
+import { PAGE } from './page.ts'
 import { createSampler } from './sampler.ts'
+import { announcement, type StatelyMessage, steps } from './stately.ts'
 
-const limits = { actorsMax: 100, quietEventsPerSecond: 20 }
-const ANNOUNCE_EVERY_MS = 10_000
-
-function isListening(port: number): Promise<boolean> {
-  return new Promise((resolve) => {
-    const socket = connect(port, '127.0.0.1')
-    socket.once('connect', () => {
-      socket.destroy()
-      resolve(true)
-    })
-    socket.once('error', () => resolve(false))
-  })
+export type Inspector = {
+  port: number
+  url: string
+  onTransition: TransitionListener
+  close(): void
 }
 
-async function load() {
+const HOST = '127.0.0.1'
+const LIMITS = { entitiesPerChart: 30, quietEventsPerSecond: 20 }
+const CONNECTIONS_MAX = 32
+/** A browser that lags by more loses its connection. It connects again, and gets the present states. */
+const UNSENT_BYTES_MAX = 16 * 1024 * 1024
+
+/**
+ * @param orAnyPort take a free port if this one is taken
+ * @throws UserError if the port cannot be opened
+ */
+export async function openInspector(at: { port: number; orAnyPort: boolean }): Promise<Inspector> {
+  const browsers = new Set<ServerResponse>()
+  const sampler = createSampler(LIMITS, () => performance.now())
+
+  const server = createServer(({ headers: { host = '' }, url }, response) => {
+    // A foreign page could otherwise read the events, by a name that it points to this machine.
+    if (!/^(127\.0\.0\.1|localhost)(:\d+)?$/i.test(host)) {
+      response.writeHead(403).end(`open the inspector at ${HOST} or localhost\n`)
+    } else if (url === '/events') {
+      response.writeHead(200, { 'content-type': 'text/event-stream', 'cache-control': 'no-store' })
+      response.flushHeaders()
+      send(
+        [response],
+        sampler.shown().flatMap((each) => [announcement(each), ...steps(each)]),
+      )
+      browsers.add(response)
+      response.once('close', () => browsers.delete(response))
+    } else if (url === '/') {
+      response.writeHead(200, { 'content-type': 'text/html; charset=utf-8' }).end(PAGE)
+    } else response.writeHead(404).end()
+  })
+  server.maxConnections = CONNECTIONS_MAX
+  const port = await listen(server, at)
+
+  return {
+    port,
+    url: `http://${HOST}:${port}`,
+    onTransition(transition, source) {
+      const shown = sampler.sample(transition, source)
+      if (shown === undefined || browsers.size === 0) return
+      send(browsers, [...(shown.isNew ? [announcement(shown)] : []), ...steps(shown)])
+    },
+    close: () => server.close().closeAllConnections(),
+  }
+}
+
+function send(browsers: Iterable<ServerResponse>, messages: StatelyMessage[]): void {
+  const text = messages.map((message) => `data: ${JSON.stringify(message)}\n\n`).join('')
+  for (const browser of browsers) {
+    if (browser.writableLength > UNSENT_BYTES_MAX) browser.destroy()
+    else browser.write(text)
+  }
+}
+
+async function listen(server: Server, at: { port: number; orAnyPort: boolean }): Promise<number> {
   try {
-    const [{ createWebSocketInspector }, { createInspectorServer }] = await Promise.all([
-      import('@statelyai/inspect'),
-      import('@statelyai/inspect/server'),
-    ])
-    return { createWebSocketInspector, createInspectorServer }
+    await once(server.listen(at.port, HOST), 'listening')
+    return (server.address() as AddressInfo).port
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'ERR_MODULE_NOT_FOUND') throw error
-    throw new UserError('--inspect needs a package; run: npm install @statelyai/inspect')
+    if (at.orAnyPort) return listen(server, { port: 0, orAnyPort: false })
+    const { code, message } = error as NodeJS.ErrnoException
+    const why = code === 'EADDRINUSE' ? 'is taken' : `cannot be opened (${message})`
+    throw new UserError(
+      `--inspect-port ${at.port} ${why}; give another port, or 0 for any free one`,
+    )
   }
 }
 
-/**
- * The relay would listen on all interfaces and has no option for that. It passes its port to
- * `listen`, which also accepts an address. Everywhere else it only prints the port.
- */
-const onThisMachine = (port: number): number =>
-  ({ port, host: '127.0.0.1', toString: () => String(port) }) as unknown as number
+const OPENERS: Partial<Record<NodeJS.Platform, string>> = { darwin: 'open', win32: 'explorer' }
 
-/** XState numbers its sessions in each process, but several processes share one relay. */
-function ofProcess(label: string) {
-  const own = (id: string | undefined) => (id === undefined ? undefined : `${label}${id}`)
-  return (event: StatelyInspectionEvent): StatelyInspectionEvent => {
-    const sessionId = `${label}${event.sessionId}`
-    if (event.type === '@xstate.actor') {
-      const { name, parentId } = event
-      const rootId = own(event.rootId)
-      return { ...event, sessionId, rootId, name: `${label}${name}`, parentId: own(parentId) }
-    }
-    const rootId = `${label}${event.rootId}`
-    if (event.type === '@xstate.event') {
-      return { ...event, sessionId, rootId, sourceId: own(event.sourceId) }
-    }
-    return { ...event, sessionId, rootId }
-  }
-}
-
-/**
- * @param label distinguishes this process's actors from those of others, such as `node-2/`
- * @returns the value for `inspect` of `createActor`
- */
-export async function inspector(
-  label = '',
-  port = 8080,
-): Promise<(event: InspectionEvent) => void> {
-  const { createWebSocketInspector, createInspectorServer } = await load()
-  if (!(await isListening(port))) {
-    createInspectorServer({ port: onThisMachine(port), autoOpen: process.stdout.isTTY })
-  }
-  console.error(`inspector  http://localhost:${port}`)
-  const stately = createWebSocketInspector({
-    url: `ws://127.0.0.1:${port}`,
-    serialize: ofProcess(label),
-  })
-  const { inspect, announce } = createSampler(
-    limits,
-    (event) => stately.inspect.next?.(event),
-    () => performance.now(),
-  )
-  setInterval(announce, ANNOUNCE_EVERY_MS).unref()
-  return inspect
+/** If the machine has no browser, the printed address is enough. */
+export function openBrowser(url: string): void {
+  spawn(OPENERS[process.platform] ?? 'xdg-open', [url], { stdio: 'ignore', detached: true })
+    .on('error', () => {})
+    .unref()
 }

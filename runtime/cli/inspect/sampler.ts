@@ -1,35 +1,26 @@
 /**
- * Selects the inspection events that are worth showing: actors and their changes of state. Events
- * that change nothing, such as most heartbeats, are limited to a number per second.
- *
- * Actors are announced again from time to time, because a browser that opens late has missed their
- * start.
+ * Selects the transitions that are worth showing. Thousands of partitions would be unreadable, and so
+ * would events that change nothing, such as most heartbeats. It keeps the last transition of each shown
+ * entity, because a browser that opens late has missed it.
  */
-import type { InspectionEvent } from 'xstate'
+import type { Source, Transition } from '../../../actors/hosting/transitions.ts'
 
 export type SamplerLimits = {
-  /** The number of actors that are shown. Thousands of rows would be unreadable. */
-  actorsMax: number
-  /** The number of events per second that change no state. */
+  /** A further entity takes the place of the one whose state has not changed for the longest time. */
+  entitiesPerChart: number
+  /** Counts the events that change no state, and the entities that take the place of another. */
   quietEventsPerSecond: number
 }
 
-type Budget = { second: number; left: number }
-type Shown = { announcement: InspectionEvent; value: string }
-
-const stateOf = (snapshot: unknown): string => {
-  const { value, status } = snapshot as { value?: unknown; status?: string }
-  return JSON.stringify([status, value])
-}
+/** An entity keeps its id while it is shown. */
+export type Shown = { id: string; isNew: boolean; transition: Transition; source: Source }
 
 /** @param nowMs monotonic */
-export function createSampler(
-  limits: SamplerLimits,
-  show: (event: InspectionEvent) => void,
-  nowMs: () => number,
-) {
-  const shown = new Map<string, Shown>()
-  const budget: Budget = { second: 0, left: limits.quietEventsPerSecond }
+export function createSampler(limits: SamplerLimits, nowMs: () => number) {
+  /** For each chart, its entities in the order of their last change. */
+  const charts = new Map<string, Map<string, Shown>>()
+  const budget = { second: 0, left: limits.quietEventsPerSecond }
+  let nextId = 0
 
   function withinBudget(): boolean {
     const second = Math.floor(nowMs() / 1_000)
@@ -40,31 +31,28 @@ export function createSampler(
     return budget.left-- > 0
   }
 
-  function inspect(event: InspectionEvent): void {
-    const { sessionId } = event.actorRef
-    if (event.type === '@xstate.actor') {
-      if (shown.size >= limits.actorsMax) return
-      shown.set(sessionId, { announcement: event, value: '' })
-      show(event)
-      return
-    }
-    const actor = shown.get(sessionId)
-    if (actor === undefined) return
-    if (event.type !== '@xstate.snapshot') {
-      if (event.type === '@xstate.event' && withinBudget()) show(event)
-      return
-    }
-    const value = stateOf(event.snapshot)
-    const changed = value !== actor.value
-    actor.value = value
-    if (changed || withinBudget()) show(event)
-    if (event.snapshot.status !== 'active') shown.delete(sessionId)
+  function makeRoom(entities: Map<string, Shown>): boolean {
+    if (entities.size < limits.entitiesPerChart) return true
+    const [oldest] = entities.keys()
+    return oldest !== undefined && withinBudget() && entities.delete(oldest)
   }
 
   return {
-    inspect,
-    announce() {
-      for (const { announcement } of shown.values()) show(announcement)
+    /** @returns undefined if the transition is left out */
+    sample(transition: Transition, source: Source): Shown | undefined {
+      const { node, chart, entity, from, to, status } = transition
+      const entities = charts.get(chart) ?? new Map<string, Shown>()
+      charts.set(chart, entities)
+      const key = JSON.stringify([node, entity])
+      const before = entities.get(key)
+      if (before === undefined && !makeRoom(entities)) return undefined
+      const isNew = before === undefined
+      const shown = { id: before?.id ?? `x:${nextId++}`, isNew, transition, source }
+      const hasChanged = status !== undefined || JSON.stringify(from) !== JSON.stringify(to)
+      if (hasChanged) entities.delete(key)
+      if (status === undefined) entities.set(key, shown)
+      return isNew || hasChanged || withinBudget() ? shown : undefined
     },
+    shown: (): Shown[] => [...charts.values()].flatMap((entities) => [...entities.values()]),
   }
 }

@@ -3,6 +3,7 @@
  * listeners and real disks. `samsa start` runs it, and tests start it.
  */
 
+import type { TransitionListener } from '../../../actors/hosting/transitions.ts'
 import type { Link } from '../../../transport/links/link.ts'
 import { memoryNetwork } from '../../../transport/links/memory/memory.ts'
 import { dialTcp } from '../../client/dial.ts'
@@ -52,15 +53,28 @@ const CLOSE_HAND_OVER_MS = 3_000
  *
  * @throws UserError with one line that says what to do
  */
-export async function startCluster(options: ClusterOptions = {}): Promise<Cluster> {
+export function startCluster(options: ClusterOptions = {}): Promise<Cluster> {
+  return startObservedCluster(options, undefined)
+}
+
+/** @param onTransition listens to all nodes, also to those that restart or join later */
+export async function startObservedCluster(
+  options: ClusterOptions,
+  onTransition: TransitionListener | undefined,
+): Promise<Cluster> {
   checkOptions(options)
   if (isFaked) {
     throw new UserError('timers were faked before samsa was imported; import it first')
   }
-  return holdingProcess(start(options)).catch((why: unknown) => Promise.reject(explained(why)))
+  return holdingProcess(start(options, onTransition)).catch((why: unknown) =>
+    Promise.reject(explained(why)),
+  )
 }
 
-async function start(given: ClusterOptions): Promise<Cluster> {
+async function start(
+  given: ClusterOptions,
+  onTransition: TransitionListener | undefined,
+): Promise<Cluster> {
   const secured =
     given.security === undefined
       ? undefined
@@ -126,7 +140,15 @@ async function start(given: ClusterOptions): Promise<Cluster> {
     const linkTo = (self: Link['self'], onHandlerError: (api: string, error: unknown) => void) =>
       network.link({ clusterId, self, onHandlerError })
     const host = (config: NodeConfig) =>
-      hostMember(config, { linkTo, log, inspect, fail, offer, kit: kit.nodeKit(config.nodeId) })
+      hostMember(config, {
+        linkTo,
+        log,
+        inspect,
+        onTransition,
+        fail,
+        offer,
+        kit: kit.nodeKit(config.nodeId),
+      })
     members.push(...configs.map(host))
     // Wait until all nodes have started or failed, so that a failure leaves nothing of the others
     // behind.

@@ -2,7 +2,6 @@
  * One node of an embedded cluster. It can be killed, stopped and started again on the same port.
  */
 
-import type { InspectionEvent } from 'xstate'
 import type { Logger } from '../../../actors/ports/logger.ts'
 import type { Link } from '../../../transport/links/link.ts'
 import type { Address } from '../../../transport/tcp/socket.ts'
@@ -49,7 +48,8 @@ export type Member = {
 type MemberPorts = {
   linkTo(self: Link['self'], onHandlerError: (api: string, error: unknown) => void): Link
   log: Logger
-  inspect: ((event: InspectionEvent) => void) | undefined
+  inspect: NodeOptions['inspect']
+  onTransition: NodeOptions['onTransition']
   fail(why: Error): void
   kit: NodeKit
   offer: NodeOptions['offer']
@@ -58,7 +58,7 @@ type MemberPorts = {
 /** The node may be stopped or killed at any time, also while it starts or stops. */
 export function hostMember(
   first: NodeConfig,
-  { linkTo, log, inspect, fail, kit, offer }: MemberPorts,
+  { linkTo, log, inspect, onTransition, fail, kit, offer }: MemberPorts,
 ): Member {
   let config = first
   let running: RunningNode | undefined
@@ -88,7 +88,8 @@ export function hostMember(
       intercept: kit.intercept,
       observe: kit.observe,
       log: log.child({ node: id }),
-      ...(inspect === undefined ? {} : { inspect }),
+      inspect,
+      onTransition,
       ...(offer === undefined ? {} : { offer }),
     })
     latest = started

@@ -1,59 +1,59 @@
-/**
- * The inspector gets every change of state, a sample of other events, and actors that started
- * before it.
- */
+/** The inspector gets every change of state, a sample of other events, and a limited number of entities. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { createActor, createMachine, type InspectionEvent } from 'xstate'
+import { createMachine } from 'xstate'
+import type { Transition } from '../../../../actors/hosting/transitions.ts'
 import { createSampler } from '../../../../runtime/cli/inspect/sampler.ts'
 
 const test = suite('inspection sampler')
 
-const lamp = createMachine({
-  id: 'lamp',
-  initial: 'off',
-  states: { off: { on: { switch: 'on' } }, on: { on: { switch: 'off' } } },
-  on: { look: {} },
-})
+const source = { chart: createMachine({ id: 'lamp' }), context: {} }
 
-function watched(actors: number, quietEventsPerSecond: number) {
-  const seen: InspectionEvent[] = []
+function sampled(quietEventsPerSecond: number) {
   let now = 0
-  const sampler = createSampler(
-    { actorsMax: 2, quietEventsPerSecond },
-    (event) => seen.push(event),
-    () => now,
-  )
-  const started = Array.from({ length: actors }, (_, index) =>
-    createActor(lamp, { id: `lamp-${index}`, inspect: sampler.inspect }).start(),
-  )
-  const count = (type: string) => seen.filter((event) => event.type === type).length
-  return { sampler, actors: started, count, tick: () => (now += 1_000) }
+  const sampler = createSampler({ entitiesPerChart: 2, quietEventsPerSecond }, () => now)
+  const step = (lamp: number, from: string, to: string, more: Partial<Transition> = {}) => {
+    const about = { node: 1, chart: 'lamp', entity: { lamp }, event: { type: 'switch' } }
+    return sampler.sample({ ...about, timeMs: now, from, to, ...more }, source)
+  }
+  const shown = () =>
+    sampler.shown().map(({ transition: { entity, to } }) => `${entity['lamp']} ${to}`)
+  return { step, shown, tick: () => (now += 1_000) }
 }
 
-test('every change of state is shown, without a limit', () => {
-  const { actors, count } = watched(1, 0)
-  for (let i = 0; i < 100; i++) actors[0]!.send({ type: 'switch' })
-  assert.is(count('@xstate.snapshot'), 101)
+test('every change of state is shown, without a limit, and under one id', () => {
+  const { step } = sampled(0)
+  const seen = Array.from({ length: 100 }, (_, index) => step(1, `${index}`, `${index + 1}`))
+  assert.equal([...new Set(seen.map((each) => each?.id))], ['x:0'])
+  assert.is(seen.filter((each) => each?.isNew).length, 1)
 })
 
 test('events that change nothing are limited per second', () => {
-  const { actors, count, tick } = watched(1, 5)
-  const look = () => {
-    const before = count('@xstate.event') + count('@xstate.snapshot')
-    for (let i = 0; i < 100; i++) actors[0]!.send({ type: 'look' })
-    return count('@xstate.event') + count('@xstate.snapshot') - before
-  }
-  assert.ok(look() <= 5)
+  const { step, tick } = sampled(5)
+  step(1, 'off', 'on')
+  const look = () => Array.from({ length: 100 }, () => step(1, 'on', 'on')).filter(Boolean).length
+  assert.is(look(), 5)
+  assert.is(look(), 0)
   tick()
   assert.is(look(), 5)
 })
 
-test('of many actors, only the first ones are shown, and can be announced again', () => {
-  const { sampler, count } = watched(5, 0)
-  assert.is(count('@xstate.actor'), 2)
-  sampler.announce()
-  assert.is(count('@xstate.actor'), 4)
+test('a further entity takes the place of the calmest one, but not more often than the limit allows', () => {
+  const { step, shown } = sampled(1)
+  step(1, 'off', 'on')
+  step(2, 'off', 'on')
+  step(1, 'on', 'off')
+  assert.ok(step(3, 'off', 'on'))
+  assert.not(step(4, 'off', 'on'))
+  assert.equal(shown(), ['1 off', '3 on'])
+  assert.ok(step(5, 'off', 'on', { chart: 'other' }), 'each chart has its own places')
+})
+
+test('an actor that has ended frees its place', () => {
+  const { step, shown } = sampled(0)
+  step(1, 'off', 'on')
+  assert.ok(step(1, 'on', 'on', { status: 'stopped' }))
+  assert.equal(shown(), [])
 })
 
 test.run()
