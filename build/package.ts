@@ -21,6 +21,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { type BuildOptions, build, type Metafile, type Plugin } from 'esbuild'
 import { dailyCodecs, startCodecs } from './codecs.ts'
+import { describeSources, noteBuilt } from './sources.js'
 import { copyTypes } from './types.ts'
 
 const root = fileURLToPath(new URL('..', import.meta.url))
@@ -139,6 +140,7 @@ function writeTypes(): void {
   }
 }
 
+const sources = describeSources(root)
 if (existsSync(dist)) rmSync(dist, { recursive: true })
 const [library, daily] = await Promise.all([
   build({
@@ -180,3 +182,4 @@ writeLicenses({ ...library.metafile.inputs, ...daily.metafile.inputs })
 writeEntries(['UserError', 'startCluster', 'streamLogger'])
 writeTypes()
 chmodSync(join(dist, 'runtime/cli/samsa.js'), 0o755)
+noteBuilt(root, sources)

@@ -20,7 +20,9 @@ export async function copyShape(shape: string, procfile: string): Promise<Procfi
     symlinkSync(join(root, name), join(folder, name))
   }
   cpSync(join(root, 'package.json'), join(folder, 'package.json'))
-  cpSync(join(root, 'examples'), join(folder, 'examples'), { recursive: true })
+  for (const name of ['build', 'examples']) {
+    cpSync(join(root, name), join(folder, name), { recursive: true })
+  }
   const examples = join(folder, 'examples', shape)
   const files = readdirSync(examples).filter((name) => name.endsWith('.properties'))
   const texts = new Map(files.map((name) => [name, readFileSync(join(examples, name), 'utf8')]))

@@ -1,0 +1,14 @@
+/**
+ * The `samsa` command of a checkout, for `npm start`, `npm run samsa` and the Procfiles. It runs the
+ * build if that is current, because compiling the sources takes most of a start. Both run in this
+ * process, so signals, arguments and the exit code are the command's own.
+ */
+import { fileURLToPath } from 'node:url'
+import { isBuildCurrent } from './sources.js'
+
+if (isBuildCurrent(fileURLToPath(new URL('..', import.meta.url)))) {
+  await import('../dist/runtime/cli/samsa.js')
+} else {
+  await import('tsx/esm')
+  await import('../runtime/cli/samsa.ts')
+}

@@ -1,0 +1,41 @@
+/**
+ * Tells whether `dist/` was built from the sources as they are now. The build notes the name, size and
+ * time of each source, which is much faster to compare than their contents. Plain JavaScript, since it
+ * decides whether tsx is loaded.
+ */
+import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+
+const FOLDERS = ['actors', 'build', 'machines', 'runtime', 'transport']
+const FILES = ['package.json', 'package-lock.json', 'tsconfig.json']
+
+const noteIn = (root) => join(root, 'dist/sources.txt')
+
+/** Editors keep files of their own beside the sources, with a dot in front or another ending. */
+const isSource = (name) => /^[^.].*\.(ts|js|json)$/.test(name)
+
+const sourcesIn = (root, folder) =>
+  readdirSync(join(root, folder), { withFileTypes: true }).flatMap((entry) => {
+    const path = `${folder}/${entry.name}`
+    if (entry.isDirectory()) return sourcesIn(root, path)
+    return isSource(entry.name) ? [path] : []
+  })
+
+export function describeSources(root) {
+  const paths = [...FILES, ...FOLDERS.flatMap((folder) => sourcesIn(root, folder))]
+  const lines = paths.sort().map((path) => {
+    const stats = statSync(`${root}/${path}`, { throwIfNoEntry: false })
+    return `${path} ${stats?.size} ${stats?.mtimeMs}\n`
+  })
+  return lines.join('')
+}
+
+export const noteBuilt = (root, sources) => writeFileSync(noteIn(root), sources)
+
+export function isBuildCurrent(root) {
+  try {
+    return readFileSync(noteIn(root), 'utf8') === describeSources(root)
+  } catch {
+    return false
+  }
+}
