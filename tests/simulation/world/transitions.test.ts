@@ -1,0 +1,33 @@
+/** A cluster reports the transitions of every chart in `machines/`. */
+import { readdirSync, readFileSync } from 'node:fs'
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import { drawScript } from '../draw/draw.ts'
+import { play } from '../simulate.ts'
+
+const machines = new URL('../../../machines/', import.meta.url)
+
+const chartIds = (): string[] =>
+  readdirSync(machines, { recursive: true, encoding: 'utf8' })
+    .filter((name) => name.endsWith('.ts'))
+    .map((name) => readFileSync(new URL(name, machines), 'utf8'))
+    .flatMap((text) => /createMachine\(\{.*?\bid: '(.+?)'/s.exec(text)?.[1] ?? [])
+
+test('every chart reports its changes of state, and names what it decides about', async () => {
+  const workload = ['groups', 'consumers', 'shares', 'transactions'] as const
+  const entities = new Map<unknown, string>()
+  await play(
+    drawScript({ seed: 7, faultyMs: 4_000, workload }),
+    ({ what, chart, entity, from, to }) => {
+      if (what !== 'chart' || from === null || JSON.stringify(from) === JSON.stringify(to)) return
+      entities.set(chart, Object.keys(entity ?? {}).join(' '))
+    },
+  )
+  assert.equal([...entities.keys()].sort(), chartIds().sort())
+  assert.is(entities.get('replica'), 'topic partition')
+  assert.is(entities.get('consumerMember'), 'groupId memberId')
+  assert.is(entities.get('transaction'), 'transactionalId')
+  assert.is(entities.get('connection'), 'connectionId')
+})
+
+test.run()
