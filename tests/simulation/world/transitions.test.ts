@@ -14,7 +14,7 @@ const chartIds = (): string[] =>
     .flatMap((text) => /createMachine\(\{.*?\bid: '(.+?)'/s.exec(text)?.[1] ?? [])
 
 test('every chart reports its changes of state, and names what it decides about', async () => {
-  const workload = ['groups', 'consumers', 'shares', 'transactions'] as const
+  const workload = ['groups', 'consumers', 'streams', 'shares', 'transactions'] as const
   const entities = new Map<unknown, string>()
   await play(
     drawScript({ seed: 7, faultyMs: 4_000, workload }),
