@@ -37,10 +37,18 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/charts/stately.test.ts': { isBundled: false },
   'tests/charts/silence.test.ts': { isBundled: false },
 
-  'tests/simulation/': { needs: 'spare', seconds: 10 },
-  'tests/simulation/fresh-seeds.test.ts': { run: 'all', seconds: 300, node24: 'instead' },
-  'tests/simulation/mutants/': { run: 'all', seconds: 60, node24: 'instead' },
-  'tests/simulation/scenarios-': { node24: 'instead' },
+  'tests/simulation/': { needs: 'spare', node24: 'instead' },
+  'tests/simulation/checkers/cost.test.ts': { run: 'all', seconds: 10 },
+  'tests/simulation/faults/': { run: 'all', seconds: 20 },
+  'tests/simulation/mutants/fit.test.ts': { needs: 'core' },
+  'tests/simulation/mutants/shrink.test.ts': { run: 'all', seconds: 5 },
+  // Whole seeds must also play on the oldest supported Node.
+  'tests/simulation/simulation.test.ts': { run: 'all', seconds: 20, node24: 'no' },
+  'tests/simulation/suites/first-seeds.test.ts': { seconds: 6 },
+  'tests/simulation/suites/long-scenarios.test.ts': { run: 'all', seconds: 70 },
+  'tests/simulation/suites/mutants-': { run: 'all', seconds: 110 },
+  'tests/simulation/suites/scenarios-': { seconds: 45 },
+  'tests/simulation/suites/seeds-': { run: 'all', seconds: 95 },
 
   'tests/unit/actors/connection/': { node24: 'again' },
   'tests/unit/actors/quorum/': { node24: 'again' },

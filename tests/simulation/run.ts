@@ -7,10 +7,10 @@ import { appendFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { drawScript } from './draw/draw.ts'
 import { coverageTable } from './faults/coverage.ts'
 import { type Options, parseOptions } from './runner/options.ts'
+import { type Outcome, outcomeOf } from './runner/outcome.ts'
 import { createPool } from './runner/pool.ts'
 import { createTally, reportFailure } from './runner/report.ts'
 import { shrink } from './runner/shrink.ts'
-import { type Told, tell } from './runner/told.ts'
 import { playScenario } from './scenarios.ts'
 import { play, type Result } from './simulate.ts'
 import { parseScript, type Script } from './world/script.ts'
@@ -62,12 +62,12 @@ function replayOf({ script, scenario, given }: Options, seed: number): string {
   return ['npm run simulate --', `--seed ${seed}`, ...given].join(' ')
 }
 
-function take(told: Told): boolean {
-  tally.add(told)
-  const { failure, ...summary } = told
+function take(outcome: Outcome): boolean {
+  tally.add(outcome)
+  const { failure, ...summary } = outcome
   if (options.json) console.log(JSON.stringify({ ...summary, violation: failure?.message }))
   if (failure !== undefined) {
-    reportFailure(told, replayOf(options, told.seed))
+    reportFailure(outcome, replayOf(options, outcome.seed))
     process.exitCode = 1
     if (!options.keepGoing) return false
   }
@@ -76,7 +76,7 @@ function take(told: Told): boolean {
 
 /** Plays one history in this thread, so that it can be traced. */
 async function playHere(playing: (onTrace?: Listen) => Promise<Result>): Promise<void> {
-  take(await tell(playing(options.trace === undefined ? undefined : traceInto(options.trace))))
+  take(await outcomeOf(playing(options.trace === undefined ? undefined : traceInto(options.trace))))
 }
 
 async function playMany(): Promise<void> {
@@ -109,7 +109,7 @@ async function shrinkHere(seed: number): Promise<void> {
     return
   }
   writeFileSync(path, `${JSON.stringify(found.script, null, 1)}\n`)
-  reportFailure(found.told, `npm run simulate -- --script ${path}`)
+  reportFailure(found.outcome, `npm run simulate -- --script ${path}`)
   process.exitCode = 1
 }
 

@@ -26,7 +26,10 @@ async function unknownNames(source: string, patch: Change): Promise<string[]> {
   const words = patch.by.match(/\b[A-Za-z_]\w*/g) ?? []
   const names = words.filter((word) => !keywords.has(word) && !(word in globalThis))
   const define = Object.fromEntries(names.map((name) => [name, `unknown$${name}`]))
-  const { code } = await transform(changed(source, [patch]), { loader: 'ts', define })
+  const { code } = await transform(changed(source, [{ ...patch, mutant: 'any' }]), {
+    loader: 'ts',
+    define,
+  })
   return [...new Set(code.match(/(?<=unknown\$)\w+/g))]
 }
 

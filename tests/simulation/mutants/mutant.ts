@@ -1,6 +1,6 @@
 /**
  * A mutant is a deliberate bug: one or two functions of the production code are replaced while the
- * file is loaded into a separate process. The production code does not know of it. Each mutant breaks a
+ * file is loaded into a separate thread. The production code does not know of it. Each mutant breaks a
  * rule, and the simulation must name this rule.
  */
 import type { FaultMix } from '../draw/draw.ts'
@@ -29,12 +29,6 @@ export type Change = {
 }
 
 export type MutantRun = Omit<SimulationOptions, 'seed' | 'onTrace'>
-
-/**
- * Usually one of the first seeds catches a mutant. More are allowed, since any change of the code
- * gives each seed another history.
- */
-export type Seeds = { from: number; most: number }
 
 /** @param by an expression for the new function, which can call the old one as `original` */
 export const instead = (file: string, name: string, by: string): Change => ({ file, name, by })

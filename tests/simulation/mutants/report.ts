@@ -1,71 +1,79 @@
 /**
- * `npm run mutants`: runs every mutant and prints which rule caught it, and after how many seeds.
+ * `npm run mutants`: runs every mutant and prints which rule caught it, and after how many histories.
  */
 import Table from 'cli-table3'
 import { Command } from 'commander'
 import { whole } from '../runner/options.ts'
+import { buildProgram, createThread } from '../runner/thread.ts'
 import { mutants } from './catalogue.ts'
-import { enough, isCaught, type MutantOutcome, runMutant } from './run-mutant.ts'
+import type { Mutant } from './mutant.ts'
+import { recordedSeeds, recordSeed } from './recorded-seeds.ts'
+import { runMutant, seedsFor, USUAL_SEEDS, type Verdict } from './run-mutant.ts'
 
-type Options = { baseline: boolean; jobs: number; seeds: number; from: number }
+type Options = { baseline: boolean; record: boolean; jobs: number; seeds: number; from?: number }
 
-const program = new Command('npm run mutants --')
+const command = new Command('npm run mutants --')
   .description(
     'Plants known bugs, one at a time, and tells which rule of the simulation finds each.',
   )
   .argument('[words...]', 'only the mutants whose names contain one of these words')
+  .option('--record', 'writes the seed that catches each mutant to seeds.json', false)
   .option(
     '--baseline',
     'plays the same seeds with the original code, where all rules must hold',
     false,
   )
   .option('--jobs <n>', 'how many run at the same time', whole(1, 64), 2)
-  .option('--seeds <n>', 'how many seeds each mutant gets at most', whole(1, 100_000), enough.most)
-  .option('--from <n>', 'the first seed', whole(0, 2 ** 32 - 1), enough.from)
+  .option('--seeds <n>', 'how many seeds a search has', whole(1, 100_000), USUAL_SEEDS.count)
+  .option(
+    '--from <n>',
+    'starts the search at this seed (default: the recorded seed, then from 1)',
+    whole(0, 2 ** 32 - 1),
+  )
   .parse()
-const options = program.opts<Options>()
-const words = program.args
+const options = command.opts<Options>()
+const words = command.args
+if (options.record && options.baseline) command.error('error: give one of --record and --baseline')
 
 const wanted = mutants.filter(
   ({ name }) => words.length === 0 || words.some((some) => name.includes(some)),
 )
-const outcomes: MutantOutcome[] = []
+const program = await buildProgram(wanted)
+const recorded = options.from === undefined ? recordedSeeds() : {}
+const range = { from: options.from ?? USUAL_SEEDS.from, count: options.seeds }
 const queue = [...wanted]
+const rows = new Map<Mutant, (string | number)[]>()
 
-const seeds = { from: options.from, most: options.seeds }
-
-function verdictOf(outcome: MutantOutcome): string {
-  if (options.baseline) return outcome.rule === undefined ? 'holds' : 'BROKEN'
-  if (isCaught(outcome)) return 'caught'
-  return outcome.rule === undefined ? 'SURVIVED' : 'by another rule'
+function resultOf({ isCaught, rule }: Verdict): string {
+  if (options.baseline) return rule === undefined ? 'holds' : 'BROKEN'
+  if (isCaught) return 'caught'
+  return rule === undefined ? 'SURVIVED' : 'NOT CAUGHT'
 }
 
 async function work(): Promise<void> {
+  const thread = createThread(program)
   for (let mutant = queue.shift(); mutant !== undefined; mutant = queue.shift()) {
-    const outcome = await runMutant(mutant, seeds, !options.baseline)
-    outcomes.push(outcome)
-    const { rule, seeds: tried, ms, words: message } = outcome
-    const result = `${rule ?? '-'} after ${tried} seeds, ${(ms / 1000).toFixed(1)} s`
-    console.error(`${verdictOf(outcome)}: ${mutant.name}: ${result} ${message.slice(0, 400)}`)
+    const { name, rules } = mutant
+    const startedAt = performance.now()
+    const seeds = seedsFor(recorded[name], range)
+    const verdict = await runMutant(thread, mutant, seeds, !options.baseline).catch(
+      (why): Verdict => ({ isCaught: false, rule: 'error', message: String(why), histories: 0 }),
+    )
+    const { isCaught, rule = '-', message = '', seed, histories } = verdict
+    const seconds = ((performance.now() - startedAt) / 1_000).toFixed(1)
+    if (options.record && isCaught) recordSeed(name, seed)
+    if (options.baseline ? verdict.rule !== undefined : !isCaught) process.exitCode = 1
+    rows.set(mutant, [name, rules[0], rule, seed ?? '', histories, seconds])
+    const details = `${rule} after ${histories} histories, ${seconds} s ${message.slice(0, 400)}`
+    console.error(`${resultOf(verdict)}: ${name}: ${details}`)
   }
+  thread.end()
 }
 await Promise.all(Array.from({ length: options.jobs }, work))
 
 const table = new Table({
-  head: ['mutant', 'expected', 'caught by', 'seeds', 's'],
+  head: ['mutant', 'expected', 'broken', 'seed', 'histories', 's'],
   style: { head: [], border: [] },
 })
-for (const mutant of wanted) {
-  const {
-    rule,
-    seeds: tried,
-    ms,
-  } = outcomes.find((outcome) => outcome.mutant.name === mutant.name)!
-  table.push([mutant.name, mutant.rules[0], rule ?? 'survived', tried, (ms / 1_000).toFixed(1)])
-}
+table.push(...wanted.map((mutant) => rows.get(mutant)!))
 console.log(table.toString())
-process.exitCode = outcomes.every((outcome) =>
-  options.baseline ? outcome.rule === undefined : isCaught(outcome),
-)
-  ? 0
-  : 1

@@ -1,50 +1,86 @@
-/** Runs a mutant in a separate process, and returns the rule that caught it, if any did. */
-import { playAside } from '../runner/aside.ts'
-import type { Tried } from '../runner/tried.ts'
-import { scenariosEntry } from '../scenarios.ts'
-import type { Mutant, Seeds } from './mutant.ts'
+/** Plays the histories of a mutant until one of its rules catches it. */
+import { drawScript } from '../draw/draw.ts'
+import type { Outcome } from '../runner/outcome.ts'
+import type { Thread } from '../runner/thread.ts'
+import type { Mutant, MutantRun } from './mutant.ts'
 
-export type MutantOutcome = {
-  mutant: Mutant
-  /** Undefined if the mutant survived. */
-  rule: string | undefined
-  words: string
-  /** How many seeds were played. */
-  seeds: number
-  ms: number
-}
-
-export const enough: Seeds = { from: 1, most: 40 }
-
-export const seedsEntry = `import './mutants/seeds-child.ts'`
-const costsEntry = `import './mutants/costs-child.ts'`
-
-function entryOf({ run }: Mutant): string {
-  if ('costs' in run) return costsEntry
-  return 'scenario' in run ? scenariosEntry([run.scenario]) : seedsEntry
+export type Verdict = {
+  isCaught: boolean
+  /** The rule that caught the mutant, or else the first other rule that was broken. */
+  rule?: string
+  message?: string
+  /** The seed that broke the rule, if the mutant is played with seeds. */
+  seed?: number
+  histories: number
 }
 
 /**
- * @param isPatched if false, plays the same seeds with the original code, where all rules must hold
+ * Usually one of the first seeds catches a mutant. More are allowed, since any change of the code
+ * can give each seed another history.
  */
-export async function runMutant(
-  mutant: Mutant,
-  seeds: Seeds = enough,
-  isPatched = true,
-): Promise<MutantOutcome> {
-  const startedAt = performance.now()
-  const patches = isPatched ? mutant.patches : []
-  const { run } = mutant
-  const tried = (await playAside(entryOf(mutant), { run, seeds }, patches)) as Tried[]
-  const last = tried.at(-1)
-  return {
-    mutant,
-    rule: last?.rule,
-    words: last?.words ?? '',
-    seeds: tried.length,
-    ms: performance.now() - startedAt,
-  }
+export const USUAL_SEEDS = { from: 1, count: 40 }
+
+/** The seeds of a search, and before them the seed that caught the mutant last time. */
+export function seedsFor(recorded: number | undefined, { from, count } = USUAL_SEEDS): number[] {
+  const range = Array.from({ length: count }, (_, index) => from + index)
+  return recorded === undefined ? range : [...new Set([recorded, ...range])]
 }
 
-export const isCaught = ({ mutant, rule }: MutantOutcome): boolean =>
-  rule !== undefined && mutant.rules.includes(rule)
+/** The rule id at the start of an error message, or `error` if there is none. */
+const ruleOf = (message: string): string =>
+  /^(?:invariant broken: )?([A-Z]\d+|scenario):/.exec(message)?.[1] ?? 'error'
+
+/**
+ * The rules of transactions notice many other bugs, too, and sometimes first. So only mutants that name
+ * transactions in their `workload` get them. The same holds for the newer kinds of groups.
+ */
+const scriptOf = (run: MutantRun, seed: number) =>
+  drawScript({ without: ['transactions', 'streams', 'shares', 'acls', 'consumers'], ...run, seed })
+
+function violationOf({ failure }: Outcome): string | undefined {
+  if (/^(Type|Reference)Error/.test(failure?.stack ?? '')) {
+    throw new Error(`the replacement does not fit: ${failure?.stack}`)
+  }
+  return failure?.message
+}
+
+/**
+ * @param isPlanted if false, plays the same histories with the original code, where all rules must hold
+ * @throws if a replacement does not fit the code any more
+ */
+export async function runMutant(
+  thread: Thread,
+  mutant: Mutant,
+  seeds: readonly number[],
+  isPlanted = true,
+): Promise<Verdict> {
+  const { run, rules } = mutant
+  const planted = isPlanted ? mutant : undefined
+
+  function verdictOf(message: string | undefined): Omit<Verdict, 'histories'> {
+    if (message === undefined) return { isCaught: false }
+    return { isCaught: rules.includes(ruleOf(message)), rule: ruleOf(message), message }
+  }
+
+  if ('costs' in run) {
+    return { ...verdictOf(await thread.run('costs', undefined, planted)), histories: 1 }
+  }
+  if ('scenario' in run) {
+    const outcome = await thread.run('scenario', run.scenario, planted)
+    return { ...verdictOf(violationOf(outcome)), histories: 1 }
+  }
+  let other: Omit<Verdict, 'histories'> | undefined
+  for (const [index, seed] of seeds.entries()) {
+    const script = scriptOf('twice' in run ? run.twice : run, seed)
+    const outcome = await thread.run('script', script, planted)
+    let message = violationOf(outcome)
+    if (message === undefined && 'twice' in run) {
+      const { hash } = await thread.run('script', script, planted)
+      if (hash !== outcome.hash) message = `X5: a seed has one history: ${outcome.hash}, ${hash}`
+    }
+    const verdict = { ...verdictOf(message), seed }
+    if (verdict.isCaught) return { ...verdict, histories: index + 1 }
+    if (message !== undefined) other ??= verdict
+  }
+  return { isCaught: false, ...other, histories: seeds.length }
+}

@@ -1,30 +1,41 @@
 /** A failing seed shrinks to a script that breaks the same rule. A deliberate bug proves it. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { playAside } from '../runner/aside.ts'
-import type { Script } from '../world/script.ts'
+import { drawScript } from '../draw/draw.ts'
+import { threadOfSuite } from '../suites/part.ts'
+import { parseScript, type Script } from '../world/script.ts'
 import { mutants } from './catalogue.ts'
-import type { ShrinkTold } from './shrink-child.ts'
+import type { MutantRun } from './mutant.ts'
+import { seedsFor } from './run-mutant.ts'
 
-/** The first seed from here on that fails has several kills, and one of them is enough. */
-const seeds = { from: 5, most: 40 }
+const mutant = mutants.find(({ name }) => name === 'a leader resumes its epoch after a restart')!
+const thread = threadOfSuite([mutant])
+
+/** The first of these seeds that fails has several kills, and one of them is enough. */
+const seeds = seedsFor(undefined, { from: 5, count: 40 })
+
+async function firstFailure(run: MutantRun) {
+  for (const seed of seeds) {
+    const script = drawScript({ ...run, seed })
+    const { failure } = await thread().run('script', script, mutant)
+    if (failure !== undefined) return { script, failure }
+  }
+  throw new Error('no seed fails')
+}
 
 const produced = ({ actions }: Script) => actions.filter((action) => action.do === 'produce').length
 
 test('for a leader that resumes its epoch, a seed shrinks to a single kill', async () => {
-  const mutant = mutants.find(({ name }) => name === 'a leader resumes its epoch after a restart')!
   // Plain producers only, so that a change of the other clients leaves these seeds alone.
   const run = { ...mutant.run, faultyMs: 4_000, workload: [] }
-  const [told] = (await playAside(
-    `import './mutants/shrink-child.ts'`,
-    { run, seeds },
-    mutant.patches,
-  )) as [ShrinkTold]
-  const { before, after, rules, hashes } = told
-  assert.ok(mutant.rules.includes(rules.before ?? 'none'), rules.before)
-  assert.is(rules.after, rules.before, 'it breaks the same rule')
-  assert.is(rules.again, rules.before, 'it does so when it is read back')
-  assert.is(hashes.again, hashes.after, 'it is the same history')
+  const { script: before, failure } = await firstFailure(run)
+  assert.ok(mutant.rules.includes(failure.rule ?? 'none'), failure.rule)
+
+  const { script: after, outcome } = (await thread().run('shrink', before, mutant))!
+  assert.is(outcome.failure?.rule, failure.rule, 'it breaks the same rule')
+  const again = await thread().run('script', parseScript(JSON.stringify(after)), mutant)
+  assert.is(again.failure?.rule, failure.rule, 'it does so when it is read back')
+  assert.is(again.hash, outcome.hash, 'it is the same history')
   assert.ok(produced(before) > 10)
   assert.is(produced(after), 0, 'no producer request is needed')
   assert.equal(

@@ -1,11 +1,11 @@
 /** The output of `npm run simulate`: a line with totals, and the report of a failure. */
 import pc from 'picocolors'
-import type { Told } from './told.ts'
+import type { Outcome } from './outcome.ts'
 
 const reportedLines = 60
 
 export type Tally = {
-  add(told: Told): void
+  add(outcome: Outcome): void
   line(): string
   /** Names of faults → how often each happened. */
   hits(): ReadonlyMap<string, number>
@@ -53,8 +53,8 @@ export function createTally(): Tally {
   }
 }
 
-export function reportFailure(told: Told, replay: string): void {
-  const { failure, seed, steps, simulatedMs } = told
+export function reportFailure(outcome: Outcome, replay: string): void {
+  const { failure, seed, steps, simulatedMs } = outcome
   if (failure === undefined) return
   const { rule, message, stack, recent, states } = failure
   console.error(`\n${pc.red('violated')}  ${rule === undefined ? stack : message}`)

@@ -13,12 +13,12 @@ import {
   type TopicSpec,
   type TransactorSpec,
 } from '../world/script.ts'
-import { type Told, tell } from './told.ts'
+import { type Outcome, outcomeOf } from './outcome.ts'
 
-export type Shrunk = { script: Script; told: Told }
+export type Shrunk = { script: Script; outcome: Outcome }
 
 /** The kind of the failure, without numbers. */
-const kindOf = ({ failure }: Told): string | undefined =>
+const kindOf = ({ failure }: Outcome): string | undefined =>
   failure === undefined ? undefined : (failure.rule ?? failure.message.replaceAll(/\d+/g, 'N'))
 
 /** @returns undefined if the script does not fail */
@@ -26,24 +26,24 @@ export async function shrink(
   script: Script,
   say: (line: string) => void,
 ): Promise<Shrunk | undefined> {
-  const result = await tell(play(script))
+  const result = await outcomeOf(play(script))
   const kind = kindOf(result)
   if (kind === undefined) return undefined
-  let best: Shrunk = { script, told: result }
+  let best: Shrunk = { script, outcome: result }
   let tries = 0
 
   async function isEnough(candidate: Script): Promise<boolean> {
     tries++
-    const found = await tell(play(candidate))
+    const found = await outcomeOf(play(candidate))
     if (kindOf(found) !== kind) return false
-    best = { script: candidate, told: found }
+    best = { script: candidate, outcome: found }
     say(
       `${candidate.actions.length} actions after ${tries} tries: ${found.failure!.message.slice(0, 100)}`,
     )
     return true
   }
 
-  const atMs = () => best.told.failure!.atMs
+  const atMs = () => best.outcome.failure!.atMs
   say(`${kind}: ${script.actions.length} actions`)
   if (atMs() < script.faultyMs) {
     const faultyMs = atMs() + 1

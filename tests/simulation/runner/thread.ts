@@ -1,12 +1,60 @@
-/** A thread of the pool. It plays the histories that it gets, one after the other. */
-import { parentPort } from 'node:worker_threads'
-import { play } from '../simulate.ts'
-import type { Script } from '../world/script.ts'
-import { tell } from './told.ts'
+/** A thread that plays histories, one after the other. */
+import { once } from 'node:events'
+import { Worker } from 'node:worker_threads'
+import type { Mutant } from '../mutants/mutant.ts'
+import { bundle } from './bundle.ts'
+import type { Jobs } from './jobs.ts'
+import type { JobRequest, JobResponse } from './worker.ts'
 
-// Faults cause errors by the thousand, so skip the stack traces. To see where an error was created,
-// replay its seed.
-Error.stackTraceLimit = 0
-parentPort!.on('message', (script: Script) => {
-  void tell(play(script)).then((told) => parentPort!.postMessage(told))
-})
+export type Thread = {
+  /**
+   * @param mutant plants this mutant, which must be in the thread's program
+   * @throws if the thread fails, or if a replacement of the mutant does not fit the code any more
+   */
+  run<Job extends keyof Jobs>(
+    job: Job,
+    input: Parameters<Jobs[Job]>[0],
+    mutant?: Mutant,
+  ): Promise<Awaited<ReturnType<Jobs[Job]>>>
+  /** Stops at once. A job that is running never ends. */
+  end(): void
+}
+
+export type Program = { worker: string; jobs: string }
+
+/**
+ * Few objects outlive the step that creates them. So a large young generation saves garbage
+ * collections.
+ */
+const YOUNG_GENERATION_MB = 64
+
+export async function buildProgram(mutants: readonly Mutant[] = []): Promise<Program> {
+  const [worker, jobs] = await Promise.all([bundle('worker.ts'), bundle('jobs.ts', mutants)])
+  return { worker, jobs }
+}
+
+export function createThread(program: Program): Thread {
+  let worker: Worker | undefined
+
+  function start(): Worker {
+    return new Worker(program.worker, {
+      eval: true,
+      execArgv: [],
+      workerData: program.jobs,
+      resourceLimits: { maxYoungGenerationSizeMb: YOUNG_GENERATION_MB },
+    }).once('error', () => {
+      worker = undefined
+    })
+  }
+
+  return {
+    async run(job, input, mutant) {
+      worker ??= start()
+      worker.postMessage({ job, input, mutant: mutant?.name } satisfies JobRequest)
+      const [{ result, mistake }] = (await once(worker, 'message')) as [JobResponse]
+      if (mistake !== undefined) throw new Error(`the replacement does not fit: ${mistake}`)
+      return result as never
+    },
+    end: () => void worker?.terminate(),
+  }
+}

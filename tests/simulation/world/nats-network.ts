@@ -133,6 +133,18 @@ export function createNatsNetwork(
   const isAlone = ({ nodeId, incarnationId }: Peer): boolean =>
     [...peers].every((peer) => peer.nodeId !== nodeId || peer.incarnationId === incarnationId)
 
+  function receiversOf({ from, subject }: Publication) {
+    const receivers: { peer: Peer; deliver: Subscription['deliver'] }[] = []
+    for (const peer of peers) {
+      for (const { isGranted, subject: pattern, deliver } of peer.subscriptions) {
+        if (isGranted && matches(pattern, subject) && between.hears(peer, from)) {
+          receivers.push({ peer, deliver })
+        }
+      }
+    }
+    return receivers
+  }
+
   function send(publication: Publication): void {
     const { from, subject, payload, what } = publication
     // Only the sender itself would get this message, and ignore it. Return before a random number
@@ -145,13 +157,7 @@ export function createNatsNetwork(
     const arrive = () => {
       if (between.areDown()) return lost('server')
       if (network.isCut(from.nodeId, to)) return lost('cut')
-      const heard = [...peers].flatMap((peer) =>
-        between.hears(peer, from)
-          ? peer.subscriptions
-              .filter((each) => each.isGranted && matches(each.subject, subject))
-              .map(({ deliver }) => ({ peer, deliver }))
-          : [],
-      )
+      const heard = receiversOf(publication)
       trace.mix('nats', from.nodeId, to, what, crc32c(payload, 0, payload.length))
       trace.detail?.('message', { event: 'arrived', ...fields })
       for (const { peer, deliver } of heard) {

@@ -109,14 +109,14 @@ export function createWays(now: () => number): Ways {
   return {
     cut: (from, to) => void cuts.add(way(from, to)),
     mend: (from, to) => void cuts.delete(way(from, to)),
-    isCut: (from, to) => cuts.has(way(from, to)),
+    isCut: (from, to) => cuts.size > 0 && cuts.has(way(from, to)),
     revoke: (nodeId) => void revoked.add(nodeId),
     grant: (nodeId) => void revoked.delete(nodeId),
     isRevoked: (nodeId) => revoked.has(nodeId),
     narrow: (from, to, bytesPerS) => void narrow.set(way(from, to), bytesPerS),
     widen: (from, to) => void narrow.delete(way(from, to)),
     queueMs(from, to, lane, bytes) {
-      const bytesPerS = narrow.get(way(from, to))
+      const bytesPerS = narrow.size > 0 ? narrow.get(way(from, to)) : undefined
       if (bytesPerS === undefined) return 0
       const key = `${way(from, to)} ${lane}`
       const leaves = Math.max(now(), busyUntil.get(key) ?? 0) + (bytes / bytesPerS) * 1_000

@@ -5,7 +5,7 @@
 import { Violation } from '../checkers/violation.ts'
 import type { Failure, Result, Summary } from '../simulate.ts'
 
-export type Told = Summary & {
+export type Outcome = Summary & {
   realMs: number
   failure?: Omit<Failure, 'why'> & {
     /** The broken rule. Undefined if a node or the simulation itself failed. */
@@ -16,7 +16,7 @@ export type Told = Summary & {
 }
 
 /** @param playing the running history */
-export async function tell(playing: Promise<Result>): Promise<Told> {
+export async function outcomeOf(playing: Promise<Result>): Promise<Outcome> {
   const began = performance.now()
   const { failure, ...summary } = await playing
   const realMs = Math.round(performance.now() - began)

@@ -1,5 +1,0 @@
-/** Plants deliberate bugs, each in a process of its own. The test fails if no rule finds the bug. */
-import { groupMutants } from './groups.ts'
-import { prove } from './prove.ts'
-
-prove(groupMutants)

@@ -1,0 +1,3 @@
+import { firstSeeds, testSeeds } from './seeds.ts'
+
+testSeeds(firstSeeds)

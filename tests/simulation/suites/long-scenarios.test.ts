@@ -1,0 +1,3 @@
+import { longScenarios, testScenarios } from './scenarios.ts'
+
+testScenarios(longScenarios)

@@ -1,0 +1,3 @@
+import { testMutants } from './mutants.ts'
+
+testMutants({ part: 1, of: 2 })

@@ -1,0 +1,36 @@
+/**
+ * Makes a test for each named scenario. It plays the same history as
+ * `npm run simulate -- --scenario NAME`.
+ */
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import { scenarioNames, scriptOfScenario } from '../scenarios.ts'
+import { threadOfSuite } from './part.ts'
+
+/** Each takes two seconds or more, so `npm test` leaves them to `npm run test:all`. */
+export const longScenarios = [
+  'all-brokers-power-loss',
+  'answers-come-twice',
+  'back-to-baseline',
+  'controller-dies-between-fence-batches',
+  'kill-storm-keeps-topics',
+  'logins-across-failover',
+  'minority-bit-flips',
+  'nats-servers-in-turn',
+]
+export const shortScenarios = scenarioNames().filter((name) => !longScenarios.includes(name))
+
+export function testScenarios(names: readonly string[]): void {
+  const thread = threadOfSuite()
+  for (const name of names) {
+    test(name, async () => {
+      const script = scriptOfScenario(name)
+      const { failure } = await (script === undefined
+        ? thread().run('scenario', name)
+        : thread().run('script', script))
+      const replay = `npm run simulate -- --scenario ${name}`
+      assert.ok(failure === undefined, `${failure?.message}\n${replay}`)
+    })
+  }
+  test.run()
+}
