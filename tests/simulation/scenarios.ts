@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { play, type Result } from './simulate.ts'
-import { enact, type Scenario } from './world/harness.ts'
+import { playOnHarness, type Scenario } from './world/harness.ts'
 import { parseScript, type Script } from './world/script.ts'
 import type { TraceEvent } from './world/trace.ts'
 
@@ -30,5 +30,5 @@ export async function playScenario(
   const script = scriptOfScenario(name)
   if (script !== undefined) return play(script, onTrace)
   const { scenario } = (await import(new URL(`${name}.ts`, folder).href)) as { scenario: Scenario }
-  return enact(scenario, onTrace)
+  return playOnHarness(scenario, onTrace)
 }

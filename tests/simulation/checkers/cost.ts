@@ -3,7 +3,7 @@
  * same operations run in two clusters, one of which has ten times the topics. The cost is the
  * number of records, and the number and bytes of the messages between nodes.
  */
-import { enact, quietScript, type Stage } from '../world/harness.ts'
+import { type Harness, playOnHarness, quietScript } from '../world/harness.ts'
 import { must } from './violation.ts'
 
 type Cost = { records: number; messages: number; bytes: number }
@@ -18,7 +18,7 @@ const sends = 40
 const seeds = [51, 52, 53]
 
 /** Counts what the cluster does during an operation and for some time after it. */
-function meter({ cluster, pass }: Stage) {
+function meter({ cluster, pass }: Harness) {
   const cost: Cost = { records: 0, messages: 0, bytes: 0 }
   const { network } = cluster
   const { onDelivery } = network
@@ -64,38 +64,47 @@ async function costs(topics: number): Promise<Map<string, Cost>> {
 
 async function costsOf(seed: number, topics: number): Promise<Map<string, Cost>> {
   const found = new Map<string, Cost>()
-  const { failure } = await enact({
+  const { failure } = await playOnHarness({
     lesson: '',
     script: quietScript(seed, { controllers: 3 }),
-    async play(stage) {
+    async play(harness) {
       // Deliver messages in the order in which they were sent, as real links do. A fetch that
       // overtakes another one would begin a new fetch session, which names all partitions.
-      const { network } = stage.cluster
+      const { network } = harness.cluster
       network.faults = { ...network.faults, delayMs: 0 }
       for (let index = 0; index < topics; index++) {
-        await stage.within(8_000, 'the topic exists', stage.createTopic(`other-${index}`, 1))
+        await harness.within(8_000, 'the topic exists', harness.createTopic(`other-${index}`, 1))
       }
-      await stage.pass(5_000)
-      const metered = meter(stage)
+      await harness.pass(5_000)
+      const metered = meter(harness)
       // A new listener first gets all records that were committed before.
-      await stage.pass(1_000)
+      await harness.pass(1_000)
       const operations: Record<string, () => Promise<unknown>> = {
-        nothing: () => stage.pass(2_000),
+        nothing: () => harness.pass(2_000),
         produce: async () => {
           for (let index = 0; index < sends; index++) {
-            await stage.within(5_000, 'the record is acknowledged', stage.send([`value-${index}`]))
+            await harness.within(
+              5_000,
+              'the record is acknowledged',
+              harness.send([`value-${index}`]),
+            )
           }
         },
         createTopics: async () => {
           for (let index = 0; index < 5; index++) {
-            const created = stage.createTopic(`one-${index}`, 1, [[1, 2, 3]])
-            await stage.within(5_000, 'the topic exists', created)
+            const created = harness.createTopic(`one-${index}`, 1, [[1, 2, 3]])
+            await harness.within(5_000, 'the topic exists', created)
           }
         },
         alterConfig: async () =>
-          stage.act({ do: 'alterConfig', topic: 'first', key: 'segment.bytes', value: '2000000' }),
+          harness.act({
+            do: 'alterConfig',
+            topic: 'first',
+            key: 'segment.bytes',
+            value: '2000000',
+          }),
         reassign: async () =>
-          stage.act({ do: 'reassign', topic: 'first', partition: 0, replicas: [1, 2] }),
+          harness.act({ do: 'reassign', topic: 'first', partition: 0, replicas: [1, 2] }),
       }
       for (const [name, work] of Object.entries(operations)) found.set(name, await metered(work))
     },

@@ -43,7 +43,7 @@ export type PartitionChecker = {
   unknown(send: Send): void
   consumed(record: Consumed): void
   /** A consumer that may read from followers got this batch from a broker. */
-  readNear(batch: PartitionOf & { nodeId: number; base: number; crc: number }): void
+  startRackConsumer(batch: PartitionOf & { nodeId: number; base: number; crc: number }): void
   saw(partition: PartitionOf, leaderEpoch: number, highWatermark: number): void
   /** Batches were truncated from a log. */
   truncated(view: LogView, gone: Entry[]): void
@@ -257,7 +257,7 @@ export function checkPartitions(
       partition.served[offset] = { value, crc }
       note(partition, offset, value)
     },
-    readNear({ nodeId, base, crc, ...read }) {
+    startRackConsumer({ nodeId, base, crc, ...read }) {
       const image = cluster.newestImage()
       const state = stateOf(read)
       const partition = known(read)

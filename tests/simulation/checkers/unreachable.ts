@@ -4,7 +4,7 @@
  * looks the same as a death (N7). A report counts only if the prober had received something from
  * that incarnation since its own link was last down.
  */
-export type Gone = {
+export type Unreachable = {
   heard(asker: number, incarnationId: string): void
   refused(asker: number, incarnationId: string): void
   /** The asker lost its own link. */
@@ -18,7 +18,7 @@ type Report = { isHeard: boolean; since: number | undefined; believedAt: number 
 /** Shorter than the grace period of a prober, since its clock may run fast. */
 const believedAfterMs = 150
 
-export function createGone(now: () => number): Gone {
+export function trackUnreachable(now: () => number): Unreachable {
   const reportsTo = new Map<number, Map<string, Report>>()
 
   return {

@@ -8,7 +8,7 @@ import { type Client, NO_TOPIC_ID } from './client.ts'
 import { createLocator } from './locator.ts'
 import type { Outcome, Producer, SendTo } from './producer.ts'
 
-export function createCarelessProducer(client: Client): Producer {
+export function createAcksZeroProducer(client: Client): Producer {
   const locator = createLocator(client)
   const { machine } = client
   let inFlight = 0

@@ -4,10 +4,10 @@
  */
 import { type ErrorName, errorCodes } from '../../../transport/protocol/errors.ts'
 import { must } from '../checkers/violation.ts'
-import type { Tell } from '../world/trace.ts'
+import type { TraceListener } from '../world/trace.ts'
 import { type Client, NoAnswerError } from './client.ts'
 
-export type Foe = {
+export type BadClient = {
   client: Client
   topic: string
   partition: number
@@ -50,15 +50,15 @@ const nameOf = new Map<number, string>(
   Object.entries(errorCodes).map(([name, code]) => [code, name]),
 )
 
-export type FoePorts = {
+export type BadClientPorts = {
   client: Client
   topic: string
   partition: number
   isOver(): boolean
-  note: Tell
+  note: TraceListener
 }
 
-export function createFoe({ note, ...of }: FoePorts): Foe {
+export function createBadClient({ note, ...of }: BadClientPorts): BadClient {
   const { client, isOver } = of
 
   /** @returns the name of the error. Undefined if no answer came */
@@ -84,7 +84,7 @@ export function createFoe({ note, ...of }: FoePorts): Foe {
           ...{ error, expected },
         }))
         if ((expected as readonly unknown[]).includes(error)) {
-          note('foe refused', { client: client.name, asked: what, error })
+          note('bad client refused', { client: client.name, asked: what, error })
           return
         }
         await client.sleep(pauseMs)

@@ -23,7 +23,11 @@ function frameOf(random: ReturnType<typeof seededRandom>, index: number): Buffer
 }
 
 /** @returns a function that ends the client */
-export function sendHostile(sockets: SimSockets, address: string, seed: number): () => void {
+export function sendInvalidRequests(
+  sockets: SimSockets,
+  address: string,
+  seed: number,
+): () => void {
   const random = seededRandom(seed)
   let isOpen = true
   const connect = (left: number): void => {

@@ -1,14 +1,14 @@
 /** A consumer with read_committed that a scenario starts after its records were written. */
 
-import type { Stage } from '../world/harness.ts'
+import type { Harness } from '../world/harness.ts'
 import { createConsumer } from './consumer.ts'
 
 /** Reads partition 0 of `first` from its beginning. `read` grows until `stop`. */
-export function startLateReader(stage: Stage): { read: string[]; stop(): void } {
+export function startLateConsumer(harness: Harness): { read: string[]; stop(): void } {
   const read: string[] = []
-  const { id: topicId } = stage.cluster.newestImage()!.topicByName('first')!
+  const { id: topicId } = harness.cluster.newestImage()!.topicByName('first')!
   const consumer = createConsumer(
-    (name) => stage.client(`late ${name}`),
+    (name) => harness.client(`late ${name}`),
     { consumed: ({ value }) => void read.push(value), reset: () => {}, saw: () => {} },
     'read_committed',
   )

@@ -15,7 +15,7 @@ import { checkWhole, fetchRequest } from './consumer.ts'
 import { createLocator, type Leader } from './locator.ts'
 import { EARLIEST, offsetAt } from './single-requests.ts'
 
-export type NearReader = {
+export type RackConsumer = {
   /** The records in the order in which they were read. */
   readonly read: { value: string; nodeId: number }[]
   /** The follower from which it reads. Undefined if it reads from the leader. */
@@ -24,13 +24,13 @@ export type NearReader = {
 }
 
 /** @param nearest the broker in whose rack the consumer is */
-export function readNear(
+export function startRackConsumer(
   { client: clientOf, checker, fail }: World,
   { topic, partition = 0, nearest }: { topic: string; partition?: number; nearest: number },
-): NearReader {
+): RackConsumer {
   const client = clientOf(`reader of ${topic}-${partition} near ${nearest}`)
   const locator = createLocator(client)
-  const read: NearReader['read'] = []
+  const read: RackConsumer['read'] = []
   let preferred: number | undefined
   let next = 0
   let isStopped = false
@@ -66,7 +66,7 @@ export function readNear(
         if (offset < next) continue
         read.push({ value: String(value), nodeId })
       }
-      checker.partitions.readNear({
+      checker.partitions.startRackConsumer({
         ...place,
         nodeId,
         base: baseOffset(bytes, at),

@@ -1,7 +1,7 @@
 /** A transactional producer that scenarios lead by the hand. Each request is repeated until it is answered for good. */
 import { errorCodes, errorName, isRetriable } from '../../../transport/protocol/errors.ts'
 import type { SimNode } from '../world/cluster.ts'
-import type { Stage } from '../world/harness.ts'
+import type { Harness } from '../world/harness.ts'
 import { type Client, NoAnswerError } from './client.ts'
 import { findCoordinatorOf } from './locator.ts'
 import {
@@ -15,7 +15,7 @@ const topic = 'first'
 const patienceMs = 30_000
 const retryMs = 20
 
-export type LoneTransactor = {
+export type ScriptedTransactor = {
   client: Client
   ask: ReturnType<typeof transactionRequests>
   self(): ProducerName
@@ -26,13 +26,13 @@ export type LoneTransactor = {
   end(isCommit: boolean): Promise<number>
 }
 
-export type LoneOptions = { id: string; protocol: TransactionProtocol; timeoutMs?: number }
+export type TransactorOptions = { id: string; protocol: TransactionProtocol; timeoutMs?: number }
 
 export async function startTransactor(
-  stage: Stage,
-  { id, protocol, timeoutMs = 60_000 }: LoneOptions,
-): Promise<LoneTransactor> {
-  const client = stage.client(`${id} at ${Math.round(stage.scheduler.now())}`)
+  harness: Harness,
+  { id, protocol, timeoutMs = 60_000 }: TransactorOptions,
+): Promise<ScriptedTransactor> {
+  const client = harness.client(`${id} at ${Math.round(harness.scheduler.now())}`)
   const ask = transactionRequests(client, id, protocol)
   const sequences = new Map<number, number>()
   let self = unnamed
@@ -57,7 +57,7 @@ export async function startTransactor(
     }
   }
 
-  const given = await stage.within(
+  const given = await harness.within(
     patienceMs,
     'the producer gets its epoch',
     insist(async () => {
@@ -65,7 +65,7 @@ export async function startTransactor(
       return { error: answer.errorCode, ...answer }
     }),
   )
-  stage.require(given.error === errorCodes.NONE, 'the producer gets its epoch', given)
+  harness.require(given.error === errorCodes.NONE, 'the producer gets its epoch', given)
   self = { producerId: given.producerId, producerEpoch: given.producerEpoch }
 
   return {
@@ -84,7 +84,7 @@ export async function startTransactor(
         if (error !== errorCodes.NONE) return error
       }
       const { error } = await insist(() => {
-        const leader = stage.partition(topic, partition).leader
+        const leader = harness.partition(topic, partition).leader
         const batch = { topic, partition, baseSequence, values: [value] }
         return ask.produce(client.addressOf(Math.max(1, leader)), producer, batch)
       })
@@ -109,25 +109,25 @@ export async function startTransactor(
  * coordinator, so its verifications cross the network.
  */
 export async function ledByAnother(
-  stage: Stage,
-  { ask, self, coordinator }: LoneTransactor,
+  harness: Harness,
+  { ask, self, coordinator }: ScriptedTransactor,
   name: string,
   count: number,
 ): Promise<SimNode> {
-  const at = await stage.within(patienceMs, 'there is a coordinator', coordinator())
-  const { nodes } = stage.cluster
+  const at = await harness.within(patienceMs, 'there is a coordinator', coordinator())
+  const { nodes } = harness.cluster
   const leader = nodes.find(({ address }) => address !== at)!
   const replicas = [leader, ...nodes.filter((node) => node !== leader)].map(({ id }) => id)
   const partitions = Array.from({ length: count }, (_, index) => index)
-  const created = stage.createTopic(
+  const created = harness.createTopic(
     name,
     count,
     partitions.map(() => replicas),
   )
-  await stage.within(patienceMs, 'the topic exists', created)
-  await stage.pass(1_000)
+  await harness.within(patienceMs, 'the topic exists', created)
+  await harness.pass(1_000)
   const adding = ask.addPartitions(at, self(), name, partitions)
-  const error = await stage.within(patienceMs, 'the partitions are added', adding)
-  stage.require(error === errorCodes.NONE, 'the partitions are added', { error })
+  const error = await harness.within(patienceMs, 'the partitions are added', adding)
+  harness.require(error === errorCodes.NONE, 'the partitions are added', { error })
   return leader
 }

@@ -7,7 +7,7 @@ import { Fetch } from '../../../transport/schemas/01-fetch.ts'
 import { ListOffsets } from '../../../transport/schemas/02-list-offsets.ts'
 import { OffsetForLeaderEpoch } from '../../../transport/schemas/23-offset-for-leader-epoch.ts'
 import type { SimCluster } from '../world/cluster.ts'
-import type { Ask, Foe } from './bad-client.ts'
+import type { Ask, BadClient } from './bad-client.ts'
 import { fetchRequest } from './consumer.ts'
 
 /** Higher than any offset. */
@@ -15,12 +15,12 @@ const beyond = 1e12
 const epochsAhead = 1_000
 const noTopicId = 'nobodyHasThisTopicId0A'
 
-export async function readAstray(
-  foe: Foe,
+export async function readWithStaleMetadata(
+  bad: BadClient,
   cluster: SimCluster,
   rest: () => Promise<void>,
 ): Promise<void> {
-  const { client, topic, partition, refused } = foe
+  const { client, topic, partition, refused } = bad
 
   /** The leader, and the leader epoch that its process knows by now, which only rises. */
   function leader() {

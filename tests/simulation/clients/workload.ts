@@ -16,7 +16,7 @@ import {
   type Workload,
 } from '../world/script.ts'
 import type { World } from '../world/world.ts'
-import { createCarelessProducer } from './acks-zero-producer.ts'
+import { createAcksZeroProducer } from './acks-zero-producer.ts'
 import { startAclClients } from './acls.ts'
 import { type CreatedTopic, createAdmin } from './admin.ts'
 import { createTopic } from './client.ts'
@@ -25,7 +25,7 @@ import { startGroupRemover } from './group-remover.ts'
 import { createGroups } from './groups.ts'
 import { type KeyedTransactor, startKeyedTransactor } from './keyed-transactor.ts'
 import { createProducer, type Outcome, type Producer, type SendTo } from './producer.ts'
-import { type NearReader, readNear } from './rack-consumer.ts'
+import { type RackConsumer, startRackConsumer } from './rack-consumer.ts'
 import { createShareGroup, type ShareGroup } from './share-group.ts'
 import { createStreamsGroups } from './streams-groups.ts'
 import { createTransactions } from './transactions.ts'
@@ -67,7 +67,7 @@ const partitionsOf = ({ name, id, partitions }: CreatedTopic): PartitionOf[] =>
 
 export function createClients(world: World, workload: Workload): Clients {
   const { topics, producers, groups: groupSpecs, transactors = [], nearest } = workload
-  const nearReaders: NearReader[] = []
+  const rackConsumers: RackConsumer[] = []
   const { checker, client, cluster, scheduler, fail } = world
   const partitions = topics.flatMap(({ name, partitions: count }) =>
     Array.from({ length: count }, (_, partition) => ({ topic: name, partition })),
@@ -141,7 +141,7 @@ export function createClients(world: World, workload: Workload): Clients {
   function startProducer({ name, acks, inFlightMax: most, epochEvery }: ProducerSpec): void {
     acksOf.set(name, acks)
     if (acks === 0) {
-      running.set(name, createCarelessProducer(client(name)))
+      running.set(name, createAcksZeroProducer(client(name)))
       return
     }
     const producer = createProducer(client(name), {
@@ -219,7 +219,8 @@ export function createClients(world: World, workload: Workload): Clients {
       if (nearest === undefined) return
       // Cleaned batches differ between replicas.
       const kept = topics.filter((topic) => cleanupFor(topic) !== 'compacts')
-      for (const { name } of kept) nearReaders.push(readNear(world, { topic: name, nearest }))
+      for (const { name } of kept)
+        rackConsumers.push(startRackConsumer(world, { topic: name, nearest }))
     },
     perform(operation) {
       switch (operation.do) {
@@ -287,7 +288,7 @@ export function createClients(world: World, workload: Workload): Clients {
       consumer.stop()
       shareGroup?.stop()
       acls?.stop()
-      for (const reader of nearReaders) reader.stop()
+      for (const reader of rackConsumers) reader.stop()
       for (const producer of running.values()) producer.stop()
     },
   }

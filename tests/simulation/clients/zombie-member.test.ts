@@ -6,7 +6,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Api } from '../../../transport/protocol/api.ts'
 import { type ErrorName, errorCodes } from '../../../transport/protocol/errors.ts'
-import { createFoe } from './bad-client.ts'
+import { createBadClient } from './bad-client.ts'
 import type { Client } from './client.ts'
 import { actAsZombie } from './zombie-member.ts'
 
@@ -57,7 +57,7 @@ async function judge(elsewhere: ErrorName): Promise<void> {
   } as unknown as Client
   const ports = { client, topic: 'first', partition: 0, isOver: () => false, note() {} }
   await actAsZombie(
-    createFoe(ports),
+    createBadClient(ports),
     'group',
     () => 1e12,
     async () => {},

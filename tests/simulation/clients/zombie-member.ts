@@ -4,17 +4,17 @@
  */
 import { errorCodes } from '../../../transport/protocol/errors.ts'
 import { must } from '../checkers/violation.ts'
-import type { Foe } from './bad-client.ts'
+import type { BadClient } from './bad-client.ts'
 import { type GroupRequests, groupRequests, type Identity } from './group-requests.ts'
 
 /** @param wrongOffset returns an offset that no valid commit uses */
 export async function actAsZombie(
-  foe: Foe,
+  bad: BadClient,
   groupId: string,
   wrongOffset: () => number,
   rest: () => Promise<void>,
 ): Promise<void> {
-  const { client, topic, partition } = foe
+  const { client, topic, partition } = bad
   const ask = groupRequests(client)
 
   /** Sends a request to the current coordinator of the group. */
@@ -33,7 +33,7 @@ export async function actAsZombie(
   async function join(): Promise<Identity> {
     let memberId = ''
     let self: Identity | undefined
-    await foe.accepted(
+    await bad.accepted(
       coordinated(async (at) => {
         const joined = await ask.join(at, groupId, memberId)
         memberId = joined.errorCode === errorCodes.UNKNOWN_MEMBER_ID ? '' : joined.memberId
@@ -78,23 +78,23 @@ export async function actAsZombie(
     const wants = { heartbeat, sync }
     for (const [what, request] of Object.entries(wants)) {
       const asked = atHome(request, [NONE, REBALANCE_IN_PROGRESS])
-      await foe.refused('G3', `${what} of a former member`, codes, asked)
+      await bad.refused('G3', `${what} of a former member`, codes, asked)
     }
     // A former coordinator may still know the member, but it must not accept the commit.
     const wrong = atHome(commit(as, wrongOffset()), [REBALANCE_IN_PROGRESS])
-    await foe.refused('G3', 'commit of a former member', codes, wrong)
+    await bad.refused('G3', 'commit of a former member', codes, wrong)
   }
 
   const former = await join()
-  await foe.accepted(coordinated(commit(former, 1)))
-  await foe.accepted(coordinated((at) => leave(ask, at, former)))
+  await bad.accepted(coordinated(commit(former, 1)))
+  await bad.accepted(coordinated((at) => leave(ask, at, former)))
   const self = await join()
   for (let turn = 0; turn < 3; turn++) {
     await goOn(former, over)
     await goOn({ ...self, generationId: self.generationId - 1 }, over)
     await rest()
   }
-  const found = await offsetOf(foe, ask, groupId)
+  const found = await offsetOf(bad, ask, groupId)
   must(
     found === undefined || found === 1,
     'G4',
@@ -120,7 +120,7 @@ async function leave(ask: GroupRequests, at: string, { groupId, memberId }: Iden
 }
 
 async function offsetOf(
-  { client, topic, partition, accepted }: Foe,
+  { client, topic, partition, accepted }: BadClient,
   ask: GroupRequests,
   groupId: string,
 ): Promise<number | undefined> {

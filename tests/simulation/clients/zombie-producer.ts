@@ -6,7 +6,7 @@
 import { errorCodes } from '../../../transport/protocol/errors.ts'
 import type { ProducerChecker } from '../checkers/producer.ts'
 import { must } from '../checkers/violation.ts'
-import type { Foe } from './bad-client.ts'
+import type { BadClient } from './bad-client.ts'
 import { createLocator } from './locator.ts'
 import { produceTo, takeProducerId } from './raw-produce.ts'
 
@@ -14,18 +14,18 @@ const lastSequence = 2 ** 31 - 1
 
 /** @param rest waits between two attempts, so that leaders may change */
 export async function sendAsZombie(
-  foe: Foe,
+  bad: BadClient,
   checker: Pick<ProducerChecker, 'given'>,
   rest: () => Promise<void>,
 ): Promise<void> {
-  const { client, topic, partition } = foe
+  const { client, topic, partition } = bad
   const locator = createLocator(client)
   let attempts = 0
   let offset = -1
 
   async function takeId(): Promise<number> {
     let producerId = -1
-    await foe.accepted(async () => {
+    await bad.accepted(async () => {
       const answer = await takeProducerId(client, client.anyAddress())
       producerId = answer.producerId
       return answer.errorCode
@@ -55,31 +55,31 @@ export async function sendAsZombie(
 
   const producerId = await takeId()
   const former = batch(producerId, 0, 0)
-  await foe.accepted(former)
+  await bad.accepted(former)
   const successor = batch(producerId, 1, 0)
-  await foe.accepted(successor)
+  await bad.accepted(successor)
   const stored = offset
   for (const isRetry of [true, false]) {
     const old = isRetry ? former : batch(producerId, 0, 2)
-    await foe.refused('I3', 'an older producer epoch', ['INVALID_PRODUCER_EPOCH'], old)
+    await bad.refused('I3', 'an older producer epoch', ['INVALID_PRODUCER_EPOCH'], old)
     await rest()
   }
   const outOfOrder = ['OUT_OF_ORDER_SEQUENCE_NUMBER'] as const
-  await foe.refused('I2', 'a gap in the sequences', outOfOrder, batch(producerId, 1, 7))
-  await foe.refused(
+  await bad.refused('I2', 'a gap in the sequences', outOfOrder, batch(producerId, 1, 7))
+  await bad.refused(
     'I2',
     'an epoch that does not begin with sequence 0',
     outOfOrder,
     batch(producerId, 2, 2),
   )
-  await foe.accepted(successor)
+  await bad.accepted(successor)
   must(offset === stored, 'I1', 'a retry gets the original offset', () => ({ offset, stored }))
   await rest()
-  await foe.refused('I3', 'an older producer epoch', ['INVALID_PRODUCER_EPOCH'], former)
+  await bad.refused('I3', 'an older producer epoch', ['INVALID_PRODUCER_EPOCH'], former)
 
   const wrapping = await takeId()
   for (const sequence of [lastSequence - 2, lastSequence, 1]) {
-    await foe.accepted(batch(wrapping, 0, sequence))
+    await bad.accepted(batch(wrapping, 0, sequence))
   }
-  await foe.refused('I2', 'a gap in the sequences', outOfOrder, batch(wrapping, 0, 4))
+  await bad.refused('I2', 'a gap in the sequences', outOfOrder, batch(wrapping, 0, 4))
 }

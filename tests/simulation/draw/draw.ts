@@ -31,11 +31,11 @@ import {
   drawCompacted,
   drawDeletions,
   drawGrowth,
-  drawLives,
   drawMembers,
   drawParts,
   drawRecreated,
   drawSends,
+  drawTopicLifetimes,
   GROWER,
   type Parts,
   RECREATOR,
@@ -146,7 +146,7 @@ export function drawScript(options: DrawOptions): Script {
       }),
     ),
     ...recreated.flatMap((topic) =>
-      drawLives({ topic, faultyMs, random: random.fork(topic.name) }),
+      drawTopicLifetimes({ topic, faultyMs, random: random.fork(topic.name) }),
     ),
     ...(parts.has('admin')
       ? drawAdmin({ topics, shape, faultyMs, random: random.fork('admin') })

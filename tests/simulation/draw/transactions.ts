@@ -13,7 +13,7 @@ import {
 } from '../world/script.ts'
 import type { FaultName } from './faults.ts'
 import { round, times } from './times.ts'
-import { drawLives } from './workload.ts'
+import { drawTopicLifetimes } from './workload.ts'
 
 export const roundsMax = 3
 
@@ -74,7 +74,7 @@ export function drawTransactions(draw: Draw): Drawn {
       plan.touches = fleeting.name
       plan.holdMs += round(random.exponential(500))
     }
-    actions.push(...drawLives({ ...draw, topic: fleeting }))
+    actions.push(...drawTopicLifetimes({ ...draw, topic: fleeting }))
   }
   if (isThin) {
     for (const plan of plans) plan.holdMs += round(random.exponential(500))

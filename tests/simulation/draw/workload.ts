@@ -86,7 +86,7 @@ export const drawRecreated = (random: SeededRandom): TopicSpec[] =>
 type Lives = { topic: TopicSpec; faultyMs: number; random: SeededRandom }
 
 /** The topic is created, exists for some seconds, is deleted, and is soon created again. */
-export function drawLives({
+export function drawTopicLifetimes({
   topic: { name, partitions },
   faultyMs,
   random,

@@ -89,7 +89,9 @@ for (const [what, refusals] of [
 ] as const) {
   test(`${what}: outdated requests are refused`, async () => {
     const events = await eventsWith({ do: what, topic: 'first', partition: 0, forMs: 9_000 })
-    const errors = events.filter((each) => each.what === 'foe refused').map(({ error }) => error)
+    const errors = events
+      .filter((each) => each.what === 'bad client refused')
+      .map(({ error }) => error)
     for (const refusal of refusals) assert.ok(errors.includes(refusal), refusal)
   })
 }

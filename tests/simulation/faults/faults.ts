@@ -9,7 +9,7 @@
  */
 import type { Checker } from '../checkers/checker.ts'
 import type { Client } from '../clients/client.ts'
-import { sendHostile } from '../clients/invalid-requests.ts'
+import { sendInvalidRequests } from '../clients/invalid-requests.ts'
 import type { SimCluster, SimNode } from '../world/cluster.ts'
 import { calmCheck, calmSyncMs } from '../world/disk.ts'
 import { type NetworkFaults, quietNetwork } from '../world/paths.ts'
@@ -143,7 +143,7 @@ export function createFaults(ports: FaultPorts): Faults {
       if (node?.end === undefined || node.machine.isPaused()) return false
       // Another process with this id may take over during a long pause, and clients would continue
       // with that one. So end such processes first.
-      for (const end of [...node.namesakes]) end()
+      for (const end of [...node.duplicates]) end()
       node.awakeSinceMs = scheduler.now() + forMs
       node.machine.pauseUntil(node.awakeSinceMs)
       return true
@@ -170,7 +170,7 @@ export function createFaults(ports: FaultPorts): Faults {
       if (!cluster.isOverNats || node?.running === undefined || node.isStopping) return false
       // If two processes start or resume at the same time, either of them may stay.
       if (scheduler.now() - node.awakeSinceMs < 2_000) return false
-      return lasting(forMs, cluster.startNamesake(node).end)
+      return lasting(forMs, cluster.startDuplicate(node).end)
     },
     ...createLinkFaults({ cluster, find, lasting }),
     ...createClientFaults({ ...ports, find, lasting }),
@@ -205,7 +205,9 @@ export function createFaults(ports: FaultPorts): Faults {
     },
     hostile({ node: target, seed, forMs }) {
       const node = find(target)
-      return node?.isBroker === true && lasting(forMs, sendHostile(sockets, node.address, seed))
+      return (
+        node?.isBroker === true && lasting(forMs, sendInvalidRequests(sockets, node.address, seed))
+      )
     },
     reset() {
       sockets.resetAll()

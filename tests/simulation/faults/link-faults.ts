@@ -26,7 +26,7 @@ type LinkFaultName =
   | 'slowLink'
   | 'delay'
 
-type Way = readonly [from: number, to: number]
+type Path = readonly [from: number, to: number]
 
 export function createLinkFaults(ports: LinkFaultPorts): Pick<Performed, LinkFaultName> {
   const { cluster, find, lasting } = ports
@@ -34,15 +34,16 @@ export function createLinkFaults(ports: LinkFaultPorts): Pick<Performed, LinkFau
   const findAll = (targets: readonly Target[]) =>
     nodes.filter((node) => targets.some((target) => find(target) === node))
 
-  const waysOf = (from: readonly SimNode[], to: readonly SimNode[]): Way[] =>
+  const pathsOf = (from: readonly SimNode[], to: readonly SimNode[]): Path[] =>
     from.flatMap((a) => to.filter((b) => b !== a).map((b) => [a.id, b.id] as const))
-  const both = (ways: Way[]): Way[] => ways.flatMap(([a, b]) => [[a, b] as const, [b, a] as const])
+  const both = (paths: Path[]): Path[] =>
+    paths.flatMap(([a, b]) => [[a, b] as const, [b, a] as const])
 
-  function cut(ways: readonly Way[], ms: number): boolean {
-    if (ways.length === 0) return false
-    for (const [a, b] of ways) network.cut(a, b)
+  function cut(paths: readonly Path[], ms: number): boolean {
+    if (paths.length === 0) return false
+    for (const [a, b] of paths) network.cut(a, b)
     return lasting(ms, () => {
-      for (const [a, b] of ways) network.mend(a, b)
+      for (const [a, b] of paths) network.mend(a, b)
     })
   }
 
@@ -71,13 +72,13 @@ export function createLinkFaults(ports: LinkFaultPorts): Pick<Performed, LinkFau
     },
     isolate({ node: target, forMs }) {
       const node = find(target)
-      return node !== undefined && cut(both(waysOf([node], nodes)), forMs)
+      return node !== undefined && cut(both(pathsOf([node], nodes)), forMs)
     },
-    oneWay: ({ from, to, forMs }) => cut(waysOf(findAll(from), findAll(to)), forMs),
+    oneWay: ({ from, to, forMs }) => cut(pathsOf(findAll(from), findAll(to)), forMs),
     halves({ nodes: targets, forMs }) {
       const left = findAll(targets)
       const right = nodes.filter((node) => !left.includes(node))
-      return cut(both(waysOf(left, right)), forMs)
+      return cut(both(pathsOf(left, right)), forMs)
     },
     serverRestart({ forMs, gapMs = 0 }) {
       network.gapMsMax = gapMs
@@ -103,17 +104,17 @@ export function createLinkFaults(ports: LinkFaultPorts): Pick<Performed, LinkFau
     revoked({ node: target, what, forMs }) {
       const node = find(target)
       if (node === undefined) return false
-      if (what === 'publish') return cut(waysOf([node], nodes), forMs)
+      if (what === 'publish') return cut(pathsOf([node], nodes), forMs)
       network.revoke(node.id)
       return lasting(forMs, () => network.grant(node.id))
     },
     slowLink({ node: target, bytesPerS, forMs }) {
       const node = find(target)
       if (node === undefined) return false
-      const ways = both(waysOf([node], nodes))
-      for (const [a, b] of ways) network.narrow(a, b, bytesPerS)
+      const paths = both(pathsOf([node], nodes))
+      for (const [a, b] of paths) network.narrow(a, b, bytesPerS)
       return lasting(forMs, () => {
-        for (const [a, b] of ways) network.widen(a, b)
+        for (const [a, b] of paths) network.widen(a, b)
       })
     },
   }

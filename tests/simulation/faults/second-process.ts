@@ -23,7 +23,7 @@ import type { Trace } from '../world/trace.ts'
 import { loggerOf } from '../world/traced-log.ts'
 
 /** A second process with the same node id and with directories of its own. */
-export type Namesake = {
+export type DuplicateProcess = {
   /** Set when the process has assembled its node. */
   parts: NodeParts | undefined
   /** The error with which it ended by itself. Undefined if it runs, or was ended from outside. */
@@ -45,8 +45,8 @@ type Ports = {
 
 export function createSecondProcesses(ports: Ports) {
   const { scheduler, random, trace, sockets, network, clusterId, configOf, format } = ports
-  let namesakes = 0
-  const living = new Set<{ id: number; namesake: Namesake }>()
+  let duplicates = 0
+  const living = new Set<{ id: number; namesake: DuplicateProcess }>()
   // When the session of the first process has ended, the second one may register in its place, with
   // an empty disk. The fault `wipe` already plays that, so end the second process here. The first
   // process will notice later.
@@ -88,9 +88,9 @@ export function createSecondProcesses(ports: Ports) {
     throw new Violation('S13', 'a data directory has one process', { id })
   }
 
-  function startNamesake(beside: SimNode): Namesake {
+  function startDuplicate(beside: SimNode): DuplicateProcess {
     const { id, isBroker, isController, directory: path } = beside
-    const number = ++namesakes
+    const number = ++duplicates
     const chance = random.fork(`namesake ${number}`)
     const machine = createMachine(scheduler, trace.detail, id)
     const disk = createDisk(machine, chance.fork('disk'))
@@ -105,18 +105,18 @@ export function createSecondProcesses(ports: Ports) {
     }
     format(node)
     const life = createKillSwitch()
-    const namesake: Namesake = { parts: undefined, endedBy: undefined, end }
+    const namesake: DuplicateProcess = { parts: undefined, endedBy: undefined, end }
     const row = { id, namesake }
     let running: RunningNode | undefined
     function end(): void {
       if (life.isOver()) return
-      beside.namesakes.delete(end)
+      beside.duplicates.delete(end)
       living.delete(row)
       running?.kill()
       life.end()
       trace.note('namesake ended', { node: id, number })
     }
-    beside.namesakes.add(end)
+    beside.duplicates.add(end)
     living.add(row)
     trace.note('namesake starts', { node: id, number })
     const ended = (why: unknown) => {
@@ -134,7 +134,7 @@ export function createSecondProcesses(ports: Ports) {
           machine,
           onHandlerError,
           onOlderProcess,
-          isNamesake: true,
+          isDuplicate: true,
         })
         life.onEnd(() => void link.close())
         return link
@@ -161,5 +161,5 @@ export function createSecondProcesses(ports: Ports) {
     return namesake
   }
 
-  return { startTwin, startNamesake }
+  return { startTwin, startDuplicate }
 }

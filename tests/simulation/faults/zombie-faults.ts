@@ -3,8 +3,8 @@
  * readers with wrong metadata. Each answer that they get is checked.
  */
 
-import { createFoe, type Foe, OverError } from '../clients/bad-client.ts'
-import { readAstray } from '../clients/stale-reader.ts'
+import { type BadClient, createBadClient, OverError } from '../clients/bad-client.ts'
+import { readWithStaleMetadata } from '../clients/stale-reader.ts'
 import { actAsZombie } from '../clients/zombie-member.ts'
 import { sendAsZombie } from '../clients/zombie-producer.ts'
 import type { FaultPorts, Performed } from './faults.ts'
@@ -33,15 +33,15 @@ export function createZombieFaults(ports: ZombieFaultPorts): Pick<Performed, Zom
 
   function begin(
     { do: what, topic, partition, forMs }: ZombieFault,
-    act: (foe: Foe, rest: () => Promise<void>, name: string) => Promise<void>,
+    act: (bad: BadClient, rest: () => Promise<void>, name: string) => Promise<void>,
   ): boolean {
     const known = cluster.newestImage()?.topicByName(topic)
     if (known === undefined || partition >= known.partitionCount()) return false
     let isOver = false
     const client = clientOf(`${what}-${count++}`)
     const { note } = trace
-    const foe = createFoe({ client, topic, partition, isOver: () => isOver, note })
-    act(foe, () => client.sleep(forMs / rests), client.name).catch((why: unknown) => {
+    const bad = createBadClient({ client, topic, partition, isOver: () => isOver, note })
+    act(bad, () => client.sleep(forMs / rests), client.name).catch((why: unknown) => {
       if (!(why instanceof OverError)) fail(why)
     })
     return lasting(forMs, () => {
@@ -51,9 +51,9 @@ export function createZombieFaults(ports: ZombieFaultPorts): Pick<Performed, Zom
 
   return {
     zombieProducer: (fault) =>
-      begin(fault, (foe, rest) => sendAsZombie(foe, checker.producers, rest)),
+      begin(fault, (bad, rest) => sendAsZombie(bad, checker.producers, rest)),
     zombieMember: (fault) =>
-      begin(fault, (foe, rest, name) => actAsZombie(foe, name, checker.offsets.wrongOffset, rest)),
-    staleReader: (fault) => begin(fault, (foe, rest) => readAstray(foe, cluster, rest)),
+      begin(fault, (bad, rest, name) => actAsZombie(bad, name, checker.offsets.wrongOffset, rest)),
+    staleReader: (fault) => begin(fault, (bad, rest) => readWithStaleMetadata(bad, cluster, rest)),
   }
 }

@@ -1,7 +1,7 @@
 /** The work that a thread can do. This file is the entry of the simulation's bundle. */
 import { compareCosts } from '../checkers/cost.ts'
 import { play } from '../simulate.ts'
-import { enact, type Scenario } from '../world/harness.ts'
+import { playOnHarness, type Scenario } from '../world/harness.ts'
 import type { Script } from '../world/script.ts'
 import { outcomeOf } from './outcome.ts'
 import { shrink } from './shrink.ts'
@@ -11,7 +11,7 @@ export const jobs = {
   async scenario(name: string) {
     // esbuild bundles every file that fits this pattern.
     const { scenario } = (await import(`../scenarios/${name}.ts`)) as { scenario: Scenario }
-    return outcomeOf(enact(scenario))
+    return outcomeOf(playOnHarness(scenario))
   },
   /** @returns the violation, if there is one */
   costs: (): Promise<string | undefined> =>

@@ -1,5 +1,5 @@
 import type { SimNode } from '../world/cluster.ts'
-import { quietScript, type Scenario, type Stage } from '../world/harness.ts'
+import { type Harness, quietScript, type Scenario } from '../world/harness.ts'
 
 const script = quietScript(54, { controllers: 3, replicas: [1, 2, 3] })
 script.workload.topics[0]!.configs = { 'flush.messages': '1' }
@@ -8,25 +8,25 @@ script.workload.topics[0]!.configs = { 'flush.messages': '1' }
  * Gives each replica another log end: the leader has the most records, the next follower one less,
  * the last one two less.
  */
-async function makeUnequal(stage: Stage, brokers: SimNode[], label: string): Promise<void> {
-  const leader = stage.node('leader of first-0')
+async function makeUnequal(harness: Harness, brokers: SimNode[], label: string): Promise<void> {
+  const leader = harness.node('leader of first-0')
   const [second, third] = brokers.filter(({ id }) => id !== leader.id)
-  const sent = (value: string) => void stage.send([value]).catch(stage.fail)
+  const sent = (value: string) => void harness.send([value]).catch(harness.fail)
   const held = new Set([third!.id])
-  stage.intercept(
+  harness.intercept(
     ({ from, to, what }) => what === 'Fetch answer' && from === leader.id && held.has(to),
   )
-  const ends = () => brokers.map((node) => stage.entries(node).at(-1)?.last ?? -1)
+  const ends = () => brokers.map((node) => harness.entries(node).at(-1)?.last ?? -1)
   const endOf = (node: SimNode) => ends()[brokers.indexOf(node)]!
   const before = endOf(leader)
   sent(`${label}-two`)
   const isOnTwo = () => endOf(second!) > before
-  await stage.until('scenario', 'a record is on two replicas', 5_000, isOnTwo)
+  await harness.until('scenario', 'a record is on two replicas', 5_000, isOnTwo)
   held.add(second!.id)
   sent(`${label}-one`)
   const isOnOne = () => endOf(leader) > endOf(second!)
-  await stage.until('scenario', 'another record is on the leader only', 5_000, isOnOne)
-  stage.require(new Set(ends()).size === 3, 'the three logs end at different offsets', {
+  await harness.until('scenario', 'another record is on the leader only', 5_000, isOnOne)
+  harness.require(new Set(ends()).size === 3, 'the three logs end at different offsets', {
     ends: ends(),
   })
 }
@@ -37,8 +37,8 @@ export const scenario: Scenario = {
     'different offsets. The last member of the ISR must become the leader, whatever the order in ' +
     'which the brokers return. Until it is back, the partition has no leader.',
   script,
-  async play(stage) {
-    const { cluster } = stage
+  async play(harness) {
+    const { cluster } = harness
     const brokers = [1, 2, 3].map((id) => cluster.node(id))
     const orders = [
       [1, 2, 3],
@@ -47,22 +47,26 @@ export const scenario: Scenario = {
       [3, 2, 1],
     ]
     for (const [round, order] of orders.entries()) {
-      await stage.within(30_000, 'the record is answered', stage.send([`${round}-acknowledged`]))
-      const isWhole = () => stage.partition().isr.length === 3
-      await stage.until('scenario', 'all replicas are in the ISR', 20_000, isWhole)
-      await stage.pass(500)
-      await makeUnequal(stage, brokers, `${round}`)
-      for (const node of brokers) stage.cutPower(node, 'kept')
-      stage.intercept(() => false)
-      const isDark = () => stage.partition().leader < 0 && stage.partition().isr.length === 1
-      await stage.until('scenario', 'the partition has no leader', 15_000, isDark)
-      const [last] = stage.partition().isr
+      await harness.within(
+        30_000,
+        'the record is answered',
+        harness.send([`${round}-acknowledged`]),
+      )
+      const isWhole = () => harness.partition().isr.length === 3
+      await harness.until('scenario', 'all replicas are in the ISR', 20_000, isWhole)
+      await harness.pass(500)
+      await makeUnequal(harness, brokers, `${round}`)
+      for (const node of brokers) harness.cutPower(node, 'kept')
+      harness.intercept(() => false)
+      const isDark = () => harness.partition().leader < 0 && harness.partition().isr.length === 1
+      await harness.until('scenario', 'the partition has no leader', 15_000, isDark)
+      const [last] = harness.partition().isr
       for (const id of order) {
-        stage.start(cluster.node(id))
-        await stage.pass(3_000)
-        const { leader } = stage.partition()
+        harness.start(cluster.node(id))
+        await harness.pass(3_000)
+        const { leader } = harness.partition()
         const isBack = cluster.node(last!).end !== undefined
-        stage.require(
+        harness.require(
           isBack ? leader === last : leader < 0,
           'only the last member of the ISR leads',
           { order, id, last, leader },

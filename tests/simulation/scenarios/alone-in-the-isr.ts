@@ -9,37 +9,37 @@ export const scenario: Scenario = {
     'that are sent with acks=1, but commits none of them until a second replica is back in the ' +
     'ISR.',
   script,
-  async play(stage) {
-    const { cluster } = stage
-    await stage.within(5_000, 'the record is answered', stage.send(['before']))
-    const leader = stage.node('leader of first-0')
+  async play(harness) {
+    const { cluster } = harness
+    await harness.within(5_000, 'the record is answered', harness.send(['before']))
+    const leader = harness.node('leader of first-0')
     const row = [...leader.parts!.broker!.host.replicas.rows()].find(
       ({ topic }) => topic === 'first',
     )!
     for (const id of [1, 2, 3]) {
-      if (id !== leader.id) stage.act({ do: 'kill', node: id, forMs: 20_000 })
+      if (id !== leader.id) harness.act({ do: 'kill', node: id, forMs: 20_000 })
     }
     const isAlone = () => row.context.isr.length === 1
-    await stage.until('scenario', 'the followers leave the ISR', 15_000, isAlone)
+    await harness.until('scenario', 'the followers leave the ISR', 15_000, isAlone)
     const committed = row.highWatermark
     for (const value of ['one', 'two', 'three']) {
-      const sent = stage.clients.send('content-with-one', 'first', 0, [value])
-      const { acked } = await stage.within(5_000, 'the record is answered', sent)
-      stage.require(acked, 'one replica is enough for acks=1', { value })
-      stage.require(row.highWatermark === committed, 'the high watermark stands still', {
+      const sent = harness.clients.send('content-with-one', 'first', 0, [value])
+      const { acked } = await harness.within(5_000, 'the record is answered', sent)
+      harness.require(acked, 'one replica is enough for acks=1', { value })
+      harness.require(row.highWatermark === committed, 'the high watermark stands still', {
         value,
         committed,
       })
     }
     const end = row.log!.endOffset()
     const isCommitted = () => row.highWatermark >= end
-    await stage.until(
+    await harness.until(
       'scenario',
       'all records are committed when a second replica is back',
       30_000,
       isCommitted,
     )
-    stage.require(
+    harness.require(
       row.role === 'leader' && cluster.node(leader.id).lives === 1,
       'the same leader commits them, without a restart',
     )

@@ -6,11 +6,11 @@ export const scenario: Scenario = {
     'or when the node that asked has restarted. The second copy must be dropped and counted, and ' +
     'must change nothing.',
   script: quietScript(57, { controllers: 3, nats: { maxPayload: 1024 * 1024 } }),
-  async play(stage) {
-    const { checker, cluster, scheduler } = stage
+  async play(harness) {
+    const { checker, cluster, scheduler } = harness
     const { network, nodes } = cluster
     let repeated = 0
-    stage.intercept(({ what, deliver }) => {
+    harness.intercept(({ what, deliver }) => {
       if (!what.endsWith(' answer')) return false
       deliver()
       scheduler.after(20 + (repeated++ % 5) * 100, deliver)
@@ -18,24 +18,24 @@ export const scenario: Scenario = {
     })
     const unasked = () => nodes.reduce((sum, { id }) => sum + network.dropped(id).unasked, 0)
     const [before, changes] = [unasked(), checker.partitions.isrChanges()]
-    const sending = stage.keepSending(50)
-    await stage.pass(10_000)
+    const sending = harness.keepSending(50)
+    await harness.pass(10_000)
     const due = repeated
-    await stage.pass(1_000)
+    await harness.pass(1_000)
     const dropped = unasked() - before
-    stage.require(due > 500 && dropped >= due, 'each repeated answer is dropped and counted', {
+    harness.require(due > 500 && dropped >= due, 'each repeated answer is dropped and counted', {
       due,
       dropped,
     })
-    stage.require(sending.acked() > 180, 'records are acknowledged', { acked: sending.acked() })
+    harness.require(sending.acked() > 180, 'records are acknowledged', { acked: sending.acked() })
     const changed = checker.partitions.isrChanges() - changes
-    stage.require(changed <= 1, 'the ISR does not change', { changed })
-    const again = stage.node('leader of first-0')
-    stage.act({ do: 'kill', node: again.id, forMs: 50 })
-    await stage.pass(10_000)
+    harness.require(changed <= 1, 'the ISR does not change', { changed })
+    const again = harness.node('leader of first-0')
+    harness.act({ do: 'kill', node: again.id, forMs: 50 })
+    await harness.pass(10_000)
     sending.stop()
-    await stage.until('L1', 'the restarted broker is unfenced', 10_000, () =>
-      stage.isUnfenced(again),
+    await harness.until('L1', 'the restarted broker is unfenced', 10_000, () =>
+      harness.isUnfenced(again),
     )
   },
 }

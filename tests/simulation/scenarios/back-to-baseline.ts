@@ -1,22 +1,24 @@
-import { quietScript, type Scenario, type Stage } from '../world/harness.ts'
+import { type Harness, quietScript, type Scenario } from '../world/harness.ts'
 
 const brokers = [1, 2, 3]
 const script = quietScript(56, { partitions: 4 })
 
-const sumOf = ({ cluster }: Stage, countOf: (node: Stage['cluster']['nodes'][number]) => number) =>
-  cluster.nodes.reduce((all, node) => all + countOf(node), 0)
+const sumOf = (
+  { cluster }: Harness,
+  countOf: (node: Harness['cluster']['nodes'][number]) => number,
+) => cluster.nodes.reduce((all, node) => all + countOf(node), 0)
 
 /**
  * Counts the timers of all nodes together, since the sum does not depend on where the leaders are.
  * Returns the highest count within some seconds.
  */
-async function timersAtRest(stage: Stage): Promise<number> {
+async function timersAtRest(harness: Harness): Promise<number> {
   let most = 0
   for (let look = 0; look < 40; look++) {
-    await stage.pass(97)
+    await harness.pass(97)
     most = Math.max(
       most,
-      sumOf(stage, ({ machine }) => machine.pendingTimers()),
+      sumOf(harness, ({ machine }) => machine.pendingTimers()),
     )
   }
   return most
@@ -26,11 +28,11 @@ async function timersAtRest(stage: Stage): Promise<number> {
  * A node keeps the newest segment of each log open, for reads and writes. The indexes are in
  * memory.
  */
-function checkFiles(stage: Stage): void {
-  for (const { id, disk } of stage.cluster.nodes) {
+function checkFiles(harness: Harness): void {
+  for (const { id, disk } of harness.cluster.nodes) {
     const logs = [...disk.files()].filter((path) => path.endsWith('.log')).length
     const files = disk.openFiles()
-    stage.require(files <= logs + 2, 'at most one file per log is open, and two more', {
+    harness.require(files <= logs + 2, 'at most one file per log is open, and two more', {
       id,
       files,
       logs,
@@ -48,52 +50,52 @@ export const scenario: Scenario = {
     ...script,
     workload: { ...script.workload, groups: [{ id: 'readers', topic: 'first' }] },
   },
-  async play(stage) {
-    const { cluster } = stage
+  async play(harness) {
+    const { cluster } = harness
     const { sockets } = cluster
-    const random = stage.random.fork('faults')
-    const sending = stage.keepSending(100)
+    const random = harness.random.fork('faults')
+    const sending = harness.keepSending(100)
     for (let turn = 0; turn < 20; turn++) {
       const node = random.pick(brokers)
       const member = `member-${turn % 4}`
-      stage.act({ do: 'joinGroup', group: 'readers', member })
-      stage.act({ do: 'hostile', node, seed: turn, forMs: 500 })
-      if (turn % 2 === 0) stage.act({ do: 'reset' })
-      if (turn % 3 === 0) stage.act({ do: 'killMember', group: 'readers', member })
-      if (turn % 4 === 1) stage.act({ do: 'isolate', node, forMs: 1_500 })
-      if (turn % 5 === 2) stage.act({ do: 'clientCut', node, forMs: 1_000 })
-      if (turn % 7 === 3) stage.act({ do: 'serverRestart', forMs: 300 })
-      await stage.pass(2_000)
+      harness.act({ do: 'joinGroup', group: 'readers', member })
+      harness.act({ do: 'hostile', node, seed: turn, forMs: 500 })
+      if (turn % 2 === 0) harness.act({ do: 'reset' })
+      if (turn % 3 === 0) harness.act({ do: 'killMember', group: 'readers', member })
+      if (turn % 4 === 1) harness.act({ do: 'isolate', node, forMs: 1_500 })
+      if (turn % 5 === 2) harness.act({ do: 'clientCut', node, forMs: 1_000 })
+      if (turn % 7 === 3) harness.act({ do: 'serverRestart', forMs: 300 })
+      await harness.pass(2_000)
     }
     sending.stop()
     for (let each = 0; each < 4; each++) {
-      stage.act({ do: 'leaveGroup', group: 'readers', member: `member-${each}` })
+      harness.act({ do: 'leaveGroup', group: 'readers', member: `member-${each}` })
     }
-    await stage.pass(60_000)
-    const lived = await timersAtRest(stage)
-    await stage.pass(60_000)
-    const rested = await timersAtRest(stage)
-    stage.trace.note('rested', { lived, rested })
-    stage.require(rested <= lived + 12, 'an idle cluster adds no timers', { lived, rested })
-    checkFiles(stage)
-    const connections = sumOf(stage, ({ id }) => sockets.connections(id))
-    stage.require(connections <= sockets.held(), 'each connection has a client', {
+    await harness.pass(60_000)
+    const lived = await timersAtRest(harness)
+    await harness.pass(60_000)
+    const rested = await timersAtRest(harness)
+    harness.trace.note('rested', { lived, rested })
+    harness.require(rested <= lived + 12, 'an idle cluster adds no timers', { lived, rested })
+    checkFiles(harness)
+    const connections = sumOf(harness, ({ id }) => sockets.connections(id))
+    harness.require(connections <= sockets.held(), 'each connection has a client', {
       connections,
       held: sockets.held(),
     })
     for (const id of brokers) {
       const node = cluster.node(id)
-      stage.act({ do: 'kill', node: id, forMs: 300 })
-      await stage.pass(301)
-      await stage.until('L1', 'the broker is unfenced', 20_000, () => stage.isUnfenced(node))
-      await stage.pass(3_000)
+      harness.act({ do: 'kill', node: id, forMs: 300 })
+      await harness.pass(301)
+      await harness.until('L1', 'the broker is unfenced', 20_000, () => harness.isUnfenced(node))
+      await harness.pass(3_000)
     }
-    await stage.pass(30_000)
-    const fresh = await timersAtRest(stage)
-    const freshConnections = sumOf(stage, ({ id }) => sockets.connections(id))
+    await harness.pass(30_000)
+    const fresh = await timersAtRest(harness)
+    const freshConnections = sumOf(harness, ({ id }) => sockets.connections(id))
     const counts = { lived, fresh, connections, freshConnections }
-    stage.trace.note('timers', counts)
+    harness.trace.note('timers', counts)
     const isAtBaseline = lived - connections <= fresh - freshConnections + 3
-    stage.require(isAtBaseline, 'the number of timers returns to that of fresh nodes', counts)
+    harness.require(isAtBaseline, 'the number of timers returns to that of fresh nodes', counts)
   },
 }

@@ -8,12 +8,12 @@ export const scenario: Scenario = {
     'N4: a batch of 900 KiB is sent, but the NATS server accepts no payload above 64 KiB. The ' +
     'batch must be replicated in parts, even if some parts are lost.',
   script: quietScript(50, { controllers: 3, nats: { maxPayload } }),
-  async play(stage) {
-    const { cluster, checker } = stage
+  async play(harness) {
+    const { cluster, checker } = harness
     const largest = new Map<string, number>()
     let parts = 0
     let lose = 0
-    stage.intercept(({ what, bytes: { length } }) => {
+    harness.intercept(({ what, bytes: { length } }) => {
       largest.set(what, Math.max(largest.get(what) ?? 0, length))
       if (what !== 'Fetch answer' || length < maxPayload / 2) return false
       parts++
@@ -21,24 +21,28 @@ export const scenario: Scenario = {
     })
     const hasAll = (batches: number) =>
       [1, 2, 3].every((id) => checker.logs.view(id, 'first-0')?.entries.length === batches)
-    const one = stage.send([`one-${'x'.repeat(bytes)}`])
-    const first = await stage.within(10_000, 'the record is answered', one)
-    stage.require(first.acked, 'the record is acknowledged', first)
-    await stage.until('N4', 'all replicas have the batch', 5_000, () => hasAll(1))
-    stage.require(parts >= 2 * Math.floor(bytes / maxPayload), 'the batch was sent in parts', {
+    const one = harness.send([`one-${'x'.repeat(bytes)}`])
+    const first = await harness.within(10_000, 'the record is answered', one)
+    harness.require(first.acked, 'the record is acknowledged', first)
+    await harness.until('N4', 'all replicas have the batch', 5_000, () => hasAll(1))
+    harness.require(parts >= 2 * Math.floor(bytes / maxPayload), 'the batch was sent in parts', {
       parts,
     })
     lose = 8
-    const two = stage.send([`two-${'x'.repeat(bytes)}`])
-    const second = await stage.within(30_000, 'the second batch is answered', two)
-    stage.require(second.acked, 'the second batch is acknowledged although parts were lost', second)
-    await stage.until('N4', 'all replicas have both batches', 30_000, () => hasAll(2))
+    const two = harness.send([`two-${'x'.repeat(bytes)}`])
+    const second = await harness.within(30_000, 'the second batch is answered', two)
+    harness.require(
+      second.acked,
+      'the second batch is acknowledged although parts were lost',
+      second,
+    )
+    await harness.until('N4', 'all replicas have both batches', 30_000, () => hasAll(2))
     const tooLarge = [...largest].filter(([, most]) => most > maxPayload)
-    stage.require(tooLarge.length === 0, 'no message is larger than the limit', { tooLarge })
-    stage.require(stage.fencings().length === 0, 'no broker is fenced', {
-      fenced: stage.fencings(),
+    harness.require(tooLarge.length === 0, 'no message is larger than the limit', { tooLarge })
+    harness.require(harness.fencings().length === 0, 'no broker is fenced', {
+      fenced: harness.fencings(),
     })
-    stage.require(
+    harness.require(
       cluster.nodes.every(({ end }) => end !== undefined),
       'no node ended',
       {},

@@ -5,15 +5,15 @@ export const scenario: Scenario = {
     'M10: a batch above message.max.bytes must be refused before it is stored. The next batch is ' +
     'accepted.',
   script: quietScript(45, { config: { 'message.max.bytes': '4000' } }),
-  async play(stage) {
-    const large = await stage.within(
+  async play(harness) {
+    const large = await harness.within(
       9_000,
       'the record is answered',
-      stage.send(['x'.repeat(5_000)]),
+      harness.send(['x'.repeat(5_000)]),
     )
     const why = large.acked ? 'acknowledged' : large.why
-    stage.require(why === 'MESSAGE_TOO_LARGE', 'the large batch is refused', { why })
-    const small = await stage.within(9_000, 'the record is answered', stage.send(['small']))
-    stage.require(small.acked, 'the next batch is accepted')
+    harness.require(why === 'MESSAGE_TOO_LARGE', 'the large batch is refused', { why })
+    const small = await harness.within(9_000, 'the record is answered', harness.send(['small']))
+    harness.require(small.acked, 'the next batch is accepted')
   },
 }

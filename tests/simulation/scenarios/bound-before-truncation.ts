@@ -9,40 +9,43 @@ export const scenario: Scenario = {
     'its high watermark, so a consumer that waits at this follower never reads the uncommitted ' +
     'record.',
   script: quietScript(52, { controllers: 3, config: { 'min.insync.replicas': '1' } }),
-  async play(stage) {
-    const { cluster, scheduler } = stage
-    await stage.within(5_000, 'the record is answered', stage.send(['before']))
-    const former = stage.node('leader of first-0')
-    stage.intercept(({ from, what }) => from === former.id && what === 'Fetch answer')
-    const unknown = stage.send(['never committed'])
-    const hasTail = () => stage.entries(former).length === 2
-    await stage.until('scenario', 'the record is on the disk of the leader only', 5_000, hasTail)
-    const [, tail] = stage.entries(former)
+  async play(harness) {
+    const { cluster, scheduler } = harness
+    await harness.within(5_000, 'the record is answered', harness.send(['before']))
+    const former = harness.node('leader of first-0')
+    harness.intercept(({ from, what }) => from === former.id && what === 'Fetch answer')
+    const unknown = harness.send(['never committed'])
+    const hasTail = () => harness.entries(former).length === 2
+    await harness.until('scenario', 'the record is on the disk of the leader only', 5_000, hasTail)
+    const [, tail] = harness.entries(former)
     cluster.sockets.unreachable.add(former.id)
     cluster.kill(former)
-    stage.intercept(({ from, what }) => from === former.id && what === 'Fetch')
-    await stage.within(28_000, 'the producer sends the record again', unknown)
+    harness.intercept(({ from, what }) => from === former.id && what === 'Fetch')
+    await harness.within(28_000, 'the producer sends the record again', unknown)
     for (let index = 0; index < 5; index++) {
-      await stage.within(5_000, 'the record is answered', stage.send([`after-${index}`]))
+      await harness.within(5_000, 'the record is answered', harness.send([`after-${index}`]))
     }
     cluster.sockets.unreachable.clear()
     cluster.start(former)
-    await stage.until('scenario', 'the broker is unfenced', 12_000, () => stage.isUnfenced(former))
-    const row = stage.row(former)
+    await harness.until('scenario', 'the broker is unfenced', 12_000, () =>
+      harness.isUnfenced(former),
+    )
+    const row = harness.row(former)
     scheduler.onStep(() => {
-      const isDiverged = stage.entries(former)[1]?.epoch === tail!.epoch
-      if (isDiverged && row.highWatermark > 1) stage.fail(new Error('scenario: readable too early'))
+      const isDiverged = harness.entries(former)[1]?.epoch === tail!.epoch
+      if (isDiverged && row.highWatermark > 1)
+        harness.fail(new Error('scenario: readable too early'))
     })
     let seen: unknown
     let answers = 0
     let isOn = true
     async function poll(): Promise<void> {
-      const asker = stage.client('reader of a follower')
+      const asker = harness.client('reader of a follower')
       while (isOn) {
         try {
           const fetched = await fetchFrom(asker, { address: former.address, topic: 'first' }, 1)
           answers++
-          const epochs = stage.checker.logs.entryAt(former.id, 'first-0', 1)?.epoch
+          const epochs = harness.checker.logs.entryAt(former.id, 'first-0', 1)?.epoch
           if (fetched.records.length > 0) seen ??= { ...fetched, epochs }
         } catch (why) {
           if (!(why instanceof NoAnswerError)) throw why
@@ -50,19 +53,23 @@ export const scenario: Scenario = {
         await asker.sleep(1)
       }
     }
-    poll().catch(stage.fail)
-    await stage.pass(1_000)
-    stage.require(answers > 0 && seen === undefined, 'the uncommitted record is not read', {
+    poll().catch(harness.fail)
+    await harness.pass(1_000)
+    harness.require(answers > 0 && seen === undefined, 'the uncommitted record is not read', {
       answers,
       seen,
     })
-    stage.intercept(() => false)
+    harness.intercept(() => false)
     const isRead = () => seen !== undefined
-    await stage.until('scenario', 'the committed records are read', 12_000, isRead)
+    await harness.until('scenario', 'the committed records are read', 12_000, isRead)
     isOn = false
     const { records, epochs } = seen as { records: { value: string }[]; epochs: number }
-    stage.require(epochs > tail!.epoch && records.length === 6, 'only committed records are read', {
-      seen,
-    })
+    harness.require(
+      epochs > tail!.epoch && records.length === 6,
+      'only committed records are read',
+      {
+        seen,
+      },
+    )
   },
 }

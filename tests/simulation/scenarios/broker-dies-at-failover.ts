@@ -8,36 +8,36 @@ export const scenario: Scenario = {
     'another stops responding. The next controller must fence both within one session after it ' +
     'becomes active, and no other broker.',
   script: quietScript(64, { brokers: 4, controllers: 3 }),
-  async play(stage) {
-    const { cluster, scheduler } = stage
+  async play(harness) {
+    const { cluster, scheduler } = harness
     const [dead, silent] = [cluster.node(1), cluster.node(2)]
     for (let round = 0; round < 3; round++) {
-      const seen = stage.fencings().length
-      const epoch = stage.ledEpoch()
-      const { id: controller } = stage.node('controller')
-      stage.act({ do: 'kill', node: dead.id, forMs: 20_000 })
-      stage.act({ do: 'pause', node: silent.id, forMs: 20_000 })
-      stage.act({ do: 'kill', node: controller, forMs: 20_000 })
+      const seen = harness.fencings().length
+      const epoch = harness.ledEpoch()
+      const { id: controller } = harness.node('controller')
+      harness.act({ do: 'kill', node: dead.id, forMs: 20_000 })
+      harness.act({ do: 'pause', node: silent.id, forMs: 20_000 })
+      harness.act({ do: 'kill', node: controller, forMs: 20_000 })
       const isActive = () =>
         cluster.nodes.some(({ parts }) => {
           const led = parts?.quorum.rpc.leadership()?.epoch ?? -1
           return led > epoch && parts!.controller!.isActive()
         })
-      await stage.until('scenario', 'another controller is active', 12_000, isActive)
+      await harness.until('scenario', 'another controller is active', 12_000, isActive)
       const activeAt = scheduler.now()
-      await stage.pass(sessionMs + 1_000)
-      const fenced = stage.fencings().slice(seen)
+      await harness.pass(sessionMs + 1_000)
+      const fenced = harness.fencings().slice(seen)
       const ids = fenced.map(({ id }) => id).sort()
-      stage.require(
+      harness.require(
         ids.join() === `${dead.id},${silent.id}`,
         'both brokers are fenced, and no other',
         { round, fenced },
       )
       const late = fenced.filter(({ ms }) => ms - activeAt > sessionMs + 200)
-      stage.require(late.length === 0, 'they are fenced within a session', { activeAt, fenced })
-      await stage.pass(12_000)
-      const areBack = () => stage.isUnfenced(dead) && stage.isUnfenced(silent)
-      await stage.until('scenario', 'both brokers are unfenced', 20_000, areBack)
+      harness.require(late.length === 0, 'they are fenced within a session', { activeAt, fenced })
+      await harness.pass(12_000)
+      const areBack = () => harness.isUnfenced(dead) && harness.isUnfenced(silent)
+      await harness.until('scenario', 'both brokers are unfenced', 20_000, areBack)
     }
   },
 }

@@ -16,9 +16,9 @@ export const scenario: Scenario = {
       topics: names.map((name) => ({ name, partitions, configs: {} })),
     },
   },
-  async play(stage) {
-    const { cluster, scheduler } = stage
-    const random = stage.random.fork('load')
+  async play(harness) {
+    const { cluster, scheduler } = harness
+    const random = harness.random.fork('load')
     cluster.network.faults = { ...cluster.network.faults, delayMs: 15 }
     cluster.sockets.delayMs = 5
     let acked = 0
@@ -29,22 +29,23 @@ export const scenario: Scenario = {
       for (let each = 0; each < 4; each++) {
         const value = `load-${sent++}-${String(sent % 10).repeat(random.below(4_000))}`
         const topic = random.pick(names)
-        stage.send([value], random.below(partitions), topic).then((outcome) => {
+        harness.send([value], random.below(partitions), topic).then((outcome) => {
           if (outcome.acked) acked++
-        }, stage.fail)
+        }, harness.fail)
       }
       scheduler.after(30, send)
     }
     send()
     for (let turn = 0; turn < 12; turn++) {
-      await stage.pass(600)
-      if (turn % 3 === 0) stage.act({ do: 'clientCut', node: random.pick([1, 2, 3]), forMs: 6_000 })
-      if (turn % 4 === 1) stage.act({ do: 'isolate', node: random.pick([1, 2, 3]), forMs: 3_000 })
-      stage.act({ do: 'reset' })
+      await harness.pass(600)
+      if (turn % 3 === 0)
+        harness.act({ do: 'clientCut', node: random.pick([1, 2, 3]), forMs: 6_000 })
+      if (turn % 4 === 1) harness.act({ do: 'isolate', node: random.pick([1, 2, 3]), forMs: 3_000 })
+      harness.act({ do: 'reset' })
     }
     isOn = false
-    await stage.pass(20_000)
+    await harness.pass(20_000)
     cluster.sockets.delayMs = 0.2
-    stage.require(acked > 300, 'many records are acknowledged', { acked, sent })
+    harness.require(acked > 300, 'many records are acknowledged', { acked, sent })
   },
 }

@@ -9,38 +9,38 @@ export const scenario: Scenario = {
     'replica and one that the reassignment added. The added replica must leave the ISR, although ' +
     'the ISR is then smaller than min.insync.replicas. Kafka does the same.',
   script: quietScript(97, { brokers: 5, controllers: 3, replicas }),
-  async play(stage) {
-    await stage.within(5_000, 'the record is answered', stage.send(['before']))
+  async play(harness) {
+    await harness.within(5_000, 'the record is answered', harness.send(['before']))
     const isrIs = (...wanted: number[]) => {
-      const isr = new Set(stage.partition().isr)
+      const isr = new Set(harness.partition().isr)
       return isr.size === wanted.length && wanted.every((id) => isr.has(id))
     }
-    const admin = stage.client('admin')
-    const { address } = stage.node(1)
+    const admin = harness.client('admin')
+    const { address } = harness.node(1)
     const move = async (to: number[] | null) => {
       const asked = reassign(admin, { address, topic: 'first' }, to)
-      const errorCode = await stage.within(5_000, 'the reassignment is answered', asked)
-      stage.require(errorCode === 0, 'the reassignment is accepted', { to, errorCode })
+      const errorCode = await harness.within(5_000, 'the reassignment is answered', asked)
+      harness.require(errorCode === 0, 'the reassignment is accepted', { to, errorCode })
     }
-    stage.intercept(({ from, to, what }) => what === 'Fetch' && from === 5 && to === 1)
+    harness.intercept(({ from, to, what }) => what === 'Fetch' && from === 5 && to === 1)
     await move([1, 4, 5])
-    await stage.until('scenario', 'one of the two new replicas is in the ISR', 9_000, () =>
+    await harness.until('scenario', 'one of the two new replicas is in the ISR', 9_000, () =>
       isrIs(...replicas, 4),
     )
     await move([1, 2, 5])
-    const isUnwanted = () => stage.partition().removingReplicas.includes(4)
-    await stage.until('scenario', 'the new replica is to be removed again', 5_000, isUnwanted)
-    for (const node of [2, 3]) stage.act({ do: 'kill', node, forMs: 15_000 })
-    await stage.until('scenario', 'one original replica is left in the ISR', 12_000, () =>
+    const isUnwanted = () => harness.partition().removingReplicas.includes(4)
+    await harness.until('scenario', 'the new replica is to be removed again', 5_000, isUnwanted)
+    for (const node of [2, 3]) harness.act({ do: 'kill', node, forMs: 15_000 })
+    await harness.until('scenario', 'one original replica is left in the ISR', 12_000, () =>
       isrIs(1, 4),
     )
     await move(null)
-    const isOver = () => stage.partition().replicas.join() === replicas.join()
-    await stage.until('scenario', 'the original replicas are restored', 5_000, isOver)
-    stage.require(isrIs(1), 'the added replica has left the ISR', stage.partition())
-    await stage.until('scenario', 'the other replicas are back in the ISR', 40_000, () =>
+    const isOver = () => harness.partition().replicas.join() === replicas.join()
+    await harness.until('scenario', 'the original replicas are restored', 5_000, isOver)
+    harness.require(isrIs(1), 'the added replica has left the ISR', harness.partition())
+    await harness.until('scenario', 'the other replicas are back in the ISR', 40_000, () =>
       isrIs(...replicas),
     )
-    await stage.within(10_000, 'the partition accepts records', stage.send(['after']))
+    await harness.within(10_000, 'the partition accepts records', harness.send(['after']))
   },
 }

@@ -26,9 +26,9 @@ export const scenario: Scenario = {
     'brokers restart. Afterwards no live member may get UNKNOWN_MEMBER_ID, and the deleted group ' +
     'must stay deleted.',
   script: quietScript(44, { controllers: 3, partitions }),
-  async play(stage) {
-    const { checker, cluster } = stage
-    const random = stage.random.fork('storm')
+  async play(harness) {
+    const { checker, cluster } = harness
+    const random = harness.random.fork('storm')
     const members = new Map<string, { group: string; member: Member }>()
     const unknown: string[] = []
     const events: MemberEvents = {
@@ -42,7 +42,7 @@ export const scenario: Scenario = {
     let names = 0
     function join(group: string): void {
       const name = `${group}-${names++}`
-      const client = noting(stage.client(name), unknown)
+      const client = noting(harness.client(name), unknown)
       const member = createMember(client, { id: group, topic: 'first', partitions }, events)
       members.set(name, { group, member })
     }
@@ -57,7 +57,7 @@ export const scenario: Scenario = {
       const group = random.pick(groups)
       if (membersOf(group).length > 1 && random.chance(0.4)) leave(group)
       else if (membersOf(group).length < 4) join(group)
-      await stage.pass(random.between(100, 1_500))
+      await harness.pass(random.between(100, 1_500))
     }
     while (membersOf(deleted).length > 0) leave(deleted)
     const isSettled = (group: string) => {
@@ -66,36 +66,36 @@ export const scenario: Scenario = {
       return isOne && new Set(owned.flatMap((each) => each?.partitions)).size === partitions
     }
     const areSettled = () => ['head', 'middle'].every(isSettled)
-    await stage.until('L5', 'the groups settle', 40_000, areSettled)
-    await stage.pass(5_000)
-    const ask = groupRequests(stage.client('admin'))
-    let at = await findCoordinator(stage, ask, deleted)
-    const known = await stage.within(
+    await harness.until('L5', 'the groups settle', 40_000, areSettled)
+    await harness.pass(5_000)
+    const ask = groupRequests(harness.client('admin'))
+    let at = await findCoordinator(harness, ask, deleted)
+    const known = await harness.within(
       9_000,
       'the coordinator returns the offsets',
       ask.offsets(at, deleted, 'first', [0]),
     )
-    stage.require((known.offsets.get(0) ?? -1) > 0, 'the third group had offsets', known)
-    const error = await stage.within(9_000, 'the deletion is answered', ask.remove(at, deleted))
-    stage.require(error === errorCodes.NONE, 'an empty group can be deleted', { error })
+    harness.require((known.offsets.get(0) ?? -1) > 0, 'the third group had offsets', known)
+    const error = await harness.within(9_000, 'the deletion is answered', ask.remove(at, deleted))
+    harness.require(error === errorCodes.NONE, 'an empty group can be deleted', { error })
     unknown.length = 0
-    for (const { id } of cluster.nodes) stage.act({ do: 'kill', node: id, forMs: 500 })
-    await stage.pass(20_000)
-    await stage.until('L5', 'the groups settle again', 40_000, areSettled)
-    stage.require(unknown.length === 0, 'no live member is unknown', { unknown })
-    at = await findCoordinator(stage, ask, deleted)
-    const gone = await stage.within(
+    for (const { id } of cluster.nodes) harness.act({ do: 'kill', node: id, forMs: 500 })
+    await harness.pass(20_000)
+    await harness.until('L5', 'the groups settle again', 40_000, areSettled)
+    harness.require(unknown.length === 0, 'no live member is unknown', { unknown })
+    at = await findCoordinator(harness, ask, deleted)
+    const gone = await harness.within(
       9_000,
       'the coordinator returns the offsets',
       ask.offsets(at, deleted, 'first', [0]),
     )
-    stage.require(gone.offsets.get(0) === -1, 'the deleted group has no offsets', gone)
-    const again = await stage.within(
+    harness.require(gone.offsets.get(0) === -1, 'the deleted group has no offsets', gone)
+    const again = await harness.within(
       9_000,
       'the coordinator returns the offsets',
       ask.remove(at, deleted),
     )
-    stage.require(again === errorCodes.GROUP_ID_NOT_FOUND, 'the deleted group does not exist', {
+    harness.require(again === errorCodes.GROUP_ID_NOT_FOUND, 'the deleted group does not exist', {
       again,
     })
     for (const { member } of members.values()) member.die()

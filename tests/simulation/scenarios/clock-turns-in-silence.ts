@@ -12,29 +12,29 @@ export const scenario: Scenario = {
     'receiver cannot know that yet. It accepts the fetch, and this breaks no rule. A fetch that ' +
     'is later still must be dropped.',
   script: quietScript(72, { nats: { maxPayload: 1024 * 1024 } }),
-  async play(stage) {
-    const { cluster, scheduler } = stage
-    const turning = stage.node('controller')
+  async play(harness) {
+    const { cluster, scheduler } = harness
+    const turning = harness.node('controller')
     const asked = cluster.nodes.find((node) => node !== turning)!
-    const isCreated = stage.createTopic('asked', 1, [[asked.id, turning.id]])
-    stage.require(
-      await stage.within(5_000, 'the topic creation is answered', isCreated),
+    const isCreated = harness.createTopic('asked', 1, [[asked.id, turning.id]])
+    harness.require(
+      await harness.within(5_000, 'the topic creation is answered', isCreated),
       'the topic is created',
     )
-    await stage.pass(5_000)
+    await harness.pass(5_000)
     const late = () => cluster.network.dropped(asked.id).stale
     for (const [lateMs, drops] of [
       [timeoutMs + overMs, 0],
       [timeoutMs + 2 * overMs, 1],
     ] as const) {
       turning.machine.setRate(0.9)
-      await stage.pass(10_000)
+      await harness.pass(10_000)
       turning.machine.setRate(1.1)
       const before = late()
       const silentUntil = scheduler.now() + silentMs
       let isHeld = false
       let isThere = false
-      stage.intercept(({ from, to, what, deliver }) => {
+      harness.intercept(({ from, to, what, deliver }) => {
         if (isThere || from !== turning.id || to !== asked.id) return false
         if (isHeld || what !== 'Fetch' || scheduler.now() < silentUntil) return true
         isHeld = true
@@ -44,22 +44,22 @@ export const scenario: Scenario = {
         })
         return true
       })
-      await stage.until('scenario', 'a fetch is sent', 10_000, () => isHeld)
-      await stage.until('scenario', 'the fetch is delivered', 5_000, () => isThere)
-      await stage.pass(1)
+      await harness.until('scenario', 'a fetch is sent', 10_000, () => isHeld)
+      await harness.until('scenario', 'the fetch is delivered', 5_000, () => isThere)
+      await harness.pass(1)
       const dropped = late() - before
-      stage.require(dropped === drops, 'the receiver judges by what it knows of the clock', {
+      harness.require(dropped === drops, 'the receiver judges by what it knows of the clock', {
         lateMs,
         dropped,
       })
       turning.machine.setRate(1)
-      await stage.pass(10_000)
+      await harness.pass(10_000)
     }
-    const { acked } = await stage.within(
+    const { acked } = await harness.within(
       5_000,
       'a record is answered',
-      stage.send(['the record is acknowledged']),
+      harness.send(['the record is acknowledged']),
     )
-    stage.require(acked, 'the record is acknowledged')
+    harness.require(acked, 'the record is acknowledged')
   },
 }

@@ -12,24 +12,24 @@ export const scenario: Scenario = {
     'newer, its static member does not exist, or its session has expired. A refused commit stores ' +
     'nothing.',
   script: quietScript(42),
-  async play(stage) {
-    const { checker } = stage
-    const ask = groupRequests(stage.client('reader'))
-    const at = await findCoordinator(stage, ask, groupId)
+  async play(harness) {
+    const { checker } = harness
+    const ask = groupRequests(harness.client('reader'))
+    const at = await findCoordinator(harness, ask, groupId)
     async function commit(as: Identity, offset: number): Promise<number> {
       const sent = ask.commit(at, as, topic, new Map([[0, offset]]))
-      return (await stage.within(6_000, 'a commit is answered', sent))[0]!
+      return (await harness.within(6_000, 'a commit is answered', sent))[0]!
     }
-    const former = await joinAlone(stage, ask, at, groupId)
+    const former = await joinAlone(harness, ask, at, groupId)
     const stored = await commit(former, 1)
-    stage.require(stored === errorCodes.NONE, 'a member commits', { stored })
-    const left = await stage.within(
+    harness.require(stored === errorCodes.NONE, 'a member commits', { stored })
+    const left = await harness.within(
       6_000,
       'the leave request is answered',
       ask.leave(at, groupId, former.memberId),
     )
-    stage.require(left === errorCodes.NONE, 'the member leaves', { left })
-    const self = await joinAlone(stage, ask, at, groupId)
+    harness.require(left === errorCodes.NONE, 'the member leaves', { left })
+    const self = await joinAlone(harness, ask, at, groupId)
     const { generationId: generation, memberId } = self
     const refusals: [Identity, number][] = [
       [{ ...self, generationId: generation - 1 }, errorCodes.ILLEGAL_GENERATION],
@@ -43,23 +43,23 @@ export const scenario: Scenario = {
     ]
     for (const [stranger, expected] of refusals) {
       const error = await commit(stranger, checker.offsets.wrongOffset())
-      stage.require(error === expected, 'the commit is refused', { stranger, error, expected })
+      harness.require(error === expected, 'the commit is refused', { stranger, error, expected })
     }
     const mine = await commit(self, 2)
-    stage.require(mine === errorCodes.NONE, 'the current member can still commit', { mine })
-    await stage.pass(12_000)
+    harness.require(mine === errorCodes.NONE, 'the current member can still commit', { mine })
+    await harness.pass(12_000)
     const late = await commit(self, checker.offsets.wrongOffset())
-    stage.require(
+    harness.require(
       late === errorCodes.UNKNOWN_MEMBER_ID,
       'a member cannot commit after its session',
       { late },
     )
-    const { offsets } = await stage.within(
+    const { offsets } = await harness.within(
       6_000,
       'the coordinator returns the offset',
       ask.offsets(at, groupId, topic, [0]),
     )
-    stage.require(offsets.get(0) === 2, 'the last accepted offset is kept', {
+    harness.require(offsets.get(0) === 2, 'the last accepted offset is kept', {
       offsets: [...offsets],
     })
   },

@@ -21,20 +21,20 @@ export const scenario: Scenario = {
     'is slower than the answers to clients. Then the coordinator and the last member of the new ' +
     'protocol die together. The next coordinator must give all partitions to the classic member.',
   script: { ...script, network: { ...script.network, delayMs: 5 } },
-  async play(stage) {
+  async play(harness) {
     const groups = createGroups(
       [{ id: group, topic: 'first', members: 'migrating' }],
       script.workload.topics,
-      stage,
+      harness,
     )
     for (const [what, member] of changes) {
       groups.perform({ do: what, group, member: `member-${member}` })
-      await stage.pass(2_000)
-      await stage.until('G12', 'the group settles', 6_000, groups.areSettled)
+      await harness.pass(2_000)
+      await harness.until('G12', 'the group settles', 6_000, groups.areSettled)
     }
     groups.perform({ do: 'killMember', group, member: 'member-3' })
-    stage.act({ do: 'kill', node: stage.partition('__consumer_offsets').leader, forMs: 15_000 })
-    await stage.until('G12', 'the downgraded group settles', 40_000, groups.areSettled)
+    harness.act({ do: 'kill', node: harness.partition('__consumer_offsets').leader, forMs: 15_000 })
+    await harness.until('G12', 'the downgraded group settles', 40_000, groups.areSettled)
     groups.stop()
   },
 }

@@ -14,36 +14,36 @@ export const scenario: Scenario = {
     controllers: 3,
     config: { 'controller.quorum.fetch.max.bytes': '1000' },
   }),
-  async play(stage) {
-    const { cluster, checker } = stage
+  async play(harness) {
+    const { cluster, checker } = harness
     for (const name of ['big-a', 'big-b']) {
       const replicas = Array.from({ length: partitions }, () => [dead])
-      const created = stage.createTopic(name, -1, replicas)
-      stage.require(
-        await stage.within(8_000, `${name} is answered`, created),
+      const created = harness.createTopic(name, -1, replicas)
+      harness.require(
+        await harness.within(8_000, `${name} is answered`, created),
         'the topic is created',
       )
     }
-    await stage.pass(5_000)
-    const active = stage.node('controller')
+    await harness.pass(5_000)
+    const active = harness.node('controller')
     const others = [4, 5, 6].filter((id) => id !== active.id)
     const endOf = (id: number) => checker.logs.view(id, METADATA)?.entries.at(-1)?.last ?? -1
     const before = endOf(active.id)
     // A follower that has the first batch of the fencing gets no further batches.
-    stage.intercept(
+    harness.intercept(
       ({ from, to, what }) =>
         from === active.id && what === 'Fetch.metadata answer' && endOf(to) > before + 5_000,
     )
-    stage.act({ do: 'kill', node: dead, forMs: 60_000 })
+    harness.act({ do: 'kill', node: dead, forMs: 60_000 })
     const isHalfDone = () => checker.quorum.committedEnd() > before + 5_000
-    await stage.until('scenario', 'the first batch is committed', 15_000, isHalfDone)
+    await harness.until('scenario', 'the first batch is committed', 15_000, isHalfDone)
     const ends = { active: endOf(active.id), others: others.map(endOf) }
-    stage.require(
+    harness.require(
       ends.others.every((end) => end < ends.active),
       'the second batch is on the active controller only',
       ends,
     )
-    stage.act({ do: 'kill', node: active.id, forMs: 30_000 })
+    harness.act({ do: 'kill', node: active.id, forMs: 30_000 })
     const led = () => {
       const image = cluster.newestImage()
       let count = image?.brokers().get(dead)?.fenced === true ? 0 : 1
@@ -54,13 +54,13 @@ export const scenario: Scenario = {
       }
       return count
     }
-    await stage.until(
+    await harness.until(
       'scenario',
       'the dead broker is fenced and leads no partition',
       20_000,
       () => led() === 0,
     )
-    stage.intercept(() => false)
-    await stage.pass(5_000)
+    harness.intercept(() => false)
+    await harness.pass(5_000)
   },
 }

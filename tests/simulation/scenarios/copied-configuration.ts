@@ -8,8 +8,8 @@ export const scenario: Scenario = {
     'the first process only later, the first one must be registered again, and no broker may be ' +
     'fenced.',
   script: quietScript(97, { nats: { maxPayload: 1024 * 1024 }, replicas: [1, 2, 3] }),
-  async play(stage) {
-    const { cluster } = stage
+  async play(harness) {
+    const { cluster } = harness
     const areRegistered = () => {
       const image = cluster.newestImage()!
       return cluster.nodes.every(({ id, parts }) =>
@@ -18,31 +18,31 @@ export const scenario: Scenario = {
         ),
       )
     }
-    await stage.until('scenario', 'all nodes are registered', 5_000, areRegistered)
-    const epoch = stage.quorumEpoch()
+    await harness.until('scenario', 'all nodes are registered', 5_000, areRegistered)
+    const epoch = harness.quorumEpoch()
     for (const unheardMs of [0, 6_000]) {
       for (const node of cluster.nodes) {
         let isHeard = unheardMs === 0
-        stage.intercept(({ what }) => what.startsWith('namesakes') && !isHeard)
-        const writer = stage.keepSending(50)
-        const second = cluster.startNamesake(node)
-        await stage.pass(unheardMs)
+        harness.intercept(({ what }) => what.startsWith('namesakes') && !isHeard)
+        const writer = harness.keepSending(50)
+        const second = cluster.startDuplicate(node)
+        await harness.pass(unheardMs)
         isHeard = true
         const isRefused = () => second.endedBy instanceof UserError
         const refusedMs = unheardMs === 0 ? 100 : 1_100
-        await stage.until(
+        await harness.until(
           'N6',
           'the second process with the same id is refused',
           refusedMs,
           isRefused,
         )
-        await stage.until('N6', 'the first process is registered', 3_000, areRegistered)
+        await harness.until('N6', 'the first process is registered', 3_000, areRegistered)
         writer.stop()
       }
     }
-    stage.require(stage.fencings().length === 0, 'no broker is fenced', {
-      fenced: stage.fencings(),
+    harness.require(harness.fencings().length === 0, 'no broker is fenced', {
+      fenced: harness.fencings(),
     })
-    stage.require(stage.quorumEpoch() === epoch, 'the quorum keeps its leader')
+    harness.require(harness.quorumEpoch() === epoch, 'the quorum keeps its leader')
   },
 }

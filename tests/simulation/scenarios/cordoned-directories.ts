@@ -1,15 +1,15 @@
 import { errorCodes } from '../../../transport/protocol/errors.ts'
 import { IncrementalAlterConfigs } from '../../../transport/schemas/44-incremental-alter-configs.ts'
-import { quietScript, type Scenario, type Stage } from '../world/harness.ts'
+import { type Harness, quietScript, type Scenario } from '../world/harness.ts'
 
 const BROKER = 4
 const SET = 0
 const partitions = 12
 
 /** The directories of node 1 that hold partitions of a topic. */
-function directoriesOf(stage: Stage, topic: string): Set<string> {
+function directoriesOf(harness: Harness, topic: string): Set<string> {
   const held = Array.from({ length: partitions }, (_, index) => {
-    const { replicas, directories } = stage.partition(topic, index)
+    const { replicas, directories } = harness.partition(topic, index)
     return directories[replicas.indexOf(1)] ?? []
   })
   return new Set(held.flat())
@@ -34,78 +34,80 @@ export const scenario: Scenario = {
       },
     },
   },
-  async play(stage) {
-    const node = stage.node(1)
+  async play(harness) {
+    const node = harness.node(1)
     const [first, second] = node.directories
-    const admin = stage.client('admin')
+    const admin = harness.client('admin')
     const cordon = async (value: string) => {
       const configs = [{ name: 'cordoned.log.dirs', configOperation: SET, value }]
       const asked = admin.request(node.address, IncrementalAlterConfigs, 1, {
         resources: [{ resourceType: BROKER, resourceName: '1', configs }],
         validateOnly: false,
       })
-      const { responses } = await stage.within(5_000, 'the broker answers', asked)
+      const { responses } = await harness.within(5_000, 'the broker answers', asked)
       return responses[0]!.errorCode
     }
     const areCordoned = (...ids: string[]) => {
-      const cordoned = stage.cluster.newestImage()?.brokers().get(1)?.cordonedLogDirs ?? []
+      const cordoned = harness.cluster.newestImage()?.brokers().get(1)?.cordonedLogDirs ?? []
       return cordoned.length === ids.length && ids.every((id) => cordoned.includes(id))
     }
     const create = async (topic: string) => {
-      const isCreated = await stage.within(
+      const isCreated = await harness.within(
         9_000,
         'the topic creation is answered',
-        stage.createTopic(topic, partitions),
+        harness.createTopic(topic, partitions),
       )
-      stage.require(isCreated, 'the topic is created', { topic })
-      return directoriesOf(stage, topic)
+      harness.require(isCreated, 'the topic is created', { topic })
+      return directoriesOf(harness, topic)
     }
 
     const refused = await cordon('/elsewhere')
-    stage.require(
+    harness.require(
       refused === errorCodes.INVALID_REQUEST,
       'a path that is not a log directory is refused',
       { refused },
     )
     const before = await create('before')
-    stage.require(before.size === 2, 'both directories are used', { before: [...before] })
+    harness.require(before.size === 2, 'both directories are used', { before: [...before] })
 
-    stage.require((await cordon(second!.path)) === 0, 'one directory is cordoned')
-    await stage.until('scenario', 'the controller has the cordoned directories', 5_000, () =>
+    harness.require((await cordon(second!.path)) === 0, 'one directory is cordoned')
+    await harness.until('scenario', 'the controller has the cordoned directories', 5_000, () =>
       areCordoned(second!.id),
     )
     const one = await create('one-left')
-    stage.require([...one].join() === first!.id, 'new replicas go to the other directory', {
+    harness.require([...one].join() === first!.id, 'new replicas go to the other directory', {
       one: [...one],
     })
 
-    stage.require((await cordon('*')) === 0, 'all directories are cordoned')
+    harness.require((await cordon('*')) === 0, 'all directories are cordoned')
     const isAll = () => areCordoned(first!.id, second!.id)
-    await stage.until('scenario', 'the controller has the cordoned directories', 5_000, isAll)
-    stage.require((await create('elsewhere')).size === 0, 'new replicas go to other brokers')
+    await harness.until('scenario', 'the controller has the cordoned directories', 5_000, isAll)
+    harness.require((await create('elsewhere')).size === 0, 'new replicas go to other brokers')
 
-    stage.act({ do: 'kill', node: 1, forMs: 1_000 })
-    await stage.pass(500)
-    stage.require(
+    harness.act({ do: 'kill', node: 1, forMs: 1_000 })
+    await harness.pass(500)
+    harness.require(
       (await create('while-away')).size === 0,
       'the cordon holds while the broker is down',
     )
-    await stage.until('scenario', 'the broker is unfenced', 20_000, () => stage.isUnfenced(node))
-    stage.act({ do: 'kill', node: 'controller', forMs: 1_000 })
-    await stage.pass(5_000)
-    await stage.until('scenario', 'all brokers are unfenced', 20_000, () =>
-      stage.cluster.nodes.every(stage.isUnfenced),
+    await harness.until('scenario', 'the broker is unfenced', 20_000, () =>
+      harness.isUnfenced(node),
     )
-    stage.require(
+    harness.act({ do: 'kill', node: 'controller', forMs: 1_000 })
+    await harness.pass(5_000)
+    await harness.until('scenario', 'all brokers are unfenced', 20_000, () =>
+      harness.cluster.nodes.every(harness.isUnfenced),
+    )
+    harness.require(
       (await create('after-a-failover')).size === 0,
       'the cordon holds after a controller failover',
     )
-    stage.require(directoriesOf(stage, 'before').size === 2, 'existing replicas stay')
+    harness.require(directoriesOf(harness, 'before').size === 2, 'existing replicas stay')
 
-    stage.require((await cordon('')) === 0, 'no directory is cordoned')
-    await stage.until('scenario', 'the controller has the cordoned directories', 5_000, () =>
+    harness.require((await cordon('')) === 0, 'no directory is cordoned')
+    await harness.until('scenario', 'the controller has the cordoned directories', 5_000, () =>
       areCordoned(),
     )
-    stage.require((await create('again')).size === 2, 'both directories are used again')
+    harness.require((await create('again')).size === 2, 'both directories are used again')
   },
 }

@@ -28,24 +28,24 @@ export const scenario: Scenario = {
     'than that of the fetch. Followers of partitions and of the metadata quorum must drop the ' +
     'batch and fetch it again.',
   script: quietScript(47, { controllers: 3 }),
-  async play(stage) {
-    const { checker, cluster } = stage
-    await stage.within(5_000, 'the record is answered', stage.send(['before']))
+  async play(harness) {
+    const { checker, cluster } = harness
+    await harness.within(5_000, 'the record is answered', harness.send(['before']))
     async function change(log: string, words: string, append: () => Promise<unknown>) {
       const isQuorum = log === METADATA
-      const leader = stage.node(isQuorum ? 'controller' : 'leader of first-0')
+      const leader = harness.node(isQuorum ? 'controller' : 'leader of first-0')
       const follower = cluster.nodes.find(
         ({ id, isBroker }) => id !== leader.id && isBroker !== isQuorum,
       )!
       const answer = isQuorum ? 'Fetch.metadata answer' : 'Fetch answer'
       const isAt = (base: number) => checker.logs.entryAt(follower.id, log, base) !== undefined
-      const before = stage.entries(leader, log).length
+      const before = harness.entries(leader, log).length
       let altered: number | undefined
       let again = 0
-      stage.intercept(({ from, to, what, bytes, alter }) => {
+      harness.intercept(({ from, to, what, bytes, alter }) => {
         if (from !== leader.id || to !== follower.id || what !== answer) return false
         checker.logs.refresh()
-        const entry = stage.entries(leader, log)[before]
+        const entry = harness.entries(leader, log)[before]
         if (entry === undefined) return false
         const { data } = leader.disk.file(entry.file)!
         const batch = data.subarray(entry.position, entry.position + entry.size)
@@ -59,18 +59,18 @@ export const scenario: Scenario = {
         alter(other)
         return false
       })
-      await stage.within(9_000, 'the request is answered', append())
+      await harness.within(9_000, 'the request is answered', append())
       const isHeld = () => altered !== undefined && isAt(altered)
-      await stage.until('scenario', 'the follower has the original batch', 3_000, isHeld)
-      stage.require(again > 1, 'the altered batch was dropped', { log, words, again })
-      stage.intercept(() => false)
+      await harness.until('scenario', 'the follower has the original batch', 3_000, isHeld)
+      harness.require(again > 1, 'the altered batch was dropped', { log, words, again })
+      harness.intercept(() => false)
     }
     for (const [index, words] of Object.keys(alterations).entries()) {
-      await change('first-0', words, () => stage.send([`value-${index}`]))
-      await change(METADATA, words, () => stage.createTopic(`topic-${index}`, 1))
+      await change('first-0', words, () => harness.send([`value-${index}`]))
+      await change(METADATA, words, () => harness.createTopic(`topic-${index}`, 1))
     }
-    stage.require(stage.ledEpoch() === 1, 'the quorum keeps its leader', {
-      epoch: stage.ledEpoch(),
+    harness.require(harness.ledEpoch() === 1, 'the quorum keeps its leader', {
+      epoch: harness.ledEpoch(),
     })
   },
 }

@@ -5,37 +5,37 @@ import { Produce } from '../../../transport/schemas/00-produce.ts'
 import { DescribeGroups } from '../../../transport/schemas/15-describe-groups.ts'
 import { DescribeConfigs } from '../../../transport/schemas/32-describe-configs.ts'
 import { NO_TOPIC_ID } from '../clients/client.ts'
-import { quietScript, type Scenario, type Stage } from '../world/harness.ts'
+import { type Harness, quietScript, type Scenario } from '../world/harness.ts'
 
 const MIB = 1024 * 1024
 const errorsOf = (answers: { errorCode: number }[]) =>
   [...new Set(answers.map(({ errorCode }) => errorName(errorCode)))].join()
 
-async function describesTooMuch(stage: Stage): Promise<void> {
-  const { address, id } = stage.node('leader of first-0')
-  const client = stage.client('greedy')
+async function describesTooMuch(harness: Harness): Promise<void> {
+  const { address, id } = harness.node('leader of first-0')
+  const client = harness.client('greedy')
   const groups = Array(budgets.entries + 10_000).fill('')
-  const many = await stage.within(
+  const many = await harness.within(
     9_000,
     'too many entries are answered',
     client.request(address, DescribeGroups, 5, { groups, includeAuthorizedOperations: false }),
   )
-  stage.require(errorsOf(many.groups) === 'INVALID_REQUEST', 'W9: too many entries are refused')
+  harness.require(errorsOf(many.groups) === 'INVALID_REQUEST', 'W9: too many entries are refused')
   const broker = { resourceType: 4, resourceName: `${id}`, configurationKeys: null }
   const resources = Array(2_000).fill(broker)
   const request = { resources, includeSynonyms: true, includeDocumentation: false }
-  const { results } = await stage.within(
+  const { results } = await harness.within(
     9_000,
     'a request for a huge answer is answered',
     client.request(address, DescribeConfigs, 4, request),
   )
-  stage.require(errorsOf(results) === 'INVALID_REQUEST', 'W9: a huge answer is refused')
+  harness.require(errorsOf(results) === 'INVALID_REQUEST', 'W9: a huge answer is refused')
 }
 
 /** The record is above max.decompressed.message.bytes, so each batch is inflated, and none is stored. */
-async function inflatesTooMuch(stage: Stage): Promise<void> {
-  const leader = stage.node('leader of first-0')
-  const client = stage.client('inflating')
+async function inflatesTooMuch(harness: Harness): Promise<void> {
+  const leader = harness.node('leader of first-0')
+  const client = harness.client('inflating')
   const record = { key: null, value: Buffer.alloc(16 * MIB), timestamp: client.machine.now() }
   const records = encodeBatch({
     baseOffset: 0,
@@ -46,14 +46,14 @@ async function inflatesTooMuch(stage: Stage): Promise<void> {
   const partitionData = Array(20).fill({ index: 0, records })
   const topicData = [{ name: 'first', topicId: NO_TOPIC_ID, partitionData }]
   const request = { transactionalId: null, acks: 1, timeoutMs: 3_000, topicData }
-  const { responses } = await stage.within(
+  const { responses } = await harness.within(
     9_000,
     'batches that inflate are answered',
     client.request(leader.address, Produce, 11, request),
   )
   const answers = responses[0]!.partitionResponses
   const errors = [errorsOf(answers.slice(0, 16)), errorsOf(answers.slice(16))].join(' ')
-  stage.require(errors === 'INVALID_RECORD REQUEST_TIMED_OUT', 'W9: only 256 MiB are inflated', {
+  harness.require(errors === 'INVALID_RECORD REQUEST_TIMED_OUT', 'W9: only 256 MiB are inflated', {
     errors,
   })
 }
@@ -64,12 +64,12 @@ export const scenario: Scenario = {
     'broker, or hold batches that inflate a thousand times. Each is refused when its budget is ' +
     'used up, and the broker keeps running.',
   script: quietScript(45, { config: { 'max.decompressed.message.bytes': `${MIB}` } }),
-  async play(stage) {
-    const { end } = stage.node('leader of first-0')
-    await describesTooMuch(stage)
-    await inflatesTooMuch(stage)
-    const small = await stage.within(9_000, 'a record is answered', stage.send(['small']))
-    stage.require(small.acked, 'an ordinary batch is accepted')
-    stage.require(stage.node('leader of first-0').end === end, 'the broker did not restart')
+  async play(harness) {
+    const { end } = harness.node('leader of first-0')
+    await describesTooMuch(harness)
+    await inflatesTooMuch(harness)
+    const small = await harness.within(9_000, 'a record is answered', harness.send(['small']))
+    harness.require(small.acked, 'an ordinary batch is accepted')
+    harness.require(harness.node('leader of first-0').end === end, 'the broker did not restart')
   },
 }

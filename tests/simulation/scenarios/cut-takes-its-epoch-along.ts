@@ -7,29 +7,29 @@ export const scenario: Scenario = {
     'epoch table. Otherwise it would fetch with that epoch again and again, and always be told to ' +
     'truncate.',
   script: quietScript(41, { controllers: 3 }),
-  async play(stage) {
-    const { cluster, checker } = stage
-    await stage.within(5_000, 'the record is answered', stage.send(['before']))
+  async play(harness) {
+    const { cluster, checker } = harness
+    await harness.within(5_000, 'the record is answered', harness.send(['before']))
     const state = () => cluster.newestImage()!.topicByName('first')!.partition(0)!
-    const first = stage.node('leader of first-0')
+    const first = harness.node('leader of first-0')
     let isSilent = true
-    stage.intercept(({ from, to, what }) => isSilent && what === 'Fetch' && from <= 3 && to <= 3)
-    stage.act({ do: 'kill', node: first.id, forMs: 10_000 })
+    harness.intercept(({ from, to, what }) => isSilent && what === 'Fetch' && from <= 3 && to <= 3)
+    harness.act({ do: 'kill', node: first.id, forMs: 10_000 })
     const hasNext = () => state().leader !== first.id && state().leader > 0
-    await stage.until('scenario', 'another broker leads', 15_000, hasNext)
-    const deposed = stage.node('leader of first-0')
+    await harness.until('scenario', 'another broker leads', 15_000, hasNext)
+    const deposed = harness.node('leader of first-0')
     const { leaderEpoch } = state()
-    const sent = stage.send(['nobody has it'])
+    const sent = harness.send(['nobody has it'])
     const last = () => checker.logs.view(deposed.id, 'first-0')?.entries.at(-1)
     const isAppended = () => last()?.epoch === leaderEpoch
-    await stage.until('scenario', 'the leader appends a record in its epoch', 5_000, isAppended)
-    stage.act({ do: 'kill', node: deposed.id, forMs: 10_000 })
+    await harness.until('scenario', 'the leader appends a record in its epoch', 5_000, isAppended)
+    harness.act({ do: 'kill', node: deposed.id, forMs: 10_000 })
     const isDeposed = () => state().leaderEpoch > leaderEpoch && state().leader > 0
-    await stage.until('scenario', 'the third broker leads', 15_000, isDeposed)
+    await harness.until('scenario', 'the third broker leads', 15_000, isDeposed)
     isSilent = false
-    await stage.until('L2', 'the former leader is back in the ISR', 20_000, () =>
+    await harness.until('L2', 'the former leader is back in the ISR', 20_000, () =>
       state().isr.includes(deposed.id),
     )
-    await stage.within(40_000, 'the producer gets an answer or gives up', sent)
+    await harness.within(40_000, 'the producer gets an answer or gives up', sent)
   },
 }

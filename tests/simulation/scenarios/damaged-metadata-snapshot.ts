@@ -1,6 +1,6 @@
 import { METADATA } from '../checkers/quorum.ts'
 import type { SimNode } from '../world/cluster.ts'
-import { cutMetadata, quietScript, type Scenario, type Stage } from '../world/harness.ts'
+import { cutMetadata, type Harness, quietScript, type Scenario } from '../world/harness.ts'
 
 const snapshotsOf = ({ disk, directory }: SimNode) =>
   disk
@@ -13,7 +13,7 @@ const snapshotsOf = ({ disk, directory }: SimNode) =>
  *
  * @returns the original contents
  */
-function damage({ checker }: Stage, node: SimNode, paths: readonly string[]): Buffer[] {
+function damage({ checker }: Harness, node: SimNode, paths: readonly string[]): Buffer[] {
   const before = paths.map((path) => Buffer.from(node.disk.file(path)!.data))
   for (const [at, path] of paths.entries()) {
     node.disk.flip(path, Math.floor(before[at]!.length / 2), 2)
@@ -28,36 +28,36 @@ export const scenario: Scenario = {
     'metadata before the start of the log is lost. The node must refuse to start and name the ' +
     'damaged file. When the file is restored, the node starts.',
   script: quietScript(84, { controllers: 3, config: cutMetadata }),
-  async play(stage) {
-    const { cluster } = stage
+  async play(harness) {
+    const { cluster } = harness
     for (let index = 0; index < 20; index++) {
-      const created = stage.createTopic(`kept-${index}`, 3)
-      stage.require(
-        await stage.within(9_000, 'the creation is answered', created),
+      const created = harness.createTopic(`kept-${index}`, 3)
+      harness.require(
+        await harness.within(9_000, 'the creation is answered', created),
         'the topic is created',
         { index },
       )
     }
-    await stage.pass(1_000)
-    const leader = stage.node('controller')
+    await harness.pass(1_000)
+    const leader = harness.node('controller')
     const voter = [4, 5, 6].map(cluster.node).find((node) => node !== leader)!
     for (const node of [voter, cluster.node(1)]) {
       cluster.kill(node)
       const paths = snapshotsOf(node)
-      stage.require(paths.length > 0, 'the node has snapshots', { node: node.id })
-      const before = damage(stage, node, paths)
+      harness.require(paths.length > 0, 'the node has snapshots', { node: node.id })
+      const before = damage(harness, node, paths)
       let why: unknown
       node.refused = (error) => {
         why = error
       }
-      stage.start(node)
-      await stage.until('R16', 'the node refuses to start', 5_000, () => why !== undefined)
+      harness.start(node)
+      await harness.until('R16', 'the node refuses to start', 5_000, () => why !== undefined)
       const isNamed = paths.some((path) => String(why).includes(path))
-      stage.require(isNamed, 'the error names the damaged file', { why: String(why), paths })
+      harness.require(isNamed, 'the error names the damaged file', { why: String(why), paths })
       for (const [at, path] of paths.entries()) node.disk.overwrite(path, 0, before[at]!)
-      stage.start(node)
+      harness.start(node)
       const isWhole = () => node.parts?.loader.image().topicByName('kept-19') !== undefined
-      await stage.until('scenario', 'the node has all metadata again', 20_000, isWhole)
+      await harness.until('scenario', 'the node has all metadata again', 20_000, isWhole)
     }
   },
 }

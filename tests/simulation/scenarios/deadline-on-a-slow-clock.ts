@@ -11,19 +11,19 @@ export const scenario: Scenario = {
     'fetch that is late by both clocks must be dropped. The receiver learns from the node’s ' +
     'answers how slow that clock is.',
   script: quietScript(71, { nats: { maxPayload: 1024 * 1024 } }),
-  async play(stage) {
-    const { cluster, scheduler } = stage
+  async play(harness) {
+    const { cluster, scheduler } = harness
     // All nodes send requests to the leader of the quorum all the time, so its clock is well known.
-    const slow = stage.node('controller')
+    const slow = harness.node('controller')
     const asked = cluster.nodes.find((node) => node !== slow)!
-    const isCreated = stage.createTopic('asked', 1, [[asked.id, slow.id]])
-    stage.require(
-      await stage.within(5_000, 'the topic creation is answered', isCreated),
+    const isCreated = harness.createTopic('asked', 1, [[asked.id, slow.id]])
+    harness.require(
+      await harness.within(5_000, 'the topic creation is answered', isCreated),
       'the topic is created',
     )
-    await stage.pass(5_000)
+    await harness.pass(5_000)
     slow.machine.setRate(rate)
-    await stage.pass(5_000)
+    await harness.pass(5_000)
     const late = () => cluster.network.dropped(asked.id).stale
     for (const [overMs, drops] of [
       [50, 0],
@@ -32,7 +32,7 @@ export const scenario: Scenario = {
       const before = late()
       let isHeld = false
       let isThere = false
-      stage.intercept(({ from, to, what, deliver }) => {
+      harness.intercept(({ from, to, what, deliver }) => {
         if (isHeld || what !== 'Fetch' || from !== slow.id || to !== asked.id) return false
         isHeld = true
         scheduler.after((timeoutMs + overMs) / rate, () => {
@@ -41,21 +41,21 @@ export const scenario: Scenario = {
         })
         return true
       })
-      await stage.until('scenario', 'a fetch is sent', 5_000, () => isHeld)
-      await stage.until('scenario', 'the fetch is delivered', 5_000, () => isThere)
-      await stage.pass(10)
+      await harness.until('scenario', 'a fetch is sent', 5_000, () => isHeld)
+      await harness.until('scenario', 'the fetch is delivered', 5_000, () => isThere)
+      await harness.pass(10)
       const dropped = late() - before
-      stage.require(dropped === drops, 'the deadline is judged by the clock of the sender', {
+      harness.require(dropped === drops, 'the deadline is judged by the clock of the sender', {
         overMs,
         dropped,
       })
     }
     slow.machine.setRate(1)
-    const { acked } = await stage.within(
+    const { acked } = await harness.within(
       5_000,
       'a record is answered',
-      stage.send(['the record is acknowledged']),
+      harness.send(['the record is acknowledged']),
     )
-    stage.require(acked, 'the record is acknowledged')
+    harness.require(acked, 'the record is acknowledged')
   },
 }

@@ -6,22 +6,22 @@ export const scenario: Scenario = {
     'answer. When they are back, the records must still be deleted. Kafka itself forgets log ' +
     'start offsets that it stored less than a minute ago.',
   script: quietScript(58, { controllers: 3 }),
-  async play(stage) {
-    const { cluster } = stage
+  async play(harness) {
+    const { cluster } = harness
     const brokers = [1, 2, 3].map((id) => cluster.node(id))
     for (let each = 0; each < 5; each++) {
-      await stage.within(9_000, 'the record is acknowledged', stage.send([`old-${each}`]))
+      await harness.within(9_000, 'the record is acknowledged', harness.send([`old-${each}`]))
     }
-    await stage.pass(1_000)
-    stage.act({ do: 'deleteRecords', topic: 'first', partition: 0, share: 0.6 })
-    const starts = () => brokers.map((node) => stage.row(node).log?.startOffset())
+    await harness.pass(1_000)
+    harness.act({ do: 'deleteRecords', topic: 'first', partition: 0, share: 0.6 })
+    const starts = () => brokers.map((node) => harness.row(node).log?.startOffset())
     const isDeleted = () => starts().every((start) => start === 3)
-    await stage.until('scenario', 'three of five records are deleted', 9_000, isDeleted)
+    await harness.until('scenario', 'three of five records are deleted', 9_000, isDeleted)
     for (const node of brokers) cluster.kill(node)
     for (const node of brokers) cluster.start(node)
-    const isLed = () => brokers.every(stage.isUnfenced) && stage.partition().leader > 0
-    await stage.until('scenario', 'the partition has a leader again', 40_000, isLed)
-    await stage.pass(500)
-    stage.require(isDeleted(), 'the records are still deleted', { starts: starts() })
+    const isLed = () => brokers.every(harness.isUnfenced) && harness.partition().leader > 0
+    await harness.until('scenario', 'the partition has a leader again', 40_000, isLed)
+    await harness.pass(500)
+    harness.require(isDeleted(), 'the records are still deleted', { starts: starts() })
   },
 }

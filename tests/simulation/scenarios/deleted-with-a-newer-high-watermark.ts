@@ -16,33 +16,33 @@ export const scenario: Scenario = {
     'high watermark to a follower, and learns that the topic is deleted. The follower must not ' +
     'know a higher high watermark than its leader had.',
   script: quietScript(95, { controllers: 3 }),
-  async play(stage) {
-    const [leader, follower, dead] = replicas.map((id) => stage.cluster.node(id))
-    const isMade = stage.createTopic(topic, 2, [replicas, replicas])
-    stage.require(
-      await stage.within(9_000, 'the creation is answered', isMade),
+  async play(harness) {
+    const [leader, follower, dead] = replicas.map((id) => harness.cluster.node(id))
+    const isMade = harness.createTopic(topic, 2, [replicas, replicas])
+    harness.require(
+      await harness.within(9_000, 'the creation is answered', isMade),
       'the topic is created',
     )
     const late = new Set([leader!.id, follower!.id])
-    stage.intercept(({ to, what }) => what === 'Fetch.metadata answer' && late.has(to))
-    const row = stage.row(follower!, topic, partition)
-    stage.cluster.kill(dead!)
+    harness.intercept(({ to, what }) => what === 'Fetch.metadata answer' && late.has(to))
+    const row = harness.row(follower!, topic, partition)
+    harness.cluster.kill(dead!)
     const { address } = leader!
-    produceTo(stage.client('writer'), { address, topic, partition }, ['waits']).catch(() => {})
+    produceTo(harness.client('writer'), { address, topic, partition }, ['waits']).catch(() => {})
     const hasIt = () => row.log?.endOffset() === 1
-    await stage.until('scenario', 'the follower has the record', 5_000, hasIt)
-    const isLeftOut = () => !stage.partition(topic, partition).isr.includes(dead!.id)
-    await stage.until('scenario', 'the dead broker has left the ISR', 15_000, isLeftOut)
-    stage.require(row.highWatermark === 0, 'the record is not committed yet', row.context)
-    await remove(stage, topic)
+    await harness.until('scenario', 'the follower has the record', 5_000, hasIt)
+    const isLeftOut = () => !harness.partition(topic, partition).isr.includes(dead!.id)
+    await harness.until('scenario', 'the dead broker has left the ISR', 15_000, isLeftOut)
+    harness.require(row.highWatermark === 0, 'the record is not committed yet', row.context)
+    await remove(harness, topic)
     late.delete(leader!.id)
-    await stage.until(
+    await harness.until(
       'scenario',
       'the follower learns that the record is committed',
       5_000,
       () => row.highWatermark === 1,
     )
     late.clear()
-    stage.start(dead!)
+    harness.start(dead!)
   },
 }

@@ -15,40 +15,41 @@ export const scenario: Scenario = {
     'A batch and an offset wait for the verification of their transaction, which may take as long as ' +
     'request.timeout.ms. Meanwhile an ACL denies their topic. Brokers must check the rights again before they write.',
   script: quietScript(60, { config: withAuthorizer }),
-  async play(stage) {
-    const transactor = await startTransactor(stage, { id, protocol: 'classic' })
+  async play(harness) {
+    const transactor = await startTransactor(harness, { id, protocol: 'classic' })
     const { ask, client } = transactor
     const self = transactor.self()
-    const answered = <T>(request: Promise<T>) => stage.within(9_000, 'there is an answer', request)
+    const answered = <T>(request: Promise<T>) =>
+      harness.within(9_000, 'there is an answer', request)
     await answered(groupRequests(client).find(id))
-    const leader = await ledByAnother(stage, transactor, topic, 1)
+    const leader = await ledByAnother(harness, transactor, topic, 1)
     const place = { topic: offsetsTopic, partition: 0 }
-    stage.act({ do: 'reassign', ...place, replicas: [...stage.partition(topic).replicas] })
-    await stage.pass(1_000)
-    stage.act({ do: 'electLeader', ...place })
-    const isMoved = () => stage.partition(offsetsTopic).leader === leader.id
-    await stage.until('scenario', 'the leader also coordinates the group', 9_000, isMoved)
+    harness.act({ do: 'reassign', ...place, replicas: [...harness.partition(topic).replicas] })
+    await harness.pass(1_000)
+    harness.act({ do: 'electLeader', ...place })
+    const isMoved = () => harness.partition(offsetsTopic).leader === leader.id
+    await harness.until('scenario', 'the leader also coordinates the group', 9_000, isMoved)
     await answered(transactor.coordinator().then((at) => ask.addGroup(at, self, id)))
 
     const held: Message[] = []
-    stage.intercept(
+    harness.intercept(
       (message) => message.what === 'AddPartitionsToTxn answer' && held.push(message) > 0,
     )
     const batch = { topic, partition: 0, baseSequence: 0, values: ['teller-0'] }
     const produced = ask.produce(leader.address, self, batch).then(({ error }) => error)
     // A connection handles one such request at a time.
-    const other = transactionRequests(stage.client('offsets'), id, 'classic')
+    const other = transactionRequests(harness.client('offsets'), id, 'classic')
     const offsets = { group: id, topic, partitions: [0], offset: 1 }
     const committed = other.commitOffsets(leader.address, self, offsets)
-    await stage.until('scenario', 'the coordinator agrees twice', 1_000, () => held.length === 2)
-    stage.require(await answered(deny(stage.client('admin'), topic)), 'the ACL is stored')
-    await stage.pass(1_000)
-    stage.intercept(() => false)
+    await harness.until('scenario', 'the coordinator agrees twice', 1_000, () => held.length === 2)
+    harness.require(await answered(deny(harness.client('admin'), topic)), 'the ACL is stored')
+    await harness.pass(1_000)
+    harness.intercept(() => false)
     for (const { deliver } of held) deliver()
 
     const errors = await answered(Promise.all([produced, committed]))
     const areDenied = errors.every((error) => error === errorCodes.TOPIC_AUTHORIZATION_FAILED)
-    stage.require(areDenied, 'both requests are refused', { errors })
+    harness.require(areDenied, 'both requests are refused', { errors })
     await answered(transactor.end(false))
   },
 }

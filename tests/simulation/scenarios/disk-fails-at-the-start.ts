@@ -7,20 +7,22 @@ export const scenario: Scenario = {
     'release everything it holds. When the disk works again, the next start must find the port ' +
     'free.',
   script: quietScript(67),
-  async play(stage) {
-    const node = stage.cluster.node(3)
-    await stage.within(5_000, 'the record is answered', stage.send(['before']))
-    stage.cluster.kill(node)
+  async play(harness) {
+    const node = harness.cluster.node(3)
+    await harness.within(5_000, 'the record is answered', harness.send(['before']))
+    harness.cluster.kill(node)
     const { faults } = node.disk
     faults.check = (operation, path) => {
       if (operation !== 'read' || !path.includes('first-0')) return
       node.isStricken = true
       throw new DiskError('EIO', path)
     }
-    stage.start(node)
-    await stage.until('scenario', 'the node ends', 5_000, () => node.end === undefined)
+    harness.start(node)
+    await harness.until('scenario', 'the node ends', 5_000, () => node.end === undefined)
     faults.check = () => {}
-    stage.start(node)
-    await stage.until('scenario', 'the broker is unfenced', 12_000, () => stage.isUnfenced(node))
+    harness.start(node)
+    await harness.until('scenario', 'the broker is unfenced', 12_000, () =>
+      harness.isUnfenced(node),
+    )
   },
 }

@@ -6,49 +6,49 @@ export const scenario: Scenario = {
     'leader returns with an uncommitted tail. It must truncate the tail after one fetch, and get ' +
     'the record with the next fetch.',
   script: quietScript(49, { controllers: 3, config: { 'min.insync.replicas': '1' } }),
-  async play(stage) {
-    const { cluster } = stage
-    await stage.within(5_000, 'the record is answered', stage.send(['before']))
-    const former = stage.node('leader of first-0')
-    stage.intercept(({ from, what }) => from === former.id && what === 'Fetch answer')
+  async play(harness) {
+    const { cluster } = harness
+    await harness.within(5_000, 'the record is answered', harness.send(['before']))
+    const former = harness.node('leader of first-0')
+    harness.intercept(({ from, what }) => from === former.id && what === 'Fetch answer')
     cluster.sockets.unreachable.clear()
-    const unknown = ['tail-1', 'tail-2', 'tail-3'].map((value) => stage.send([value]))
-    const hasTail = () => stage.entries(former).length === 4
-    await stage.until('scenario', 'the leader has an uncommitted tail', 5_000, hasTail)
+    const unknown = ['tail-1', 'tail-2', 'tail-3'].map((value) => harness.send([value]))
+    const hasTail = () => harness.entries(former).length === 4
+    await harness.until('scenario', 'the leader has an uncommitted tail', 5_000, hasTail)
     // Keep the producer away, so that it does not send the records again before the fifth election.
     for (const { id, isBroker } of cluster.nodes) if (isBroker) cluster.sockets.unreachable.add(id)
     cluster.kill(former)
-    stage.intercept(() => false)
+    harness.intercept(() => false)
     for (let election = 1; election <= 5; election++) {
       const leads = () => {
-        const { leaderEpoch, isr } = stage.partition()
+        const { leaderEpoch, isr } = harness.partition()
         return leaderEpoch === election && (election === 1 || isr.length === 2)
       }
-      await stage.until('scenario', 'another broker leads', 12_000, leads)
+      await harness.until('scenario', 'another broker leads', 12_000, leads)
       if (election === 5) break
-      stage.act({ do: 'kill', node: stage.partition().leader, forMs: 1_000 })
+      harness.act({ do: 'kill', node: harness.partition().leader, forMs: 1_000 })
     }
-    stage.require(
-      [1, 2, 3].every((id) => id === former.id || stage.entries(cluster.node(id)).length === 1),
+    harness.require(
+      [1, 2, 3].every((id) => id === former.id || harness.entries(cluster.node(id)).length === 1),
       'nothing was written',
       {},
     )
     cluster.sockets.unreachable.clear()
-    await stage.within(30_000, 'the producer sends the tail again', Promise.all(unknown))
-    const leader = stage.node('leader of first-0')
-    const held = stage.entries(leader).length
+    await harness.within(30_000, 'the producer sends the tail again', Promise.all(unknown))
+    const leader = harness.node('leader of first-0')
+    const held = harness.entries(leader).length
     let fetches = 0
-    const isSettled = () => stage.entries(former).length === held && former.parts !== undefined
-    stage.intercept(({ from, to, what }) => {
+    const isSettled = () => harness.entries(former).length === held && former.parts !== undefined
+    harness.intercept(({ from, to, what }) => {
       if (from === former.id && to === leader.id && what === 'Fetch') {
-        stage.checker.logs.refresh()
-        if (!isSettled() || stage.entries(former).at(-1)!.epoch < 5) fetches++
+        harness.checker.logs.refresh()
+        if (!isSettled() || harness.entries(former).at(-1)!.epoch < 5) fetches++
       }
       return false
     })
     cluster.start(former)
-    const isEqual = () => isSettled() && stage.partition().isr.includes(former.id)
-    await stage.until('scenario', 'the former leader is back in the ISR', 12_000, isEqual)
-    stage.require(fetches <= 2, 'two fetches are enough', { fetches })
+    const isEqual = () => isSettled() && harness.partition().isr.includes(former.id)
+    await harness.until('scenario', 'the former leader is back in the ISR', 12_000, isEqual)
+    harness.require(fetches <= 2, 'two fetches are enough', { fetches })
   },
 }

@@ -10,27 +10,27 @@ export const scenario: Scenario = {
     'flight already. A log accepts any sequence number from an unknown producer, but not here: the retry of the ' +
     'first batch would be out of order for ever.',
   script: quietScript(58, { config: { 'request.timeout.ms': '2000' } }),
-  async play(stage) {
-    const transactor = await startTransactor(stage, { id: 'teller', protocol: 'classic' })
-    const leader = await ledByAnother(stage, transactor, topic, 1)
+  async play(harness) {
+    const transactor = await startTransactor(harness, { id: 'teller', protocol: 'classic' })
+    const leader = await ledByAnother(harness, transactor, topic, 1)
     async function sendBoth(): Promise<string> {
       const sent = [0, 1].map((baseSequence) => {
         const batch = { topic, partition: 0, baseSequence, values: [`teller-${baseSequence}`] }
         return transactor.ask.produce(leader.address, transactor.self(), batch)
       })
-      const answers = await stage.within(9_000, 'both are answered', Promise.all(sent))
+      const answers = await harness.within(9_000, 'both are answered', Promise.all(sent))
       return answers.map(({ error }) => error).join()
     }
 
     let verifications = 0
-    stage.intercept(({ what }) => what === 'AddPartitionsToTxn' && verifications++ === 0)
+    harness.intercept(({ what }) => what === 'AddPartitionsToTxn' && verifications++ === 0)
     const first = await sendBoth()
     const { NONE, NOT_ENOUGH_REPLICAS, OUT_OF_ORDER_SEQUENCE_NUMBER } = errorCodes
     const expected = [NOT_ENOUGH_REPLICAS, OUT_OF_ORDER_SEQUENCE_NUMBER].join()
-    stage.require(first === expected, 'the second batch is refused, too', { first })
+    harness.require(first === expected, 'the second batch is refused, too', { first })
     const again = await sendBoth()
-    stage.require(again === [NONE, NONE].join(), 'both retries are stored', { again })
-    const ended = await stage.within(9_000, 'the transaction ends', transactor.end(true))
-    stage.require(ended === NONE, 'the transaction is committed', { ended })
+    harness.require(again === [NONE, NONE].join(), 'both retries are stored', { again })
+    const ended = await harness.within(9_000, 'the transaction ends', transactor.end(true))
+    harness.require(ended === NONE, 'the transaction is committed', { ended })
   },
 }

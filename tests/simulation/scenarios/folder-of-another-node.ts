@@ -7,16 +7,16 @@ export const scenario: Scenario = {
     'error of one line that names both nodes. With a folder of another cluster it starts, but no ' +
     'node of this cluster accepts its messages. With its own folder it works again.',
   script: quietScript(90, { controllers: 3 }),
-  async play(stage) {
-    const { cluster } = stage
+  async play(harness) {
+    const { cluster } = harness
     const node = cluster.node(3)
     const path = `${node.directory}/${META_PROPERTIES}`
-    await stage.within(5_000, 'the record is answered', stage.send(['before']))
+    await harness.within(5_000, 'the record is answered', harness.send(['before']))
     cluster.kill(node)
     const own = Buffer.from(node.disk.file(path)!.data)
     const changed = (from: string, to: string) => {
       const text = own.toString('utf8')
-      stage.require(text.includes(from), 'meta.properties has the expected value', { text, from })
+      harness.require(text.includes(from), 'meta.properties has the expected value', { text, from })
       node.disk.overwrite(path, 0, Buffer.from(text.replace(from, to)))
     }
     changed('node.id=3', 'node.id=2')
@@ -24,24 +24,26 @@ export const scenario: Scenario = {
     node.refused = (error) => {
       why = error
     }
-    stage.start(node)
-    await stage.until('S11', 'the node refuses to start', 5_000, () => why !== undefined)
+    harness.start(node)
+    await harness.until('S11', 'the node refuses to start', 5_000, () => why !== undefined)
     const words = String(why)
     const isNamed = words.includes('node 2') && words.includes('3') && !words.includes('\n')
-    stage.require(isNamed, 'the error names both nodes in one line', { words })
+    harness.require(isNamed, 'the error names both nodes in one line', { words })
     const other = [...cluster.clusterId].reverse().join('')
     changed(cluster.clusterId, other)
-    stage.start(node)
-    await stage.pass(20_000)
-    stage.require(!stage.isUnfenced(node), 'a node of another cluster is not unfenced')
-    stage.require(
-      !stage.partition().isr.includes(node.id),
+    harness.start(node)
+    await harness.pass(20_000)
+    harness.require(!harness.isUnfenced(node), 'a node of another cluster is not unfenced')
+    harness.require(
+      !harness.partition().isr.includes(node.id),
       'a node of another cluster is not in the ISR',
-      stage.partition(),
+      harness.partition(),
     )
     cluster.kill(node)
     node.disk.overwrite(path, 0, own)
-    stage.start(node)
-    await stage.until('scenario', 'the broker is unfenced', 12_000, () => stage.isUnfenced(node))
+    harness.start(node)
+    await harness.until('scenario', 'the broker is unfenced', 12_000, () =>
+      harness.isUnfenced(node),
+    )
   },
 }

@@ -8,10 +8,10 @@ export const scenario: Scenario = {
     'refused with OUT_OF_ORDER_SEQUENCE_NUMBER. The producer can then send the missing batch and ' +
     'continue.',
   script: quietScript(35),
-  async play(stage) {
-    const leader = stage.node('leader of first-0')
-    const client = stage.client('hasty')
-    const { producerId, producerEpoch } = await stage.within(
+  async play(harness) {
+    const leader = harness.node('leader of first-0')
+    const client = harness.client('hasty')
+    const { producerId, producerEpoch } = await harness.within(
       9_000,
       'the producer gets an id',
       takeProducerId(client, leader.address),
@@ -21,12 +21,12 @@ export const scenario: Scenario = {
       const target = { topic: 'first', partition: 0, records }
       const batch = { ...target, producerId, producerEpoch, baseSequence }
       const sent = produceTo(client, leader.address, batch)
-      return (await stage.within(5_000, 'the record is answered', sent)).error
+      return (await harness.within(5_000, 'the record is answered', sent)).error
     }
     const { NONE, OUT_OF_ORDER_SEQUENCE_NUMBER: gap } = errorCodes
     const errors: number[] = []
     for (const sequence of [0, 2, 1, 2, 7]) errors.push(await errorOf(sequence))
-    stage.require(
+    harness.require(
       errors.join() === [NONE, gap, NONE, NONE, gap].join(),
       'only batches after a gap are refused',
       { errors },

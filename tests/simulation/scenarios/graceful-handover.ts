@@ -11,13 +11,13 @@ export const scenario: Scenario = {
     'KAFKA-20895: the leader of five voters stops cleanly. One election must be enough, and the ' +
     'preferred successor must win it.',
   script: quietScript(17, { controllers: 5 }),
-  async play(stage) {
-    const { scheduler } = stage
+  async play(harness) {
+    const { scheduler } = harness
     for (let round = 0; round < 3; round++) {
-      const leader = stage.node('controller')
-      const before = stage.quorumEpoch()
+      const leader = harness.node('controller')
+      const before = harness.quorumEpoch()
       let preferred: number | undefined
-      stage.intercept(({ from, what, bytes }) => {
+      harness.intercept(({ from, what, bytes }) => {
         if (what !== 'EndQuorumEpoch' || from !== leader.id) return false
         const version = bytes.readInt16BE(0)
         const request = decoder(EndQuorumEpoch.request, version)(bytes, bodyAt) as Request<
@@ -26,21 +26,21 @@ export const scenario: Scenario = {
         preferred ??= request.topics[0]!.partitions[0]!.preferredCandidates[0]!.candidateId
         return false
       })
-      stage.act({ do: 'stop', node: leader.id, forMs: 15_000 })
+      harness.act({ do: 'stop', node: leader.id, forMs: 15_000 })
       const from = scheduler.now()
-      const isOver = () => stage.ledEpoch() > before
-      await stage.until(
+      const isOver = () => harness.ledEpoch() > before
+      await harness.until(
         'scenario',
         'the next leader is elected within a fetch timeout',
         2_000,
         isOver,
       )
-      const next = stage.node('controller').id
-      stage.require(next === preferred, 'the preferred successor leads', { next, preferred })
-      const after = stage.quorumEpoch()
-      stage.require(after === before + 1, 'one election is enough', { before, after })
-      stage.trace.note('handed over', { ms: scheduler.now() - from })
-      await stage.pass(25_000)
+      const next = harness.node('controller').id
+      harness.require(next === preferred, 'the preferred successor leads', { next, preferred })
+      const after = harness.quorumEpoch()
+      harness.require(after === before + 1, 'one election is enough', { before, after })
+      harness.trace.note('handed over', { ms: scheduler.now() - from })
+      await harness.pass(25_000)
     }
   },
 }

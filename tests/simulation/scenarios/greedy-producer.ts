@@ -3,14 +3,14 @@ import { must } from '../checkers/violation.ts'
 import { setQuota, watchRate } from '../clients/quotas.ts'
 import { produceTo } from '../clients/raw-produce.ts'
 import type { SimNode } from '../world/cluster.ts'
-import { cutMetadata, quietScript, type Scenario, type Stage } from '../world/harness.ts'
+import { cutMetadata, type Harness, quietScript, type Scenario } from '../world/harness.ts'
 
 const perSecond = 1_000
 const batchBytes = 500
 
 /** Sends 13 seconds' worth of batches at once. */
-function flood(stage: Stage, clientId: string, leader: SimNode) {
-  const client = stage.client(clientId)
+function flood(harness: Harness, clientId: string, leader: SimNode) {
+  const client = harness.client(clientId)
   return Array.from({ length: 26 }, async (_, index) => {
     const records = [{ value: `${clientId} ${leader.id} ${index}`.padEnd(batchBytes, '.') }]
     const batch = { topic: 'first', partition: 0, records }
@@ -19,14 +19,14 @@ function flood(stage: Stage, clientId: string, leader: SimNode) {
   })
 }
 
-async function compete(stage: Stage, leader: SimNode): Promise<void> {
-  const stored = watchRate(stage, { perSecond, burst: 11 * perSecond + batchBytes })
-  const greedy = flood(stage, 'greedy', leader).map((sent) => sent.then(() => stored(batchBytes)))
-  const begunAt = stage.scheduler.now()
-  const free = Promise.all(flood(stage, 'free', leader)).then(() => {
-    must(stage.scheduler.now() - begunAt < 1_000, 'Q2', 'a client without a quota does not wait')
+async function compete(harness: Harness, leader: SimNode): Promise<void> {
+  const stored = watchRate(harness, { perSecond, burst: 11 * perSecond + batchBytes })
+  const greedy = flood(harness, 'greedy', leader).map((sent) => sent.then(() => stored(batchBytes)))
+  const begunAt = harness.scheduler.now()
+  const free = Promise.all(flood(harness, 'free', leader)).then(() => {
+    must(harness.scheduler.now() - begunAt < 1_000, 'Q2', 'a client without a quota does not wait')
   })
-  await stage.within(30_000, 'all batches are stored', Promise.all([free, ...greedy]))
+  await harness.within(30_000, 'all batches are stored', Promise.all([free, ...greedy]))
 }
 
 export const scenario: Scenario = {
@@ -35,17 +35,17 @@ export const scenario: Scenario = {
     'hold it to its quota, and delay no other client. So must the next leader, which has restarted ' +
     'and knows the quota only from a snapshot.',
   script: quietScript(71, { replicas: [1, 2, 3], config: cutMetadata }),
-  async play(stage) {
-    await setQuota(stage, 'greedy', { key: 'producer_byte_rate', value: perSecond })
-    await compete(stage, stage.node(1))
+  async play(harness) {
+    await setQuota(harness, 'greedy', { key: 'producer_byte_rate', value: perSecond })
+    await compete(harness, harness.node(1))
 
     const reaches = (words: string, holds: () => boolean) =>
-      stage.until('scenario', words, 40_000, holds)
-    stage.act({ do: 'kill', node: 2, forMs: 3_000 })
-    await reaches('broker 2 leaves the ISR', () => !stage.partition().isr.includes(2))
-    await reaches('broker 2 is back in the ISR', () => stage.partition().isr.includes(2))
-    stage.act({ do: 'kill', node: 1, forMs: 12_000 })
-    await reaches('broker 2 leads', () => stage.row(stage.node(2)).role === 'leader')
-    await compete(stage, stage.node(2))
+      harness.until('scenario', words, 40_000, holds)
+    harness.act({ do: 'kill', node: 2, forMs: 3_000 })
+    await reaches('broker 2 leaves the ISR', () => !harness.partition().isr.includes(2))
+    await reaches('broker 2 is back in the ISR', () => harness.partition().isr.includes(2))
+    harness.act({ do: 'kill', node: 1, forMs: 12_000 })
+    await reaches('broker 2 leads', () => harness.row(harness.node(2)).role === 'leader')
+    await compete(harness, harness.node(2))
   },
 }

@@ -36,76 +36,82 @@ export const scenario: Scenario = {
     'request only. An exception inside a chart must end the node at once, and the node must do ' +
     'nothing more.',
   script: quietScript(46, { controllers: 3 }),
-  async play(stage) {
-    const { cluster } = stage
-    await stage.within(5_000, 'the record is answered', stage.send(['before']))
-    const leader = stage.node('leader of first-0')
+  async play(harness) {
+    const { cluster } = harness
+    await harness.within(5_000, 'the record is answered', harness.send(['before']))
+    const leader = harness.node('leader of first-0')
     const { end } = leader
 
     throwOnce(replicasOf(leader), 'appendAll')
-    const asker = stage.client('asker')
+    const asker = harness.client('asker')
     const batch = { topic: 'first', partition: 0, records: [{ value: 'perhaps' }] }
     const answers = [
       errorOf(produceTo(asker, leader.address, batch)),
       errorOf(produceTo(asker, leader.address, { ...batch, records: [{ value: 'surely' }] })),
     ]
-    const [one, other] = await stage.within(20_000, 'both requests are over', Promise.all(answers))
-    stage.require(
+    const [one, other] = await harness.within(
+      20_000,
+      'both requests are over',
+      Promise.all(answers),
+    )
+    harness.require(
       one === errorCodes.UNKNOWN_SERVER_ERROR,
       'the failed request gets UNKNOWN_SERVER_ERROR',
       { one },
     )
-    stage.require(other === errorCodes.NONE, 'the next request of the connection succeeds', {
+    harness.require(other === errorCodes.NONE, 'the next request of the connection succeeds', {
       other,
     })
 
     const produced = throwOnce(replicasOf(leader), 'appendAll')
-    const sent = [stage.send(['one']), stage.send(['two'])]
-    const outcomes = await stage.within(20_000, 'both records are answered', Promise.all(sent))
+    const sent = [harness.send(['one']), harness.send(['two'])]
+    const outcomes = await harness.within(20_000, 'both records are answered', Promise.all(sent))
     const offsets = outcomes.map((outcome) => outcome.acked && outcome.baseOffset)
-    stage.require(produced.wasCalled(), 'one request met the exception')
-    stage.require(offsets.join() === '3,4', 'both records are stored once, in order', { offsets })
+    harness.require(produced.wasCalled(), 'one request met the exception')
+    harness.require(offsets.join() === '3,4', 'both records are stored once, in order', { offsets })
 
     const fetched = throwOnce(replicasOf(leader), 'fetch')
-    await stage.within(20_000, 'the record is answered', stage.send(['three']))
-    stage.require(fetched.wasCalled(), 'a fetch met the exception')
-    stage.require(leader.end === end, 'the node did not restart', {})
+    await harness.within(20_000, 'the record is answered', harness.send(['three']))
+    harness.require(fetched.wasCalled(), 'a fetch met the exception')
+    harness.require(leader.end === end, 'the node did not restart', {})
 
     const groupId = 'readers'
-    const ask = groupRequests(stage.client('reader'))
-    const at = await findCoordinator(stage, ask, groupId)
+    const ask = groupRequests(harness.client('reader'))
+    const at = await findCoordinator(harness, ask, groupId)
     const coordinator = cluster.nodes.find(({ address }) => address === at)!
-    await joinAlone(stage, ask, at, groupId)
+    await joinAlone(harness, ask, at, groupId)
     const inChart = throwOnce(replicasOf(coordinator), 'append')
     coordinator.isStricken = true
     let saidAfterwards = 0
-    stage.intercept(({ from }) => {
+    harness.intercept(({ from }) => {
       if (from === coordinator.id && coordinator.end === undefined) saidAfterwards++
       return false
     })
     const { disk } = coordinator
-    const newcomer = groupRequests(stage.client('newcomer'))
+    const newcomer = groupRequests(harness.client('newcomer'))
     newcomer.join(at, groupId, '').then(
       ({ memberId }) => newcomer.join(at, groupId, memberId).catch(() => {}),
       () => {},
     )
     const isOver = () => inChart.wasCalled() && coordinator.end === undefined
-    await stage.until('X4', 'an error inside a chart ends the node', 25_000, isOver)
+    await harness.until('X4', 'an error inside a chart ends the node', 25_000, isOver)
     const pending = disk.pendingChanges()
-    await stage.pass(3_000)
-    stage.require(saidAfterwards === 0, 'the ended node sends nothing more', { saidAfterwards })
-    stage.require(disk.pendingChanges() === pending, 'the ended node writes nothing more', {
+    await harness.pass(3_000)
+    harness.require(saidAfterwards === 0, 'the ended node sends nothing more', { saidAfterwards })
+    harness.require(disk.pendingChanges() === pending, 'the ended node writes nothing more', {
       pending,
     })
     cluster.start(coordinator)
-    await stage.until('L1', 'the broker is unfenced', 20_000, () => stage.isUnfenced(coordinator))
-    const again = await findCoordinator(stage, ask, groupId)
-    const member = await joinAlone(stage, ask, again, groupId)
-    const errors = await stage.within(
+    await harness.until('L1', 'the broker is unfenced', 20_000, () =>
+      harness.isUnfenced(coordinator),
+    )
+    const again = await findCoordinator(harness, ask, groupId)
+    const member = await joinAlone(harness, ask, again, groupId)
+    const errors = await harness.within(
       6_000,
       'the commit is answered',
       ask.commit(again, member, 'first', new Map([[0, 1]])),
     )
-    stage.require(errors.join() === String(errorCodes.NONE), 'the member can commit', { errors })
+    harness.require(errors.join() === String(errorCodes.NONE), 'the member can commit', { errors })
   },
 }

@@ -8,16 +8,16 @@ export const scenario: Scenario = {
     'The next heartbeat of each broker must reach the new controller within half a session, and ' +
     'no broker may be fenced.',
   script: quietScript(65, { controllers: 3 }),
-  async play(stage) {
-    const { cluster, scheduler } = stage
+  async play(harness) {
+    const { cluster, scheduler } = harness
     const brokers = [1, 2, 3]
     for (const way of ['pause', 'isolate', 'kill'] as const) {
-      await stage.pass(5_000)
-      const former = stage.node('controller')
-      const epoch = stage.ledEpoch()
+      await harness.pass(5_000)
+      const former = harness.node('controller')
+      const epoch = harness.ledEpoch()
       let active: { id: number; ms: number } | undefined
       const heard = new Map<number, number>()
-      stage.intercept(({ from, to, what }) => {
+      harness.intercept(({ from, to, what }) => {
         if (active === undefined) {
           const led = cluster.nodes.find(
             ({ parts }) => (parts?.quorum.rpc.leadership()?.epoch ?? -1) > epoch,
@@ -28,19 +28,24 @@ export const scenario: Scenario = {
         if (isFirst && brokers.includes(to)) heard.set(to, scheduler.now())
         return false
       })
-      stage.act({ do: way, node: former.id, forMs: 15_000 })
+      harness.act({ do: way, node: former.id, forMs: 15_000 })
       const isHeard = () => active !== undefined && heard.size === brokers.length
-      await stage.until('scenario', 'the new controller has answered each broker', 20_000, isHeard)
+      await harness.until(
+        'scenario',
+        'the new controller has answered each broker',
+        20_000,
+        isHeard,
+      )
       const waits = [...heard.values()].map((ms) => ms - active!.ms)
-      stage.require(
+      harness.require(
         waits.every((ms) => ms <= sessionMs / 2),
         'each broker is answered within half a session',
         { way, waits },
       )
-      await stage.pass(15_000)
+      await harness.pass(15_000)
     }
-    stage.require(stage.fencings().length === 0, 'no broker is fenced', {
-      fenced: stage.fencings(),
+    harness.require(harness.fencings().length === 0, 'no broker is fenced', {
+      fenced: harness.fencings(),
     })
   },
 }

@@ -25,10 +25,10 @@ export const scenario: Scenario = {
     faults = faultsOf(world)
     world.cluster.intercept = faults.intercept
   },
-  async play(stage) {
-    const leader = stage.node('leader of first-0')
-    const client = stage.client('pipelined')
-    const { producerId, producerEpoch } = await stage.within(
+  async play(harness) {
+    const leader = harness.node('leader of first-0')
+    const client = harness.client('pipelined')
+    const { producerId, producerEpoch } = await harness.within(
       9_000,
       'the producer gets an id',
       takeProducerId(client, leader.address),
@@ -40,10 +40,10 @@ export const scenario: Scenario = {
         ...{ producerId, producerEpoch, baseSequence },
       }),
     )
-    const answers = await stage.within(5_000, 'all batches are answered', Promise.all(sent))
+    const answers = await harness.within(5_000, 'all batches are answered', Promise.all(sent))
     const errors = answers.map(({ error }) => error)
-    stage.require(fault?.count === 1, 'one request is delayed', { count: fault?.count })
-    stage.require(
+    harness.require(fault?.count === 1, 'one request is delayed', { count: fault?.count })
+    harness.require(
       errors.every((error) => error === errorCodes.NONE),
       'the batches are stored in the order in which they were sent',
       { errors },

@@ -13,8 +13,8 @@ export const scenario: Scenario = {
     'nats-server #6888: nodes are killed 200 times while topics are created. Each topic whose ' +
     'creation was acknowledged must exist on every node in the end.',
   script: quietScript(18),
-  async play(stage) {
-    const { cluster, scheduler, random } = stage
+  async play(harness) {
+    const { cluster, scheduler, random } = harness
     const acknowledged: string[] = []
     const chance = random.fork('storm')
     let isOn = true
@@ -23,35 +23,35 @@ export const scenario: Scenario = {
       while (isOn) {
         const name = `storm-${names++}`
         try {
-          if (await stage.createTopic(name, 1)) acknowledged.push(name)
+          if (await harness.createTopic(name, 1)) acknowledged.push(name)
         } catch (why) {
           if (!(why instanceof NoAnswerError)) throw why
         }
         await new Promise<void>((done) => void scheduler.after(500, done))
       }
     }
-    create().catch(stage.fail)
+    create().catch(harness.fail)
     let killed = 0
     const isEnough = () => acknowledged.length >= topics || killed >= 2 * kills
     while (killed < kills || !isEnough()) {
-      await stage.pass(chance.between(50, 500))
+      await harness.pass(chance.between(50, 500))
       const node = chance.pick(cluster.nodes)
       if (node.end === undefined) continue
-      stage.act({ do: 'kill', node: node.id, forMs: chance.between(10, 400) })
+      harness.act({ do: 'kill', node: node.id, forMs: chance.between(10, 400) })
       killed++
     }
     isOn = false
-    await stage.pass(30_000)
-    stage.require(acknowledged.length >= topics, 'enough creations are acknowledged', {
+    await harness.pass(30_000)
+    harness.require(acknowledged.length >= topics, 'enough creations are acknowledged', {
       asked: names,
       acknowledged: acknowledged.length,
     })
-    stage.trace.note('acknowledged', { topics: acknowledged.length, asked: names })
+    harness.trace.note('acknowledged', { topics: acknowledged.length, asked: names })
     for (const { id, parts } of cluster.nodes) {
       const missing = acknowledged.filter(
         (name) => parts?.loader.image().topicByName(name) === undefined,
       )
-      stage.require(missing.length === 0, 'each acknowledged topic exists', { id, missing })
+      harness.require(missing.length === 0, 'each acknowledged topic exists', { id, missing })
     }
   },
 }

@@ -14,47 +14,47 @@ export const scenario: Scenario = {
     'allowed. Then a replica that has all records must lead, nothing may be lost, and the former ' +
     'leader must follow.',
   script,
-  async play(stage) {
-    const { cluster, checker } = stage
+  async play(harness) {
+    const { cluster, checker } = harness
     const [last, ...others] = [1, 2, 3].map((id) => cluster.node(id))
     for (let index = 0; index < 5; index++) {
-      await stage.within(5_000, 'the record is answered', stage.send([`before-${index}`]))
+      await harness.within(5_000, 'the record is answered', harness.send([`before-${index}`]))
     }
-    await stage.pass(1_000)
+    await harness.pass(1_000)
     for (const node of others) cluster.kill(node)
-    const isAlone = () => stage.partition().isr.join() === '1'
-    await stage.until('scenario', 'the leader is alone in the ISR', 15_000, isAlone)
-    const alone = stage.clients.send('content-with-one', 'first', 0, ['alone'])
-    await stage.within(5_000, 'one replica is enough for acks=1', alone)
+    const isAlone = () => harness.partition().isr.join() === '1'
+    await harness.until('scenario', 'the leader is alone in the ISR', 15_000, isAlone)
+    const alone = harness.clients.send('content-with-one', 'first', 0, ['alone'])
+    await harness.within(5_000, 'one replica is enough for acks=1', alone)
     cluster.wipe(last!)
     checker.lost(last!.id)
     cluster.start(last!)
-    await stage.until('scenario', 'the wiped broker is unfenced', 12_000, () =>
-      stage.isUnfenced(last!),
+    await harness.until('scenario', 'the wiped broker is unfenced', 12_000, () =>
+      harness.isUnfenced(last!),
     )
     let led = -1
-    stage.scheduler.onStep(() => {
-      led = Math.max(led, stage.partition().leader)
+    harness.scheduler.onStep(() => {
+      led = Math.max(led, harness.partition().leader)
     })
-    await stage.pass(5_000)
+    await harness.pass(5_000)
     for (const node of others) cluster.start(node)
-    const areBack = () => others.every(stage.isUnfenced)
-    await stage.until('scenario', 'the other brokers are unfenced', 12_000, areBack)
-    await stage.pass(5_000)
-    stage.require(led < 0, 'the partition has no leader', { led })
+    const areBack = () => others.every(harness.isUnfenced)
+    await harness.until('scenario', 'the other brokers are unfenced', 12_000, areBack)
+    await harness.pass(5_000)
+    harness.require(led < 0, 'the partition has no leader', { led })
     const allow = (value: string) => {
       const key = 'unclean.leader.election.enable'
-      stage.act({ do: 'alterConfig', topic: 'first', key, value })
+      harness.act({ do: 'alterConfig', topic: 'first', key, value })
     }
     allow('true')
-    await stage.until('scenario', 'a replica that has all records leads', 5_000, () => led > 1)
+    await harness.until('scenario', 'a replica that has all records leads', 5_000, () => led > 1)
     allow('false')
     for (const node of others) {
-      stage.require(stage.entries(node).length >= 5, 'nothing is lost', { id: node.id })
+      harness.require(harness.entries(node).length >= 5, 'nothing is lost', { id: node.id })
     }
     const { lives } = last!
-    const areInSync = () => stage.partition().isr.length === 3
-    await stage.until('scenario', 'all replicas are in the ISR', 20_000, areInSync)
-    stage.require(last!.lives === lives, 'the wiped broker follows without another restart')
+    const areInSync = () => harness.partition().isr.length === 3
+    await harness.until('scenario', 'all replicas are in the ISR', 20_000, areInSync)
+    harness.require(last!.lives === lives, 'the wiped broker follows without another restart')
   },
 }

@@ -6,11 +6,11 @@ export const scenario: Scenario = {
     'time, much later. The leader must keep the newer state of the session. Nobody writes ' +
     'meanwhile, and the follower must join the ISR and stay in it.',
   script: quietScript(86, { replicas: [1, 2, 3] }),
-  async play(stage) {
-    const { cluster, scheduler } = stage
+  async play(harness) {
+    const { cluster, scheduler } = harness
     const [leader, follower] = [cluster.node(1), cluster.node(3)]
     let copies = 0
-    stage.intercept(({ from, to, what, deliver }) => {
+    harness.intercept(({ from, to, what, deliver }) => {
       if (what !== 'Fetch' || from !== follower.id || to !== leader.id || copies > 0) return false
       copies++
       deliver()
@@ -18,21 +18,23 @@ export const scenario: Scenario = {
       return true
     })
     for (const value of ['one', 'two', 'three']) {
-      const sent = await stage.within(9_000, 'the record is answered', stage.send([value]))
-      stage.require(sent.acked, 'the record is acknowledged', sent)
+      const sent = await harness.within(9_000, 'the record is answered', harness.send([value]))
+      harness.require(sent.acked, 'the record is acknowledged', sent)
     }
-    stage.act({ do: 'powerCut', node: follower.id, forMs: 12_000 })
-    await stage.pass(11_000)
-    stage.require(
-      !stage.partition().isr.includes(follower.id),
+    harness.act({ do: 'powerCut', node: follower.id, forMs: 12_000 })
+    await harness.pass(11_000)
+    harness.require(
+      !harness.partition().isr.includes(follower.id),
       'the follower left the ISR',
-      stage.partition(),
+      harness.partition(),
     )
     copies = 0
-    const isBack = () => stage.partition().isr.includes(follower.id)
-    await stage.until('L2', 'the follower joins the ISR', 12_000, isBack, () => stage.partition())
-    stage.require(copies === 1, 'the first fetch was repeated', { copies })
-    await stage.pass(60_000)
-    stage.require(isBack(), 'the follower stays in the ISR', stage.partition())
+    const isBack = () => harness.partition().isr.includes(follower.id)
+    await harness.until('L2', 'the follower joins the ISR', 12_000, isBack, () =>
+      harness.partition(),
+    )
+    harness.require(copies === 1, 'the first fetch was repeated', { copies })
+    await harness.pass(60_000)
+    harness.require(isBack(), 'the follower stays in the ISR', harness.partition())
   },
 }

@@ -7,12 +7,12 @@ export const scenario: Scenario = {
     'M9: a broker forwards the deletion of a topic by its name. A copy of this request reaches ' +
     'the controller late, when a new topic has the same name. The copy must delete nothing.',
   script: quietScript(83, { controllers: 3 }),
-  async play(stage) {
-    const { scheduler, cluster } = stage
-    const admin = stage.client('who deletes')
+  async play(harness) {
+    const { scheduler, cluster } = harness
+    const admin = harness.client('who deletes')
     const lateMs = 2_000
     let copies = 0
-    stage.intercept(({ what, deliver }) => {
+    harness.intercept(({ what, deliver }) => {
       if (what !== 'Envelope') return false
       deliver()
       scheduler.after(lateMs, () => {
@@ -23,21 +23,21 @@ export const scenario: Scenario = {
     })
     const asked = { timeoutMs: 5_000, topics: [], topicNames: ['again'] }
     const isCreated = () =>
-      stage.within(8_000, 'the creation is answered', stage.createTopic('again', 1))
+      harness.within(8_000, 'the creation is answered', harness.createTopic('again', 1))
     for (let round = 0; round < 3; round++) {
-      stage.require(await isCreated(), 'the topic is created', { round })
+      harness.require(await isCreated(), 'the topic is created', { round })
       const deleting = admin.request(admin.anyAddress(), DeleteTopics, 5, asked, 8_000)
-      const { responses } = await stage.within(8_000, 'the deletion is answered', deleting)
-      stage.require(responses[0]?.errorCode === errorCodes.NONE, 'the topic is deleted', {
+      const { responses } = await harness.within(8_000, 'the deletion is answered', deleting)
+      harness.require(responses[0]?.errorCode === errorCodes.NONE, 'the topic is deleted', {
         responses,
       })
     }
-    stage.require(await isCreated(), 'the topic is created once more')
+    harness.require(await isCreated(), 'the topic is created once more')
     const id = () => cluster.newestImage()?.topicByName('again')?.id
     const created = id()
-    stage.require(created !== undefined && copies === 0, 'no copy has arrived yet')
-    await stage.pass(2 * lateMs)
-    stage.require(copies >= 7, 'the copies have arrived', { copies })
-    stage.require(id() === created, 'the new topic still exists', { created, now: id() })
+    harness.require(created !== undefined && copies === 0, 'no copy has arrived yet')
+    await harness.pass(2 * lateMs)
+    harness.require(copies >= 7, 'the copies have arrived', { copies })
+    harness.require(id() === created, 'the new topic still exists', { created, now: id() })
   },
 }

@@ -6,17 +6,17 @@ export const scenario: Scenario = {
     'without it. The broker is unfenced, but lags, when a copy of this request arrives. It must ' +
     'not join the ISR, and no acknowledged record may be missing.',
   script: quietScript(93, { controllers: 3, replicas: [1, 2, 3] }),
-  async play(stage) {
-    const { cluster } = stage
+  async play(harness) {
+    const { cluster } = harness
     const [leader, , joiner] = [1, 2, 3].map((id) => cluster.node(id))
     const write = async (value: string) => {
-      const sent = await stage.within(9_000, 'the record is answered', stage.send([value]))
-      stage.require(sent.acked, 'the record is acknowledged', { value })
+      const sent = await harness.within(9_000, 'the record is answered', harness.send([value]))
+      harness.require(sent.acked, 'the record is acknowledged', { value })
     }
     const held = { fetches: false, beats: false, metadata: false }
     let copy: (() => void) | undefined
     let beat: (() => void) | undefined
-    stage.intercept(({ from, to, what, deliver }) => {
+    harness.intercept(({ from, to, what, deliver }) => {
       if (what === 'AlterPartition' && from === leader!.id && held.beats) copy ??= deliver
       if (what === 'Fetch' && from === joiner!.id && to === leader!.id) return held.fetches
       if (what === 'BrokerHeartbeat' && from === joiner!.id) {
@@ -26,20 +26,22 @@ export const scenario: Scenario = {
       return what === 'Fetch.metadata answer' && to === leader!.id && held.metadata
     })
     await write('one')
-    stage.act({ do: 'kill', node: joiner!.id, forMs: 12_000 })
-    await stage.pass(11_000)
+    harness.act({ do: 'kill', node: joiner!.id, forMs: 12_000 })
+    await harness.pass(11_000)
     held.fetches = true
     await write('two')
-    await stage.until('scenario', 'the joiner is unfenced', 12_000, () => stage.isUnfenced(joiner!))
-    await stage.pass(500)
+    await harness.until('scenario', 'the joiner is unfenced', 12_000, () =>
+      harness.isUnfenced(joiner!),
+    )
+    await harness.pass(500)
     held.metadata = true
     held.beats = true
-    const isFenced = () => !stage.isUnfenced(joiner!)
-    await stage.until('scenario', 'the joiner is fenced', 20_000, isFenced)
+    const isFenced = () => !harness.isUnfenced(joiner!)
+    await harness.until('scenario', 'the joiner is fenced', 20_000, isFenced)
     beat = undefined
-    await stage.until('scenario', 'the joiner sends a heartbeat', 9_000, () => beat !== undefined)
+    await harness.until('scenario', 'the joiner sends a heartbeat', 9_000, () => beat !== undefined)
     held.fetches = false
-    await stage.until(
+    await harness.until(
       'scenario',
       'the leader proposes the joiner for the ISR',
       5_000,
@@ -47,17 +49,17 @@ export const scenario: Scenario = {
     )
     held.fetches = true
     held.metadata = false
-    await stage.pass(20)
+    await harness.pass(20)
     await write('three')
     held.beats = false
     beat!()
-    await stage.until('scenario', 'the joiner is unfenced again', 1_000, () =>
-      stage.isUnfenced(joiner!),
+    await harness.until('scenario', 'the joiner is unfenced again', 1_000, () =>
+      harness.isUnfenced(joiner!),
     )
     copy!()
-    await stage.pass(300)
-    const state = stage.partition()
-    stage.require(!state.isr.includes(joiner!.id), 'the joiner is not in the ISR', state)
+    await harness.pass(300)
+    const state = harness.partition()
+    harness.require(!state.isr.includes(joiner!.id), 'the joiner is not in the ISR', state)
     Object.assign(held, { fetches: false, metadata: false })
   },
 }

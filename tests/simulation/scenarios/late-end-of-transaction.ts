@@ -7,42 +7,42 @@ export const scenario: Scenario = {
     'KAFKA-17754, T4: an EndTxn of one transaction is late, and arrives when the next transaction of the producer ' +
     'is open. It must not end that one. Since KIP-890, each end raises the epoch, so the coordinator can tell.',
   script: quietScript(53),
-  async play(stage) {
-    const transactor = await startTransactor(stage, { id: 'teller', protocol: 'raising' })
+  async play(harness) {
+    const transactor = await startTransactor(harness, { id: 'teller', protocol: 'raising' })
     const { ask } = transactor
     const markers = () =>
-      stage.entries(stage.node('leader of first-0')).flatMap(({ marker }) => marker?.type ?? [])
+      harness.entries(harness.node('leader of first-0')).flatMap(({ marker }) => marker?.type ?? [])
     for (const isCommit of [true, false]) {
       const former = transactor.self()
-      await stage.within(
+      await harness.within(
         10_000,
         'the first record is written',
         transactor.write(0, `${isCommit}, before`),
       )
-      await stage.within(10_000, 'the first transaction ends', transactor.end(isCommit))
-      await stage.within(
+      await harness.within(10_000, 'the first transaction ends', transactor.end(isCommit))
+      await harness.within(
         10_000,
         'the second record is written',
         transactor.write(0, `${isCommit}, after`),
       )
       const known = markers().length
-      const at = await stage.within(10_000, 'a coordinator is named', transactor.coordinator())
-      const late = await stage.within(
+      const at = await harness.within(10_000, 'a coordinator is named', transactor.coordinator())
+      const late = await harness.within(
         10_000,
         'the late EndTxn is answered',
         ask.end(at, former, isCommit),
       )
-      stage.require(late.error !== errorCodes.NONE, 'the late EndTxn is refused', late)
-      await stage.pass(1_000)
-      stage.require(markers().length === known, 'the second transaction stays open', { known })
-      const error = await stage.within(
+      harness.require(late.error !== errorCodes.NONE, 'the late EndTxn is refused', late)
+      await harness.pass(1_000)
+      harness.require(markers().length === known, 'the second transaction stays open', { known })
+      const error = await harness.within(
         10_000,
         'the second transaction ends',
         transactor.end(!isCommit),
       )
-      stage.require(error === errorCodes.NONE, 'its own EndTxn ends it', { error })
+      harness.require(error === errorCodes.NONE, 'its own EndTxn ends it', { error })
     }
     const wanted = 'commit,abort,abort,commit'
-    await stage.until('T1', 'each has its own outcome', 10_000, () => markers().join() === wanted)
+    await harness.until('T1', 'each has its own outcome', 10_000, () => markers().join() === wanted)
   },
 }

@@ -6,24 +6,24 @@ export const scenario: Scenario = {
     'replica has lagged and left the ISR again. The copy has an older partition epoch and must ' +
     'change nothing.',
   script: quietScript(42, { controllers: 3, config: { 'replica.lag.time.max.ms': '500' } }),
-  async play(stage) {
-    const { cluster } = stage
-    const sending = stage.keepSending(50)
-    await stage.until('scenario', 'a record is acknowledged', 5_000, () => sending.acked() > 0)
-    const leader = stage.node('leader of first-0')
+  async play(harness) {
+    const { cluster } = harness
+    const sending = harness.keepSending(50)
+    await harness.until('scenario', 'a record is acknowledged', 5_000, () => sending.acked() > 0)
+    const leader = harness.node('leader of first-0')
     const late = [1, 2, 3].find((id) => id !== leader.id)!
     const isr = () => cluster.newestImage()!.topicByName('first')!.partition(0)!.isr
     let isCut = false
     let again: (() => void) | undefined
     let answers = 0
-    stage.intercept(({ from, to, what, deliver }) => {
+    harness.intercept(({ from, to, what, deliver }) => {
       if (what === 'AlterPartition answer' && to === leader.id) answers++
       if (what === 'AlterPartition' && from === leader.id && !isCut) again = deliver
       return isCut && what === 'Fetch' && from === late && to === leader.id
     })
     async function leaves(): Promise<void> {
       isCut = true
-      await stage.until(
+      await harness.until(
         'scenario',
         'the replica leaves the ISR',
         15_000,
@@ -32,23 +32,23 @@ export const scenario: Scenario = {
     }
     await leaves()
     isCut = false
-    await stage.until('scenario', 'the replica is back in the ISR', 15_000, () =>
+    await harness.until('scenario', 'the replica is back in the ISR', 15_000, () =>
       isr().includes(late),
     )
     await leaves()
     const before = sending.acked()
-    await stage.until(
+    await harness.until(
       'scenario',
       'the other replicas accept records',
       5_000,
       () => sending.acked() > before + 2,
     )
     sending.stop()
-    stage.require(again !== undefined, 'the scenario has a copy of the request')
+    harness.require(again !== undefined, 'the scenario has a copy of the request')
     const answered = answers
     again!()
-    await stage.until('scenario', 'the copy is answered', 1_000, () => answers > answered)
-    await stage.pass(1_000)
-    stage.require(!isr().includes(late), 'the replica is not in the ISR', { isr: isr() })
+    await harness.until('scenario', 'the copy is answered', 1_000, () => answers > answered)
+    await harness.pass(1_000)
+    harness.require(!isr().includes(late), 'the replica is not in the ISR', { isr: isr() })
   },
 }

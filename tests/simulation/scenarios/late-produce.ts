@@ -9,33 +9,37 @@ export const scenario: Scenario = {
     'that nobody ends, and consumers with read_committed would wait there for ever. The leader must ask the ' +
     'coordinator first, and refuse the batch, in both protocols.',
   script: quietScript(54),
-  async play(stage) {
+  async play(harness) {
     const topic = 'first'
     for (const protocol of ['classic', 'raising'] as const) {
-      const transactor = await startTransactor(stage, { id: protocol, protocol })
+      const transactor = await startTransactor(harness, { id: protocol, protocol })
       const former = transactor.self()
-      await stage.within(10_000, 'a record is written', transactor.write(0, `${protocol}, in time`))
-      await stage.within(10_000, 'the transaction is aborted', transactor.end(false))
-      const leader = () => stage.node('leader of first-0')
-      const ended = () => stage.entries(leader()).at(-1)?.marker !== undefined
-      await stage.until('T1', 'the partition has the marker', 10_000, ended)
+      await harness.within(
+        10_000,
+        'a record is written',
+        transactor.write(0, `${protocol}, in time`),
+      )
+      await harness.within(10_000, 'the transaction is aborted', transactor.end(false))
+      const leader = () => harness.node('leader of first-0')
+      const ended = () => harness.entries(leader()).at(-1)?.marker !== undefined
+      await harness.until('T1', 'the partition has the marker', 10_000, ended)
       const batch = { topic, partition: 0, baseSequence: 1, values: [`${protocol}, late`] }
       const produced = transactor.ask.produce(leader().address, former, batch)
-      const { error } = await stage.within(10_000, 'the late batch is answered', produced)
-      stage.require(error !== errorCodes.NONE, 'the late batch is refused', { protocol, error })
-      const row = stage.row(leader())
-      stage.require(
+      const { error } = await harness.within(10_000, 'the late batch is answered', produced)
+      harness.require(error !== errorCodes.NONE, 'the late batch is refused', { protocol, error })
+      const row = harness.row(leader())
+      harness.require(
         lastStableOffset(row) === row.log?.endOffset(),
         'consumers with read_committed can read to the end',
         { protocol, lastStable: lastStableOffset(row), end: row.log?.endOffset() },
       )
-      await stage.within(
+      await harness.within(
         10_000,
         'the next record is written',
         transactor.write(0, `${protocol}, next`),
       )
-      const next = await stage.within(10_000, 'the next transaction ends', transactor.end(true))
-      stage.require(next === errorCodes.NONE, 'the producer goes on', { protocol, next })
+      const next = await harness.within(10_000, 'the next transaction ends', transactor.end(true))
+      harness.require(next === errorCodes.NONE, 'the producer goes on', { protocol, next })
     }
   },
 }

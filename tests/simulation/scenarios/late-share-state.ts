@@ -7,9 +7,9 @@ export const scenario: Scenario = {
     'A late initialization and a late write must not undo what was accepted meanwhile, or the next ' +
     'leader of the partition delivers it again.',
   script: shareScript(71),
-  async play(stage) {
-    const { key } = await processAndLeave(stage)
-    const leader = stage.node('leader of first-0')
+  async play(harness) {
+    const { key } = await processAndLeave(harness)
+    const leader = harness.node('leader of first-0')
     const { persister } = leader.parts!.broker!.host.shareState
     async function sendLateCopies() {
       const { stateEpoch, leaderEpoch } = await persister.summary(key)
@@ -17,8 +17,8 @@ export const scenario: Scenario = {
       const first = { startOffset: 0, deliveryCompleteCount: 0, stateBatches: [] }
       await persister.write(key, { stateEpoch, leaderEpoch, ...first })
     }
-    await stage.within(5_000, 'the late copies are answered', sendLateCopies())
-    stage.act({ do: 'kill', node: leader.id, forMs: 3_000 })
-    await stage.pass(3_000)
+    await harness.within(5_000, 'the late copies are answered', sendLateCopies())
+    harness.act({ do: 'kill', node: leader.id, forMs: 3_000 })
+    await harness.pass(3_000)
   },
 }

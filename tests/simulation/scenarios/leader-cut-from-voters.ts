@@ -6,9 +6,9 @@ export const scenario: Scenario = {
     'brokers. It must resign and commit nothing meanwhile, and the brokers must follow the new ' +
     'controller.',
   script: quietScript(16, { controllers: 3 }),
-  async play(stage) {
-    const { cluster } = stage
-    const former = stage.node('controller')
+  async play(harness) {
+    const { cluster } = harness
+    const former = harness.node('controller')
     const others = [4, 5, 6].filter((id) => id !== former.id)
     const { nodes } = cluster
     for (const other of others) {
@@ -16,16 +16,16 @@ export const scenario: Scenario = {
       cluster.network.cut(other, former.id)
     }
     const leads = () => former.parts!.quorum.rpc.leadership() !== undefined
-    await stage.until(
+    await harness.until(
       'R14',
       'the former leader resigns within 1.5 fetch timeouts',
       3_500,
       () => !leads(),
     )
     const isFollowed = () => {
-      const epoch = stage.ledEpoch()
+      const epoch = harness.ledEpoch()
       if (epoch < 0) return false
-      const { id } = stage.node('controller')
+      const { id } = harness.node('controller')
       return (
         id !== former.id &&
         nodes
@@ -36,14 +36,14 @@ export const scenario: Scenario = {
           })
       )
     }
-    await stage.until('scenario', 'the brokers follow the new controller', 10_000, isFollowed)
-    stage.require(
-      await stage.within(9_000, 'the new controller answers', stage.createTopic('more', 2)),
+    await harness.until('scenario', 'the brokers follow the new controller', 10_000, isFollowed)
+    harness.require(
+      await harness.within(9_000, 'the new controller answers', harness.createTopic('more', 2)),
       'the topic is created',
     )
-    await stage.pass(12_000)
-    stage.require(stage.fencings().length === 0, 'no broker is fenced', {
-      fenced: stage.fencings(),
+    await harness.pass(12_000)
+    harness.require(harness.fencings().length === 0, 'no broker is fenced', {
+      fenced: harness.fencings(),
     })
   },
 }

@@ -6,41 +6,46 @@ export const scenario: Scenario = {
     'synced, and returns at once. It must not lead its old epoch again, and all that was ' +
     'acknowledged must still be there.',
   script: quietScript(43, { controllers: 3 }),
-  async play(stage) {
-    const { cluster } = stage
+  async play(harness) {
+    const { cluster } = harness
     const topics = ['kept-0', 'kept-1', 'kept-2', 'kept-3']
     for (const [index, topic] of topics.entries()) {
-      const created = await stage.within(
+      const created = await harness.within(
         9_000,
         'the creation is answered',
-        stage.createTopic(topic, 2),
+        harness.createTopic(topic, 2),
       )
-      stage.require(created, 'the topic is created', { topic })
-      const leader = stage.node('controller')
-      const epoch = stage.ledEpoch()
+      harness.require(created, 'the topic is created', { topic })
+      const leader = harness.node('controller')
+      const epoch = harness.ledEpoch()
       // The appends of the leader wait for its disk, and no other voter has them yet.
       leader.disk.faults.syncMs = 5_000
-      stage.intercept(({ from, what }) => from === leader.id && what === 'Fetch.metadata answer')
-      stage.createTopic(`unknown-${index}`, 1).catch(() => {})
+      harness.intercept(({ from, what }) => from === leader.id && what === 'Fetch.metadata answer')
+      harness.createTopic(`unknown-${index}`, 1).catch(() => {})
       const hasTail = () => {
         const { log } = leader.parts!.quorum.rpc.replica
         return log.durableEndOffset() < log.endOffset()
       }
-      await stage.until('scenario', 'the leader has a tail that is not synced', 2_000, hasTail)
-      stage.cutPower(leader, index % 2 === 0 ? 'lost' : 'kept')
+      await harness.until('scenario', 'the leader has a tail that is not synced', 2_000, hasTail)
+      harness.cutPower(leader, index % 2 === 0 ? 'lost' : 'kept')
       leader.disk.faults.syncMs = 0.3
-      stage.intercept(() => false)
-      stage.start(leader)
-      await stage.until('scenario', 'the quorum has a leader', 12_000, () => stage.ledEpoch() >= 0)
-      stage.require(stage.ledEpoch() > epoch, 'the leader has a newer epoch', {
+      harness.intercept(() => false)
+      harness.start(leader)
+      await harness.until(
+        'scenario',
+        'the quorum has a leader',
+        12_000,
+        () => harness.ledEpoch() >= 0,
+      )
+      harness.require(harness.ledEpoch() > epoch, 'the leader has a newer epoch', {
         epoch,
-        now: stage.ledEpoch(),
+        now: harness.ledEpoch(),
       })
       const knows = ({ parts }: (typeof cluster.nodes)[number]) =>
         topics
           .slice(0, index + 1)
           .every((name) => parts?.loader.image().topicByName(name) !== undefined)
-      await stage.until('scenario', 'all nodes have the acknowledged topics', 12_000, () =>
+      await harness.until('scenario', 'all nodes have the acknowledged topics', 12_000, () =>
         cluster.nodes.every(knows),
       )
     }

@@ -1,7 +1,7 @@
 import { LEADER_EPOCHS } from '../../../runtime/storage/files/checkpoints.ts'
 import { offsetName } from '../../../runtime/storage/segment/segment.ts'
 import { oldCodecs, oldMessages } from '../../support/old-messages.ts'
-import { startLateReader } from '../clients/late-consumer.ts'
+import { startLateConsumer } from '../clients/late-consumer.ts'
 import type { SimNode } from '../world/cluster.ts'
 import { quietScript, type Scenario } from '../world/harness.ts'
 
@@ -30,43 +30,43 @@ export const scenario: Scenario = {
     'KIP-724, S17: the only replica of a partition holds messages of formats 0 and 1, and starts after a crash. It must ' +
     'not take them for a torn tail. Two new replicas copy them, all lose their power, and each of them serves all records.',
   script: quietScript(131, { replicas: [1], config: { 'min.insync.replicas': '1' } }),
-  async play(stage) {
-    const { cluster } = stage
+  async play(harness) {
+    const { cluster } = harness
     const first = cluster.node(1)
-    const bytes = oldLog(stage.scheduler.now())
+    const bytes = oldLog(harness.scheduler.now())
     cluster.kill(first)
     first.disk.writeFile(segmentOf(first), bytes)
     first.disk.writeFile(`${folderOf(first)}/${LEADER_EPOCHS}`, Buffer.alloc(0))
     first.disk.syncAll()
-    stage.checker.lost(first.id)
-    stage.start(first)
-    await stage.until('L2', 'the broker is back', 30_000, () => stage.isUnfenced(first))
+    harness.checker.lost(first.id)
+    harness.start(first)
+    await harness.until('L2', 'the broker is back', 30_000, () => harness.isUnfenced(first))
     const holdsAll = (node: SimNode) =>
       node.disk.file(segmentOf(node))?.data.subarray(0, bytes.length).equals(bytes) === true
-    stage.require(holdsAll(first), 'the recovery keeps the old messages')
-    await stage.within(10_000, 'a new record is written', stage.send(['new']))
+    harness.require(holdsAll(first), 'the recovery keeps the old messages')
+    await harness.within(10_000, 'a new record is written', harness.send(['new']))
 
-    stage.act({ do: 'reassign', topic: 'first', partition: 0, replicas: [1, 2, 3] })
-    await stage.until(
+    harness.act({ do: 'reassign', topic: 'first', partition: 0, replicas: [1, 2, 3] })
+    await harness.until(
       'L2',
       'three replicas are in sync',
       30_000,
-      () => stage.partition().isr.length === 3,
+      () => harness.partition().isr.length === 3,
     )
-    stage.require(cluster.nodes.every(holdsAll), 'the followers have the same bytes')
+    harness.require(cluster.nodes.every(holdsAll), 'the followers have the same bytes')
 
-    for (const node of cluster.nodes) stage.cutPower(node, 'kept')
-    for (const node of cluster.nodes) stage.start(node)
+    for (const node of cluster.nodes) harness.cutPower(node, 'kept')
+    for (const node of cluster.nodes) harness.start(node)
     for (const node of cluster.nodes) {
       const areIn = () =>
-        cluster.nodes.every(stage.isUnfenced) && stage.partition().isr.length === 3
-      await stage.until('L2', 'all replicas are back', 60_000, areIn)
+        cluster.nodes.every(harness.isUnfenced) && harness.partition().isr.length === 3
+      await harness.until('L2', 'all replicas are back', 60_000, areIn)
       cluster.kill(node)
-      const { read, stop } = startLateReader(stage)
-      await stage.until('scenario', 'the new record is read', 30_000, () => read.includes('new'))
+      const { read, stop } = startLateConsumer(harness)
+      await harness.until('scenario', 'the new record is read', 30_000, () => read.includes('new'))
       stop()
-      stage.require(read.join() === [...values, 'new'].join(), 'all records are read', { read })
-      stage.start(node)
+      harness.require(read.join() === [...values, 'new'].join(), 'all records are read', { read })
+      harness.start(node)
     }
   },
 }

@@ -8,7 +8,7 @@ import { DescribeUserScramCredentials } from '../../../transport/schemas/50-desc
 import { AlterUserScramCredentials } from '../../../transport/schemas/51-alter-user-scram-credentials.ts'
 import { must } from '../checkers/violation.ts'
 import { loginAddressOf, type SimNode } from '../world/cluster.ts'
-import { cutMetadata, quietScript, type Scenario, type Stage } from '../world/harness.ts'
+import { cutMetadata, type Harness, quietScript, type Scenario } from '../world/harness.ts'
 
 const [scram] = scramMechanisms
 const sessionMs = 4_000
@@ -20,12 +20,12 @@ const userNamed = (username: string): Credentials => ({
 })
 const [ann, bob, eve] = [userNamed('ann'), userNamed('bob'), userNamed('eve')]
 
-const answered = <T>(stage: Stage, asked: Promise<T>) =>
-  stage.within(15_000, 'the request is answered', asked)
+const answered = <T>(harness: Harness, asked: Promise<T>) =>
+  harness.within(15_000, 'the request is answered', asked)
 
 /** A new connection to the listener with SASL. */
-function visit(stage: Stage, { id }: SimNode) {
-  const client = stage.client(`visitor at ${stage.scheduler.now()}`)
+function visit(harness: Harness, { id }: SimNode) {
+  const client = harness.client(`visitor at ${harness.scheduler.now()}`)
   const at = loginAddressOf(id)
   async function logIn(credentials: Credentials): Promise<boolean> {
     await client.request(at, SaslHandshake, 1, { mechanism: scram.name })
@@ -39,10 +39,10 @@ function visit(stage: Stage, { id }: SimNode) {
   }
   const describe = () => client.request(at, DescribeUserScramCredentials, 0, { users: null })
   return {
-    logIn: (credentials: Credentials) => answered(stage, logIn(credentials)),
+    logIn: (credentials: Credentials) => answered(harness, logIn(credentials)),
     isServed: () =>
       answered(
-        stage,
+        harness,
         describe().then(Boolean, () => false),
       ),
     async createToken(maxLifetimeMs: number): Promise<Credentials> {
@@ -53,19 +53,19 @@ function visit(stage: Stage, { id }: SimNode) {
         maxLifetimeMs,
       }
       const { tokenId, hmac } = await answered(
-        stage,
+        harness,
         client.request(at, CreateDelegationToken, 3, wanted),
       )
       return { ...userNamed(tokenId), password: hmac.toString('base64'), isToken: true }
     },
     removeToken({ password }: Credentials) {
       const now = { hmac: Buffer.from(password, 'base64'), expiryTimePeriodMs: -1 }
-      return answered(stage, client.request(at, ExpireDelegationToken, 2, now))
+      return answered(harness, client.request(at, ExpireDelegationToken, 2, now))
     },
   }
 }
 
-async function alterUsers(stage: Stage, added: Credentials[], removed: Credentials[]) {
+async function alterUsers(harness: Harness, added: Credentials[], removed: Credentials[]) {
   const salting = { salt: Buffer.from('salt'), iterations: 4_096 }
   const keyOf = ({ username }: Credentials) => ({ name: username, mechanism: scram.code })
   const request = {
@@ -77,19 +77,21 @@ async function alterUsers(stage: Stage, added: Credentials[], removed: Credentia
     })),
   }
   await answered(
-    stage,
-    stage.client('operator').request(stage.node(1).address, AlterUserScramCredentials, 0, request),
+    harness,
+    harness
+      .client('operator')
+      .request(harness.node(1).address, AlterUserScramCredentials, 0, request),
   )
-  await stage.pass(1_000)
+  await harness.pass(1_000)
 }
 
-async function checkLogins(stage: Stage, valid: Credentials[], invalid: Credentials[]) {
-  for (const node of stage.cluster.nodes.filter(({ isBroker }) => isBroker)) {
-    must(!(await visit(stage, node).isServed()), 'W7', 'nothing is served before a login')
+async function checkLogins(harness: Harness, valid: Credentials[], invalid: Credentials[]) {
+  for (const node of harness.cluster.nodes.filter(({ isBroker }) => isBroker)) {
+    must(!(await visit(harness, node).isServed()), 'W7', 'nothing is served before a login')
     for (const credentials of [...valid, ...invalid]) {
       const details = () => ({ node: node.id, user: credentials.username })
-      const begunAt = stage.scheduler.now()
-      const isIn = await visit(stage, node).logIn(credentials)
+      const begunAt = harness.scheduler.now()
+      const isIn = await visit(harness, node).logIn(credentials)
       must(
         isIn === valid.includes(credentials),
         'W7',
@@ -97,7 +99,7 @@ async function checkLogins(stage: Stage, valid: Credentials[], invalid: Credenti
         details,
       )
       must(
-        isIn || stage.scheduler.now() - begunAt >= failureDelayMs,
+        isIn || harness.scheduler.now() - begunAt >= failureDelayMs,
         'W7',
         'a failure takes time',
         details,
@@ -106,22 +108,22 @@ async function checkLogins(stage: Stage, valid: Credentials[], invalid: Credenti
   }
 }
 
-async function checkSessions(stage: Stage): Promise<void> {
-  const visitor = visit(stage, stage.node(1))
+async function checkSessions(harness: Harness): Promise<void> {
+  const visitor = visit(harness, harness.node(1))
   for (let round = 0; round < 3; round++) {
     await visitor.logIn(ann)
-    await stage.pass(sessionMs - 500)
+    await harness.pass(sessionMs - 500)
     must(await visitor.isServed(), 'W8', 'a new login prolongs the session')
   }
-  await stage.pass(600)
+  await harness.pass(600)
   must(!(await visitor.isServed()), 'W8', 'nothing is served after the session')
   await visitor.logIn(ann)
   const shortLived = await visitor.createToken(2_000)
-  await stage.pass(1_000)
+  await harness.pass(1_000)
   must(!(await visitor.logIn(eve)), 'W8', 'a connection keeps its principal')
-  const holder = visit(stage, stage.node(2))
+  const holder = visit(harness, harness.node(2))
   must(await holder.logIn(shortLived), 'W7', 'a token works until it expires')
-  await stage.pass(1_000)
+  await harness.pass(1_000)
   must(!(await holder.isServed()), 'W8', 'a session ends with its token')
 }
 
@@ -140,24 +142,26 @@ export const scenario: Scenario = {
       'connection.failed.authentication.delay.ms': String(failureDelayMs),
     },
   }),
-  async play(stage) {
-    await alterUsers(stage, [ann, bob], [])
-    const owner = visit(stage, stage.node(1))
+  async play(harness) {
+    await alterUsers(harness, [ann, bob], [])
+    const owner = visit(harness, harness.node(1))
     must(await owner.logIn(ann), 'W7', 'a new user can log in')
     const lasting = await owner.createToken(-1)
     const removed = await owner.createToken(-1)
     const expiring = await owner.createToken(30_000)
-    await stage.pass(1_000)
-    await checkLogins(stage, [bob, removed, expiring], [eve, { ...ann, password: 'a guess' }])
+    await harness.pass(1_000)
+    await checkLogins(harness, [bob, removed, expiring], [eve, { ...ann, password: 'a guess' }])
 
-    stage.act({ do: 'kill', node: 3, forMs: 70_000 })
-    await alterUsers(stage, [eve], [bob])
+    harness.act({ do: 'kill', node: 3, forMs: 70_000 })
+    await alterUsers(harness, [eve], [bob])
     await owner.logIn(ann)
     await owner.removeToken(removed)
-    stage.act({ do: 'kill', node: 'controller', forMs: 5_000 })
-    await stage.pass(71_000)
-    await stage.until('L1', 'the broker is back', 20_000, () => stage.isUnfenced(stage.node(3)))
-    await checkLogins(stage, [ann, eve, lasting], [bob, removed, expiring])
-    await checkSessions(stage)
+    harness.act({ do: 'kill', node: 'controller', forMs: 5_000 })
+    await harness.pass(71_000)
+    await harness.until('L1', 'the broker is back', 20_000, () =>
+      harness.isUnfenced(harness.node(3)),
+    )
+    await checkLogins(harness, [ann, eve, lasting], [bob, removed, expiring])
+    await checkSessions(harness)
   },
 }

@@ -19,20 +19,20 @@ export const scenario: Scenario = {
     'disk has removed their names, but the new segment still has its .swap name. Even in this ' +
     'state, the log must have the last value of each key.',
   script,
-  async play(stage) {
-    const { cluster, checker } = stage
+  async play(harness) {
+    const { cluster, checker } = harness
     const alone = 'the only one of its key'
     const others = Array.from({ length: 40 }, (_, index) => `value-${index}`)
     for (const value of [
       alone,
       ...others.filter((each) => keyOfValue(each) !== keyOfValue(alone)),
     ]) {
-      const { acked } = await stage.within(
+      const { acked } = await harness.within(
         9_000,
         'the record is answered',
-        stage.send([value], 0, topic),
+        harness.send([value], 0, topic),
       )
-      stage.require(acked, 'the record is acknowledged', { value })
+      harness.require(acked, 'the record is acknowledged', { value })
     }
     const node = cluster.node(1)
     const folder = `${node.directory}/${topic}-0`
@@ -40,7 +40,7 @@ export const scenario: Scenario = {
     const first = `${folder}/00000000000000000000.log`
     const isAmid = () =>
       node.disk.file(first) === undefined && node.disk.file(`${first}.swap`) !== undefined
-    await stage.until(
+    await harness.until(
       'scenario',
       'the old segment is removed and the new one has its .swap name',
       20_000,

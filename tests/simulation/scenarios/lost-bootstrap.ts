@@ -2,7 +2,7 @@ import { batches } from '../../../transport/records/batch.ts'
 import { decodeMetadataRecord } from '../../../transport/records/metadata.ts'
 import { records } from '../../../transport/records/records.ts'
 import { METADATA } from '../checkers/quorum.ts'
-import { quietScript, type Scenario, type Stage } from '../world/harness.ts'
+import { type Harness, quietScript, type Scenario } from '../world/harness.ts'
 import type { World } from '../world/world.ts'
 
 /** These voters win the elections, one after the other. */
@@ -33,7 +33,7 @@ const finalized =
   'level of metadata.version,level of group.version,level of share.version,level of streams.version,level of transaction.version'
 
 /** The types of all metadata records in the log of a node. Levels have the name of their feature. */
-function typesIn({ cluster, checker }: Stage, nodeId: number): string[] {
+function typesIn({ cluster, checker }: Harness, nodeId: number): string[] {
   const { disk } = cluster.node(nodeId)
   const { entries } = checker.logs.view(nodeId, METADATA)!
   return entries.flatMap(({ file, position, size }) => {
@@ -58,17 +58,17 @@ export const scenario: Scenario = {
     'records already in its log. Each log must contain the bootstrap records exactly once.',
   script: quietScript(46, { controllers: 3 }),
   prepare: dropBootstraps,
-  async play(stage) {
+  async play(harness) {
     const rising = epochsLed.every((epoch, index) => index === 0 || epoch > epochsLed[index - 1]!)
-    stage.require(epochsLed.length === 3 && rising, 'there were three leaderships in turn', {
+    harness.require(epochsLed.length === 3 && rising, 'there were three leaderships in turn', {
       epochsLed,
     })
-    await stage.within(5_000, 'the record is answered', stage.send(['once']))
-    for (const { id } of stage.cluster.nodes) {
-      const types = typesIn(stage, id)
+    await harness.within(5_000, 'the record is answered', harness.send(['once']))
+    for (const { id } of harness.cluster.nodes) {
+      const types = typesIn(harness, id)
       const begins = types.filter((type) => type === 'BeginTransactionRecord')
       const levels = types.filter((type) => type.startsWith('level of'))
-      stage.require(
+      harness.require(
         begins.length === 1 && levels.join() === finalized,
         'the bootstrap records are in the log once',
         { id, types },

@@ -10,29 +10,29 @@ export const scenario: Scenario = {
     'clock with it. To nodes that heard it before, its later messages look 12 s old. They must ' +
     'accept these messages all the same, and the node must be back at once.',
   script: quietScript(61, { controllers: 3, nats: { maxPayload: 1024 * 1024 } }),
-  async play(stage) {
-    const { scheduler, cluster } = stage
+  async play(harness) {
+    const { scheduler, cluster } = harness
     const voter = cluster.nodes.find(
-      (node) => node.isController && node !== stage.node('controller'),
+      (node) => node.isController && node !== harness.node('controller'),
     )!
     for (const node of [cluster.node(1), voter]) {
-      await stage.pass(5_000)
+      await harness.pass(5_000)
       node.machine.setRate(almostNot)
       // The clock continues 1 ms before the node.
       node.machine.pauseUntil(scheduler.now() + suspendedMs + 1)
-      await stage.pass(suspendedMs)
+      await harness.pass(suspendedMs)
       node.machine.setRate(1)
       const before = cluster.newestImage()!.offset
-      await stage.until('N7', 'the suspended node is back', 5_000, () => {
+      await harness.until('N7', 'the suspended node is back', 5_000, () => {
         const isBack = (node.parts?.loader.image().offset ?? -1) >= before
-        return isBack && (!node.isBroker || stage.isUnfenced(node))
+        return isBack && (!node.isBroker || harness.isUnfenced(node))
       })
-      const { acked } = await stage.within(
+      const { acked } = await harness.within(
         5_000,
         'the record is answered',
-        stage.send([`${node.id}`]),
+        harness.send([`${node.id}`]),
       )
-      stage.require(acked, 'the record is acknowledged')
+      harness.require(acked, 'the record is acknowledged')
     }
   },
 }

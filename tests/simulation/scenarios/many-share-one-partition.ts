@@ -7,14 +7,14 @@ export const scenario: Scenario = {
     'G13, G15, G16: four members of a share group read one partition, and three of them hang with ' +
     'their connections open. No record is held twice, and the last member gets all that the others held.',
   script: shareScript(73),
-  async play(stage) {
+  async play(harness) {
     const members = ['a', 'b', 'c', 'd'].map((member) => ({ group: workers.id, member }))
-    for (const member of members) stage.act({ do: 'joinGroup', ...member })
-    await stage.pass(2_000)
-    const sending = stage.keepSending(15)
-    await stage.pass(2_000)
-    for (const member of members.slice(1)) stage.act({ do: 'killMember', ...member })
-    await stage.pass(200)
+    for (const member of members) harness.act({ do: 'joinGroup', ...member })
+    await harness.pass(2_000)
+    const sending = harness.keepSending(15)
+    await harness.pass(2_000)
+    for (const member of members.slice(1)) harness.act({ do: 'killMember', ...member })
+    await harness.pass(200)
     sending.stop()
   },
 }

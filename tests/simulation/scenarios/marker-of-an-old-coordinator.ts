@@ -9,27 +9,30 @@ export const scenario: Scenario = {
     'the producer begins another one, with the same epoch in the old protocol. Then the old marker arrives. It must ' +
     'not end that transaction.',
   script: quietScript(56),
-  async play(stage) {
-    const { cluster } = stage
-    const leaderOf = (topic: string) => cluster.node(Math.max(1, stage.partition(topic).leader))
-    const transactor = await startTransactor(stage, { id: 'teller', protocol: 'classic' })
-    const { leaderEpoch: old } = stage.partition('__transaction_state')
-    stage.act({ do: 'kill', node: leaderOf('__transaction_state').id, forMs: 3_000 })
-    await stage.until(
+  async play(harness) {
+    const { cluster } = harness
+    const leaderOf = (topic: string) => cluster.node(Math.max(1, harness.partition(topic).leader))
+    const transactor = await startTransactor(harness, { id: 'teller', protocol: 'classic' })
+    const { leaderEpoch: old } = harness.partition('__transaction_state')
+    harness.act({ do: 'kill', node: leaderOf('__transaction_state').id, forMs: 3_000 })
+    await harness.until(
       'scenario',
       'there is another coordinator',
       40_000,
       () =>
-        stage.partition('__transaction_state').leaderEpoch > old &&
-        cluster.nodes.every(stage.isUnfenced),
+        harness.partition('__transaction_state').leaderEpoch > old &&
+        cluster.nodes.every(harness.isUnfenced),
     )
     const write = (value: string) =>
-      stage.within(30_000, 'a record is written', transactor.write(0, value))
-    stage.require((await write('first')) === 0, 'the producer goes on')
-    stage.require((await stage.within(30_000, 'it ends', transactor.end(true))) === 0, 'it commits')
-    stage.require((await write('second')) === 0, 'the next transaction is open')
+      harness.within(30_000, 'a record is written', transactor.write(0, value))
+    harness.require((await write('first')) === 0, 'the producer goes on')
+    harness.require(
+      (await harness.within(30_000, 'it ends', transactor.end(true))) === 0,
+      'it commits',
+    )
+    harness.require((await write('second')) === 0, 'the next transaction is open')
     const leader = leaderOf('first')
-    const client = stage.client('who is late')
+    const client = harness.client('who is late')
     const late = client.request(leader.address, WriteTxnMarkers, 1, {
       markers: [
         {
@@ -41,17 +44,18 @@ export const scenario: Scenario = {
         },
       ],
     })
-    const { markers } = await stage.within(10_000, 'the old marker is answered', late)
+    const { markers } = await harness.within(10_000, 'the old marker is answered', late)
     const error = markers[0]?.topics[0]?.partitions[0]?.errorCode
-    stage.require(
+    harness.require(
       error === errorCodes.TRANSACTION_COORDINATOR_FENCED,
       'the marker of an old coordinator is refused',
       { error, old },
     )
-    const ended = await stage.within(30_000, 'the transaction ends', transactor.end(false))
-    stage.require(ended === 0, 'the transaction is aborted')
-    const types = () => stage.entries(leaderOf('first')).flatMap(({ marker }) => marker?.type ?? [])
-    await stage.until(
+    const ended = await harness.within(30_000, 'the transaction ends', transactor.end(false))
+    harness.require(ended === 0, 'the transaction is aborted')
+    const types = () =>
+      harness.entries(leaderOf('first')).flatMap(({ marker }) => marker?.type ?? [])
+    await harness.until(
       'T1',
       'each has its own marker',
       10_000,

@@ -3,7 +3,7 @@ import { errorCodes } from '../../../transport/protocol/errors.ts'
 import type { JoinGroup } from '../../../transport/schemas/11-join-group.ts'
 import { groupRequests, type Identity, rebalanceTimeoutMs } from '../clients/group-requests.ts'
 import { findCoordinator } from '../clients/single-member.ts'
-import { quietScript, type Scenario, type Stage } from '../world/harness.ts'
+import { type Harness, quietScript, type Scenario } from '../world/harness.ts'
 
 type Joined = Response<typeof JoinGroup>
 
@@ -20,21 +20,21 @@ export const scenario: Scenario = {
     'it sends heartbeats. It is a follower in one case and the leader of the group in the other. ' +
     'The rebalance must end within its timeout, and the other member must continue alone.',
   script: quietScript(91),
-  async play(stage) {
-    for (const silent of ['follower', 'leader'] as const) await oneIsSilent(stage, silent)
+  async play(harness) {
+    for (const silent of ['follower', 'leader'] as const) await oneIsSilent(harness, silent)
   },
 }
 
-async function oneIsSilent(stage: Stage, silent: 'follower' | 'leader'): Promise<void> {
+async function oneIsSilent(harness: Harness, silent: 'follower' | 'leader'): Promise<void> {
   const groupId = `its ${silent} is silent`
-  const [one, other] = ['one', 'other'].map((name) => groupRequests(stage.client(name + silent)))
-  const at = await findCoordinator(stage, one!, groupId)
+  const [one, other] = ['one', 'other'].map((name) => groupRequests(harness.client(name + silent)))
+  const at = await findCoordinator(harness, one!, groupId)
   async function join(ask: typeof one, memberId = ''): Promise<Joined> {
     const joined = await ask!.join(at, groupId, memberId)
     const again = joined.errorCode === errorCodes.MEMBER_ID_REQUIRED
     return again ? join(ask, joined.memberId) : joined
   }
-  const both = await stage.within(30_000, 'both join', Promise.all([join(one), join(other)]))
+  const both = await harness.within(30_000, 'both join', Promise.all([join(one), join(other)]))
   const isLeader = ({ leader, memberId }: Joined) => leader === memberId
   const place = both.findIndex((joined) => isLeader(joined) === (silent === 'leader'))
   const [quiet, busy] = [both[place]!, both[1 - place]!]
@@ -45,43 +45,43 @@ async function oneIsSilent(stage: Stage, silent: 'follower' | 'leader'): Promise
   const sync = asker.sync(at, self, isLeader(busy) ? all : [])
   sync.then(({ errorCode }) => {
     synced = errorCode
-  }, stage.fail)
-  const beats = groupRequests(stage.client(`beats of the ${silent}`))
+  }, harness.fail)
+  const beats = groupRequests(harness.client(`beats of the ${silent}`))
   const beat = (as: Identity) =>
-    stage.within(6_000, 'the heartbeat is answered', beats.heartbeat(at, as))
+    harness.within(6_000, 'the heartbeat is answered', beats.heartbeat(at, as))
   let error: number = errorCodes.NONE
   for (let passed = 0; passed < rebalanceTimeoutMs - 2_000; passed += 1_000) {
-    await stage.pass(1_000)
+    await harness.pass(1_000)
     error = await beat(identity(groupId, quiet))
-    stage.require(
+    harness.require(
       error === errorCodes.NONE,
       'the silent member stays until the rebalance timeout',
       { passed, error },
     )
     await beat(self)
   }
-  await stage.pass(4_000)
+  await harness.pass(4_000)
   error = await beat(identity(groupId, quiet))
-  stage.require(error === errorCodes.UNKNOWN_MEMBER_ID, 'the silent member is removed', {
+  harness.require(error === errorCodes.UNKNOWN_MEMBER_ID, 'the silent member is removed', {
     silent,
     error,
   })
   const expected = silent === 'leader' ? errorCodes.REBALANCE_IN_PROGRESS : errorCodes.NONE
-  stage.require(synced === expected, 'the SyncGroup of the other member was answered', {
+  harness.require(synced === expected, 'the SyncGroup of the other member was answered', {
     silent,
     synced,
   })
-  const rejoined = await stage.within(
+  const rejoined = await harness.within(
     20_000,
     'the other member joins again',
     asker.join(at, groupId, busy.memberId),
   )
-  stage.require(rejoined.errorCode === errorCodes.NONE, 'the other member is in the group', {
+  harness.require(rejoined.errorCode === errorCodes.NONE, 'the other member is in the group', {
     silent,
     rejoined,
   })
   const members = rejoined.members.map(({ memberId }) => memberId)
-  stage.require(members.join() === busy.memberId, 'the other member is alone in the group', {
+  harness.require(members.join() === busy.memberId, 'the other member is alone in the group', {
     silent,
     members,
   })

@@ -10,37 +10,37 @@ export const scenario: Scenario = {
     'replica removes its log. The leader learns of the change last, and asks until then to add ' +
     'the new replica to the ISR. The partition must continue to work.',
   script: quietScript(96, { brokers: 5, controllers: 3, replicas }),
-  async play(stage) {
-    await stage.within(5_000, 'the record is answered', stage.send(['before']))
-    const row = stage.row(stage.node(leader))
+  async play(harness) {
+    await harness.within(5_000, 'the record is answered', harness.send(['before']))
+    const row = harness.row(harness.node(leader))
     const fetches: Message[] = []
     let isHeld = false
-    stage.intercept((message) => {
+    harness.intercept((message) => {
       const { from, to, what } = message
       if (what === 'Fetch' && from === newcomer && to === leader) return fetches.push(message) > 0
       return isHeld && what === 'Fetch.metadata answer' && to === leader
     })
-    stage.act({ do: 'reassign', topic: 'first', partition: 0, replicas: [...replicas, newcomer] })
+    harness.act({ do: 'reassign', topic: 'first', partition: 0, replicas: [...replicas, newcomer] })
     const isAsked = () => row.replicas.includes(newcomer) && fetches.length > 0
-    await stage.until('scenario', 'the new replica fetches', 5_000, isAsked)
+    await harness.until('scenario', 'the new replica fetches', 5_000, isAsked)
     fetches.pop()!.deliver()
-    const hasAll = () => stage.row(stage.node(newcomer)).log?.endOffset() === 1
-    await stage.until(
+    const hasAll = () => harness.row(harness.node(newcomer)).log?.endOffset() === 1
+    await harness.until(
       'scenario',
       'the new replica has all records',
       5_000,
       () => hasAll() && fetches.length > 0,
     )
     isHeld = true
-    stage.act({ do: 'reassign', topic: 'first', partition: 0, replicas })
-    const isGone = () => stage.entries(stage.node(newcomer)).length === 0
-    await stage.until('scenario', 'the new replica removes its log', 5_000, isGone)
+    harness.act({ do: 'reassign', topic: 'first', partition: 0, replicas })
+    const isGone = () => harness.entries(harness.node(newcomer)).length === 0
+    await harness.until('scenario', 'the new replica removes its log', 5_000, isGone)
     for (const { deliver } of fetches) deliver()
     const isWanted = () => row.context.proposedIsr.includes(newcomer)
-    await stage.until('scenario', 'the leader asks to add it to the ISR', 1_000, isWanted)
+    await harness.until('scenario', 'the leader asks to add it to the ISR', 1_000, isWanted)
     isHeld = false
     const isOver = () => row.context.proposedIsr.join() === row.context.isr.join()
-    await stage.until('scenario', 'the leader learns of the change', 15_000, isOver)
-    await stage.within(5_000, 'the partition accepts records', stage.send(['after']))
+    await harness.until('scenario', 'the leader learns of the change', 15_000, isOver)
+    await harness.within(5_000, 'the partition accepts records', harness.send(['after']))
   },
 }

@@ -9,44 +9,54 @@ export const scenario: Scenario = {
     'next epoch. Its first record must wait until the marker of the last transaction is in the partition. ' +
     'Otherwise it would belong to that transaction, and the leader would refuse the marker as too old.',
   script: quietScript(52),
-  async play(stage) {
-    const { scheduler } = stage
-    const transactor = await startTransactor(stage, { id: 'teller', protocol: 'raising' })
+  async play(harness) {
+    const { scheduler } = harness
+    const transactor = await startTransactor(harness, { id: 'teller', protocol: 'raising' })
     // The coordinator and the leader are different nodes, so that the marker can be lost.
-    const coordinator = stage.cluster.nodes.find(
-      ({ id }) => id === stage.partition('__transaction_state').leader,
+    const coordinator = harness.cluster.nodes.find(
+      ({ id }) => id === harness.partition('__transaction_state').leader,
     )
-    const other = stage.cluster.nodes.find((node) => node !== coordinator)!
-    stage.act({ do: 'reassign', topic: 'first', partition: 0, replicas: orderOf(other.id) })
-    stage.act({ do: 'electLeader', topic: 'first', partition: 0 })
-    await stage.until('scenario', 'another node leads the partition', 20_000, () => {
-      const { leader } = stage.partition()
-      if (leader !== other.id) stage.act({ do: 'electLeader', topic: 'first', partition: 0 })
+    const other = harness.cluster.nodes.find((node) => node !== coordinator)!
+    harness.act({ do: 'reassign', topic: 'first', partition: 0, replicas: orderOf(other.id) })
+    harness.act({ do: 'electLeader', topic: 'first', partition: 0 })
+    await harness.until('scenario', 'another node leads the partition', 20_000, () => {
+      const { leader } = harness.partition()
+      if (leader !== other.id) harness.act({ do: 'electLeader', topic: 'first', partition: 0 })
       return leader === other.id
     })
     const lostUntil = scheduler.now() + lostMs
     let lost = 0
-    stage.intercept(({ what }) => {
+    harness.intercept(({ what }) => {
       if (what !== 'WriteTxnMarkers' || scheduler.now() >= lostUntil) return false
       lost++
       return true
     })
     for (let round = 0; round < 3; round++) {
-      const written = await stage.within(
+      const written = await harness.within(
         30_000,
         'the record is written',
         transactor.write(0, `${round}`),
       )
-      const ended = await stage.within(30_000, 'the transaction ends', transactor.end(round !== 0))
-      stage.require(written === 0 && ended === 0, 'no transaction is refused', { written, ended })
+      const ended = await harness.within(
+        30_000,
+        'the transaction ends',
+        transactor.end(round !== 0),
+      )
+      harness.require(written === 0 && ended === 0, 'no transaction is refused', { written, ended })
     }
-    stage.require(lost > 0, 'a marker was lost')
+    harness.require(lost > 0, 'a marker was lost')
     const markers = () =>
-      stage.entries(stage.node('leader of first-0')).flatMap(({ marker }) => marker?.type ?? [])
+      harness.entries(harness.node('leader of first-0')).flatMap(({ marker }) => marker?.type ?? [])
     const areMarked = () => markers().join() === 'abort,commit,commit'
-    await stage.until('scenario', 'each transaction has its own marker', 30_000, areMarked, () => ({
-      markers: markers(),
-    }))
+    await harness.until(
+      'scenario',
+      'each transaction has its own marker',
+      30_000,
+      areMarked,
+      () => ({
+        markers: markers(),
+      }),
+    )
   },
 }
 

@@ -6,29 +6,29 @@ export const scenario: Scenario = {
     'must end after a minute and say why, so that its supervisor notices. Brokers that had ' +
     'already registered must keep waiting.',
   script: quietScript(137, { controllers: 3, replicas: [1, 2, 3] }),
-  async play(stage) {
-    const { cluster } = stage
-    const [starting, running] = [stage.node(1), stage.node(2)]
+  async play(harness) {
+    const { cluster } = harness
+    const [starting, running] = [harness.node(1), harness.node(2)]
     const lives = running.lives
-    for (const node of [4, 5, 6]) stage.act({ do: 'kill', node, forMs: 150_000 })
-    stage.act({ do: 'kill', node: 1, forMs: 1_000 })
-    await stage.pass(55_000)
-    stage.require(starting.endedBy === undefined, 'the broker tries to register for a minute')
+    for (const node of [4, 5, 6]) harness.act({ do: 'kill', node, forMs: 150_000 })
+    harness.act({ do: 'kill', node: 1, forMs: 1_000 })
+    await harness.pass(55_000)
+    harness.require(starting.endedBy === undefined, 'the broker tries to register for a minute')
     const hasEnded = () => starting.endedBy !== undefined
-    await stage.until('scenario', 'the broker ends', 10_000, hasEnded)
+    await harness.until('scenario', 'the broker ends', 10_000, hasEnded)
     const why = String(starting.endedBy)
     const isExplained = /could not register within 60000 ms .*no active controller answered/.test(
       why,
     )
-    stage.require(isExplained, 'the error tells why the broker ended', { why })
-    const areBack = () => cluster.nodes.every((node) => !node.isBroker || stage.isUnfenced(node))
-    await stage.until(
+    harness.require(isExplained, 'the error tells why the broker ended', { why })
+    const areBack = () => cluster.nodes.every((node) => !node.isBroker || harness.isUnfenced(node))
+    await harness.until(
       'scenario',
       'all brokers serve when the controllers are back',
       200_000,
       areBack,
     )
-    stage.require(running.lives === lives, 'the other brokers did not restart')
-    await stage.within(10_000, 'the partition accepts records', stage.send(['after']))
+    harness.require(running.lives === lives, 'the other brokers did not restart')
+    await harness.within(10_000, 'the partition accepts records', harness.send(['after']))
   },
 }

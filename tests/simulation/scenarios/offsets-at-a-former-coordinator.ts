@@ -11,12 +11,12 @@ export const scenario: Scenario = {
     'T8 (seed 1225191374): a group coordinator is cut off from the other nodes, and a transaction commits an offset at ' +
     'its successor. As in Kafka, the former coordinator still answers OffsetFetch, with the last offset that it stored.',
   script: quietScript(64, { controllers: 1 }),
-  async play(stage) {
-    const { transactions } = stage.checker
-    const transactor = await startTransactor(stage, { id, protocol: 'raising' })
+  async play(harness) {
+    const { transactions } = harness.checker
+    const transactor = await startTransactor(harness, { id, protocol: 'raising' })
     const { client } = transactor
     const ask = groupRequests(client)
-    const coordinator = () => stage.node('leader of __consumer_offsets-0')
+    const coordinator = () => harness.node('leader of __consumer_offsets-0')
     const unanswered = (why: unknown) => (why instanceof NoAnswerError ? -1 : Promise.reject(why))
 
     async function commit(offset: number) {
@@ -26,7 +26,7 @@ export const scenario: Scenario = {
       tracked.committingOffset([0], offset)(false)
       while ((await send().catch(unanswered)) !== 0) await client.sleep(100)
       tracked.ending(true)
-      stage.require((await transactor.end(true)) === 0, 'the transaction commits')
+      harness.require((await transactor.end(true)) === 0, 'the transaction commits')
       tracked.ended('committed')
       // The marker follows the answer.
       await client.sleep(1_000)
@@ -36,21 +36,21 @@ export const scenario: Scenario = {
       const answered = transactions.fetchingOffsets(id, address)
       const asking = ask.offsets(address, id, 'first', [0])
       const offset =
-        (await stage.within(10_000, 'offsets are fetched', asking)).offsets.get(0) ?? -1
+        (await harness.within(10_000, 'offsets are fetched', asking)).offsets.get(0) ?? -1
       answered(0, offset)
       return offset
     }
 
-    await stage.within(patienceMs, 'the group is looked for', ask.find(id))
-    await stage.pass(2_000)
-    await stage.within(patienceMs, 'the first offset is committed', commit(1))
+    await harness.within(patienceMs, 'the group is looked for', ask.find(id))
+    await harness.pass(2_000)
+    await harness.within(patienceMs, 'the first offset is committed', commit(1))
     const former = coordinator()
-    stage.act({ do: 'isolate', node: former.id, forMs: patienceMs })
-    const isReplaced = () => stage.partition('__consumer_offsets').leader !== former.id
-    await stage.until('L2', 'there is another coordinator', 30_000, isReplaced)
-    await stage.within(patienceMs, 'the second offset is committed', commit(2))
+    harness.act({ do: 'isolate', node: former.id, forMs: patienceMs })
+    const isReplaced = () => harness.partition('__consumer_offsets').leader !== former.id
+    await harness.until('L2', 'there is another coordinator', 30_000, isReplaced)
+    await harness.within(patienceMs, 'the second offset is committed', commit(2))
 
     const offsets = [await offsetAt(former.address), await offsetAt(coordinator().address)]
-    stage.require(offsets.join() === '1,2', 'each coordinator has its last offset', { offsets })
+    harness.require(offsets.join() === '1,2', 'each coordinator has its last offset', { offsets })
   },
 }

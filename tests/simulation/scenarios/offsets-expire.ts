@@ -20,11 +20,11 @@ export const scenario: Scenario = {
       'offsets.retention.check.interval.ms': String(sweepMs),
     },
   }),
-  async play(stage) {
-    const ask = groupRequests(stage.client('reader'))
-    let at = await findCoordinator(stage, ask, living)
+  async play(harness) {
+    const ask = groupRequests(harness.client('reader'))
+    let at = await findCoordinator(harness, ask, living)
     const offsetOf = async (group: string) => {
-      const answer = await stage.within(
+      const answer = await harness.within(
         6_000,
         'the coordinator returns the offset',
         ask.offsets(at, group, topic, [0]),
@@ -32,46 +32,50 @@ export const scenario: Scenario = {
       return answer.offsets.get(0)
     }
     async function join(group: string): Promise<Identity> {
-      const self = await joinAlone(stage, ask, at, group)
+      const self = await joinAlone(harness, ask, at, group)
       const sent = ask.commit(at, self, topic, new Map([[0, 7]]))
-      const [error] = await stage.within(6_000, 'a commit is answered', sent)
-      stage.require(error === errorCodes.NONE, 'the member can commit', { group, error })
+      const [error] = await harness.within(6_000, 'a commit is answered', sent)
+      harness.require(error === errorCodes.NONE, 'the member can commit', { group, error })
       return self
     }
     const member = await join(living)
     const gone = await join(left)
     async function alive(ms: number, ...members: Identity[]): Promise<void> {
       for (let passed = 0; passed < ms; passed += 2_000) {
-        await stage.pass(2_000)
+        await harness.pass(2_000)
         for (const each of members) {
-          const error = await stage.within(
+          const error = await harness.within(
             6_000,
             'the heartbeat is answered',
             ask.heartbeat(at, each),
           )
-          stage.require(error === errorCodes.NONE, 'a member with heartbeats stays in the group', {
-            error,
-          })
+          harness.require(
+            error === errorCodes.NONE,
+            'a member with heartbeats stays in the group',
+            {
+              error,
+            },
+          )
         }
       }
     }
     await alive(retentionMs + 2 * sweepMs, member, gone)
-    await stage.within(6_000, 'the leave request is answered', ask.leave(at, left, gone.memberId))
+    await harness.within(6_000, 'the leave request is answered', ask.leave(at, left, gone.memberId))
     await alive(retentionMs - sweepMs, member)
     for (const group of [living, left]) {
       const offset = await offsetOf(group)
-      stage.require(offset === 7, 'offsets are kept for the retention time', { group, offset })
+      harness.require(offset === 7, 'offsets are kept for the retention time', { group, offset })
     }
     await alive(3 * sweepMs, member)
-    stage.require((await offsetOf(left)) === -1, 'the offset of the empty group has expired')
-    stage.require((await offsetOf(living)) === 7, 'the offset of the active group is kept')
-    stage.act({ do: 'kill', node: 'leader of __consumer_offsets-0', forMs: 2_000 })
-    await stage.pass(8_000)
-    at = await findCoordinator(stage, ask, living)
+    harness.require((await offsetOf(left)) === -1, 'the offset of the empty group has expired')
+    harness.require((await offsetOf(living)) === 7, 'the offset of the active group is kept')
+    harness.act({ do: 'kill', node: 'leader of __consumer_offsets-0', forMs: 2_000 })
+    await harness.pass(8_000)
+    at = await findCoordinator(harness, ask, living)
     const isLoaded = async () => (await offsetOf(living)) === 7
-    for (let tries = 0; !(await isLoaded()) && tries < 20; tries++) await stage.pass(200)
-    stage.require(await isLoaded(), 'the next coordinator has the offset of the active group')
-    stage.require(
+    for (let tries = 0; !(await isLoaded()) && tries < 20; tries++) await harness.pass(200)
+    harness.require(await isLoaded(), 'the next coordinator has the offset of the active group')
+    harness.require(
       (await offsetOf(left)) === -1,
       'the next coordinator does not have the expired offset',
     )

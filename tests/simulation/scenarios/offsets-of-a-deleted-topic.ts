@@ -13,38 +13,38 @@ export const scenario: Scenario = {
     'down. The committed offsets belong to the old topic only. Consumers of the new topic must ' +
     'begin at its start.',
   script: quietScript(88, { controllers: 3, config: { 'offsets.topic.replication.factor': '1' } }),
-  async play(stage) {
-    const ask = groupRequests(stage.client('reader'))
-    await make(stage, topic, [1, 2, 3])
-    await write(stage, topic, ['old-0', 'old-1', 'old-2'])
-    const at = await findCoordinator(stage, ask, groupId)
+  async play(harness) {
+    const ask = groupRequests(harness.client('reader'))
+    await make(harness, topic, [1, 2, 3])
+    await write(harness, topic, ['old-0', 'old-1', 'old-2'])
+    const at = await findCoordinator(harness, ask, groupId)
     const self = { groupId, generationId: -1, memberId: '', groupInstanceId: null }
     const sent = ask.commit(at, self, topic, new Map([[0, 3]]))
-    const [error] = await stage.within(6_000, 'a commit is answered', sent)
-    stage.require(error === errorCodes.NONE, 'the offset is committed', { error })
-    const { leader } = stage.partition('__consumer_offsets')
-    const coordinator = stage.cluster.node(leader)
-    stage.cluster.kill(coordinator)
-    const other = stage.cluster.nodes.find(({ id, isBroker }) => isBroker && id !== leader)!
-    await stage.pass(12_000)
-    await remove(stage, topic, other)
-    await make(stage, topic, [1, 2, 3])
-    await write(stage, topic, ['new-0'])
-    stage.start(coordinator)
-    const back = await findCoordinator(stage, ask, groupId)
-    let answer = await stage.within(
+    const [error] = await harness.within(6_000, 'a commit is answered', sent)
+    harness.require(error === errorCodes.NONE, 'the offset is committed', { error })
+    const { leader } = harness.partition('__consumer_offsets')
+    const coordinator = harness.cluster.node(leader)
+    harness.cluster.kill(coordinator)
+    const other = harness.cluster.nodes.find(({ id, isBroker }) => isBroker && id !== leader)!
+    await harness.pass(12_000)
+    await remove(harness, topic, other)
+    await make(harness, topic, [1, 2, 3])
+    await write(harness, topic, ['new-0'])
+    harness.start(coordinator)
+    const back = await findCoordinator(harness, ask, groupId)
+    let answer = await harness.within(
       6_000,
       'the coordinator returns the offset',
       ask.offsets(back, groupId, topic, [0]),
     )
     for (let tries = 0; answer.error !== errorCodes.NONE && tries < 50; tries++) {
-      await stage.pass(100)
-      answer = await stage.within(
+      await harness.pass(100)
+      answer = await harness.within(
         6_000,
         'the coordinator returns the offset',
         ask.offsets(back, groupId, topic, [0]),
       )
     }
-    stage.require(answer.offsets.get(0) === -1, 'the new topic has no committed offset', answer)
+    harness.require(answer.offsets.get(0) === -1, 'the new topic has no committed offset', answer)
   },
 }

@@ -2,7 +2,7 @@ import { errorCodes } from '../../../transport/protocol/errors.ts'
 import { NoAnswerError } from '../clients/client.ts'
 import { type GroupRequests, groupRequests, type Identity } from '../clients/group-requests.ts'
 import { findCoordinator } from '../clients/single-member.ts'
-import { quietScript, type Scenario, type Stage } from '../world/harness.ts'
+import { type Harness, quietScript, type Scenario } from '../world/harness.ts'
 
 const partitions = 20
 const groups = 1_000
@@ -20,15 +20,15 @@ const tool = (groupId: string): Identity => ({
   groupInstanceId: null,
 })
 
-async function commitAll(stage: Stage, ask: GroupRequests, at: string): Promise<void> {
+async function commitAll(harness: Harness, ask: GroupRequests, at: string): Promise<void> {
   const all = Array.from({ length: groups }, (_, group) => {
     const positions = new Map<number, number>()
     for (let each = 0; each < partitions; each++) positions.set(each, offsetOf(group, each))
     return ask.commit(at, tool(nameOf(group)), topic, positions)
   })
-  const errors = (await stage.within(60_000, 'the commits are answered', Promise.all(all))).flat()
+  const errors = (await harness.within(60_000, 'the commits are answered', Promise.all(all))).flat()
   const fine = errors.filter((error) => error === errorCodes.NONE)
-  stage.require(fine.length === groups * partitions, 'all offsets are committed', {
+  harness.require(fine.length === groups * partitions, 'all offsets are committed', {
     fine: fine.length,
   })
 }
@@ -40,18 +40,18 @@ export const scenario: Scenario = {
     'COORDINATOR_LOAD_IN_PROGRESS, or the committed offset. It must never get the answer that ' +
     'there is no offset.',
   script: quietScript(43, { partitions, config: { 'min.insync.replicas': '1' } }),
-  async play(stage) {
-    const { cluster } = stage
-    const ask = groupRequests(stage.client('reader'))
-    const first = await findCoordinator(stage, ask, nameOf(0))
-    await commitAll(stage, ask, first)
+  async play(harness) {
+    const { cluster } = harness
+    const ask = groupRequests(harness.client('reader'))
+    const first = await findCoordinator(harness, ask, nameOf(0))
+    await commitAll(harness, ask, first)
     for (const { machine } of cluster.nodes) {
       const { setTimeout } = machine
       machine.setTimeout = (run, ms) => setTimeout(run, Math.max(ms, turnMs))
     }
     const answers = new Map<number, number>()
     let isOn = true
-    const random = stage.random.fork('asked')
+    const random = harness.random.fork('asked')
     async function askOn(): Promise<void> {
       while (isOn) {
         const group = random.below(groups)
@@ -62,22 +62,22 @@ export const scenario: Scenario = {
           answers.set(answer.error, (answers.get(answer.error) ?? 0) + 1)
           const offset = answer.offsets.get(partition)
           const isRight = answer.error !== errorCodes.NONE || offset === offsetOf(group, partition)
-          stage.require(isRight, 'the committed offset is returned', { group, partition, offset })
+          harness.require(isRight, 'the committed offset is returned', { group, partition, offset })
         } catch (why) {
           if (!(why instanceof NoAnswerError)) throw why
         }
-        await new Promise<void>((done) => void stage.scheduler.after(10, done))
+        await new Promise<void>((done) => void harness.scheduler.after(10, done))
       }
     }
-    askOn().catch(stage.fail)
+    askOn().catch(harness.fail)
     for (let turn = 0; turn < failovers; turn++) {
       const state = cluster.newestImage()!.topicByName('__consumer_offsets')!.partition(0)!
-      stage.act({ do: 'kill', node: state.leader, forMs: 4_000 })
-      await stage.pass(20_000)
+      harness.act({ do: 'kill', node: state.leader, forMs: 4_000 })
+      await harness.pass(20_000)
     }
     isOn = false
     const times = (error: number) => answers.get(error) ?? 0
-    stage.require(
+    harness.require(
       times(errorCodes.COORDINATOR_LOAD_IN_PROGRESS) > 10 && times(errorCodes.NONE) > 100,
       'coordinators were asked while they loaded and afterwards',
       { answers: [...answers] },

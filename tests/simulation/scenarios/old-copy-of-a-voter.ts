@@ -12,38 +12,38 @@ export const scenario: Scenario = {
     controllers: 5,
     config: { 'controller.quorum.fetch.timeout.ms': '20000' },
   }),
-  async play(stage) {
-    const { cluster, trace } = stage
-    const leader = stage.node('controller')
+  async play(harness) {
+    const { cluster, trace } = harness
+    const leader = harness.node('controller')
     const [copied, ...others] = [4, 5, 6, 7, 8]
       .filter((id) => id !== leader.id)
       .map((id) => cluster.node(id))
     const voter = copied!
     cluster.stop(voter)
-    await stage.until('scenario', 'the voter stops', 5_000, () => voter.end === undefined)
+    await harness.until('scenario', 'the voter stops', 5_000, () => voter.end === undefined)
     const copy = voter.disk.copy(voter.directory)
-    const copiedEnd = stage.entries(voter, METADATA).at(-1)!.last + 1
+    const copiedEnd = harness.entries(voter, METADATA).at(-1)!.last + 1
     cluster.start(voter)
-    const created = stage.createTopic('kept', 1)
-    stage.require(
-      await stage.within(9_000, 'the creation is answered', created),
+    const created = harness.createTopic('kept', 1)
+    harness.require(
+      await harness.within(9_000, 'the creation is answered', created),
       'the topic is committed',
     )
     const knows = (topic: string) => (node: typeof leader) =>
       node.parts?.loader.image().topicByName(topic) !== undefined
-    await stage.until('scenario', 'all nodes have the topic', 5_000, () =>
+    await harness.until('scenario', 'all nodes have the topic', 5_000, () =>
       cluster.nodes.every(knows('kept')),
     )
 
     // From now on, only the leader and this voter store new records: two of five.
     const cutOff = new Set(others.map(({ id }) => id))
-    stage.intercept(({ to, what }) => what === 'Fetch.metadata answer' && cutOff.has(to))
+    harness.intercept(({ to, what }) => what === 'Fetch.metadata answer' && cutOff.has(to))
     const { progress } = leader.parts!.quorum.rpc.leadership()!
     const acknowledged = () =>
       progress.states().find(({ replica }) => replica.id === voter.id)?.endOffset ?? 0
     const before = leader.parts!.quorum.endOffset()
-    const creating = stage.createTopic('pending', 1)
-    await stage.until(
+    const creating = harness.createTopic('pending', 1)
+    await harness.until(
       'scenario',
       'the voter acknowledges more records',
       5_000,
@@ -52,39 +52,44 @@ export const scenario: Scenario = {
 
     cluster.kill(voter)
     voter.disk.putBack(copy)
-    stage.checker.restored(voter)
+    harness.checker.restored(voter)
     const reports = () =>
       trace
         .recent()
         .filter(({ what, id }) => what.startsWith('a replica lost metadata') && id === voter.id)
     // The leader gets the fetches of the voter, but the voter gets no answers after the report.
-    stage.intercept(({ to, what }) => {
+    harness.intercept(({ to, what }) => {
       if (what !== 'Fetch.metadata answer') return false
       return cutOff.has(to) || (to === voter.id && reports().length > 0)
     })
     cluster.start(voter)
-    await stage.until('scenario', 'the leader reports the voter', 5_000, () => reports().length > 0)
+    await harness.until(
+      'scenario',
+      'the leader reports the voter',
+      5_000,
+      () => reports().length > 0,
+    )
     const [report] = reports()
     const isComplete = report!['level'] === 'error' && report!['offset'] === copiedEnd
-    stage.require(isComplete, 'the report is an error and tells the end of the old log', {
+    harness.require(isComplete, 'the report is an error and tells the end of the old log', {
       report,
       copiedEnd,
     })
 
     // With another voter there would be a majority if the restored voter counted.
     cutOff.delete(others[0]!.id)
-    await stage.pass(3_000)
-    const hasMore = stage.entries(others[0]!, METADATA).at(-1)!.last > before
-    stage.require(hasMore, 'another voter stores the records')
-    stage.require(!knows('pending')(leader), 'the restored voter does not count')
-    stage.intercept(() => false)
-    stage.require(
-      await stage.within(9_000, 'the creation is answered', creating),
+    await harness.pass(3_000)
+    const hasMore = harness.entries(others[0]!, METADATA).at(-1)!.last > before
+    harness.require(hasMore, 'another voter stores the records')
+    harness.require(!knows('pending')(leader), 'the restored voter does not count')
+    harness.intercept(() => false)
+    harness.require(
+      await harness.within(9_000, 'the creation is answered', creating),
       'the topic is committed when the voter has fetched it again',
     )
     const areWhole = () =>
       cluster.nodes.every((node) => knows('kept')(node) && knows('pending')(node))
-    await stage.until('scenario', 'all nodes have both topics', 9_000, areWhole)
-    stage.require(reports().length === 1, 'the voter is reported once', { reports: reports() })
+    await harness.until('scenario', 'all nodes have both topics', 9_000, areWhole)
+    harness.require(reports().length === 1, 'the voter is reported once', { reports: reports() })
   },
 }

@@ -8,29 +8,29 @@ import {
   encodeBootstrap,
 } from '../../../runtime/storage/format/checkpoints.ts'
 import { UpdateFeatures } from '../../../transport/schemas/57-update-features.ts'
-import { cutMetadata, quietScript, type Scenario, type Stage } from '../world/harness.ts'
+import { cutMetadata, type Harness, quietScript, type Scenario } from '../world/harness.ts'
 import { isHealthy, isReady } from '../world/world.ts'
 
 const feature = 'metadata.version'
 
-async function moveTo(stage: Stage, replicas: number[]): Promise<void> {
-  stage.act({ do: 'reassign', topic: 'first', partition: 0, replicas })
-  const isMoved = () => stage.partition().replicas.join() === replicas.join()
-  await stage.until('scenario', 'the partition is moved', 30_000, isMoved)
+async function moveTo(harness: Harness, replicas: number[]): Promise<void> {
+  harness.act({ do: 'reassign', topic: 'first', partition: 0, replicas })
+  const isMoved = () => harness.partition().replicas.join() === replicas.join()
+  await harness.until('scenario', 'the partition is moved', 30_000, isMoved)
 }
 
-async function restartEach(stage: Stage, label: string): Promise<void> {
-  const { cluster } = stage
+async function restartEach(harness: Harness, label: string): Promise<void> {
+  const { cluster } = harness
   for (const node of cluster.nodes) {
     cluster.kill(node)
-    const { acked } = await stage.within(
+    const { acked } = await harness.within(
       40_000,
       'the record is answered',
-      stage.send([`${label} ${node.id}`]),
+      harness.send([`${label} ${node.id}`]),
     )
-    stage.require(acked, 'the record is stored')
-    stage.start(node)
-    await stage.until(
+    harness.require(acked, 'the record is stored')
+    harness.start(node)
+    await harness.until(
       'scenario',
       'the node is back',
       60_000,
@@ -55,18 +55,22 @@ export const scenario: Scenario = {
       replaceFile(disk, directories[0]!.path, BOOTSTRAP_CHECKPOINT, encodeBootstrap([level], 0))
     }
   },
-  async play(stage) {
-    const { cluster } = stage
+  async play(harness) {
+    const { cluster } = harness
     function registered(): string {
       const image = cluster.newestImage()!
       const directories = [...image.brokers().values()].flatMap(({ logDirs }) => logDirs)
       return `${image.controllers().size} controllers, ${directories.length} directories`
     }
-    await moveTo(stage, [4, 2, 3])
-    await restartEach(stage, 'old')
-    stage.require(registered() === '0 controllers, 0 directories', 'the old level stores neither', {
-      registered: registered(),
-    })
+    await moveTo(harness, [4, 2, 3])
+    await restartEach(harness, 'old')
+    harness.require(
+      registered() === '0 controllers, 0 directories',
+      'the old level stores neither',
+      {
+        registered: registered(),
+      },
+    )
 
     const update = {
       feature,
@@ -75,14 +79,14 @@ export const scenario: Scenario = {
       upgradeType: 1,
     }
     const request = { timeoutMs: 5_000, featureUpdates: [update], validateOnly: false }
-    const asked = stage
+    const asked = harness
       .client('admin of features')
       .request(cluster.node(1).address, UpdateFeatures, 1, request)
-    const { errorCode } = await stage.within(10_000, 'the upgrade is answered', asked)
-    stage.require(errorCode === 0, 'the level is raised', { errorCode })
-    await moveTo(stage, [1, 2, 4])
-    await restartEach(stage, 'new')
-    stage.require(registered() === '4 controllers, 4 directories', 'the new level stores both', {
+    const { errorCode } = await harness.within(10_000, 'the upgrade is answered', asked)
+    harness.require(errorCode === 0, 'the level is raised', { errorCode })
+    await moveTo(harness, [1, 2, 4])
+    await restartEach(harness, 'new')
+    harness.require(registered() === '4 controllers, 4 directories', 'the new level stores both', {
       registered: registered(),
     })
   },

@@ -1,5 +1,5 @@
 import type { SimNode } from '../world/cluster.ts'
-import { quietScript, type Scenario, type Stage } from '../world/harness.ts'
+import { type Harness, quietScript, type Scenario } from '../world/harness.ts'
 
 const partitions = 6
 const all = Array.from({ length: partitions }, (_, partition) => partition)
@@ -11,35 +11,35 @@ const kinds = [
 ] as const
 
 /** The partitions that a node has in this directory, according to the controller. */
-function placed(stage: Stage, node: SimNode, path: string): number[] {
+function placed(harness: Harness, node: SimNode, path: string): number[] {
   const { id } = node.directories.find((each) => each.path === path)!
   return all.filter((partition) => {
-    const { replicas, directories } = stage.partition('first', partition)
+    const { replicas, directories } = harness.partition('first', partition)
     return directories[replicas.indexOf(node.id)] === id
   })
 }
 
-const registered = ({ cluster }: Stage, { id }: SimNode) =>
+const registered = ({ cluster }: Harness, { id }: SimNode) =>
   cluster.newestImage()!.brokers().get(id)!.logDirs
 
-function allInSync(stage: Stage): boolean {
-  return all.every((partition) => stage.partition('first', partition).isr.length === 3)
+function allInSync(harness: Harness): boolean {
+  return all.every((partition) => harness.partition('first', partition).isr.length === 3)
 }
 
 /** To provoke a sync, the records are large enough that logs roll. */
-function sendToAll(stage: Stage, label: string, operation: string): void {
+function sendToAll(harness: Harness, label: string, operation: string): void {
   const bytes = 'x'.repeat(operation === 'sync' ? 300_000 : 300)
   for (const partition of all) {
     for (let batch = 0; batch < 4; batch++)
-      void stage.send([`${label} ${partition}.${batch} ${bytes}`], partition)
+      void harness.send([`${label} ${partition}.${batch} ${bytes}`], partition)
   }
 }
 
-async function areTaken(stage: Stage, label: string): Promise<void> {
+async function areTaken(harness: Harness, label: string): Promise<void> {
   for (const partition of all) {
-    const sent = stage.send([`${label} ${partition}`], partition)
-    const { acked } = await stage.within(20_000, 'each partition answers', sent)
-    stage.require(acked, 'each partition acknowledges records', { partition })
+    const sent = harness.send([`${label} ${partition}`], partition)
+    const { acked } = await harness.within(20_000, 'each partition answers', sent)
+    harness.require(acked, 'each partition acknowledges records', { partition })
   }
 }
 
@@ -47,31 +47,31 @@ async function areTaken(stage: Stage, label: string): Promise<void> {
  * Checks that other brokers lead the partitions of a failed directory, and that the other
  * directories still work.
  */
-async function isWithout(stage: Stage, node: SimNode, path: string): Promise<void> {
+async function isWithout(harness: Harness, node: SimNode, path: string): Promise<void> {
   const { id } = node.directories.find((each) => each.path === path)!
-  const lost = placed(stage, node, path)
+  const lost = placed(harness, node, path)
   const kept = all.filter((partition) => !lost.includes(partition))
-  stage.require(
+  harness.require(
     lost.length > 0 && kept.length > 0,
     'the directory has some of the partitions, but not all',
     { lost },
   )
   const hasMoved = () =>
-    !registered(stage, node).includes(id) &&
+    !registered(harness, node).includes(id) &&
     lost.every((partition) => {
-      const { isr, leader } = stage.partition('first', partition)
+      const { isr, leader } = harness.partition('first', partition)
       return !isr.includes(node.id) && leader >= 0
     })
-  await stage.until(
+  await harness.until(
     'S8',
     'other brokers lead the partitions of the failed directory',
     20_000,
     hasMoved,
   )
   const isIn = () =>
-    stage.isUnfenced(node) &&
-    kept.every((partition) => stage.partition('first', partition).isr.length === 3)
-  await stage.until('S8', 'the other directories still work', 20_000, isIn)
+    harness.isUnfenced(node) &&
+    kept.every((partition) => harness.partition('first', partition).isr.length === 3)
+  await harness.until('S8', 'the other directories still work', 20_000, isIn)
 }
 
 export const scenario: Scenario = {
@@ -98,23 +98,23 @@ export const scenario: Scenario = {
       groups: [],
     },
   },
-  async play(stage) {
-    const { cluster } = stage
+  async play(harness) {
+    const { cluster } = harness
     const node = cluster.node(1)
     const [, second, third] = node.directories.map(({ path }) => path)
-    const isBack = () => stage.isUnfenced(node) && allInSync(stage)
-    await stage.until('scenario', 'all replicas are in the ISR', 20_000, isBack)
+    const isBack = () => harness.isUnfenced(node) && allInSync(harness)
+    await harness.until('scenario', 'all replicas are in the ISR', 20_000, isBack)
     for (const [at, kind] of kinds.entries()) {
       const life = node.lives
       const path = at === 1 ? third! : second!
       const directory = at === 1 ? 2 : 1
-      stage.act({ do: 'diskError', node: 1, directory, ...kind, forMs: 20_000 })
-      sendToAll(stage, `${kind.operation} ${kind.code}`, kind.operation)
-      await stage.until('scenario', 'the directory fails', 10_000, () => node.offline.has(path))
-      await isWithout(stage, node, path)
-      await areTaken(stage, `without ${path} ${at}`)
-      stage.require(node.lives === life, 'the broker did not restart', {})
-      await stage.until(
+      harness.act({ do: 'diskError', node: 1, directory, ...kind, forMs: 20_000 })
+      sendToAll(harness, `${kind.operation} ${kind.code}`, kind.operation)
+      await harness.until('scenario', 'the directory fails', 10_000, () => node.offline.has(path))
+      await isWithout(harness, node, path)
+      await areTaken(harness, `without ${path} ${at}`)
+      harness.require(node.lives === life, 'the broker did not restart', {})
+      await harness.until(
         'scenario',
         'all directories are back and all replicas are in the ISR',
         60_000,
@@ -123,7 +123,7 @@ export const scenario: Scenario = {
     }
 
     cluster.kill(node)
-    stage.act({
+    harness.act({
       do: 'diskError',
       node: 1,
       directory: 1,
@@ -132,37 +132,39 @@ export const scenario: Scenario = {
       share: 0,
       forMs: 20_000,
     })
-    stage.start(node)
+    harness.start(node)
     const isElsewhere = () =>
-      registered(stage, node).length === 2 && placed(stage, node, second!).length === 0 && isBack()
-    await stage.until(
+      registered(harness, node).length === 2 &&
+      placed(harness, node, second!).length === 0 &&
+      isBack()
+    await harness.until(
       'S8',
       'the lost replicas are fetched into other directories',
       20_000,
       isElsewhere,
     )
-    await areTaken(stage, 'unreadable at the start')
-    const hasAll = () => registered(stage, node).length === 3 && isBack()
-    await stage.until(
+    await areTaken(harness, 'unreadable at the start')
+    const hasAll = () => registered(harness, node).length === 3 && isBack()
+    await harness.until(
       'scenario',
       'all directories are back and all replicas are in the ISR',
       60_000,
       hasAll,
     )
     const asides = node.disk.names(second!).filter((name) => name.endsWith('-stray'))
-    stage.require(asides.length > 0, 'the older copies are set aside', {})
+    harness.require(asides.length > 0, 'the older copies are set aside', {})
 
-    const before = placed(stage, node, third!)
-    stage.act({ do: 'replaceDirectory', node: 1, directory: 1, forMs: 1_000 })
+    const before = placed(harness, node, third!)
+    harness.act({ do: 'replaceDirectory', node: 1, directory: 1, forMs: 1_000 })
     const isAnew = () => node.end !== undefined && isBack()
-    await stage.until(
+    await harness.until(
       'scenario',
       'all directories are back and all replicas are in the ISR',
       60_000,
       isAnew,
     )
-    const held = before.map((partition) => stage.entries(node, `first-${partition}`).length)
+    const held = before.map((partition) => harness.entries(node, `first-${partition}`).length)
     const areWhole = held.length > 0 && held.every((count) => count > 5)
-    stage.require(areWhole, 'the broker has fetched all records again', { held })
+    harness.require(areWhole, 'the broker has fetched all records again', { held })
   },
 }

@@ -8,19 +8,19 @@ export const scenario: Scenario = {
     'restore any record. As in Kafka, the replica must be created again in the new log directory, ' +
     'and must lead.',
   script: quietScript(67, { controllers: 3, replicas: [1], config }),
-  async play(stage) {
-    const { cluster, checker } = stage
+  async play(harness) {
+    const { cluster, checker } = harness
     const only = cluster.node(1)
     cluster.wipe(only)
     checker.lost(only.id)
     cluster.start(only)
-    await stage.until(
+    await harness.until(
       'scenario',
       'the new replica leads',
       30_000,
-      () => stage.partition().leader === only.id,
+      () => harness.partition().leader === only.id,
     )
-    const { acked } = await stage.within(5_000, 'the record is answered', stage.send(['after']))
-    stage.require(acked, 'the record is acknowledged')
+    const { acked } = await harness.within(5_000, 'the record is answered', harness.send(['after']))
+    harness.require(acked, 'the record is acknowledged')
   },
 }

@@ -20,49 +20,49 @@ export const scenario: Scenario = {
     'because the disk is slow. The current leader must answer with the start of the oldest epoch ' +
     'that it still knows, and the former leader must truncate there.',
   script,
-  async play(stage) {
-    const { cluster, checker } = stage
+  async play(harness) {
+    const { cluster, checker } = harness
     const [first, second, third] = [1, 2, 3].map((id) => cluster.node(id))
-    const state = () => stage.partition(topic)
+    const state = () => harness.partition(topic)
     const write = async (words: string, count: number) => {
       for (let at = 0; at < count; at++) {
-        const sent = stage.send([`${words} ${at} ${'x'.repeat(100)}`], 0, topic)
-        await stage.within(10_000, 'the record is answered', sent)
+        const sent = harness.send([`${words} ${at} ${'x'.repeat(100)}`], 0, topic)
+        await harness.within(10_000, 'the record is answered', sent)
       }
     }
     const leads = (id: number) => () => state().leader === id
-    await stage.until(
+    await harness.until(
       'scenario',
       'all replicas are in the ISR',
       20_000,
       () => state().isr.length === 3,
     )
     await write('first', 2)
-    stage.intercept(({ from, what }) => what === 'Fetch answer' && from === first!.id)
-    for (let at = 0; at < 60; at++) void stage.clients.send('hasty', topic, 0, [`alone ${at}`])
-    await stage.pass(100)
+    harness.intercept(({ from, what }) => what === 'Fetch answer' && from === first!.id)
+    for (let at = 0; at < 60; at++) void harness.clients.send('hasty', topic, 0, [`alone ${at}`])
+    await harness.pass(100)
     cluster.kill(first!)
-    stage.intercept(() => false)
+    harness.intercept(() => false)
 
-    await stage.until('scenario', 'the second broker leads', 12_000, leads(2))
+    await harness.until('scenario', 'the second broker leads', 12_000, leads(2))
     await write('second', 1)
     cluster.kill(second!)
-    await stage.until('scenario', 'the third broker leads', 12_000, leads(3))
+    await harness.until('scenario', 'the third broker leads', 12_000, leads(3))
     third!.disk.faults.syncMs = 2_000
     await write('third', 12)
-    const log = () => stage.row(third!, topic).log!
-    await stage.until(
+    const log = () => harness.row(third!, topic).log!
+    await harness.until(
       'scenario',
       'retention deletes old segments',
       20_000,
       () => log().startOffset() > 4,
     )
     const isThere = checker.logs.entryAt(third!.id, `${topic}-0`, 0) !== undefined
-    stage.require(isThere, 'the files of the deleted segments still exist', {})
-    stage.start(first!)
+    harness.require(isThere, 'the files of the deleted segments still exist', {})
+    harness.start(first!)
     const isBack = () => state().isr.includes(1)
-    await stage.until('scenario', 'the first broker is back in the ISR', 20_000, isBack)
+    await harness.until('scenario', 'the first broker is back in the ISR', 20_000, isBack)
     third!.disk.faults.syncMs = 0.1
-    stage.start(second!)
+    harness.start(second!)
   },
 }

@@ -9,20 +9,20 @@ export const scenario: Scenario = {
     'transaction are still on their way. Each leader asks the coordinator to add its partition. The requests ' +
     'wait for the end of the last transaction, and must then change the next one in turn.',
   script: quietScript(51, { partitions }),
-  async play(stage) {
-    const transactor = await startTransactor(stage, { id: 'teller', protocol: 'raising' })
+  async play(harness) {
+    const transactor = await startTransactor(harness, { id: 'teller', protocol: 'raising' })
     for (let round = 0; round < 10; round++) {
       const written = Array.from({ length: partitions }, (_, partition) =>
         transactor.write(partition, `${round}-${partition}`),
       )
-      const errors = await stage.within(10_000, 'all records are written', Promise.all(written))
-      stage.require(
+      const errors = await harness.within(10_000, 'all records are written', Promise.all(written))
+      harness.require(
         errors.every((error) => error === 0),
         'no record is refused',
         { errors },
       )
-      const error = await stage.within(10_000, 'the transaction ends', transactor.end(true))
-      stage.require(error === 0, 'the transaction is committed', { error })
+      const error = await harness.within(10_000, 'the transaction ends', transactor.end(true))
+      harness.require(error === 0, 'the transaction is committed', { error })
     }
   },
 }

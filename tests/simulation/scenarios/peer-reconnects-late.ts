@@ -8,16 +8,16 @@ export const scenario: Scenario = {
     'Meanwhile its subject has no responders. The broker must not be fenced, since its session ' +
     'has not expired.',
   script: quietScript(14, { controllers: 3 }),
-  async play(stage) {
-    const { network } = stage.cluster
+  async play(harness) {
+    const { network } = harness.cluster
     const { reconnectMs } = network
-    const sending = stage.keepSending(50)
+    const sending = harness.keepSending(50)
     for (const late of [1, 2, 3]) {
       network.reconnectMs = (id) => (id === late ? lateMs : reconnectMs(id))
-      stage.act({ do: 'serverRestart', forMs: 200 })
-      await stage.pass(lateMs + 10_000)
-      stage.require(stage.fencings().length === 0, 'no broker is fenced', {
-        fenced: stage.fencings(),
+      harness.act({ do: 'serverRestart', forMs: 200 })
+      await harness.pass(lateMs + 10_000)
+      harness.require(harness.fencings().length === 0, 'no broker is fenced', {
+        fenced: harness.fencings(),
       })
     }
     network.reconnectMs = reconnectMs

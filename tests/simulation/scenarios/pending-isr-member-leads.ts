@@ -12,42 +12,42 @@ export const scenario: Scenario = {
     // asked to add it, not because it has caught up.
     config: { 'min.insync.replicas': '1', 'replica.lag.time.max.ms': '3000' },
   }),
-  async play(stage) {
-    const { cluster } = stage
+  async play(harness) {
+    const { cluster } = harness
     const [leader, joiner] = [cluster.node(1), cluster.node(2)]
-    await stage.within(5_000, 'the record is answered', stage.send(['before']))
-    stage.act({ do: 'kill', node: joiner.id, forMs: 12_000 })
-    const isr = () => stage.partition().isr.join()
-    await stage.until('scenario', 'the joiner leaves the ISR', 12_000, () => isr() === '1')
-    await stage.within(5_000, 'one replica is enough', stage.send(['alone']))
+    await harness.within(5_000, 'the record is answered', harness.send(['before']))
+    harness.act({ do: 'kill', node: joiner.id, forMs: 12_000 })
+    const isr = () => harness.partition().isr.join()
+    await harness.until('scenario', 'the joiner leaves the ISR', 12_000, () => isr() === '1')
+    await harness.within(5_000, 'one replica is enough', harness.send(['alone']))
     let isPending = false
-    stage.intercept(({ from, to, what }) => {
+    harness.intercept(({ from, to, what }) => {
       isPending ||= what === 'AlterPartition' && from === leader.id
       if (!isPending) return false
       const isNews = what === 'AlterPartition answer' || what === 'Fetch.metadata answer'
       if (isNews && to === leader.id) return true
       return what === 'Fetch' && from === joiner.id
     })
-    await stage.until('scenario', 'the joiner is back in the ISR', 25_000, () => isr() === '1,2')
-    const row = stage.row(leader)
+    await harness.until('scenario', 'the joiner is back in the ISR', 25_000, () => isr() === '1,2')
+    const row = harness.row(leader)
     const { highWatermark } = row
-    const sent = ['one', 'two', 'three'].map((value) => stage.send([value]))
-    await stage.pass(5_000)
-    stage.require(stage.entries(leader).length === 5, 'the leader stores the records', {})
-    stage.require(
+    const sent = ['one', 'two', 'three'].map((value) => harness.send([value]))
+    await harness.pass(5_000)
+    harness.require(harness.entries(leader).length === 5, 'the leader stores the records', {})
+    harness.require(
       row.context.isr.join() === '1',
       'the leader does not know that the ISR is larger',
       {},
     )
-    stage.require(row.highWatermark === highWatermark, 'the records are not committed', {
+    harness.require(row.highWatermark === highWatermark, 'the records are not committed', {
       highWatermark,
     })
-    stage.act({ do: 'kill', node: leader.id, forMs: 10_000 })
-    stage.intercept(() => false)
-    const leads = () => stage.partition().leader === joiner.id
-    await stage.until('scenario', 'the joiner leads', 12_000, leads)
-    const outcomes = await stage.within(28_000, 'the records are answered', Promise.all(sent))
-    stage.require(
+    harness.act({ do: 'kill', node: leader.id, forMs: 10_000 })
+    harness.intercept(() => false)
+    const leads = () => harness.partition().leader === joiner.id
+    await harness.until('scenario', 'the joiner leads', 12_000, leads)
+    const outcomes = await harness.within(28_000, 'the records are answered', Promise.all(sent))
+    harness.require(
       outcomes.every(({ acked }) => acked),
       'the joiner acknowledges the records',
       { outcomes },

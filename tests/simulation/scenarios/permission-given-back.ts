@@ -6,30 +6,30 @@ export const scenario: Scenario = {
     'grants them again 20 s later without a message. The connections of the node stay open, and ' +
     'the node must be back soon.',
   script: quietScript(62, { controllers: 3, nats: { maxPayload: 1024 * 1024 } }),
-  async play(stage) {
-    const { cluster } = stage
+  async play(harness) {
+    const { cluster } = harness
     const { network, nodes } = cluster
-    const voter = nodes.find((node) => node.isController && node !== stage.node('controller'))!
+    const voter = nodes.find((node) => node.isController && node !== harness.node('controller'))!
     for (const node of [cluster.node(1), voter]) {
-      await stage.pass(5_000)
+      await harness.pass(5_000)
       network.revoke(node.id)
-      await stage.pass(20_000)
-      stage.require(
-        !node.isBroker || !stage.isUnfenced(node),
+      await harness.pass(20_000)
+      harness.require(
+        !node.isBroker || !harness.isUnfenced(node),
         'a broker that gets no answers is fenced',
       )
       network.grant(node.id)
       const before = cluster.newestImage()!.offset
-      await stage.until('N7', 'the node is back', 15_000, () => {
+      await harness.until('N7', 'the node is back', 15_000, () => {
         const isBack = (node.parts?.loader.image().offset ?? -1) >= before
-        return isBack && (!node.isBroker || stage.isUnfenced(node))
+        return isBack && (!node.isBroker || harness.isUnfenced(node))
       })
-      const { acked } = await stage.within(
+      const { acked } = await harness.within(
         5_000,
         'the record is answered',
-        stage.send([`${node.id}`]),
+        harness.send([`${node.id}`]),
       )
-      stage.require(acked, 'the record is acknowledged')
+      harness.require(acked, 'the record is acknowledged')
     }
   },
 }

@@ -14,40 +14,40 @@ export const scenario: Scenario = {
     'While the leader waits for the verification of the second, the transaction is aborted. The log must refuse ' +
     'both batches. Behind the marker, the first one would be committed with the next transaction.',
   script: quietScript(57),
-  async play(stage) {
+  async play(harness) {
     for (const protocol of ['classic', 'raising'] as const) {
       const topic = `pair-${protocol}`
-      const transactor = await startTransactor(stage, { id: protocol, protocol })
+      const transactor = await startTransactor(harness, { id: protocol, protocol })
       const { ask } = transactor
       const self = transactor.self()
-      const leader = await ledByAnother(stage, transactor, topic, 2)
+      const leader = await ledByAnother(harness, transactor, topic, 2)
       const batch = (partition: number, baseSequence: number) => ({
         ...{ topic, partition, baseSequence },
         values: [`${protocol}-${partition}.${baseSequence}`],
       })
-      const opened = await stage.within(
+      const opened = await harness.within(
         9_000,
         'it opens',
         ask.produce(leader.address, self, batch(0, 0)),
       )
-      stage.require(opened.error === errorCodes.NONE, 'the first record is stored', opened)
+      harness.require(opened.error === errorCodes.NONE, 'the first record is stored', opened)
 
       const held: Message[] = []
-      stage.intercept(
+      harness.intercept(
         (message) => message.what === 'AddPartitionsToTxn answer' && held.push(message) > 0,
       )
       const late = ask.produceAll(leader.address, self, { topic }, [batch(0, 1), batch(1, 0)])
-      await stage.until('scenario', 'the coordinator agrees', 1_000, () => held.length > 0)
-      await stage.within(1_000, 'the transaction is aborted', transactor.end(false))
+      await harness.until('scenario', 'the coordinator agrees', 1_000, () => held.length > 0)
+      await harness.within(1_000, 'the transaction is aborted', transactor.end(false))
       const endWithMarkers = () =>
-        [0, 1].every((index) => stage.entries(leader, `${topic}-${index}`).at(-1)?.marker)
-      await stage.until('T1', 'both partitions have the marker', 1_000, endWithMarkers)
-      stage.intercept(() => false)
+        [0, 1].every((index) => harness.entries(leader, `${topic}-${index}`).at(-1)?.marker)
+      await harness.until('T1', 'both partitions have the marker', 1_000, endWithMarkers)
+      harness.intercept(() => false)
       for (const { deliver } of held) deliver()
 
-      const errors = (await stage.within(9_000, 'it is answered', late)).map(({ error }) => error)
+      const errors = (await harness.within(9_000, 'it is answered', late)).map(({ error }) => error)
       const areRefused = errors.every((error) => error === refusals[protocol])
-      stage.require(areRefused && endWithMarkers(), 'both batches are refused', {
+      harness.require(areRefused && endWithMarkers(), 'both batches are refused', {
         protocol,
         errors,
       })

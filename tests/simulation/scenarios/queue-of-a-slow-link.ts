@@ -10,14 +10,18 @@ export const scenario: Scenario = {
     controllers: 1,
     config: { 'replica.lag.time.max.ms': '4000' },
   }),
-  async play(stage) {
-    const isInSync = () => stage.partition().isr.length === 3
-    await stage.until('scenario', 'all replicas are in the ISR', 20_000, isInSync)
-    const leader = stage.node('leader of first-0')
-    const reader = stage.cluster.nodes.find(({ id, isBroker }) => isBroker && id !== leader.id)!
-    stage.act({ do: 'slowLink', node: reader.id, bytesPerS: 800, forMs: 3_000 })
-    void stage.send(['x'.repeat(14_000)])
-    await stage.pass(2_900)
-    stage.require(stage.cluster.network.drainedAt() > 5_000, 'the queue still holds messages', {})
+  async play(harness) {
+    const isInSync = () => harness.partition().isr.length === 3
+    await harness.until('scenario', 'all replicas are in the ISR', 20_000, isInSync)
+    const leader = harness.node('leader of first-0')
+    const reader = harness.cluster.nodes.find(({ id, isBroker }) => isBroker && id !== leader.id)!
+    harness.act({ do: 'slowLink', node: reader.id, bytesPerS: 800, forMs: 3_000 })
+    void harness.send(['x'.repeat(14_000)])
+    await harness.pass(2_900)
+    harness.require(
+      harness.cluster.network.drainedAt() > 5_000,
+      'the queue still holds messages',
+      {},
+    )
   },
 }

@@ -7,42 +7,42 @@ export const scenario: Scenario = {
     'records arrive and leaders change. The log may be cut only where a complete snapshot ends, ' +
     'and a node that lags must get this snapshot.',
   script: quietScript(60, { controllers: 3, config: cutMetadata }),
-  async play(stage) {
-    const { cluster } = stage
+  async play(harness) {
+    const { cluster } = harness
     const names: string[] = []
     const create = async (name: string) => {
-      const isCreated = await stage.within(
+      const isCreated = await harness.within(
         20_000,
         'the creation is answered',
-        stage.createTopic(name, 3),
+        harness.createTopic(name, 3),
       )
       if (isCreated) names.push(name)
     }
     for (let round = 0; round < 6; round++) {
       const behind = 4 + (round % 3)
-      stage.act({ do: 'kill', node: behind, forMs: 2_500 })
+      harness.act({ do: 'kill', node: behind, forMs: 2_500 })
       // A snapshot is written in many steps, and each step waits for this disk.
-      stage.act({ do: 'slowSync', node: 4 + ((round + 1) % 3), syncMs: 20, forMs: 4_000 })
+      harness.act({ do: 'slowSync', node: 4 + ((round + 1) % 3), syncMs: 20, forMs: 4_000 })
       for (let index = 0; index < 5; index++) {
-        const leads = () => stage.ledEpoch() >= 0
-        await stage.until('scenario', 'the quorum has a leader', 12_000, leads)
+        const leads = () => harness.ledEpoch() >= 0
+        await harness.until('scenario', 'the quorum has a leader', 12_000, leads)
         await create(`round-${round}-${index}`)
       }
       const isBack = () => cluster.node(behind).parts !== undefined
-      await stage.until('scenario', 'the node is back', 12_000, isBack)
-      await stage.pass(3_000)
+      await harness.until('scenario', 'the node is back', 12_000, isBack)
+      await harness.pass(3_000)
     }
     const counts: number[] = []
     for (const { id, parts, disk, directory } of cluster.nodes) {
       const { log } = parts!.quorum.rpc.replica
       const start = log.startOffset()
-      stage.require(start > 0, 'the start of the log has moved', { id, start })
+      harness.require(start > 0, 'the start of the log has moved', { id, start })
       const files = disk.readdir(`${directory}/${METADATA}`)
       const segments = files
         .filter((name) => name.endsWith('.log'))
         .map((name) => parseInt(name, 10))
       counts.push(segments.length)
-      stage.require(
+      harness.require(
         // The segment that was active when the log was cut may have been rolled since.
         segments.filter((base) => base < start).length <= 1,
         'segments below the start of the log are deleted',
@@ -50,9 +50,9 @@ export const scenario: Scenario = {
       )
       const image = parts!.loader.image()
       const missing = names.filter((name) => image.topicByName(name) === undefined)
-      stage.require(missing.length === 0, 'the node has all acknowledged topics', { id, missing })
+      harness.require(missing.length === 0, 'the node has all acknowledged topics', { id, missing })
     }
-    stage.require(Math.max(...counts) > 1, 'at least one log has several segments', { counts })
-    stage.require(names.length >= 20, 'most topics are created', { names })
+    harness.require(Math.max(...counts) > 1, 'at least one log has several segments', { counts })
+    harness.require(names.length >= 20, 'most topics are created', { names })
   },
 }

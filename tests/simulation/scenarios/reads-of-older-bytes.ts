@@ -13,20 +13,20 @@ export const scenario: Scenario = {
     'clients do not check CRCs, for example librdkafka by default. The broker must still send ' +
     'them each batch intact.',
   script: quietScript(92),
-  async play(stage) {
+  async play(harness) {
     for (let index = 0; index < records; index++) {
-      const sent = stage.send([`kept-${index}-${'x'.repeat(index * 10)}`])
-      const { acked } = await stage.within(5_000, 'the record is answered', sent)
-      stage.require(acked, 'the record is acknowledged', { index })
+      const sent = harness.send([`kept-${index}-${'x'.repeat(index * 10)}`])
+      const { acked } = await harness.within(5_000, 'the record is answered', sent)
+      harness.require(acked, 'the record is acknowledged', { index })
     }
     // After a restart, the broker has no records in memory.
-    const broker = stage.node('leader of first-0')
-    stage.cluster.kill(broker)
-    stage.start(broker)
-    const isBack = () => stage.isUnfenced(broker) && stage.partition().isr.includes(broker.id)
-    await stage.until('scenario', 'the broker is back in the ISR', 15_000, isBack)
-    const knowsAll = () => stage.row(broker).highWatermark === records
-    await stage.until(
+    const broker = harness.node('leader of first-0')
+    harness.cluster.kill(broker)
+    harness.start(broker)
+    const isBack = () => harness.isUnfenced(broker) && harness.partition().isr.includes(broker.id)
+    await harness.until('scenario', 'the broker is back in the ISR', 15_000, isBack)
+    const knowsAll = () => harness.row(broker).highWatermark === records
+    await harness.until(
       'scenario',
       'the broker knows that all records are committed',
       2_000,
@@ -35,17 +35,17 @@ export const scenario: Scenario = {
     let stale = 0
     const { disk } = broker
     disk.faults.alter = staleReads(disk, 1, () => void stale++)
-    const reader = stage.client('reader')
+    const reader = harness.client('reader')
     for (let offset = 0; offset < records; offset++) {
       const request = fetchRequest({ topic: 'first', partition: 0, offset }, -1)
       const asked = reader.request(broker.address, Fetch, 12, request)
-      const { responses } = await stage.within(2_000, 'the fetch is answered', asked)
+      const { responses } = await harness.within(2_000, 'the fetch is answered', asked)
       const { errorCode, records: bytes } = responses[0]!.partitions[0]!
-      stage.require(errorCode === errorCodes.NONE, 'the fetch succeeds', { offset, errorCode })
+      harness.require(errorCode === errorCodes.NONE, 'the fetch succeeds', { offset, errorCode })
       checkWhole({ topic: 'first' }, offset, bytes!)
       const next = Math.max(...Array.from(batches(bytes!), (at) => nextOffset(bytes!, at)))
-      stage.require(next === records, 'the answer has all records', { offset, next })
+      harness.require(next === records, 'the answer has all records', { offset, next })
     }
-    stage.require(stale > records / 4, 'some reads returned old bytes', { stale })
+    harness.require(stale > records / 4, 'some reads returned old bytes', { stale })
   },
 }

@@ -6,27 +6,27 @@ export const scenario: Scenario = {
     'fourth. When the new replica has caught up, the old one must stay in the ISR until one of ' +
     'the two is back.',
   script: quietScript(44, { brokers: 4, controllers: 3, replicas: [1, 2, 3] }),
-  async play(stage) {
-    await stage.within(5_000, 'the record is answered', stage.send(['before']))
-    const state = () => stage.cluster.newestImage()!.topicByName('first')!.partition(0)!
-    for (const node of [2, 3]) stage.act({ do: 'kill', node, forMs: 25_000 })
-    await stage.until(
+  async play(harness) {
+    await harness.within(5_000, 'the record is answered', harness.send(['before']))
+    const state = () => harness.cluster.newestImage()!.topicByName('first')!.partition(0)!
+    for (const node of [2, 3]) harness.act({ do: 'kill', node, forMs: 25_000 })
+    await harness.until(
       'scenario',
       'one replica is left in the ISR',
       15_000,
       () => state().isr.length === 1,
     )
-    stage.act({ do: 'reassign', topic: 'first', partition: 0, replicas: [4, 2, 3] })
-    await stage.until('scenario', 'the new replica is in the ISR', 8_000, () =>
+    harness.act({ do: 'reassign', topic: 'first', partition: 0, replicas: [4, 2, 3] })
+    await harness.until('scenario', 'the new replica is in the ISR', 8_000, () =>
       state().isr.includes(4),
     )
     const { isr, replicas } = state()
-    stage.require(isr.length > 1 && replicas.includes(1), 'the old replica stays in the ISR', {
+    harness.require(isr.length > 1 && replicas.includes(1), 'the old replica stays in the ISR', {
       isr,
       replicas,
     })
     const isOver = () => state().replicas.join() === '4,2,3'
-    await stage.until('P19', 'the reassignment ends', 40_000, isOver)
-    await stage.within(10_000, 'the partition accepts records', stage.send(['after']))
+    await harness.until('P19', 'the reassignment ends', 40_000, isOver)
+    await harness.within(10_000, 'the partition accepts records', harness.send(['after']))
   },
 }

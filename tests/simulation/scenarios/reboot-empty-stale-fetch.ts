@@ -6,54 +6,54 @@ export const scenario: Scenario = {
     'the restart reaches the leader, which does not know of the restart yet. The leader asks to ' +
     'add the follower to the ISR, and the controller must refuse.',
   script: quietScript(48, { controllers: 3, config: { 'replica.lag.time.max.ms': '1000' } }),
-  async play(stage) {
-    const { cluster, checker } = stage
-    await stage.within(5_000, 'the record is answered', stage.send(['before']))
-    const leader = stage.node('leader of first-0')
+  async play(harness) {
+    const { cluster, checker } = harness
+    await harness.within(5_000, 'the record is answered', harness.send(['before']))
+    const leader = harness.node('leader of first-0')
     const follower = cluster.nodes.find(({ id, isBroker }) => isBroker && id !== leader.id)!
     const late: (() => void)[] = []
     let isFirstLife = true
     let isLeaderBlind = false
-    stage.intercept(({ from, to, what, deliver }) => {
+    harness.intercept(({ from, to, what, deliver }) => {
       if (isLeaderBlind && to === leader.id && what === 'Fetch.metadata answer') return true
       if (from !== follower.id || to !== leader.id || what !== 'Fetch') return false
       checker.logs.refresh()
-      if (isFirstLife && stage.entries(follower).length < 2) return false
+      if (isFirstLife && harness.entries(follower).length < 2) return false
       if (isFirstLife) late.push(deliver)
       return true
     })
     // The next fetch of the follower would tell that it has this record, too. This is the fetch
     // that arrives late.
-    stage.send(['last']).catch(stage.fail)
-    const isMember = () => stage.partition().isr.includes(follower.id)
-    await stage.until('scenario', 'the follower leaves the ISR', 3_000, () => !isMember())
-    stage.require(late.length > 0, 'a fetch of the follower is held back', {})
-    await stage.pass(10)
+    harness.send(['last']).catch(harness.fail)
+    const isMember = () => harness.partition().isr.includes(follower.id)
+    await harness.until('scenario', 'the follower leaves the ISR', 3_000, () => !isMember())
+    harness.require(late.length > 0, 'a fetch of the follower is held back', {})
+    await harness.pass(10)
     isLeaderBlind = true
     isFirstLife = false
-    stage.cutPower(follower, 'lost')
-    stage.require(stage.entries(follower).length === 0, 'the log of the follower is empty', {})
-    stage.start(follower)
-    await stage.until('scenario', 'the follower is unfenced', 2_000, () =>
-      stage.isUnfenced(follower),
+    harness.cutPower(follower, 'lost')
+    harness.require(harness.entries(follower).length === 0, 'the log of the follower is empty', {})
+    harness.start(follower)
+    await harness.until('scenario', 'the follower is unfenced', 2_000, () =>
+      harness.isUnfenced(follower),
     )
-    const row = stage.row(leader)
+    const row = harness.row(leader)
     const known = leader.parts!.loader.image().brokers().get(follower.id)!.epoch
     const now = cluster.newestImage()!.brokers().get(follower.id)!.epoch
-    stage.require(known < now, 'the leader does not know of the restart', { known, now })
+    harness.require(known < now, 'the leader does not know of the restart', { known, now })
     let asked = 0
-    stage.scheduler.onStep(() => {
+    harness.scheduler.onStep(() => {
       if (row.context.proposedIsr.includes(follower.id)) asked++
     })
     late[0]!()
-    await stage.pass(1_000)
-    stage.require(asked > 0, 'the leader asks to add the follower to the ISR', {
+    await harness.pass(1_000)
+    harness.require(asked > 0, 'the leader asks to add the follower to the ISR', {
       followers: row.followers,
     })
-    stage.require(!isMember(), 'a follower with an empty log is not in the ISR', {})
-    stage.intercept(() => false)
-    const isBack = () => isMember() && stage.entries(follower).length === 2
-    await stage.until(
+    harness.require(!isMember(), 'a follower with an empty log is not in the ISR', {})
+    harness.intercept(() => false)
+    const isBack = () => isMember() && harness.entries(follower).length === 2
+    await harness.until(
       'scenario',
       'the follower joins the ISR when it has all records',
       10_000,

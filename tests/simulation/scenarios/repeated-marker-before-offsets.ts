@@ -13,19 +13,20 @@ export const scenario: Scenario = {
     '__consumer_offsets, the next transaction commits an offset. That offset follows the marker in the log, so ' +
     'the marker must not make it count.',
   script: quietScript(59),
-  async play(stage) {
-    const transactor = await startTransactor(stage, { id, protocol: 'classic' })
+  async play(harness) {
+    const transactor = await startTransactor(harness, { id, protocol: 'classic' })
     const { ask, client } = transactor
     const self = transactor.self()
     const groups = groupRequests(client)
-    const answered = <T>(request: Promise<T>) => stage.within(9_000, 'there is an answer', request)
+    const answered = <T>(request: Promise<T>) =>
+      harness.within(9_000, 'there is an answer', request)
     async function succeeds(request: Promise<number>) {
       const error = await answered(request)
-      stage.require(error === 0, 'the request succeeds', { error })
+      harness.require(error === 0, 'the request succeeds', { error })
     }
     await answered(groups.find(id))
-    await stage.pass(2_000)
-    const { address } = stage.node(`leader of ${offsetsTopic}-0`)
+    await harness.pass(2_000)
+    const { address } = harness.node(`leader of ${offsetsTopic}-0`)
     const coordinator = await answered(transactor.coordinator())
     const commit = (offset: number) =>
       ask.commitOffsets(address, self, { group: id, topic: 'first', partitions: [0], offset })
@@ -35,26 +36,28 @@ export const scenario: Scenario = {
     await succeeds(ask.addGroup(coordinator, self, id))
 
     const held: Message[] = []
-    stage.intercept((message) => message.what === 'Fetch answer' && held.push(message) > 0)
+    harness.intercept((message) => message.what === 'Fetch answer' && held.push(message) > 0)
     const marker = {
       ...{ ...self, transactionResult: true, transactionVersion: 0 },
       topics: [{ name: offsetsTopic, partitionIndexes: [0] }],
-      coordinatorEpoch: stage.partition('__transaction_state').leaderEpoch,
+      coordinatorEpoch: harness.partition('__transaction_state').leaderEpoch,
     }
-    const repeated = stage
+    const repeated = harness
       .client('copy')
       .request(address, WriteTxnMarkers, 1, { markers: [marker] })
-    await stage.pass(50)
+    await harness.pass(50)
     const next = commit(2)
-    await stage.pass(50)
-    stage.intercept(() => false)
+    await harness.pass(50)
+    harness.intercept(() => false)
     for (const { deliver } of held) deliver()
     await answered(repeated)
     await succeeds(next)
     await succeeds(transactor.end(false))
-    await stage.pass(500)
+    await harness.pass(500)
 
     const offset = (await answered(groups.offsets(address, id, 'first', [0]))).offsets.get(0)
-    stage.require(offset === 1, 'the offset of the aborted transaction does not count', { offset })
+    harness.require(offset === 1, 'the offset of the aborted transaction does not count', {
+      offset,
+    })
   },
 }

@@ -6,9 +6,9 @@ export const scenario: Scenario = {
     'have to wait for the end of its previous session. The decision that its previous incarnation ' +
     'is dead must not fence it.',
   script: quietScript(12),
-  async play(stage) {
-    const { cluster, scheduler } = stage
-    const sending = stage.keepSending(50)
+  async play(harness) {
+    const { cluster, scheduler } = harness
+    const sending = harness.keepSending(50)
     for (const [id, forMs] of [
       [1, 5],
       [2, 60],
@@ -16,21 +16,21 @@ export const scenario: Scenario = {
       [1, 190],
     ] as const) {
       const node = cluster.node(id)
-      stage.act({ do: 'kill', node: id, forMs })
-      await stage.pass(forMs + 1)
-      const isBack = () => stage.isUnfenced(node)
-      await stage.until(
+      harness.act({ do: 'kill', node: id, forMs })
+      await harness.pass(forMs + 1)
+      const isBack = () => harness.isUnfenced(node)
+      await harness.until(
         'scenario',
         'the broker is unfenced before its old session ends',
         6_000,
         isBack,
       )
       const backAt = scheduler.now()
-      await stage.pass(12_000)
-      const fenced = stage
+      await harness.pass(12_000)
+      const fenced = harness
         .fencings()
         .filter(({ ms, id: fencedId }) => ms >= backAt && fencedId === id)
-      stage.require(fenced.length === 0, 'the broker stays unfenced', { id, forMs, fenced })
+      harness.require(fenced.length === 0, 'the broker stays unfenced', { id, forMs, fenced })
     }
     sending.stop()
   },

@@ -5,23 +5,23 @@ export const scenario: Scenario = {
     'N6: a broker is killed and restarts while all other nodes pause, so no controller notices ' +
     'that it died. It must not have to wait for the end of its previous session.',
   script: quietScript(12),
-  async play(stage) {
-    const { cluster } = stage
+  async play(harness) {
+    const { cluster } = harness
     for (const id of [1, 2, 3]) {
       const node = cluster.node(id)
       for (const other of [1, 2, 3]) {
-        if (other !== id) stage.act({ do: 'pause', node: other, forMs: 600 })
+        if (other !== id) harness.act({ do: 'pause', node: other, forMs: 600 })
       }
-      stage.act({ do: 'kill', node: id, forMs: 500 })
-      await stage.pass(600)
-      const isBack = () => stage.isUnfenced(node)
-      await stage.until(
+      harness.act({ do: 'kill', node: id, forMs: 500 })
+      await harness.pass(600)
+      const isBack = () => harness.isUnfenced(node)
+      await harness.until(
         'scenario',
         'the broker is unfenced before its old session ends',
         4_000,
         isBack,
       )
-      await stage.pass(12_000)
+      await harness.pass(12_000)
     }
   },
 }

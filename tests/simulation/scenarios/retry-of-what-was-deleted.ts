@@ -9,17 +9,17 @@ export const scenario: Scenario = {
     'retry of a batch whose answer was lost as a new one, as Kafka does. Replicas that do have ' +
     'this state must store the same as their leader.',
   script: quietScript(55, { controllers: 3, replicas: [3, 1, 2] }),
-  async play(stage) {
-    const { cluster } = stage
+  async play(harness) {
+    const { cluster } = harness
     const fresh = cluster.node(3)
-    const client = stage.client('careful')
+    const client = harness.client('careful')
     const idGiven = takeProducerId(client, cluster.node(1).address)
-    const { producerId, producerEpoch } = await stage.within(
+    const { producerId, producerEpoch } = await harness.within(
       9_000,
       'the producer gets an id',
       idGiven,
     )
-    const state = () => stage.partition()
+    const state = () => harness.partition()
     const put = (sequence: number) => {
       const sent = produceTo(client, cluster.node(state().leader).address, {
         topic: 'first',
@@ -29,38 +29,43 @@ export const scenario: Scenario = {
         producerEpoch,
         baseSequence: sequence,
       })
-      return stage.within(12_000, 'the record is answered', sent)
+      return harness.within(12_000, 'the record is answered', sent)
     }
     const stores = async (sequence: number, offset: number) => {
       const answer = await put(sequence)
       const isRight = answer.error === errorCodes.NONE && answer.baseOffset === offset
-      stage.require(isRight, 'the batch is stored at the expected offset', {
+      harness.require(isRight, 'the batch is stored at the expected offset', {
         sequence,
         offset,
         answer,
       })
     }
     const noteAcknowledged = (sequence: number, base: number) => {
-      const { topicId, topic, partition } = stage.row(cluster.node(1))
+      const { topicId, topic, partition } = harness.row(cluster.node(1))
       const values = [`careful-${sequence}`]
       const send = { producer: 'careful', order: sequence, topicId, topic, partition, values }
-      stage.checker.partitions.acked(send, base)
+      harness.checker.partitions.acked(send, base)
     }
     for (let each = 0; each < 5; each++) await stores(each, each)
     noteAcknowledged(4, 4)
-    await stage.pass(1_000)
-    stage.act({ do: 'deleteRecords', topic: 'first', partition: 0, share: 1 })
-    const start = () => stage.row(cluster.node(1)).log?.startOffset()
-    await stage.until('scenario', 'all records are deleted', 9_000, () => start() === 5)
+    await harness.pass(1_000)
+    harness.act({ do: 'deleteRecords', topic: 'first', partition: 0, share: 1 })
+    const start = () => harness.row(cluster.node(1)).log?.startOffset()
+    await harness.until('scenario', 'all records are deleted', 9_000, () => start() === 5)
     cluster.kill(fresh)
     cluster.wipe(fresh)
-    stage.checker.lost(fresh.id)
-    await stage.until('scenario', 'another broker leads', 15_000, () => state().leader !== fresh.id)
+    harness.checker.lost(fresh.id)
+    await harness.until(
+      'scenario',
+      'another broker leads',
+      15_000,
+      () => state().leader !== fresh.id,
+    )
     cluster.start(fresh)
     const isIn = () => state().isr.includes(fresh.id) && state().isr.length === 3
-    await stage.until('L2', 'the wiped replica is in the ISR again', 40_000, isIn)
-    stage.act({ do: 'electLeader', topic: 'first', partition: 0 })
-    await stage.until(
+    await harness.until('L2', 'the wiped replica is in the ISR again', 40_000, isIn)
+    harness.act({ do: 'electLeader', topic: 'first', partition: 0 })
+    await harness.until(
       'scenario',
       'the wiped replica leads',
       9_000,
@@ -69,8 +74,8 @@ export const scenario: Scenario = {
     await stores(3, 5)
     noteAcknowledged(3, 5)
     await stores(4, 6)
-    const ends = () => [1, 2, 3].map((id) => stage.entries(cluster.node(id)).at(-1)?.last)
+    const ends = () => [1, 2, 3].map((id) => harness.entries(cluster.node(id)).at(-1)?.last)
     const areEqual = () => ends().every((last) => last === 6)
-    await stage.until('scenario', 'each replica has both batches', 9_000, areEqual)
+    await harness.until('scenario', 'each replica has both batches', 9_000, areEqual)
   },
 }

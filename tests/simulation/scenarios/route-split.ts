@@ -5,27 +5,27 @@ export const scenario: Scenario = {
     'N7: the route between two NATS servers breaks, while both still serve their clients. All ' +
     'nodes must reconnect to one of the servers, and no broker may be fenced.',
   script: quietScript(63, { nats: { maxPayload: 1024 * 1024 } }),
-  async play(stage) {
-    const sending = stage.keepSending(50)
+  async play(harness) {
+    const sending = harness.keepSending(50)
     for (let times = 0; times < 4; times++) {
-      await stage.pass(10_000)
+      await harness.pass(10_000)
       // Each node reconnects to a random server, so that the broken route separates other nodes
       // each time.
-      for (const node of stage.cluster.nodes) stage.act({ do: 'slowConsumer', node: node.id })
-      await stage.pass(10_000)
-      stage.act({ do: 'routeSplit', forMs: 40_000 })
-      await stage.pass(15_000)
+      for (const node of harness.cluster.nodes) harness.act({ do: 'slowConsumer', node: node.id })
+      await harness.pass(10_000)
+      harness.act({ do: 'routeSplit', forMs: 40_000 })
+      await harness.pass(15_000)
       const before = sending.acked()
-      await stage.pass(10_000)
-      stage.require(sending.acked() > before + 100, 'writes continue while the route is broken', {
+      await harness.pass(10_000)
+      harness.require(sending.acked() > before + 100, 'writes continue while the route is broken', {
         times,
         acked: sending.acked() - before,
       })
-      await stage.pass(20_000)
+      await harness.pass(20_000)
     }
     sending.stop()
-    stage.require(stage.fencings().length === 0, 'no broker is fenced', {
-      fenced: stage.fencings(),
+    harness.require(harness.fencings().length === 0, 'no broker is fenced', {
+      fenced: harness.fencings(),
     })
   },
 }

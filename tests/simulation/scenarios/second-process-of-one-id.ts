@@ -11,22 +11,22 @@ export const scenario: Scenario = {
     'be registered. It must be refused while the first process lives. Requests of an earlier ' +
     'incarnation must be refused, too.',
   script: quietScript(89, { controllers: 3, replicas: [1, 2, 3] }),
-  async play(stage) {
-    const { cluster } = stage
+  async play(harness) {
+    const { cluster } = harness
     const first = cluster.node(1)
     const known = () => cluster.newestImage()!.brokers().get(first.id)!
     const ask = <A extends Api>(api: A, version: number, request: Request<A>) => {
       // Only a link with the broker's own id may send these requests.
       const { controller } = first.parts!.broker!.host
       const asked: Promise<Response<A>> = controller.call(api, version, request, 5_000)
-      return stage.within(6_000, `${api.name} is answered`, asked)
+      return harness.within(6_000, `${api.name} is answered`, asked)
     }
     const register = async (): Promise<number> => {
       const { endpoints, features } = known()
       const { errorCode } = await ask(BrokerRegistration, 4, {
         brokerId: first.id,
         clusterId: cluster.clusterId,
-        incarnationId: stage.random.uuid(),
+        incarnationId: harness.random.uuid(),
         listeners: endpoints.map((endpoint) => ({ ...endpoint })),
         features: features.map(({ name, min, max }) => ({
           name,
@@ -35,7 +35,7 @@ export const scenario: Scenario = {
         })),
         rack: null,
         isMigratingZkBroker: false,
-        logDirs: [stage.random.uuid()],
+        logDirs: [harness.random.uuid()],
         previousBrokerEpoch: -1,
       })
       return errorCode
@@ -44,16 +44,18 @@ export const scenario: Scenario = {
     for (let turn = 0; turn < 5; turn++) {
       const error = await register()
       const isRefused = error === errorCodes.DUPLICATE_BROKER_REGISTRATION
-      stage.require(isRefused, 'the second process is refused while the first one lives', {
+      harness.require(isRefused, 'the second process is refused while the first one lives', {
         turn,
         error,
       })
-      await stage.pass(4_000)
+      await harness.pass(4_000)
     }
-    stage.require(stage.isUnfenced(first), 'the first process stays unfenced')
-    stage.act({ do: 'kill', node: first.id, forMs: 500 })
-    await stage.pass(1_000)
-    await stage.until('scenario', 'the broker is unfenced', 12_000, () => stage.isUnfenced(first))
+    harness.require(harness.isUnfenced(first), 'the first process stays unfenced')
+    harness.act({ do: 'kill', node: first.id, forMs: 500 })
+    await harness.pass(1_000)
+    await harness.until('scenario', 'the broker is unfenced', 12_000, () =>
+      harness.isUnfenced(first),
+    )
     const { errorCode } = await ask(BrokerHeartbeat, 1, {
       brokerId: first.id,
       brokerEpoch: former,
@@ -64,7 +66,7 @@ export const scenario: Scenario = {
       cordonedLogDirs: null,
     })
     const stale = errorCodes.STALE_BROKER_EPOCH
-    stage.require(errorCode === stale, 'a heartbeat with an old broker epoch is refused', {
+    harness.require(errorCode === stale, 'a heartbeat with an old broker epoch is refused', {
       errorCode,
     })
     const altered = await ask(AlterPartition, 3, {
@@ -72,12 +74,12 @@ export const scenario: Scenario = {
       brokerEpoch: former,
       topics: [],
     })
-    stage.require(
+    harness.require(
       altered.errorCode === stale,
       'an ISR change with an old broker epoch is refused',
       altered,
     )
-    await stage.pass(15_000)
-    stage.require(stage.isUnfenced(first), 'the broker stays unfenced')
+    await harness.pass(15_000)
+    harness.require(harness.isUnfenced(first), 'the broker stays unfenced')
   },
 }

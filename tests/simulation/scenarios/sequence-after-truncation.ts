@@ -22,10 +22,10 @@ export const scenario: Scenario = {
       topics: [{ ...topic!, configs: { 'segment.bytes': '1048576' } }],
     },
   },
-  async play(stage) {
-    const { cluster } = stage
-    const client = stage.client('careful')
-    const { producerId, producerEpoch } = await stage.within(
+  async play(harness) {
+    const { cluster } = harness
+    const client = harness.client('careful')
+    const { producerId, producerEpoch } = await harness.within(
       9_000,
       'the producer gets an id',
       takeProducerId(client, cluster.node(2).address),
@@ -54,25 +54,25 @@ export const scenario: Scenario = {
         if (why instanceof NoAnswerError) return undefined
         throw why
       })
-      return stage.within(12_000, 'the record is answered', sent)
+      return harness.within(12_000, 'the record is answered', sent)
     }
     async function stores(seq: number): Promise<void> {
       const answer = await put(seq)
       const isRight = answer?.error === errorCodes.NONE && answer.baseOffset === end
-      stage.require(isRight, 'the next sequence is stored', { seq, answer, end })
+      harness.require(isRight, 'the next sequence is stored', { seq, answer, end })
       end++
     }
 
     for (const restart of [undefined, 'kill', 'powerCut'] satisfies Restart[]) {
-      stage.require(state().leader === preferred.id, 'the first replica leads', state())
+      harness.require(state().leader === preferred.id, 'the first replica leads', state())
       for (let each = 0; each < 8; each++) await stores(sequence++)
       const others = cluster.nodes.map(({ id }) => id).filter((id) => id !== preferred.id)
-      stage.act({ do: 'halves', nodes: others, forMs: 20_000 })
+      harness.act({ do: 'halves', nodes: others, forMs: 20_000 })
       const lost = [put(sequence, preferred.id), put(sequence + 1, preferred.id)]
       const answers = await Promise.all(lost)
       const areLost = answers.every((answer) => answer?.error !== errorCodes.NONE)
-      stage.require(areLost, 'a leader that is cut off acknowledges nothing', { answers })
-      await stage.until(
+      harness.require(areLost, 'a leader that is cut off acknowledges nothing', { answers })
+      await harness.until(
         'scenario',
         'another broker leads',
         15_000,
@@ -80,16 +80,16 @@ export const scenario: Scenario = {
       )
       await stores(sequence++)
       const isIn = () => state().isr.includes(preferred.id)
-      await stage.pass(12_000)
-      await stage.until('L2', 'the first replica is in the ISR again', 30_000, isIn)
+      await harness.pass(12_000)
+      await harness.until('L2', 'the first replica is in the ISR again', 30_000, isIn)
       if (restart !== undefined) {
-        stage.act({ do: restart, node: preferred.id, forMs: 500 })
-        await stage.until('scenario', 'the first replica leaves the ISR', 15_000, () => !isIn())
-        await stage.until('L2', 'the first replica is in the ISR again', 30_000, isIn)
-        await stage.pass(1_000)
+        harness.act({ do: restart, node: preferred.id, forMs: 500 })
+        await harness.until('scenario', 'the first replica leaves the ISR', 15_000, () => !isIn())
+        await harness.until('L2', 'the first replica is in the ISR again', 30_000, isIn)
+        await harness.pass(1_000)
       }
-      stage.act({ do: 'electLeader', topic: 'first', partition: 0 })
-      await stage.until(
+      harness.act({ do: 'electLeader', topic: 'first', partition: 0 })
+      await harness.until(
         'scenario',
         'the first replica leads again',
         9_000,
@@ -98,12 +98,12 @@ export const scenario: Scenario = {
       for (let back = 1; back <= 5; back++) {
         const again = await put(sequence - back)
         const isSame = again?.error === errorCodes.NONE && again.baseOffset === end - back
-        stage.require(isSame, 'a retry gets its original offset', { restart, again, end, back })
+        harness.require(isSame, 'a retry gets its original offset', { restart, again, end, back })
       }
       await stores(sequence++)
       const gap = await put(sequence + 2)
       const isGap = gap?.error === errorCodes.OUT_OF_ORDER_SEQUENCE_NUMBER
-      stage.require(isGap, 'a gap is refused', { restart, gap })
+      harness.require(isGap, 'a gap is refused', { restart, gap })
     }
   },
 }

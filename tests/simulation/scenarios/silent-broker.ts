@@ -6,13 +6,23 @@ export const scenario: Scenario = {
     'controller has never heard from this broker, and must fence it all the same when its session ' +
     'expires.',
   script: quietScript(43, { controllers: 3 }),
-  async play(stage) {
-    const broker = stage.node('leader of first-0')
-    const controller = stage.node('controller')
-    stage.act({ do: 'isolate', node: broker.id, forMs: 20_000 })
-    stage.act({ do: 'kill', node: controller.id, forMs: 40_000 })
-    await stage.until('scenario', 'another controller leads', 10_000, () => stage.ledEpoch() > 1)
-    await stage.until('M6', 'the silent broker is fenced', 16_000, () => !stage.isUnfenced(broker))
-    await stage.within(35_000, 'its partition accepts records', stage.send(['after']))
+  async play(harness) {
+    const broker = harness.node('leader of first-0')
+    const controller = harness.node('controller')
+    harness.act({ do: 'isolate', node: broker.id, forMs: 20_000 })
+    harness.act({ do: 'kill', node: controller.id, forMs: 40_000 })
+    await harness.until(
+      'scenario',
+      'another controller leads',
+      10_000,
+      () => harness.ledEpoch() > 1,
+    )
+    await harness.until(
+      'M6',
+      'the silent broker is fenced',
+      16_000,
+      () => !harness.isUnfenced(broker),
+    )
+    await harness.within(35_000, 'its partition accepts records', harness.send(['after']))
   },
 }

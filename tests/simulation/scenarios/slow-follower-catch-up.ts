@@ -17,20 +17,20 @@ export const scenario: Scenario = {
     'leaders are elected. No more than the bytes of one fetch may be in flight to it, with few ' +
     'open fetches per leader. Its heartbeats must stay on time, and it must join the ISR.',
   script: quietScript(54, { controllers: 3, replicas: [1, 2, 3] }),
-  async play(stage) {
-    const { cluster, scheduler } = stage
+  async play(harness) {
+    const { cluster, scheduler } = harness
     const node = cluster.node(follower)
-    stage.act({ do: 'kill', node: follower, forMs: 3_600_000 })
+    harness.act({ do: 'kill', node: follower, forMs: 3_600_000 })
     const state = () => cluster.newestImage()!.topicByName('first')!.partition(0)!
-    await stage.until(
+    await harness.until(
       'scenario',
       'the follower leaves the ISR',
       15_000,
       () => state().isr.length === 2,
     )
     for (let batch = 0; batch < batches; batch++) {
-      const sent = stage.send([`${batch}-${'x'.repeat(bytes)}`])
-      await stage.within(9_000, 'the record is answered', sent)
+      const sent = harness.send([`${batch}-${'x'.repeat(bytes)}`])
+      await harness.within(9_000, 'the record is answered', sent)
     }
 
     let freeAt = 0
@@ -41,7 +41,7 @@ export const scenario: Scenario = {
     const opened = (to: number, by: number) => {
       const count = (open.get(to) ?? 0) + by
       open.set(to, count)
-      stage.require(count <= 2, 'at most two fetches are open to a leader', { to, count })
+      harness.require(count <= 2, 'at most two fetches are open to a leader', { to, count })
     }
     const heartbeats: number[] = []
     function slowly({ bytes: { length }, deliver }: Message): true {
@@ -55,7 +55,7 @@ export const scenario: Scenario = {
       })
       return true
     }
-    stage.intercept((message) => {
+    harness.intercept((message) => {
       const { from, to, what } = message
       if (from === follower && what === 'BrokerHeartbeat') heartbeats.push(scheduler.now())
       if (from === follower && what === 'Fetch') opened(to, 1)
@@ -64,22 +64,22 @@ export const scenario: Scenario = {
       return slowly(message)
     })
     cluster.start(node)
-    await stage.until('L1', 'the follower is unfenced', 10_000, () => stage.isUnfenced(node))
+    await harness.until('L1', 'the follower is unfenced', 10_000, () => harness.isUnfenced(node))
     const since = scheduler.now()
     for (const target of ['controller', 'leader of first-0', 'controller']) {
-      await stage.pass(2_000)
+      await harness.pass(2_000)
       open.clear()
-      stage.act({ do: 'kill', node: target, forMs: 1_500 })
+      harness.act({ do: 'kill', node: target, forMs: 1_500 })
     }
-    await stage.until('L2', 'the follower is in the ISR', 40_000, () =>
+    await harness.until('L2', 'the follower is in the ISR', 40_000, () =>
       state().isr.includes(follower),
     )
-    stage.require(bulk > batches * bytes, 'the follower fetched all records', { bulk })
-    stage.require(most <= inFlightMax, 'the bytes in flight are bounded', { most })
+    harness.require(bulk > batches * bytes, 'the follower fetched all records', { bulk })
+    harness.require(most <= inFlightMax, 'the bytes in flight are bounded', { most })
     const pauses = heartbeats.slice(1).map((at, index) => at - heartbeats[index]!)
     const longest = Math.max(...pauses)
-    stage.require(longest <= 5_000, 'heartbeats do not wait behind fetches', { longest })
-    const fenced = stage.fencings().filter(({ id, ms }) => id === follower && ms >= since)
-    stage.require(fenced.length === 0, 'the follower is not fenced', { fenced })
+    harness.require(longest <= 5_000, 'heartbeats do not wait behind fetches', { longest })
+    const fenced = harness.fencings().filter(({ id, ms }) => id === follower && ms >= since)
+    harness.require(fenced.length === 0, 'the follower is not fenced', { fenced })
   },
 }

@@ -1,6 +1,6 @@
 import { replaceFile } from '../../../runtime/storage/files/small-files.ts'
 import type { SimNode } from '../world/cluster.ts'
-import { quietScript, type Scenario, type Stage } from '../world/harness.ts'
+import { type Harness, quietScript, type Scenario } from '../world/harness.ts'
 
 const script = quietScript(49, {
   config: { 'metadata.log.max.record.bytes.between.snapshots': '500' },
@@ -27,25 +27,27 @@ function damage({ disk }: SimNode, path: string, how: How): void {
 
 /** @returns the error with which the node refused to start, if it did */
 async function startWithout(
-  stage: Stage,
+  harness: Harness,
   node: SimNode,
   path: string,
   how: How,
 ): Promise<string | undefined> {
-  const { cluster, checker } = stage
+  const { cluster, checker } = harness
   const before = Buffer.from(node.disk.file(path)!.data)
   damage(node, path, how)
   checker.lost(node.id)
   node.isStricken = true
   cluster.start(node)
-  const isDecided = () => node.end === undefined || stage.isUnfenced(node)
-  await stage.until('S5', `it starts or refuses, ${path} ${how}`, 30_000, isDecided)
+  const isDecided = () => node.end === undefined || harness.isUnfenced(node)
+  await harness.until('S5', `it starts or refuses, ${path} ${how}`, 30_000, isDecided)
   node.isStricken = false
   if (node.end !== undefined) return undefined
   const at = path.lastIndexOf('/')
   replaceFile(node.disk, path.slice(0, at), path.slice(at + 1), before)
   cluster.start(node)
-  await stage.until('S5', `it starts again, ${path} restored`, 30_000, () => stage.isUnfenced(node))
+  await harness.until('S5', `it starts again, ${path} restored`, 30_000, () =>
+    harness.isUnfenced(node),
+  )
   return String(node.endedBy)
 }
 
@@ -58,46 +60,46 @@ export const scenario: Scenario = {
     ...script,
     workload: { ...script.workload, groups: [{ id: 'readers', topic: 'first' }] },
   },
-  async play(stage) {
-    const { cluster } = stage
-    stage.act({ do: 'joinGroup', group: 'readers', member: 'reader' })
-    await stage.pass(5_000)
-    const sending = stage.keepSending(100)
-    await stage.pass(3_000)
+  async play(harness) {
+    const { cluster } = harness
+    harness.act({ do: 'joinGroup', group: 'readers', member: 'reader' })
+    await harness.pass(5_000)
+    const sending = harness.keepSending(100)
+    await harness.pass(3_000)
     const node = cluster.node(1)
     const isIn = () => {
       const { isr } = cluster.newestImage()!.topicByName('first')!.partition(0)!
       return isr.includes(node.id)
     }
     async function stop(isClean: boolean): Promise<void> {
-      await stage.until('L2', 'the broker is in the ISR', 30_000, isIn)
+      await harness.until('L2', 'the broker is in the ISR', 30_000, isIn)
       if (!isClean) return cluster.kill(node)
       cluster.stop(node)
-      await stage.until('scenario', 'the broker stops', 20_000, () => node.end === undefined)
+      await harness.until('scenario', 'the broker stops', 20_000, () => node.end === undefined)
     }
     await stop(true)
     const files = smallFiles(node)
-    stage.trace.note('small files', { files })
-    stage.require(files.length >= 12, 'the node has many small files', { files })
+    harness.trace.note('small files', { files })
+    harness.require(files.length >= 12, 'the node has many small files', { files })
     cluster.start(node)
     for (const path of files) {
       for (const how of ['missing', 'empty'] as const) {
-        await stage.until('L1', 'the broker is unfenced', 30_000, () => stage.isUnfenced(node))
+        await harness.until('L1', 'the broker is unfenced', 30_000, () => harness.isUnfenced(node))
         await stop(how === 'missing')
         if (node.disk.file(path) === undefined) {
           cluster.start(node)
           continue
         }
-        const why = await startWithout(stage, node, path, how)
-        stage.trace.note('started without', { path, how, why })
+        const why = await startWithout(harness, node, path, how)
+        harness.trace.note('started without', { path, how, why })
         // Without its meta.properties, a folder is not known as a log directory, so the error names
         // the folder.
         const name = path.endsWith('meta.properties') ? node.directory : path
         const isNamed = why === undefined || why.includes(name)
-        stage.require(isNamed, 'the error names the file', { path, how, why })
+        harness.require(isNamed, 'the error names the file', { path, how, why })
         // The node may have voted in this epoch (R2).
         const mustRefuse = path.endsWith('quorum-state')
-        stage.require(
+        harness.require(
           !mustRefuse || why !== undefined,
           'a voter without its quorum-state refuses to start',
           { path, how },

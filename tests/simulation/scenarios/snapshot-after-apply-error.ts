@@ -12,14 +12,14 @@ export const scenario: Scenario = {
     controllers: 3,
     config: { 'metadata.log.max.record.bytes.between.snapshots': '100' },
   }),
-  async play(stage) {
-    const { cluster } = stage
+  async play(harness) {
+    const { cluster } = harness
     const victim = cluster.nodes.find(
-      ({ id, isController }) => isController && id !== stage.node('controller').id,
+      ({ id, isController }) => isController && id !== harness.node('controller').id,
     )!
-    await stage.within(9_000, 'the creation is answered', stage.createTopic('wanted', 1))
+    await harness.within(9_000, 'the creation is answered', harness.createTopic('wanted', 1))
     const knows = () => victim.parts!.loader.image().topicByName('wanted') !== undefined
-    await stage.until('scenario', 'the voter has the topic', 2_000, knows)
+    await harness.until('scenario', 'the voter has the topic', 2_000, knows)
     const snapshots = () =>
       victim.disk
         .readdir(`${victim.directory}/${METADATA}`)
@@ -31,22 +31,22 @@ export const scenario: Scenario = {
     const before = snapshots()
     const life = victim.lives
     victim.isStricken = true
-    const removed = deleteTopic(stage.client('remover'), cluster.node(1).address, 'wanted')
+    const removed = deleteTopic(harness.client('remover'), cluster.node(1).address, 'wanted')
     const hasEnded = () => victim.end === undefined && victim.lives === life
-    await stage.until('scenario', 'the voter ends', 3_000, hasEnded)
-    stage.require(snapshots() === before, 'the voter writes no snapshot', {
+    await harness.until('scenario', 'the voter ends', 3_000, hasEnded)
+    harness.require(snapshots() === before, 'the voter writes no snapshot', {
       before,
       now: snapshots(),
     })
-    stage.require(
-      (await stage.within(9_000, 'the deletion is answered', removed)) === 0,
+    harness.require(
+      (await harness.within(9_000, 'the deletion is answered', removed)) === 0,
       'the topic is deleted',
       {},
     )
-    stage.start(victim)
-    const end = () => stage.node('controller').parts!.loader.image()
+    harness.start(victim)
+    const end = () => harness.node('controller').parts!.loader.image()
     const isRight = () =>
       victim.parts !== undefined && victim.parts.loader.image().offset === end().offset
-    await stage.until('scenario', 'the voter has the current image again', 10_000, isRight)
+    await harness.until('scenario', 'the voter has the current image again', 10_000, isRight)
   },
 }

@@ -6,25 +6,25 @@ export const scenario: Scenario = {
     'moved on. The copy must have no effect: no replica leaves the ISR, and each acknowledged ' +
     'record is on all members of the ISR.',
   script: quietScript(25, { controllers: 3 }),
-  async play(stage) {
-    const { checker, scheduler } = stage
+  async play(harness) {
+    const { checker, scheduler } = harness
     let repeated = 0
-    stage.intercept(({ to, what, deliver }) => {
+    harness.intercept(({ to, what, deliver }) => {
       if (what !== 'Fetch' || to > 3) return false
       deliver()
       scheduler.after(150 + (repeated++ % 7) * 200, deliver)
       return true
     })
-    const sending = stage.keepSending(40)
-    await stage.pass(2_000)
+    const sending = harness.keepSending(40)
+    await harness.pass(2_000)
     const changes = checker.partitions.isrChanges()
     const before = sending.acked()
-    await stage.pass(30_000)
+    await harness.pass(30_000)
     sending.stop()
-    stage.require(repeated > 200, 'fetches were repeated', { repeated })
+    harness.require(repeated > 200, 'fetches were repeated', { repeated })
     const acked = sending.acked() - before
-    stage.require(acked > 600, 'records are acknowledged as usual', { acked })
+    harness.require(acked > 600, 'records are acknowledged as usual', { acked })
     const shrunk = checker.partitions.isrChanges() - changes
-    stage.require(shrunk === 0, 'the ISR does not change', { shrunk })
+    harness.require(shrunk === 0, 'the ISR does not change', { shrunk })
   },
 }

@@ -11,18 +11,23 @@ export const scenario: Scenario = {
     'killed while tasks change hands. The next coordinator must know which tasks are not yet ' +
     'stopped, and the group must settle each time.',
   script,
-  async play(stage) {
-    const settled = () => stage.until('L5', 'the group settles', 60_000, stage.clients.areSettled)
-    stage.act({ do: 'joinGroup', group, member: 'thread-1' })
-    stage.act({ do: 'joinGroup', group, member: 'thread-4' })
+  async play(harness) {
+    const settled = () =>
+      harness.until('L5', 'the group settles', 60_000, harness.clients.areSettled)
+    harness.act({ do: 'joinGroup', group, member: 'thread-1' })
+    harness.act({ do: 'joinGroup', group, member: 'thread-4' })
     await settled()
     for (const member of ['thread-0', 'thread-3']) {
-      stage.act({ do: 'joinGroup', group, member })
-      await stage.pass(1_500)
-      stage.act({ do: 'kill', node: stage.partition('__consumer_offsets').leader, forMs: 2_000 })
+      harness.act({ do: 'joinGroup', group, member })
+      await harness.pass(1_500)
+      harness.act({
+        do: 'kill',
+        node: harness.partition('__consumer_offsets').leader,
+        forMs: 2_000,
+      })
       await settled()
     }
-    stage.act({ do: 'killMember', group, member: 'thread-1' })
+    harness.act({ do: 'killMember', group, member: 'thread-1' })
     await settled()
   },
 }

@@ -5,16 +5,16 @@ import { Fetch } from '../../../transport/schemas/01-fetch.ts'
 import { must } from '../checkers/violation.ts'
 import { setQuota, watchRate } from '../clients/quotas.ts'
 import { produceTo } from '../clients/raw-produce.ts'
-import { quietScript, type Scenario, type Stage } from '../world/harness.ts'
+import { type Harness, quietScript, type Scenario } from '../world/harness.ts'
 
 const perSecond = 1_000
 const topic = 'pair'
 /** The batches of each partition, with one record each. The last one exceeds a whole window. */
 const sizes = [1_500, 1_500, 5_000]
 
-async function fill(stage: Stage): Promise<void> {
-  const writer = stage.client('writer')
-  await stage.createTopic(topic, 2, [
+async function fill(harness: Harness): Promise<void> {
+  const writer = harness.client('writer')
+  await harness.createTopic(topic, 2, [
     [1, 2],
     [1, 2],
   ])
@@ -22,15 +22,15 @@ async function fill(stage: Stage): Promise<void> {
   for (const partition of [0, 1]) {
     for (const [index, size] of sizes.entries()) {
       const records = [{ value: `${partition} ${index}`.padEnd(size, '.') }]
-      await produceTo(writer, stage.node(1).address, { topic, partition, records })
+      await produceTo(writer, harness.node(1).address, { topic, partition, records })
     }
   }
 }
 
 /** Reads in a session, and names only the partitions whose offsets have changed. */
-async function read(stage: Stage): Promise<void> {
-  const reader = stage.client('reader')
-  const got = watchRate(stage, { perSecond, burst: 3 * perSecond + Math.max(...sizes) })
+async function read(harness: Harness): Promise<void> {
+  const reader = harness.client('reader')
+  const got = watchRate(harness, { perSecond, burst: 3 * perSecond + Math.max(...sizes) })
   const wishes = [0, 1].map((partition) => ({ partition, fetchOffset: 0, partitionMaxBytes: 1e6 }))
   let session = { sessionId: 0, sessionEpoch: 0 }
   let changed = wishes
@@ -39,7 +39,7 @@ async function read(stage: Stage): Promise<void> {
     const topics = [{ topic, partitions: session.sessionId === 0 ? wishes : changed }]
     const request = completed(Fetch.request.struct, { ...session, topics }) as Request<typeof Fetch>
     const { sessionId, responses } = await reader.request(
-      stage.node(1).address,
+      harness.node(1).address,
       Fetch,
       12,
       request,
@@ -66,9 +66,9 @@ export const scenario: Scenario = {
     'records as sent, or one partition would lose every turn. A batch that is larger than the whole ' +
     'window must arrive, too.',
   script: quietScript(72, { config: { 'quota.window.num': '3' } }),
-  async play(stage) {
-    await setQuota(stage, 'reader', { key: 'consumer_byte_rate', value: perSecond })
-    await stage.within(20_000, 'the records are stored', fill(stage))
-    await stage.within(900_000, 'the consumer ends', read(stage))
+  async play(harness) {
+    await setQuota(harness, 'reader', { key: 'consumer_byte_rate', value: perSecond })
+    await harness.within(20_000, 'the records are stored', fill(harness))
+    await harness.within(900_000, 'the consumer ends', read(harness))
   },
 }

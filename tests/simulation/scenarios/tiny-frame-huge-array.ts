@@ -1,5 +1,5 @@
 import { ApiVersions } from '../../../transport/schemas/18-api-versions.ts'
-import { quietScript, type Scenario, type Stage } from '../world/harness.ts'
+import { type Harness, quietScript, type Scenario } from '../world/harness.ts'
 
 const growthMax = 1024 * 1024
 
@@ -48,18 +48,18 @@ const frames: Record<string, Buffer> = {
  * @returns the largest growth of memory in one step, until the connection was closed or the request
  * answered
  */
-async function closes(stage: Stage, address: string, bytes: Buffer): Promise<number> {
+async function closes(harness: Harness, address: string, bytes: Buffer): Promise<number> {
   let isOpen = true
   let growth = 0
   let before = process.memoryUsage()
-  stage.scheduler.onStep(() => {
+  harness.scheduler.onStep(() => {
     if (!isOpen) return
     const now = process.memoryUsage()
     const by = now.heapUsed + now.external - before.heapUsed - before.external
     growth = Math.max(growth, by)
     before = now
   })
-  const socket = stage.cluster.sockets.connect(address, {
+  const socket = harness.cluster.sockets.connect(address, {
     opened: () => socket.send(bytes),
     frame: () => {
       isOpen = false
@@ -68,7 +68,7 @@ async function closes(stage: Stage, address: string, bytes: Buffer): Promise<num
       isOpen = false
     },
   })
-  await stage.until(
+  await harness.until(
     'W2',
     'the connection is closed or the request is answered',
     2_000,
@@ -83,35 +83,35 @@ export const scenario: Scenario = {
     'negative number, or has a batch of negative length. It may at most end its own connection. ' +
     'It must take almost no memory and must not affect other clients.',
   script: quietScript(45),
-  async play(stage) {
-    const { address, end } = stage.node('leader of first-0')
-    const other = stage.client('other')
-    const sending = stage.keepSending(100)
+  async play(harness) {
+    const { address, end } = harness.node('leader of first-0')
+    const other = harness.client('other')
+    const sending = harness.keepSending(100)
     for (const [what, bytes] of Object.entries(frames)) {
-      const growth = await closes(stage, address, bytes)
-      stage.require(growth < growthMax, 'the frame takes no memory', { what, growth })
+      const growth = await closes(harness, address, bytes)
+      harness.require(growth < growthMax, 'the frame takes no memory', { what, growth })
     }
     const produce = [int32(1), first, int32(1), int32(0), int32(negativeBatch.length)]
     const growth = await closes(
-      stage,
+      harness,
       address,
       frame(0, 3, false, produceHead, ...produce, negativeBatch),
     )
-    stage.require(growth < growthMax, 'a batch of negative length takes no memory', { growth })
+    harness.require(growth < growthMax, 'a batch of negative length takes no memory', { growth })
     const asked = other.request(address, ApiVersions, 3, {
       clientSoftwareName: 'other',
       clientSoftwareVersion: '1',
       clusterId: null,
       nodeId: -1,
     })
-    const { errorCode } = await stage.within(2_000, 'another client is answered', asked)
-    stage.require(errorCode === 0, 'another client gets no error', { errorCode })
+    const { errorCode } = await harness.within(2_000, 'another client is answered', asked)
+    harness.require(errorCode === 0, 'another client gets no error', { errorCode })
     const before = sending.acked()
-    await stage.pass(1_000)
+    await harness.pass(1_000)
     sending.stop()
-    stage.require(sending.acked() >= before + 8, 'records are acknowledged', {
+    harness.require(sending.acked() >= before + 8, 'records are acknowledged', {
       acked: sending.acked(),
     })
-    stage.require(stage.node('leader of first-0').end === end, 'the broker did not restart', {})
+    harness.require(harness.node('leader of first-0').end === end, 'the broker did not restart', {})
   },
 }

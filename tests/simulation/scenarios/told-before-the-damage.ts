@@ -8,23 +8,23 @@ export const scenario: Scenario = {
     'is committed by two of three voters. The batch must not be lost while the third voter lags ' +
     'and the damaged one has yet to fetch it again.',
   script: quietScript(54, { controllers: 3, nats: { maxPayload: 1024 * 1024 } }),
-  async play(stage) {
-    const { cluster } = stage
-    const leader = stage.node('controller')
+  async play(harness) {
+    const { cluster } = harness
+    const leader = harness.node('controller')
     const [damaged, behind] = [4, 5, 6]
       .filter((id) => id !== leader.id)
       .map((id) => cluster.node(id))
-    const held = () => stage.entries(damaged!, METADATA).length
+    const held = () => harness.entries(damaged!, METADATA).length
     const before = held()
     let tell: (() => void) | undefined
-    stage.intercept(({ from, to, what, deliver }) => {
+    harness.intercept(({ from, to, what, deliver }) => {
       if (what === 'Fetch.metadata answer') return to === behind!.id
       if (what !== 'Fetch.metadata' || from !== damaged!.id || held() === before) return false
       tell ??= deliver
       return true
     })
-    const creating = stage.createTopic('kept', 1)
-    await stage.until(
+    const creating = harness.createTopic('kept', 1)
+    await harness.until(
       'scenario',
       'the voter has stored the batch and sent its fetch',
       3_000,
@@ -32,25 +32,25 @@ export const scenario: Scenario = {
     )
     const knows = ({ parts }: typeof leader) =>
       parts?.loader.image().topicByName('kept') !== undefined
-    stage.require(!knows(leader), 'the topic is not committed yet', {})
+    harness.require(!knows(leader), 'the topic is not committed yet', {})
     cluster.kill(damaged!)
     // Damage an earlier batch than the last one. A damaged last batch would look like a write that
     // was interrupted.
-    const { file, position, size } = stage.entries(damaged!, METADATA).at(-2)!
+    const { file, position, size } = harness.entries(damaged!, METADATA).at(-2)!
     damaged!.disk.flip(file, position + size - 4, 3)
-    stage.checker.lost(damaged!.id)
+    harness.checker.lost(damaged!.id)
     tell!()
-    stage.require(
-      await stage.within(9_000, 'the creation is answered', creating),
+    harness.require(
+      await harness.within(9_000, 'the creation is answered', creating),
       'the topic is committed',
       {},
     )
-    stage.intercept(({ to, what }) => what === 'Fetch.metadata answer' && to !== leader.id)
+    harness.intercept(({ to, what }) => what === 'Fetch.metadata answer' && to !== leader.id)
     cluster.start(damaged!)
-    await stage.pass(5_000)
-    stage.require(knows(leader), 'the topic stays committed', {})
-    stage.intercept(() => false)
+    await harness.pass(5_000)
+    harness.require(knows(leader), 'the topic stays committed', {})
+    harness.intercept(() => false)
     const areWhole = () => cluster.nodes.every(knows)
-    await stage.until('scenario', 'all nodes have the topic', 20_000, areWhole)
+    await harness.until('scenario', 'all nodes have the topic', 20_000, areWhole)
   },
 }

@@ -46,15 +46,15 @@ export const scenario: Scenario = {
     ...script,
     workload: { ...script.workload, topics: [...script.workload.topics, compacted] },
   },
-  async play(stage) {
-    const { cluster } = stage
-    const client = stage.client('keyed')
+  async play(harness) {
+    const { cluster } = harness
+    const client = harness.client('keyed')
     let others = 0
     async function put(named: string, value: string | null): Promise<void> {
       const batch = { topic, partition: 0, records: [{ key: named, value }] }
       const sent = produceTo(client, cluster.node(1).address, batch)
-      const { error } = await stage.within(9_000, 'the record is answered', sent)
-      stage.require(error === errorCodes.NONE, 'the record is stored', { error })
+      const { error } = await harness.within(9_000, 'the record is answered', sent)
+      harness.require(error === errorCodes.NONE, 'the record is stored', { error })
     }
     /**
      * The cleaner only cleans closed segments, and a segment is closed when a later record is
@@ -63,7 +63,7 @@ export const scenario: Scenario = {
     async function roll(forMs: number): Promise<void> {
       for (let ms = 0; ms < forMs; ms += 400) {
         await put(`other-${others}`, `other value ${others++}`)
-        await stage.pass(400)
+        await harness.pass(400)
       }
     }
     const stored = () => [1, 2, 3].map((id) => valuesOn(cluster.node(id)))
@@ -72,10 +72,10 @@ export const scenario: Scenario = {
     await put(key, 'value')
     await put(key, null)
     await roll(3_000)
-    stage.require(haveOnly([null]), 'the value is removed, but the tombstone is kept', stored())
+    harness.require(haveOnly([null]), 'the value is removed, but the tombstone is kept', stored())
     await roll(retentionMs - 5_000)
-    stage.require(haveOnly([null]), 'the tombstone is kept for delete.retention.ms', stored())
+    harness.require(haveOnly([null]), 'the tombstone is kept for delete.retention.ms', stored())
     await roll(12_000)
-    stage.require(haveOnly([]), 'the tombstone is removed afterwards', stored())
+    harness.require(haveOnly([]), 'the tombstone is removed afterwards', stored())
   },
 }

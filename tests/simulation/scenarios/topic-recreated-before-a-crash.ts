@@ -9,34 +9,34 @@ export const scenario: Scenario = {
     'not apply them to the new log, which would then seem damaged. It must lead again and serve ' +
     'the new record.',
   script: quietScript(52, { controllers: 3, config: { 'min.insync.replicas': '1' } }),
-  async play(stage) {
-    const { cluster } = stage
+  async play(harness) {
+    const { cluster } = harness
     const [owner, other] = [cluster.node(1), cluster.node(2)]
     const restart = async (how: 'stop' | 'kill') => {
       const { parts } = owner
-      stage.act({ do: how, node: owner.id, forMs: 3_000 })
-      const isBack = () => owner.parts !== parts && stage.isUnfenced(owner)
-      await stage.until('scenario', 'the broker is unfenced', 40_000, isBack)
+      harness.act({ do: how, node: owner.id, forMs: 3_000 })
+      const isBack = () => owner.parts !== parts && harness.isUnfenced(owner)
+      await harness.until('scenario', 'the broker is unfenced', 40_000, isBack)
     }
-    await make(stage, 'again', [owner.id, other.id])
-    await write(stage, 'again', ['old-0', 'old-1', 'old-2', 'old-3'])
+    await make(harness, 'again', [owner.id, other.id])
+    await write(harness, 'again', ['old-0', 'old-1', 'old-2', 'old-3'])
     await restart('stop')
-    const leads = () => stage.partition('again').leader === owner.id
-    const areInSync = () => stage.partition('again').isr.length === 2
-    await stage.until('scenario', 'both replicas are in the ISR', 12_000, areInSync)
-    stage.act({ do: 'kill', node: other.id, forMs: 30_000 })
-    const isAlone = () => stage.partition('again').isr.join() === `${owner.id}`
-    await stage.until('scenario', 'the broker is alone in the ISR', 12_000, isAlone)
-    await remove(stage, 'again')
-    await make(stage, 'again', [owner.id, other.id])
-    await write(stage, 'again', ['new-0'])
+    const leads = () => harness.partition('again').leader === owner.id
+    const areInSync = () => harness.partition('again').isr.length === 2
+    await harness.until('scenario', 'both replicas are in the ISR', 12_000, areInSync)
+    harness.act({ do: 'kill', node: other.id, forMs: 30_000 })
+    const isAlone = () => harness.partition('again').isr.join() === `${owner.id}`
+    await harness.until('scenario', 'the broker is alone in the ISR', 12_000, isAlone)
+    await remove(harness, 'again')
+    await make(harness, 'again', [owner.id, other.id])
+    await write(harness, 'again', ['new-0'])
     await restart('kill')
-    await stage.until('L2', 'the broker leads again', 12_000, leads)
+    await harness.until('L2', 'the broker leads again', 12_000, leads)
     const place = { address: owner.address, topic: 'again' }
-    const asked = fetchFrom(stage.client('reader'), place, 0)
-    const { records, errorCode } = await stage.within(5_000, 'a fetch is answered', asked)
+    const asked = fetchFrom(harness.client('reader'), place, 0)
+    const { records, errorCode } = await harness.within(5_000, 'a fetch is answered', asked)
     const served = records.map(({ value }) => value)
     const isWhole = served.length === 1 && served[0] === 'new-0'
-    stage.require(isWhole, 'the broker serves the new record', { served, errorCode })
+    harness.require(isWhole, 'the broker serves the new record', { served, errorCode })
   },
 }

@@ -8,43 +8,43 @@ export const scenario: Scenario = {
     'This broker returns with the old log, and may or may not have a replica of the new topic. It ' +
     'must neither serve nor keep old records under the new topic.',
   script: quietScript(44, { controllers: 3, config: { 'min.insync.replicas': '1' } }),
-  async play(stage) {
-    const { cluster, checker } = stage
+  async play(harness) {
+    const { cluster, checker } = harness
     const [, other, away] = [1, 2, 3].map((id) => cluster.node(id))
     const old = Array.from({ length: 8 }, (_, index) => `old-${index}`)
     const topics = { unassigned: [1, 2], assigned: [3, 1, 2] }
     for (const topic of Object.keys(topics)) {
-      await make(stage, topic, [3, 1, 2])
-      await write(stage, topic, old)
+      await make(harness, topic, [3, 1, 2])
+      await write(harness, topic, old)
     }
-    await stage.pass(6_000)
-    stage.act({ do: 'kill', node: away!.id, forMs: 40_000 })
+    await harness.pass(6_000)
+    harness.act({ do: 'kill', node: away!.id, forMs: 40_000 })
     for (const [topic, replicas] of Object.entries(topics)) {
-      const { leader } = stage.partition(topic)
-      const moved = () => stage.partition(topic).leader !== away!.id
-      await stage.until('scenario', 'another broker leads', 12_000, moved, () => ({ leader }))
-      await remove(stage, topic)
-      await make(stage, topic, replicas)
-      await write(stage, topic, ['new-0', 'new-1', 'new-2'])
+      const { leader } = harness.partition(topic)
+      const moved = () => harness.partition(topic).leader !== away!.id
+      await harness.until('scenario', 'another broker leads', 12_000, moved, () => ({ leader }))
+      await remove(harness, topic)
+      await make(harness, topic, replicas)
+      await write(harness, topic, ['new-0', 'new-1', 'new-2'])
     }
-    const isBack = () => stage.isUnfenced(away!) && stage.partition('assigned').isr.includes(3)
-    await stage.until('scenario', 'the broker is back in the ISR', 60_000, isBack)
+    const isBack = () => harness.isUnfenced(away!) && harness.partition('assigned').isr.includes(3)
+    await harness.until('scenario', 'the broker is back in the ISR', 60_000, isBack)
     // Stop the other brokers, so that this one has to serve its log.
-    stage.act({ do: 'kill', node: 1, forMs: 30_000 })
-    stage.act({ do: 'kill', node: other!.id, forMs: 30_000 })
-    const leads = () => stage.partition('assigned').leader === away!.id
-    await stage.until('scenario', 'the broker leads', 12_000, leads)
-    const asker = stage.client('reader')
+    harness.act({ do: 'kill', node: 1, forMs: 30_000 })
+    harness.act({ do: 'kill', node: other!.id, forMs: 30_000 })
+    const leads = () => harness.partition('assigned').leader === away!.id
+    await harness.until('scenario', 'the broker leads', 12_000, leads)
+    const asker = harness.client('reader')
     const { address } = away!
     for (const topic of Object.keys(topics)) {
       for (let offset = 0; offset < old.length; offset++) {
         const asked = fetchFrom(asker, { address, topic }, offset)
-        const { records, errorCode } = await stage.within(5_000, 'a fetch is answered', asked)
+        const { records, errorCode } = await harness.within(5_000, 'a fetch is answered', asked)
         const served = records.map(({ value }) => value)
         const isNew = served.every((value) => value.startsWith('new-'))
-        stage.require(isNew, 'no old record is served', { topic, offset, served, errorCode })
+        harness.require(isNew, 'no old record is served', { topic, offset, served, errorCode })
         const isThere = topic === 'assigned' && offset < 3
-        stage.require(
+        harness.require(
           served.length > 0 === isThere,
           'new records are served if the broker has a replica',
           { topic, offset, served },
@@ -52,9 +52,9 @@ export const scenario: Scenario = {
       }
     }
     const held = checker.logs.view(away!.id, 'unassigned-0')
-    stage.require(held === undefined, 'a log without a replica of the new topic is set aside', {
+    harness.require(held === undefined, 'a log without a replica of the new topic is set aside', {
       held,
     })
-    await stage.pass(30_000)
+    await harness.pass(30_000)
   },
 }

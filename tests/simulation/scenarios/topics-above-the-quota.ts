@@ -2,13 +2,13 @@ import { errorName } from '../../../transport/protocol/errors.ts'
 import { CreateTopics } from '../../../transport/schemas/19-create-topics.ts'
 import { must } from '../checkers/violation.ts'
 import { setQuota, watchRate } from '../clients/quotas.ts'
-import { quietScript, type Scenario, type Stage } from '../world/harness.ts'
+import { type Harness, quietScript, type Scenario } from '../world/harness.ts'
 
 const numPartitions = 3
 
-async function createMany(stage: Stage): Promise<void> {
-  const client = stage.client('eager')
-  const created = watchRate(stage, { perSecond: 1, burst: 2 + numPartitions })
+async function createMany(harness: Harness): Promise<void> {
+  const client = harness.client('eager')
+  const created = watchRate(harness, { perSecond: 1, burst: 2 + numPartitions })
   async function create(name: string) {
     const topic = { name, numPartitions, replicationFactor: 3, assignments: [], configs: [] }
     const request = { topics: [topic], timeoutMs: 5_000, validateOnly: false }
@@ -31,8 +31,8 @@ export const scenario: Scenario = {
     'KIP-599: a client creates topics through all brokers, faster than its mutation quota allows. The ' +
     'controller must count them together, create none that it refuses, and name a sufficient pause.',
   script: quietScript(73, { config: { 'controller.quota.window.num': '2' } }),
-  async play(stage) {
-    await setQuota(stage, 'eager', { key: 'controller_mutation_rate', value: 1 })
-    await stage.within(30_000, 'all topics are created', createMany(stage))
+  async play(harness) {
+    await setQuota(harness, 'eager', { key: 'controller_mutation_rate', value: 1 })
+    await harness.within(30_000, 'all topics are created', createMany(harness))
   },
 }

@@ -24,9 +24,9 @@ export const scenario: Scenario = {
     'active one. The cleaner chose this log again and again without cleaning it, so no other log got ' +
     'its turn. Both logs must be compacted up to their last stable offsets.',
   script: { ...script, workload: { ...script.workload, topics } },
-  async play(stage) {
-    const { cluster, checker } = stage
-    const client = stage.client('keyed')
+  async play(harness) {
+    const { cluster, checker } = harness
+    const client = harness.client('keyed')
     const producer = createTransactionalProducer(client, {
       transactionalId: 'long',
       protocol: 'raising',
@@ -34,7 +34,7 @@ export const scenario: Scenario = {
       topic: 'spanned',
       keyOf: () => 'key',
     })
-    await stage.within(30_000, 'the producer gets its epoch', producer.init())
+    await harness.within(30_000, 'the producer gets its epoch', producer.init())
     const rounds = Array.from({ length: 8 }, () => ({ partitions: [0], batches: [1], offsets: [] }))
     const topic = { topic: 'spanned', topicId: cluster.newestImage()!.topicByName('spanned')!.id }
     const values = { name: 'long', padding: padded('spanned', 0), topic }
@@ -46,10 +46,11 @@ export const scenario: Scenario = {
         committingOffset: () => () => {},
         ending() {},
         refused() {},
-        ended: (outcome) => stage.require(outcome === 'committed', 'the transaction is committed'),
+        ended: (outcome) =>
+          harness.require(outcome === 'committed', 'the transaction is committed'),
       },
     )
-    await stage.within(30_000, 'the transaction ends', committed)
+    await harness.within(30_000, 'the transaction ends', committed)
     for (let number = 0; number < 20; number++) {
       const records = [{ key: 'key', value: padded('plain', number) }]
       const sent = produceTo(client, cluster.node(1).address, {
@@ -57,11 +58,11 @@ export const scenario: Scenario = {
         partition: 0,
         records,
       })
-      const { error } = await stage.within(9_000, 'the record is answered', sent)
-      stage.require(error === errorCodes.NONE, 'the record is stored', { error })
+      const { error } = await harness.within(9_000, 'the record is answered', sent)
+      harness.require(error === errorCodes.NONE, 'the record is stored', { error })
     }
-    await stage.pass(3_000)
+    await harness.pass(3_000)
     const dirty = uncompacted(cluster, checker.logs)
-    stage.require(dirty.length === 0, 'both topics are compacted', { dirty })
+    harness.require(dirty.length === 0, 'both topics are compacted', { dirty })
   },
 }

@@ -12,39 +12,39 @@ export const scenario: Scenario = {
     replicas: [1, 2],
     config: { 'min.insync.replicas': '1' },
   }),
-  async play(stage) {
-    const { checker, cluster, scheduler } = stage
+  async play(harness) {
+    const { checker, cluster, scheduler } = harness
     const [leader, follower] = [cluster.node(1), cluster.node(2)]
-    await stage.within(5_000, 'the record is answered', stage.send(['before']))
-    await stage.pass(1_000)
+    await harness.within(5_000, 'the record is answered', harness.send(['before']))
+    await harness.pass(1_000)
     const isThere = (id: number, base: number) => checker.logs.entryAt(id, name, base) !== undefined
     // This answer is the last one that the follower gets, so it never learns that m is committed.
-    stage.intercept(
+    harness.intercept(
       ({ from, to, what }) =>
         what === 'Fetch answer' && from === leader.id && to === follower.id && isThere(2, 1),
     )
-    const outcome = await stage.within(5_000, 'm is acknowledged', stage.send(['m']))
-    stage.require(outcome.acked && outcome.baseOffset === 1, 'm is at offset 1', { outcome })
+    const outcome = await harness.within(5_000, 'm is acknowledged', harness.send(['m']))
+    harness.require(outcome.acked && outcome.baseOffset === 1, 'm is at offset 1', { outcome })
     let cut: number | undefined
     scheduler.onStep(() => {
       if (cut === undefined && !isThere(follower.id, 1)) cut = scheduler.now()
     })
-    stage.act({ do: 'kill', node: leader.id, forMs: 20_000 })
+    harness.act({ do: 'kill', node: leader.id, forMs: 20_000 })
     const leads = () =>
       cluster.newestImage()?.topicByName('first')?.partition(0)?.leader === follower.id
-    await stage.until('scenario', 'the follower leads', 12_000, leads)
-    stage.act({ do: 'kill', node: follower.id, forMs: 1_500 })
-    await stage.pass(1_000)
-    await stage.until(
+    await harness.until('scenario', 'the follower leads', 12_000, leads)
+    harness.act({ do: 'kill', node: follower.id, forMs: 1_500 })
+    await harness.pass(1_000)
+    await harness.until(
       'scenario',
       'the follower leads again',
       12_000,
-      () => leads() && stage.isUnfenced(follower),
+      () => leads() && harness.isUnfenced(follower),
     )
-    await stage.within(10_000, 'the follower accepts records', stage.send(['after']))
-    stage.intercept(() => false)
-    await stage.pass(25_000)
-    stage.require(cut === undefined, 'the follower never loses m', { cut })
-    stage.require(isThere(leader.id, 1), 'the former leader has m')
+    await harness.within(10_000, 'the follower accepts records', harness.send(['after']))
+    harness.intercept(() => false)
+    await harness.pass(25_000)
+    harness.require(cut === undefined, 'the follower never loses m', { cut })
+    harness.require(isThere(leader.id, 1), 'the former leader has m')
   },
 }

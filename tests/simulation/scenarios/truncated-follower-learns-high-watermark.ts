@@ -13,27 +13,27 @@ export const scenario: Scenario = {
     'high watermark, which the follower does not take while it truncates. The leader must send ' +
     'the high watermark again, even if the partition gets no new records.',
   script,
-  async play(stage) {
-    const { cluster } = stage
+  async play(harness) {
+    const { cluster } = harness
     const [a, b] = [cluster.node(2), cluster.node(1)]
-    await stage.within(5_000, 'm1 is acknowledged', stage.send(['m1']))
-    stage.intercept(({ from, what }) => what === 'Fetch answer' && from === b.id)
-    const unknown = stage.send(['m2'])
-    const endOf = (node: typeof a) => (stage.entries(node).at(-1)?.last ?? -1) + 1
-    await stage.until('scenario', 'B stores m2', 5_000, () => endOf(b) === 2)
-    stage.cutPower(b, 'kept')
-    stage.intercept(() => false)
+    await harness.within(5_000, 'm1 is acknowledged', harness.send(['m1']))
+    harness.intercept(({ from, what }) => what === 'Fetch answer' && from === b.id)
+    const unknown = harness.send(['m2'])
+    const endOf = (node: typeof a) => (harness.entries(node).at(-1)?.last ?? -1) + 1
+    await harness.until('scenario', 'B stores m2', 5_000, () => endOf(b) === 2)
+    harness.cutPower(b, 'kept')
+    harness.intercept(() => false)
     // Keep the producer away from A, so that A gets no new records.
     cluster.sockets.unreachable.add(a.id)
-    await stage.until('scenario', 'A leads', 12_000, () => stage.partition().leader === a.id)
-    stage.require(endOf(a) === 1, 'only B has m2')
-    stage.start(b)
-    const isBack = () => stage.partition().isr.includes(b.id)
-    await stage.until('scenario', 'B is in the ISR', 12_000, isBack)
-    stage.require(endOf(b) === 1, 'B has dropped m2')
-    const knows = () => stage.row(b).highWatermark === 1
-    await stage.until('scenario', 'B learns the high watermark', 2_000, knows)
+    await harness.until('scenario', 'A leads', 12_000, () => harness.partition().leader === a.id)
+    harness.require(endOf(a) === 1, 'only B has m2')
+    harness.start(b)
+    const isBack = () => harness.partition().isr.includes(b.id)
+    await harness.until('scenario', 'B is in the ISR', 12_000, isBack)
+    harness.require(endOf(b) === 1, 'B has dropped m2')
+    const knows = () => harness.row(b).highWatermark === 1
+    await harness.until('scenario', 'B learns the high watermark', 2_000, knows)
     cluster.sockets.unreachable.delete(a.id)
-    await stage.within(15_000, 'the producer sends m2 again', unknown)
+    await harness.within(15_000, 'the producer sends m2 again', unknown)
   },
 }

@@ -1,6 +1,6 @@
 import { must } from '../checkers/violation.ts'
 import { createGroups } from '../clients/groups.ts'
-import { quietScript, type Scenario, type Stage } from '../world/harness.ts'
+import { type Harness, quietScript, type Scenario } from '../world/harness.ts'
 
 const group = 'crowd'
 /** Each partition is checked throughout the ten minutes, so more of them would cost too much. */
@@ -9,8 +9,8 @@ const heartbeatMs = 5_000
 /** Two heartbeats, and the time that their requests and commits take. */
 const settleMs = 2 * heartbeatMs + 100
 
-function killCoordinator(stage: Stage): void {
-  stage.act({ do: 'kill', node: stage.partition('__consumer_offsets').leader, forMs: 3_000 })
+function killCoordinator(harness: Harness): void {
+  harness.act({ do: 'kill', node: harness.partition('__consumer_offsets').leader, forMs: 3_000 })
 }
 
 export const scenario: Scenario = {
@@ -27,18 +27,18 @@ export const scenario: Scenario = {
       'offsets.topic.replication.factor': '1',
     },
   }),
-  async play(stage) {
-    const random = stage.random.fork('crowd')
+  async play(harness) {
+    const random = harness.random.fork('crowd')
     const replicas = Array.from({ length: topic.partitions }, () => [1])
-    const created = stage.createTopic(topic.name, topic.partitions, replicas)
-    stage.require(
-      await stage.within(10_000, 'the request is answered', created),
+    const created = harness.createTopic(topic.name, topic.partitions, replicas)
+    harness.require(
+      await harness.within(10_000, 'the request is answered', created),
       'the topic exists',
     )
     const groups = createGroups(
       [{ id: group, topic: topic.name, members: 'plain' }],
       [topic],
-      stage,
+      harness,
     )
     const running: string[] = []
     let joined = 0
@@ -54,17 +54,17 @@ export const scenario: Scenario = {
 
     while (joined < 200) {
       join()
-      await stage.pass(random.exponential(25))
+      await harness.pass(random.exponential(25))
     }
     for (let minute = 0; minute < 10; minute++) {
       const killAt = random.below(20)
       for (let change = 0; change < 50; change++) {
-        await stage.pass(random.between(0, 2_000))
-        if (change === killAt) killCoordinator(stage)
+        await harness.pass(random.between(0, 2_000))
+        if (change === killAt) killCoordinator(harness)
         if (random.chance(running.length > 200 ? 0.7 : 0.3)) leave()
         else join()
       }
-      await stage.pass(settleMs)
+      await harness.pass(settleMs)
       must(groups.areSettled(), 'G12', 'the group settles within two heartbeats', () => ({
         minute,
       }))

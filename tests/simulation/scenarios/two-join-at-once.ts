@@ -6,19 +6,19 @@ export const scenario: Scenario = {
     'first one to the ISR, and the answer is delayed. The high watermark must wait for both, so ' +
     'that a replica that is about to join the ISR misses no committed record.',
   script: quietScript(33, { controllers: 3, config: { 'min.insync.replicas': '1' } }),
-  async play(stage) {
-    await stage.within(5_000, 'the record is answered', stage.send(['before']))
-    const leader = stage.node('leader of first-0')
+  async play(harness) {
+    await harness.within(5_000, 'the record is answered', harness.send(['before']))
+    const leader = harness.node('leader of first-0')
     const row = [...leader.parts!.broker!.host.replicas.rows()].find(
       ({ topic }) => topic === 'first',
     )!
     const others = [1, 2, 3].filter((id) => id !== leader.id)
-    for (const id of others) stage.act({ do: 'kill', node: id, forMs: 15_000 })
+    for (const id of others) harness.act({ do: 'kill', node: id, forMs: 15_000 })
     const isAlone = () => row.context.isr.length === 1
-    await stage.until('scenario', 'the followers leave the ISR', 14_000, isAlone)
+    await harness.until('scenario', 'the followers leave the ISR', 14_000, isAlone)
     let held: (() => void)[] | undefined = []
     let silent: number | undefined
-    stage.intercept(({ from, to, what, deliver }) => {
+    harness.intercept(({ from, to, what, deliver }) => {
       const isIt = from === silent && to === leader.id && what === 'Fetch'
       if (held === undefined || (what !== 'AlterPartition' && !isIt)) return false
       held.push(deliver)
@@ -28,29 +28,29 @@ export const scenario: Scenario = {
     const areBack = () =>
       row.followers.every(({ logEndOffset }) => logEndOffset === end()) &&
       row.context.proposedIsr !== row.context.isr
-    await stage.until(
+    await harness.until(
       'scenario',
       'both have caught up, and one is proposed for the ISR',
       20_000,
       areBack,
     )
     silent = others.find((id) => !row.context.proposedIsr.includes(id))
-    stage.require(silent !== undefined, 'the other follower is not proposed', {
+    harness.require(silent !== undefined, 'the other follower is not proposed', {
       context: row.context,
     })
     const before = row.highWatermark
-    const sent = stage.send(['between'])
+    const sent = harness.send(['between'])
     const has = (id: number) =>
       row.followers.find((follower) => follower.id === id)!.logEndOffset === end()
     const isFetched = () => end() > before && others.some((id) => id !== silent && has(id))
-    await stage.until('scenario', 'the first follower has the next record', 5_000, isFetched)
-    await stage.pass(1_000)
-    stage.require(!has(silent!), 'the second follower does not have the next record', { silent })
-    stage.require(row.highWatermark === before, 'the record is not committed', { before })
+    await harness.until('scenario', 'the first follower has the next record', 5_000, isFetched)
+    await harness.pass(1_000)
+    harness.require(!has(silent!), 'the second follower does not have the next record', { silent })
+    harness.require(row.highWatermark === before, 'the record is not committed', { before })
     const late = held
     held = undefined
     for (const deliver of late) deliver()
-    const { acked } = await stage.within(20_000, 'the record is answered', sent)
-    stage.require(acked, 'the record is acknowledged', {})
+    const { acked } = await harness.within(20_000, 'the record is answered', sent)
+    harness.require(acked, 'the record is acknowledged', {})
   },
 }

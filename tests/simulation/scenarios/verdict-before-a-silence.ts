@@ -6,29 +6,39 @@ export const scenario: Scenario = {
     'but the standby controllers get neither its messages nor a "no responders" for it. When one ' +
     'of them becomes active, it must give the broker a full session.',
   script: quietScript(66, { controllers: 3 }),
-  async play(stage) {
-    const { cluster, scheduler } = stage
+  async play(harness) {
+    const { cluster, scheduler } = harness
     const broker = cluster.node(1)
-    const active = stage.node('controller')
+    const active = harness.node('controller')
     const standbys = cluster.nodes.filter((node) => node.isController && node !== active)
-    await stage.pass(5_000)
+    await harness.pass(5_000)
     cluster.network.revoke(broker.id)
-    await stage.until('scenario', 'the broker is fenced', 15_000, () => !stage.isUnfenced(broker))
-    await stage.pass(2_000)
-    stage.intercept(({ from, to }) =>
+    await harness.until(
+      'scenario',
+      'the broker is fenced',
+      15_000,
+      () => !harness.isUnfenced(broker),
+    )
+    await harness.pass(2_000)
+    harness.intercept(({ from, to }) =>
       standbys.some(({ id }) => (from === id ? to : from) === broker.id && [from, to].includes(id)),
     )
     cluster.network.grant(broker.id)
-    await stage.until('N7', 'the broker is unfenced', 15_000, () => stage.isUnfenced(broker))
+    await harness.until('N7', 'the broker is unfenced', 15_000, () => harness.isUnfenced(broker))
     const backAt = scheduler.now()
-    await stage.pass(40_000)
-    const former = stage.ledEpoch()
-    stage.act({ do: 'kill', node: active.id, forMs: 10_000 })
-    await stage.until('L1', 'the next controller leads', 10_000, () => stage.ledEpoch() > former)
-    await stage.pass(1_000)
-    stage.intercept(() => false)
-    await stage.pass(12_000)
-    const fenced = stage.fencings().filter(({ ms }) => ms >= backAt)
-    stage.require(fenced.length === 0, 'no broker is fenced', { fenced })
+    await harness.pass(40_000)
+    const former = harness.ledEpoch()
+    harness.act({ do: 'kill', node: active.id, forMs: 10_000 })
+    await harness.until(
+      'L1',
+      'the next controller leads',
+      10_000,
+      () => harness.ledEpoch() > former,
+    )
+    await harness.pass(1_000)
+    harness.intercept(() => false)
+    await harness.pass(12_000)
+    const fenced = harness.fencings().filter(({ ms }) => ms >= backAt)
+    harness.require(fenced.length === 0, 'no broker is fenced', { fenced })
   },
 }

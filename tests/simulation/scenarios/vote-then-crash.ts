@@ -13,11 +13,11 @@ export const scenario: Scenario = {
     'with a longer log asks for a vote in the same epoch. The voter must refuse before and after ' +
     'its restart, since its vote was durable.',
   script: quietScript(23, { controllers: 3 }),
-  async play(stage) {
-    const { cluster, checker } = stage
-    const former = stage.node('controller')
+  async play(harness) {
+    const { cluster, checker } = harness
+    const former = harness.node('controller')
     let voted: { voter: number; state: State } | undefined
-    stage.intercept(({ from, to, what }) => {
+    harness.intercept(({ from, to, what }) => {
       if (what !== 'Vote answer' || voted !== undefined) return false
       const { disk } = cluster.node(from)
       const state = JSON.parse(
@@ -27,17 +27,17 @@ export const scenario: Scenario = {
       voted = { voter: from, state }
       return true
     })
-    stage.act({ do: 'kill', node: former.id, forMs: 20_000 })
-    await stage.until('scenario', 'a voter has voted', 10_000, () => voted !== undefined)
+    harness.act({ do: 'kill', node: former.id, forMs: 20_000 })
+    await harness.until('scenario', 'a voter has voted', 10_000, () => voted !== undefined)
     const { voter: id, state } = voted!
     const voter = cluster.node(id)
     // The address of the dead leader is free, so the second candidate uses it.
     const link = cluster.network.link({
       clusterId: cluster.clusterId,
       self: { nodeId: former.id, incarnationId: cluster.clusterId },
-      machine: createMachine(stage.scheduler),
-      onHandlerError: (_, why) => stage.fail(why),
-      onOlderProcess: () => stage.fail(new Error('the former leader is dead')),
+      machine: createMachine(harness.scheduler),
+      onHandlerError: (_, why) => harness.fail(why),
+      onOlderProcess: () => harness.fail(new Error('the former leader is dead')),
     })
     await link.connect()
     const partition = {
@@ -63,19 +63,19 @@ export const scenario: Scenario = {
         },
         { timeoutMs: 2_000, lane: 'control' },
       )
-      const { topics } = await stage.within(3_000, 'the voter answers', asked)
+      const { topics } = await harness.within(3_000, 'the voter answers', asked)
       const answer = topics[0]!.partitions[0]!
-      stage.require(answer.errorCode === errorCodes.NONE, 'the request is valid', { answer })
-      stage.require(!answer.voteGranted, 'a voter grants one vote per epoch', { answer, state })
+      harness.require(answer.errorCode === errorCodes.NONE, 'the request is valid', { answer })
+      harness.require(!answer.voteGranted, 'a voter grants one vote per epoch', { answer, state })
     }
     await askAgain()
     cluster.powerCut(voter)
     checker.logs.forget(id)
     cluster.start(voter)
     const runs = () => (voter.parts?.quorum.leaderAndEpoch().epoch ?? -1) >= state.leaderEpoch
-    await stage.until('R2', 'the voter knows the epoch in which it voted', 2_000, runs)
+    await harness.until('R2', 'the voter knows the epoch in which it voted', 2_000, runs)
     await askAgain()
     await link.close()
-    await stage.until('L1', 'the quorum has a leader', 30_000, () => stage.ledEpoch() > 0)
+    await harness.until('L1', 'the quorum has a leader', 30_000, () => harness.ledEpoch() > 0)
   },
 }

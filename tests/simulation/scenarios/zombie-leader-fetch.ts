@@ -4,14 +4,14 @@ import { Produce } from '../../../transport/schemas/00-produce.ts'
 import { Fetch } from '../../../transport/schemas/01-fetch.ts'
 import { NO_TOPIC_ID } from '../clients/client.ts'
 import { fetchRequest } from '../clients/consumer.ts'
-import { quietScript, type Scenario, type Stage } from '../world/harness.ts'
+import { type Harness, quietScript, type Scenario } from '../world/harness.ts'
 
 const from = { topic: 'first', partition: 0, offset: 0 }
 
 /** The error with which a broker answers a fetch that has this leader epoch. */
-async function fetchError(stage: Stage, address: string, leaderEpoch: number): Promise<number> {
-  const asked = stage.client('asker').request(address, Fetch, 12, fetchRequest(from, leaderEpoch))
-  const { responses } = await stage.within(5_000, 'a fetch is answered', asked)
+async function fetchError(harness: Harness, address: string, leaderEpoch: number): Promise<number> {
+  const asked = harness.client('asker').request(address, Fetch, 12, fetchRequest(from, leaderEpoch))
+  const { responses } = await harness.within(5_000, 'a fetch is answered', asked)
   return responses[0]!.partitions[0]!.errorCode
 }
 
@@ -21,33 +21,33 @@ export const scenario: Scenario = {
     'leads. Clients can tell the two apart by their leader epochs. The old leader must ' +
     'acknowledge nothing, and no replica may truncate its log to match it.',
   script: quietScript(22, { controllers: 3 }),
-  async play(stage) {
-    const { cluster, checker } = stage
+  async play(harness) {
+    const { cluster, checker } = harness
     for (let index = 0; index < 5; index++) {
-      await stage.within(5_000, 'the record is answered', stage.send([`before-${index}`]))
+      await harness.within(5_000, 'the record is answered', harness.send([`before-${index}`]))
     }
-    const zombie = stage.node('leader of first-0')
+    const zombie = harness.node('leader of first-0')
     const state = () => cluster.newestImage()!.topicByName('first')!.partition(0)!
     const { leaderEpoch: former } = state()
-    stage.act({ do: 'oneWay', from: [zombie.id], to: [4, 5, 6], forMs: 40_000 })
-    stage.act({ do: 'oneWay', from: [4, 5, 6], to: [zombie.id], forMs: 40_000 })
-    await stage.until(
+    harness.act({ do: 'oneWay', from: [zombie.id], to: [4, 5, 6], forMs: 40_000 })
+    harness.act({ do: 'oneWay', from: [4, 5, 6], to: [zombie.id], forMs: 40_000 })
+    await harness.until(
       'scenario',
       'another broker leads',
       15_000,
       () => state().leader !== zombie.id,
     )
-    const leader = stage.node('leader of first-0')
+    const leader = harness.node('leader of first-0')
     const followers = [1, 2, 3].filter((id) => id !== zombie.id)
     const before = followers.map((id) => [...(checker.logs.view(id, 'first-0')?.entries ?? [])])
-    const ofZombie = await fetchError(stage, zombie.address, state().leaderEpoch)
-    stage.require(
+    const ofZombie = await fetchError(harness, zombie.address, state().leaderEpoch)
+    harness.require(
       ofZombie === errorCodes.UNKNOWN_LEADER_EPOCH,
       'the old leader does not know the newer epoch',
       { ofZombie },
     )
-    const ofLeader = await fetchError(stage, leader.address, former)
-    stage.require(
+    const ofLeader = await fetchError(harness, leader.address, former)
+    harness.require(
       ofLeader === errorCodes.FENCED_LEADER_EPOCH,
       'the new leader fences the older epoch',
       { ofLeader },
@@ -64,7 +64,7 @@ export const scenario: Scenario = {
     const topicData = [
       { name: 'first', topicId: NO_TOPIC_ID, partitionData: [{ index: 0, records }] },
     ]
-    const produced = stage
+    const produced = harness
       .client('believer')
       .request(
         zombie.address,
@@ -73,18 +73,18 @@ export const scenario: Scenario = {
         { transactionalId: null, acks: -1, timeoutMs: 3_000, topicData },
         8_000,
       )
-    const answer = await stage.within(9_000, 'the zombie answers', produced)
+    const answer = await harness.within(9_000, 'the zombie answers', produced)
     const { errorCode } = answer.responses[0]!.partitionResponses[0]!
-    stage.require(errorCode !== errorCodes.NONE, 'the old leader acknowledges nothing', {
+    harness.require(errorCode !== errorCodes.NONE, 'the old leader acknowledges nothing', {
       errorCode,
     })
-    await stage.within(10_000, 'the new leader answers', stage.send(['after']))
-    await stage.pass(40_000)
+    await harness.within(10_000, 'the new leader answers', harness.send(['after']))
+    await harness.pass(40_000)
     for (const [index, id] of followers.entries()) {
       const lost = before[index]!.filter(
         ({ base, crc }) => checker.logs.entryAt(id, 'first-0', base)?.crc !== crc,
       )
-      stage.require(lost.length === 0, 'no record was truncated', { id, lost })
+      harness.require(lost.length === 0, 'no record was truncated', { id, lost })
     }
   },
 }

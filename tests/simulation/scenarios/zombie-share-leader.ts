@@ -15,30 +15,38 @@ export const scenario: Scenario = {
     'holds one of its records. The next leader has read the state already. So the old one must not ' +
     'confirm that the record is accepted: the next one would deliver it again.',
   script,
-  async play(stage) {
-    const creating = stage.createTopic(SHARE_STATE_TOPIC, 1, [[3, 2]])
-    stage.require(await stage.within(9_000, 'an answer comes', creating), 'the topic is created')
-    const { checker, key } = await processAndLeave(stage)
-    await stage.within(5_000, 'a record is written', stage.send(['contested']))
+  async play(harness) {
+    const creating = harness.createTopic(SHARE_STATE_TOPIC, 1, [[3, 2]])
+    harness.require(
+      await harness.within(9_000, 'an answer comes', creating),
+      'the topic is created',
+    )
+    const { checker, key } = await processAndLeave(harness)
+    await harness.within(5_000, 'a record is written', harness.send(['contested']))
     async function acquireAt(nodeId: number) {
-      const ask = shareRequests(stage.client(`member at ${nodeId}`), workers, checker)
+      const ask = shareRequests(harness.client(`member at ${nodeId}`), workers, checker)
       const from = { topicId: key.topicId, nodeId }
       let held: Delivery[] = []
       // Some fetches do not wait for the state to be loaded.
       for (let attempt = 0; attempt < 5 && held.length === 0; attempt++) {
-        held = (await stage.within(5_000, 'the fetch is answered', ask.fetch(from, [0]))).held
+        held = (await harness.within(5_000, 'the fetch is answered', ask.fetch(from, [0]))).held
       }
-      stage.require(held.length === 1, 'the leader delivers the record', { nodeId, held })
+      harness.require(held.length === 1, 'the leader delivers the record', { nodeId, held })
       return () => ask.acknowledge(from, [{ ...held[0]!, type: ACCEPT }])
     }
     const acceptAtZombie = await acquireAt(1)
-    stage.act({ do: 'oneWay', from: [1], to: [4], forMs: 30_000 })
-    stage.act({ do: 'oneWay', from: [4], to: [1], forMs: 30_000 })
-    await stage.until('scenario', 'broker 2 leads', 15_000, () => stage.partition().leader === 2)
-    await stage.pass(1_000)
+    harness.act({ do: 'oneWay', from: [1], to: [4], forMs: 30_000 })
+    harness.act({ do: 'oneWay', from: [4], to: [1], forMs: 30_000 })
+    await harness.until(
+      'scenario',
+      'broker 2 leads',
+      15_000,
+      () => harness.partition().leader === 2,
+    )
+    await harness.pass(1_000)
     await acquireAt(2)
-    await stage.within(9_000, 'the old leader answers', acceptAtZombie())
+    await harness.within(9_000, 'the old leader answers', acceptAtZombie())
     // The lock at the next leader runs out, and the last member gets the record.
-    await stage.pass(20_000)
+    await harness.pass(20_000)
   },
 }

@@ -19,7 +19,7 @@ import {
 import { bootstrapRecords } from '../../../runtime/storage/format/features.ts'
 import { voterOf } from '../../../runtime/storage/format/voters.ts'
 import { UserError } from '../../../runtime/system/user-error.ts'
-import { createSecondProcesses, type Namesake } from '../faults/second-process.ts'
+import { createSecondProcesses, type DuplicateProcess } from '../faults/second-process.ts'
 import { createDisk, type SimDisk } from './disk.ts'
 import { createNatsNetwork } from './nats-network.ts'
 import { createNetwork, type SimNetwork } from './network.ts'
@@ -62,7 +62,7 @@ export type SimNode = {
    */
   refused: ((why: unknown) => void) | undefined
   /** Ends the other processes with the same node id. */
-  readonly namesakes: Set<() => void>
+  readonly duplicates: Set<() => void>
   /** The error of the latest life that ended by itself. */
   endedBy: unknown
   /** The node was asked to stop in this life, so it asks to be fenced. */
@@ -104,7 +104,7 @@ export type SimCluster = {
    * as if somebody had copied the configuration. It ends together with the current life of the
    * node. This works only over the production link.
    */
-  startNamesake(node: SimNode): Namesake
+  startDuplicate(node: SimNode): DuplicateProcess
   /** @param chance decides which of the unsynced data survives */
   powerCut(node: SimNode, chance?: SeededRandom): void
   /**
@@ -194,7 +194,7 @@ export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimClus
       awakeSinceMs: 0,
       isStricken: false,
       refused: undefined,
-      namesakes: new Set(),
+      duplicates: new Set(),
       endedBy: undefined,
       isStopping: false,
       isSuspect: false,
@@ -257,7 +257,7 @@ export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimClus
     node.isStopping = false
     node.offline.clear()
     node.disk.processEnded()
-    for (const end of [...node.namesakes]) end()
+    for (const end of [...node.duplicates]) end()
   }
 
   /** The node ended by itself, which is correct if its disk failed. */
@@ -377,7 +377,7 @@ export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimClus
     start,
     kill,
     startTwin: seconds.startTwin,
-    startNamesake: seconds.startNamesake,
+    startDuplicate: seconds.startDuplicate,
     stop(node) {
       trace.note('stop', { node: node.id, life: node.lives })
       const { running, end } = node

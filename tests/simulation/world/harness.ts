@@ -1,5 +1,5 @@
 /**
- * The stage for a named scenario: a simulated cluster with its clients, control of each message,
+ * The harness for a named scenario: a simulated cluster with its clients, control of each message,
  * and functions that state what must hold. Faults use the same actions as in a script.
  */
 import type { PartitionState } from '../../../actors/metadata/image.ts'
@@ -26,10 +26,10 @@ export type Scenario = {
   script: Script
   /** Called before the first node starts. */
   prepare?(world: World): void
-  play(stage: Stage): Promise<void>
+  play(harness: Harness): Promise<void>
 }
 
-export type Stage = World & {
+export type Harness = World & {
   clients: Clients
   act(action: Action): void
   node(target: Target): SimNode
@@ -113,7 +113,7 @@ export function quietScript(seed: number, shaped: Shaped = {}): Script {
   }
 }
 
-export function enact(
+export function playOnHarness(
   { script, prepare: before, play }: Scenario,
   onTrace?: (event: TraceEvent) => void,
 ): Promise<Result> {
@@ -123,7 +123,7 @@ export function enact(
     const fencings = watchFencings(world)
     before?.(world)
     const clients = await prepare(world, script)
-    await play(createStage(world, clients, fencings))
+    await play(createHarness(world, clients, fencings))
     await comeRight(world, clients)
     await comeToRest(world, clients)
   })
@@ -155,17 +155,17 @@ function watchFencings({ cluster, scheduler, trace }: World): readonly Fencing[]
   return fencings
 }
 
-function createStage(world: World, clients: Clients, fencings: readonly Fencing[]): Stage {
+function createHarness(world: World, clients: Clients, fencings: readonly Fencing[]): Harness {
   const { cluster, scheduler, client, fail } = world
   const admin = client('stage admin')
   let values = 0
 
-  const require: Stage['require'] = (holds, words, details = {}) =>
+  const require: Harness['require'] = (holds, words, details = {}) =>
     must(holds, 'scenario', words, () => details)
-  const send: Stage['send'] = (sent, partition = 0, topic = 'first') =>
+  const send: Harness['send'] = (sent, partition = 0, topic = 'first') =>
     clients.send('producer', topic, partition, sent)
 
-  const stage: Stage = {
+  const harness: Harness = {
     ...world,
     clients,
     act(action) {
@@ -265,5 +265,5 @@ function createStage(world: World, clients: Clients, fencings: readonly Fencing[
       return topics[0]?.errorCode === errorCodes.NONE
     },
   }
-  return stage
+  return harness
 }

@@ -29,10 +29,10 @@ import {
 } from '../../../transport/links/nats/prefix.ts'
 import { giveBack } from '../../../transport/message-memory.ts'
 import { crc32c } from '../../../transport/records/crc32c.ts'
-import { createGone } from '../checkers/unreachable.ts'
+import { trackUnreachable } from '../checkers/unreachable.ts'
 import { must } from '../checkers/violation.ts'
 import type { LinkOptions, SimNetwork } from './network.ts'
-import { createWays, delayOf, networkDefaults, queueMsMax, strikes } from './paths.ts'
+import { createPaths, delayOf, networkDefaults, queueMsMax, strikes } from './paths.ts'
 import type { SeededRandom } from './random.ts'
 import type { Machine, Scheduler } from './scheduler.ts'
 import { type Connected, createServers, notConnected, servers } from './servers.ts'
@@ -57,7 +57,7 @@ type Subscription = Subscribed & { isGranted: boolean }
 type Peer = Connected & {
   incarnationId: string
   /** The connection belongs to a second process with the same node id. */
-  isNamesake: boolean
+  isDuplicate: boolean
   machine: Machine
   state: ConnectionState
   /** The subscriptions that the client library knows. */
@@ -102,8 +102,8 @@ export function createNatsNetwork(
    * they are apart.
    */
   const prompt = new Map<string, number>()
-  const ways = createWays(scheduler.now)
-  const gone = createGone(scheduler.now)
+  const paths = createPaths(scheduler.now)
+  const gone = trackUnreachable(scheduler.now)
   const between = createServers({
     scheduler,
     random,
@@ -166,7 +166,7 @@ export function createNatsNetwork(
           if (peer.losses === losses) hand(deliver, peer, publication)
         })
       }
-      if (what === 'probe' && !from.isNamesake) {
+      if (what === 'probe' && !from.isDuplicate) {
         const { incarnationId } = publication.prefix
         if (heard.length > 0) gone.heard(from.nodeId, incarnationId!)
         else if (from.only === undefined) gone.refused(from.nodeId, incarnationId!)
@@ -212,7 +212,7 @@ export function createNatsNetwork(
     const { subject, payload: data, reply } = publication
     noteQuickest(peer, publication)
     notePrompt(peer, publication)
-    if (!peer.isNamesake) gone.heard(peer.nodeId, publication.prefix.from.incarnationId)
+    if (!peer.isDuplicate) gone.heard(peer.nodeId, publication.prefix.from.incarnationId)
     current = { peer, publication }
     deliver({ subject, data, reply, noResponders: false })
     current = undefined
@@ -329,7 +329,7 @@ export function createNatsNetwork(
     const noticeMs = noticeMsMax === 0 ? 0 : random.between(0, noticeMsMax)
     peer.isConnected = false
     peer.losses++
-    if (!peer.isNamesake && peer.only === undefined) gone.forget(peer.nodeId)
+    if (!peer.isDuplicate && peer.only === undefined) gone.forget(peer.nodeId)
     peer.machine.setTimeout(() => {
       if (peer.isConnected) return
       setUp(peer, false)
@@ -338,13 +338,13 @@ export function createNatsNetwork(
   }
 
   function connectionOf(
-    { self, machine, isNamesake = false }: LinkOptions,
+    { self, machine, isDuplicate = false }: LinkOptions,
     state: ConnectionState,
     only?: number,
   ): Connection {
     const peer: Peer = {
       ...self,
-      isNamesake,
+      isDuplicate,
       machine,
       state,
       lane: state.name.endsWith(' bulk') ? 'bulk' : 'control',
@@ -443,7 +443,7 @@ export function createNatsNetwork(
   }
 
   function link(options: LinkOptions): Link {
-    const { clusterId, self, machine, onHandlerError, onOlderProcess, isNamesake } = options
+    const { clusterId, self, machine, onHandlerError, onOlderProcess, isDuplicate } = options
     const made = natsLink({
       clusterId,
       self,
@@ -455,14 +455,14 @@ export function createNatsNetwork(
       onHandlerError,
       onOlderProcess,
     })
-    if (isNamesake) return made
+    if (isDuplicate) return made
     links.set(self.nodeId, made)
     return {
       ...made,
       serve(api, handler) {
         made.serve(api, (message, from) => {
           checkHandedOver(self, api)
-          if (current?.publication.from.isNamesake) return handler(message, from)
+          if (current?.publication.from.isDuplicate) return handler(message, from)
           network.onDelivery(from, self.nodeId, api, message.length)
           const checked = (chunks: Buffer[]): Buffer[] => {
             network.onAnswer(self, from, api, message, Buffer.concat(chunks))
@@ -476,12 +476,12 @@ export function createNatsNetwork(
   }
 
   const network: SimNetwork = {
-    ...ways,
+    ...paths,
     gone,
     ...networkDefaults(random),
     ...between.faults,
     revoke(nodeId) {
-      ways.revoke(nodeId)
+      paths.revoke(nodeId)
       for (const peer of peers) {
         if (peer.nodeId === nodeId && peer.isConnected) ask(peer, [...peer.subscriptions])
       }

@@ -19,24 +19,24 @@ import {
 } from '../../../transport/links/link.ts'
 import { type OpenRequests, openRequests } from '../../../transport/links/open-requests.ts'
 import { joined, type Sent, seal } from '../checkers/sent-content.ts'
-import { createGone, type Gone } from '../checkers/unreachable.ts'
+import { trackUnreachable, type Unreachable } from '../checkers/unreachable.ts'
 import {
-  createWays,
+  createPaths,
   delayOf,
   type MessageFault,
   type NetworkFaults,
   networkDefaults,
+  type Paths,
   queueMsMax,
   strikes,
-  type Ways,
 } from './paths.ts'
 import type { SeededRandom } from './random.ts'
 import type { Machine, Scheduler } from './scheduler.ts'
 import { type Connected, createServers, notConnected } from './servers.ts'
 import type { Trace } from './trace.ts'
 
-export type SimNetwork = Ways & {
-  readonly gone: Gone
+export type SimNetwork = Paths & {
+  readonly gone: Unreachable
   faults: NetworkFaults
   /** The number of messages that were lost, repeated or stalled at random. */
   readonly struck: Record<MessageFault, number>
@@ -102,7 +102,7 @@ export type LinkOptions = {
    * The link belongs to a second process with the same node id. Its messages must have no effect,
    * so the checkers do not get them.
    */
-  isNamesake?: boolean
+  isDuplicate?: boolean
 }
 
 type Member = Connected & {
@@ -127,8 +127,8 @@ export function createNetwork(
 ): SimNetwork {
   const isOneProcess = random.chance(0.5)
   const members = new Map<number, Member>()
-  const ways = createWays(scheduler.now)
-  const gone = createGone(scheduler.now)
+  const paths = createPaths(scheduler.now)
+  const gone = trackUnreachable(scheduler.now)
   const between = createServers({
     scheduler,
     random,
@@ -397,7 +397,7 @@ export function createNetwork(
   }
 
   const network: SimNetwork = {
-    ...ways,
+    ...paths,
     gone,
     ...networkDefaults(random),
     ...between.faults,

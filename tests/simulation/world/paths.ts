@@ -1,6 +1,6 @@
 /**
- * The ways between nodes, one for each direction, and how both kinds of simulated links begin.
- * Links check a way before they deliver a message: a way that is cut loses it, and a narrow one
+ * The paths between nodes, one for each direction, and how both kinds of simulated links begin.
+ * Links check a path before they deliver a message: a path that is cut loses it, and a narrow one
  * delays it by its size. A node without the permission to subscribe looks as if nobody listened
  * there.
  */
@@ -21,7 +21,7 @@ export type NetworkFaults = {
 export const messageFaults = ['loss', 'repeat', 'stall'] as const
 export type MessageFault = (typeof messageFaults)[number]
 
-export type Ways = {
+export type Paths = {
   /** Loses all messages in this direction. */
   cut(from: number, to: number): void
   mend(from: number, to: number): void
@@ -34,11 +34,11 @@ export type Ways = {
   narrow(from: number, to: number, bytesPerS: number): void
   widen(from: number, to: number): void
   /**
-   * How much longer a message takes because of the limit, and of earlier messages on the same way.
+   * How much longer a message takes because of the limit, and of earlier messages on the same path.
    */
   queueMs(from: number, to: number, lane: Lane, bytes: number): number
   /**
-   * When the last message that waits in a narrow way arrives. It stays slow after the way is
+   * When the last message that waits in a narrow path arrives. It stays slow after the path is
    * widened.
    */
   drainedAt(): number
@@ -99,26 +99,26 @@ export function delayOf(network: Struck, random: SeededRandom): number {
   return leastMs + random.exponential(network.faults.delayMs)
 }
 
-export function createWays(now: () => number): Ways {
+export function createPaths(now: () => number): Paths {
   const cuts = new Set<string>()
   const revoked = new Set<number>()
   const narrow = new Map<string, number>()
   /** Way and lane → when the last message there has left. */
   const busyUntil = new Map<string, number>()
-  const way = (from: number, to: number) => `${from}>${to}`
+  const path = (from: number, to: number) => `${from}>${to}`
   return {
-    cut: (from, to) => void cuts.add(way(from, to)),
-    mend: (from, to) => void cuts.delete(way(from, to)),
-    isCut: (from, to) => cuts.size > 0 && cuts.has(way(from, to)),
+    cut: (from, to) => void cuts.add(path(from, to)),
+    mend: (from, to) => void cuts.delete(path(from, to)),
+    isCut: (from, to) => cuts.size > 0 && cuts.has(path(from, to)),
     revoke: (nodeId) => void revoked.add(nodeId),
     grant: (nodeId) => void revoked.delete(nodeId),
     isRevoked: (nodeId) => revoked.has(nodeId),
-    narrow: (from, to, bytesPerS) => void narrow.set(way(from, to), bytesPerS),
-    widen: (from, to) => void narrow.delete(way(from, to)),
+    narrow: (from, to, bytesPerS) => void narrow.set(path(from, to), bytesPerS),
+    widen: (from, to) => void narrow.delete(path(from, to)),
     queueMs(from, to, lane, bytes) {
-      const bytesPerS = narrow.size > 0 ? narrow.get(way(from, to)) : undefined
+      const bytesPerS = narrow.size > 0 ? narrow.get(path(from, to)) : undefined
       if (bytesPerS === undefined) return 0
-      const key = `${way(from, to)} ${lane}`
+      const key = `${path(from, to)} ${lane}`
       const leaves = Math.max(now(), busyUntil.get(key) ?? 0) + (bytes / bytesPerS) * 1_000
       if (leaves - now() <= queueMsMax) busyUntil.set(key, leaves)
       return leaves - now()

@@ -8,7 +8,7 @@
 import type { Clock } from '../../../actors/ports/clock.ts'
 import type { Timer } from '../../../transport/timers.ts'
 import { must } from '../checkers/violation.ts'
-import type { Tell } from './trace.ts'
+import type { TraceListener } from './trace.ts'
 
 export type Task = { at: number; order: number; run: (() => void) | undefined }
 
@@ -182,7 +182,7 @@ const wallStartMs = 1_700_000_000_000
 const waitMsMin = 0.001
 
 /** @param tell gets each timer event, with the id of the machine's node */
-export function createMachine(scheduler: Scheduler, tell?: Tell, node = 0): Machine {
+export function createMachine(scheduler: Scheduler, tell?: TraceListener, node = 0): Machine {
   let timers = 0
   let pending = 0
   let pausedUntil = 0

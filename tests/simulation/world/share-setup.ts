@@ -1,7 +1,7 @@
 /** The beginning that the scenarios of share groups have in common. */
 import { present } from '../../../actors/common/invariant.ts'
 import { shareConfig, workers } from '../clients/share-group.ts'
-import { quietScript, type Stage } from './harness.ts'
+import { type Harness, quietScript } from './harness.ts'
 
 export function shareScript(seed: number, config: Record<string, string> = {}) {
   const script = quietScript(seed, { controllers: 1, config: { ...shareConfig, ...config } })
@@ -9,16 +9,16 @@ export function shareScript(seed: number, config: Record<string, string> = {}) {
 }
 
 /** A member processes some records and leaves. */
-export async function processAndLeave(stage: Stage) {
-  const group = present(stage.clients.shareGroup, 'the script has a share group')
+export async function processAndLeave(harness: Harness) {
+  const group = present(harness.clients.shareGroup, 'the script has a share group')
   const member = { group: workers.id, member: 'early' }
-  stage.act({ do: 'joinGroup', ...member })
+  harness.act({ do: 'joinGroup', ...member })
   for (const value of ['one', 'two', 'three']) {
-    await stage.within(5_000, 'a record is written', stage.send([value]))
+    await harness.within(5_000, 'a record is written', harness.send([value]))
     await group.comeRight()
   }
-  stage.act({ do: 'leaveGroup', ...member })
-  await stage.pass(2_000)
-  const { id: topicId } = stage.cluster.newestImage()!.topicByName(workers.topic)!
+  harness.act({ do: 'leaveGroup', ...member })
+  await harness.pass(2_000)
+  const { id: topicId } = harness.cluster.newestImage()!.topicByName(workers.topic)!
   return { checker: group.checker, key: { groupId: workers.id, topicId, partition: 0 } }
 }

@@ -17,7 +17,7 @@ import type {
 import { must } from '../checkers/violation.ts'
 import type { SeededRandom } from './random.ts'
 import type { Machine, Scheduler } from './scheduler.ts'
-import type { Tell } from './trace.ts'
+import type { TraceListener } from './trace.ts'
 
 export type ClientSocket = {
   /** Sends one request, without its length. */
@@ -80,7 +80,11 @@ type Connection = Idling & { reset(): void; activeAt: number }
 const reserved = { shared: 64 * 1024, min: 1_024, times: 4 }
 
 /** @param tell gets an event for each frame */
-export function createSockets(scheduler: Scheduler, random: SeededRandom, tell?: Tell): SimSockets {
+export function createSockets(
+  scheduler: Scheduler,
+  random: SeededRandom,
+  tell?: TraceListener,
+): SimSockets {
   const bound = new Map<string, Bound>()
   let accepted = 0
   let connected = 0

@@ -29,12 +29,12 @@ export type Trace = {
   /** Adds an event only to the hash, if it is too frequent to be kept as a line. */
   mix(...parts: (string | number)[]): void
   /** Reports details that do not affect the history. Undefined if nobody listens. */
-  readonly detail: Tell | undefined
+  readonly detail: TraceListener | undefined
   recent(): TraceEvent[]
   hash(): string
 }
 
-export type Tell = (what: string, fields: Record<string, unknown>) => void
+export type TraceListener = (what: string, fields: Record<string, unknown>) => void
 
 const recentMax = 400
 

@@ -1,10 +1,10 @@
 /** Reports each call that reads or changes the data or the names on a disk. */
 import type { Disk } from '../../../runtime/system/disk/disk.ts'
-import type { Tell } from './trace.ts'
+import type { TraceListener } from './trace.ts'
 
 type Fields = Record<string, unknown>
 
-export function tracedDisk(disk: Disk, tell: Tell, node: number): Disk {
+export function tracedDisk(disk: Disk, tell: TraceListener, node: number): Disk {
   const paths = new Map<number, string>()
   const pathOf = (fd: number) => paths.get(fd) ?? null
   const failedAs = (why: unknown) => ({ failed: why instanceof Error ? why.message : String(why) })
