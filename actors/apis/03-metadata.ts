@@ -13,6 +13,7 @@
  *   refused whether it exists or not.
  * - The top-level error of v13 (REBOOTSTRAP_REQUIRED, KIP-1102) is never sent.
  */
+
 import type { Request, Response } from '../../transport/protocol/api.ts'
 import { type ErrorName, errorCodes, errorName, refuse } from '../../transport/protocol/errors.ts'
 import { ZERO_UUID } from '../../transport/protocol/schema.ts'
@@ -20,6 +21,7 @@ import { Metadata } from '../../transport/schemas/03-metadata.ts'
 import { CreateTopics } from '../../transport/schemas/19-create-topics.ts'
 import { invariant } from '../common/invariant.ts'
 import type { LayeredConfig } from '../config/config.ts'
+import type { NodeConfigName } from '../config/names.ts'
 import { createOffsetsTopic } from '../coordinators/group/offsets-topic.ts'
 import { OFFSETS_TOPIC } from '../coordinators/group/types.ts'
 import type { BrokerState, TopicView } from '../metadata/image.ts'
@@ -233,7 +235,7 @@ const forbidden = (name: string | null, topicId: string): TopicAnswer => ({
 })
 
 /** Returns -1 if the property is not set, so that the controller's default applies. */
-const configured = (config: LayeredConfig, name: string): number =>
+const configured = (config: LayeredConfig, name: NodeConfigName<'int'>): number =>
   config.raw(name).source === 'default' ? -1 : config.int(name)
 
 /** Further topics are created when the client asks again, which it does for each missing one. */

@@ -4,32 +4,42 @@
  *
  * Source: Kafka 4.4.0, KafkaConfig, GroupCoordinatorConfig and ShareGroupConfig.
  */
+
 import { refuse } from '../../transport/protocol/errors.ts'
 import type { Config } from './config.ts'
 import { layeredConfig } from './layered-config.ts'
+import type { NodeConfigName } from './names.ts'
 
 type Values = Pick<Config, 'int' | 'text' | 'list' | 'raw'>
 
 const MEGABYTE = 1_048_576
-const groupTimes = ['heartbeat.interval.ms', 'session.timeout.ms', 'assignment.interval.ms']
+const groupKinds = ['consumer', 'share', 'streams'] as const
+const groupTimes = [
+  'heartbeat.interval.ms',
+  'session.timeout.ms',
+  'assignment.interval.ms',
+] as const
 const shareLimits = [
   'delivery.count.limit',
   'partition.max.record.locks',
   'record.lock.duration.ms',
-]
+] as const
 
 /** The value for groups must be between the minimum and the maximum of their kind. */
-const limited = (kind: string, names: string[]): [string, string][] =>
-  names.flatMap((name): [string, string][] => [
-    [`group.${kind}.min.${name}`, `group.${kind}.${name}`],
-    [`group.${kind}.${name}`, `group.${kind}.max.${name}`],
-  ])
+const limited = <Kind extends string, Name extends string>(kind: Kind, names: readonly Name[]) =>
+  names.flatMap(
+    (name) =>
+      [
+        [`group.${kind}.min.${name}`, `group.${kind}.${name}`],
+        [`group.${kind}.${name}`, `group.${kind}.max.${name}`],
+      ] as const,
+  )
 
 /** [lower, upper]: the first may not exceed the second. */
-const ordered: [string, string][] = [
+const ordered: (readonly [NodeConfigName<'int'>, NodeConfigName<'int'>])[] = [
   ['replica.fetch.wait.max.ms', 'replica.lag.time.max.ms'],
   ['replica.fetch.wait.max.ms', 'replica.socket.timeout.ms'],
-  ...['consumer', 'share', 'streams'].flatMap((kind) => limited(kind, groupTimes)),
+  ...groupKinds.flatMap((kind) => limited(kind, groupTimes)),
   ...limited('share', shareLimits),
   ['group.share.max.size', 'group.share.max.share.sessions'],
   ['group.streams.num.standby.replicas', 'group.streams.max.standby.replicas'],
@@ -41,18 +51,18 @@ const ordered: [string, string][] = [
 const isConnectionLimit = (text: string): boolean => /^\[?[\w%.:-]+\]?:\s*\d+$/.test(text.trim())
 
 /** The defaults satisfy all rules, so properties that are not set need no check. */
-const isAnySet = (config: Values, ...names: string[]): boolean =>
+const isAnySet = (config: Values, ...names: NodeConfigName[]): boolean =>
   names.some((name) => config.raw(name).source !== 'default')
 
 function checkGroups(config: Values): void {
   if (!config.list('group.coordinator.rebalance.protocols').includes('classic')) {
     refuse('INVALID_CONFIG', 'group.coordinator.rebalance.protocols: the list must contain classic')
   }
-  for (const kind of ['consumer', 'share', 'streams']) {
+  for (const kind of groupKinds) {
     const [heartbeat, session] = [
       `group.${kind}.heartbeat.interval.ms`,
       `group.${kind}.session.timeout.ms`,
-    ]
+    ] as const
     if (!isAnySet(config, heartbeat, session)) continue
     if (config.int(heartbeat) >= config.int(session)) {
       refuse(
@@ -75,7 +85,7 @@ export const withValues = (config: Values, values: ReadonlyMap<string, string>):
   }
 }
 
-const retentions = ['log.retention.ms', 'log.retention.minutes', 'log.retention.hours']
+const retentions = ['log.retention.ms', 'log.retention.minutes', 'log.retention.hours'] as const
 
 /** The first of the three that is set applies, so only that one must not be 0. */
 function checkRetention(config: Values): void {

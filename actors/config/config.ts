@@ -1,18 +1,19 @@
 /**
  * A node's configuration, by Kafka's names. Dynamic values from the metadata log, for one broker or
  * for all, override `server.properties`. Read a value each time it is needed, because dynamic
- * values change.
+ * values change. The compiler checks each name and its type.
  */
+import type { NodeConfigName } from './names.ts'
+
 export type Config = {
-  /** Throws if Kafka has no such name, because that is a programming error. */
-  int(name: string): number
-  double(name: string): number
-  bool(name: string): boolean
+  int(name: NodeConfigName<'int'>): number
+  double(name: NodeConfigName<'double'>): number
+  bool(name: NodeConfigName<'bool'>): boolean
   /** null if the value is not set and has no default. */
-  text(name: string): string | null
-  list(name: string): string[]
+  text(name: NodeConfigName<'text'>): string | null
+  list(name: NodeConfigName<'list'>): string[]
   /** The text of the value, and its source. */
-  raw(name: string): ConfigLayer
+  raw(name: NodeConfigName): ConfigLayer
   /** The names that are set, in the file or dynamically. */
   names(): Iterable<string>
 }
@@ -23,7 +24,10 @@ export type ConfigLayer = { value: string | null; source: ConfigSource }
 
 /** A configuration that also lists overridden values, for DescribeConfigs. */
 export type LayeredConfig = Config & {
-  /** The values from all sources, strongest first, with the default at the end if there is one. */
+  /**
+   * The values from all sources, strongest first, with the default at the end if there is one. The
+   * name may be any text, because listeners and plug-ins have configurations that no table lists.
+   */
   layers(name: string): { value: string; source: ConfigSource }[]
 }
 

@@ -4,7 +4,9 @@
  *
  * Source: Kafka 4.4.0, as tables in `tables/`. Samsa adds `NATS_TABLE`.
  */
+
 import { invariant } from '../common/invariant.ts'
+import type { NodeConfigName } from './names.ts'
 import { BROKER_TABLE } from './tables/broker.ts'
 import { NATS_TABLE } from './tables/nats.ts'
 import {
@@ -18,7 +20,7 @@ import { AUTHORIZER_TABLE, SECURITY_TABLE } from './tables/security.ts'
 import type { ConfigType, Definition, UpdateMode } from './types.ts'
 import { parseBound } from './validation.ts'
 
-type Definitions = ReadonlyMap<string, Definition>
+type Definitions<Name extends string = string> = ReadonlyMap<string, Definition<Name>>
 
 type Row = [name: string, type: string, third: string, ...others: string[]]
 
@@ -42,11 +44,11 @@ function defaultOf(cell: string): Pick<Definition, 'defaultValue' | 'required'> 
   return { defaultValue: cell === '""' ? '' : cell, required: false }
 }
 
-function nodeDefinitions(...tables: string[]): Definitions {
+function nodeDefinitions(...tables: string[]): Definitions<NodeConfigName> {
   const definitions = tables.flatMap(rowsOf).map(([name, type, mode, initial, valid = '']) => {
     invariant(initial !== undefined, 'a configuration of a node has a default', { name })
     return {
-      name,
+      name: name as NodeConfigName,
       type: type as ConfigType,
       mode: mode as UpdateMode,
       ...defaultOf(initial),
@@ -65,7 +67,7 @@ function resourceDefinitions(table: string): Definitions {
       mode: mode as UpdateMode,
       ...defaultOf(initial),
       bound: parseBound(valid),
-      brokerSynonym: synonym === '' ? null : synonym,
+      brokerSynonym: synonym === '' ? null : (synonym as NodeConfigName),
     }),
   )
   return new Map(definitions.map((definition) => [definition.name, definition]))

@@ -5,6 +5,7 @@
  * As in Kafka, the list of synonyms is empty if the setting is set only by its other names. Values
  * are spelled as parsed, but those of brokers stay as typed in synonyms and in the cluster's defaults.
  */
+
 import { match } from 'ts-pattern'
 import type { ConfigSource, LayeredConfig } from './config.ts'
 import {
@@ -15,6 +16,7 @@ import {
   groupDefinitions,
   topicDefinitions,
 } from './definitions.ts'
+import type { NodeConfigName } from './names.ts'
 import { asParsed } from './spelling.ts'
 import { inheritedTopicConfig } from './topic-config.ts'
 import type { ConfigType, Definition } from './types.ts'
@@ -126,7 +128,10 @@ const isSensitive = (name: string): boolean => {
   return definition === undefined || definition.type === 'password'
 }
 
-function describeBrokerConfig(config: LayeredConfig, definition: Definition): DescribedConfig {
+function describeBrokerConfig(
+  config: LayeredConfig,
+  definition: Definition<NodeConfigName>,
+): DescribedConfig {
   const { name, type, mode } = definition
   const sensitive = isSensitive(name)
   const synonyms = synonymsOf(config, name, sensitive)

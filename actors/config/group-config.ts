@@ -4,6 +4,7 @@
  *
  * Source: Kafka's GroupConfig and ClientMetricsConfigs of 4.4.0; KIP-848, 932, 1071, 714.
  */
+
 import { refuse } from '../../transport/protocol/errors.ts'
 import { invariant } from '../common/invariant.ts'
 import type { Config } from './config.ts'
@@ -12,6 +13,7 @@ import {
   clientMetricsDefinitions,
   groupDefinitions,
 } from './definitions.ts'
+import type { GroupConfigName, NodeConfigName } from './names.ts'
 import { checkedValue } from './validation.ts'
 
 type Values = ReadonlyMap<string, string>
@@ -22,11 +24,16 @@ const INTERVAL_MS_MIN = 100
 const INTERVAL_MS_MAX = 3_600_000
 
 /** A group's own values, else those of the broker, else the defaults. */
-export type GroupConfig = Pick<Config, 'int' | 'bool' | 'text' | 'list'>
+export type GroupConfig = {
+  int(name: GroupConfigName<'int'>): number
+  bool(name: GroupConfigName<'bool'>): boolean
+  text(name: GroupConfigName<'text'>): string | null
+  list(name: GroupConfigName<'list'>): string[]
+}
 
 /** @param values the group's own, from the metadata image */
 export function groupConfig(config: Config, values: Values): GroupConfig {
-  function text(name: string): string | null {
+  function text(name: GroupConfigName): string | null {
     const definition = groupDefinitions.get(name)
     invariant(definition !== undefined, 'a group configuration has a definition', { name })
     const { brokerSynonym, defaultValue } = definition
@@ -43,8 +50,8 @@ export function groupConfig(config: Config, values: Values): GroupConfig {
       const value = Number(text(name))
       if (!values.has(name)) return value
       // The broker's limits may have changed since the value was set.
-      const [min, max] = limitsOf(name).map(
-        (limit) => brokerConfigDefinition(limit) && config.int(limit),
+      const [min, max] = limitsOf(name).map((limit) =>
+        isLimit(limit) ? config.int(limit) : undefined,
       )
       return Math.min(Math.max(value, min ?? value), max ?? Infinity)
     },
@@ -98,18 +105,22 @@ export function limitsOf(name: string): [min: string, max: string] {
   return [limit('min'), limit('max')]
 }
 
+/** Not every configuration of groups has both limits. */
+const isLimit = (name: string): name is NodeConfigName<'int'> =>
+  brokerConfigDefinition(name) !== undefined
+
 function checkLimits(config: Config, name: string, value: number): void {
   const [min, max] = limitsOf(name)
-  if (brokerConfigDefinition(min) !== undefined && value < config.int(min)) {
+  if (isLimit(min) && value < config.int(min)) {
     refuse('INVALID_CONFIG', `${name} must be greater than or equal to ${min} (${config.int(min)})`)
   }
-  if (brokerConfigDefinition(max) !== undefined && value > config.int(max)) {
+  if (isLimit(max) && value > config.int(max)) {
     refuse('INVALID_CONFIG', `${name} must be less than or equal to ${max} (${config.int(max)})`)
   }
 }
 
 function checkSession(config: Config, values: Values, kind: (typeof groupKinds)[number]): void {
-  const configured = (name: string) =>
+  const configured = (name: 'session.timeout.ms' | 'heartbeat.interval.ms') =>
     Number(values.get(`${kind}.${name}`) ?? config.int(`group.${kind}.${name}`))
   const [session, heartbeat] = [
     configured('session.timeout.ms'),

@@ -3,9 +3,11 @@
  * node's properties, Kafka's defaults. A value is parsed at its first use, and again after it has
  * changed.
  */
+
 import { invariant } from '../common/invariant.ts'
 import type { ConfigLayer, ConfigSource, LayeredConfig } from './config.ts'
 import { nodeConfigDefinition } from './definitions.ts'
+import type { Reader, TypesReadBy } from './names.ts'
 import type { ConfigType, Definition } from './types.ts'
 import { type ConfigValue, parseValue } from './validation.ts'
 
@@ -31,7 +33,7 @@ const readBy = {
   bool: ['boolean'],
   text: ['string', 'class', 'password'],
   list: ['list'],
-} satisfies Record<string, ConfigType[]>
+} satisfies { [By in Reader]: TypesReadBy[By][] }
 
 const isFixed = ({ mode }: Definition): boolean => mode === 'read-only' || mode === 'internal'
 

@@ -5,10 +5,12 @@
  * Source: Kafka 4.4, `LogConfig` and its synonyms. `log.retention.hours`, `.minutes` and `.ms` are
  *         one setting.
  */
+
 import { refuse } from '../../transport/protocol/errors.ts'
 import type { LogConfig } from '../ports/partition-log.ts'
 import type { Config } from './config.ts'
 import { topicConfigDefinition } from './definitions.ts'
+import type { NodeConfigName, TopicConfigName } from './names.ts'
 import type { Definition } from './types.ts'
 import { type ConfigValue, checkedValue, parseValue } from './validation.ts'
 
@@ -18,7 +20,10 @@ const MINUTE_MS = 60_000
 const HOUR_MS = 60 * MINUTE_MS
 
 /** The first alternative that is set applies, converted to ms. */
-function milliseconds(config: Config, ...alternatives: [name: string, unitMs: number][]): string {
+function milliseconds(
+  config: Config,
+  ...alternatives: [name: NodeConfigName<'int'>, unitMs: number][]
+): string {
   for (const [name, unitMs] of alternatives) {
     const { value } = config.raw(name)
     if (value !== null) return unitMs === 1 ? value : `${config.int(name) * unitMs}`
@@ -80,7 +85,11 @@ export function validateTopicConfigs(config: Config, overrides: Overrides): void
 }
 
 /** The effective value: the topic's override, the broker's configuration or the default. */
-function effective(config: Config, overrides: Overrides, name: string): ConfigValue | null {
+function effective(
+  config: Config,
+  overrides: Overrides,
+  name: TopicConfigName,
+): ConfigValue | null {
   const text = overrides.get(name) ?? inheritedTopicConfig(config, name)
   return text === null ? null : parseValue(name, definitionOf(name).type, text)
 }
@@ -91,21 +100,28 @@ const lags = (config: Config, overrides: Overrides) => ({
 })
 
 /** An effective number, such as `min.insync.replicas`. */
-export const topicInt = (config: Config, overrides: Overrides, name: string): number =>
-  effective(config, overrides, name) as number
+export const topicInt = (
+  config: Config,
+  overrides: Overrides,
+  name: TopicConfigName<'int'>,
+): number => effective(config, overrides, name) as number
 
 /** An effective boolean, such as `unclean.leader.election.enable`. */
-export const topicBool = (config: Config, overrides: Overrides, name: string): boolean =>
-  effective(config, overrides, name) as boolean
+export const topicBool = (
+  config: Config,
+  overrides: Overrides,
+  name: TopicConfigName<'bool'>,
+): boolean => effective(config, overrides, name) as boolean
 
 /** @param overrides valid ones: they were checked before they were written to the metadata log */
 export function effectiveTopicConfig(config: Config, overrides: Overrides): LogConfig {
-  const int = (name: string) => effective(config, overrides, name) as number
-  const text = <T>(name: string) => effective(config, overrides, name) as T
-  const compressionType = text<LogConfig['compressionType']>('compression.type')
-  const levelName = `compression.${compressionType}.level`
+  const int = (name: TopicConfigName<'int'>) => effective(config, overrides, name) as number
+  const value = <T>(name: TopicConfigName) => effective(config, overrides, name) as T
+  const compressionType = value<LogConfig['compressionType']>('compression.type')
+  const hasLevel =
+    compressionType === 'gzip' || compressionType === 'lz4' || compressionType === 'zstd'
   return {
-    segmentBytes: text<number | null>('internal.segment.bytes') ?? int('segment.bytes'),
+    segmentBytes: value<number | null>('internal.segment.bytes') ?? int('segment.bytes'),
     segmentMs: int('segment.ms'),
     segmentJitterMs: int('segment.jitter.ms'),
     segmentIndexBytes: int('segment.index.bytes'),
@@ -114,19 +130,19 @@ export function effectiveTopicConfig(config: Config, overrides: Overrides): LogC
     retentionMs: int('retention.ms'),
     maxMessageBytes: int('max.message.bytes'),
     maxDecompressedMessageBytes: int('max.decompressed.message.bytes'),
-    cleanupPolicy: text<LogConfig['cleanupPolicy']>('cleanup.policy'),
-    messageTimestampType: text<LogConfig['messageTimestampType']>('message.timestamp.type'),
+    cleanupPolicy: value<LogConfig['cleanupPolicy']>('cleanup.policy'),
+    messageTimestampType: value<LogConfig['messageTimestampType']>('message.timestamp.type'),
     messageTimestampBeforeMaxMs: int('message.timestamp.before.max.ms'),
     messageTimestampAfterMaxMs: int('message.timestamp.after.max.ms'),
     compressionType,
-    compressionLevel: topicConfigDefinition(levelName) ? int(levelName) : undefined,
+    compressionLevel: hasLevel ? int(`compression.${compressionType}.level`) : undefined,
     fileDeleteDelayMs: int('file.delete.delay.ms'),
     flushMessages: int('flush.messages'),
     flushMs: int('flush.ms'),
     deleteRetentionMs: int('delete.retention.ms'),
     minCompactionLagMs: int('min.compaction.lag.ms'),
     maxCompactionLagMs: int('max.compaction.lag.ms'),
-    minCleanableDirtyRatio: int('min.cleanable.dirty.ratio'),
+    minCleanableDirtyRatio: value<number>('min.cleanable.dirty.ratio'),
     producerIdExpirationMs: config.int('producer.id.expiration.ms'),
   }
 }

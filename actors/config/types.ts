@@ -1,4 +1,5 @@
 /** The definition of a configuration, and its types. */
+import type { NodeConfigName } from './names.ts'
 
 export type ConfigType =
   | 'boolean'
@@ -14,8 +15,8 @@ export type ConfigType =
 /** Which dynamic values a broker applies. 'internal' means read-only and never described. */
 export type UpdateMode = 'read-only' | 'cluster-wide' | 'per-broker' | 'per-resource' | 'internal'
 
-export type Definition = {
-  name: string
+export type Definition<Name extends string = string> = {
+  name: Name
   type: ConfigType
   mode: UpdateMode
   /** The text of Kafka's default, or null if there is none. */
@@ -23,7 +24,7 @@ export type Definition = {
   required: boolean
   bound: Bound | null
   /** The broker configuration that applies if the topic or group does not set its own. */
-  brokerSynonym: string | null
+  brokerSynonym: NodeConfigName | null
 }
 
 /** The operations of IncrementalAlterConfigs (KIP-339). */

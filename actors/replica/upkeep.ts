@@ -5,8 +5,10 @@
  *
  * Source: the tasks of Kafka's ReplicaManager, LogManager and LogCleaner.
  */
+
 import type { Timer } from '../../transport/timers.ts'
 import type { Config } from '../config/config.ts'
+import type { NodeConfigName } from '../config/names.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Logger } from '../ports/logger.ts'
 import { type LogStore, StorageError } from '../ports/partition-log.ts'
@@ -78,7 +80,7 @@ export function createUpkeep({ clock, config, store, log, leading, table, change
     changed(row)
   }
 
-  function every(name: string, task: () => void) {
+  function every(name: NodeConfigName<'int'>, task: () => void) {
     after(config.int(name), () => {
       attempt(task)
       every(name, task)

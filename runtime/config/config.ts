@@ -17,6 +17,7 @@ import {
 } from '../../actors/config/definitions.ts'
 import { notBuiltAmong } from '../../actors/config/effects.ts'
 import { type DynamicLayers, layeredConfig } from '../../actors/config/layered-config.ts'
+import type { NodeConfigName } from '../../actors/config/names.ts'
 import { checkedValue } from '../../actors/config/validation.ts'
 import { RACK_AWARE, replicaSelectors } from '../../actors/replica/replica-selector.ts'
 import { KafkaError } from '../../transport/protocol/errors.ts'
@@ -159,7 +160,10 @@ function natsOf(config: Config): NatsSettings {
 
 /** Refuses configurations that promise something which would silently not hold. */
 function refuseUnbuilt(config: Config): void {
-  for (const policy of ['create.topic.policy.class.name', 'alter.config.policy.class.name']) {
+  for (const policy of [
+    'create.topic.policy.class.name',
+    'alter.config.policy.class.name',
+  ] as const) {
     if (config.text(policy)) misconfigured(`${policy}: policies are not built; remove it`)
   }
   if (config.bool('remote.log.storage.system.enable')) {
@@ -171,7 +175,7 @@ function refuseUnbuilt(config: Config): void {
  * In each pair, the first value must not exceed the second. Kafka starts all the same, and then
  * fences all brokers or refuses all group members.
  */
-const ascending: [string, string][] = [
+const ascending: [NodeConfigName<'int'>, NodeConfigName<'int'>][] = [
   ['broker.heartbeat.interval.ms', 'broker.session.timeout.ms'],
   ['group.min.session.timeout.ms', 'group.max.session.timeout.ms'],
 ]

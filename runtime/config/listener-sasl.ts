@@ -1,5 +1,6 @@
 /** The SASL mechanisms of a listener, from Kafka's `sasl.*`. */
 
+import type { NodeConfigName } from '../../actors/config/names.ts'
 import { type Scram, scramNamed } from '../../actors/security/scram-keys.ts'
 import { misconfigured } from './config-error.ts'
 import { loginModuleOf } from './jaas.ts'
@@ -59,7 +60,7 @@ function proofOf(mechanism: string, settings: Settings): Proof {
 }
 
 /** Ignoring a plug-in would let in clients that it keeps out. */
-function kafkaClass({ of }: Settings, setting: string): string | null {
+function kafkaClass({ of }: Settings, setting: NodeConfigName<'text'>): string | null {
   const { name, value } = of(setting)
   if (value && !value.startsWith(KAFKA)) {
     misconfigured(`${name}: Java classes such as ${value} cannot be loaded; remove it`)
@@ -106,8 +107,8 @@ function bearerOf(settings: Settings, handler: string | null): BearerSettings {
 }
 
 function signed({ of }: Settings, source: Pick<KeySource, 'setting' | 'url'>): BearerSettings {
-  const number = (name: string) => Number(of(name).value)
-  const checkSet = (name: string, isSet: boolean, unless: string) => {
+  const number = (name: NodeConfigName<'int'>) => Number(of(name).value)
+  const checkSet = (name: string, isSet: boolean, unless: NodeConfigName<'bool'>) => {
     if (isSet || of(unless).value?.toLowerCase() === 'true') return
     misconfigured(`${name}: set it to the value in the tokens, or set ${unless}=true`)
   }

@@ -1,5 +1,7 @@
 /** Finds a configuration of one listener. `listener.name.<name>.` before a configuration limits it to that listener. */
+
 import type { LayeredConfig } from '../../actors/config/config.ts'
+import type { NodeConfigName } from '../../actors/config/names.ts'
 import type { TlsSettings } from '../../transport/tcp/tls.ts'
 import { misconfigured } from './config-error.ts'
 import type { SecurityProtocol } from './listeners.ts'
@@ -9,23 +11,24 @@ export type Setting = { name: string; value: string | null }
 
 export type Settings = {
   /** The most specific value. */
-  of(name: string): Setting
+  of(name: NodeConfigName): Setting
   /** The value for this listener or mechanism alone. */
-  own(name: string): Setting
+  own(name: NodeConfigName): Setting
   /** The settings of one SASL mechanism: `listener.name.<name>.<mechanism>.` comes first. */
   within(mechanism: string): Settings
 }
 
 export function settingsOf(config: LayeredConfig, listener: string): Settings {
   function below(prefix: string, inherited: Settings['of']): Settings {
-    const own = (name: string): Setting => ({
+    const own = (name: NodeConfigName): Setting => ({
       name: prefix + name,
       value: config.layers(prefix + name)[0]?.value.trim() ?? null,
     })
-    const of = (name: string): Setting => (own(name).value === null ? inherited(name) : own(name))
+    const of = (name: NodeConfigName): Setting =>
+      own(name).value === null ? inherited(name) : own(name)
     return { of, own, within: (mechanism) => below(`${prefix}${mechanism.toLowerCase()}.`, of) }
   }
-  const ofNode = (name: string): Setting => ({
+  const ofNode = (name: NodeConfigName): Setting => ({
     name,
     value: config.raw(name).value?.trim() ?? null,
   })

@@ -48,7 +48,7 @@ export function parseListener(key: string, text: string): Listener {
   return { name: name.toUpperCase(), host, port: Number(port) }
 }
 
-function parseListeners(config: Config, key: string): Listener[] {
+function parseListeners(config: Config, key: 'listeners' | 'advertised.listeners'): Listener[] {
   const all = config.list(key).map((text) => parseListener(key, text))
   const names = all.map(({ name }) => name)
   const twice = names.find((name, at) => names.indexOf(name) !== at)

@@ -1,10 +1,11 @@
 /** Creates `__share_group_state` as the broker is configured. */
+import type { NodeConfigName } from '../../config/names.ts'
 import { type Creator, createInternalTopic } from '../base/create-topic.ts'
 import { SHARE_STATE_TOPIC } from './types.ts'
 
 export function createShareStateTopic(host: Creator): void {
   const { config } = host
-  const text = (name: string) => String(config.int(name))
+  const text = (name: NodeConfigName<'int'>) => String(config.int(name))
   createInternalTopic(host, {
     name: SHARE_STATE_TOPIC,
     numPartitions: config.int('share.coordinator.state.topic.num.partitions'),

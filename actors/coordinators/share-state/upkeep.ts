@@ -6,6 +6,7 @@
 
 import { KafkaError } from '../../../transport/protocol/errors.ts'
 import type { Timer } from '../../../transport/timers.ts'
+import type { NodeConfigName } from '../../config/names.ts'
 import { StorageError } from '../../ports/partition-log.ts'
 import type { Replicas } from '../../replica/manager.ts'
 import type { Slices } from '../base/shard.ts'
@@ -24,7 +25,7 @@ export function createUpkeep(ports: Ports) {
   const { config, clock, topic } = ports
   const timers = new Map<string, Timer>()
 
-  function every(name: string, task: (ports: Ports, shard: Shard) => Slices): void {
+  function every(name: NodeConfigName<'int'>, task: (ports: Ports, shard: Shard) => Slices): void {
     const timer = clock.setTimeout(() => {
       topic.inSlices((shard) => task(ports, shard))
       every(name, task)

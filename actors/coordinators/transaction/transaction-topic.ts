@@ -1,10 +1,11 @@
 /** Creates `__transaction_state` as the broker is configured. */
+import type { NodeConfigName } from '../../config/names.ts'
 import { type Creator, createInternalTopic } from '../base/create-topic.ts'
 import { TRANSACTION_TOPIC } from './types.ts'
 
 export function createTransactionTopic(host: Creator): void {
   const { config } = host
-  const text = (name: string) => String(config.int(name))
+  const text = (name: NodeConfigName<'int'>) => String(config.int(name))
   createInternalTopic(host, {
     name: TRANSACTION_TOPIC,
     numPartitions: config.int('transaction.state.log.num.partitions'),

@@ -1,7 +1,9 @@
 /** Aborts transactions that are open for too long, and forgets transactional ids that nobody uses. */
+
 import { isExpired, isTimedOut } from '../../../machines/transaction-rules.ts'
 import { KafkaError } from '../../../transport/protocol/errors.ts'
 import type { Timer } from '../../../transport/timers.ts'
+import type { NodeConfigName } from '../../config/names.ts'
 import type { Slices } from '../base/shard.ts'
 import type { Entry, Shard } from './entry.ts'
 import { type Environment, withProducerId } from './environment.ts'
@@ -22,7 +24,7 @@ export function createUpkeep(env: Environment, halt: (why: unknown) => void) {
   const { config, clock, log, topic, host } = env
   const timers = new Map<string, Timer>()
 
-  function every(name: string, task: (shard: Shard) => Slices): void {
+  function every(name: NodeConfigName<'int'>, task: (shard: Shard) => Slices): void {
     const timer = clock.setTimeout(() => {
       topic.inSlices(task)
       every(name, task)

@@ -12,6 +12,7 @@ import {
   topicConfigDescriber,
 } from '../../../../actors/config/describe.ts'
 import { layeredConfig } from '../../../../actors/config/layered-config.ts'
+import type { NodeConfigName } from '../../../../actors/config/names.ts'
 import {
   effectiveTopicConfig,
   validateTopicConfigs,
@@ -41,9 +42,9 @@ test('every default has the right type and is within its limits', () => {
   for (const { name, type, defaultValue } of brokerDefinitions.values()) {
     if (defaultValue === null) continue
     if (type === 'int' || type === 'long' || type === 'short')
-      assert.type(config.int(name), 'number')
-    if (type === 'double') assert.type(config.double(name), 'number')
-    if (type === 'boolean') assert.type(config.bool(name), 'boolean')
+      assert.type(config.int(name as NodeConfigName<'int'>), 'number')
+    if (type === 'double') assert.type(config.double(name as NodeConfigName<'double'>), 'number')
+    if (type === 'boolean') assert.type(config.bool(name as NodeConfigName<'bool'>), 'boolean')
   }
 })
 
@@ -132,7 +133,9 @@ test('only the file sets a read-only configuration', () => {
 })
 
 test('reading an unknown name, or a value as the wrong type, breaks an invariant', () => {
+  // @ts-expect-error no such name
   assert.throws(() => static_({}).int('no.such.name'), 'invariant')
+  // @ts-expect-error an int
   assert.throws(() => static_({}).bool('num.partitions'), 'invariant')
 })
 

@@ -1,0 +1,50 @@
+/**
+ * The names of the configurations as types. The compiler reads them from the tables, so it refuses
+ * a misspelt name, and a name that is read as the wrong type.
+ */
+import type { BROKER_TABLE } from './tables/broker.ts'
+import type { NATS_TABLE } from './tables/nats.ts'
+import type { GROUP_TABLE, TOPIC_TABLE } from './tables/resources.ts'
+import type { AUTHORIZER_TABLE, SECURITY_TABLE } from './tables/security.ts'
+
+/** The types in the tables that each method of `Config` reads. */
+export type TypesReadBy = {
+  int: 'int' | 'short' | 'long'
+  double: 'double'
+  bool: 'boolean'
+  text: 'string' | 'class' | 'password'
+  list: 'list'
+}
+
+export type Reader = keyof TypesReadBy
+
+/** A configuration of a node. `NodeConfigName<'int'>` is one that `config.int` reads. */
+export type NodeConfigName<By extends Reader = Reader> = NodeNames[By]
+export type TopicConfigName<By extends Reader = Reader> = TopicNames[By]
+export type GroupConfigName<By extends Reader = Reader> = GroupNames[By]
+
+type NodeNames = NamesByReader<
+  | Rows<typeof BROKER_TABLE>
+  | Rows<typeof SECURITY_TABLE>
+  | Rows<typeof AUTHORIZER_TABLE>
+  | Rows<typeof NATS_TABLE>
+>
+type TopicNames = NamesByReader<Rows<typeof TOPIC_TABLE>>
+type GroupNames = NamesByReader<Rows<typeof GROUP_TABLE>>
+
+type NamesByReader<All> = { [By in Reader]: NamesOf<All, TypesReadBy[By]> }
+
+type NamesOf<All, Types> = All extends [infer Name, Types] ? Name : never
+
+/** The name and type of each line. The compiler's limit for this recursion is 1,000 lines. */
+type Rows<Table, Found = never> = Table extends `${infer Line}\n${infer Rest}`
+  ? Rows<Rest, Found | Row<Line>>
+  : Found
+
+type Row<Line> = Line extends `${infer Name} ${infer Cells}` ? [Name, FirstCell<Cells>] : never
+
+type FirstCell<Cells> = Cells extends ` ${infer Rest}`
+  ? FirstCell<Rest>
+  : Cells extends `${infer Cell} ${string}`
+    ? Cell
+    : Cells
