@@ -2,6 +2,7 @@
  * Changes the configurations of topics, brokers and groups (KIP-226, 339). The changes of one
  * resource succeed or fail together, and all values that it would then have are validated together.
  */
+import { match } from 'ts-pattern'
 import type { Request, Response } from '../../transport/protocol/api.ts'
 import { errorCodes, KafkaError, refuse } from '../../transport/protocol/errors.ts'
 import { STRING_BYTES_MAX } from '../../transport/protocol/reader.ts'
@@ -177,9 +178,12 @@ function checkExists({ image }: Cluster, { type, name }: ConfigResource): void {
 }
 
 function definitionOf({ type }: ConfigResource, name: string): Definition | undefined {
-  if (type === 'topic') return topicConfigDefinition(name)
-  if (type === 'broker') return brokerConfigDefinition(name)
-  return (type === 'group' ? groupDefinitions : clientMetricsDefinitions).get(name)
+  return match(type)
+    .with('topic', () => topicConfigDefinition(name))
+    .with('broker', () => brokerConfigDefinition(name))
+    .with('group', () => groupDefinitions.get(name))
+    .with('client-metrics', () => clientMetricsDefinitions.get(name))
+    .exhaustive()
 }
 
 /** Returns the value after one operation, or undefined if it is no longer set. */
@@ -232,8 +236,10 @@ function validate({ config }: Cluster, of: ConfigResource, after: Values): void 
       )
     }
   }
-  if (of.type === 'topic') validateTopicConfigs(config, after)
-  else if (of.type === 'broker') validateBrokerConfigs(after, of.name === '', config)
-  else if (of.type === 'group') validateGroupConfigs(config, after)
-  else validateClientMetrics(after)
+  match(of.type)
+    .with('topic', () => validateTopicConfigs(config, after))
+    .with('broker', () => validateBrokerConfigs(after, of.name === '', config))
+    .with('group', () => validateGroupConfigs(config, after))
+    .with('client-metrics', () => validateClientMetrics(after))
+    .exhaustive()
 }

@@ -10,6 +10,7 @@
 
 import { existsSync, mkdirSync, readFileSync, realpathSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
+import { match } from 'ts-pattern'
 import { present } from '../../../actors/common/invariant.ts'
 import type { Voter } from '../../../actors/quorum/types.ts'
 import type { NodeConfig } from '../../config/types.ts'
@@ -204,11 +205,14 @@ function typedVoters(targets: Target[], text: string, ids: DirectoryIds): Voter[
 }
 
 function votersOf(targets: Target[], options: FormatOptions, ids: DirectoryIds): Voter[] {
-  const choice = choiceOf(targets, options)
-  if (choice === 'typed') return typedVoters(targets, options.initialControllers as string, ids)
-  if (choice === 'all') return allControllers(targets, ids)
-  if (choice !== 'standalone') return []
-  return targets.map(({ node }) => voterOf(node, idOf(ids, node.metadataLogDir)))
+  return match(choiceOf(targets, options))
+    .with('typed', () => typedVoters(targets, options.initialControllers as string, ids))
+    .with('all', () => allControllers(targets, ids))
+    .with('standalone', () =>
+      targets.map(({ node }) => voterOf(node, idOf(ids, node.metadataLogDir))),
+    )
+    .with('joining', undefined, () => [])
+    .exhaustive()
 }
 
 /**

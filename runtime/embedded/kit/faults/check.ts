@@ -1,4 +1,5 @@
 /** Finds faults that no request can meet, and effects that nobody would see. */
+import { match } from 'ts-pattern'
 import * as v from 'valibot'
 import { brokerTable } from '../../../../actors/apis/tables/broker.ts'
 import type { Api } from '../../../../transport/protocol/api.ts'
@@ -26,11 +27,16 @@ const fieldShape = (node: Node): Shape =>
 function valueShape(node: Node): Shape {
   if (node.type === 'struct') return structShape(node.fields)
   if (node.type === 'array') return list(fieldShape(node.of), 'a list')
-  if (node.type === 'boolean') return flag()
-  if (node.type === 'string' || node.type === 'uuid' || node.type === 'hash64') return text()
-  if (node.type === 'bytes' || node.type === 'records')
-    return satisfying('a Buffer', Buffer.isBuffer)
-  return satisfying('a number', node.type === 'float64' ? Number.isFinite : Number.isInteger)
+  return match(node.type)
+    .returnType<Shape>()
+    .with('boolean', () => flag())
+    .with('string', 'uuid', 'hash64', () => text())
+    .with('bytes', 'records', () => satisfying('a Buffer', Buffer.isBuffer))
+    .with('float64', () => satisfying('a number', Number.isFinite))
+    .with('int8', 'int16', 'uint16', 'int32', 'uint32', 'int64', 'millis', () =>
+      satisfying('a number', Number.isInteger),
+    )
+    .exhaustive()
 }
 
 /** Of several apis, each answer gets the fields that it has. */
