@@ -12,7 +12,7 @@ import { realSuite } from './support/real-suite.ts'
 
 const test = realSuite('Procfiles')
 
-/** Up to six nodes compile the sources at the same time, beside other suites. */
+/** Without a current build, up to six nodes compile the sources at once, beside other suites. */
 const READY_MS = 240_000
 
 let folder = ''
@@ -69,7 +69,8 @@ const shapes: [shape: string, procfile: string, by: keyof typeof foremen][] = [
 for (const [shape, procfile, by] of shapes) {
   if (!skipUnless('nats-server', ...(by === 'foreman' ? (['foreman'] as const) : []))) continue
   test(`${by} start: a cluster of the kind ${shape} serves, survives a kill and stops cleanly`, async () => {
-    const copy = await copyShape(shape, procfile)
+    // foreman-kills.test.ts runs three nodes from the sources.
+    const copy = await copyShape(shape, procfile, shape === 'single' ? 'sources' : 'build')
     folder = copy.folder
     const program = foremen[by](folder)
     foreman = program

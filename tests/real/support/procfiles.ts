@@ -13,16 +13,25 @@ export type ProcfileCopy = {
   replicas: number
 }
 
-/** Copies the Procfile and property files, and replaces each fixed port by a free one. */
-export async function copyShape(shape: string, procfile: string): Promise<ProcfileCopy> {
+/**
+ * Copies the Procfile and property files, and replaces each fixed port by a free one.
+ *
+ * @param from `build`: the nodes run the project's build while it is current, as after `npm ci`
+ */
+export async function copyShape(
+  shape: string,
+  procfile: string,
+  from: 'build' | 'sources' = 'sources',
+): Promise<ProcfileCopy> {
   const folder = mkdtempSync(join(tmpdir(), 'samsa-foreman-'))
   for (const name of ['node_modules', 'machines', 'actors', 'transport', 'runtime']) {
     symlinkSync(join(root, name), join(folder, name))
   }
   cpSync(join(root, 'package.json'), join(folder, 'package.json'))
-  for (const name of ['build', 'examples']) {
-    cpSync(join(root, name), join(folder, name), { recursive: true })
-  }
+  // The launcher looks for the build beside its own real path.
+  if (from === 'build') symlinkSync(join(root, 'build'), join(folder, 'build'))
+  else cpSync(join(root, 'build'), join(folder, 'build'), { recursive: true })
+  cpSync(join(root, 'examples'), join(folder, 'examples'), { recursive: true })
   const examples = join(folder, 'examples', shape)
   const files = readdirSync(examples).filter((name) => name.endsWith('.properties'))
   const texts = new Map(files.map((name) => [name, readFileSync(join(examples, name), 'utf8')]))
