@@ -5,8 +5,8 @@
  * In:     changes of members and topics, and the progress of the members (`consumer-member.ts`).
  * Out:    new epochs, new target assignments, and the return to the classic protocol. ListGroups and
  *         ConsumerGroupDescribe report the state.
- * Bypass: a heartbeat that changes nothing is no event. `progressed` is not repeated with the same
- *         facts, because every member of a large group takes a step in each rebalance.
+ * Bypass: a heartbeat that changes nothing is no event. Every member of a large group takes a step in
+ *         each rebalance, so a step is no event in `Assigning`, or if it repeats the last facts.
  */
 import { setup } from 'xstate'
 import { effect } from './effect.ts'
@@ -111,7 +111,6 @@ export const consumerGroup = setup({
           },
           { target: 'Reconciling', actions: 'assignPartitions' },
         ],
-        progressed: { description: 'Members still move to the previous target.' },
       },
     },
     Reconciling: {

@@ -6,8 +6,8 @@
  * In:     changes of members, topics and configurations, and the progress of the members
  *         (`consumer-member.ts`).
  * Out:    new epochs and new target assignments. ListGroups and StreamsGroupDescribe report the state.
- * Bypass: a heartbeat that changes nothing is no event. `progressed` is not repeated with the same
- *         facts, because every member of a large group takes a step in each rebalance.
+ * Bypass: a heartbeat that changes nothing is no event. Every member of a large group takes a step in
+ *         each rebalance, so a step is no event in `Assigning`, or if it repeats the last facts.
  */
 import { and, not, setup } from 'xstate'
 import type { GroupEpochs, GroupProgress } from './consumer-group.ts'

@@ -63,6 +63,7 @@ export function updateTarget(editing: Editing): void {
 
 /** Called after a member has changed its state or its epoch. */
 export function reportProgress(editing: Editing): void {
+  if (editing.group.state === 'Assigning') return
   const event = { type: 'progressed', ...progressOf(editing.group) } as const
   if (!isDeepStrictEqual(event, editing.group.lastEvent)) tellGroup(editing, event)
 }

@@ -64,6 +64,7 @@ export const progressOf = (group: StreamsGroup): StreamsGroupEvent => ({
 
 /** Called after a member has taken a step. */
 export function reportProgress(changing: Changing): void {
+  if (changing.group.state === 'Assigning') return
   const event = progressOf(changing.group)
   if (!isDeepStrictEqual(event, changing.group.lastEvent)) tellGroup(changing, event)
 }
