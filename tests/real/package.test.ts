@@ -6,6 +6,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import * as assert from 'uvu/assert'
+import { isBuildCurrent } from '../../build/sources.js'
 import { startCluster } from '../../runtime/index.ts'
 import { clientFolder, node24, peersFolder, skipUnless } from '../support/peers.ts'
 import { cloneInto, createProject } from './package/project.ts'
@@ -322,6 +323,7 @@ test('the manual shows no example that was not run here', () => {
 test('npm installs the package from the folder of a fresh clone', async () => {
   const other = createProject(join(scratch, 'other'))
   await other.npm('install', clone)
+  assert.ok(isBuildCurrent(clone), '`npm start` would use this build')
   const command = join(other.folder, 'node_modules/.bin/samsa')
   assert.match((await run(command, ['--version'])).join(), /^\d+\.\d+\.\d+$/)
   other.write('try.cjs', `const { startCluster } = require('samsa')${startsOne}`)
