@@ -36,7 +36,7 @@ import { isInternal } from '../metadata/topic-names.ts'
 import { transactionVersion } from '../metadata/transaction-version.ts'
 import type { Appending } from '../replica/append.ts'
 import type { AppendResult } from '../replica/types.ts'
-import { type Asker, handler } from '../requests/handler.ts'
+import { type Caller, handler } from '../requests/handler.ts'
 import { demand, may } from '../security/authorizer/rights.ts'
 import {
   currentLeader,
@@ -60,15 +60,15 @@ export const produce = handler<typeof Produce, BrokerHost>(
     versions: [3, 13],
     needs: { 'TransactionalId:Write': 'inHandler', 'Topic:Write': 'inHandler' },
   },
-  (request, asker, host, log) => {
+  (request, caller, host, log) => {
     const { acks, timeoutMs, transactionalId } = request
-    checkTransactionalId(request, asker)
-    const mayWriteInternal = asker.clientId === '__admin_client'
+    checkTransactionalId(request, caller)
+    const mayWriteInternal = caller.clientId === '__admin_client'
     const appending: Appending[] = []
     /** Refused batches, by their index in `appending`. */
     const refusals = new Map<number, AppendResult>()
     for (const topic of request.topicData) {
-      const isAllowed = mayWrite(asker, host, topic)
+      const isAllowed = mayWrite(caller, host, topic)
       for (const { index, records } of topic.partitionData) {
         const at = appending.length
         const { row, error } = isAllowed ? place(topic, index) : forbidden
@@ -84,22 +84,22 @@ export const produce = handler<typeof Produce, BrokerHost>(
     const asked =
       transactionalId === null
         ? undefined
-        : askForPermission(host, { transactionalId, version: asker.apiVersion }, appending)
+        : askForPermission(host, { transactionalId, version: caller.apiVersion }, appending)
     if (asked === undefined) return append()
     // Otherwise a later batch of the same transaction could be appended first.
-    if (asker.turn !== undefined) asker.turn.isBlocking = true
+    if (caller.turn !== undefined) caller.turn.isBlocking = true
     return asked.then((refused) => {
       const withhold = (at: number, refusal: AppendResult) => {
         refusals.set(at, refusal)
         appending[at] = { partition: undefined, records: noRecords }
       }
       for (const [at, { code, message }] of refused) {
-        withhold(at, refusalOf(knownError(code, asker.apiVersion), message))
+        withhold(at, refusalOf(knownError(code, caller.apiVersion), message))
       }
       // The wait may have been long, and the producer may have lost a right since.
-      checkTransactionalId(request, asker)
+      checkTransactionalId(request, caller)
       for (const [at, { partition }] of appending.entries()) {
-        if (partition === undefined || may(asker, 'Topic:Write', partition.topic)) continue
+        if (partition === undefined || may(caller, 'Topic:Write', partition.topic)) continue
         withhold(at, refusalOf('TOPIC_AUTHORIZATION_FAILED'))
       }
       return append()
@@ -110,9 +110,9 @@ export const produce = handler<typeof Produce, BrokerHost>(
         requiredAcks: acks === 0 || acks === 1 ? acks : -1,
         timeoutMs,
         origin: 'client',
-        transactionVersion: asker.apiVersion >= ADDS_PARTITIONS_SINCE ? 2 : 1,
-        departure: asker.departure,
-        budget: asker.budget,
+        transactionVersion: caller.apiVersion >= ADDS_PARTITIONS_SINCE ? 2 : 1,
+        departure: caller.departure,
+        budget: caller.budget,
       })
       const answerOf: (all: AppendResult[]) => Answer | undefined = acks === 0 ? unanswered : answer
       return results instanceof Promise ? results.then(answerOf) : answerOf(results)
@@ -122,19 +122,19 @@ export const produce = handler<typeof Produce, BrokerHost>(
       const refused = appended
         .map((result, at) => refusals.get(at) ?? result)
         .find(({ error }) => error !== 'NONE')
-      if (refused !== undefined) asker.disconnect?.(withoutAnswer(refused.error, refused.message))
+      if (refused !== undefined) caller.disconnect?.(withoutAnswer(refused.error, refused.message))
       return undefined
     }
 
     function place(topic: Topic, index: number): Located {
-      if (asker.apiVersion >= TOPIC_IDS_SINCE && topic.topicId === ZERO_UUID) {
+      if (caller.apiVersion >= TOPIC_IDS_SINCE && topic.topicId === ZERO_UUID) {
         return { row: undefined, error: 'UNKNOWN_TOPIC_ID' }
       }
       return locate(host, topic, index)
     }
 
     function check(topic: string, records: Buffer | null): AppendResult | Buffer {
-      const checked = checkBatch(records, asker.apiVersion)
+      const checked = checkBatch(records, caller.apiVersion)
       if (!Buffer.isBuffer(checked)) return checked
       if (acks !== -1 && acks !== 0 && acks !== 1) {
         return refusalOf('INVALID_REQUIRED_ACKS', `acks=${acks} is not valid; use -1, 0 or 1`)
@@ -160,7 +160,7 @@ export const produce = handler<typeof Produce, BrokerHost>(
             corrupt ??= { topic: topic.name, partition: index, why: result.message }
           }
           const answer = partitionAnswer(index, result)
-          if (asker.apiVersion >= LEADERS_SINCE && needsLeaderHint(result.error)) {
+          if (caller.apiVersion >= LEADERS_SINCE && needsLeaderHint(result.error)) {
             answer.currentLeader = currentLeader(host, topic, index)
             leaders.push(answer.currentLeader.leaderId)
           }
@@ -168,10 +168,10 @@ export const produce = handler<typeof Produce, BrokerHost>(
         }),
       }))
       if (corrupt !== undefined) {
-        const { connectionId, clientId } = asker
+        const { connectionId, clientId } = caller
         log.warn({ connectionId, clientId, ...corrupt }, 'produce refused: corrupt records')
       }
-      const endpoints = leaders.length > 0 ? nodeEndpoints(host, leaders, asker.listenerName) : []
+      const endpoints = leaders.length > 0 ? nodeEndpoints(host, leaders, caller.listenerName) : []
       return {
         responses: responses.filter(({ partitionResponses }) => partitionResponses.length > 0),
         throttleTimeMs: 0,
@@ -179,9 +179,9 @@ export const produce = handler<typeof Produce, BrokerHost>(
       }
     }
   },
-  ({ acks, topicData }, error, message, asker) => {
+  ({ acks, topicData }, error, message, caller) => {
     if (acks === 0) {
-      asker.disconnect?.(withoutAnswer(error, message))
+      caller.disconnect?.(withoutAnswer(error, message))
       return undefined
     }
     return {
@@ -198,7 +198,7 @@ export const produce = handler<typeof Produce, BrokerHost>(
   },
 )
 
-function checkTransactionalId(request: Request<typeof Produce>, asker: Asker): void {
+function checkTransactionalId(request: Request<typeof Produce>, caller: Caller): void {
   if (!hasTransactionalBatch(request)) return
   const id =
     request.transactionalId ??
@@ -206,14 +206,14 @@ function checkTransactionalId(request: Request<typeof Produce>, asker: Asker): v
       'TRANSACTIONAL_ID_AUTHORIZATION_FAILED',
       'a transactional batch needs a transactional id',
     )
-  demand(asker, 'TransactionalId:Write', id)
+  demand(caller, 'TransactionalId:Write', id)
 }
 
 /** An unknown topic id passes here, and gets its own error. */
-function mayWrite(asker: Asker, host: BrokerHost, topic: Topic): boolean {
-  if (asker.authorizer === undefined) return true
+function mayWrite(caller: Caller, host: BrokerHost, topic: Topic): boolean {
+  if (caller.authorizer === undefined) return true
   const name = nameOf(host, topic)
-  return name === undefined || may(asker, 'Topic:Write', name)
+  return name === undefined || may(caller, 'Topic:Write', name)
 }
 
 const forbidden: Located = { row: undefined, error: 'TOPIC_AUTHORIZATION_FAILED' }

@@ -18,7 +18,7 @@ import type { Fetched, FetchOptions, TopicCheck } from '../replica/fetch.ts'
 import type { FetchPartition } from '../replica/partition.ts'
 import { empty } from '../replica/read.ts'
 import type { FetchedPartition } from '../replica/read-partition.ts'
-import type { Asker } from '../requests/handler.ts'
+import type { Caller } from '../requests/handler.ts'
 import { handler } from '../requests/handler.ts'
 import { may, maySee } from '../security/authorizer/rights.ts'
 import { levelOf } from './common/isolation-level.ts'
@@ -46,13 +46,14 @@ export const WAIT_MS_MAX = 300_000
 export const fetch = handler<typeof Fetch, BrokerHost>(
   Fetch,
   { versions: [4, 18], needs: { 'Topic:Read': 'inHandler', 'Cluster:ClusterAction': 'inHandler' } },
-  (request, asker, host) => {
+  (request, caller, host) => {
     // Refuse it before it has a session, which would count as the progress of that follower.
-    if (replicaIdOf(request) >= 0 && !may(asker, 'Cluster:ClusterAction')) return forbidden(request)
-    const fetched = host.replicas.fetch(optionsOf(request, asker, host))
+    if (replicaIdOf(request) >= 0 && !may(caller, 'Cluster:ClusterAction'))
+      return forbidden(request)
+    const fetched = host.replicas.fetch(optionsOf(request, caller, host))
     return fetched instanceof Promise
-      ? fetched.then((done) => answerOf(done, request, asker, host))
-      : answerOf(fetched, request, asker, host)
+      ? fetched.then((done) => answerOf(done, request, caller, host))
+      : answerOf(fetched, request, caller, host)
   },
   (request, error, _, { apiVersion }) => ({
     throttleTimeMs: 0,
@@ -72,10 +73,10 @@ export const fetch = handler<typeof Fetch, BrokerHost>(
 const replicaIdOf = ({ replicaId, replicaState }: FetchRequest): number =>
   replicaState.replicaId >= 0 ? replicaState.replicaId : replicaId
 
-function optionsOf(request: FetchRequest, asker: Asker, host: BrokerHost): FetchOptions {
+function optionsOf(request: FetchRequest, caller: Caller, host: BrokerHost): FetchOptions {
   const level = levelOf(request.isolationLevel)
   const replicaId = replicaIdOf(request)
-  const leaderOnly = replicaId >= 0 || asker.apiVersion < FOLLOWER_READS_SINCE
+  const leaderOnly = replicaId >= 0 || caller.apiVersion < FOLLOWER_READS_SINCE
   const maxBytes = Math.min(request.maxBytes, host.config.int('fetch.max.bytes'))
   const requestedPartitions: FetchPartition[] = []
   for (const { topic, topicId, partitions } of request.topics) {
@@ -98,29 +99,29 @@ function optionsOf(request: FetchRequest, asker: Asker, host: BrokerHost): Fetch
     replicaId,
     replicaEpoch: request.replicaState.replicaEpoch,
     reads: replicaId >= 0 ? 'replica' : level,
-    usesTopicIds: asker.apiVersion >= TOPIC_IDS_SINCE,
+    usesTopicIds: caller.apiVersion >= TOPIC_IDS_SINCE,
     partitions: requestedPartitions,
     forgotten: request.forgottenTopicsData,
     maxWaitMs: Math.min(request.maxWaitMs, WAIT_MS_MAX),
     minBytes: Math.min(request.minBytes, maxBytes),
     maxBytes,
-    departure: asker.departure,
-    bytesLeft: asker.bytesLeft,
-    withholds: asker.withholds,
-    room: asker.room,
+    departure: caller.departure,
+    bytesLeft: caller.bytesLeft,
+    withholds: caller.withholds,
+    room: caller.room,
     leaderOnly,
     checkTopic:
-      asker.authorizer === undefined || replicaId >= 0 ? undefined : topicCheck(asker, host),
-    reader: leaderOnly ? undefined : { rack: request.rackId, listenerName: asker.listenerName },
+      caller.authorizer === undefined || replicaId >= 0 ? undefined : topicCheck(caller, host),
+    reader: leaderOnly ? undefined : { rack: request.rackId, listenerName: caller.listenerName },
   }
 }
 
 const topicCheck =
-  (asker: Asker, host: BrokerHost): TopicCheck =>
+  (caller: Caller, host: BrokerHost): TopicCheck =>
   ({ topic, topicId }, ask) => {
     const name = nameOf(host, { name: topic, topicId })
     if (name === undefined) return 'UNKNOWN_TOPIC_ID'
-    return (ask === 'first' ? may : maySee)(asker, 'Topic:Read', name)
+    return (ask === 'first' ? may : maySee)(caller, 'Topic:Read', name)
       ? 'NONE'
       : 'TOPIC_AUTHORIZATION_FAILED'
   }
@@ -136,11 +137,11 @@ const forbidden = (request: FetchRequest): FetchResponse => ({
 function answerOf(
   { sessionId, partitions }: Fetched,
   request: FetchRequest,
-  asker: Asker,
+  caller: Caller,
   host: BrokerHost,
 ): FetchResponse {
   const byTopic = new Map<string, TopicAnswer>()
-  const usesTopicIds = asker.apiVersion >= TOPIC_IDS_SINCE
+  const usesTopicIds = caller.apiVersion >= TOPIC_IDS_SINCE
   const leaders: number[] = []
   for (const each of partitions) {
     const { topic, topicId, error, partition } = each
@@ -151,7 +152,7 @@ function answerOf(
       byTopic.set(key, answer)
     }
     let leader = noLeader
-    if (asker.apiVersion >= LEADERS_SINCE && needsLeaderHint(error)) {
+    if (caller.apiVersion >= LEADERS_SINCE && needsLeaderHint(error)) {
       leader = currentLeader(host, { name: topic, topicId }, partition)
       leaders.push(leader.leaderId)
     }
@@ -165,7 +166,7 @@ function answerOf(
     // Followers look up the leader in their own metadata.
     nodeEndpoints:
       leaders.length > 0 && replicaIdOf(request) < 0
-        ? nodeEndpoints(host, leaders, asker.listenerName)
+        ? nodeEndpoints(host, leaders, caller.listenerName)
         : [],
   }
 }

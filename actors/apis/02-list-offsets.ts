@@ -54,21 +54,21 @@ const unknown: Found = { timestamp: -1, offset: -1, leaderEpoch: -1 }
 export const listOffsets = handler<typeof ListOffsets, BrokerHost>(
   ListOffsets,
   { versions: [1, 11], needs: { 'Topic:Describe': 'inHandler' } },
-  ({ replicaId, isolationLevel, topics }, asker, host) => {
-    const { apiVersion } = asker
+  ({ replicaId, isolationLevel, topics }, caller, host) => {
+    const { apiVersion } = caller
     const level = levelOf(isolationLevel)
     const reader = replicaId === CONSUMER ? level : 'replica'
-    const answers = answerEach(asker, merged(topics.filter(namesPartitions)), topicAnswer)
+    const answers = answerEach(caller, merged(topics.filter(namesPartitions)), topicAnswer)
     return andThen(answers, (topics) => ({ throttleTimeMs: 0, topics }))
 
     function topicAnswer({ name, partitions }: Topic) {
-      if (!may(asker, 'Topic:Describe', name))
+      if (!may(caller, 'Topic:Describe', name))
         return refusedTopic({ name, partitions }, 'TOPIC_AUTHORIZATION_FAILED')
       const repeated = repeatedIn(partitions)
       const single = partitions.filter(({ partitionIndex }) => !repeated.has(partitionIndex))
       const refusals = Array.from(repeated, (index) => refusal(index, 'INVALID_REQUEST'))
       return andThen(
-        answerEach(asker, single, (wanted) => answerOf(name, wanted)),
+        answerEach(caller, single, (wanted) => answerOf(name, wanted)),
         (found) => ({ name, partitions: [...refusals, ...found] }),
       )
     }

@@ -26,7 +26,7 @@ import { createOffsetsTopic } from '../coordinators/group/offsets-topic.ts'
 import { OFFSETS_TOPIC } from '../coordinators/group/types.ts'
 import type { BrokerState, TopicView } from '../metadata/image.ts'
 import { isInternal, isValidTopicName } from '../metadata/topic-names.ts'
-import { type Asker, handler } from '../requests/handler.ts'
+import { type Caller, handler } from '../requests/handler.ts'
 import { authorizedOperations, may, mayCreateTopic, maySee } from '../security/authorizer/rights.ts'
 import { clusterOperations, NOT_ASKED } from './common/authorized-operations.ts'
 import { endpointOf } from './common/locate-partition.ts'
@@ -51,11 +51,11 @@ export const metadata = handler<typeof Metadata, BrokerHost>(
       'Cluster:Create': 'inHandler',
     },
   },
-  (request, asker, host) => {
+  (request, caller, host) => {
     const settled = host.succession(leadersOf(request, host))
     return settled === undefined
-      ? answer(request, asker, host)
-      : settled.then(() => answer(request, asker, host))
+      ? answer(request, caller, host)
+      : settled.then(() => answer(request, caller, host))
   },
   ({ topics }, error) => ({
     throttleTimeMs: 0,
@@ -70,9 +70,9 @@ export const metadata = handler<typeof Metadata, BrokerHost>(
   }),
 )
 
-function answer(request: MetadataRequest, asker: Asker, host: BrokerHost): MetadataResponse {
+function answer(request: MetadataRequest, caller: Caller, host: BrokerHost): MetadataResponse {
   const image = host.image()
-  const { listenerName, apiVersion } = asker
+  const { listenerName, apiVersion } = caller
   const brokers = [...image.brokers().values()]
     .filter((broker) => isReachable(broker, listenerName))
     .sort((a, b) => a.id - b.id)
@@ -85,10 +85,10 @@ function answer(request: MetadataRequest, asker: Asker, host: BrokerHost): Metad
     }),
     clusterId: host.clusterId,
     controllerId: controllerFor(brokers, host),
-    topics: topicsOf(request, asker, host),
+    topics: topicsOf(request, caller, host),
     clusterAuthorizedOperations:
       apiVersion >= 8 && request.includeClusterAuthorizedOperations
-        ? clusterOperations(asker)
+        ? clusterOperations(caller)
         : NOT_ASKED,
     errorCode: errorCodes.NONE,
   }
@@ -116,18 +116,18 @@ function* leadersOf({ topics }: MetadataRequest, host: BrokerHost): Generator<nu
 
 function topicsOf(
   { topics, allowAutoTopicCreation, includeTopicAuthorizedOperations }: MetadataRequest,
-  asker: Asker,
+  caller: Caller,
   host: BrokerHost,
 ): TopicAnswer[] {
   const image = host.image()
-  const { apiVersion } = asker
+  const { apiVersion } = caller
   const operationsOn = (name: string) =>
-    includeTopicAuthorizedOperations ? authorizedOperations(asker, 'Topic', name) : NOT_ASKED
-  const described = (topic: TopicView) => topicAnswer(topic, asker, host, operationsOn(topic.name))
+    includeTopicAuthorizedOperations ? authorizedOperations(caller, 'Topic', name) : NOT_ASKED
+  const described = (topic: TopicView) => topicAnswer(topic, caller, host, operationsOn(topic.name))
   const asksForAll = topics === null || (apiVersion === 0 && topics.length === 0)
   if (asksForAll) {
     return [...image.topics()]
-      .filter(({ name }) => maySee(asker, 'Topic:Describe', name))
+      .filter(({ name }) => maySee(caller, 'Topic:Describe', name))
       .map(described)
   }
   const createsMissing = allowAutoTopicCreation && host.config.bool('auto.create.topics.enable')
@@ -142,13 +142,13 @@ function topicsOf(
     if (topicId !== ZERO_UUID) {
       const topic = image.topicById(topicId)
       if (topic === undefined) return noTopic(null, topicId, 'UNKNOWN_TOPIC_ID', NOT_ASKED)
-      return may(asker, 'Topic:Describe', topic.name) ? described(topic) : forbidden(null, topicId)
+      return may(caller, 'Topic:Describe', topic.name) ? described(topic) : forbidden(null, topicId)
     }
     const topicName = name ?? ''
-    if (!may(asker, 'Topic:Describe', topicName)) return forbidden(topicName, ZERO_UUID)
+    if (!may(caller, 'Topic:Describe', topicName)) return forbidden(topicName, ZERO_UUID)
     const topic = image.topicByName(topicName)
     if (topic !== undefined) return described(topic)
-    if (createsMissing && !mayCreateTopic(asker, topicName)) return forbidden(topicName, ZERO_UUID)
+    if (createsMissing && !mayCreateTopic(caller, topicName)) return forbidden(topicName, ZERO_UUID)
     const operations = operationsOn(topicName)
     if (!isValidTopicName(topicName)) {
       return noTopic(topicName, ZERO_UUID, 'INVALID_TOPIC_EXCEPTION', operations)
@@ -156,7 +156,7 @@ function topicsOf(
     missing.push(topicName)
     return noTopic(topicName, ZERO_UUID, 'UNKNOWN_TOPIC_OR_PARTITION', operations)
   })
-  if (createsMissing && missing.length > 0) createAll(missing, asker, host)
+  if (createsMissing && missing.length > 0) createAll(missing, caller, host)
   return answers
 }
 
@@ -175,7 +175,7 @@ function requested(topics: RequestedTopics): RequestedTopics {
 
 function topicAnswer(
   topic: TopicView,
-  { listenerName, apiVersion }: Asker,
+  { listenerName, apiVersion }: Caller,
   host: BrokerHost,
   operations: number,
 ): TopicAnswer {
@@ -244,7 +244,7 @@ const CREATIONS_MAX = 1_000
 /** Topics whose creation is under way, by broker. They need no second request. */
 const beingCreated = new WeakMap<BrokerHost['controller'], Set<string>>()
 
-function createAll(names: string[], asker: Asker, host: BrokerHost): void {
+function createAll(names: string[], caller: Caller, host: BrokerHost): void {
   const { config, controller, log } = host
   if (names.includes(OFFSETS_TOPIC)) createOffsetsTopic(host)
   const underway = beingCreated.get(controller) ?? new Set()
@@ -267,7 +267,7 @@ function createAll(names: string[], asker: Asker, host: BrokerHost): void {
     validateOnly: false,
   }
   controller
-    .forward(CreateTopics, request, { ...asker, apiVersion: CreateTopics.versions[1] }, timeoutMs)
+    .forward(CreateTopics, request, { ...caller, apiVersion: CreateTopics.versions[1] }, timeoutMs)
     .then(({ topics }) => {
       // Log the reason, since the client only learns that the topic does not exist yet.
       for (const { name: topic, errorCode, errorMessage: why } of topics) {

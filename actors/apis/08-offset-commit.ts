@@ -22,10 +22,10 @@ export const offsetCommit = handler<typeof OffsetCommit, BrokerHost>(
     versions: [2, 10],
     needs: { 'Group:Read': ({ groupId }) => groupId, 'Topic:Read': 'inHandler' },
   },
-  (request, asker, host) => {
-    const { apiVersion } = asker
+  (request, caller, host) => {
+    const { apiVersion } = caller
     const byId = apiVersion >= TOPIC_IDS_SINCE
-    const checked = offsetsIn(host.image(), request.topics, { asker, byId })
+    const checked = offsetsIn(host.image(), request.topics, { caller, byId })
     const offsets = checked.filter((one) => typeof one !== 'string')
     /** @param errors one for each offset */
     const mergeRefusals = (errors: ErrorName[]) => {

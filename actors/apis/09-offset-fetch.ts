@@ -33,14 +33,14 @@ type Topic = AnswerGroup['topics'][number]
 export const offsetFetch = handler<typeof OffsetFetch, BrokerHost>(
   OffsetFetch,
   { versions: [1, 10], needs: { 'Group:Describe': 'inHandler', 'Topic:Describe': 'inHandler' } },
-  (request, asker, host) => {
-    const { apiVersion } = asker
-    const how = { asker, apiVersion, requireStable: request.requireStable }
+  (request, caller, host) => {
+    const { apiVersion } = caller
+    const how = { caller, apiVersion, requireStable: request.requireStable }
     if (apiVersion < SEVERAL_GROUPS_SINCE) {
       return answerOfOne(fetch(host, onlyGroup(request), how), apiVersion)
     }
     return andThen(
-      answerEach(asker, request.groups, (group) => fetch(host, group, how)),
+      answerEach(caller, request.groups, (group) => fetch(host, group, how)),
       answer,
     )
   },
@@ -59,11 +59,11 @@ const onlyGroup = ({ groupId, topics }: Fetch): Group => ({
   topics: topics?.map((topic) => ({ ...topic, topicId: ZERO_UUID })) ?? null,
 })
 
-type FetchContext = { asker: Requester; apiVersion: number; requireStable: boolean }
+type FetchContext = { caller: Requester; apiVersion: number; requireStable: boolean }
 
 function fetch(host: BrokerHost, group: Group, how: FetchContext): AnswerGroup {
   try {
-    demand(how.asker, 'Group:Describe', group.groupId)
+    demand(how.caller, 'Group:Describe', group.groupId)
     host.groups.checkFetcher(group)
     const topics =
       group.topics === null
@@ -79,7 +79,7 @@ function fetch(host: BrokerHost, group: Group, how: FetchContext): AnswerGroup {
 function fetchSome(
   host: BrokerHost,
   { groupId, wanted }: { groupId: string; wanted: RequestedTopic[] },
-  { asker, apiVersion, requireStable }: FetchContext,
+  { caller, apiVersion, requireStable }: FetchContext,
 ): Topic[] {
   const image = host.image()
   const byId = apiVersion >= TOPIC_IDS_SINCE
@@ -88,7 +88,7 @@ function fetchSome(
       ? image.topicById(topicId)
       : { name, id: image.topicByName(name)?.id ?? ZERO_UUID }
     if (topic === undefined) return 'UNKNOWN_TOPIC_ID'
-    return may(asker, 'Topic:Describe', topic.name) ? topic : 'TOPIC_AUTHORIZATION_FAILED'
+    return may(caller, 'Topic:Describe', topic.name) ? topic : 'TOPIC_AUTHORIZATION_FAILED'
   })
   const keys = wanted.flatMap(({ partitionIndexes }, i) => {
     const topic = found[i]
@@ -116,12 +116,12 @@ function fetchSome(
 function fetchAll(
   host: BrokerHost,
   groupId: string,
-  { asker, apiVersion, requireStable }: FetchContext,
+  { caller, apiVersion, requireStable }: FetchContext,
 ): Topic[] {
   const image = host.image()
   const topics = new Map<string, Topic>()
   for (const offset of host.groups.fetchOffsets(groupId, null)) {
-    if (!maySee(asker, 'Topic:Describe', offset.topic)) continue
+    if (!maySee(caller, 'Topic:Describe', offset.topic)) continue
     const known = image.topicByName(offset.topic)?.id
     if (known === undefined && apiVersion >= TOPIC_IDS_SINCE) continue
     if (known !== undefined && !isOfTopic(offset, known)) continue

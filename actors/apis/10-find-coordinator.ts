@@ -39,12 +39,12 @@ export const findCoordinator = handler<typeof FindCoordinator, BrokerHost>(
       'Cluster:ClusterAction': 'inHandler',
     },
   },
-  (request, asker, host) => {
-    const { apiVersion, listenerName } = asker
+  (request, caller, host) => {
+    const { apiVersion, listenerName } = caller
     const locate = (key: string): Coordinator => {
       try {
         const kind = kindOf(request.keyType, apiVersion)
-        demandRight(asker, request.keyType, key)
+        demandRight(caller, request.keyType, key)
         const node = coordinatorOf(host, { kind, key }, listenerName)
         return { key, ...node, errorCode: errorCodes.NONE, errorMessage: null }
       } catch (error) {
@@ -62,10 +62,10 @@ export const findCoordinator = handler<typeof FindCoordinator, BrokerHost>(
   failed,
 )
 
-function demandRight(asker: Requester, keyType: number, key: string): void {
-  if (keyType === keyTypes.group) demand(asker, 'Group:Describe', key)
-  else if (keyType === keyTypes.transaction) demand(asker, 'TransactionalId:Describe', key)
-  else demand(asker, 'Cluster:ClusterAction')
+function demandRight(caller: Requester, keyType: number, key: string): void {
+  if (keyType === keyTypes.group) demand(caller, 'Group:Describe', key)
+  else if (keyType === keyTypes.transaction) demand(caller, 'TransactionalId:Describe', key)
+  else demand(caller, 'Cluster:ClusterAction')
 }
 
 /** The coordinators of one internal topic. */

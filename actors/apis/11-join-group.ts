@@ -11,18 +11,18 @@ import type { Response } from '../../transport/protocol/api.ts'
 import { errorCodes } from '../../transport/protocol/errors.ts'
 import { JoinGroup } from '../../transport/schemas/11-join-group.ts'
 import type { JoinOutcome } from '../coordinators/group/classic/members.ts'
-import { type Asker, handler } from '../requests/handler.ts'
+import { type Caller, handler } from '../requests/handler.ts'
 import type { BrokerHost } from './hosts/broker.ts'
 
 export const joinGroup = handler<typeof JoinGroup, BrokerHost>(
   JoinGroup,
   { versions: [0, 9], needs: { 'Group:Read': ({ groupId }) => groupId } },
-  async (request, asker, { groups }) => answer(await groups.joinGroup(request, asker), asker),
-  ({ memberId }, error, _, asker) =>
-    answer({ error, memberId: error === 'GROUP_AUTHORIZATION_FAILED' ? '' : memberId }, asker),
+  async (request, caller, { groups }) => answer(await groups.joinGroup(request, caller), caller),
+  ({ memberId }, error, _, caller) =>
+    answer({ error, memberId: error === 'GROUP_AUTHORIZATION_FAILED' ? '' : memberId }, caller),
 )
 
-function answer(outcome: JoinOutcome, { apiVersion }: Asker): Response<typeof JoinGroup> {
+function answer(outcome: JoinOutcome, { apiVersion }: Caller): Response<typeof JoinGroup> {
   const { error, memberId } = outcome
   if (!('leader' in outcome)) {
     return {

@@ -16,12 +16,12 @@ import type { BrokerHost } from './hosts/broker.ts'
 export const syncGroup = handler<typeof SyncGroup, BrokerHost>(
   SyncGroup,
   { versions: [0, 5], needs: { 'Group:Read': ({ groupId }) => groupId } },
-  async (request, asker, { groups }) => {
-    const { apiVersion } = asker
+  async (request, caller, { groups }) => {
+    const { apiVersion } = caller
     if (apiVersion >= 5 && (request.protocolType === null || request.protocolName === null)) {
       refuse('INCONSISTENT_GROUP_PROTOCOL', 'SyncGroup v5 needs both protocol type and name')
     }
-    return answer(await groups.syncGroup(request, asker))
+    return answer(await groups.syncGroup(request, caller))
   },
   (_, error) => answer(syncError(error)),
 )

@@ -16,16 +16,16 @@ import type { BrokerHost } from './hosts/broker.ts'
 export const describeGroups = handler<typeof DescribeGroups, BrokerHost>(
   DescribeGroups,
   { versions: [0, 6], needs: { 'Group:Describe': 'inHandler' } },
-  (request, asker, { groups }) => {
-    const described = answerEach(asker, request.groups, (groupId) => {
-      if (!may(asker, 'Group:Describe', groupId)) {
+  (request, caller, { groups }) => {
+    const described = answerEach(caller, request.groups, (groupId) => {
+      if (!may(caller, 'Group:Describe', groupId)) {
         return undescribed(groupId, 'GROUP_AUTHORIZATION_FAILED')
       }
-      const group = describe(groups, groupId, asker.apiVersion)
+      const group = describe(groups, groupId, caller.apiVersion)
       const includesOperations =
         request.includeAuthorizedOperations && group.errorCode === errorCodes.NONE
       return includesOperations
-        ? { ...group, authorizedOperations: authorizedOperations(asker, 'Group', groupId) }
+        ? { ...group, authorizedOperations: authorizedOperations(caller, 'Group', groupId) }
         : group
     })
     return andThen(described, (groups) => ({ throttleTimeMs: 0, groups }))

@@ -13,14 +13,14 @@ import type { BrokerHost } from './hosts/broker.ts'
 export const listGroups = handler<typeof ListGroups, BrokerHost>(
   ListGroups,
   { versions: [0, 5], needs: { 'Cluster:Describe': 'inHandler', 'Group:Describe': 'inHandler' } },
-  ({ statesFilter, typesFilter }, asker, { groups }) => ({
+  ({ statesFilter, typesFilter }, caller, { groups }) => ({
     throttleTimeMs: 0,
     errorCode: errorCodes.NONE,
     groups: groups
       .listGroups(statesFilter, typesFilter)
       .filter(
         ({ groupId }) =>
-          maySee(asker, 'Cluster:Describe') || maySee(asker, 'Group:Describe', groupId),
+          maySee(caller, 'Cluster:Describe') || maySee(caller, 'Group:Describe', groupId),
       ),
   }),
   (_, error) => ({ throttleTimeMs: 0, errorCode: errorCodes[error], groups: [] }),

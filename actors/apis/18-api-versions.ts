@@ -59,7 +59,7 @@ export function apiVersions<Host extends Features>(
   return handler<typeof ApiVersions, Host>(
     ApiVersions,
     { versions: [0, 5], needs: {} },
-    (request, asker, host) => {
+    (request, caller, host) => {
       const {
         clientSoftwareName: name,
         clientSoftwareVersion: version,
@@ -67,7 +67,7 @@ export function apiVersions<Host extends Features>(
         nodeId,
       } = request
       const named =
-        asker.apiVersion < 3 || (clientSoftware.test(name) && clientSoftware.test(version))
+        caller.apiVersion < 3 || (clientSoftware.test(name) && clientSoftware.test(version))
       const isHalfGiven = (clusterId === null) !== (nodeId === -1)
       if (!named || isHalfGiven) return refusal('INVALID_REQUEST', [])
       if (clusterId !== null && isOther({ clusterId, nodeId }, host)) {
@@ -80,7 +80,7 @@ export function apiVersions<Host extends Features>(
         throttleTimeMs: 0,
         supportedFeatures: host
           .supportedFeatures()
-          .filter(({ minVersion }) => asker.apiVersion >= 4 || minVersion > 0),
+          .filter(({ minVersion }) => caller.apiVersion >= 4 || minVersion > 0),
         finalizedFeaturesEpoch: epoch,
         finalizedFeatures: features.filter(({ maxVersionLevel }) => maxVersionLevel > 0),
         zkMigrationReady: false,

@@ -40,8 +40,10 @@ export const createTopics = handler<typeof CreateTopics, ControllerHost>(
       'Topic:DescribeConfigs': 'inHandler',
     },
   },
-  async (whole, asker, { controller, log }) => {
-    const { allowed, forbidden } = splitAllowed(whole.topics, (name) => mayCreateTopic(asker, name))
+  async (whole, caller, { controller, log }) => {
+    const { allowed, forbidden } = splitAllowed(whole.topics, (name) =>
+      mayCreateTopic(caller, name),
+    )
     const request = { ...whole, topics: allowed }
     const topics = await controller.write((cluster) => decide(cluster, request))
     const failures = new Set(topics.flatMap((topic) => (topic.errorCode === 0 ? [] : topic.name)))
@@ -52,16 +54,16 @@ export const createTopics = handler<typeof CreateTopics, ControllerHost>(
     )
     return {
       throttleTimeMs: 0,
-      topics: [...topics.map((topic) => shownTo(asker, topic)), ...refused],
+      topics: [...topics.map((topic) => shownTo(caller, topic)), ...refused],
     }
   },
   failed,
 )
 
 /** A client that may not describe the configuration of its new topic learns only the id. */
-function shownTo(asker: Requester, topic: CreatedTopic): CreatedTopic {
+function shownTo(caller: Requester, topic: CreatedTopic): CreatedTopic {
   const { name, topicId, errorCode } = topic
-  if (errorCode !== errorCodes.NONE || maySee(asker, 'Topic:DescribeConfigs', name)) return topic
+  if (errorCode !== errorCodes.NONE || maySee(caller, 'Topic:DescribeConfigs', name)) return topic
   const topicConfigErrorCode = errorCodes.TOPIC_AUTHORIZATION_FAILED
   return { ...failedTopic(name, 'NONE', null), topicId, topicConfigErrorCode }
 }

@@ -41,22 +41,22 @@ export const deleteTopics = handler<typeof DeleteTopics, ControllerHost>(
       'Topic:Delete': 'inHandler',
     },
   },
-  async (request, asker, { controller, config }) => {
+  async (request, caller, { controller, config }) => {
     if (!config.bool('delete.topic.enable')) {
-      const error = asker.apiVersion < 3 ? 'INVALID_REQUEST' : 'TOPIC_DELETION_DISABLED'
+      const error = caller.apiVersion < 3 ? 'INVALID_REQUEST' : 'TOPIC_DELETION_DISABLED'
       refuse(error, 'delete.topic.enable is false')
     }
     const responses = await controller.write((cluster) =>
-      deleteAllowed(cluster, named(request), asker),
+      deleteAllowed(cluster, named(request), caller),
     )
     return { throttleTimeMs: 0, responses }
   },
   failed,
 )
 
-function deleteAllowed(cluster: Cluster, topics: TopicToDelete[], asker: Requester) {
-  if (maySee(asker, 'Cluster:Delete')) return decide(cluster, topics)
-  const forbidden = topics.map((topic) => ifForbidden(cluster, topic, asker))
+function deleteAllowed(cluster: Cluster, topics: TopicToDelete[], caller: Requester) {
+  if (maySee(caller, 'Cluster:Delete')) return decide(cluster, topics)
+  const forbidden = topics.map((topic) => ifForbidden(cluster, topic, caller))
   const { records, answer } = decide(
     cluster,
     topics.filter((_, at) => forbidden[at] === undefined),
@@ -76,16 +76,16 @@ function deleteAllowed(cluster: Cluster, topics: TopicToDelete[], asker: Request
 function ifForbidden(
   { image }: Cluster,
   topic: TopicToDelete,
-  asker: Requester,
+  caller: Requester,
 ): TopicToDelete | undefined {
   if (topic.name !== null) {
-    if (!may(asker, 'Topic:Describe', topic.name)) return topic
+    if (!may(caller, 'Topic:Describe', topic.name)) return topic
     const exists = image.topicByName(topic.name) !== undefined
-    return exists && !may(asker, 'Topic:Delete', topic.name) ? topic : undefined
+    return exists && !may(caller, 'Topic:Delete', topic.name) ? topic : undefined
   }
   const name = image.topicById(topic.topicId)?.name
-  if (name === undefined || may(asker, 'Topic:Delete', name)) return undefined
-  return maySee(asker, 'Topic:Describe', name) ? { ...topic, name } : topic
+  if (name === undefined || may(caller, 'Topic:Delete', name)) return undefined
+  return maySee(caller, 'Topic:Describe', name) ? { ...topic, name } : topic
 }
 
 export const forwardDeleteTopics = forwarded(

@@ -26,12 +26,12 @@ const HIGH_WATERMARK = -1
 export const deleteRecords = handler<typeof DeleteRecords, BrokerHost>(
   DeleteRecords,
   { versions: [0, 2], needs: { 'Topic:Delete': 'inHandler' } },
-  async ({ topics, timeoutMs }, asker, host) => ({
+  async ({ topics, timeoutMs }, caller, host) => ({
     throttleTimeMs: 0,
     topics: await Promise.all(
       topics.filter(namesPartitions).map(async ({ name, partitions }) => ({
         name,
-        partitions: may(asker, 'Topic:Delete', name)
+        partitions: may(caller, 'Topic:Delete', name)
           ? await Promise.all(
               partitions.map((wanted) => deleteBefore(host, name, wanted, timeoutMs)),
             )

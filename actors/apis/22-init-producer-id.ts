@@ -31,10 +31,13 @@ export const initProducerId = handler<typeof InitProducerId, BrokerHost>(
       'Topic:Write': 'inHandler',
     },
   },
-  (request, asker, { producerIds, transactions }) => {
+  (request, caller, { producerIds, transactions }) => {
     const { transactionalId, producerId, producerEpoch } = request
-    if (transactionalId === null && asker.authorizer?.allowsSome(asker, 'Topic:Write') === false) {
-      demand(asker, 'Cluster:IdempotentWrite')
+    if (
+      transactionalId === null &&
+      caller.authorizer?.allowsSome(caller, 'Topic:Write') === false
+    ) {
+      demand(caller, 'Cluster:IdempotentWrite')
     }
     if ((producerId === -1) !== (producerEpoch === -1)) {
       refuse('INVALID_REQUEST', 'producer id and epoch must both be set, or both be -1')

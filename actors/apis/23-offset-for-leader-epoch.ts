@@ -28,12 +28,12 @@ export const offsetForLeaderEpoch = handler<typeof OffsetForLeaderEpoch, BrokerH
     versions: [2, 4],
     needs: { 'Cluster:ClusterAction': 'inHandler', 'Topic:Describe': 'inHandler' },
   },
-  ({ topics }, asker, host) => ({
+  ({ topics }, caller, host) => ({
     throttleTimeMs: 0,
     topics: topics.map(({ topic, partitions }) => ({
       topic,
       partitions:
-        maySee(asker, 'Cluster:ClusterAction') || may(asker, 'Topic:Describe', topic)
+        maySee(caller, 'Cluster:ClusterAction') || may(caller, 'Topic:Describe', topic)
           ? partitions.map((wanted) => endOf(host, topic, wanted))
           : partitions.map(({ partition }) => answer(partition, 'TOPIC_AUTHORIZATION_FAILED')),
     })),

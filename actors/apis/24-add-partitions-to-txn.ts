@@ -11,7 +11,7 @@ import { AddPartitionsToTxn } from '../../transport/schemas/24-add-partitions-to
 import { isInternal } from '../metadata/topic-names.ts'
 import type { TopicPartition } from '../ports/partition-log.ts'
 import { checkEntries } from '../requests/budget.ts'
-import { type Asker, handler } from '../requests/handler.ts'
+import { type Caller, handler } from '../requests/handler.ts'
 import { demand, may } from '../security/authorizer/rights.ts'
 import { errorsInOrder } from './common/errors-in-order.ts'
 import { producerError } from './common/producer-error.ts'
@@ -42,29 +42,29 @@ const resultsOf = (topics: Topics, errorOf: () => ErrorName): Results =>
   }))
 
 /** Producers cannot add internal topics. Leaders have checked their producer's rights themselves. */
-const mayAdd = (asker: Asker, topic: string): boolean =>
-  asker.apiVersion >= SEVERAL_SINCE || (!isInternal(topic) && may(asker, 'Topic:Write', topic))
+const mayAdd = (caller: Caller, topic: string): boolean =>
+  caller.apiVersion >= SEVERAL_SINCE || (!isInternal(topic) && may(caller, 'Topic:Write', topic))
 
 /** @returns an error for each partition if one of them is forbidden or does not exist */
-function refusals(host: BrokerHost, asker: Asker, partitions: TopicPartition[]) {
+function refusals(host: BrokerHost, caller: Caller, partitions: TopicPartition[]) {
   const image = host.image()
   const errors = partitions.map(({ topic, partition }): ErrorName => {
-    if (!mayAdd(asker, topic)) return 'TOPIC_AUTHORIZATION_FAILED'
+    if (!mayAdd(caller, topic)) return 'TOPIC_AUTHORIZATION_FAILED'
     const exists = image.topicByName(topic)?.partition(partition) !== undefined
     return exists ? 'OPERATION_NOT_ATTEMPTED' : 'UNKNOWN_TOPIC_OR_PARTITION'
   })
   return errors.every((error) => error === 'OPERATION_NOT_ATTEMPTED') ? undefined : errors
 }
 
-async function decide(host: BrokerHost, of: Transaction, asker: Asker): Promise<ErrorName[]> {
+async function decide(host: BrokerHost, of: Transaction, caller: Caller): Promise<ErrorName[]> {
   const { transactionalId, producerId, producerEpoch, verifyOnly, topics } = of
   const partitions = partitionsIn(topics)
-  const refused = refusals(host, asker, partitions)
+  const refused = refusals(host, caller, partitions)
   if (refused !== undefined) return refused
   const joining = { transactionalId, producer: { producerId, producerEpoch }, partitions }
   try {
     if (verifyOnly) return await host.transactions.verifyPartitions(joining)
-    await host.transactions.addPartitions(joining, asker.apiVersion < SEVERAL_SINCE ? 0 : 2)
+    await host.transactions.addPartitions(joining, caller.apiVersion < SEVERAL_SINCE ? 0 : 2)
     return partitions.map(() => 'NONE')
   } catch (error) {
     if (error instanceof KafkaError) return partitions.map(() => error.code)
@@ -98,21 +98,21 @@ export const addPartitionsToTxn = handler<typeof AddPartitionsToTxn, BrokerHost>
       'Cluster:ClusterAction': 'inHandler',
     },
   },
-  async (request, asker, host) => {
-    const { apiVersion } = asker
+  async (request, caller, host) => {
+    const { apiVersion } = caller
     if (apiVersion < SEVERAL_SINCE) {
-      demand(asker, 'TransactionalId:Write', request.v3AndBelowTransactionalId)
-      const errors = await decide(host, asOne(request), asker)
+      demand(caller, 'TransactionalId:Write', request.v3AndBelowTransactionalId)
+      const errors = await decide(host, asOne(request), caller)
       const known = errors.map((error) => producerError(error, apiVersion >= FENCED_SINCE))
       return answer({
         resultsByTopicV3AndBelow: resultsOf(request.v3AndBelowTopics, errorsInOrder(known, [])),
       })
     }
-    demand(asker, 'Cluster:ClusterAction')
-    if (asker.budget !== undefined) checkEntries(asker.budget, true)
+    demand(caller, 'Cluster:ClusterAction')
+    if (caller.budget !== undefined) checkEntries(caller.budget, true)
     const results = request.transactions.map(async (of) => ({
       transactionalId: of.transactionalId,
-      topicResults: resultsOf(of.topics, errorsInOrder(await decide(host, of, asker), [])),
+      topicResults: resultsOf(of.topics, errorsInOrder(await decide(host, of, caller), [])),
     }))
     return answer({ resultsByTransaction: await Promise.all(results) })
   },

@@ -76,9 +76,9 @@ export const writeTxnMarkers = handler<typeof WriteTxnMarkers, BrokerHost>(
     versions: [1, 2],
     needs: { 'Cluster:Alter': 'inHandler', 'Cluster:ClusterAction': 'inHandler' },
   },
-  async ({ markers }, asker, host) => {
-    if (!maySee(asker, 'Cluster:Alter')) demand(asker, 'Cluster:ClusterAction')
-    if (asker.budget !== undefined) checkEntries(asker.budget, true)
+  async ({ markers }, caller, host) => {
+    if (!maySee(caller, 'Cluster:Alter')) demand(caller, 'Cluster:ClusterAction')
+    if (caller.budget !== undefined) checkEntries(caller.budget, true)
     return { markers: await Promise.all(markers.map((marker) => writeAll(host, marker))) }
   },
   ({ markers }, error) => ({ markers: markers.map((marker) => resultOf(marker, () => error)) }),

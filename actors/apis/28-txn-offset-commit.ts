@@ -40,12 +40,12 @@ export const txnOffsetCommit = handler<typeof TxnOffsetCommit, BrokerHost>(
       'Topic:Read': 'inHandler',
     },
   },
-  async (request, asker, host) => {
-    const { apiVersion } = asker
+  async (request, caller, host) => {
+    const { apiVersion } = caller
     const byId = apiVersion >= TOPIC_IDS_SINCE
     const { transactionalId, groupId, producerId, producerEpoch, topics } = request
     const producer = { producerId, producerEpoch }
-    const check = () => offsetsIn(host.image(), topics, { asker, byId })
+    const check = () => offsetsIn(host.image(), topics, { caller, byId })
     let checked = check()
     const commit = async (): Promise<ErrorName[]> => {
       if (checked.every((one) => typeof one === 'string')) return []
@@ -56,8 +56,8 @@ export const txnOffsetCommit = handler<typeof TxnOffsetCommit, BrokerHost>(
       const guard = partition && (await askForOne(host, permission, { partition, producer }))
       if (guard?.mustAsk === true) {
         // During the wait, the producer may have lost a right, and a topic may have been deleted.
-        demand(asker, 'TransactionalId:Write', transactionalId)
-        demand(asker, 'Group:Read', groupId)
+        demand(caller, 'TransactionalId:Write', transactionalId)
+        demand(caller, 'Group:Read', groupId)
         checked = check()
       }
       return host.groups.commitInTransaction({

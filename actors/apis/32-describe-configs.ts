@@ -24,7 +24,7 @@ import { resourceTypes } from '../metadata/apply.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import { isValidTopicName } from '../metadata/topic-names.ts'
 import { andThen, answerEach } from '../requests/budget.ts'
-import { type Asker, type Handler, handler } from '../requests/handler.ts'
+import { type Caller, type Handler, handler } from '../requests/handler.ts'
 import { demand } from '../security/authorizer/rights.ts'
 import { BROKER_LOGGER, describeLoggers, type LoggersHost } from './common/broker-loggers.ts'
 import { configRight } from './common/config-rights.ts'
@@ -52,10 +52,10 @@ export const describeConfigs = handler<typeof DescribeConfigs, Host>(
       'Cluster:DescribeConfigs': 'inHandler',
     },
   },
-  (request, asker, host) => {
-    if (!request.includeDocumentation) return answer(request, { asker, host, documentation: {} })
+  (request, caller, host) => {
+    if (!request.includeDocumentation) return answer(request, { caller, host, documentation: {} })
     return import('../config/documentation/documentation.ts').then(({ documentation }) =>
-      answer(request, { asker, host, documentation }),
+      answer(request, { caller, host, documentation }),
     )
   },
   ({ resources }, code, message) => ({
@@ -66,7 +66,7 @@ export const describeConfigs = handler<typeof DescribeConfigs, Host>(
 
 /** The documentation by type of resource. Empty if the client did not ask for it. */
 type Documentation = Partial<Record<ConfigResource['type'], ReadonlyMap<string, string>>>
-type ResourceContext = { asker: Asker; host: Host; documentation: Documentation }
+type ResourceContext = { caller: Caller; host: Host; documentation: Documentation }
 type DescribeContext = ResourceContext & { describers: Describers }
 
 function answer(request: DescribeConfigsRequest, asking: ResourceContext) {
@@ -81,7 +81,7 @@ function answer(request: DescribeConfigsRequest, asking: ResourceContext) {
   }
   const context = { ...asking, describers }
   return andThen(
-    answerEach(asking.asker, request.resources, (one) => described(request, one, context)),
+    answerEach(asking.caller, request.resources, (one) => described(request, one, context)),
     (results) => ({ throttleTimeMs: 0, results }),
   )
 }
@@ -89,11 +89,11 @@ function answer(request: DescribeConfigsRequest, asking: ResourceContext) {
 function described(
   { includeSynonyms }: DescribeConfigsRequest,
   resource: Resource,
-  { asker, host, describers, documentation }: DescribeContext,
+  { caller, host, describers, documentation }: DescribeContext,
 ): Result {
   const { resourceType, resourceName, configurationKeys: keys } = resource
   try {
-    demand(asker, ...configRight('DescribeConfigs', resource))
+    demand(caller, ...configRight('DescribeConfigs', resource))
     const texts = documentation[resourceTypes.get(resourceType) ?? 'topic']
     const wanted = new Set(keys)
     const configs = configsOf(host, resource, describers)

@@ -31,9 +31,9 @@ export const alterConfigs = handler<typeof AlterConfigs, ControllerHost>(
       'Cluster:AlterConfigs': 'inHandler',
     },
   },
-  (whole, asker, { controller, log }) =>
-    alterSome(whole, refuseForbidden(asker), async (request) => {
-      const asked = { ...request, isForwarded: asker.forwarded === true }
+  (whole, caller, { controller, log }) =>
+    alterSome(whole, refuseForbidden(caller), async (request) => {
+      const asked = { ...request, isForwarded: caller.forwarded === true }
       const responses = await controller.write((cluster) => decide(cluster, asked))
       if (!request.validateOnly) warnOfNoEffect(log, accepted(request.resources, responses))
       await electWhereNowAllowed(controller, request)
@@ -45,9 +45,9 @@ export const alterConfigs = handler<typeof AlterConfigs, ControllerHost>(
 export const forwardAlterConfigs = handler<typeof AlterConfigs, ConfigForwarder>(
   AlterConfigs,
   { versions, needs: {} },
-  (request, asker, host) =>
+  (request, caller, host) =>
     alterThrough(request, host, (rest) =>
-      host.controller.forward(AlterConfigs, rest, asker, ALTER_TIMEOUT_MS),
+      host.controller.forward(AlterConfigs, rest, caller, ALTER_TIMEOUT_MS),
     ),
   failedConfigs,
 )

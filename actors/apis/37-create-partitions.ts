@@ -28,9 +28,9 @@ const failed = (
 export const createPartitions = handler<typeof CreatePartitions, ControllerHost>(
   CreatePartitions,
   { versions, needs: { 'Topic:Alter': 'inHandler' } },
-  async (whole, asker, { controller }) => {
+  async (whole, caller, { controller }) => {
     const { allowed, forbidden } = splitAllowed(whole.topics, (name) =>
-      may(asker, 'Topic:Alter', name),
+      may(caller, 'Topic:Alter', name),
     )
     const request = { ...whole, topics: allowed }
     const results = await controller.write((cluster) => decide(cluster, request))

@@ -14,7 +14,7 @@ import { DescribeDelegationToken } from '../../transport/schemas/41-describe-del
 import { createToken, expireToken, renewToken } from '../controller/delegation-tokens.ts'
 import type { DelegationToken } from '../metadata/credentials.ts'
 import { ANONYMOUS } from '../requests/asker.ts'
-import { type Asker, handler } from '../requests/handler.ts'
+import { type Caller, handler } from '../requests/handler.ts'
 import { demand, maySee } from '../security/authorizer/rights.ts'
 import { hmacOf, requiredTokenSecret } from '../security/tokens.ts'
 import { forwarded } from './common/forwarded.ts'
@@ -28,9 +28,9 @@ const NAMES_REQUESTER = 3
 
 const outcome = (error: ErrorName) => ({ errorCode: errorCodes[error], throttleTimeMs: 0 })
 
-const notCreated = (request: Creation, error: ErrorName, _: unknown, asker: Asker) => ({
+const notCreated = (request: Creation, error: ErrorName, _: unknown, caller: Caller) => ({
   ...outcome(error),
-  ...partiesOf({ owner: ownerOf(request, asker), requester: asker.principal }, asker),
+  ...partiesOf({ owner: ownerOf(request, caller), requester: caller.principal }, caller),
   issueTimestampMs: NO_TIME,
   expiryTimestampMs: NO_TIME,
   maxTimestampMs: NO_TIME,
@@ -41,10 +41,10 @@ const notCreated = (request: Creation, error: ErrorName, _: unknown, asker: Aske
 export const createDelegationToken = handler<typeof CreateDelegationToken, ControllerHost>(
   CreateDelegationToken,
   { versions: [1, 3], needs: { 'User:CreateTokens': 'inHandler' } },
-  async (request, asker, { controller }) => {
-    const requester = provenPrincipal(asker)
-    const owner = ownerOf(request, asker)
-    if (owner !== requester) demand(asker, 'User:CreateTokens', owner)
+  async (request, caller, { controller }) => {
+    const requester = provenPrincipal(caller)
+    const owner = ownerOf(request, caller)
+    if (owner !== requester) demand(caller, 'User:CreateTokens', owner)
     const renewers = request.renewers.map(joined)
     if (![owner, ...renewers].every((principal) => principal.startsWith('User:'))) {
       refuse('INVALID_PRINCIPAL_TYPE', 'owner and renewers must be of the type User')
@@ -53,7 +53,7 @@ export const createDelegationToken = handler<typeof CreateDelegationToken, Contr
     const token = await controller.write((cluster) => createToken(cluster, wanted))
     return {
       ...outcome('NONE'),
-      ...partiesOf(token, asker),
+      ...partiesOf(token, caller),
       issueTimestampMs: token.issueTimestamp,
       expiryTimestampMs: token.expirationTimestamp,
       maxTimestampMs: token.maxTimestamp,
@@ -73,8 +73,8 @@ const unchanged = (_: unknown, error: ErrorName) => ({
 export const renewDelegationToken = handler<typeof RenewDelegationToken, ControllerHost>(
   RenewDelegationToken,
   { versions: [1, 2], needs: {} },
-  ({ hmac, renewPeriodMs }, asker, { controller }) => {
-    const asked = { hmac, principal: provenPrincipal(asker), periodMs: renewPeriodMs }
+  ({ hmac, renewPeriodMs }, caller, { controller }) => {
+    const asked = { hmac, principal: provenPrincipal(caller), periodMs: renewPeriodMs }
     return controller.write((cluster) => renewToken(cluster, asked)).then(changed)
   },
   unchanged,
@@ -83,8 +83,8 @@ export const renewDelegationToken = handler<typeof RenewDelegationToken, Control
 export const expireDelegationToken = handler<typeof ExpireDelegationToken, ControllerHost>(
   ExpireDelegationToken,
   { versions: [1, 2], needs: {} },
-  ({ hmac, expiryTimePeriodMs }, asker, { controller }) => {
-    const asked = { hmac, principal: provenPrincipal(asker), periodMs: expiryTimePeriodMs }
+  ({ hmac, expiryTimePeriodMs }, caller, { controller }) => {
+    const asked = { hmac, principal: provenPrincipal(caller), periodMs: expiryTimePeriodMs }
     return controller.write((cluster) => expireToken(cluster, asked)).then(changed)
   },
   unchanged,
@@ -105,8 +105,8 @@ export const describeDelegationToken = handler<
     versions: [1, 3],
     needs: { 'DelegationToken:Describe': 'inHandler', 'User:DescribeTokens': 'inHandler' },
   },
-  ({ owners }, asker, host) => {
-    const principal = provenPrincipal(asker)
+  ({ owners }, caller, host) => {
+    const principal = provenPrincipal(caller)
     const secret = requiredTokenSecret(host.config)
     const wanted = owners && new Set(owners.map(joined))
     const isShown = ({ tokenId, owner, requester, renewers }: DelegationToken): boolean => {
@@ -114,12 +114,12 @@ export const describeDelegationToken = handler<
       if (wanted !== null && !involved.some((each) => wanted.has(each))) return false
       return (
         involved.includes(principal) ||
-        maySee(asker, 'DelegationToken:Describe', tokenId) ||
-        maySee(asker, 'User:DescribeTokens', owner)
+        maySee(caller, 'DelegationToken:Describe', tokenId) ||
+        maySee(caller, 'User:DescribeTokens', owner)
       )
     }
     const tokens = [...host.image().credentials().tokens.values()].filter(isShown).map((token) => ({
-      ...partiesOf(token, asker),
+      ...partiesOf(token, caller),
       issueTimestamp: token.issueTimestamp,
       expiryTimestamp: token.expirationTimestamp,
       maxTimestamp: token.maxTimestamp,
@@ -133,13 +133,13 @@ export const describeDelegationToken = handler<
 )
 
 /** The holder of a token must not get further tokens, or its access would never end. */
-function provenPrincipal({ principal, isTokenAuthenticated }: Asker): string {
+function provenPrincipal({ principal, isTokenAuthenticated }: Caller): string {
   if (principal !== ANONYMOUS && !isTokenAuthenticated) return principal
   return refuse('DELEGATION_TOKEN_REQUEST_NOT_ALLOWED', 'log in with a password or a certificate')
 }
 
-const ownerOf = ({ ownerPrincipalType, ownerPrincipalName }: Creation, asker: Asker): string =>
-  ownerPrincipalName ? `${ownerPrincipalType ?? ''}:${ownerPrincipalName}` : asker.principal
+const ownerOf = ({ ownerPrincipalType, ownerPrincipalName }: Creation, caller: Caller): string =>
+  ownerPrincipalName ? `${ownerPrincipalType ?? ''}:${ownerPrincipalName}` : caller.principal
 
 const joined = ({ principalType, principalName }: Principal) => `${principalType}:${principalName}`
 
@@ -148,7 +148,7 @@ function split(principal: string): Principal {
   return { principalType, principalName: name.join(':') }
 }
 
-function partiesOf(token: Pick<DelegationToken, 'owner' | 'requester'>, { apiVersion }: Asker) {
+function partiesOf(token: Pick<DelegationToken, 'owner' | 'requester'>, { apiVersion }: Caller) {
   const requester = split(apiVersion >= NAMES_REQUESTER ? token.requester : '')
   return {
     ...split(token.owner),

@@ -15,12 +15,12 @@ import type { BrokerHost } from './hosts/broker.ts'
 export const deleteGroups = handler<typeof DeleteGroups, BrokerHost>(
   DeleteGroups,
   { versions: [0, 3], needs: { 'Group:Delete': 'inHandler' } },
-  async ({ groupsNames }, asker, { groups }) => ({
+  async ({ groupsNames }, caller, { groups }) => ({
     throttleTimeMs: 0,
     results: await Promise.all(
       [...new Set(groupsNames)].map(async (groupId) => ({
         groupId,
-        errorCode: may(asker, 'Group:Delete', groupId)
+        errorCode: may(caller, 'Group:Delete', groupId)
           ? errorCodes[await remove(groups, groupId)]
           : errorCodes.GROUP_AUTHORIZATION_FAILED,
         errorMessage: null,

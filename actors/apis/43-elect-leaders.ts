@@ -10,7 +10,7 @@ import { type ErrorName, errorCodes } from '../../transport/protocol/errors.ts'
 import { ElectLeaders } from '../../transport/schemas/43-elect-leaders.ts'
 import { errorOf } from '../controller/cluster.ts'
 import { electLeaders as decide } from '../controller/reassignments.ts'
-import { type Asker, handler } from '../requests/handler.ts'
+import { type Caller, handler } from '../requests/handler.ts'
 import { forwarded } from './common/forwarded.ts'
 import type { ControllerHost } from './hosts/controller.ts'
 
@@ -20,7 +20,7 @@ const failed = (
   { topicPartitions }: Request<typeof ElectLeaders>,
   error: ErrorName,
   message: string | null,
-  { apiVersion }: Asker,
+  { apiVersion }: Caller,
 ): Response<typeof ElectLeaders> => ({
   throttleTimeMs: 0,
   errorCode: apiVersion < 1 ? errorCodes.NONE : errorCodes[error],

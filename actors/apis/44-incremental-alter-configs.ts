@@ -43,11 +43,11 @@ export const incrementalAlterConfigs = handler<typeof IncrementalAlterConfigs, C
       'Cluster:ClusterAction': 'inHandler',
     },
   },
-  (request, asker, host) =>
-    alterWithLoggers(request, { host, asker, right: 'Cluster:ClusterAction' }, (rest) =>
-      alterSome(rest, refuseForbidden(asker), async (others) => {
+  (request, caller, host) =>
+    alterWithLoggers(request, { host, caller, right: 'Cluster:ClusterAction' }, (rest) =>
+      alterSome(rest, refuseForbidden(caller), async (others) => {
         const { controller, log } = host
-        const asked = { ...others, isForwarded: asker.forwarded === true }
+        const asked = { ...others, isForwarded: caller.forwarded === true }
         const responses = await controller.write((cluster) => decide(cluster, asked))
         if (!others.validateOnly) warnOfNoEffect(log, accepted(others.resources, responses))
         await electWhereNowAllowed(controller, others)
@@ -63,10 +63,10 @@ export const forwardIncrementalAlterConfigs = handler<
 >(
   IncrementalAlterConfigs,
   { versions, needs: { 'Cluster:AlterConfigs': 'inHandler' } },
-  (request, asker, host) =>
-    alterWithLoggers(request, { host, asker, right: 'Cluster:AlterConfigs' }, (others) =>
+  (request, caller, host) =>
+    alterWithLoggers(request, { host, caller, right: 'Cluster:AlterConfigs' }, (others) =>
       alterThrough(others, host, (rest) =>
-        host.controller.forward(IncrementalAlterConfigs, rest, asker, ALTER_TIMEOUT_MS),
+        host.controller.forward(IncrementalAlterConfigs, rest, caller, ALTER_TIMEOUT_MS),
       ),
     ),
   failedConfigs,

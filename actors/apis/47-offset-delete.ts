@@ -19,12 +19,12 @@ export const offsetDelete = handler<typeof OffsetDelete, BrokerHost>(
     versions: [0, 0],
     needs: { 'Group:Delete': ({ groupId }) => groupId, 'Topic:Read': 'inHandler' },
   },
-  async (request, asker, host) => {
+  async (request, caller, host) => {
     const image = host.image()
     const exists = (topic: string, partition: number) =>
       partition >= 0 && partition < (image.topicByName(topic)?.partitionCount() ?? 0)
     const checked = request.topics.flatMap(({ name: topic, partitions }) => {
-      const isAllowed = may(asker, 'Topic:Read', topic)
+      const isAllowed = may(caller, 'Topic:Read', topic)
       return partitions.map(({ partitionIndex: partition }) => {
         if (!isAllowed) return 'TOPIC_AUTHORIZATION_FAILED'
         return exists(topic, partition) ? { topic, partition } : 'UNKNOWN_TOPIC_OR_PARTITION'

@@ -21,7 +21,7 @@ type Partition = Request<typeof BeginQuorumEpoch>['topics'][number]['partitions'
 export const beginQuorumEpoch = handler<typeof BeginQuorumEpoch, QuorumHost>(
   BeginQuorumEpoch,
   { versions: [0, 1], needs: { 'Cluster:ClusterAction': true } },
-  (request, asker, host): Response<typeof BeginQuorumEpoch> => {
+  (request, caller, host): Response<typeof BeginQuorumEpoch> => {
     const { rpc } = host.quorum
     const { replica } = rpc
     if (!isOwnCluster(replica, request)) return quorumFailure('INCONSISTENT_CLUSTER_ID')
@@ -37,7 +37,7 @@ export const beginQuorumEpoch = handler<typeof BeginQuorumEpoch, QuorumHost>(
       return quorumAnswer(replica, 'INVALID_VOTER_KEY', {})
     }
     replica.send({ type: 'BeginQuorumEpoch', leaderId, epoch })
-    rpc.noteLeader(leaderId, epoch, asker.connectionId)
+    rpc.noteLeader(leaderId, epoch, caller.connectionId)
     return quorumAnswer(replica, 'NONE', {})
   },
   (_, error) => quorumFailure(error),

@@ -22,7 +22,7 @@ import { DefaultPrincipalData } from '../../transport/schemas/records/principal.
 import type { Controller } from '../controller/controller.ts'
 import { isNode } from '../requests/asker.ts'
 import { answerBytesMax } from '../requests/budget.ts'
-import { type Asker, type Handler, handler } from '../requests/handler.ts'
+import { type Caller, type Handler, handler } from '../requests/handler.ts'
 import type { ControllerHost } from './hosts/controller.ts'
 
 const VERSION_BYTES = 2
@@ -47,7 +47,7 @@ export const envelope = (forwardable: () => ReadonlyMap<number, Handler<Controll
         refuse('UNSUPPORTED_VERSION', `${inner.api.name} v${version} is not offered`)
       }
       const sender = principalOf(requestPrincipal)
-      const asker: Asker = {
+      const caller: Caller = {
         ...outer,
         apiVersion: version,
         correlationId,
@@ -57,7 +57,7 @@ export const envelope = (forwardable: () => ReadonlyMap<number, Handler<Controll
         clientAddress: addressOf(clientHostAddress),
         forwarded: true,
       }
-      return { responseData: await decided(inner, header, requestData, asker, host), errorCode: 0 }
+      return { responseData: await decided(inner, header, requestData, caller, host), errorCode: 0 }
     },
     (_, error): Response<typeof Envelope> => ({
       responseData: null,
@@ -65,7 +65,7 @@ export const envelope = (forwardable: () => ReadonlyMap<number, Handler<Controll
     }),
   )
 
-type Sender = Pick<Asker, 'principal' | 'isTokenAuthenticated'>
+type Sender = Pick<Caller, 'principal' | 'isTokenAuthenticated'>
 
 /** The inner request has the rights of the client, not those of the broker that forwards it (A2). */
 const authorizerFor = (sender: Sender, { authorizer }: ControllerHost) =>
@@ -75,14 +75,14 @@ async function decided(
   inner: Handler<ControllerHost>,
   header: PeekedHeader,
   requestData: Buffer,
-  asker: Asker,
+  caller: Caller,
   host: ControllerHost,
 ): Promise<Buffer> {
-  const request = decodeRequest(inner.api, header, requestData, asker.budget)
+  const request = decodeRequest(inner.api, header, requestData, caller.budget)
   const watched = watchLeadership(host.controller)
   const answer = await inner.answer(
     request,
-    asker,
+    caller,
     { ...host, controller: watched.controller },
     host.log,
   )

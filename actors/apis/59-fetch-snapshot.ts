@@ -20,7 +20,7 @@ type Partition = Answer['topics'][number]['partitions'][number]
 export const fetchSnapshot = handler<typeof FetchSnapshot, QuorumHost>(
   FetchSnapshot,
   { versions: [0, 1], needs: { 'Cluster:ClusterAction': true } },
-  (request, asker, host) => {
+  (request, caller, host) => {
     const { replica, leadership } = host.quorum.rpc
     if (!isOwnCluster(replica, request)) return failure('INCONSISTENT_CLUSTER_ID')
     const [topic] = request.topics
@@ -39,7 +39,7 @@ export const fetchSnapshot = handler<typeof FetchSnapshot, QuorumHost>(
 
     const key = { id: request.replicaId, directoryId: asked.replicaDirectoryId }
     const times = { nowMs: replica.clock.monotonic(), wallMs: replica.clock.now() }
-    const incarnationId = asker.connectionId
+    const incarnationId = caller.connectionId
     const seen = { replica: key, incarnationId, offset: undefined, isValid: false, ...times }
     if (key.id >= 0) led.contact(seen)
 

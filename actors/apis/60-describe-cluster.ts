@@ -14,7 +14,7 @@ import { type ErrorName, errorCodes, refuse } from '../../transport/protocol/err
 import { DescribeCluster } from '../../transport/schemas/60-describe-cluster.ts'
 import type { BrokerEndpoint, MetadataImage } from '../metadata/image.ts'
 import type { Random } from '../ports/random.ts'
-import { type Asker, handler } from '../requests/handler.ts'
+import { type Caller, handler } from '../requests/handler.ts'
 import { clusterOperations, NOT_ASKED } from './common/authorized-operations.ts'
 import type { ControllerHost } from './hosts/controller.ts'
 
@@ -31,8 +31,8 @@ const CONTROLLER_TYPE = 2
 export const describeCluster = handler<typeof DescribeCluster, Broker>(
   DescribeCluster,
   { versions, needs: {} },
-  (request, asker, { clusterId, random, image }) => {
-    const { listenerName, apiVersion } = asker
+  (request, caller, { clusterId, random, image }) => {
+    const { listenerName, apiVersion } = caller
     checkType(request, apiVersion, BROKER_TYPE)
     const shown = [...image().brokers().values()]
       .filter(({ fenced }) => request.includeFencedBrokers || !fenced)
@@ -42,7 +42,7 @@ export const describeCluster = handler<typeof DescribeCluster, Broker>(
       node(id, endpoints, listenerName, rack, fenced),
     )
     const chosen = alive.length === 0 ? undefined : alive[random.below(alive.length)]
-    return answer(request, asker, { clusterId, controllerId: chosen?.id ?? -1, brokers })
+    return answer(request, caller, { clusterId, controllerId: chosen?.id ?? -1, brokers })
   },
   failed,
 )
@@ -50,13 +50,13 @@ export const describeCluster = handler<typeof DescribeCluster, Broker>(
 export const describeClusterControllers = handler<typeof DescribeCluster, ControllerHost>(
   DescribeCluster,
   { versions, needs: { 'Cluster:Alter': true } },
-  (request, asker, { clusterId, image, activeControllerId }) => {
-    const { listenerName, apiVersion } = asker
+  (request, caller, { clusterId, image, activeControllerId }) => {
+    const { listenerName, apiVersion } = caller
     checkType(request, apiVersion, CONTROLLER_TYPE)
     const brokers = [...image().controllers().values()]
       .sort((a, b) => a.id - b.id)
       .flatMap(({ id, endpoints }) => node(id, endpoints, listenerName, null, false))
-    return answer(request, asker, { clusterId, controllerId: activeControllerId(), brokers })
+    return answer(request, caller, { clusterId, controllerId: activeControllerId(), brokers })
   },
   failed,
 )
@@ -88,7 +88,7 @@ function node(
 
 const answer = (
   { endpointType, includeClusterAuthorizedOperations }: DescribeClusterRequest,
-  asker: Asker,
+  caller: Caller,
   cluster: Pick<Answer, 'clusterId' | 'controllerId' | 'brokers'>,
 ): Answer => ({
   throttleTimeMs: 0,
@@ -97,7 +97,7 @@ const answer = (
   endpointType,
   ...cluster,
   clusterAuthorizedOperations: includeClusterAuthorizedOperations
-    ? clusterOperations(asker)
+    ? clusterOperations(caller)
     : NOT_ASKED,
 })
 

@@ -20,10 +20,10 @@ type PartitionAnswer = Response<typeof DescribeProducers>['topics'][number]['par
 export const describeProducers = handler<typeof DescribeProducers, BrokerHost>(
   DescribeProducers,
   { versions: [0, 0], needs: { 'Topic:Read': 'inHandler' } },
-  ({ topics }, asker, host) => {
-    const answers = answerEach(asker, topics, ({ name, partitionIndexes }) => {
-      const isDenied = isValidTopicName(name) && !may(asker, 'Topic:Read', name)
-      const found = answerEach(asker, partitionIndexes, (index) =>
+  ({ topics }, caller, host) => {
+    const answers = answerEach(caller, topics, ({ name, partitionIndexes }) => {
+      const isDenied = isValidTopicName(name) && !may(caller, 'Topic:Read', name)
+      const found = answerEach(caller, partitionIndexes, (index) =>
         isDenied ? refusal(index, 'TOPIC_AUTHORIZATION_FAILED') : producersOf(host, name, index),
       )
       return andThen(found, (partitions) => ({ name, partitions }))

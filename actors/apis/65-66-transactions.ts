@@ -39,7 +39,7 @@ const unknown = (transactionalId: string, error: ErrorName) => ({
 
 const shown = (
   { transactionalId, transaction, partitions }: DescribedTransaction,
-  asker: Requester,
+  caller: Requester,
 ) => ({
   errorCode: errorCodes.NONE,
   transactionalId,
@@ -49,7 +49,7 @@ const shown = (
   producerId: transaction.producerId,
   producerEpoch: transaction.producerEpoch,
   topics: [...partitions]
-    .filter(([topic]) => maySee(asker, 'Topic:Describe', topic))
+    .filter(([topic]) => maySee(caller, 'Topic:Describe', topic))
     .map(([topic, ids]) => ({ topic, partitions: [...ids] })),
 })
 
@@ -59,12 +59,14 @@ export const describeTransactions = handler<typeof DescribeTransactions, BrokerH
     versions: [0, 0],
     needs: { 'TransactionalId:Describe': 'inHandler', 'Topic:Describe': 'inHandler' },
   },
-  ({ transactionalIds }, asker, { transactions }) => {
-    const described = answerEach(asker, transactionalIds, (id) => {
+  ({ transactionalIds }, caller, { transactions }) => {
+    const described = answerEach(caller, transactionalIds, (id) => {
       try {
-        demand(asker, 'TransactionalId:Describe', id)
+        demand(caller, 'TransactionalId:Describe', id)
         const found = transactions.describe(id)
-        return found === undefined ? unknown(id, 'TRANSACTIONAL_ID_NOT_FOUND') : shown(found, asker)
+        return found === undefined
+          ? unknown(id, 'TRANSACTIONAL_ID_NOT_FOUND')
+          : shown(found, caller)
       } catch (error) {
         if (error instanceof KafkaError) return unknown(id, error.code)
         throw error
@@ -108,7 +110,7 @@ const patternOf = (text: string | null): Regex | null =>
 export const listTransactions = handler<typeof ListTransactions, BrokerHost>(
   ListTransactions,
   { versions: [0, 2], needs: { 'TransactionalId:Describe': 'inHandler' } },
-  (request, asker, { transactions, clock }) => {
+  (request, caller, { transactions, clock }) => {
     const known = {
       ...request,
       stateFilters: new Set(request.stateFilters.filter((name) => states.has(name))),
@@ -119,10 +121,10 @@ export const listTransactions = handler<typeof ListTransactions, BrokerHost>(
     const matchesNoState = request.stateFilters.length > 0 && known.stateFilters.size === 0
     const all = matchesNoState ? [] : transactions.list()
     const fitting = answerEach(
-      asker,
+      caller,
       all,
       (one) =>
-        maySee(asker, 'TransactionalId:Describe', one.transactionalId) &&
+        maySee(caller, 'TransactionalId:Describe', one.transactionalId) &&
         fits(one, known, clock.now()),
     )
     return andThen(fitting, (isListed) => ({

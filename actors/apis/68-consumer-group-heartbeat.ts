@@ -23,14 +23,14 @@ export const consumerGroupHeartbeat = handler<typeof ConsumerGroupHeartbeat, Bro
     versions: [0, 1],
     needs: { 'Group:Read': ({ groupId }) => groupId, 'Topic:Describe': 'inHandler' },
   },
-  (request, asker, host) => {
+  (request, caller, host) => {
     checkConsumerGroupsEnabled(host)
-    for (const name of request.subscribedTopicNames ?? []) demand(asker, 'Topic:Describe', name)
-    const problem = problemWithNames(request, asker.apiVersion) ?? problemForEpoch(request)
+    for (const name of request.subscribedTopicNames ?? []) demand(caller, 'Topic:Describe', name)
+    const problem = problemWithNames(request, caller.apiVersion) ?? problemForEpoch(request)
     if (problem !== undefined) refuse('INVALID_REQUEST', problem)
     if (request.serverAssignor !== null)
       checkAssignor(request.serverAssignor, offeredAssignors(host.config))
-    const outcome = host.groups.kinds.consumer.heartbeat(request, asker)
+    const outcome = host.groups.kinds.consumer.heartbeat(request, caller)
     return outcome instanceof Promise ? outcome.then(answer) : answer(outcome)
   },
   (_, error, errorMessage) => ({

@@ -27,12 +27,12 @@ const memberTypes = { classic: 0, consumer: 1 }
 export const consumerGroupDescribe = handler<typeof ConsumerGroupDescribe, BrokerHost>(
   ConsumerGroupDescribe,
   { versions: [0, 1], needs: { 'Group:Describe': 'inHandler', 'Topic:Describe': 'inHandler' } },
-  async ({ groupIds, includeAuthorizedOperations }, asker, host) => {
+  async ({ groupIds, includeAuthorizedOperations }, caller, host) => {
     checkConsumerGroupsEnabled(host)
-    const groups = answerEach(asker, groupIds, async (groupId) => ({
+    const groups = answerEach(caller, groupIds, async (groupId) => ({
       assignorName: '',
       ...(await describedGroup(
-        { asker, groupId, includeAuthorizedOperations },
+        { caller, groupId, includeAuthorizedOperations },
         (id) => describe(host, id),
         topicsIn,
       )),
@@ -62,18 +62,18 @@ function describe(host: BrokerHost, groupId: string) {
     assignorName: assignorOf(host.config, group),
     members: Array.from(
       group.members.values(),
-      ({ memberId, memberEpoch, terms, assigned, revoking }) => ({
+      ({ memberId, memberEpoch, settings, assigned, revoking }) => ({
         memberId,
-        instanceId: terms.instanceId,
-        rackId: terms.rackId,
+        instanceId: settings.instanceId,
+        rackId: settings.rackId,
         memberEpoch,
-        clientId: terms.clientId,
-        clientHost: terms.clientHost,
-        subscribedTopicNames: [...terms.subscription.topicNames],
-        subscribedTopicRegex: terms.subscription.regex,
+        clientId: settings.clientId,
+        clientHost: settings.clientHost,
+        subscribedTopicNames: [...settings.subscription.topicNames],
+        subscribedTopicRegex: settings.subscription.regex,
         assignment: named(listOf(union(assigned, revoking))),
         targetAssignment: named(listOfTarget(group.targets.get(memberId) ?? NOTHING)),
-        memberType: terms.classic === null ? memberTypes.consumer : memberTypes.classic,
+        memberType: settings.classic === null ? memberTypes.consumer : memberTypes.classic,
       }),
     ),
   }

@@ -27,8 +27,8 @@ type PartitionAnswer = TopicAnswer['partitions'][number]
 export const describeTopicPartitions = handler<typeof DescribeTopicPartitions, BrokerHost>(
   DescribeTopicPartitions,
   { versions: [0, 0], needs: { 'Topic:Describe': 'inHandler' } },
-  (request, asker, host) => {
-    const { listenerName } = asker
+  (request, caller, host) => {
+    const { listenerName } = caller
     const image = host.image()
     const limit = Math.max(
       1,
@@ -39,12 +39,12 @@ export const describeTopicPartitions = handler<typeof DescribeTopicPartitions, B
     const topics: TopicAnswer[] = []
     let left = limit
     for (const name of namesOf(request, image.topics())) {
-      if (request.topics.length === 0 && !maySee(asker, 'Topic:Describe', name)) continue
-      if (!may(asker, 'Topic:Describe', name)) {
+      if (request.topics.length === 0 && !maySee(caller, 'Topic:Describe', name)) continue
+      if (!may(caller, 'Topic:Describe', name)) {
         topics.push(refused(name, 'TOPIC_AUTHORIZATION_FAILED'))
         continue
       }
-      const operations = authorizedOperations(asker, 'Topic', name)
+      const operations = authorizedOperations(caller, 'Topic', name)
       const topic = image.topicByName(name)
       if (topic === undefined) {
         topics.push(

@@ -6,7 +6,7 @@ import type { Request } from '../../transport/protocol/api.ts'
 import { refuse } from '../../transport/protocol/errors.ts'
 import { ShareGroupHeartbeat } from '../../transport/schemas/76-share-group-heartbeat.ts'
 import { errorOf, noError } from '../controller/cluster.ts'
-import { type Beaten, JOINING, LEAVING } from '../coordinators/group/share/heartbeat.ts'
+import { type HeartbeatResult, JOINING, LEAVING } from '../coordinators/group/share/heartbeat.ts'
 import { checkShareGroupsEnabled } from '../metadata/share-version.ts'
 import { handler } from '../requests/handler.ts'
 import { demand } from '../security/authorizer/rights.ts'
@@ -21,14 +21,19 @@ export const shareGroupHeartbeat = handler<typeof ShareGroupHeartbeat, BrokerHos
     versions: [1, 1],
     needs: { 'Group:Read': ({ groupId }) => groupId, 'Topic:Describe': 'inHandler' },
   },
-  (request, asker, { groups, image }) => {
+  (request, caller, { groups, image }) => {
     checkShareGroupsEnabled(image())
-    for (const name of request.subscribedTopicNames ?? []) demand(asker, 'Topic:Describe', name)
+    for (const name of request.subscribedTopicNames ?? []) demand(caller, 'Topic:Describe', name)
     const problem = problemWith(request)
     if (problem !== undefined) refuse('INVALID_REQUEST', problem)
-    const client = { clientId: asker.clientId ?? '', clientHost: asker.clientAddress }
+    const client = { clientId: caller.clientId ?? '', clientHost: caller.clientAddress }
     const { memberId } = request
-    const answer = (beaten: Beaten) => ({ throttleTimeMs: 0, ...noError, memberId, ...beaten })
+    const answer = (beaten: HeartbeatResult) => ({
+      throttleTimeMs: 0,
+      ...noError,
+      memberId,
+      ...beaten,
+    })
     const beaten = groups.kinds.share.heartbeat({ ...request, ...client })
     return beaten instanceof Promise ? beaten.then(answer) : answer(beaten)
   },

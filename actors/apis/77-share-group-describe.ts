@@ -11,12 +11,12 @@ const own = { assignorName: '' }
 export const shareGroupDescribe = handler<typeof ShareGroupDescribe, BrokerHost>(
   ShareGroupDescribe,
   { versions: [1, 1], needs: { 'Group:Describe': 'inHandler', 'Topic:Describe': 'inHandler' } },
-  async ({ groupIds, includeAuthorizedOperations }, asker, { groups, image }) => {
+  async ({ groupIds, includeAuthorizedOperations }, caller, { groups, image }) => {
     checkShareGroupsEnabled(image())
-    const described = answerEach(asker, groupIds, async (groupId) => ({
+    const described = answerEach(caller, groupIds, async (groupId) => ({
       ...own,
       ...(await describedGroup(
-        { asker, groupId, includeAuthorizedOperations },
+        { caller, groupId, includeAuthorizedOperations },
         groups.kinds.share.describe,
         ({ members }) =>
           members.flatMap(({ assignment }) => assignment.topicPartitions.map((of) => of.topicName)),

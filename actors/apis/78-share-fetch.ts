@@ -10,7 +10,7 @@ import type { Request, Response } from '../../transport/protocol/api.ts'
 import { errorCodes, refuse } from '../../transport/protocol/errors.ts'
 import { ShareFetch } from '../../transport/schemas/78-share-fetch.ts'
 import { empty } from '../replica/read.ts'
-import { type Asker, handler } from '../requests/handler.ts'
+import { type Caller, handler } from '../requests/handler.ts'
 import type { Fetched } from '../share-partition/fetch.ts'
 import {
   addPartition,
@@ -42,17 +42,17 @@ const UNKNOWN_PARTITIONS_MAX = 10_000
 export const shareFetch = handler<typeof ShareFetch, BrokerHost>(
   ShareFetch,
   { versions: [1, 2], needs: shareNeeds },
-  async (request, asker, host) => {
+  async (request, caller, host) => {
     const member = memberOf(request, host)
     check(request)
     const { shareSessionEpoch: epoch, isRenewAck } = request
     const { sessions } = host.shares
     const session =
       epoch === INITIAL_EPOCH
-        ? sessions.open(member, asker.departure)
+        ? sessions.open(member, caller.departure)
         : sessions.resume(member, epoch)
-    if (session === undefined) return refuseAfterWait(request, asker, host)
-    const asking = { host, asker, session }
+    if (session === undefined) return refuseAfterWait(request, caller, host)
+    const asking = { host, caller, session }
     if (epoch !== FINAL_EPOCH) updatePartitions(request, asking)
     const [acknowledged, fetched] = await Promise.all([
       acknowledgeAll(hasAcknowledgements(request) ? request : { ...request, topics: [] }, asking),
@@ -82,7 +82,7 @@ function check(request: ShareFetchRequest): void {
 /** Clients ask again at once, so the refusal takes as long as an empty fetch. */
 async function refuseAfterWait(
   { maxWaitMs }: ShareFetchRequest,
-  { departure }: Asker,
+  { departure }: Caller,
   { clock }: BrokerHost,
 ) {
   let unwatch: (() => void) | undefined
@@ -121,7 +121,7 @@ function updatePartitions(
   )
 }
 
-function fetch(request: ShareFetchRequest, { host, asker, session }: SessionContext) {
+function fetch(request: ShareFetchRequest, { host, caller, session }: SessionContext) {
   const maxBytes = Math.min(request.maxBytes, host.config.int('fetch.max.bytes'))
   return host.shares.fetch(session, {
     maxRecords: request.maxRecords,
@@ -130,7 +130,7 @@ function fetch(request: ShareFetchRequest, { host, asker, session }: SessionCont
     maxWaitMs: Math.min(request.maxWaitMs, WAIT_MS_MAX),
     minBytes: Math.min(request.minBytes, maxBytes),
     maxBytes,
-    client: asker,
+    client: caller,
   })
 }
 

@@ -22,13 +22,13 @@ import type { BrokerHost } from './hosts/broker.ts'
 export const shareAcknowledge = handler<typeof ShareAcknowledge, BrokerHost>(
   ShareAcknowledge,
   { versions: [1, 2], needs: shareNeeds },
-  async (request, asker, host) => {
+  async (request, caller, host) => {
     const member = memberOf(request, host)
     if (request.shareSessionEpoch === INITIAL_EPOCH) {
       refuse('INVALID_SHARE_SESSION_EPOCH', 'Only ShareFetch can open a share session.')
     }
     const session = host.shares.sessions.resume(member, request.shareSessionEpoch)
-    const asking = { host, asker, session }
+    const asking = { host, caller, session }
     const outcomes = await acknowledgeAll(request, asking)
     const named = hasAcknowledgements(request) ? outcomes : outcomes.filter((each) => each.failure)
     return shareAnswer(asking, named, ({ partition, failure }, currentLeader) => ({

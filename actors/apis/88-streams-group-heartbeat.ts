@@ -25,14 +25,14 @@ export const streamsGroupHeartbeat = handler<typeof StreamsGroupHeartbeat, Broke
       'Topic:Create': 'inHandler',
     },
   },
-  (request, asker, host) => {
+  (request, caller, host) => {
     checkStreamsEnabled(host)
     if (request.topology !== null) {
       const topics = allTopics(request.topology.subtopologies)
       checkTopicNames(topics)
-      for (const topic of topics) demand(asker, 'Topic:Describe', topic)
+      for (const topic of topics) demand(caller, 'Topic:Describe', topic)
     }
-    return host.groups.kinds.streams.heartbeat(request, { asker, controller: host.controller })
+    return host.groups.kinds.streams.heartbeat(request, { caller, controller: host.controller })
   },
   (_, error, errorMessage) => ({ ...BLANK_ANSWER, errorCode: errorCodes[error], errorMessage }),
 )

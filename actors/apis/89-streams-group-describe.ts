@@ -22,12 +22,12 @@ const absent = {
 export const streamsGroupDescribe = handler<typeof StreamsGroupDescribe, BrokerHost>(
   StreamsGroupDescribe,
   { versions: [0, 1], needs: { 'Group:Describe': 'inHandler', 'Topic:Describe': 'inHandler' } },
-  async ({ groupIds, includeAuthorizedOperations, includeTopologyDescription }, asker, host) => {
+  async ({ groupIds, includeAuthorizedOperations, includeTopologyDescription }, caller, host) => {
     checkStreamsEnabled(host)
-    const described = answerEach(asker, groupIds, async (groupId) => ({
+    const described = answerEach(caller, groupIds, async (groupId) => ({
       ...absent,
       ...(await describedGroup(
-        { asker, groupId, includeAuthorizedOperations },
+        { caller, groupId, includeAuthorizedOperations },
         () => host.groups.kinds.streams.describe(groupId, includeTopologyDescription),
         ({ topology }) => allTopics(topology?.subtopologies ?? []),
       )),

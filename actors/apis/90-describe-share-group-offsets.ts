@@ -20,12 +20,12 @@ import {
 } from '../coordinators/share-state/types.ts'
 import { checkShareGroupsEnabled } from '../metadata/share-version.ts'
 import { answerEach } from '../requests/budget.ts'
-import { type Asker, handler } from '../requests/handler.ts'
+import { type Caller, handler } from '../requests/handler.ts'
 import { demand, denialOf, may, maySee } from '../security/authorizer/rights.ts'
 import type { BrokerHost } from './hosts/broker.ts'
 
 type RequestedGroup = Request<typeof DescribeShareGroupOffsets>['groups'][number]
-type GroupContext = { host: BrokerHost; asker: Asker; groupId: string }
+type GroupContext = { host: BrokerHost; caller: Caller; groupId: string }
 
 /** How many partitions to ask for at the same time. */
 const CALLS_MAX = 100
@@ -35,10 +35,10 @@ const notSet = { startOffset: UNKNOWN, leaderEpoch: 0, lag: UNKNOWN, ...noError 
 export const describeShareGroupOffsets = handler<typeof DescribeShareGroupOffsets, BrokerHost>(
   DescribeShareGroupOffsets,
   { versions: [0, 1], needs: { 'Group:Describe': 'inHandler', 'Topic:Describe': 'inHandler' } },
-  async (request, asker, host) => {
+  async (request, caller, host) => {
     checkShareGroupsEnabled(host.image())
-    const groups = await answerEach(asker, request.groups, ({ groupId, topics }) =>
-      ofGroup({ host, asker, groupId }, topics),
+    const groups = await answerEach(caller, request.groups, ({ groupId, topics }) =>
+      ofGroup({ host, caller, groupId }, topics),
     )
     return { throttleTimeMs: 0, groups }
   },
@@ -49,15 +49,15 @@ export const describeShareGroupOffsets = handler<typeof DescribeShareGroupOffset
 )
 
 async function ofGroup(asked: GroupContext, wanted: RequestedGroup['topics']) {
-  const { host, asker, groupId } = asked
+  const { host, caller, groupId } = asked
   const visible = () =>
     host.groups.kinds.share
       .initializedPartitions(groupId)
-      .filter(({ topicName }) => maySee(asker, 'Topic:Describe', topicName))
+      .filter(({ topicName }) => maySee(caller, 'Topic:Describe', topicName))
   try {
-    demand(asker, 'Group:Describe', groupId)
+    demand(caller, 'Group:Describe', groupId)
     const topics = await answerEach(
-      asker,
+      caller,
       wanted ?? visible(),
       async ({ topicName, partitions }) => ({
         topicName,
@@ -71,8 +71,8 @@ async function ofGroup(asked: GroupContext, wanted: RequestedGroup['topics']) {
   }
 }
 
-async function ofTopic({ host, asker, groupId }: GroupContext, name: string, indexes: number[]) {
-  if (!may(asker, 'Topic:Describe', name)) {
+async function ofTopic({ host, caller, groupId }: GroupContext, name: string, indexes: number[]) {
+  if (!may(caller, 'Topic:Describe', name)) {
     const { error, message } = denialOf('Topic:Describe')
     const denied = { ...notSet, ...errorOf(error, message) }
     const partitions = indexes.map((partitionIndex) => ({ partitionIndex, ...denied }))
@@ -80,7 +80,7 @@ async function ofTopic({ host, asker, groupId }: GroupContext, name: string, ind
   }
   const topicId = host.image().topicByName(name)?.id ?? ZERO_UUID
   const starts = indexes.map((_, at) => at).filter((at) => at % CALLS_MAX === 0)
-  const answers = await answerEach(asker, starts, (from) => {
+  const answers = await answerEach(caller, starts, (from) => {
     const some = indexes.slice(from, from + CALLS_MAX).map(async (partition) => ({
       partitionIndex: partition,
       ...(await ofPartition(host, { groupId, topicId, partition })),

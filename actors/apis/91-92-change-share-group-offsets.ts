@@ -13,7 +13,7 @@ import { errorOf, noError } from '../controller/cluster.ts'
 import type { Starts } from '../coordinators/group/share/state.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import { checkShareGroupsEnabled } from '../metadata/share-version.ts'
-import { type Asker, handler } from '../requests/handler.ts'
+import { type Caller, handler } from '../requests/handler.ts'
 import { denialOf, may } from '../security/authorizer/rights.ts'
 import type { BrokerHost } from './hosts/broker.ts'
 
@@ -25,12 +25,12 @@ export const alterShareGroupOffsets = handler<typeof AlterShareGroupOffsets, Bro
     versions: [0, 0],
     needs: { 'Group:Read': ({ groupId }) => groupId, 'Topic:Read': 'inHandler' },
   },
-  async ({ groupId, topics }, asker, { groups, image }) => {
+  async ({ groupId, topics }, caller, { groups, image }) => {
     check(image(), groupId)
     /** By name, so that a repeated topic is altered once. */
     const starts = new Map<string, Starts[number] & { startOffsets: Map<number, number> }>()
     const responses = topics.map(({ topicName, partitions: wanted }) => {
-      const { topic, refusal } = find(image(), asker, topicName)
+      const { topic, refusal } = find(image(), caller, topicName)
       const startOffsets = starts.get(topicName)?.startOffsets ?? new Map<number, number>()
       const partitions = wanted.map(({ partitionIndex, startOffset }) => {
         if (topic?.partition(partitionIndex) === undefined) return { partitionIndex, ...refusal }
@@ -53,9 +53,12 @@ export const deleteShareGroupOffsets = handler<typeof DeleteShareGroupOffsets, B
     versions: [0, 0],
     needs: { 'Group:Delete': ({ groupId }) => groupId, 'Topic:Read': 'inHandler' },
   },
-  async ({ groupId, topics }, asker, { groups, image }) => {
+  async ({ groupId, topics }, caller, { groups, image }) => {
     check(image(), groupId)
-    const found = topics.map(({ topicName }) => ({ topicName, ...find(image(), asker, topicName) }))
+    const found = topics.map(({ topicName }) => ({
+      topicName,
+      ...find(image(), caller, topicName),
+    }))
     const topicIds = found.flatMap(({ topic }) => topic?.id ?? [])
     const deleted = await groups.kinds.share.deleteOffsets(groupId, topicIds)
     const responses = found.map(({ topicName, topic, refusal }) => {
@@ -73,9 +76,9 @@ function check(image: MetadataImage, groupId: string): void {
   if (groupId === '') refuse('INVALID_GROUP_ID', 'the group id is empty')
 }
 
-/** @returns the topic if the asker may read it, and the error for a missing topic or partition */
-function find(image: MetadataImage, asker: Asker, name: string) {
-  if (may(asker, 'Topic:Read', name)) {
+/** @returns the topic if the caller may read it, and the error for a missing topic or partition */
+function find(image: MetadataImage, caller: Caller, name: string) {
+  if (may(caller, 'Topic:Read', name)) {
     const refusal = unknown('This server does not host this topic-partition.')
     return { topic: image.topicByName(name), refusal }
   }

@@ -9,7 +9,7 @@ import type { BrokerHost } from '../apis/hosts/broker.ts'
 import { invariant } from '../common/invariant.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import type { AskBroker } from '../requests/ask-broker.ts'
-import { askingNode } from '../requests/asker.ts'
+import { nodeCaller } from '../requests/asker.ts'
 import type { Handler } from '../requests/handler.ts'
 
 type Ports = {
@@ -49,8 +49,8 @@ export function createAskBroker({ link, handlers, host, timeoutMs }: Ports) {
       }
       const handler = handlers.find((each) => each.api === api)
       invariant(handler !== undefined, 'a broker serves what it asks others', { api: api.name })
-      const asker = askingNode({ version, from: link.self }, '')
-      return (await handler.answer(request, asker, self, self.log)) as Response<typeof api>
+      const caller = nodeCaller({ version, from: link.self }, '')
+      return (await handler.answer(request, caller, self, self.log)) as Response<typeof api>
     }
 
   return {

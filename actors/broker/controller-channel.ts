@@ -32,7 +32,7 @@ import { FORWARDED_ATTEMPT_MS, FORWARDED_MS } from '../controller/forwarded-once
 import type { LeaderAndEpoch } from '../metadata/committed.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { ControllerChannel } from '../requests/controller-channel.ts'
-import type { Asker } from '../requests/handler.ts'
+import type { Caller } from '../requests/handler.ts'
 
 /** The leader of the metadata quorum, as this node knows it. */
 export type ControllerLeader = {
@@ -160,18 +160,18 @@ export function createControllerChannel({ link, clock, leader }: Ports): Control
       })
     },
 
-    async forward<A extends Api>(api: A, request: Request<A>, asker: Asker, timeoutMs: number) {
-      const { apiVersion, correlationId, clientId } = asker
+    async forward<A extends Api>(api: A, request: Request<A>, caller: Caller, timeoutMs: number) {
+      const { apiVersion, correlationId, clientId } = caller
       const envelope: Request<typeof Envelope> = {
         requestData: Buffer.concat(
           encodeRequest(api, apiVersion, { correlationId, clientId }, request),
         ),
-        requestPrincipal: principalData(asker),
-        clientHostAddress: addressBytes(asker.clientAddress),
+        requestPrincipal: principalData(caller),
+        clientHostAddress: addressBytes(caller.clientAddress),
       }
       const requestId = readOnly.has(api.key) ? undefined : nextRequestId()
       let isAwaited = true
-      const stopWatching = asker.departure?.whenOver(() => {
+      const stopWatching = caller.departure?.whenOver(() => {
         isAwaited = false
       })
       const { errorCode, responseData } = await ask({
@@ -203,7 +203,7 @@ const mayPass = (error: unknown): boolean =>
   error instanceof LinkError && error.failure !== 'closed' && error.failure !== 'refused'
 
 /** Kafka's principal serde puts a version before the data. */
-function principalData({ principal, isTokenAuthenticated = false }: Asker): Buffer {
+function principalData({ principal, isTokenAuthenticated = false }: Caller): Buffer {
   const colon = principal.indexOf(':')
   const version = Buffer.alloc(VERSION_BYTES)
   version.writeInt16BE(PRINCIPAL_VERSION)

@@ -10,7 +10,7 @@ import { hostChart } from '../hosting/host-chart.ts'
 import type { Transitions } from '../hosting/transitions.ts'
 import { ANONYMOUS } from '../requests/asker.ts'
 import { createDeparture } from '../requests/departure.ts'
-import { isAwaited, newRhythm } from './farewell.ts'
+import { isAwaited, newRequestTiming } from './farewell.ts'
 import { close, type Row, type Service, serveRequests } from './requests.ts'
 import { awaitsLogin, isDraining, isLive } from './state.ts'
 
@@ -60,9 +60,9 @@ export function hostConnections<Host>(of: ConnectionsOf<Host>) {
       isReceivingLarge: false,
       workedMs: 0,
       workedUntil: 0,
-      rhythm: newRhythm(clock.monotonic()),
+      timing: newRequestTiming(clock.monotonic()),
       departure: createDeparture(),
-      hangUp: (why) => close(row, 'failed', why),
+      disconnect: (why) => close(row, 'failed', why),
       software: undefined,
       principal: socket.certifiedName === undefined ? ANONYMOUS : `User:${socket.certifiedName}`,
       login: sasl && { mechanisms: sasl.mechanisms, clock },
@@ -107,12 +107,12 @@ export function hostConnections<Host>(of: ConnectionsOf<Host>) {
     /**
      * Keeps serving until clients that are likely to ask again have done so, at most for this time.
      */
-    farewell(ms: number): Promise<void> {
+    drainClients(ms: number): Promise<void> {
       const since = clock.monotonic()
       return new Promise((resolve) => {
         const look = (): void => {
           const span = { since, ms, now: clock.monotonic() }
-          if (![...rows.values()].some(({ rhythm }) => isAwaited(rhythm, span))) resolve()
+          if (![...rows.values()].some(({ timing }) => isAwaited(timing, span))) resolve()
           else clock.setTimeout(look, LOOK_EVERY_MS)
         }
         look()

@@ -9,20 +9,20 @@
  */
 
 /** When the requests of one connection arrived, in monotonic ms. */
-export type Rhythm = {
+export type RequestTiming = {
   askedAt: number
   /** The longest of the recent pauses between two requests. */
   pauseMs: number
 }
 
-export const newRhythm = (now: number): Rhythm => ({ askedAt: now, pauseMs: 0 })
+export const newRequestTiming = (now: number): RequestTiming => ({ askedAt: now, pauseMs: 0 })
 
 /** Older pauses count less and less. */
-const FADING = 0.9
+const DECAY = 0.9
 
-export function noteRequest(rhythm: Rhythm, now: number): void {
-  rhythm.pauseMs = Math.max(now - rhythm.askedAt, rhythm.pauseMs * FADING)
-  rhythm.askedAt = now
+export function noteRequest(timing: RequestTiming, now: number): void {
+  timing.pauseMs = Math.max(now - timing.askedAt, timing.pauseMs * DECAY)
+  timing.askedAt = now
 }
 
 /** A client that is silent for this many of its longest pauses has probably finished. */
@@ -34,7 +34,7 @@ const TOLERATED_MS = 100
  * @param ms how long the broker waits in any case
  */
 export const isAwaited = (
-  { askedAt, pauseMs }: Rhythm,
+  { askedAt, pauseMs }: RequestTiming,
   { since, ms, now }: { since: number; ms: number; now: number },
 ): boolean =>
   askedAt < since &&

@@ -3,11 +3,11 @@
  * record requests and to inject faults. Other nodes have no interceptor.
  */
 import type { Api, Request } from '../../transport/protocol/api.ts'
-import type { Answer, Asker, Handler } from '../requests/handler.ts'
+import type { Answer, Caller, Handler } from '../requests/handler.ts'
 
 export type Intercepted = {
   request: Request<Api>
-  asker: Asker
+  caller: Caller
   /** Its `refuse` makes an answer that contains an error. */
   handler: Pick<Handler<never>, 'api' | 'refuse'>
   /** Lets the handler answer this request, or another one in its place. */
@@ -18,6 +18,6 @@ export type Intercepted = {
 export type Intercept = (asked: Intercepted) => Answer<Api> | Promise<Answer<Api>>
 
 /** Keeps later requests of the connection waiting until this one is answered. */
-export function blockLater({ asker: { turn } }: Intercepted): void {
+export function blockLater({ caller: { turn } }: Intercepted): void {
   if (turn !== undefined) turn.isBlocking = true
 }

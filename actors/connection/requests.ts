@@ -37,10 +37,10 @@ import {
 } from '../requests/budget.ts'
 import type { createDeparture } from '../requests/departure.ts'
 import { type HandlerTable, offers } from '../requests/dispatch.ts'
-import type { Asker, Handler } from '../requests/handler.ts'
+import type { Caller, Handler } from '../requests/handler.ts'
 import type { Authorizer } from '../security/authorizer/rights.ts'
 import type { Login, SaslListener } from '../security/login.ts'
-import { noteRequest, type Rhythm } from './farewell.ts'
+import { noteRequest, type RequestTiming } from './farewell.ts'
 import type { Intercept } from './intercept.ts'
 import { admits, noteLogin, takeBareToken } from './logging-in.ts'
 import { awaitsLogin, type Hosted, isDraining, isLive, reportLoad } from './state.ts'
@@ -85,14 +85,14 @@ const FETCH_KEY = 1
 const SHARE_FETCH_KEY = 78
 const hasRecords = (key: number): boolean => key === FETCH_KEY || key === SHARE_FETCH_KEY
 
-type Asked = { header: PeekedHeader; frame: Buffer }
+type Received = { header: PeekedHeader; frame: Buffer }
 
 /** A request that is being handled, or whose answer waits for earlier ones. */
 type Open = {
   key: number
   bytes: number
   /** The frame of a Produce, which is given back after the answer. */
-  lent: Buffer | undefined
+  borrowedFrame: Buffer | undefined
   answer: Buffer[] | undefined
   isDone: boolean
   /** No later request starts before this one is answered. */
@@ -107,7 +107,7 @@ export type Row = Hosted &
     /** Requests in the order of their arrival. */
     open: Open[]
     /** Requests that are not started yet. */
-    waiting: Asked[]
+    waiting: Received[]
     requestBytes: number
     /** A large request is arriving, and `queued.max.request.bytes` is set. */
     isReceivingLarge: boolean
@@ -115,9 +115,9 @@ export type Row = Hosted &
     workedMs: number
     /** When the last handler returned, in monotonic ms. */
     workedUntil: number
-    readonly rhythm: Rhythm
+    readonly timing: RequestTiming
     readonly departure: ReturnType<typeof createDeparture>
-    readonly hangUp: (why: string) => void
+    readonly disconnect: (why: string) => void
     /** The client's principal on a listener without a login. */
     readonly principal: string
     readonly login: Login | undefined
@@ -147,12 +147,12 @@ export function serveRequests<Host>(service: Service<Host>): Requests {
     try {
       header = peekRequestHeader(frame)
     } catch (error) {
-      close(row, 'malformed', wordsOf(error))
+      close(row, 'malformed', messageOf(error))
       return
     }
     const now = clock.monotonic()
-    noteRequest(row.rhythm, now)
-    noteRest(row, now)
+    noteRequest(row.timing, now)
+    noteIdleTime(row, now)
     row.requestBytes += frame.length
     row.waiting.push({ header, frame })
     proceed(row, now)
@@ -182,14 +182,14 @@ export function serveRequests<Host>(service: Service<Host>): Requests {
     }, 0)
   }
 
-  function begin(row: Row, asked: Asked, now: number): void {
+  function begin(row: Row, asked: Received, now: number): void {
     const { header, frame } = asked
     const { apiKey, apiVersion } = header
     const open: Open = {
       key: apiKey,
       bytes: frame.length,
       // Other requests may be partly kept in memory, such as the metadata of group members.
-      lent: apiKey === PRODUCE_KEY ? frame : undefined,
+      borrowedFrame: apiKey === PRODUCE_KEY ? frame : undefined,
       answer: undefined,
       isDone: false,
       isBlocking: false,
@@ -213,7 +213,7 @@ export function serveRequests<Host>(service: Service<Host>): Requests {
     row: Row,
     open: Open,
     handler: Handler<Host>,
-    { header, frame }: Asked,
+    { header, frame }: Received,
     now: number,
   ): void {
     const { api } = handler
@@ -227,17 +227,17 @@ export function serveRequests<Host>(service: Service<Host>): Requests {
     try {
       request = decodeRequest(api, header, frame, budget)
     } catch (error) {
-      close(row, 'malformed', `${api.name} v${apiVersion}: ${wordsOf(error)}`)
+      close(row, 'malformed', `${api.name} v${apiVersion}: ${messageOf(error)}`)
       return
     }
-    const surprise = (error: unknown): void => {
+    const onUnexpected = (error: unknown): void => {
       if (error instanceof InvariantError) halt(error)
-      else close(row, 'failed', `${api.name} v${apiVersion}: ${wordsOf(error)}`)
+      else close(row, 'failed', `${api.name} v${apiVersion}: ${messageOf(error)}`)
     }
-    const told = tellOf(row, api.name, header)
+    const logRequest = requestLogger(row, api.name, header)
     const give = (answer: Response<typeof api> | undefined): void => {
       if (!isLive(row)) return
-      told?.()
+      logRequest?.()
       if (meter !== undefined)
         open.answer = encodeMetered(row, meter, { api, header, answer, bytesMax })
       else if (answer !== undefined)
@@ -247,17 +247,18 @@ export function serveRequests<Host>(service: Service<Host>): Requests {
       else finish(row, open)
     }
     try {
-      const asker = askerOf(row, header, budget)
-      if (begunAt !== undefined) meter = meters?.begin(asker, { api, request, bytes: frame.length })
-      if (meter !== undefined) limitByQuotas(asker, meter)
+      const caller = callerOf(row, header, budget)
+      if (begunAt !== undefined)
+        meter = meters?.begin(caller, { api, request, bytes: frame.length })
+      if (meter !== undefined) limitByQuotas(caller, meter)
       const answer =
         intercept === undefined
-          ? handler.answer(request, asker, host, log)
+          ? handler.answer(request, caller, host, log)
           : intercept({
               request,
-              asker,
+              caller,
               handler,
-              handle: (wanted) => handler.answer(wanted, asker, host, log),
+              handle: (wanted) => handler.answer(wanted, caller, host, log),
             })
       if (begunAt !== undefined) meter?.worked(clock.monotonic() - begunAt)
       if (!(answer instanceof Promise)) give(answer)
@@ -268,17 +269,17 @@ export function serveRequests<Host>(service: Service<Host>): Requests {
           if (budget.answerBytes > 0) noteWork(row, clock.monotonic() - budget.sliceAt)
           if (isLive(row)) proceed(row)
         })
-        later.catch(surprise)
+        later.catch(onUnexpected)
       }
     } catch (error) {
-      surprise(error)
+      onUnexpected(error)
     }
   }
 
   /**
    * @returns a function that logs the request with its duration; undefined if nobody logs requests
    */
-  function tellOf(row: Row, api: string, header: PeekedHeader): (() => void) | undefined {
+  function requestLogger(row: Row, api: string, header: PeekedHeader): (() => void) | undefined {
     if (!requests?.isLevelEnabled?.('debug')) return undefined
     const { apiVersion, correlationId, clientId } = header
     const begunAt = clock.monotonic()
@@ -294,9 +295,9 @@ export function serveRequests<Host>(service: Service<Host>): Requests {
   function finish(row: Row, done: Open): void {
     done.isDone = true
     for (let next = takeDone(row); next !== undefined; next = takeDone(row)) {
-      const { key, bytes, lent, answer } = next
+      const { key, bytes, borrowedFrame, answer } = next
       row.requestBytes -= bytes
-      if (lent !== undefined) giveBack(lent)
+      if (borrowedFrame !== undefined) giveBack(borrowedFrame)
       if (answer !== undefined) send(row, framed(answer), hasRecords(key))
     }
     if (row.open.length === 0 && isDraining(row)) row.actor.send({ type: 'settled' })
@@ -308,7 +309,7 @@ export function serveRequests<Host>(service: Service<Host>): Requests {
     row.socket.write(chunks, isLent ? () => chunks.forEach(giveBack) : undefined)
   }
 
-  const askerOf = (row: Row, header: PeekedHeader, budget: Budget): Asker => ({
+  const callerOf = (row: Row, header: PeekedHeader, budget: Budget): Caller => ({
     turn: budget.turn,
     budget,
     apiVersion: header.apiVersion,
@@ -325,7 +326,7 @@ export function serveRequests<Host>(service: Service<Host>): Requests {
     bytesLeft: unread.bytesLeft,
     withholds: undefined,
     room: roomFor,
-    disconnect: row.hangUp,
+    disconnect: row.disconnect,
     clientSoftwareName: row.software?.name,
     clientSoftwareVersion: row.software?.version,
   })
@@ -342,7 +343,7 @@ export function close(row: Row, type: 'malformed' | 'failed', why: string): void
 const isBlocked = ({ open }: Row): boolean => open.at(-1)?.isBlocking === true
 
 /** Removes the next request from the queue if it may start now. */
-function takeNext(row: Row): Asked | undefined {
+function takeNext(row: Row): Received | undefined {
   const next = row.waiting[0]
   const mayStart =
     next !== undefined &&
@@ -356,7 +357,7 @@ function takeNext(row: Row): Asked | undefined {
 /**
  * A Produce may start while earlier ones wait for replication. Other requests wait for their turn.
  */
-function mayBegin({ open }: Row, { header }: Asked): boolean {
+function mayBegin({ open }: Row, { header }: Received): boolean {
   const first = open[0]
   return first === undefined || (header.apiKey === PRODUCE_KEY && first.key === PRODUCE_KEY)
 }
@@ -369,7 +370,7 @@ const hasRoomForAnswers = ({ socket, throttles }: Row): boolean =>
   throttles === 0 && socket.pendingBytes() < bounds.answerBytes
 
 /** Others had their turn while the connection had no request, so that time counts as a break. */
-function noteRest(row: Row, now: number): void {
+function noteIdleTime(row: Row, now: number): void {
   if (row.requestBytes > 0 || row.workedMs >= SLICE_MS) return
   row.workedMs = Math.max(0, row.workedMs - (now - row.workedUntil))
 }
@@ -378,7 +379,7 @@ function noteRest(row: Row, now: number): void {
  * Requests wait only so that others go first. Stop reading meanwhile: a producer with acks=0 may have
  * closed its connection already, and noticing that would drop its requests.
  */
-const isPutOff = (row: Row): boolean =>
+const isYielding = (row: Row): boolean =>
   row.waiting.length > 0 &&
   !awaitsLogin(row) &&
   (row.workedMs >= SLICE_MS || row.open.at(-1)?.isSliced === true)
@@ -396,7 +397,7 @@ const isCongested = (row: Row): boolean =>
   row.open.length + row.waiting.length >= bounds.requests ||
   row.requestBytes >= bounds.requestBytes ||
   !hasRoomForAnswers(row) ||
-  isPutOff(row) ||
+  isYielding(row) ||
   isLargeTooEarly(row)
 
 /** Record the client's name and version only if ApiVersions accepted them. */
@@ -407,4 +408,5 @@ function noteSoftware(row: Row, request: unknown, answer: unknown): void {
 }
 type Software = Request<typeof ApiVersions>
 
-const wordsOf = (error: unknown): string => (error instanceof Error ? error.message : String(error))
+const messageOf = (error: unknown): string =>
+  error instanceof Error ? error.message : String(error)

@@ -6,7 +6,7 @@ import { type Api, encodeResponse, type PeekedHeader } from '../../transport/pro
 import type { Clock } from '../ports/clock.ts'
 import type { Meter } from '../quota/meter.ts'
 import type { Departure } from '../requests/departure.ts'
-import type { Answer, Asker } from '../requests/handler.ts'
+import type { Answer, Caller } from '../requests/handler.ts'
 
 export type Throttled = {
   /** The number of throttle times that have not passed yet. */
@@ -17,11 +17,11 @@ export type Throttled = {
 type Answered = { api: Api; header: PeekedHeader; answer: Answer<Api>; bytesMax: number }
 
 /** Tells the handler how much it may read, and holds back later requests if this one is too large. */
-export function limitByQuotas(asker: Asker, meter: Meter): void {
-  const { turn, bytesLeft = () => Number.POSITIVE_INFINITY } = asker
+export function limitByQuotas(caller: Caller, meter: Meter): void {
+  const { turn, bytesLeft = () => Number.POSITIVE_INFINITY } = caller
   if (meter.isOverQuota && turn !== undefined) turn.isBlocking = true
-  asker.bytesLeft = () => Math.min(bytesLeft(), meter.fetchBytesMax)
-  asker.withholds = meter.withholds
+  caller.bytesLeft = () => Math.min(bytesLeft(), meter.fetchBytesMax)
+  caller.withholds = meter.withholds
 }
 
 /**

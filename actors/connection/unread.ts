@@ -27,7 +27,7 @@ type Ports = {
  * If others need the memory, a client must read this share of its unread bytes within this time. A
  * client that reads less would hardly finish within its own request.timeout.ms (30 s).
  */
-const PATIENCE_MS = 10_000
+const READ_WINDOW_MS = 10_000
 const READ_AT_LEAST = 1 / 4
 const COUNT_EVERY_MS = 20
 
@@ -58,15 +58,15 @@ export function createUnread({ clock, log, bytesMax }: Ports) {
       bytes += pending
       if (pending === 0) readers.set(reader, undefined)
       else if (before === undefined) readers.set(reader, { at: now, bytes: unsent })
-      else if (now - before.at >= PATIENCE_MS) {
+      else if (now - before.at >= READ_WINDOW_MS) {
         if (unsent > before.bytes * (1 - READ_AT_LEAST)) slow.push({ reader, pending })
         else readers.set(reader, { at: now, bytes: unsent })
       }
     }
-    if (bytes > bytesMax()) hangUp(slow)
+    if (bytes > bytesMax()) disconnect(slow)
   }
 
-  function hangUp(slow: { reader: Reader; pending: number }[]): void {
+  function disconnect(slow: { reader: Reader; pending: number }[]): void {
     slow.sort((a, b) => b.pending - a.pending)
     for (const { reader, pending } of slow) {
       if (bytes <= bytesMax()) return

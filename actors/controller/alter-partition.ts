@@ -94,7 +94,7 @@ const accepted = ({ partitionIndex }: RequestedChange, now: PartitionState): Alt
 
 function validate(
   cluster: Cluster,
-  asker: number,
+  caller: number,
   before: PartitionState,
   asked: RequestedChange,
   isr: readonly Member[],
@@ -107,11 +107,11 @@ function validate(
     return 'NOT_CONTROLLER'
   }
   if (leaderEpoch < before.leaderEpoch) return 'FENCED_LEADER_EPOCH'
-  if (asker !== before.leader) return 'INVALID_REQUEST'
+  if (caller !== before.leader) return 'INVALID_REQUEST'
   if (partitionEpoch < before.partitionEpoch) return 'INVALID_UPDATE_VERSION'
   const distinct = new Set(ids).size === ids.length
   const within = ids.every((id) => before.replicas.includes(id))
-  if (!distinct || !within || !ids.includes(asker)) return 'INVALID_REQUEST'
+  if (!distinct || !within || !ids.includes(caller)) return 'INVALID_REQUEST'
   const known = leaderRecoveryState === RECOVERED || leaderRecoveryState === RECOVERING
   const still = leaderRecoveryState === RECOVERING
   if (!known || (still && ids.length > 1)) return 'INVALID_REQUEST'

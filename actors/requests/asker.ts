@@ -1,9 +1,9 @@
 /**
- * The askers that are nodes of the cluster. Only nodes can reach the link, so they have every right
- * and no authorizer. The askers of clients are made in `actors/connection/requests.ts`.
+ * The callers that are nodes of the cluster. Only nodes can reach the link, so they have every right
+ * and no authorizer. The callers of clients are made in `actors/connection/requests.ts`.
  */
 import type { Called } from '../../transport/links/rpc.ts'
-import type { Asker } from './handler.ts'
+import type { Caller } from './handler.ts'
 
 /** The principal of a client that has neither a login nor a certificate. */
 export const ANONYMOUS = 'User:ANONYMOUS'
@@ -12,17 +12,17 @@ export const ANONYMOUS = 'User:ANONYMOUS'
 const NODE = 'Node:'
 
 /** A client may name the owner of a delegation token, so a token never stands for a node. */
-export const isNode = (who: Pick<Asker, 'principal' | 'isTokenAuthenticated'>): boolean =>
+export const isNode = (who: Pick<Caller, 'principal' | 'isTokenAuthenticated'>): boolean =>
   who.principal.startsWith(NODE) && !who.isTokenAuthenticated
 
-/** The fields that give an asker the rights of a node, also at the controller. */
+/** The fields that give a caller the rights of a node, also at the controller. */
 export const asNode = (nodeId: number) => ({ principal: NODE + nodeId, authorizer: undefined })
 
 /** Another node, over the link. It has no connection of a client, so its incarnation stands for one. */
-export const askingNode = (
+export const nodeCaller = (
   { version, from }: Pick<Called, 'version' | 'from'>,
   listenerName: string,
-): Asker => ({
+): Caller => ({
   apiVersion: version,
   correlationId: 0,
   clientId: `node-${from.nodeId}`,
@@ -33,7 +33,7 @@ export const askingNode = (
 })
 
 /** A broker that forwards a request for itself, for example to create an internal topic. */
-export const askingItself = (nodeId: number, apiVersion: number): Asker => ({
+export const ownCaller = (nodeId: number, apiVersion: number): Caller => ({
   apiVersion,
   correlationId: 0,
   clientId: String(nodeId),

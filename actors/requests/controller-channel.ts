@@ -1,6 +1,6 @@
 /** The way from a node to the active controller. */
 import type { Api, Request, Response } from '../../transport/protocol/api.ts'
-import type { Asker } from './handler.ts'
+import type { Caller } from './handler.ts'
 
 /** Sends to the active controller, and finds a new one until the deadline. */
 export type ControllerChannel = {
@@ -15,7 +15,7 @@ export type ControllerChannel = {
   forward<A extends Api>(
     api: A,
     request: Request<A>,
-    asker: Asker,
+    caller: Caller,
     timeoutMs: number,
   ): Promise<Response<A>>
 }

@@ -1,7 +1,7 @@
 /**
  * The type of what a file in `actors/apis/` exports: one api, the versions that are offered, the
  * rights that a request needs, and the function that answers it. It is the same over TCP and over a
- * link. The `Asker` describes the sender.
+ * link. The `Caller` describes the sender.
  *
  * After a `KafkaError` or an unexpected exception, the client gets the api's own error answer, so
  * that a failing request affects no other (X4). Only an `InvariantError` is passed on, because it
@@ -18,7 +18,7 @@ import { type Budget, checkEntries } from './budget.ts'
 import type { Departure } from './departure.ts'
 
 /** The sender of a request: its header, principal and connection. */
-export type Asker = Requester & {
+export type Caller = Requester & {
   apiVersion: number
   correlationId: number
   clientId: string | null
@@ -94,12 +94,17 @@ export type Handler<Host> = {
    */
   answer(
     request: Request<Api>,
-    asker: Asker,
+    caller: Caller,
     host: Host,
     log: Logger,
   ): Answer<Api> | Promise<Answer<Api>>
   /** The answer if nothing of the request was done. */
-  refuse(request: Request<Api>, error: ErrorName, message: string | null, asker: Asker): Answer<Api>
+  refuse(
+    request: Request<Api>,
+    error: ErrorName,
+    message: string | null,
+    caller: Caller,
+  ): Answer<Api>
 }
 
 /**
@@ -111,7 +116,7 @@ export function handler<A extends Api, Host>(
   { versions, needs }: { versions: Versions; needs: Needs<A> },
   handle: (
     request: Request<A>,
-    asker: Asker,
+    caller: Caller,
     host: Host,
     log: Logger,
   ) => Answer<A> | Promise<Answer<A>>,
@@ -119,52 +124,52 @@ export function handler<A extends Api, Host>(
     request: Request<A>,
     error: ErrorName,
     message: string | null,
-    asker: Asker,
+    caller: Caller,
   ) => Answer<A>,
 ): Handler<Host> {
-  const fail = (request: Request<A>, asker: Asker, error: unknown, log: Logger): Answer<A> => {
-    const { code, message } = asRefusal(error, api.name, asker, log)
-    return failed(request, code, message, asker)
+  const fail = (request: Request<A>, caller: Caller, error: unknown, log: Logger): Answer<A> => {
+    const { code, message } = asRefusal(error, api.name, caller, log)
+    return failed(request, code, message, caller)
   }
   const rights = Object.keys(needs) as Right[]
   const isOfNodes = needs['Cluster:ClusterAction'] === true
-  function demandRights(request: Request<A>, asker: Asker): void {
+  function demandRights(request: Request<A>, caller: Caller): void {
     for (const right of rights) {
       const need = needs[right]
       if (need === undefined || need === 'inHandler') continue
       const name = need === true ? CLUSTER_NAME : need(request)
-      if (name !== null) demand(asker, right, name)
+      if (name !== null) demand(caller, right, name)
     }
   }
   return {
     api,
     versions,
     rights,
-    answer(ofAnyApi, asker, host, log) {
+    answer(ofAnyApi, caller, host, log) {
       const request = ofAnyApi as Request<A>
       try {
-        if (asker.authorizer !== undefined) demandRights(request, asker)
-        if (asker.budget !== undefined) checkEntries(asker.budget, isOfNodes)
-        const answer = handle(request, asker, host, log)
+        if (caller.authorizer !== undefined) demandRights(request, caller)
+        if (caller.budget !== undefined) checkEntries(caller.budget, isOfNodes)
+        const answer = handle(request, caller, host, log)
         if (!(answer instanceof Promise)) return answer
-        return answer.catch((error: unknown) => fail(request, asker, error, log))
+        return answer.catch((error: unknown) => fail(request, caller, error, log))
       } catch (error) {
-        return fail(request, asker, error, log)
+        return fail(request, caller, error, log)
       }
     },
-    refuse: (ofAnyApi, error, message, asker) =>
-      failed(ofAnyApi as Request<A>, error, message, asker),
+    refuse: (ofAnyApi, error, message, caller) =>
+      failed(ofAnyApi as Request<A>, error, message, caller),
   }
 }
 
 type Refusal = { code: ErrorName; message: string | null }
 
 /** Logs an unexpected exception once. The client gets only an error code for it. */
-function asRefusal(error: unknown, api: string, asker: Asker, log: Logger): Refusal {
+function asRefusal(error: unknown, api: string, caller: Caller, log: Logger): Refusal {
   if (error instanceof InvariantError) throw error
   if (error instanceof KafkaError) return { code: error.code, message: error.message }
   const code = error instanceof StorageError ? 'KAFKA_STORAGE_ERROR' : 'UNKNOWN_SERVER_ERROR'
-  const { apiVersion, correlationId, clientId, connectionId } = asker
+  const { apiVersion, correlationId, clientId, connectionId } = caller
   log.error(
     { err: error, api, apiVersion, correlationId, clientId, connectionId },
     'request failed unexpectedly',

@@ -2,11 +2,11 @@
 import type { ErrorName } from '../../transport/protocol/errors.ts'
 import type { Partition } from '../replica/partition.ts'
 import { checkLeaderEpoch } from '../replica/read.ts'
-import type { Asker } from '../requests/handler.ts'
+import type { Caller } from '../requests/handler.ts'
 import { may, maySee, type Requester } from '../security/authorizer/rights.ts'
 import type { PartitionId, SharePartition, SharePorts } from './types.ts'
 
-export type ShareClient = Requester & Pick<Asker, 'bytesLeft' | 'room' | 'injectedError'>
+export type ShareClient = Requester & Pick<Caller, 'bytesLeft' | 'room' | 'injectedError'>
 
 export function accessTo(
   { image, replicas }: Pick<SharePorts, 'image' | 'replicas'>,

@@ -19,7 +19,7 @@ import {
 } from './in-flight.ts'
 import type { ShareSettings } from './settings.ts'
 
-export type Wish = {
+export type AcquireRequest = {
   memberId: string
   maxRecords: number
   /** The preferred size of the ranges in the answer. */
@@ -28,14 +28,14 @@ export type Wish = {
   isExact: boolean
 }
 
-export type Terms = Pick<ShareSettings, 'deliveryCountLimit' | 'recordLocksMax'> & {
+export type AcquireLimits = Pick<ShareSettings, 'deliveryCountLimit' | 'recordLocksMax'> & {
   lockedUntilMs: number
 }
 
 export type Acquisition = {
   readonly flight: InFlight
-  readonly wish: Wish
-  readonly terms: Terms
+  readonly request: AcquireRequest
+  readonly limits: AcquireLimits
   /** Exclusive. At the limit of locks, only records that are in flight already may be acquired. */
   readonly endOffset: number
   /** The acquisition is complete when this is 0 or less. */
@@ -47,14 +47,18 @@ export type Acquisition = {
   readonly skipped: Span[]
 }
 
-export function beginAcquisition(flight: InFlight, wish: Wish, terms: Terms): Acquisition {
-  const locksLeft = terms.recordLocksMax - (flight.endOffset - flight.startOffset)
+export function beginAcquisition(
+  flight: InFlight,
+  request: AcquireRequest,
+  limits: AcquireLimits,
+): Acquisition {
+  const locksLeft = limits.recordLocksMax - (flight.endOffset - flight.startOffset)
   return {
     flight,
-    wish,
-    terms,
+    request,
+    limits,
     endOffset: locksLeft > 0 ? Number.POSITIVE_INFINITY : flight.endOffset,
-    recordsLeft: locksLeft > 0 ? Math.min(wish.maxRecords, locksLeft) : wish.maxRecords,
+    recordsLeft: locksLeft > 0 ? Math.min(request.maxRecords, locksLeft) : request.maxRecords,
     suspect: undefined,
     acquired: [],
     skipped: [],
@@ -96,11 +100,11 @@ function spansOf({ flight, endOffset }: Acquisition, offsets: Offsets): Span[] {
 
 /** How many records of this span may be added. */
 function allowance(acquisition: Acquisition, { deliveryCount, batch }: Span): number {
-  const { wish, terms, acquired, suspect, recordsLeft } = acquisition
-  const halvings = deliveryCount - Math.max(2, Math.ceil(terms.deliveryCountLimit / 2)) + 1
-  const isLastAttempt = halvings > 0 && deliveryCount >= terms.deliveryCountLimit - 1
+  const { request, limits, acquired, suspect, recordsLeft } = acquisition
+  const halvings = deliveryCount - Math.max(2, Math.ceil(limits.deliveryCountLimit / 2)) + 1
+  const isLastAttempt = halvings > 0 && deliveryCount >= limits.deliveryCountLimit - 1
   if (suspect !== undefined) return batch === suspect && !isLastAttempt ? recordsLeft : 0
-  const usual = wish.isExact ? recordsLeft : Number.POSITIVE_INFINITY
+  const usual = request.isExact ? recordsLeft : Number.POSITIVE_INFINITY
   if (halvings <= 0) return usual
   if (acquired.length > 0) return 0
   acquisition.suspect = batch
@@ -109,14 +113,14 @@ function allowance(acquisition: Acquisition, { deliveryCount, batch }: Span): nu
 }
 
 function lock(acquisition: Acquisition, span: Span): void {
-  const { flight, wish, terms, acquired } = acquisition
+  const { flight, request, limits, acquired } = acquisition
   acquisition.recordsLeft -= sizeOf(span)
   span.state = stateAfter(span, { type: 'fetched' })
   span.deliveryCount++
-  span.memberId = wish.memberId
-  span.lockedUntilMs = terms.lockedUntilMs
+  span.memberId = request.memberId
+  span.lockedUntilMs = limits.lockedUntilMs
   const last = acquired.at(-1)
-  if (last === undefined || !continues(last, span, wish)) {
+  if (last === undefined || !continues(last, span, request)) {
     acquired.push(span)
     return
   }
@@ -126,7 +130,7 @@ function lock(acquisition: Acquisition, span: Span): void {
 }
 
 /** Whether both spans form one range of the answer. */
-function continues(last: Span, span: Span, { isExact, batchSize }: Wish): boolean {
+function continues(last: Span, span: Span, { isExact, batchSize }: AcquireRequest): boolean {
   if (last.lastOffset + 1 !== span.firstOffset) return false
   if (last.deliveryCount !== span.deliveryCount) return false
   return span.deliveryCount === 1 ? isExact || sizeOf(last) < batchSize : last.batch === span.batch

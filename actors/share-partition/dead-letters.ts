@@ -29,7 +29,7 @@ const ENABLE = 'errors.deadletterqueue.group.enable'
 const PAUSE_MS_MIN = 20
 const PAUSE_MS_MAX = 1_000
 /** Long enough for the election of another leader. */
-const PATIENCE_MS = 60_000
+const WRITE_TIMEOUT_MS = 60_000
 
 export async function writeDeadLetters(
   host: Host,
@@ -110,7 +110,7 @@ async function produce(
 }
 
 async function retried<T>({ clock }: Host, share: SharePartition, work: () => Promise<T>) {
-  const deadline = clock.monotonic() + PATIENCE_MS
+  const deadline = clock.monotonic() + WRITE_TIMEOUT_MS
   for (
     let pauseMs = PAUSE_MS_MIN;
     !hasEnded(share);

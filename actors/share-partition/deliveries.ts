@@ -4,7 +4,7 @@
  */
 import { shareRecord } from '../../machines/share-record.ts'
 import { type AcknowledgementBatch, acknowledge, release } from './acknowledge.ts'
-import { beginAcquisition, type Wish } from './acquire.ts'
+import { type AcquireRequest, beginAcquisition } from './acquire.ts'
 import {
   ARCHIVING,
   AVAILABLE,
@@ -25,12 +25,16 @@ import type { Failure, SharePartition } from './types.ts'
 export type Delivery = { records: Buffer; acquiredRecords: (Offsets & { deliveryCount: number })[] }
 
 /** @throws KafkaError, StorageError if the log cannot be read */
-export function deliver(share: SharePartition, wish: Wish, budget: Budget): Delivery | undefined {
+export function deliver(
+  share: SharePartition,
+  request: AcquireRequest,
+  budget: Budget,
+): Delivery | undefined {
   const range = readable(share)
   if (range === undefined) return undefined
   const { deliveryCountLimit, recordLocksMax, isolationLevel } = share.settings()
-  const terms = { deliveryCountLimit, recordLocksMax, lockedUntilMs: lockEnd(share) }
-  const acquisition = beginAcquisition(share.flight, wish, terms)
+  const limits = { deliveryCountLimit, recordLocksMax, lockedUntilMs: lockEnd(share) }
+  const acquisition = beginAcquisition(share.flight, request, limits)
   const skipsAborted = isolationLevel === 'read_committed'
   const source = { log: range.log, upTo: range.upTo, skipsAborted, typical: share.typical }
   const records = readAndAcquire(acquisition, source, budget)

@@ -6,7 +6,7 @@
  *         turns at a partition.
  */
 import { accessTo, mayStillRead, type ShareClient } from './access.ts'
-import type { Wish } from './acquire.ts'
+import type { AcquireRequest } from './acquire.ts'
 import { type Delivery, deliver } from './deliveries.ts'
 import { detach, type SharePartitions } from './host.ts'
 import { sizeOf } from './in-flight.ts'
@@ -15,7 +15,7 @@ import type { Budget } from './read.ts'
 import { keyOf } from './sessions.ts'
 import type { Failure, PartitionId, SessionEntry, SharePorts, ShareSession } from './types.ts'
 
-export type ShareFetchOptions = Omit<Wish, 'memberId'> & {
+export type ShareFetchOptions = Omit<AcquireRequest, 'memberId'> & {
   maxWaitMs: number
   minBytes: number
   maxBytes: number
@@ -88,17 +88,17 @@ function acquire(session: ShareSession, options: ShareFetchOptions): Delivered {
   const { maxBytes, maxRecords, batchSize, isExact, client } = options
   const bytesLeft = Math.min(maxBytes, client.bytesLeft?.() ?? maxBytes)
   const budget: Budget = { bytesLeft, isEmpty: true, room: client.room }
-  const wish: Wish = { memberId: session.memberId, maxRecords, batchSize, isExact }
+  const request: AcquireRequest = { memberId: session.memberId, maxRecords, batchSize, isExact }
   const delivered = new Map<SessionEntry, Delivery>()
   for (const entry of session.entries.values()) {
-    if (wish.maxRecords <= 0) break
+    if (request.maxRecords <= 0) break
     if (entry.share === undefined || entry.failure !== undefined) continue
     if (!mayStillRead(client, entry.share)) continue
     try {
-      const delivery = deliver(entry.share, wish, budget)
+      const delivery = deliver(entry.share, request, budget)
       if (delivery === undefined) continue
       delivered.set(entry, delivery)
-      for (const range of delivery.acquiredRecords) wish.maxRecords -= sizeOf(range)
+      for (const range of delivery.acquiredRecords) request.maxRecords -= sizeOf(range)
     } catch (error) {
       entry.failure = failureOf(error)
     }

@@ -57,6 +57,6 @@ const outdating: Partial<Record<ErrorName, ErrorName>> = {
 /** Translates an error of the share coordinator for clients. */
 export function coordinatorFailure(error: unknown): Failure & { isOutdated: boolean } {
   const { code, message } = failureOf(error)
-  const told = outdating[code]
-  return { code: told ?? 'COORDINATOR_NOT_AVAILABLE', message, isOutdated: told !== undefined }
+  const reason = outdating[code]
+  return { code: reason ?? 'COORDINATOR_NOT_AVAILABLE', message, isOutdated: reason !== undefined }
 }

@@ -73,7 +73,7 @@ export function readAndAcquire(acquisition: Acquisition, source: Source, budget:
 
 function readOnce(acquisition: Acquisition, source: Source, budget: Budget): Buffer {
   const { log, upTo, typical } = source
-  const from = nextFetchOffset(acquisition.flight, acquisition.terms.recordLocksMax)
+  const from = nextFetchOffset(acquisition.flight, acquisition.limits.recordLocksMax)
   if (from >= upTo) return empty
   const wanted = Math.ceil(acquisition.recordsLeft / typical.offsets) * typical.bytes * MARGIN
   const maxBytes = Math.max(0, Math.min(Math.ceil(wanted), budget.bytesLeft, READ_BYTES_MAX))

@@ -183,7 +183,7 @@ async function bind<Host>(
     },
     bound: { host, port: at.port },
     open: acceptor.open,
-    drainClients: connections.farewell,
+    drainClients: connections.drainClients,
     async drain(ms) {
       listener.stopAccepting()
       connections.drain()

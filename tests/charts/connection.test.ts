@@ -85,8 +85,8 @@ async function world(sasl?: SaslListener): Promise<ConnectionWorld> {
   const host = hostConnections({
     table: handlerTable([versions, saslHandshake, saslAuthenticate, describeUserScramCredentials]),
     sasl,
-    intercept({ request, asker, handle }) {
-      on.hangUp = asker.disconnect
+    intercept({ request, caller, handle }) {
+      on.hangUp = caller.disconnect
       return handle(request)
     },
     host: { image: createImage },

@@ -12,7 +12,7 @@ import {
   selectProtocol,
 } from '../../actors/coordinators/group/classic/members.ts'
 import { groupRecord, readGroupRecord } from '../../actors/coordinators/group/classic/records.ts'
-import type { Asker } from '../../actors/requests/handler.ts'
+import type { Caller } from '../../actors/requests/handler.ts'
 import { type ErrorName, KafkaError } from '../../transport/protocol/errors.ts'
 import { batches } from '../../transport/records/batch.ts'
 import { encodeBatch, records } from '../../transport/records/records.ts'
@@ -183,14 +183,14 @@ export async function world(start: Start): Promise<GroupWorld> {
   const { groups } = host
   let requests = 0
 
-  const askerOf = (request: number) =>
+  const callerOf = (request: number) =>
     ({
       apiVersion: version,
       clientId: 'client',
       clientAddress: '/127.0.0.1',
       // The request that answers the member also withdraws this, at once.
       departure: { whenOver: () => () => say(answerLine(request)) },
-    }) as unknown as Asker
+    }) as unknown as Caller
   const told = (error: unknown) => (error instanceof KafkaError ? error.code : String(error))
   const terms = (person: Person, memberId: string, protocols: string[]) =>
     joinRequest({
@@ -214,7 +214,11 @@ export async function world(start: Start): Promise<GroupWorld> {
     asked: undefined,
     expected: new Set(),
     async promise() {
-      const somewhere = { apiVersion: version, clientId: 'c', clientAddress: '/127.0.0.1' } as Asker
+      const somewhere = {
+        apiVersion: version,
+        clientId: 'c',
+        clientAddress: '/127.0.0.1',
+      } as Caller
       const ask = joinRequest({ sessionTimeoutMs: promiseMs, rebalanceTimeoutMs })
       const { error, memberId } = await groups.joinGroup(ask, somewhere)
       assert.is(error, 'MEMBER_ID_REQUIRED')
@@ -229,7 +233,7 @@ export async function world(start: Start): Promise<GroupWorld> {
     join(person, memberId, protocols = person.protocols) {
       const request = ++requests
       it.asked = { request, person, memberId, protocols, parts: new Map() }
-      groups.joinGroup(terms(person, memberId, protocols), askerOf(request)).then(
+      groups.joinGroup(terms(person, memberId, protocols), callerOf(request)).then(
         (outcome) => {
           if (outcome.error === 'NONE' && 'leader' in outcome) {
             const leads = outcome.leader === outcome.memberId
@@ -252,7 +256,7 @@ export async function world(start: Start): Promise<GroupWorld> {
       }))
       const { generationId } = it
       const ask = { groupId, generationId, memberId, groupInstanceId, assignments }
-      groups.syncGroup({ ...ask, protocolType: null, protocolName: null }, askerOf(request)).then(
+      groups.syncGroup({ ...ask, protocolType: null, protocolName: null }, callerOf(request)).then(
         ({ error, assignment }) => say(`${answered(request, error)} ${assignment}`.trimEnd()),
         (error) => say(`request ${request} refused: ${told(error)}`),
       )

@@ -191,8 +191,8 @@ export async function quorumWorld(start: Start): Promise<QuorumWorld> {
       const head = Buffer.alloc(2)
       head.writeInt16BE(version)
       const message = Buffer.concat([head, ...encoder(api.request, version)(request)])
-      const asker = { nodeId: from, incarnationId: `incarnation-${from}` }
-      const answer = await handlers.get(api.name)!(message, asker)
+      const caller = { nodeId: from, incarnationId: `incarnation-${from}` }
+      const answer = await handlers.get(api.name)!(message, caller)
       return decoder(api.response, version)(Buffer.concat(answer), 0) as never
     },
     take: () => lines.splice(0),

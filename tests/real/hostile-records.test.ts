@@ -150,12 +150,12 @@ test('1,000 pipelined requests are answered in order', async () => {
 })
 
 test('array counts of two thousand million close the connection, for every API, and reserve no memory', async () => {
-  const asker = await dialRaw(address)
-  const { apiKeys } = await asker.send(ApiVersions, 3, {
+  const caller = await dialRaw(address)
+  const { apiKeys } = await caller.send(ApiVersions, 3, {
     clientSoftwareName: 'raw',
     clientSoftwareVersion: '1',
   } as never)
-  asker.socket.destroy()
+  caller.socket.destroy()
   const before = residentBytes()
   const huge = [
     Buffer.from('7fffffff'.repeat(6), 'hex'),

@@ -79,16 +79,16 @@ function checkChange({ name, configOperation, value }: Change, levels: LogLevels
 }
 
 /** As in Kafka, brokers and controllers ask for different rights. */
-type AlterContext = { host: LoggersHost; asker: Requester; right: Right }
+type AlterContext = { host: LoggersHost; caller: Requester; right: Right }
 
 /** Checks all changes of a resource before it makes the first one. */
 function alterLoggers(
   resource: Resource,
-  { host, asker, right }: AlterContext,
+  { host, caller, right }: AlterContext,
   validateOnly: boolean,
 ) {
   try {
-    demand(asker, right)
+    demand(caller, right)
     checkNode(resource.resourceName, host.nodeId)
     for (const change of resource.configs) checkChange(change, host.logLevels)
     if (validateOnly) return noError

@@ -38,28 +38,28 @@ export function refusedGroups<Own>(
 }
 
 /**
- * Describes one group, if the asker may describe it and all its topics.
+ * Describes one group, if the caller may describe it and all its topics.
  *
  * @param describe throws a KafkaError, or rejects with one
  */
 export async function describedGroup<Description>(
-  asked: { asker: Requester; groupId: string; includeAuthorizedOperations: boolean },
+  asked: { caller: Requester; groupId: string; includeAuthorizedOperations: boolean },
   describe: (groupId: string) => Description | Promise<Description>,
   topicsOf: (description: Description) => Iterable<string>,
 ) {
-  const { asker, groupId } = asked
+  const { caller, groupId } = asked
   try {
-    demand(asker, 'Group:Describe', groupId)
+    demand(caller, 'Group:Describe', groupId)
     if (groupId === '') return undescribedGroup(groupId, 'INVALID_GROUP_ID', null)
     const description = await describe(groupId)
-    for (const name of new Set(topicsOf(description))) demand(asker, 'Topic:Describe', name)
+    for (const name of new Set(topicsOf(description))) demand(caller, 'Topic:Describe', name)
     return {
       groupId,
       errorCode: errorCodes.NONE,
       errorMessage: null,
       ...description,
       authorizedOperations: asked.includeAuthorizedOperations
-        ? authorizedOperations(asker, 'Group', groupId)
+        ? authorizedOperations(caller, 'Group', groupId)
         : NO_OPERATIONS,
     }
   } catch (error) {

@@ -8,7 +8,7 @@
 import type { Api, Request, Response } from '../../../transport/protocol/api.ts'
 import { type ErrorName, refuse } from '../../../transport/protocol/errors.ts'
 import type { ControllerChannel } from '../../requests/controller-channel.ts'
-import { type Asker, type Handler, handler, type Versions } from '../../requests/handler.ts'
+import { type Caller, type Handler, handler, type Versions } from '../../requests/handler.ts'
 
 export type Forwarder = { readonly controller: Pick<ControllerChannel, 'forward'> }
 
@@ -26,21 +26,21 @@ export const forwarded = <A extends Api>(
     request: Request<A>,
     error: ErrorName,
     message: string | null,
-    asker: Asker,
+    caller: Caller,
   ) => Response<A>,
   timeoutMs: (request: Request<A>) => number = () => TIMEOUT_MS_DEFAULT,
 ): Handler<Forwarder> =>
   handler<A, Forwarder>(
     api,
     { versions, needs: {} },
-    (request, asker, host) => {
+    (request, caller, host) => {
       const askedMs = timeoutMs(request)
       if (askedMs <= 0 && !untimed.has(api.key))
         refuse(
           'REQUEST_TIMED_OUT',
           `the request allows only ${askedMs} ms; choose a longer timeout`,
         )
-      return host.controller.forward(api, request, asker, Math.max(TIMEOUT_MS_MIN, askedMs))
+      return host.controller.forward(api, request, caller, Math.max(TIMEOUT_MS_MIN, askedMs))
     },
     failed,
   )

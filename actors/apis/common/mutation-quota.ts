@@ -12,15 +12,15 @@ export const withMutationQuota = (
   { strictSince }: { strictSince: number },
 ): Handler<ControllerHost> => ({
   ...inner,
-  answer(request, asker, host, log) {
-    const quota = host.mutationQuotaOf(asker, { isStrict: asker.apiVersion >= strictSince })
-    if (quota === undefined) return inner.answer(request, asker, host, log)
+  answer(request, caller, host, log) {
+    const quota = host.mutationQuotaOf(caller, { isStrict: caller.apiVersion >= strictSince })
+    if (quota === undefined) return inner.answer(request, caller, host, log)
     const controller: Controller = {
       ...host.controller,
       write: (decide) =>
         host.controller.write((cluster) => decide({ ...cluster, chargePartitions: quota.charge })),
     }
-    return Promise.resolve(inner.answer(request, asker, { ...host, controller }, log)).then(
+    return Promise.resolve(inner.answer(request, caller, { ...host, controller }, log)).then(
       (answer) => ({ ...answer, throttleTimeMs: quota.throttleMs() }),
     )
   },

@@ -22,12 +22,12 @@ type Topic = {
 export const offsetsIn = (
   image: MetadataImage,
   topics: readonly Topic[],
-  { asker, byId }: { asker: Requester; byId: boolean },
+  { caller, byId }: { caller: Requester; byId: boolean },
 ): (OffsetToCommit | ErrorName)[] =>
   topics.flatMap(({ name, topicId, partitions }): (OffsetToCommit | ErrorName)[] => {
     const topic = byId ? image.topicById(topicId) : image.topicByName(name)
     const isUnknownId = byId && topic === undefined
-    if (!isUnknownId && !may(asker, 'Topic:Read', topic?.name ?? name)) {
+    if (!isUnknownId && !may(caller, 'Topic:Read', topic?.name ?? name)) {
       return partitions.map(() => 'TOPIC_AUTHORIZATION_FAILED')
     }
     if (topic === undefined) {

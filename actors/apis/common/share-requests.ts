@@ -3,7 +3,7 @@ import type { Request } from '../../../transport/protocol/api.ts'
 import { type ErrorName, errorCodes, refuse } from '../../../transport/protocol/errors.ts'
 import type { ShareAcknowledge } from '../../../transport/schemas/79-share-acknowledge.ts'
 import { shareVersionOf } from '../../metadata/share-version.ts'
-import type { Asker } from '../../requests/handler.ts'
+import type { Caller } from '../../requests/handler.ts'
 import { FINAL_EPOCH } from '../../share-partition/sessions.ts'
 import type { Failure, Member, PartitionId, ShareSession } from '../../share-partition/types.ts'
 import type { BrokerHost } from '../hosts/broker.ts'
@@ -15,7 +15,7 @@ import {
 } from './locate-partition.ts'
 
 type ShareRequest = Request<typeof ShareAcknowledge>
-export type SessionContext = { host: BrokerHost; asker: Asker; session: ShareSession }
+export type SessionContext = { host: BrokerHost; caller: Caller; session: ShareSession }
 export type Outcome = PartitionId & { failure: Failure | undefined }
 
 const MEMBER_ID_LENGTH_MAX = 36
@@ -45,13 +45,13 @@ export const hasAcknowledgements = ({ topics }: ShareRequest): boolean =>
 /** Applies the acknowledgements of a request, and then closes the session if it is the last one. */
 export async function acknowledgeAll(
   { topics, isRenewAck, shareSessionEpoch }: ShareRequest,
-  { host: { shares }, asker, session }: SessionContext,
+  { host: { shares }, caller, session }: SessionContext,
 ): Promise<Outcome[]> {
   const outcomes = await Promise.all(
     topics.flatMap(({ topicId, partitions }) =>
       partitions.map(async ({ partitionIndex: partition, acknowledgementBatches: batches }) => {
         const of = { topicId, partition, batches, isRenewAck }
-        return { topicId, partition, failure: await shares.acknowledge(session, of, asker) }
+        return { topicId, partition, failure: await shares.acknowledge(session, of, caller) }
       }),
     ),
   )
@@ -61,7 +61,7 @@ export async function acknowledgeAll(
 
 /** Groups the partitions by topic, and names the current leader of those that have moved (KIP-951). */
 export function shareAnswer<Each extends Outcome, PartitionAnswer>(
-  { host, asker, session }: SessionContext,
+  { host, caller, session }: SessionContext,
   outcomes: Iterable<Each>,
   answerOf: (outcome: Each, leader: CurrentLeader) => PartitionAnswer,
 ) {
@@ -84,7 +84,7 @@ export function shareAnswer<Each extends Outcome, PartitionAnswer>(
     errorMessage: null,
     acquisitionLockTimeoutMs: session.settings().lockDurationMs,
     responses: [...topics.values()],
-    nodeEndpoints: leaders.length > 0 ? nodeEndpoints(host, leaders, asker.listenerName) : [],
+    nodeEndpoints: leaders.length > 0 ? nodeEndpoints(host, leaders, caller.listenerName) : [],
   }
 }
 

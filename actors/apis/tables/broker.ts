@@ -10,9 +10,9 @@ import type { Api, Request, Response } from '../../../transport/protocol/api.ts'
 import { errorCodes } from '../../../transport/protocol/errors.ts'
 import { DescribeQuorum } from '../../../transport/schemas/55-describe-quorum.ts'
 import { InvariantError } from '../../common/invariant.ts'
-import { askingNode } from '../../requests/asker.ts'
+import { nodeCaller } from '../../requests/asker.ts'
 import { type HandlerTable, handlerTable } from '../../requests/dispatch.ts'
-import type { Asker, Handler } from '../../requests/handler.ts'
+import type { Caller, Handler } from '../../requests/handler.ts'
 import { produce } from '../00-produce.ts'
 import { fetch } from '../01-fetch.ts'
 import { listOffsets } from '../02-list-offsets.ts'
@@ -180,13 +180,13 @@ export const betweenBrokers: readonly Handler<BrokerHost>[] = [
 export function serveBrokers(link: Link, host: BrokerHost, halt: (why: unknown) => void): void {
   for (const handler of betweenBrokers) {
     const answerTo = (request: Request<Api>, called: Called) => {
-      const asker: Asker = { ...askingNode(called, ''), room: roomFor }
+      const caller: Caller = { ...nodeCaller(called, ''), room: roomFor }
       const failed = (error: unknown): never => {
         if (error instanceof InvariantError) halt(error)
         throw error
       }
       try {
-        const answer = handler.answer(request, asker, host, host.log)
+        const answer = handler.answer(request, caller, host, host.log)
         return (answer instanceof Promise ? answer.catch(failed) : answer) as Response<Api>
       } catch (error) {
         return failed(error)

@@ -9,7 +9,7 @@ import { serveApi } from '../../../transport/links/rpc.ts'
 import type { Api, Request, Response } from '../../../transport/protocol/api.ts'
 import { forwardedOnce } from '../../controller/forwarded-once.ts'
 import type { Clock } from '../../ports/clock.ts'
-import { askingNode } from '../../requests/asker.ts'
+import { nodeCaller } from '../../requests/asker.ts'
 import { type HandlerTable, handlerTable } from '../../requests/dispatch.ts'
 import type { Handler } from '../../requests/handler.ts'
 import { saslAuthenticate, saslHandshake } from '../17-36-sasl.ts'
@@ -105,7 +105,7 @@ export function serveController(link: Link, host: ControllerHost, clock: Clock):
   for (const handler of ofNodes) {
     serveApi(link, handler.api, handler.versions, (request: Request<Api>, called) => {
       const decide = () => {
-        const answer = handler.answer(request, askingNode(called, 'CONTROLLER'), host, host.log)
+        const answer = handler.answer(request, nodeCaller(called, 'CONTROLLER'), host, host.log)
         return answer as Response<Api> | Promise<Response<Api>>
       }
       return called.requestId === undefined ? decide() : once(called.from, called.requestId, decide)

@@ -11,7 +11,7 @@ import { UpdateRaftVoter } from '../../../transport/schemas/82-update-raft-voter
 import { FETCH_VERSION, MetadataFetch } from '../../quorum/fetch-wire.ts'
 import type { QuorumRpc } from '../../quorum/rpc.ts'
 import { serveFetch } from '../../quorum/serve-fetch.ts'
-import { askingNode } from '../../requests/asker.ts'
+import { nodeCaller } from '../../requests/asker.ts'
 import type { Handler } from '../../requests/handler.ts'
 import { vote } from '../52-vote.ts'
 import { beginQuorumEpoch } from '../53-begin-quorum-epoch.ts'
@@ -38,7 +38,7 @@ export function serveQuorum(quorum: Served): void {
     const [, latest] = of.versions
     serveApi(link, api, [latest, latest], (request: Request<A>, called) => {
       ready(api.name)
-      const answer = of.answer(request, askingNode(called, 'CONTROLLER'), host, logger)
+      const answer = of.answer(request, nodeCaller(called, 'CONTROLLER'), host, logger)
       return answer as Response<A> | Promise<Response<A>>
     })
   }

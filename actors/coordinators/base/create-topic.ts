@@ -5,7 +5,7 @@ import { CreateTopics } from '../../../transport/schemas/19-create-topics.ts'
 import { InvariantError } from '../../common/invariant.ts'
 import type { Config } from '../../config/config.ts'
 import type { Logger } from '../../ports/logger.ts'
-import { askingItself } from '../../requests/asker.ts'
+import { ownCaller } from '../../requests/asker.ts'
 import type { ControllerChannel } from '../../requests/controller-channel.ts'
 
 export type Creator = {
@@ -29,7 +29,7 @@ export function createInternalTopic(host: Creator, topic: NewTopic): void {
   const timeoutMs = config.int('request.timeout.ms')
   const request = { topics: [topic], timeoutMs, validateOnly: false }
   // The broker needs the topic itself, so it does not act for the client that came first.
-  const itself = askingItself(host.nodeId, CreateTopics.versions[1])
+  const itself = ownCaller(host.nodeId, CreateTopics.versions[1])
   host.controller
     .forward(CreateTopics, request, itself, timeoutMs)
     .then(({ topics }) => {

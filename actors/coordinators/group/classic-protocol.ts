@@ -4,7 +4,7 @@
  */
 import { refuse } from '../../../transport/protocol/errors.ts'
 import type { Config } from '../../config/config.ts'
-import type { Asker } from '../../requests/handler.ts'
+import type { Caller } from '../../requests/handler.ts'
 import type { Environment } from './classic/environment.ts'
 import { joinGroup } from './classic/join-group.ts'
 import { leaveGroup } from './classic/leave-group.ts'
@@ -21,34 +21,34 @@ type ClassicProtocol = Pick<
 >
 
 export function classicProtocol(env: Environment): ClassicProtocol {
-  /** `place` is set for a consumer group with members. An empty one gives way to a classic group. */
+  /** `scope` is set for a consumer group with members. An empty one gives way to a classic group. */
   function locate(groupId: string) {
     checkName(groupId)
     const shard = env.shardFor(groupId)
     const group = findGroup<ConsumerGroup>(shard, groupId, 'consumer')
-    return { shard, place: group?.members.size ? { env, shard, group } : undefined }
+    return { shard, scope: group?.members.size ? { env, shard, group } : undefined }
   }
 
   return {
-    async joinGroup(request, asker) {
+    async joinGroup(request, caller) {
       checkName(request.groupId)
       checkSessionTimeout(env.config, request.sessionTimeoutMs)
-      const { shard, place } = locate(request.groupId)
-      if (place) return migrating.joinGroup(place, request, asker)
-      return whileThere(asker, (respond) => joinGroup(env, shard, request, asker, respond))
+      const { shard, scope } = locate(request.groupId)
+      if (scope) return migrating.joinGroup(scope, request, caller)
+      return whileConnected(caller, (respond) => joinGroup(env, shard, request, caller, respond))
     },
-    async syncGroup(request, asker) {
-      const { shard, place } = locate(request.groupId)
-      if (place) return migrating.syncGroup(place, request)
-      return whileThere(asker, (respond) => syncGroup(env, shard, request, respond))
+    async syncGroup(request, caller) {
+      const { shard, scope } = locate(request.groupId)
+      if (scope) return migrating.syncGroup(scope, request)
+      return whileConnected(caller, (respond) => syncGroup(env, shard, request, respond))
     },
     heartbeat(request) {
-      const { shard, place } = locate(request.groupId)
-      return place ? migrating.heartbeat(place, request) : heartbeat(env, shard, request)
+      const { shard, scope } = locate(request.groupId)
+      return scope ? migrating.heartbeat(scope, request) : heartbeat(env, shard, request)
     },
     async leaveGroup(groupId, leavers) {
-      const { shard, place } = locate(groupId)
-      if (place) return { left: await migrating.leaveGroup(place, leavers), error: 'NONE' }
+      const { shard, scope } = locate(groupId)
+      if (scope) return { left: await migrating.leaveGroup(scope, leavers), error: 'NONE' }
       const { left, stored } = leaveGroup(env, shard, groupId, leavers)
       return { left, error: (await stored) ?? 'NONE' }
     },
@@ -56,22 +56,22 @@ export function classicProtocol(env: Environment): ClassicProtocol {
 }
 
 /** The group keeps waiting for the member, but the answer is dropped when the connection ends. */
-const whileThere = <Outcome>(
-  { departure }: Asker,
+const whileConnected = <Outcome>(
+  { departure }: Caller,
   ask: (respond: Waiting<Outcome>) => void,
 ): Promise<Outcome> =>
   new Promise((resolve) => {
     let there: Waiting<Outcome> | undefined = resolve
-    const stay = departure?.whenOver(() => {
+    const stopWatching = departure?.whenOver(() => {
       there = undefined
     })
     try {
       ask((outcome) => {
-        stay?.()
+        stopWatching?.()
         there?.(outcome)
       })
     } catch (error) {
-      stay?.()
+      stopWatching?.()
       throw error
     }
   })

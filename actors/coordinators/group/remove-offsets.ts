@@ -56,7 +56,7 @@ function remove(
           shard.pending.forget(groupId, key)
           return shard.offsets.append(groupId, key, null)
         })
-        if (group !== null) bury(env, shard, group)
+        if (group !== null) dropGroup(env, shard, group)
       },
       committed() {
         countUncommitted(shard, groupId, -1)
@@ -71,7 +71,7 @@ function tombstones(groupId: string, keys: OffsetKey[], ofGroup: KeyValue[]): Ke
   return [...keys.map((key) => offsetTombstone(groupId, key)), ...ofGroup]
 }
 
-function bury(env: Environment, shard: Shard, group: Group): void {
+function dropGroup(env: Environment, shard: Shard, group: Group): void {
   shard.groups.delete(group.groupId)
   env.kindOf(group).stop(shard, group)
   env.log.info({ groupId: group.groupId }, 'group deleted')
@@ -181,7 +181,7 @@ export function* removeExpired(env: Environment, shard: Shard): Slices {
     const isVoid = expired.length === all.length && isDone(env, shard, group)
     if (expired.length === 0 && !isVoid) continue
     const keys = expired.map(([key]) => key)
-    quietly(env, group.groupId, () =>
+    ignoringFailure(env, group.groupId, () =>
       remove(env, shard, group.groupId, keys, isVoid ? group : null),
     )
   }
@@ -223,7 +223,7 @@ export function* removeTopics(
     )
     if (gone.length === 0) continue
     const keys = gone.map(([key]) => key)
-    quietly(env, groupId, () => remove(env, shard, groupId, keys, null))
+    ignoringFailure(env, groupId, () => remove(env, shard, groupId, keys, null))
   }
 }
 
@@ -234,7 +234,7 @@ const isOneOf = (topics: ReadonlyMap<string, string>, topic: string, topicId: st
   topics.get(topicId) === topic || topicId === ZERO_UUID
 
 /** The next cleanup repeats what fails. */
-function quietly(env: Environment, groupId: string, act: () => void): void {
+function ignoringFailure(env: Environment, groupId: string, act: () => void): void {
   try {
     act()
   } catch (error) {

@@ -8,7 +8,7 @@ import type { JoinGroup } from '../../../transport/schemas/11-join-group.ts'
 import type { Heartbeat } from '../../../transport/schemas/12-heartbeat.ts'
 import type { SyncGroup } from '../../../transport/schemas/14-sync-group.ts'
 import type { MetadataListener } from '../../metadata/image.ts'
-import type { Asker } from '../../requests/handler.ts'
+import type { Caller } from '../../requests/handler.ts'
 import type { EndedTransaction } from '../base/shard.ts'
 import type { DescribedGroup } from './classic/describe-groups.ts'
 import type { Leaver, Left } from './classic/leave-group.ts'
@@ -38,8 +38,8 @@ export type GroupCoordinator = {
   shardFor(groupId: string): Shard
   /** Each kind has the methods for the APIs that only its groups use. */
   kinds: Kinds
-  joinGroup(request: Request<typeof JoinGroup>, asker: Asker): Promise<JoinOutcome>
-  syncGroup(request: Request<typeof SyncGroup>, asker: Asker): Promise<SyncOutcome>
+  joinGroup(request: Request<typeof JoinGroup>, caller: Caller): Promise<JoinOutcome>
+  syncGroup(request: Request<typeof SyncGroup>, caller: Caller): Promise<SyncOutcome>
   heartbeat(request: Request<typeof Heartbeat>): ErrorName
   /** `error` is NONE, unless the group became empty and this could not be stored. */
   leaveGroup(groupId: string, leavers: Leaver[]): Promise<{ left: Left[]; error: ErrorName }>

@@ -38,10 +38,10 @@ export function awaitingCoordinators(clock: Clock, brokers: () => readonly Coord
     if (asked.handler.api !== FindCoordinator) return asked
     const fields = fieldsOf(asked.request)
     // A request that is refused creates no topic.
-    const { asker } = asked
+    const { caller } = asked
     const isAllowed =
-      groupsOf(fields).every((id) => maySee(asker, 'Group:Describe', id)) &&
-      transactionsOf(fields).every((id) => maySee(asker, 'TransactionalId:Describe', id))
+      groupsOf(fields).every((id) => maySee(caller, 'Group:Describe', id)) &&
+      transactionsOf(fields).every((id) => maySee(caller, 'TransactionalId:Describe', id))
     const areFound = () =>
       groupsOf(fields).every((id) => isFound(({ groups }) => groups.describeGroup(id, 0))) &&
       transactionsOf(fields).every((id) => isFound(({ transactions }) => transactions.describe(id)))

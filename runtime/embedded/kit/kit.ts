@@ -118,8 +118,8 @@ export function createKit({ world, network, log, chance, ...cluster }: Ports): K
   /** The place of a node's interceptor, for all clients but the kit's own. */
   function guarded(id: number, intercept: Intercept): Intercept {
     return (asked) => {
-      if (asked.asker.clientId === ownClientId) {
-        if (asked.asker.authorizer !== undefined) Object.assign(asked.asker, asNode(id))
+      if (asked.caller.clientId === ownClientId) {
+        if (asked.caller.authorizer !== undefined) Object.assign(asked.caller, asNode(id))
         return asked.handle(asked.request)
       }
       if (pause === undefined) return intercept(asked)

@@ -229,8 +229,8 @@ export function createChecker(cluster: SimCluster, options: CheckerOptions): Che
     messages.delivered(from, to, api)
     sessions.delivered(from, to, api)
   }
-  cluster.network.onAnswer = (asked, asker, api, request, answer) => {
-    messages.answered(asked, asker, api, request, answer)
+  cluster.network.onAnswer = (asked, caller, api, request, answer) => {
+    messages.answered(asked, caller, api, request, answer)
     guarded(() => {
       positions.answered(asked, api, request, answer)
       handOvers.answered(api, request, answer)

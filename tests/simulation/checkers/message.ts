@@ -22,7 +22,7 @@ export type MessageChecker = {
   /** A request is about to be handled. */
   delivered(from: Endpoint, to: number, api: string): void
   /** An answer is being sent. */
-  answered(asked: Endpoint, asker: Endpoint, api: string, request: Buffer, answer: Buffer): void
+  answered(asked: Endpoint, caller: Endpoint, api: string, request: Buffer, answer: Buffer): void
   /** A quorum state became durable. */
   stored(node: SimNode, state: Stored): void
   step(nowMs: number): void

@@ -20,10 +20,10 @@ export type SessionChecker = {
 }
 
 /** When an incarnation was last heard, and when its last silence of a whole session ended. */
-type Heard = { at: number; silentUntil: number }
-type Term = {
+type Contact = { at: number; silentUntil: number }
+type LeaderEpoch = {
   since: number
-  heard: Map<string, Heard>
+  heard: Map<string, Contact>
   /** Since when the controller was active and committed records at each check. */
   ableSince: number
   highWatermark: number
@@ -48,21 +48,21 @@ const idleMsMax = 1_500
 
 export function checkSessions(cluster: SimCluster, nowMs: () => number): SessionChecker {
   /** By the leader's node id and epoch. */
-  const terms = new Map<string, Term>()
+  const epochs = new Map<string, LeaderEpoch>()
 
-  function termOf(id: number, epoch: number): Term {
+  function epochOf(id: number, epoch: number): LeaderEpoch {
     const key = `${id}@${epoch}`
     const now = nowMs()
-    const known = terms.get(key) ?? {
+    const known = epochs.get(key) ?? {
       since: now,
-      heard: new Map<string, Heard>(),
+      heard: new Map<string, Contact>(),
       ableSince: now,
       highWatermark: -1,
       roseAt: now,
       ends: [],
       lookedAt: now,
     }
-    terms.set(key, known)
+    epochs.set(key, known)
     return known
   }
 
@@ -70,17 +70,21 @@ export function checkSessions(cluster: SimCluster, nowMs: () => number): Session
   function checkTracked({ id: node, parts, machine }: SimNode): void {
     const led = parts?.quorum.rpc.leadership()
     if (led === undefined) return
-    const term = termOf(node, led.epoch)
+    const current = epochOf(node, led.epoch)
     const now = nowMs()
     const highWatermark = led.highWatermark()
-    if (highWatermark > term.highWatermark) Object.assign(term, { highWatermark, roseAt: now })
+    if (highWatermark > current.highWatermark)
+      Object.assign(current, { highWatermark, roseAt: now })
     const end = parts!.quorum.endOffset()
-    if (end > (term.ends.at(-1)?.end ?? -1)) term.ends.push({ end, after: term.lookedAt })
-    term.lookedAt = now
-    const isAble = parts!.controller!.isActive() && now - term.roseAt < idleMsMax
-    if (!isAble || machine.isPaused()) term.ableSince = now
+    if (end > (current.ends.at(-1)?.end ?? -1)) current.ends.push({ end, after: current.lookedAt })
+    current.lookedAt = now
+    const isAble = parts!.controller!.isActive() && now - current.roseAt < idleMsMax
+    if (!isAble || machine.isPaused()) current.ableSince = now
     for (const { id, incarnationId, fenced } of parts!.loader.image().brokers().values()) {
-      const heardAt = Math.max(term.ableSince, term.heard.get(incarnationId)?.at ?? term.since)
+      const heardAt = Math.max(
+        current.ableSince,
+        current.heard.get(incarnationId)?.at ?? current.since,
+      )
       must(
         fenced || now - heardAt < fencedMsMax,
         'M6',
@@ -94,7 +98,7 @@ export function checkSessions(cluster: SimCluster, nowMs: () => number): Session
     delivered({ incarnationId }, to, api) {
       const led = cluster.node(to).parts?.quorum.rpc.leadership()
       if (led === undefined) return
-      const { since, heard } = termOf(to, led.epoch)
+      const { since, heard } = epochOf(to, led.epoch)
       if (api !== BrokerHeartbeat.name) return
       const at = nowMs()
       const before = heard.get(incarnationId) ?? {
@@ -119,7 +123,7 @@ export function checkSessions(cluster: SimCluster, nowMs: () => number): Session
         .sort((a, b) => b.epoch - a.epoch)
       // An earlier leader made this decision.
       if (leader === undefined || offset < leader.epochStartOffset) return
-      const { since, heard, ends } = termOf(leader.node, leader.epoch)
+      const { since, heard, ends } = epochOf(leader.node, leader.epoch)
       const now = nowMs()
       const decidedAt = ends.find(({ end }) => end > offset)?.after ?? now
       const decidedMs = Math.max(commitMs, now - decidedAt)

@@ -5,12 +5,12 @@
  * that incarnation since its own link was last down.
  */
 export type Unreachable = {
-  heard(asker: number, incarnationId: string): void
-  refused(asker: number, incarnationId: string): void
-  /** The asker lost its own link. */
-  forget(asker: number): void
-  /** Whether the asker may have taken the incarnation for dead within this time. */
-  wasBelieved(asker: number, incarnationId: string, withinMs: number): boolean
+  heard(caller: number, incarnationId: string): void
+  refused(caller: number, incarnationId: string): void
+  /** The caller lost its own link. */
+  forget(caller: number): void
+  /** Whether the caller may have taken the incarnation for dead within this time. */
+  wasBelieved(caller: number, incarnationId: string, withinMs: number): boolean
 }
 
 type Report = { isHeard: boolean; since: number | undefined; believedAt: number }
@@ -22,27 +22,27 @@ export function trackUnreachable(now: () => number): Unreachable {
   const reportsTo = new Map<number, Map<string, Report>>()
 
   return {
-    heard(asker, incarnationId) {
-      const reports = reportsTo.get(asker) ?? new Map<string, Report>()
-      reportsTo.set(asker, reports)
+    heard(caller, incarnationId) {
+      const reports = reportsTo.get(caller) ?? new Map<string, Report>()
+      reportsTo.set(caller, reports)
       const { believedAt = Number.NEGATIVE_INFINITY } = reports.get(incarnationId) ?? {}
       reports.set(incarnationId, { isHeard: true, since: undefined, believedAt })
     },
-    refused(asker, incarnationId) {
-      const known = reportsTo.get(asker)?.get(incarnationId)
+    refused(caller, incarnationId) {
+      const known = reportsTo.get(caller)?.get(incarnationId)
       if (!known?.isHeard) return
       known.since ??= now()
       if (now() - known.since >= believedAfterMs) known.believedAt = now()
     },
-    forget(asker) {
+    forget(caller) {
       // The effects of an earlier belief may still be committed.
-      for (const each of reportsTo.get(asker)?.values() ?? []) {
+      for (const each of reportsTo.get(caller)?.values() ?? []) {
         each.isHeard = false
         each.since = undefined
       }
     },
-    wasBelieved: (asker, incarnationId, withinMs) =>
-      (reportsTo.get(asker)?.get(incarnationId)?.believedAt ?? Number.NEGATIVE_INFINITY) >=
+    wasBelieved: (caller, incarnationId, withinMs) =>
+      (reportsTo.get(caller)?.get(incarnationId)?.believedAt ?? Number.NEGATIVE_INFINITY) >=
       now() - withinMs,
   }
 }

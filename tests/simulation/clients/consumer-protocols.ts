@@ -44,7 +44,7 @@ export const consumerProtocol: Protocol = (
   const subscribed = usesRegex
     ? { subscribedTopicRegex: `${topic}|none` }
     : { subscribedTopicNames: [topic] }
-  const terms = isSlow
+  const settings = isSlow
     ? { serverAssignor: 'range', rebalanceTimeoutMs: slowMs / 2 }
     : { rebalanceTimeoutMs }
   let [memberId, epoch, isFull] = [newId(), 0, true]
@@ -61,7 +61,7 @@ export const consumerProtocol: Protocol = (
 
   return {
     async beat(at) {
-      const fields = isFull ? { ...subscribed, ...terms, topicPartitions: reported } : {}
+      const fields = isFull ? { ...subscribed, ...settings, topicPartitions: reported } : {}
       isFull = true
       const { errorCode, memberEpoch, assignment, heartbeatIntervalMs } = await send(at, fields)
       if (errorCode !== errorCodes.NONE) return { errorCode, waitMs: 0 }

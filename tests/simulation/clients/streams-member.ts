@@ -34,7 +34,7 @@ export type Membership = {
   assigned: Map<TaskId, { role: Role }>
   mustReport: boolean
   /** Sent at the join. */
-  terms: Partial<Heartbeat>
+  settings: Partial<Heartbeat>
 }
 
 export type StreamsEvents = {
@@ -78,12 +78,12 @@ function work(member: Membership, events: StreamsEvents): void {
 }
 
 function nextHeartbeat(member: Membership, topic: string): Heartbeat {
-  const { groupId, memberId, processId, epoch, terms } = member
+  const { groupId, memberId, processId, epoch, settings } = member
   if (epoch === 0)
-    return { ...joining(groupId, memberId, counting(topic, groupId)), processId, ...terms }
+    return { ...joining(groupId, memberId, counting(topic, groupId)), processId, ...settings }
   return {
     ...keepAlive(groupId, memberId, epoch),
-    instanceId: terms.instanceId ?? null,
+    instanceId: settings.instanceId ?? null,
     ...(member.mustReport && taskLists(member.running)),
   }
 }
@@ -128,12 +128,12 @@ export function startStreamsMember(
 
   async function run(): Promise<void> {
     while (phase === 'on') {
-      const terms = {
+      const settings = {
         instanceId,
         userEndpoint,
         ...(isSlow && { rebalanceTimeoutMs: heartbeatMs / 2 }),
       }
-      member ??= newMembership({ groupId, processId, memberId: client.random.uuid(), terms })
+      member ??= newMembership({ groupId, processId, memberId: client.random.uuid(), settings })
       isSlow = false
       const self = member
       try {
@@ -162,7 +162,7 @@ export function startStreamsMember(
 }
 
 const newMembership = (
-  ids: Pick<Membership, 'groupId' | 'memberId' | 'processId' | 'terms'>,
+  ids: Pick<Membership, 'groupId' | 'memberId' | 'processId' | 'settings'>,
 ): Membership => ({
   ...ids,
   epoch: 0,

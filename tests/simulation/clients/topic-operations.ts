@@ -6,12 +6,12 @@ import { deleteTopic, produceTo } from './single-requests.ts'
 
 /** Repeats each request until it succeeds, since a leader may not know yet that it is one. */
 export async function write(harness: Harness, topic: string, values: string[]): Promise<void> {
-  const asker = harness.client(`writer of ${values[0]}`)
+  const caller = harness.client(`writer of ${values[0]}`)
   for (const value of values) {
     let errorCode = -1
     for (let tries = 0; errorCode !== errorCodes.NONE && tries < 50; tries++) {
       const { address } = harness.node(`leader of ${topic}-0`)
-      const sent = produceTo(asker, { address, topic }, [value])
+      const sent = produceTo(caller, { address, topic }, [value])
       errorCode = (await harness.within(9_000, 'a record is answered', sent)).errorCode
       if (errorCode !== errorCodes.NONE) await harness.pass(100)
     }

@@ -148,9 +148,9 @@ export const replicaMutants: Mutant[] = [
       instead(
         'actors/controller/alter-partition.ts',
         'validate',
-        `(cluster, asker, before, asked, isr) => {
+        `(cluster, caller, before, asked, isr) => {
   const partitionEpoch = Math.max(asked.partitionEpoch, before.partitionEpoch)
-  return original(cluster, asker, before, { ...asked, partitionEpoch }, isr)
+  return original(cluster, caller, before, { ...asked, partitionEpoch }, isr)
 }`,
       ),
       // Without this patch, copies of one request would be processed only once.

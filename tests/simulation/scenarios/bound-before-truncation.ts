@@ -40,17 +40,17 @@ export const scenario: Scenario = {
     let answers = 0
     let isOn = true
     async function poll(): Promise<void> {
-      const asker = harness.client('reader of a follower')
+      const caller = harness.client('reader of a follower')
       while (isOn) {
         try {
-          const fetched = await fetchFrom(asker, { address: former.address, topic: 'first' }, 1)
+          const fetched = await fetchFrom(caller, { address: former.address, topic: 'first' }, 1)
           answers++
           const epochs = harness.checker.logs.entryAt(former.id, 'first-0', 1)?.epoch
           if (fetched.records.length > 0) seen ??= { ...fetched, epochs }
         } catch (why) {
           if (!(why instanceof NoAnswerError)) throw why
         }
-        await asker.sleep(1)
+        await caller.sleep(1)
       }
     }
     poll().catch(harness.fail)

@@ -13,10 +13,10 @@ export const scenario: Scenario = {
       await harness.within(5_000, 'the record is answered', harness.send(values))
     }
     await harness.pass(2_000)
-    const asker = harness.client('asker')
+    const caller = harness.client('caller')
     for (const { address } of cluster.nodes) {
       for (let offset = 0; offset < 9; offset++) {
-        const asked = fetchFrom(asker, { address, topic: 'first' }, offset)
+        const asked = fetchFrom(caller, { address, topic: 'first' }, offset)
         const { records } = await harness.within(5_000, 'the fetch is answered', asked)
         const offsets = records.map((record) => record.offset)
         const base = offset - (offset % 3)

@@ -43,11 +43,11 @@ export const scenario: Scenario = {
     const { end } = leader
 
     throwOnce(replicasOf(leader), 'appendAll')
-    const asker = harness.client('asker')
+    const caller = harness.client('caller')
     const batch = { topic: 'first', partition: 0, records: [{ value: 'perhaps' }] }
     const answers = [
-      errorOf(produceTo(asker, leader.address, batch)),
-      errorOf(produceTo(asker, leader.address, { ...batch, records: [{ value: 'surely' }] })),
+      errorOf(produceTo(caller, leader.address, batch)),
+      errorOf(produceTo(caller, leader.address, { ...batch, records: [{ value: 'surely' }] })),
     ]
     const [one, other] = await harness.within(
       20_000,

@@ -25,12 +25,12 @@ export const scenario: Scenario = {
       return isHeld
     })
     await harness.within(5_000, 'the record is answered', harness.send(['after']))
-    const asker = harness.client('asker')
+    const caller = harness.client('caller')
     const ask = (address: string) =>
       harness.within(
         5_000,
         'ListOffsets is answered',
-        latestOffsetAt(asker, { address, topic: 'first' }),
+        latestOffsetAt(caller, { address, topic: 'first' }),
       )
     const before = await ask(former.address)
     harness.require(before.offset === 2, 'the leader returns the latest offset', before)

@@ -38,11 +38,11 @@ async function oneIsSilent(harness: Harness, silent: 'follower' | 'leader'): Pro
   const isLeader = ({ leader, memberId }: Joined) => leader === memberId
   const place = both.findIndex((joined) => isLeader(joined) === (silent === 'leader'))
   const [quiet, busy] = [both[place]!, both[1 - place]!]
-  const asker = place === 0 ? other! : one!
+  const caller = place === 0 ? other! : one!
   const self = identity(groupId, busy)
   const all = both.map(({ memberId }) => ({ memberId, assignment: Buffer.from('[0]') }))
   let synced: number | undefined
-  const sync = asker.sync(at, self, isLeader(busy) ? all : [])
+  const sync = caller.sync(at, self, isLeader(busy) ? all : [])
   sync.then(({ errorCode }) => {
     synced = errorCode
   }, harness.fail)
@@ -74,7 +74,7 @@ async function oneIsSilent(harness: Harness, silent: 'follower' | 'leader'): Pro
   const rejoined = await harness.within(
     20_000,
     'the other member joins again',
-    asker.join(at, groupId, busy.memberId),
+    caller.join(at, groupId, busy.memberId),
   )
   harness.require(rejoined.errorCode === errorCodes.NONE, 'the other member is in the group', {
     silent,

@@ -34,11 +34,11 @@ export const scenario: Scenario = {
     harness.act({ do: 'kill', node: other!.id, forMs: 30_000 })
     const leads = () => harness.partition('assigned').leader === away!.id
     await harness.until('scenario', 'the broker leads', 12_000, leads)
-    const asker = harness.client('reader')
+    const caller = harness.client('reader')
     const { address } = away!
     for (const topic of Object.keys(topics)) {
       for (let offset = 0; offset < old.length; offset++) {
-        const asked = fetchFrom(asker, { address, topic }, offset)
+        const asked = fetchFrom(caller, { address, topic }, offset)
         const { records, errorCode } = await harness.within(5_000, 'a fetch is answered', asked)
         const served = records.map(({ value }) => value)
         const isNew = served.every((value) => value.startsWith('new-'))

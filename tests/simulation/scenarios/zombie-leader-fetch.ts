@@ -10,7 +10,9 @@ const from = { topic: 'first', partition: 0, offset: 0 }
 
 /** The error with which a broker answers a fetch that has this leader epoch. */
 async function fetchError(harness: Harness, address: string, leaderEpoch: number): Promise<number> {
-  const asked = harness.client('asker').request(address, Fetch, 12, fetchRequest(from, leaderEpoch))
+  const asked = harness
+    .client('caller')
+    .request(address, Fetch, 12, fetchRequest(from, leaderEpoch))
   const { responses } = await harness.within(5_000, 'a fetch is answered', asked)
   return responses[0]!.partitions[0]!.errorCode
 }

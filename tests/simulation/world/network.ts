@@ -67,7 +67,13 @@ export type SimNetwork = Paths & {
   /** The longest time after a reconnect until the server knows the subscriptions, ms. */
   gapMsMax: number
   /** Called for each answer when it leaves, with its request. */
-  onAnswer: (asked: Endpoint, asker: Endpoint, api: string, request: Buffer, answer: Buffer) => void
+  onAnswer: (
+    asked: Endpoint,
+    caller: Endpoint,
+    api: string,
+    request: Buffer,
+    answer: Buffer,
+  ) => void
   /** A buffer was changed while it was in flight. */
   onChangedInFlight: (api: string) => void
   /**
@@ -144,15 +150,15 @@ export function createNetwork(
   const delay = () => delayOf(network, random)
 
   /**
-   * Whether a message from the asker reaches the asked node. If not, the server reports that nobody
+   * Whether a message from the caller reaches the asked node. If not, the server reports that nobody
    * listens there.
    */
-  const isHeard = (asked: Member | undefined, asker: Member): asked is Member =>
-    asked !== undefined && between.hears(asked, asker)
+  const isHeard = (asked: Member | undefined, caller: Member): asked is Member =>
+    asked !== undefined && between.hears(asked, caller)
 
-  function refuseLater(asker: Member, tell: () => void): void {
+  function refuseLater(caller: Member, tell: () => void): void {
     scheduler.after(delay(), () => {
-      if (asker.isConnected) asker.machine.whenAwake(tell)
+      if (caller.isConnected) caller.machine.whenAwake(tell)
     })
   }
 
@@ -208,7 +214,7 @@ export function createNetwork(
   }
 
   function handOver(
-    asker: Member,
+    caller: Member,
     id: number,
     to: number,
     api: string,
@@ -220,15 +226,15 @@ export function createNetwork(
     const handler = asked?.handlers.get(api)
     const back = (sent: Sent, arrive: () => void): void => {
       if (asked === undefined || !isThere(asked)) return
-      const cargo = { from: asked, to: asker.self.nodeId, lane: options.lane, sent }
+      const cargo = { from: asked, to: caller.self.nodeId, lane: options.lane, sent }
       carry({ ...cargo, what: `${api} answer` }, () => {
-        if (!isThere(asker) || !asker.isUp || !isHeard(asker, asked)) return
-        asker.hear(asked.self)
+        if (!isThere(caller) || !caller.isUp || !isHeard(caller, asked)) return
+        caller.hear(asked.self)
         arrive()
       })
     }
-    const nobody = () => refuseLater(asker, () => none(asker, id, to))
-    if (!isHeard(asked, asker) || handler === undefined) {
+    const nobody = () => refuseLater(caller, () => none(caller, id, to))
+    if (!isHeard(asked, caller) || handler === undefined) {
       nobody()
       return
     }
@@ -236,29 +242,29 @@ export function createNetwork(
       asked.dropped.stale++
       return
     }
-    asked.hear(asker.self)
+    asked.hear(caller.self)
     if (options.incarnationId !== undefined && options.incarnationId !== asked.self.incarnationId) {
       asked.dropped.otherIncarnation++
       nobody()
       return
     }
-    network.onDelivery(asker.self, to, api, sent.bytes.length)
-    trace.mix('request', asker.self.nodeId, to, api, sent.sum)
+    network.onDelivery(caller.self, to, api, sent.bytes.length)
+    trace.mix('request', caller.self.nodeId, to, api, sent.sum)
     const refuse = (error: unknown): void => {
       asked.handlerFailed(api, error)
-      back(seal([]), () => asker.open.fail(id, 'refused', `${api} failed on node ${to}`))
+      back(seal([]), () => caller.open.fail(id, 'refused', `${api} failed on node ${to}`))
     }
     const answer = (chunks: Buffer[]): void => {
       const sealed = seal(chunks)
-      network.onAnswer(asked.self, asker.self, api, sent.bytes, sealed.bytes)
+      network.onAnswer(asked.self, caller.self, api, sent.bytes, sealed.bytes)
       back(sealed, () => {
-        trace.mix('answer', to, asker.self.nodeId, api, sealed.sum)
+        trace.mix('answer', to, caller.self.nodeId, api, sealed.sum)
         const arrived = unseal(sealed, `${api} answer`)
-        if (!asker.open.answer(id, arrived, asked.self)) asker.dropped.unasked++
+        if (!caller.open.answer(id, arrived, asked.self)) caller.dropped.unasked++
       })
     }
     try {
-      const result = handler(joined(unseal(sent, api)), asker.self)
+      const result = handler(joined(unseal(sent, api)), caller.self)
       if (result instanceof Promise) result.then(answer, refuse)
       else answer(result)
     } catch (error) {
@@ -266,34 +272,34 @@ export function createNetwork(
     }
   }
 
-  function none(asker: Member, id: number, to: number): void {
-    if (isThere(asker)) asker.open.fail(id, 'noResponders', `node ${to} does not answer there`)
+  function none(caller: Member, id: number, to: number): void {
+    if (isThere(caller)) caller.open.fail(id, 'noResponders', `node ${to} does not answer there`)
   }
 
-  function probe(asker: Member, to: Endpoint, timeoutMs: number): Promise<ProbeVerdict> {
+  function probe(caller: Member, to: Endpoint, timeoutMs: number): Promise<ProbeVerdict> {
     return new Promise<ProbeVerdict>((resolve) => {
       let done = false
       const settle = (verdict: ProbeVerdict) => {
         if (done) return
         done = true
-        asker.machine.clearTimeout(timer)
+        caller.machine.clearTimeout(timer)
         resolve(verdict)
       }
-      const timer = asker.machine.setTimeout(() => settle('silent'), timeoutMs)
+      const timer = caller.machine.setTimeout(() => settle('silent'), timeoutMs)
       const lane = 'control'
-      const there = { from: asker, to: to.nodeId, what: 'probe', lane, sent: seal([]) } as const
+      const there = { from: caller, to: to.nodeId, what: 'probe', lane, sent: seal([]) } as const
       carry(there, () => {
         const asked = members.get(to.nodeId)
-        if (!isHeard(asked, asker) || asked.self.incarnationId !== to.incarnationId) {
-          gone.refused(asker.self.nodeId, to.incarnationId)
-          return refuseLater(asker, () => settle('noResponders'))
+        if (!isHeard(asked, caller) || asked.self.incarnationId !== to.incarnationId) {
+          gone.refused(caller.self.nodeId, to.incarnationId)
+          return refuseLater(caller, () => settle('noResponders'))
         }
-        gone.heard(asker.self.nodeId, to.incarnationId)
-        asked.hear(asker.self)
-        const back = { ...there, from: asked, to: asker.self.nodeId, what: 'probe answer' }
+        gone.heard(caller.self.nodeId, to.incarnationId)
+        asked.hear(caller.self)
+        const back = { ...there, from: asked, to: caller.self.nodeId, what: 'probe answer' }
         carry(back, () => {
-          if (!isThere(asker) || !isHeard(asker, asked)) return
-          asker.hear(asked.self)
+          if (!isThere(caller) || !isHeard(caller, asked)) return
+          caller.hear(asked.self)
           settle('alive')
         })
       })

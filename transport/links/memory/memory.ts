@@ -61,46 +61,46 @@ export function memoryNetwork(of: MemoryNetworkOptions): MemoryNetwork {
 
   const isThere = (member: Member): boolean => members.get(member.self.nodeId) === member
 
-  const memberFor = (asker: Member, id: number): Member | undefined => {
+  const memberFor = (caller: Member, id: number): Member | undefined => {
     const member = members.get(id)
-    return member?.clusterId === asker.clusterId ? member : undefined
+    return member?.clusterId === caller.clusterId ? member : undefined
   }
 
   function handOver(
-    asker: Member,
+    caller: Member,
     id: number,
     to: number,
     api: string,
     message: Buffer[],
     options: RequestOptions,
   ): void {
-    if (!isThere(asker)) return
-    const asked = memberFor(asker, to)
+    if (!isThere(caller)) return
+    const asked = memberFor(caller, to)
     const handler = asked?.handlers.get(api)
     if (asked === undefined || handler === undefined) {
-      asker.open.fail(id, 'noResponders', `node ${to} does not serve ${api}`)
+      caller.open.fail(id, 'noResponders', `node ${to} does not serve ${api}`)
       return
     }
-    asked.hear(asker.self)
-    if (asker.open.peerOf(id) === undefined) {
+    asked.hear(caller.self)
+    if (caller.open.peerOf(id) === undefined) {
       asked.dropped.stale++
       return
     }
     if (options.incarnationId !== undefined && options.incarnationId !== asked.self.incarnationId) {
       asked.dropped.otherIncarnation++
-      asker.open.fail(id, 'noResponders', `node ${to} is another incarnation now`)
+      caller.open.fail(id, 'noResponders', `node ${to} is another incarnation now`)
       return
     }
     const refuse = (error: unknown): void => {
       asked.handlerFailed(api, error)
-      back(asker, asked, () => asker.open.fail(id, 'refused', `${api} failed on node ${to}`))
+      back(caller, asked, () => caller.open.fail(id, 'refused', `${api} failed on node ${to}`))
     }
     const answer = (chunks: Buffer[]): void =>
-      back(asker, asked, () => {
-        if (!asker.open.answer(id, chunks, asked.self)) asker.dropped.unasked++
+      back(caller, asked, () => {
+        if (!caller.open.answer(id, chunks, asked.self)) caller.dropped.unasked++
       })
     try {
-      const result = handler(joined(message), asker.self)
+      const result = handler(joined(message), caller.self)
       if (result instanceof Promise) result.then(answer, refuse)
       else answer(result)
     } catch (error) {
@@ -108,11 +108,11 @@ export function memoryNetwork(of: MemoryNetworkOptions): MemoryNetwork {
     }
   }
 
-  function back(asker: Member, asked: Member, arrive: () => void): void {
+  function back(caller: Member, asked: Member, arrive: () => void): void {
     if (!isThere(asked)) return
-    pass(asked.self.nodeId, asker.self.nodeId, () => {
-      if (!isThere(asker)) return
-      asker.hear(asked.self)
+    pass(asked.self.nodeId, caller.self.nodeId, () => {
+      if (!isThere(caller)) return
+      caller.hear(asked.self)
       arrive()
     })
   }
@@ -149,14 +149,14 @@ type Network = {
   deliver: ReturnType<typeof pacedDeliveries>
   members: Map<number, Member>
   handOver(
-    asker: Member,
+    caller: Member,
     id: number,
     to: number,
     api: string,
     message: Buffer[],
     options: RequestOptions,
   ): void
-  memberFor(asker: Member, id: number): Member | undefined
+  memberFor(caller: Member, id: number): Member | undefined
   pass: Conditions['pass']
   isCalm: Conditions['isCalm']
   remove(member: Member): void

@@ -4,10 +4,17 @@
 import type { GroupEvent } from '../../../../machines/group.ts'
 import type { Environment as Common } from '../common/environment.ts'
 import type { Shard } from '../common/shard.ts'
-import type { Group, JoinOutcome, Member, MemberTerms, SyncOutcome, Waiting } from './members.ts'
+import type {
+  ClassicSettings,
+  Group,
+  JoinOutcome,
+  Member,
+  SyncOutcome,
+  Waiting,
+} from './members.ts'
 import type { Sessions } from './sessions.ts'
 
-export type Place = { shard: Shard; group: Group }
+export type GroupScope = { shard: Shard; group: Group }
 
 /** A JoinGroup request that the chart is deciding about. */
 export type JoinCall = {
@@ -20,7 +27,7 @@ export type JoinCall = {
   member: Member | undefined
   groupInstanceId: string | null
   protocolType: string
-  terms: MemberTerms
+  settings: ClassicSettings
   apiVersion: number
   respond: Waiting<JoinOutcome>
 }
@@ -38,16 +45,16 @@ type WithoutRequest<E> = E extends OfRequest ? Omit<E, 'request'> : never
 
 export type Environment = Common & {
   sessions: Sessions
-  tell(place: Place, event: GroupEvent): void
+  sendEvent(scope: GroupScope, event: GroupEvent): void
   /** Sends the request to the chart, whose effects find the call by the number in the event. */
-  ask(place: Place, call: Call, event: WithoutRequest<OfRequest>): void
+  ask(scope: GroupScope, call: Call, event: WithoutRequest<OfRequest>): void
   /** Continues a group that was loaded from the log with members. */
   resume(group: Group): void
   /** Ends a group that is unloaded, or that was deleted or replaced. */
-  stop(place: Place): void
+  stop(scope: GroupScope): void
   /**
    * Answers the member's open requests, ends its session and removes it. The caller informs the
    * chart.
    */
-  evict(place: Place, member: Member): void
+  evict(scope: GroupScope, member: Member): void
 }

@@ -10,7 +10,7 @@ import { invariant } from '../../../common/invariant.ts'
 import { hostChart } from '../../../hosting/host-chart.ts'
 import type { Environment as Common } from '../common/environment.ts'
 import { findGroup } from '../common/namespace.ts'
-import type { Call, Environment, JoinCall, Place, SyncCall } from './environment.ts'
+import type { Call, Environment, GroupScope, JoinCall, SyncCall } from './environment.ts'
 import {
   answerCurrentGeneration,
   answerJoins,
@@ -50,7 +50,7 @@ export function hostGroups(ports: Common): Environment {
   const calls = new Map<number, Call>()
   let nextCall = 0
 
-  const placeOf = ({ groupId }: { groupId: string }): Place => {
+  const placeOf = ({ groupId }: { groupId: string }): GroupScope => {
     const shard = ports.findShard(groupId)
     const group = shard && findGroup<Group>(shard, groupId, 'classic')
     invariant(shard !== undefined && group !== undefined, 'a chart has its group', { groupId })
@@ -72,17 +72,17 @@ export function hostGroups(ports: Common): Environment {
       // A member that waits for an answer sends no heartbeats. Its session restarts with the
       // answer.
       if (!member.isNew && (member.join !== null || member.sync !== null)) return
-      const place = placeOf(group)
+      const scope = placeOf(group)
       const { groupId } = group
       log.info(
         { groupId, memberId: member.memberId },
         'group member removed: no heartbeat within its session timeout',
       )
-      env.evict(place, member)
-      env.tell(place, { type: 'sessionExpired', roster: rosterOf(group) })
+      env.evict(scope, member)
+      env.sendEvent(scope, { type: 'sessionExpired', roster: rosterOf(group) })
     },
     promiseExpired(group) {
-      env.tell(placeOf(group), { type: 'promiseGone', roster: rosterOf(group) })
+      env.sendEvent(placeOf(group), { type: 'promiseGone', roster: rosterOf(group) })
     },
   })
 
@@ -153,7 +153,7 @@ export function hostGroups(ports: Common): Environment {
   const env: Environment = {
     ...ports,
     sessions,
-    tell({ shard, group }, event) {
+    sendEvent({ shard, group }, event) {
       // Ignore late events of a group that is dead or was created again.
       if (shard.groups.get(group.groupId) !== group || group.state === 'Dead') return
       // An empty group has no actor, and only a JoinGroup creates one.
@@ -167,14 +167,14 @@ export function hostGroups(ports: Common): Environment {
       // The log may call back while the chart handles an event. XState queues the new event.
       if (!('roster' in event)) return
       const { roster } = snapshot.context
-      const told = group.actor === null || roster.members === group.members.size
-      invariant(told, 'a chart counts the members that its group has', { event, roster })
+      const isInSync = group.actor === null || roster.members === group.members.size
+      invariant(isInSync, 'a chart counts the members that its group has', { event, roster })
     },
-    ask(place, call, event) {
+    ask(scope, call, event) {
       const request = nextCall++
       calls.set(request, call)
       try {
-        env.tell(place, { ...event, request })
+        env.sendEvent(scope, { ...event, request })
       } finally {
         calls.delete(request)
       }
@@ -183,9 +183,9 @@ export function hostGroups(ports: Common): Environment {
       for (const member of group.members.values()) sessions.renew(group, member)
       wake(group, charts.create)
     },
-    stop(place) {
-      const { group } = place
-      env.tell(place, { type: 'unloaded' })
+    stop(scope) {
+      const { group } = scope
+      env.sendEvent(scope, { type: 'unloaded' })
       // Members still wait only if the group was converted. They join its successor.
       for (const member of group.members.values()) answer(member, 'REBALANCE_IN_PROGRESS')
       sessions.endAll(group)

@@ -7,17 +7,17 @@
 import type { Request } from '../../../../transport/protocol/api.ts'
 import { refuse } from '../../../../transport/protocol/errors.ts'
 import type { JoinGroup } from '../../../../transport/schemas/11-join-group.ts'
-import type { Asker } from '../../../requests/handler.ts'
+import type { Caller } from '../../../requests/handler.ts'
 import { changeNow } from '../common/change.ts'
 import { findGroup, mayReplace, replaceGroup } from '../common/namespace.ts'
 import type { Shard } from '../common/shard.ts'
-import type { Environment, JoinCall, Place } from './environment.ts'
+import type { Environment, GroupScope, JoinCall } from './environment.ts'
 import {
+  type ClassicSettings,
   copyOfProtocol,
   type Group,
   type JoinOutcome,
   type Member,
-  type MemberTerms,
   memberFor,
   newGroup,
   rosterOf,
@@ -42,15 +42,15 @@ export function joinGroup(
   env: Environment,
   shard: Shard,
   request: Join,
-  asker: Asker,
+  caller: Caller,
   respond: Waiting<JoinOutcome>,
 ): void {
   const group =
     findGroup<Group>(shard, request.groupId, 'classic') ?? createGroup(env, shard, request)
-  const place = { shard, group }
+  const scope = { shard, group }
   const { memberId } = request
   if (!hasRoom(env, group, memberId)) {
-    forget(env, place, memberId)
+    forget(env, scope, memberId)
     respond({ error: 'GROUP_MAX_SIZE_REACHED', memberId: '' })
     return
   }
@@ -61,9 +61,9 @@ export function joinGroup(
       `group ${groupId} uses protocol ${protocolName} of type ${protocolType}; offer a protocol that all members support`,
     )
   }
-  const call = callOf(request, asker, respond)
-  if (memberId === '') joinNew(env, place, call)
-  else joinKnown(env, place, call)
+  const call = callOf(request, caller, respond)
+  if (memberId === '') joinNew(env, scope, call)
+  else joinKnown(env, scope, call)
 }
 
 /** A group is written to the log at its first JoinGroup. */
@@ -101,21 +101,21 @@ function hasRoom({ config }: Environment, group: Group, memberId: string): boole
 }
 
 /** A member that is refused because the group is full is removed as well. */
-function forget(env: Environment, place: Place, memberId: string): void {
-  const { group } = place
+function forget(env: Environment, scope: GroupScope, memberId: string): void {
+  const { group } = scope
   const member = group.members.get(memberId)
-  if (member !== undefined) env.evict(place, member)
+  if (member !== undefined) env.evict(scope, member)
   env.sessions.endPromise(group, memberId)
-  env.tell(place, { type: 'promiseGone', roster: rosterOf(group) })
+  env.sendEvent(scope, { type: 'promiseGone', roster: rosterOf(group) })
 }
 
-function joinNew(env: Environment, place: Place, call: JoinCall): void {
-  const { group } = place
+function joinNew(env: Environment, scope: GroupScope, call: JoinCall): void {
+  const { group } = scope
   const { groupInstanceId: instance } = call
-  const memberId = newMemberId(env, instance ?? call.terms.clientId)
+  const memberId = newMemberId(env, instance ?? call.settings.clientId)
   const held = instance === null ? undefined : group.instances.get(instance)
   if (held !== undefined) {
-    replaceStatic(env, place, { ...call, memberId, member: group.members.get(held) })
+    replaceStatic(env, scope, { ...call, memberId, member: group.members.get(held) })
   } else if (instance === null && call.apiVersion >= MEMBER_ID_FIRST_SINCE) {
     if (group.promised.size >= PROMISED_IDS_MAX) {
       refuse(
@@ -123,15 +123,15 @@ function joinNew(env: Environment, place: Place, call: JoinCall): void {
         `${group.promised.size} new members have not joined yet; try again later`,
       )
     }
-    env.sessions.promise(group, memberId, call.terms.sessionTimeoutMs)
+    env.sessions.promise(group, memberId, call.settings.sessionTimeoutMs)
     call.respond({ error: 'MEMBER_ID_REQUIRED', memberId })
   } else {
-    add(env, place, { ...call, memberId })
+    add(env, scope, { ...call, memberId })
   }
 }
 
-function joinKnown(env: Environment, place: Place, call: JoinCall): void {
-  const { group } = place
+function joinKnown(env: Environment, scope: GroupScope, call: JoinCall): void {
+  const { group } = scope
   const { memberId, groupInstanceId } = call
   if (group.promised.has(memberId)) {
     if (groupInstanceId !== null) {
@@ -140,13 +140,13 @@ function joinKnown(env: Environment, place: Place, call: JoinCall): void {
         `member id ${memberId} belongs to a member without group.instance.id`,
       )
     }
-    add(env, place, call)
+    add(env, scope, call)
     return
   }
   const member = memberFor(group, memberId, groupInstanceId)
-  const { protocols } = call.terms
+  const { protocols } = call.settings
   env.ask(
-    place,
+    scope,
     { ...call, member },
     {
       type: 'JoinGroup',
@@ -157,17 +157,17 @@ function joinKnown(env: Environment, place: Place, call: JoinCall): void {
   )
 }
 
-function add(env: Environment, place: Place, call: JoinCall): void {
-  const roster = rosterWithJoin(place.group, undefined, call)
-  env.ask(place, call, { type: 'JoinGroup', joiner: 'new', changed: true, roster })
+function add(env: Environment, scope: GroupScope, call: JoinCall): void {
+  const roster = rosterWithJoin(scope.group, undefined, call)
+  env.ask(scope, call, { type: 'JoinGroup', joiner: 'new', changed: true, roster })
 }
 
-function replaceStatic(env: Environment, place: Place, call: JoinCall): void {
-  const { group } = place
+function replaceStatic(env: Environment, scope: GroupScope, call: JoinCall): void {
+  const { group } = scope
   const old = call.member as Member
-  const { protocols } = call.terms
+  const { protocols } = call.settings
   const selected = selectProtocol(group, { memberId: old.memberId, protocols })
-  env.ask(place, call, {
+  env.ask(scope, call, {
     type: 'JoinGroup',
     joiner: 'replacement',
     changed: selected !== group.protocolName,
@@ -175,23 +175,23 @@ function replaceStatic(env: Environment, place: Place, call: JoinCall): void {
   })
 }
 
-function callOf(request: Join, asker: Asker, respond: Waiting<JoinOutcome>): JoinCall {
+function callOf(request: Join, caller: Caller, respond: Waiting<JoinOutcome>): JoinCall {
   return {
     type: 'join',
     memberId: request.memberId,
     member: undefined,
     groupInstanceId: request.groupInstanceId,
     protocolType: request.protocolType,
-    terms: termsOf(request, asker),
-    apiVersion: asker.apiVersion,
+    settings: settingsOf(request, caller),
+    apiVersion: caller.apiVersion,
     respond,
   }
 }
 
-export const termsOf = (
+export const settingsOf = (
   request: Join,
-  { apiVersion, clientId, clientAddress }: Asker,
-): MemberTerms => ({
+  { apiVersion, clientId, clientAddress }: Caller,
+): ClassicSettings => ({
   clientId: clientId ?? '',
   clientHost: clientAddress,
   sessionTimeoutMs: request.sessionTimeoutMs,

@@ -1,7 +1,7 @@
 /** The effects of the join phase: add and remove members, and start a generation. */
 import { KafkaError } from '../../../../transport/protocol/errors.ts'
 import { invariant } from '../../../common/invariant.ts'
-import type { Environment, JoinCall, Place } from './environment.ts'
+import type { Environment, GroupScope, JoinCall } from './environment.ts'
 import {
   addMember,
   electJoinedLeader,
@@ -13,11 +13,11 @@ import {
   newMember,
   replaceMember,
   selectProtocol,
-  updateTerms,
+  updateSettings,
 } from './members.ts'
 import { groupRecord } from './records.ts'
 
-export function takeJoin(env: Environment, { group }: Place, call: JoinCall): void {
+export function takeJoin(env: Environment, { group }: GroupScope, call: JoinCall): void {
   const member = memberOf(env, group, call)
   // The member has an older open request only if its former connection is gone.
   member.join?.({ error: 'REBALANCE_IN_PROGRESS', memberId: member.memberId })
@@ -27,13 +27,13 @@ export function takeJoin(env: Environment, { group }: Place, call: JoinCall): vo
 function memberOf(env: Environment, group: Group, call: JoinCall): Member {
   if (call.member === undefined) {
     env.sessions.endPromise(group, call.memberId)
-    const member = newMember(call.memberId, call.groupInstanceId, call.terms)
+    const member = newMember(call.memberId, call.groupInstanceId, call.settings)
     addMember(group, call.protocolType, member)
     env.sessions.renewForJoin(group, member)
     return member
   }
   if (call.member.memberId !== call.memberId) return replace(env, group, call.member, call)
-  updateTerms(group, call.member, call.terms)
+  updateSettings(group, call.member, call.settings)
   return call.member
 }
 
@@ -50,7 +50,7 @@ function replace(env: Environment, group: Group, old: Member, call: JoinCall): M
   old.sync = null
   env.sessions.end(old)
   const fresh = replaceMember(group, old, call.memberId)
-  updateTerms(group, fresh, call.terms)
+  updateSettings(group, fresh, call.settings)
   env.sessions.renew(group, fresh)
   return fresh
 }
@@ -60,7 +60,11 @@ function replace(env: Environment, group: Group, old: Member, call: JoinCall): M
  * previous assignment. Before v9, an answer cannot say "you are the leader, but do not assign", so
  * the answer names the leader by its old id.
  */
-export function storeReplacement(env: Environment, { shard, group }: Place, call: JoinCall): void {
+export function storeReplacement(
+  env: Environment,
+  { shard, group }: GroupScope,
+  call: JoinCall,
+): void {
   const old = call.member
   invariant(old !== undefined, 'a returning static member replaces its old id', {
     groupId: group.groupId,
@@ -73,7 +77,7 @@ export function storeReplacement(env: Environment, { shard, group }: Place, call
     ...generationOutcome(group, fresh.memberId),
     leader: knowsSkipping ? (group.leaderId ?? '') : leaderBefore,
     skipAssignment: knowsSkipping && leads,
-    members: knowsSkipping && leads ? everybody(group) : [],
+    members: knowsSkipping && leads ? membersForLeader(group) : [],
   }
   try {
     shard.log.write({
@@ -85,22 +89,22 @@ export function storeReplacement(env: Environment, { shard, group }: Place, call
     if (!(error instanceof KafkaError)) throw error
     env.sessions.end(fresh)
     const restored = replaceMember(group, fresh, old.memberId)
-    updateTerms(group, restored, old)
+    updateSettings(group, restored, old)
     env.sessions.renew(group, restored)
     call.respond({ error: error.code, memberId: '' })
   }
 }
 
-export function answerCurrentGeneration({ group }: Place, call: JoinCall): void {
+export function answerCurrentGeneration({ group }: GroupScope, call: JoinCall): void {
   const leads = group.leaderId === call.memberId
   call.respond({
     ...generationOutcome(group, call.memberId),
-    members: leads ? everybody(group) : [],
+    members: leads ? membersForLeader(group) : [],
   })
 }
 
 /** Starts a generation: chooses the leader and the protocol, and answers all members. */
-export function answerJoins(env: Environment, { group }: Place, generationId: number): void {
+export function answerJoins(env: Environment, { group }: GroupScope, generationId: number): void {
   const elected = electJoinedLeader(group)
   invariant(elected, 'a generation has a member that joined', { groupId: group.groupId })
   group.generationId = generationId
@@ -112,7 +116,7 @@ export function answerJoins(env: Environment, { group }: Place, generationId: nu
     member.synced = false
     env.sessions.renew(group, member)
     const leads = group.leaderId === memberId
-    join?.({ ...generationOutcome(group, memberId), members: leads ? everybody(group) : [] })
+    join?.({ ...generationOutcome(group, memberId), members: leads ? membersForLeader(group) : [] })
   }
   const { groupId, protocolName, members, leaderId } = group
   env.log.info(
@@ -121,9 +125,9 @@ export function answerJoins(env: Environment, { group }: Place, generationId: nu
   )
 }
 
-export function dropUnjoined(env: Environment, place: Place): void {
-  for (const member of [...place.group.members.values()]) {
-    if (member.join === null && member.groupInstanceId === null) env.evict(place, member)
+export function dropUnjoined(env: Environment, scope: GroupScope): void {
+  for (const member of [...scope.group.members.values()]) {
+    if (member.join === null && member.groupInstanceId === null) env.evict(scope, member)
   }
 }
 
@@ -135,14 +139,14 @@ const generationOutcome = (group: Group, memberId: string) => ({
   protocolName: group.protocolName,
   leader: group.leaderId ?? '',
   skipAssignment: false,
-  members: [] as ReturnType<typeof everybody>,
+  members: [] as ReturnType<typeof membersForLeader>,
 })
 
 /**
  * For the leader, which assigns partitions: each member with its metadata for the selected
  * protocol.
  */
-const everybody = (group: Group) =>
+const membersForLeader = (group: Group) =>
   Array.from(group.members.values(), (member) => ({
     memberId: member.memberId,
     groupInstanceId: member.groupInstanceId,

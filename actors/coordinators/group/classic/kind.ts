@@ -28,7 +28,7 @@ export function classicGroups(common: Common): GroupKind<Group> & { env: Environ
       env.resume(group)
       // The group was downgraded when a member left, whose partitions need new owners.
       if (group.leaderId === null)
-        env.tell({ shard, group }, { type: 'LeaveGroup', roster: rosterOf(group) })
+        env.sendEvent({ shard, group }, { type: 'LeaveGroup', roster: rosterOf(group) })
     },
     stop: (shard, group) => env.stop({ shard, group }),
     listed: ({ protocolType, state }) => ({ protocolType: protocolType ?? '', groupState: state }),

@@ -2,7 +2,7 @@
 import { type ErrorName, KafkaError } from '../../../../transport/protocol/errors.ts'
 import { findGroup } from '../common/namespace.ts'
 import type { Shard } from '../common/shard.ts'
-import type { Environment, Place } from './environment.ts'
+import type { Environment, GroupScope } from './environment.ts'
 import { type Group, memberFor, rosterOf, unknownMember } from './members.ts'
 
 export type Leaver = { memberId: string; groupInstanceId: string | null }
@@ -22,18 +22,18 @@ export function leaveGroup(
       stored: null,
     }
   }
-  const place = { shard, group }
+  const scope = { shard, group }
   const writesBefore = shard.log.writes()
-  const left = leavers.map((leaver) => ({ ...leaver, error: leave(env, place, leaver) }))
+  const left = leavers.map((leaver) => ({ ...leaver, error: leave(env, scope, leaver) }))
   const somebodyLeft = left.some(({ error }) => error === 'NONE')
-  if (somebodyLeft) env.tell(place, { type: 'LeaveGroup', roster: rosterOf(group) })
+  if (somebodyLeft) env.sendEvent(scope, { type: 'LeaveGroup', roster: rosterOf(group) })
   const wrote = shard.log.writes() > writesBefore
   const stored = () => new Promise<ErrorName>((done) => shard.log.whenNewestDone(done))
   return { left, stored: wrote ? stored() : null }
 }
 
-function leave(env: Environment, place: Place, leaver: Leaver): ErrorName {
-  const { group } = place
+function leave(env: Environment, scope: GroupScope, leaver: Leaver): ErrorName {
+  const { group } = scope
   const { memberId, groupInstanceId: instance } = leaver
   if (group.promised.has(memberId)) {
     env.sessions.endPromise(group, memberId)
@@ -42,7 +42,7 @@ function leave(env: Environment, place: Place, leaver: Leaver): ErrorName {
   try {
     const held = memberId === '' && instance !== null ? group.instances.get(instance) : memberId
     const id = held ?? unknownMember(group.groupId, memberId)
-    env.evict(place, memberFor(group, id, instance))
+    env.evict(scope, memberFor(group, id, instance))
     return 'NONE'
   } catch (error) {
     if (error instanceof KafkaError) return error.code

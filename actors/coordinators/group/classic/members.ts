@@ -15,7 +15,7 @@ import type { Deadline } from '../common/deadlines.ts'
 export type Protocol = { name: string; metadata: Buffer }
 
 /** The fields of JoinGroup that describe a member, without its identity. */
-export type MemberTerms = {
+export type ClassicSettings = {
   clientId: string
   clientHost: string
   rebalanceTimeoutMs: number
@@ -24,7 +24,11 @@ export type MemberTerms = {
 }
 
 /** The identity of a member that asks to join. */
-export type Joining = { memberId: string; groupInstanceId: string | null; terms: MemberTerms }
+export type Joining = {
+  memberId: string
+  groupInstanceId: string | null
+  settings: ClassicSettings
+}
 
 export type JoinOutcome =
   | { error: ErrorName; memberId: string }
@@ -48,7 +52,7 @@ export type SyncOutcome = {
 /** Answers a waiting request. Called once. */
 export type Waiting<Outcome> = (outcome: Outcome) => void
 
-export type Member = MemberTerms & {
+export type Member = ClassicSettings & {
   readonly memberId: string
   readonly groupInstanceId: string | null
   assignment: Buffer
@@ -106,7 +110,7 @@ export const newGroup = (groupId: string, nowMs: number): Group => ({
 export const newMember = (
   memberId: string,
   groupInstanceId: string | null,
-  terms: MemberTerms,
+  settings: ClassicSettings,
 ): Member => ({
   memberId,
   groupInstanceId,
@@ -118,7 +122,7 @@ export const newMember = (
   session: null,
   // Keep this last. With further properties behind it, Node 20 gives each object its own hidden
   // class, and reads are slow.
-  ...terms,
+  ...settings,
 })
 
 export function addMember(group: Group, protocolType: string, member: Member): void {
@@ -160,7 +164,7 @@ export function removeMember(group: Group, member: Member): void {
 export function replaceMember(group: Group, old: Member, memberId: string): Member {
   const leads = group.leaderId === old.memberId
   removeMember(group, old)
-  const fresh = newMember(memberId, old.groupInstanceId, termsOf(old))
+  const fresh = newMember(memberId, old.groupInstanceId, settingsOf(old))
   fresh.assignment = old.assignment
   fresh.isNew = false
   fresh.synced = old.synced
@@ -169,7 +173,7 @@ export function replaceMember(group: Group, old: Member, memberId: string): Memb
   return fresh
 }
 
-const termsOf = (member: Member): MemberTerms => ({
+const settingsOf = (member: Member): ClassicSettings => ({
   clientId: member.clientId,
   clientHost: member.clientHost,
   rebalanceTimeoutMs: member.rebalanceTimeoutMs,
@@ -178,11 +182,11 @@ const termsOf = (member: Member): MemberTerms => ({
 })
 
 /** Updates the terms of a member that joins again. Its identity stays. */
-export function updateTerms(group: Group, member: Member, terms: MemberTerms): void {
+export function updateSettings(group: Group, member: Member, settings: ClassicSettings): void {
   countSupport(group, member.protocols, -1)
-  member.protocols = terms.protocols
-  member.rebalanceTimeoutMs = terms.rebalanceTimeoutMs
-  member.sessionTimeoutMs = terms.sessionTimeoutMs
+  member.protocols = settings.protocols
+  member.rebalanceTimeoutMs = settings.rebalanceTimeoutMs
+  member.sessionTimeoutMs = settings.sessionTimeoutMs
   countSupport(group, member.protocols, 1)
 }
 
@@ -300,10 +304,10 @@ export function rosterOf(group: Group): Roster {
 export function rosterWithJoin(
   group: Group,
   member: Member | undefined,
-  { memberId, groupInstanceId, terms }: Joining,
+  { memberId, groupInstanceId, settings }: Joining,
 ): Roster {
   const roster = rosterOf(group)
-  roster.rebalanceTimeoutMs = Math.max(roster.rebalanceTimeoutMs, terms.rebalanceTimeoutMs)
+  roster.rebalanceTimeoutMs = Math.max(roster.rebalanceTimeoutMs, settings.rebalanceTimeoutMs)
   if (member === undefined) {
     roster.members++
     roster.joined++

@@ -17,7 +17,7 @@ import {
 } from './members.ts'
 
 type Sync = Request<typeof SyncGroup>
-type Beat = Request<typeof Heartbeat>
+type HeartbeatRequest = Request<typeof Heartbeat>
 
 /** @throws KafkaError; otherwise `respond` is called once, possibly later */
 export function syncGroup(
@@ -26,7 +26,7 @@ export function syncGroup(
   request: Sync,
   respond: Waiting<SyncOutcome>,
 ): void {
-  const { group, member } = speaker(shard, request)
+  const { group, member } = senderOf(shard, request)
   checkGeneration(group, request.generationId)
   checkProtocol('protocol type', request.protocolType, group.protocolType)
   checkProtocol('protocol', request.protocolName, group.protocolName)
@@ -42,14 +42,14 @@ export function syncGroup(
 }
 
 /** A heartbeat changes nothing in the chart, so it is answered from the group's state. */
-export function heartbeat(env: Environment, shard: Shard, request: Beat): ErrorName {
-  const { group, member } = speaker(shard, request)
+export function heartbeat(env: Environment, shard: Shard, request: HeartbeatRequest): ErrorName {
+  const { group, member } = senderOf(shard, request)
   checkGeneration(group, request.generationId)
   env.sessions.renew(group, member)
   return group.state === 'PreparingRebalance' ? 'REBALANCE_IN_PROGRESS' : 'NONE'
 }
 
-function speaker(
+function senderOf(
   shard: Shard,
   request: { groupId: string; memberId: string; groupInstanceId: string | null },
 ): { group: Group; member: Member } {
@@ -70,7 +70,7 @@ export function checkGeneration(
 }
 
 /** From v5 on, a member names the protocol that it expects (KIP-559). */
-export function checkProtocol(what: string, said: string | null, is: string | null): void {
-  if (said === null || is === null || said === is) return
-  refuse('INCONSISTENT_GROUP_PROTOCOL', `the ${what} is ${is}, not ${said}; join again`)
+export function checkProtocol(what: string, claimed: string | null, is: string | null): void {
+  if (claimed === null || is === null || claimed === is) return
+  refuse('INCONSISTENT_GROUP_PROTOCOL', `the ${what} is ${is}, not ${claimed}; join again`)
 }

@@ -1,18 +1,18 @@
 /** The effects of the sync phase: store the leader's assignment, then answer all members. */
 import { type ErrorName, KafkaError } from '../../../../transport/protocol/errors.ts'
-import type { Environment, Place, SyncCall } from './environment.ts'
+import type { Environment, GroupScope, SyncCall } from './environment.ts'
 import { type Group, type Member, NO_BYTES, type SyncOutcome } from './members.ts'
 import { groupRecord } from './records.ts'
 
-export function parkSync(_: Environment, __: Place, { member, respond }: SyncCall): void {
+export function parkSync(_: Environment, __: GroupScope, { member, respond }: SyncCall): void {
   member.sync?.(syncError('REBALANCE_IN_PROGRESS'))
   member.sync = respond
   member.synced = true
 }
 
 /** Omitted members get an empty assignment; unknown ones are ignored. */
-export function storeAssignment(env: Environment, place: Place, call: SyncCall): void {
-  const { shard, group } = place
+export function storeAssignment(env: Environment, scope: GroupScope, call: SyncCall): void {
+  const { shard, group } = scope
   const { generationId } = group
   const assignments = new Map<string, Buffer>()
   for (const memberId of group.members.keys()) {
@@ -20,8 +20,8 @@ export function storeAssignment(env: Environment, place: Place, call: SyncCall):
   }
   group.storing = assignments
   const done = (error: ErrorName) =>
-    env.tell(
-      place,
+    env.sendEvent(
+      scope,
       error === 'NONE'
         ? { type: 'assignmentStored', generationId }
         : { type: 'assignmentFailed', generationId, error },
@@ -34,13 +34,13 @@ export function storeAssignment(env: Environment, place: Place, call: SyncCall):
   }
 }
 
-export function answerSync(env: Environment, { group }: Place, call: SyncCall): void {
+export function answerSync(env: Environment, { group }: GroupScope, call: SyncCall): void {
   call.member.synced = true
   env.sessions.renew(group, call.member)
   call.respond(syncOutcome(group, call.member))
 }
 
-export function answerSyncs(env: Environment, { group }: Place): void {
+export function answerSyncs(env: Environment, { group }: GroupScope): void {
   for (const member of group.members.values()) {
     member.assignment = group.storing?.get(member.memberId) ?? NO_BYTES
     settleSync(env, group, member, syncOutcome(group, member))
@@ -48,7 +48,7 @@ export function answerSyncs(env: Environment, { group }: Place): void {
   group.storing = null
 }
 
-export function refuseSyncs(env: Environment, { group }: Place, error: ErrorName): void {
+export function refuseSyncs(env: Environment, { group }: GroupScope, error: ErrorName): void {
   group.storing = null
   // Members have no assignment if the generation was never completed. Those of a completed one are
   // shown until the next.
@@ -67,14 +67,18 @@ function settleSync(env: Environment, group: Group, member: Member, outcome: Syn
   sync(outcome)
 }
 
-export function dropUnsynced(env: Environment, place: Place): void {
-  for (const member of [...place.group.members.values()]) {
-    if (!member.synced) env.evict(place, member)
+export function dropUnsynced(env: Environment, scope: GroupScope): void {
+  for (const member of [...scope.group.members.values()]) {
+    if (!member.synced) env.evict(scope, member)
   }
 }
 
 /** The last member left. The new generation is stored, but no client waits for it. */
-export function storeEmpty(env: Environment, { shard, group }: Place, generationId: number): void {
+export function storeEmpty(
+  env: Environment,
+  { shard, group }: GroupScope,
+  generationId: number,
+): void {
   group.generationId = generationId
   group.protocolName = null
   group.stateTimestampMs = env.clock.now()

@@ -14,7 +14,7 @@ export const TXN_GROUP_ERRORS_SINCE = 6
 type Member = { memberEpoch: number }
 type Group<M> = { groupId: string; members: ReadonlyMap<string, M> }
 
-type Particulars<G, M> = Pick<OffsetRules<G>, 'subscribedTopics'> & {
+type KindRules<G, M> = Pick<OffsetRules<G>, 'subscribedTopics'> & {
   /** The epoch in which the member got the partition; undefined if it does not own it. */
   assignmentEpoch(group: G, member: M, of: OffsetToCommit): number | undefined
   isClassic?(member: M): boolean
@@ -38,7 +38,7 @@ export const memberEpochOffsets = <G extends Group<M>, M extends Member>({
   assignmentEpoch,
   isClassic = () => false,
   retainedSinceMs = () => 0,
-}: Particulars<G, M>): OffsetRules<G> => ({
+}: KindRules<G, M>): OffsetRules<G> => ({
   subscribedTopics,
   retainedSinceMs,
   checkCommit(group, request, { apiVersion, isTransactional }) {

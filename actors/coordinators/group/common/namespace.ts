@@ -42,10 +42,10 @@ const replaceable: Record<GroupType, GroupType[]> = {
 export const mayReplace = (env: Environment, old: Group, type: GroupType): boolean =>
   replaceable[type].includes(old.type) && env.kindOf(old).isEmpty(old)
 
-export type Changing = { env: Environment; shard: Shard; c: Change }
+export type ShardChange = { env: Environment; shard: Shard; c: Change }
 
 /** Adds a new group. @throws KafkaError GROUP_ID_NOT_FOUND if another kind keeps the id */
-export function claimGroup<G extends Group>(changing: Changing, group: G): G {
+export function claimGroup<G extends Group>(changing: ShardChange, group: G): G {
   const { env, shard } = changing
   const old = shard.groups.get(group.groupId)
   if (old !== undefined && !mayReplace(env, old, group.type)) {
@@ -56,7 +56,7 @@ export function claimGroup<G extends Group>(changing: Changing, group: G): G {
 }
 
 /** Deletes the group that has this id, if any. The caller writes the records of the new one. */
-export function replaceGroup({ env, shard, c }: Changing, group: Group): void {
+export function replaceGroup({ env, shard, c }: ShardChange, group: Group): void {
   const old = shard.groups.get(group.groupId)
   if (old !== undefined) {
     const kind = env.kindOf(old)

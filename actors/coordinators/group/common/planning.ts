@@ -29,7 +29,7 @@ type Planned<Target> = {
   planning: Planning<Target> | undefined
 }
 
-type Changing<Target> = {
+type GroupChange<Target> = {
   env: { clock: Clock; halt(why: unknown): void }
   shard: Shard
   group: Planned<Target>
@@ -46,7 +46,7 @@ export type Planner<Target> = {
 
 /** Begins a computation unless one is running. @returns undefined until it has ended */
 export function takePlan<Target>(
-  changing: Changing<Target>,
+  changing: GroupChange<Target>,
   planner: Planner<Target>,
 ): Plan<Target> | undefined {
   const { group, c } = changing
@@ -59,23 +59,23 @@ export function takePlan<Target>(
   return { epoch, changed }
 }
 
-function begin<Target>({ env, shard, group, c }: Changing<Target>, planner: Planner<Target>) {
+function begin<Target>({ env, shard, group, c }: GroupChange<Target>, planner: Planner<Target>) {
   const steps = changesOf(group, planner)
   const planning = { epoch: planner.groupEpoch, changed: advance(steps, WORK_IN_HEARTBEAT) }
-  function goOnLater(): void {
-    if (planning.changed === undefined) env.clock.setTimeout(goOn, 0)
+  function resumeLater(): void {
+    if (planning.changed === undefined) env.clock.setTimeout(resume, 0)
   }
-  function goOn(): void {
+  function resume(): void {
     if (isUnloaded(shard) || group.planning !== planning) return
     try {
       planning.changed = advance(steps, WORK_PER_SLICE)
-      goOnLater()
+      resumeLater()
     } catch (error) {
       env.halt(error)
     }
   }
   c.assign(group, { planning })
-  c.afterwards(goOnLater)
+  c.afterwards(resumeLater)
   return planning
 }
 
@@ -94,7 +94,7 @@ function* changesOf<Target>(
 }
 
 /** Skips members that have left. They raised the group epoch, so another plan follows. */
-export function storeTargets<Target>({ group, c }: Changing<Target>, plan: Plan<Target>): void {
+export function storeTargets<Target>({ group, c }: GroupChange<Target>, plan: Plan<Target>): void {
   for (const { memberId, target, record } of plan.changed) {
     if (!group.members.has(memberId)) continue
     c.set(group.targets, memberId, target)
@@ -103,5 +103,5 @@ export function storeTargets<Target>({ group, c }: Changing<Target>, plan: Plan<
 }
 
 /** A static member gets a new id without a new group epoch. A running plan knows only the old id. */
-export const dropPlan = <Target>({ group, c }: Changing<Target>): void =>
+export const dropPlan = <Target>({ group, c }: GroupChange<Target>): void =>
   c.assign(group, { planning: undefined })

@@ -8,8 +8,8 @@ import { type ErrorName, KafkaError, refuse } from '../../../../transport/protoc
 import type { JoinGroup } from '../../../../transport/schemas/11-join-group.ts'
 import type { Heartbeat } from '../../../../transport/schemas/12-heartbeat.ts'
 import type { SyncGroup } from '../../../../transport/schemas/14-sync-group.ts'
-import type { Asker } from '../../../requests/handler.ts'
-import { MEMBER_ID_FIRST_SINCE, termsOf } from '../classic/join-group.ts'
+import type { Caller } from '../../../requests/handler.ts'
+import { MEMBER_ID_FIRST_SINCE, settingsOf } from '../classic/join-group.ts'
 import type { Leaver, Left } from '../classic/leave-group.ts'
 import type { Group as ClassicGroup, JoinOutcome, SyncOutcome } from '../classic/members.ts'
 import { checkGeneration, checkProtocol } from '../classic/sync-group.ts'
@@ -17,38 +17,44 @@ import { change, changeNow, onceCommitted } from '../common/change.ts'
 import { findGroup } from '../common/namespace.ts'
 import {
   PROTOCOL_TYPE,
-  readClassicTerms,
+  readClassicSettings,
   withTopicIds,
   writeAssignment,
 } from './embedded-protocol.ts'
-import { type ConsumerGroup, type Editing, everyMember, type Member, type Place } from './group.ts'
+import {
+  type ConsumerGroup,
+  everyMember,
+  type GroupChange,
+  type GroupScope,
+  type Member,
+} from './group.ts'
 import { admit, holderOf, memberFor, removeMembers, updateMember } from './membership.ts'
 import { checkClassicMayJoin, mayDowngrade } from './migration.ts'
 import { differenceOf } from './reconcile.ts'
-import { tellGroup, updateTarget } from './target.ts'
+import { sendToGroup, updateTarget } from './target.ts'
 import { renewSession, startRebalanceTimeout } from './timeouts.ts'
 
 type Join = Request<typeof JoinGroup>
 
-const protocolOf = ({ terms }: Member) => terms.classic?.supportedProtocols[0]?.name ?? null
+const protocolOf = ({ settings }: Member) => settings.classic?.supportedProtocols[0]?.name ?? null
 
 export function joinGroup(
-  place: Place,
+  scope: GroupScope,
   request: Join,
-  asker: Asker,
+  caller: Caller,
 ): JoinOutcome | Promise<JoinOutcome> {
-  const { env, shard, group } = place
-  checkClassicMayJoin(place)
+  const { env, shard, group } = scope
+  checkClassicMayJoin(scope)
   checkProtocols(group, request)
   if (
     request.memberId === '' &&
     request.groupInstanceId === null &&
-    asker.apiVersion >= MEMBER_ID_FIRST_SINCE
+    caller.apiVersion >= MEMBER_ID_FIRST_SINCE
   ) {
     return { error: 'MEMBER_ID_REQUIRED', memberId: env.random.uuid() }
   }
   return change(shard, group.groupId, (c) => {
-    const member = join({ ...place, c }, request, asker)
+    const member = join({ ...scope, c }, request, caller)
     return {
       error: 'NONE',
       memberId: member.memberId,
@@ -69,7 +75,8 @@ function checkProtocols(group: ConsumerGroup, { protocolType, protocols }: Join)
   const isCommon = ({ name }: { name: string }) =>
     everyMember(
       group,
-      ({ terms }) => terms.classic?.supportedProtocols.some((one) => one.name === name) ?? true,
+      ({ settings }) =>
+        settings.classic?.supportedProtocols.some((one) => one.name === name) ?? true,
     )
   if (protocolType === PROTOCOL_TYPE && protocols.some(isCommon)) return
   refuse(
@@ -78,18 +85,21 @@ function checkProtocols(group: ConsumerGroup, { protocolType, protocols }: Join)
   )
 }
 
-function join(editing: Editing, request: Join, asker: Asker): Member {
+function join(editing: GroupChange, request: Join, caller: Caller): Member {
   const { env, group, c } = editing
   const { groupInstanceId: instanceId } = request
-  const { terms, owned } =
-    readClassicTerms(group, instanceId, termsOf(request, asker)) ??
+  const { settings, owned } =
+    readClassicSettings(group, instanceId, settingsOf(request, caller)) ??
     refuse('INCONSISTENT_GROUP_PROTOCOL', 'the subscription is not in the format of consumers')
   const identity = { memberId: request.memberId || env.random.uuid(), instanceId }
   const isKnownStatic = instanceId !== null && request.memberId !== ''
   const old = isKnownStatic ? memberFor(group, identity) : admit(editing, identity)
-  const member = updateMember(editing, old, { terms, reported: withTopicIds(env.image(), owned) })
+  const member = updateMember(editing, old, {
+    settings,
+    reported: withTopicIds(env.image(), owned),
+  })
   if (mayDowngrade(editing))
-    tellGroup(editing, { type: 'allClassic', mustRebalance: group.state !== 'Stable' })
+    sendToGroup(editing, { type: 'allClassic', mustRebalance: group.state !== 'Stable' })
   else {
     c.afterwards(() => {
       renewSession(editing, member)
@@ -99,12 +109,12 @@ function join(editing: Editing, request: Join, asker: Asker): Member {
   return member
 }
 
-function speaker(group: ConsumerGroup, request: Request<typeof Heartbeat>): Member {
+function senderOf(group: ConsumerGroup, request: Request<typeof Heartbeat>): Member {
   const member = memberFor(group, {
     memberId: request.memberId,
     instanceId: request.groupInstanceId,
   })
-  if (member.terms.classic === null)
+  if (member.settings.classic === null)
     refuse('UNKNOWN_MEMBER_ID', `member ${member.memberId} does not use the classic protocol`)
   checkGeneration(
     { groupId: group.groupId, generationId: member.memberEpoch },
@@ -114,24 +124,24 @@ function speaker(group: ConsumerGroup, request: Request<typeof Heartbeat>): Memb
 }
 
 export function syncGroup(
-  place: Place,
+  scope: GroupScope,
   request: Request<typeof SyncGroup>,
 ): SyncOutcome | Promise<SyncOutcome> {
-  const { env, shard, group } = place
-  const member = speaker(group, request)
+  const { env, shard, group } = scope
+  const member = senderOf(group, request)
   const { protocolType, protocolName } = request
   checkProtocol('protocol type', protocolType, PROTOCOL_TYPE)
   // A member that joined before the upgrade names the protocol that the classic group had chosen.
-  const isSupported = member.terms.classic?.supportedProtocols.some(
+  const isSupported = member.settings.classic?.supportedProtocols.some(
     ({ name }) => name === protocolName,
   )
   if (!isSupported) checkProtocol('protocol', protocolName, protocolOf(member))
   // A member that must revoke needs this answer to learn which partitions it keeps.
   if (member.memberEpoch < group.assignmentEpoch && member.state !== 'unrevokedPartitions') {
-    refuse(askToRejoin(place, member), `group ${group.groupId} has a new assignment; join again`)
+    refuse(askToRejoin(scope, member), `group ${group.groupId} has a new assignment; join again`)
   }
   group.rebalances.end(member.memberId)
-  renewSession(place, member)
+  renewSession(scope, member)
   const assignment = writeAssignment(env.image(), member)
   return onceCommitted<SyncOutcome>(shard, group.groupId, {
     error: 'NONE',
@@ -141,29 +151,29 @@ export function syncGroup(
   })
 }
 
-export function heartbeat(place: Place, request: Request<typeof Heartbeat>): ErrorName {
-  const { shard, group } = place
-  const member = speaker(group, request)
-  renewSession(place, member)
+export function heartbeat(scope: GroupScope, request: Request<typeof Heartbeat>): ErrorName {
+  const { shard, group } = scope
+  const member = senderOf(group, request)
+  renewSession(scope, member)
   // Kafka leaves this to members of the new protocol, but there may be none.
-  changeNow(shard, group.groupId, (c) => updateTarget({ ...place, c }))
-  return canTakeStep(place, member) ? askToRejoin(place, member) : 'NONE'
+  changeNow(shard, group.groupId, (c) => updateTarget({ ...scope, c }))
+  return canTakeStep(scope, member) ? askToRejoin(scope, member) : 'NONE'
 }
 
-function canTakeStep(place: Place, member: Member): boolean {
-  if (member.memberEpoch < place.group.assignmentEpoch || member.state === 'unrevokedPartitions')
+function canTakeStep(scope: GroupScope, member: Member): boolean {
+  if (member.memberEpoch < scope.group.assignmentEpoch || member.state === 'unrevokedPartitions')
     return true
-  return member.state === 'unreleasedPartitions' && differenceOf(place, member).awaited.size === 0
+  return member.state === 'unreleasedPartitions' && differenceOf(scope, member).awaited.size === 0
 }
 
-function askToRejoin(place: Place, member: Member): ErrorName {
-  if (!place.group.rebalances.has(member.memberId)) startRebalanceTimeout(place, member)
+function askToRejoin(scope: GroupScope, member: Member): ErrorName {
+  if (!scope.group.rebalances.has(member.memberId)) startRebalanceTimeout(scope, member)
   return 'REBALANCE_IN_PROGRESS'
 }
 
 /** Administrators remove members of both protocols with this, static ones by their instance id. */
-export function leaveGroup(place: Place, leavers: Leaver[]): Left[] | Promise<Left[]> {
-  const { shard, group } = place
+export function leaveGroup(scope: GroupScope, leavers: Leaver[]): Left[] | Promise<Left[]> {
+  const { shard, group } = scope
   const members = new Set<Member>()
   const left = leavers.map((leaver): Left => {
     const { groupInstanceId: instanceId } = leaver
@@ -177,7 +187,7 @@ export function leaveGroup(place: Place, leavers: Leaver[]): Left[] | Promise<Le
     }
   })
   return change(shard, group.groupId, (c) => {
-    if (members.size > 0) removeMembers({ ...place, c }, members)
+    if (members.size > 0) removeMembers({ ...scope, c }, members)
     return left
   })
 }

@@ -14,8 +14,8 @@ import {
 } from '../../../../transport/schemas/records/consumer-protocol.ts'
 import type { MetadataImage } from '../../../metadata/image.ts'
 import { withPrefix } from '../../base/prefix.ts'
-import { type MemberTerms, NO_BYTES } from '../classic/members.ts'
-import { type ConsumerGroup, type Member, subscriptionOf, type Terms } from './group.ts'
+import { type ClassicSettings, NO_BYTES } from '../classic/members.ts'
+import { type ConsumerGroup, type Member, type MemberSettings, subscriptionOf } from './group.ts'
 import { type Listed, listOf } from './partitions.ts'
 
 export const PROTOCOL_TYPE = 'consumer'
@@ -50,15 +50,15 @@ export const withTopicIds = (
   })
 
 /** Returns undefined if the subscription is malformed. */
-export function readClassicTerms(
+export function readClassicSettings(
   group: ConsumerGroup,
   instanceId: string | null,
-  classic: MemberTerms,
+  classic: ClassicSettings,
 ) {
   const { protocols, sessionTimeoutMs } = classic
   const subscription = read(ConsumerProtocolSubscription, protocols[0]?.metadata ?? NO_BYTES)
   if (subscription === undefined) return undefined
-  const terms: Terms = {
+  const settings: MemberSettings = {
     instanceId,
     rackId: subscription.rackId || null,
     clientId: classic.clientId,
@@ -68,12 +68,12 @@ export function readClassicTerms(
     subscription: subscriptionOf(group, subscription.topics, ''),
     classic: { sessionTimeoutMs, supportedProtocols: protocols },
   }
-  return { terms, owned: subscription.ownedPartitions }
+  return { settings, owned: subscription.ownedPartitions }
 }
 
 /** The assignment has the version of the member's subscription. */
-export function writeAssignment(image: MetadataImage, { terms, assigned }: Member): Buffer {
-  const version = versionOf(terms.classic?.supportedProtocols[0]?.metadata ?? NO_BYTES)
+export function writeAssignment(image: MetadataImage, { settings, assigned }: Member): Buffer {
+  const version = versionOf(settings.classic?.supportedProtocols[0]?.metadata ?? NO_BYTES)
   const assignedPartitions = listOf(assigned).flatMap(({ topicId, partitions }) => {
     const topic = image.topicById(topicId)?.name
     return topic === undefined ? [] : [{ topic, partitions }]

@@ -30,7 +30,7 @@ export const FIRST_EPOCH = 1
 export type Subscription = { key: string; topicNames: ReadonlySet<string>; regex: string }
 
 /** The settings that a member sends in its heartbeats. */
-export type Terms = Readonly<{
+export type MemberSettings = Readonly<{
   instanceId: string | null
   rackId: string | null
   clientId: string
@@ -44,7 +44,7 @@ export type Terms = Readonly<{
 
 export type Member = Readonly<{
   memberId: string
-  terms: Terms
+  settings: MemberSettings
   state: MemberState
   memberEpoch: number
   previousMemberEpoch: number
@@ -86,9 +86,9 @@ export type ConsumerGroup = {
   readonly rebalances: Deadlines
 }
 
-export type Place = { env: Environment; shard: Shard; group: ConsumerGroup }
+export type GroupScope = { env: Environment; shard: Shard; group: ConsumerGroup }
 /** A group during a change. */
-export type Editing = Place & { c: Change }
+export type GroupChange = GroupScope & { c: Change }
 
 export const newGroup = (groupId: string, clock: Clock): ConsumerGroup => ({
   type: 'consumer',
@@ -125,7 +125,7 @@ export function subscriptionOf(
 
 export const newMember = (group: ConsumerGroup, memberId: string): Member => ({
   memberId,
-  terms: {
+  settings: {
     instanceId: null,
     rackId: null,
     clientId: '',
@@ -151,9 +151,9 @@ export function putMember(
   const old = group.members.get(memberId)
   if (member === undefined) group.members.delete(memberId)
   else group.members.set(memberId, member)
-  if (old?.terms !== member?.terms) {
-    if (old !== undefined) countTerms(group, old, -1)
-    if (member !== undefined) countTerms(group, member, 1)
+  if (old?.settings !== member?.settings) {
+    if (old !== undefined) countSettings(group, old, -1)
+    if (member !== undefined) countSettings(group, member, 1)
   }
   for (const part of ['assigned', 'revoking'] as const) {
     if (old?.[part] === member?.[part]) continue
@@ -164,7 +164,7 @@ export function putMember(
 
 /** `putMember` as part of a change. */
 export function editMember(
-  { group, c }: Editing,
+  { group, c }: GroupChange,
   memberId: string,
   member: Member | undefined,
 ): void {
@@ -180,9 +180,9 @@ function count<K>(counts: Map<K, number>, key: K, by: number): number {
   return sum
 }
 
-function countTerms(group: ConsumerGroup, { memberId, terms }: Member, by: 1 | -1): void {
+function countSettings(group: ConsumerGroup, { memberId, settings }: Member, by: 1 | -1): void {
   const { counts, subscriptions, instances } = group
-  const { subscription, serverAssignor, instanceId } = terms
+  const { subscription, serverAssignor, instanceId } = settings
   if (count(counts.subscriptions, subscription.key, by) === 0)
     subscriptions.delete(subscription.key)
   else subscriptions.set(subscription.key, subscription)
@@ -229,5 +229,5 @@ export const progressOf = (group: ConsumerGroup): GroupProgress => ({
 })
 
 /** False once the group was unloaded, deleted or downgraded. */
-export const isServed = ({ shard, group }: Place): boolean =>
+export const isServed = ({ shard, group }: GroupScope): boolean =>
   !isUnloaded(shard) && shard.groups.get(group.groupId) === group

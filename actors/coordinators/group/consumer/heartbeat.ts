@@ -2,25 +2,25 @@
 import type { Request } from '../../../../transport/protocol/api.ts'
 import { refuse } from '../../../../transport/protocol/errors.ts'
 import type { ConsumerGroupHeartbeat } from '../../../../transport/schemas/68-consumer-group-heartbeat.ts'
-import type { Asker } from '../../../requests/handler.ts'
+import type { Caller } from '../../../requests/handler.ts'
 import type { Group as ClassicGroup } from '../classic/members.ts'
 import { change } from '../common/change.ts'
 import type { Environment } from '../common/environment.ts'
-import { type Changing, claimGroup, existingGroup, findGroup } from '../common/namespace.ts'
+import { claimGroup, existingGroup, findGroup, type ShardChange } from '../common/namespace.ts'
 import {
   AWAY_EPOCH,
   type ConsumerGroup,
-  type Editing,
+  type GroupChange,
   JOIN_EPOCH,
   type Member,
+  type MemberSettings,
   newGroup,
   subscriptionOf,
-  type Terms,
 } from './group.ts'
 import { admit, holderOf, memberFor, removeMembers, updateMember } from './membership.ts'
 import { upgrade } from './migration.ts'
 import { includes, type Listed, listOf } from './partitions.ts'
-import { tellMember } from './reconcile.ts'
+import { sendToMember } from './reconcile.ts'
 import { refreshRegexes } from './regexes.ts'
 import { reportLoaded } from './target.ts'
 import { renewSession, startRebalanceTimeout, startTimeouts } from './timeouts.ts'
@@ -38,16 +38,18 @@ export type Outcome = {
 export function heartbeat(
   env: Environment,
   request: Heartbeat,
-  asker: Asker,
+  caller: Caller,
 ): Outcome | Promise<Outcome> {
   const shard = env.shardFor(request.groupId)
   return change(shard, request.groupId, (c) => {
     const editing = { env, shard, c, group: groupFor({ env, shard, c }, request) }
-    return request.memberEpoch < 0 ? leave(editing, request) : stay(editing, request, asker)
+    return request.memberEpoch < 0
+      ? leave(editing, request)
+      : continueMembership(editing, request, caller)
   })
 }
 
-function groupFor(changing: Changing, { groupId, memberEpoch }: Heartbeat): ConsumerGroup {
+function groupFor(changing: ShardChange, { groupId, memberEpoch }: Heartbeat): ConsumerGroup {
   const { env, shard, c } = changing
   if (memberEpoch > JOIN_EPOCH && !shard.groups.has(groupId))
     refuse('GROUP_ID_NOT_FOUND', `Consumer group ${groupId} not found.`)
@@ -65,18 +67,18 @@ function groupFor(changing: Changing, { groupId, memberEpoch }: Heartbeat): Cons
   return group
 }
 
-function stay(editing: Editing, request: Heartbeat, asker: Asker): Outcome {
+function continueMembership(editing: GroupChange, request: Heartbeat, caller: Caller): Outcome {
   const { env, group, c } = editing
   const old =
     request.memberEpoch === JOIN_EPOCH ? join(editing, request) : memberFor(group, request)
   checkEpoch(old, request)
-  const terms = termsOf(group, old.terms, { request, asker })
-  const member = updateMember(editing, old, { terms, reported: request.topicPartitions })
+  const settings = settingsOf(group, old.settings, { request, caller })
+  const member = updateMember(editing, old, { settings, reported: request.topicPartitions })
   c.afterwards(() => {
     renewSession(editing, member)
     if (member.revoking.size === 0) group.rebalances.end(member.memberId)
     else if (member.revoking !== old.revoking) startRebalanceTimeout(editing, member)
-    refreshRegexes(editing, asker)
+    refreshRegexes(editing, caller)
   })
   const needsAssignment = isFull(request) || member.assigned !== old.assigned
   return {
@@ -94,12 +96,12 @@ const isFull = (request: Heartbeat): boolean =>
   (request.subscribedTopicNames !== null || request.subscribedTopicRegex !== null)
 
 /** A static member may repeat its own join, for example after a lost answer. Kafka refuses that. */
-function join(editing: Editing, request: Heartbeat): Member {
+function join(editing: GroupChange, request: Heartbeat): Member {
   const { instanceId } = request
   const memberId = request.memberId || editing.env.random.uuid()
   const holder = holderOf(editing.group, instanceId)
   if (
-    holder?.terms.classic === null &&
+    holder?.settings.classic === null &&
     holder.memberEpoch !== AWAY_EPOCH &&
     holder.memberId !== memberId
   ) {
@@ -126,18 +128,18 @@ function checkEpoch(member: Member, { memberEpoch, topicPartitions }: Heartbeat)
 }
 
 /** A field that is null or -1 has not changed. */
-function termsOf(
+function settingsOf(
   group: ConsumerGroup,
-  old: Terms,
-  { request, asker }: { request: Heartbeat; asker: Asker },
-): Terms {
+  old: MemberSettings,
+  { request, caller }: { request: Heartbeat; caller: Caller },
+): MemberSettings {
   const { subscribedTopicNames: names, subscribedTopicRegex: regex, rebalanceTimeoutMs } = request
   const { subscription } = old
   return {
     instanceId: request.instanceId ?? old.instanceId,
     rackId: request.rackId ?? old.rackId,
-    clientId: asker.clientId ?? '',
-    clientHost: asker.clientAddress,
+    clientId: caller.clientId ?? '',
+    clientHost: caller.clientAddress,
     rebalanceTimeoutMs: rebalanceTimeoutMs === -1 ? old.rebalanceTimeoutMs : rebalanceTimeoutMs,
     serverAssignor: request.serverAssignor ?? old.serverAssignor,
     subscription:
@@ -149,12 +151,12 @@ function termsOf(
 }
 
 /** The session of a static member that leaves for a while runs on from its last heartbeat. */
-function leave(editing: Editing, request: Heartbeat): Outcome {
+function leave(editing: GroupChange, request: Heartbeat): Outcome {
   const { group, c } = editing
   const { memberId, memberEpoch } = request
   const member = memberFor(group, request)
   if (memberEpoch === AWAY_EPOCH) {
-    tellMember(editing, member, { event: { type: 'leftTemporarily' } })
+    sendToMember(editing, member, { event: { type: 'leftTemporarily' } })
     c.afterwards(() => group.rebalances.end(memberId))
   } else removeMembers(editing, [member])
   return { memberId, memberEpoch, heartbeatIntervalMs: 0, assignment: null }

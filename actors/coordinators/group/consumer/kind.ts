@@ -4,7 +4,7 @@
  *
  * Source: KIP-848, 1082, 1101, 1251, 1263; the behaviour of Kafka 4.4.
  */
-import type { Asker } from '../../../requests/handler.ts'
+import type { Caller } from '../../../requests/handler.ts'
 import { prefixOf } from '../../base/prefix.ts'
 import { changeNow } from '../common/change.ts'
 import type { Environment } from '../common/environment.ts'
@@ -19,11 +19,11 @@ import { reportLoaded } from './target.ts'
 import { startTimeouts } from './timeouts.ts'
 
 type ConsumerGroups = GroupKind<ConsumerGroup> & {
-  heartbeat(request: Heartbeat, asker: Asker): Outcome | Promise<Outcome>
+  heartbeat(request: Heartbeat, caller: Caller): Outcome | Promise<Outcome>
 }
 
 export const consumerGroups = (env: Environment): ConsumerGroups => ({
-  heartbeat: (request, asker) => heartbeat(env, request, asker),
+  heartbeat: (request, caller) => heartbeat(env, request, caller),
   recordTypes: [...replayers.keys()],
   replay: (shard, key, value) => replayers.get(prefixOf(key))?.(env.clock, shard, { key, value }),
   resume(shard, group) {
@@ -43,6 +43,6 @@ export const consumerGroups = (env: Environment): ConsumerGroups => ({
       group.resolved.size < group.counts.regexes.size ? undefined : topicsOf(group),
     assignmentEpoch: (_, { assigned, revoking }, { topicId, partition }) =>
       assigned.get(topicId)?.get(partition) ?? revoking.get(topicId)?.get(partition),
-    isClassic: ({ terms }) => terms.classic !== null,
+    isClassic: ({ settings }) => settings.classic !== null,
   }),
 })

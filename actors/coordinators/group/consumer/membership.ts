@@ -7,20 +7,20 @@ import { dropPlan } from '../common/planning.ts'
 import {
   AWAY_EPOCH,
   type ConsumerGroup,
-  type Editing,
   editMember,
+  type GroupChange,
   isReconciled,
   JOIN_EPOCH,
   type Member,
+  type MemberSettings,
   newMember,
-  type Terms,
 } from './group.ts'
 import { mayDowngrade } from './migration.ts'
 import { type Listed, NOTHING } from './partitions.ts'
-import { reconcile, tellMember } from './reconcile.ts'
-import { currentRecord, targetRecord, termsRecord } from './records.ts'
+import { reconcile, sendToMember } from './reconcile.ts'
+import { currentRecord, memberMetadataRecord, targetRecord } from './records.ts'
 import { compileSubscribed, dropUnusedRegexes } from './regexes.ts'
-import { assignorOf, tellGroup, updateTarget } from './target.ts'
+import { assignorOf, sendToGroup, updateTarget } from './target.ts'
 
 export type Identity = { memberId: string; instanceId: string | null }
 
@@ -43,7 +43,7 @@ export function memberFor(group: ConsumerGroup, { memberId, instanceId }: Identi
 }
 
 /** Returns the row of a member that joins. A new one enters the group with `updateMember`. */
-export function admit(editing: Editing, { memberId, instanceId }: Identity): Member {
+export function admit(editing: GroupChange, { memberId, instanceId }: Identity): Member {
   const { env, group } = editing
   const holder = holderOf(group, instanceId)
   const known = group.members.get(memberId)
@@ -67,15 +67,15 @@ export function admit(editing: Editing, { memberId, instanceId }: Identity): Mem
 }
 
 /** The new process of a static member inherits its partitions, without a new group epoch. */
-function replace(editing: Editing, old: Member, memberId: string): Member {
+function replace(editing: GroupChange, old: Member, memberId: string): Member {
   const { group, c } = editing
   const target = group.targets.get(old.memberId) ?? NOTHING
   const member = { ...old, memberId, memberEpoch: JOIN_EPOCH, previousMemberEpoch: JOIN_EPOCH }
-  tellMember(editing, old, { event: { type: 'fenced' } })
+  sendToMember(editing, old, { event: { type: 'fenced' } })
   editMember(editing, memberId, member)
   dropPlan(editing)
   c.set(group.targets, memberId, target)
-  c.write(termsRecord(group.groupId, member))
+  c.write(memberMetadataRecord(group.groupId, member))
   c.write(targetRecord(group.groupId, memberId, target))
   c.write(currentRecord(group.groupId, member))
   return member
@@ -83,18 +83,18 @@ function replace(editing: Editing, old: Member, memberId: string): Member {
 
 /** The steps of a heartbeat or a JoinGroup: store the terms, update the target, move towards it. */
 export function updateMember(
-  editing: Editing,
+  editing: GroupChange,
   old: Member,
-  { terms, reported }: { terms: Terms; reported: Listed | null },
+  { settings, reported }: { settings: MemberSettings; reported: Listed | null },
 ): Member {
   const { group } = editing
-  const isUnchanged = group.members.has(old.memberId) && areSame(old.terms, terms)
-  const member = isUnchanged ? old : storeTerms(editing, old, terms)
+  const isUnchanged = group.members.has(old.memberId) && areSame(old.settings, settings)
+  const member = isUnchanged ? old : storeSettings(editing, old, settings)
   updateTarget(editing)
   return isUnchanged && isReconciled(group, member) ? member : reconcile(editing, member, reported)
 }
 
-const areSame = (a: Terms, b: Terms): boolean =>
+const areSame = (a: MemberSettings, b: MemberSettings): boolean =>
   a.subscription.key === b.subscription.key &&
   a.instanceId === b.instanceId &&
   a.rackId === b.rackId &&
@@ -104,29 +104,29 @@ const areSame = (a: Terms, b: Terms): boolean =>
   a.serverAssignor === b.serverAssignor &&
   isDeepStrictEqual(a.classic, b.classic)
 
-function storeTerms(editing: Editing, old: Member, terms: Terms): Member {
+function storeSettings(editing: GroupChange, old: Member, settings: MemberSettings): Member {
   const { env, group, c } = editing
-  const { regex, topicNames } = terms.subscription
-  const before = old.terms.subscription
+  const { regex, topicNames } = settings.subscription
+  const before = old.settings.subscription
   if (regex !== '' && !group.counts.regexes.has(regex)) compileSubscribed(regex)
   const assignor = assignorOf(env.config, group)
-  const hasMoved = group.members.has(old.memberId) && terms.rackId !== old.terms.rackId
-  const member = { ...old, terms }
+  const hasMoved = group.members.has(old.memberId) && settings.rackId !== old.settings.rackId
+  const member = { ...old, settings }
   editMember(editing, member.memberId, member)
-  c.write(termsRecord(group.groupId, member))
+  c.write(memberMetadataRecord(group.groupId, member))
   dropUnusedRegexes(editing)
   // A first regular expression raises the epoch later, when its topics are found.
   const hasOtherRegex = regex !== before.regex && (before.regex !== '' || group.resolved.has(regex))
   const hasOtherTopics = hasOtherRegex || !isDeepStrictEqual(topicNames, before.topicNames)
   if (hasOtherTopics || hasMoved || assignor !== assignorOf(env.config, group)) {
-    tellGroup(editing, { type: 'subscriptionsChanged' })
+    sendToGroup(editing, { type: 'subscriptionsChanged' })
   }
   return member
 }
 
-export function removeMembers(editing: Editing, members: Iterable<Member>): void {
-  for (const member of members) tellMember(editing, member, { event: { type: 'fenced' } })
+export function removeMembers(editing: GroupChange, members: Iterable<Member>): void {
+  for (const member of members) sendToMember(editing, member, { event: { type: 'fenced' } })
   dropUnusedRegexes(editing)
-  if (mayDowngrade(editing)) tellGroup(editing, { type: 'allClassic', mustRebalance: true })
-  else tellGroup(editing, { type: 'membersLeft', remaining: editing.group.members.size })
+  if (mayDowngrade(editing)) sendToGroup(editing, { type: 'allClassic', mustRebalance: true })
+  else sendToGroup(editing, { type: 'membersLeft', remaining: editing.group.members.size })
 }

@@ -9,23 +9,23 @@ import type { Config } from '../../../config/config.ts'
 import { assignmentsOf } from '../classic/joining.ts'
 import * as classic from '../classic/members.ts'
 import { groupRecord } from '../classic/records.ts'
-import { type Changing, replaceGroup } from '../common/namespace.ts'
+import { replaceGroup, type ShardChange } from '../common/namespace.ts'
 import {
   PROTOCOL_TYPE,
   readAssignment,
-  readClassicTerms,
+  readClassicSettings,
   withTopicIds,
   writeAssignment,
 } from './embedded-protocol.ts'
 import {
   type ConsumerGroup,
-  type Editing,
   everyMember,
   FIRST_EPOCH,
+  type GroupChange,
+  type GroupScope,
   type Member,
   newGroup,
   newMember,
-  type Place,
   putMember,
   topicsOf,
 } from './group.ts'
@@ -41,7 +41,7 @@ function allows(config: Config, direction: 'upgrade' | 'downgrade'): boolean {
 }
 
 /** @throws KafkaError INCONSISTENT_GROUP_PROTOCOL */
-export function checkClassicMayJoin({ env, group }: Pick<Editing, 'env' | 'group'>): void {
+export function checkClassicMayJoin({ env, group }: Pick<GroupChange, 'env' | 'group'>): void {
   if (policyOf(env.config) !== 'disabled') return
   refuse(
     'INCONSISTENT_GROUP_PROTOCOL',
@@ -56,7 +56,7 @@ const refuseUpgrade = (groupId: string, why: string): never =>
   )
 
 /** @throws KafkaError GROUP_ID_NOT_FOUND, as Kafka does */
-export function upgrade(changing: Changing, old: classic.Group): ConsumerGroup {
+export function upgrade(changing: ShardChange, old: classic.Group): ConsumerGroup {
   const { env, shard, c } = changing
   const { groupId } = old
   if (!allows(env.config, 'upgrade')) refuseUpgrade(groupId, 'online upgrade is disabled')
@@ -83,10 +83,10 @@ export function upgrade(changing: Changing, old: classic.Group): ConsumerGroup {
   return group
 }
 
-function upgraded({ env, group }: Place, row: classic.Member): Member {
+function upgraded({ env, group }: GroupScope, row: classic.Member): Member {
   const { groupId, groupEpoch } = group
   const malformed = () => refuseUpgrade(groupId, 'the embedded consumer protocol is malformed')
-  const { terms, owned } = readClassicTerms(group, row.groupInstanceId, row) ?? malformed()
+  const { settings, owned } = readClassicSettings(group, row.groupInstanceId, row) ?? malformed()
   // After an interrupted rebalance, only the subscription tells what a cooperative member owns.
   const { assignedPartitions, userData } =
     row.assignment.length === 0
@@ -96,20 +96,20 @@ function upgraded({ env, group }: Place, row: classic.Member): Member {
     refuseUpgrade(groupId, 'an unsupported custom assignor is in use: its user data would be lost')
   return {
     ...newMember(group, row.memberId),
-    terms,
+    settings,
     memberEpoch: groupEpoch,
     previousMemberEpoch: groupEpoch,
     assigned: ownedOf(withTopicIds(env.image(), assignedPartitions), groupEpoch),
   }
 }
 
-export const mayDowngrade = ({ env: { config }, group }: Place): boolean =>
+export const mayDowngrade = ({ env: { config }, group }: GroupScope): boolean =>
   group.members.size > 0 &&
-  everyMember(group, ({ terms }) => terms.classic !== null) &&
+  everyMember(group, ({ settings }) => settings.classic !== null) &&
   group.members.size <= config.int('group.max.size') &&
   allows(config, 'downgrade')
 
-export function downgrade(editing: Editing, mustRebalance: boolean): void {
+export function downgrade(editing: GroupChange, mustRebalance: boolean): void {
   const { env, shard, group, c } = editing
   const { groupId } = group
   const next = classic.newGroup(groupId, env.clock.now())
@@ -128,15 +128,15 @@ export function downgrade(editing: Editing, mustRebalance: boolean): void {
   })
 }
 
-function downgraded({ env }: Place, member: Member): classic.Member {
-  const { terms } = member
-  invariant(terms.classic !== null, 'a downgraded group has only classic members')
-  const row = classic.newMember(member.memberId, terms.instanceId, {
-    clientId: terms.clientId,
-    clientHost: terms.clientHost,
-    rebalanceTimeoutMs: terms.rebalanceTimeoutMs,
-    sessionTimeoutMs: terms.classic.sessionTimeoutMs,
-    protocols: terms.classic.supportedProtocols,
+function downgraded({ env }: GroupScope, member: Member): classic.Member {
+  const { settings } = member
+  invariant(settings.classic !== null, 'a downgraded group has only classic members')
+  const row = classic.newMember(member.memberId, settings.instanceId, {
+    clientId: settings.clientId,
+    clientHost: settings.clientHost,
+    rebalanceTimeoutMs: settings.rebalanceTimeoutMs,
+    sessionTimeoutMs: settings.classic.sessionTimeoutMs,
+    protocols: settings.classic.supportedProtocols,
   })
   return Object.assign(row, {
     assignment: writeAssignment(env.image(), member),

@@ -8,10 +8,10 @@ import { decide } from '../../../hosting/decide.ts'
 import {
   AWAY_EPOCH,
   type ConsumerGroup,
-  type Editing,
   editMember,
+  type GroupChange,
+  type GroupScope,
   type Member,
-  type Place,
 } from './group.ts'
 import {
   includes,
@@ -37,23 +37,23 @@ type Difference = {
 }
 const NO_DIFFERENCE = { kept: NOTHING, surplus: NOTHING, free: NOTHING, awaited: NOTHING }
 
-function isSubscribed({ env, group }: Place, { terms }: Member, topicId: string): boolean {
+function isSubscribed({ env, group }: GroupScope, { settings }: Member, topicId: string): boolean {
   const name = env.image().topicById(topicId)?.name
   // This broker may know the topic later than the last coordinator did. A deleted topic leaves the
   // assignment with the next target.
   if (name === undefined) return true
-  const { topicNames, regex } = terms.subscription
+  const { topicNames, regex } = settings.subscription
   return topicNames.has(name) || group.resolved.get(regex)?.has(name) === true
 }
 
 const isFree = (group: ConsumerGroup, member: Member) => (topicId: string, partition: number) =>
   !includes(group.owners, topicId, partition) || includes(member.revoking, topicId, partition)
 
-export function differenceOf(place: Place, member: Member): Difference {
-  const { group } = place
+export function differenceOf(scope: GroupScope, member: Member): Difference {
+  const { group } = scope
   // The target may be older than the subscription.
   const wanted = listOfTarget(group.targets.get(member.memberId) ?? NOTHING).filter(({ topicId }) =>
-    isSubscribed(place, member, topicId),
+    isSubscribed(scope, member, topicId),
   )
   const target = ownedOf(wanted, group.assignmentEpoch)
   const [kept, surplus] = split(member.assigned, (id, partition) => includes(target, id, partition))
@@ -71,7 +71,7 @@ const mayHold = (reported: Listed | null, owned: Owned): boolean =>
     true)
 
 /** Moves the member one step towards its target. @param reported the partitions that it says it owns */
-export function reconcile(editing: Editing, member: Member, reported: Listed | null): Member {
+export function reconcile(editing: GroupChange, member: Member, reported: Listed | null): Member {
   const difference = differenceOf(editing, member)
   const { surplus, free, awaited } = difference
   // In a large group, a new target changes only the epoch of most members. That needs no decision.
@@ -84,12 +84,12 @@ export function reconcile(editing: Editing, member: Member, reported: Listed | n
     holdsSurplus: mayHold(reported, surplus),
     awaitsOthers: awaited.size > 0,
   }
-  return tellMember(editing, member, { event, difference })
+  return sendToMember(editing, member, { event, difference })
 }
 
 /** @returns the same object if nothing has changed */
-export function tellMember(
-  editing: Editing,
+export function sendToMember(
+  editing: GroupChange,
   member: Member,
   { event, difference = NO_DIFFERENCE }: { event: MemberEvent; difference?: Difference },
 ): Member {
@@ -128,7 +128,7 @@ export function tellMember(
   return storeStep(editing, member, { ...member, state, memberEpoch, assigned, revoking })
 }
 
-function storeStep(editing: Editing, member: Member, step: Member): Member {
+function storeStep(editing: GroupChange, member: Member, step: Member): Member {
   const { group, c } = editing
   const { state, memberEpoch, assigned } = member
   if (step.state === state && step.memberEpoch === memberEpoch && step.assigned === assigned)
@@ -141,7 +141,7 @@ function storeStep(editing: Editing, member: Member, step: Member): Member {
   return next
 }
 
-function remove(editing: Editing, { memberId }: Member): void {
+function remove(editing: GroupChange, { memberId }: Member): void {
   const { group, c } = editing
   editMember(editing, memberId, undefined)
   c.delete(group.targets, memberId)

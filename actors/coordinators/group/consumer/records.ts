@@ -12,7 +12,7 @@ export const memberStates = ['stable', 'unrevokedPartitions', 'unreleasedPartiti
 const epochKey = (groupId: string) => keyOf(schemas.ConsumerGroupMetadataKey, { groupId })
 const targetEpochKey = (groupId: string) =>
   keyOf(schemas.ConsumerGroupTargetAssignmentMetadataKey, { groupId })
-const termsKey = (groupId: string, memberId: string) =>
+const memberMetadataKey = (groupId: string, memberId: string) =>
   keyOf(schemas.ConsumerGroupMemberMetadataKey, { groupId, memberId })
 const targetKey = (groupId: string, memberId: string) =>
   keyOf(schemas.ConsumerGroupTargetAssignmentMemberKey, { groupId, memberId })
@@ -33,12 +33,12 @@ export const targetEpochRecord = (group: ConsumerGroup): KeyValue =>
     assignmentTimestamp: group.assignmentTimestampMs,
   })
 
-export const termsRecord = (groupId: string, { memberId, terms }: Member): KeyValue =>
-  recordOf(termsKey(groupId, memberId), schemas.ConsumerGroupMemberMetadataValue, {
-    ...terms,
-    subscribedTopicNames: [...terms.subscription.topicNames],
-    subscribedTopicRegex: terms.subscription.regex,
-    classicMemberMetadata: terms.classic,
+export const memberMetadataRecord = (groupId: string, { memberId, settings }: Member): KeyValue =>
+  recordOf(memberMetadataKey(groupId, memberId), schemas.ConsumerGroupMemberMetadataValue, {
+    ...settings,
+    subscribedTopicNames: [...settings.subscription.topicNames],
+    subscribedTopicRegex: settings.subscription.regex,
+    classicMemberMetadata: settings.classic,
   })
 
 export const targetRecord = (groupId: string, memberId: string, target: Assignment): KeyValue =>
@@ -78,13 +78,13 @@ export const regexTombstone = (groupId: string, regex: string): KeyValue =>
   tombstoneOf(regexKey(groupId, regex))
 
 export const memberTombstones = (groupId: string, memberId: string): KeyValue[] =>
-  [currentKey, targetKey, termsKey].map((key) => tombstoneOf(key(groupId, memberId)))
+  [currentKey, targetKey, memberMetadataKey].map((key) => tombstoneOf(key(groupId, memberId)))
 
 export function groupRecords(group: ConsumerGroup): KeyValue[] {
   const { groupId } = group
   const members = [...group.members.values()]
   return [
-    ...members.map((member) => termsRecord(groupId, member)),
+    ...members.map((member) => memberMetadataRecord(groupId, member)),
     epochRecord(group),
     ...Array.from(group.targets, ([memberId, target]) => targetRecord(groupId, memberId, target)),
     targetEpochRecord(group),
@@ -93,12 +93,13 @@ export function groupRecords(group: ConsumerGroup): KeyValue[] {
 }
 
 export function groupTombstones({ groupId, members, resolved }: ConsumerGroup): KeyValue[] {
-  const ofMembers = (key: typeof termsKey) => Array.from(members.keys(), (id) => key(groupId, id))
+  const ofMembers = (key: typeof memberMetadataKey) =>
+    Array.from(members.keys(), (id) => key(groupId, id))
   return [
     ...ofMembers(currentKey),
     ...ofMembers(targetKey),
     targetEpochKey(groupId),
-    ...ofMembers(termsKey),
+    ...ofMembers(memberMetadataKey),
     ...Array.from(resolved.keys(), (regex) => regexKey(groupId, regex)),
     keyOf(schemas.ConsumerGroupPartitionMetadataKey, { groupId }),
     epochKey(groupId),

@@ -9,9 +9,9 @@ import { estimatedSize } from '../../../common/regex-size.ts'
 import { maySee, type Requester, requesterOf } from '../../../security/authorizer/rights.ts'
 import type { Slices } from '../../base/shard.ts'
 import { changeInBackground } from '../common/change.ts'
-import { type Editing, isServed, type Place } from './group.ts'
+import { type GroupChange, type GroupScope, isServed } from './group.ts'
 import { regexRecord, regexTombstone } from './records.ts'
-import { tellGroup } from './target.ts'
+import { sendToGroup } from './target.ts'
 
 /** New topics cause at most one search in this time. Kafka waits 10 s. */
 const SEARCH_INTERVAL_MS_MIN = 1_000
@@ -20,17 +20,17 @@ const STEPS_PER_SLICE = 200_000
 /** Instructions. */
 const SMALL_SIZE = 1_000
 
-type Search = { place: Place; slices: Slices }
+type Search = { scope: GroupScope; slices: Slices }
 /**
  * A pattern can take over 10 MB while it is matched, so the searches of a node run one after the other. Large
  * patterns are slow, and have a queue of their own.
  */
-const queues = new WeakMap<Place['env'], { small: Search[]; large: Search[] }>()
+const queues = new WeakMap<GroupScope['env'], { small: Search[]; large: Search[] }>()
 
 /** @throws KafkaError INVALID_REGULAR_EXPRESSION */
 export const compileSubscribed = (regex: string) => compileRegex(regex, 'SubscribedTopicRegex')
 
-export function dropUnusedRegexes({ group, c }: Editing): void {
+export function dropUnusedRegexes({ group, c }: GroupChange): void {
   for (const regex of [...group.resolved.keys()]) {
     if (group.counts.regexes.has(regex)) continue
     c.delete(group.resolved, regex)
@@ -38,7 +38,7 @@ export function dropUnusedRegexes({ group, c }: Editing): void {
   }
 }
 
-function isSearchDue({ env, group }: Place): boolean {
+function isSearchDue({ env, group }: GroupScope): boolean {
   const { search, counts, resolved } = group
   if (counts.regexes.size === 0 || search?.isRunning) return false
   if (search === null || resolved.size < counts.regexes.size) return true
@@ -48,9 +48,9 @@ function isSearchDue({ env, group }: Place): boolean {
   return ageMs >= env.config.int('group.consumer.regex.refresh.interval.ms')
 }
 
-export function refreshRegexes(place: Place, who: Requester): void {
-  if (!isSearchDue(place)) return
-  const { env, group } = place
+export function refreshRegexes(scope: GroupScope, who: Requester): void {
+  if (!isSearchDue(scope)) return
+  const { env, group } = scope
   group.search = {
     isRunning: true,
     beganMs: env.clock.monotonic(),
@@ -63,14 +63,18 @@ export function refreshRegexes(place: Place, who: Requester): void {
   const queue = isLarge ? ofNode.large : ofNode.small
   const step = () => {
     const [first] = queue
-    if (first && (!isServed(first.place) || first.slices.next().done)) queue.shift()
+    if (first && (!isServed(first.scope) || first.slices.next().done)) queue.shift()
     if (queue.length > 0) env.clock.setTimeout(step, 0)
   }
-  queue.push({ place, slices: searchTopics(place, regexes, requesterOf(who)) })
+  queue.push({ scope, slices: searchTopics(scope, regexes, requesterOf(who)) })
   if (queue.length === 1) env.clock.setTimeout(step, 0)
 }
 
-function* searchTopics({ env, shard, group }: Place, regexes: string[], who: Requester): Slices {
+function* searchTopics(
+  { env, shard, group }: GroupScope,
+  regexes: string[],
+  who: Requester,
+): Slices {
   const version = env.image().offset
   const names = Array.from(env.image().topics(), ({ name }) => name)
   const found = new Map<string, string[]>()
@@ -103,7 +107,7 @@ function compileStored(regex: string) {
   }
 }
 
-function storeFound(editing: Editing, found: Map<string, string[]>, version: number): void {
+function storeFound(editing: GroupChange, found: Map<string, string[]>, version: number): void {
   const { env, group, c } = editing
   if (!isServed(editing) || group.search === null) return
   c.assign(group.search, { isRunning: false })
@@ -115,5 +119,5 @@ function storeFound(editing: Editing, found: Map<string, string[]>, version: num
     c.write(regexRecord(group.groupId, regex, { topics, version, timestamp: env.clock.now() }))
     hasChanged ||= before !== undefined || now.size > 0
   }
-  if (hasChanged) tellGroup(editing, { type: 'subscriptionsChanged' })
+  if (hasChanged) sendToGroup(editing, { type: 'subscriptionsChanged' })
 }

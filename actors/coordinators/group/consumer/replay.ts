@@ -82,7 +82,7 @@ export const replayers = new Map([
       const classic = stored?.supportedProtocols.length
         ? { ...stored, supportedProtocols: stored.supportedProtocols.map(copyOfProtocol) }
         : null
-      update(group, key.memberId, { terms: { subscription, classic, ...rest } })
+      update(group, key.memberId, { settings: { subscription, classic, ...rest } })
     },
   ),
   replayer(

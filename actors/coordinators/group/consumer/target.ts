@@ -15,7 +15,13 @@ import { racksOf } from '../common/topic-hashes.ts'
 import type { Assignment, Subscriber, Topic } from './assignors/pools.ts'
 import { range } from './assignors/range.ts'
 import { uniform } from './assignors/uniform.ts'
-import { type ConsumerGroup, type Editing, type Place, progressOf, topicsOf } from './group.ts'
+import {
+  type ConsumerGroup,
+  type GroupChange,
+  type GroupScope,
+  progressOf,
+  topicsOf,
+} from './group.ts'
 import { downgrade } from './migration.ts'
 import { isSameTarget, NOTHING } from './partitions.ts'
 import { epochRecord, targetEpochRecord, targetRecord } from './records.ts'
@@ -34,8 +40,8 @@ export function assignorOf(config: Config, { counts }: ConsumerGroup): AssignorN
 }
 
 /** @param plan comes with `assignmentDue` */
-export function tellGroup(
-  editing: Editing,
+export function sendToGroup(
+  editing: GroupChange,
   event: ConsumerGroupEvent,
   plan?: Plan<Assignment>,
 ): void {
@@ -56,37 +62,37 @@ export function tellGroup(
 }
 
 /** Brings the target up to date with topics and subscriptions. Each heartbeat does this. */
-export function updateTarget(editing: Editing): void {
-  if (haveTopicsChanged(editing)) tellGroup(editing, { type: 'subscriptionsChanged' })
+export function updateTarget(editing: GroupChange): void {
+  if (haveTopicsChanged(editing)) sendToGroup(editing, { type: 'subscriptionsChanged' })
   if (editing.group.state === 'Assigning' && isAssignmentDue(editing)) assignPartitions(editing)
 }
 
 /** Called after a member has changed its state or its epoch. */
-export function reportProgress(editing: Editing): void {
+export function reportProgress(editing: GroupChange): void {
   if (editing.group.state === 'Assigning') return
   const event = { type: 'progressed', ...progressOf(editing.group) } as const
-  if (!isDeepStrictEqual(event, editing.group.lastEvent)) tellGroup(editing, event)
+  if (!isDeepStrictEqual(event, editing.group.lastEvent)) sendToGroup(editing, event)
 }
 
 /** Called when a group was read from the log or upgraded. A new group is `Empty` already. */
-export function reportLoaded(editing: Editing): void {
+export function reportLoaded(editing: GroupChange): void {
   const { group } = editing
-  if (group.members.size > 0) tellGroup(editing, { type: 'loaded', ...progressOf(group) })
+  if (group.members.size > 0) sendToGroup(editing, { type: 'loaded', ...progressOf(group) })
 }
 
-function haveTopicsChanged({ env, group, c }: Editing): boolean {
+function haveTopicsChanged({ env, group, c }: GroupChange): boolean {
   if (group.hashedVersion === env.metadataVersion()) return false
   c.assign(group, { hashedVersion: env.metadataVersion() })
   return env.metadataHash(topicsOf(group)) !== group.metadataHash
 }
 
 /** The last timestamp may be in the future, since it may come from the clock of another broker. */
-function isAssignmentDue({ env, group }: Place): boolean {
+function isAssignmentDue({ env, group }: GroupScope): boolean {
   const ageMs = env.clock.now() - group.assignmentTimestampMs
   return ageMs < 0 || ageMs >= env.groupConfig(group.groupId).int('consumer.assignment.interval.ms')
 }
 
-function raiseEpoch({ env, group, c }: Editing): void {
+function raiseEpoch({ env, group, c }: GroupChange): void {
   c.assign(group, {
     groupEpoch: group.groupEpoch + 1,
     metadataHash: env.metadataHash(topicsOf(group)),
@@ -95,7 +101,7 @@ function raiseEpoch({ env, group, c }: Editing): void {
   c.write(epochRecord(group))
 }
 
-function assignPartitions(editing: Editing): void {
+function assignPartitions(editing: GroupChange): void {
   const { groupId, groupEpoch } = editing.group
   const plan = takePlan(editing, {
     groupEpoch,
@@ -104,10 +110,10 @@ function assignPartitions(editing: Editing): void {
     recordOf: (memberId, target) => targetRecord(groupId, memberId, target),
   })
   if (plan === undefined) return
-  tellGroup(editing, { type: 'assignmentDue', groupEpoch, assignmentEpoch: plan.epoch }, plan)
+  sendToGroup(editing, { type: 'assignmentDue', groupEpoch, assignmentEpoch: plan.epoch }, plan)
 }
 
-function storePlan(editing: Editing, plan: Plan<Assignment>): void {
+function storePlan(editing: GroupChange, plan: Plan<Assignment>): void {
   const { env, group, c } = editing
   const { groupId, members } = group
   const assignor = assignorOf(env.config, group)
@@ -122,7 +128,7 @@ function storePlan(editing: Editing, plan: Plan<Assignment>): void {
 }
 
 function storeTargetEpoch(
-  { group, c }: Editing,
+  { group, c }: GroupChange,
   assignmentEpoch: number,
   assignmentTimestampMs: number,
 ): void {
@@ -130,7 +136,7 @@ function storeTargetEpoch(
   c.write(targetEpochRecord(group))
 }
 
-function* computeTargets({ env, group }: Place): Steps<Map<string, Assignment>> {
+function* computeTargets({ env, group }: GroupScope): Steps<Map<string, Assignment>> {
   const assignor = assignors[assignorOf(env.config, group)]
   const topics = new Map<string, Topic>()
   for (const name of topicsOf(group)) {
@@ -159,11 +165,11 @@ function subscribersOf(group: ConsumerGroup, topics: Map<string, Topic>): Subscr
       [...names].map((name) => topics.get(name)).filter((topic) => topic !== undefined),
     )
   }
-  return Array.from(group.members.values(), ({ memberId, terms }) => ({
+  return Array.from(group.members.values(), ({ memberId, settings }) => ({
     memberId,
-    instanceId: terms.instanceId,
-    rackId: terms.rackId,
-    topics: bySubscription.get(terms.subscription.key) ?? [],
+    instanceId: settings.instanceId,
+    rackId: settings.rackId,
+    topics: bySubscription.get(settings.subscription.key) ?? [],
     previous: group.targets.get(memberId) ?? NOTHING,
   }))
 }

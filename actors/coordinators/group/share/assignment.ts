@@ -5,17 +5,17 @@ import { storeTargets, takePlan } from '../common/planning.ts'
 import type { Steps } from '../common/steps.ts'
 import { isSameTarget } from '../consumer/partitions.ts'
 import {
+  type GroupScope,
   type Member,
   noPartitions,
   type Partitions,
-  type Place,
   subscribedTopics,
 } from './group.ts'
 import { currentRecord, epochRecord, targetEpochRecord, targetRecord } from './records.ts'
 import { assignSimply, type Subscriber } from './simple-assignor.ts'
 
 /** A later heartbeat computes the assignment. An empty group needs none. */
-export function raiseEpoch({ env, group }: Place, c: Change): void {
+export function raiseEpoch({ env, group }: GroupScope, c: Change): void {
   const metadataHash = env.metadataHash(subscribedTopics(group))
   c.assign(group, { epoch: group.epoch + 1, metadataHash, checkedVersion: undefined })
   c.write(epochRecord(group))
@@ -25,7 +25,7 @@ export function raiseEpoch({ env, group }: Place, c: Change): void {
 }
 
 /** The time until the next assignment is due, or infinity if the present one is up to date. */
-export function msUntilAssignment({ env, group }: Place): number {
+export function msUntilAssignment({ env, group }: GroupScope): number {
   if (group.assignmentEpoch >= group.epoch) return Number.POSITIVE_INFINITY
   const passedMs = env.clock.now() - group.assignmentTimestamp
   // The clock was set back, or the previous coordinator's clock was ahead.
@@ -33,12 +33,12 @@ export function msUntilAssignment({ env, group }: Place): number {
   return Math.max(0, env.groupConfig(group.groupId).int('share.assignment.interval.ms') - passedMs)
 }
 
-export function assign(place: Place, c: Change): void {
-  const { env, group } = place
-  const changing = { ...place, c }
+export function assign(scope: GroupScope, c: Change): void {
+  const { env, group } = scope
+  const changing = { ...scope, c }
   const plan = takePlan(changing, {
     groupEpoch: group.epoch,
-    assign: () => computeTargets(place),
+    assign: () => computeTargets(scope),
     isSame: isSameTarget,
     recordOf: (memberId, target) => targetRecord(group, memberId, target),
   })
@@ -53,10 +53,10 @@ export function assign(place: Place, c: Change): void {
   c.write(targetEpochRecord(group))
 }
 
-function* computeTargets(place: Place): Steps<Map<string, Partitions>> {
-  const { group } = place
+function* computeTargets(scope: GroupScope): Steps<Map<string, Partitions>> {
+  const { group } = scope
   const assignable = new Map<string, number[]>()
-  for (const topicId of idsOf(place, subscribedTopics(group))) {
+  for (const topicId of idsOf(scope, subscribedTopics(group))) {
     const initialized = group.topics.get(topicId)?.initialized ?? []
     if (initialized.length > 0) assignable.set(topicId, initialized)
   }
@@ -67,17 +67,17 @@ function* computeTargets(place: Place): Steps<Map<string, Partitions>> {
   }))
   const subscribers: Subscriber[] = []
   for (const { memberId, names, before } of members) {
-    subscribers.push({ memberId, topicIds: idsOf(place, names), before })
+    subscribers.push({ memberId, topicIds: idsOf(scope, names), before })
     yield 2 * names.length
   }
   return yield* assignSimply(subscribers, assignable)
 }
 
 /** Gives the member its target at once, since other members may read the same partitions. */
-export function reconcile(place: Place, c: Change, member: Member): void {
-  const { group } = place
+export function reconcile(scope: GroupScope, c: Change, member: Member): void {
+  const { group } = scope
   // The target may be older than the subscription.
-  const subscribed = idsOf(place, member.subscription.subscribedTopicNames)
+  const subscribed = idsOf(scope, member.subscription.subscribedTopicNames)
   const target = [...(group.targets.get(member.memberId) ?? noPartitions)]
   const assigned = new Map(target.filter(([topicId]) => subscribed.has(topicId)))
   const { memberEpoch } = member
@@ -88,5 +88,5 @@ export function reconcile(place: Place, c: Change, member: Member): void {
   c.write(currentRecord(group, member))
 }
 
-const idsOf = ({ env }: Place, names: Iterable<string>): Set<string> =>
+const idsOf = ({ env }: GroupScope, names: Iterable<string>): Set<string> =>
   new Set([...names].flatMap((name) => env.image().topicByName(name)?.id ?? []))

@@ -64,7 +64,7 @@ export type ShareGroup = {
 }
 
 /** A group at its coordinator. */
-export type Place = { env: Environment; shard: Shard; group: ShareGroup }
+export type GroupScope = { env: Environment; shard: Shard; group: ShareGroup }
 
 /** How many deleted groups a shard remembers. */
 const DELETED_MAX = 100

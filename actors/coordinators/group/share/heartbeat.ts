@@ -10,15 +10,15 @@ import { isSameTarget, listOfTarget } from '../consumer/partitions.ts'
 import { assign, msUntilAssignment, raiseEpoch, reconcile } from './assignment.ts'
 import {
   firstEpoch,
+  type GroupScope,
   isSameList,
   type Member,
   newGroup,
   newMember,
-  type Place,
   type ShareGroup,
   subscribedTopics,
 } from './group.ts'
-import { chartOf, dropIdleChart, tell } from './host.ts'
+import { chartOf, dropIdleChart, sendEvent } from './host.ts'
 import { memberRecord, memberTombstones } from './records.ts'
 import { missingState, noteNewTopics } from './state.ts'
 
@@ -30,32 +30,39 @@ export type Heartbeat = Request<typeof ShareGroupHeartbeat> & {
   clientId: string
   clientHost: string
 }
-export type Beaten = Pick<
+export type HeartbeatResult = Pick<
   Response<typeof ShareGroupHeartbeat>,
   'memberEpoch' | 'heartbeatIntervalMs' | 'assignment'
 >
 
 /** Throws a KafkaError, or rejects with one. */
-export function heartbeat(env: Environment, request: Heartbeat): Beaten | Promise<Beaten> {
+export function heartbeat(
+  env: Environment,
+  request: Heartbeat,
+): HeartbeatResult | Promise<HeartbeatResult> {
   const { groupId, memberId, memberEpoch } = request
   const shard = env.shardFor(groupId)
   return change(shard, groupId, (c) => {
     if (memberEpoch === JOINING && findGroup<ShareGroup>(shard, groupId, 'share') === undefined) {
       claimGroup({ env, shard, c }, newGroup(env, groupId, firstEpoch(shard, groupId)))
     }
-    const place = { env, shard, group: existingGroup<ShareGroup>(shard, groupId, 'share') }
-    const member = place.group.members.get(memberId) ?? admit(place, c, request)
+    const scope = { env, shard, group: existingGroup<ShareGroup>(shard, groupId, 'share') }
+    const member = scope.group.members.get(memberId) ?? admit(scope, c, request)
     if (memberEpoch === LEAVING) {
-      remove(place, c, memberId)
+      remove(scope, c, memberId)
       return { memberEpoch, heartbeatIntervalMs: 0, assignment: null }
     }
     checkEpoch(member, memberEpoch)
-    return stay(place, c, { member, request })
+    return continueMembership(scope, c, { member, request })
   })
 }
 
-function admit(place: Place, c: Change, { groupId, memberId, memberEpoch }: Heartbeat): Member {
-  const { env, group } = place
+function admit(
+  scope: GroupScope,
+  c: Change,
+  { groupId, memberId, memberEpoch }: Heartbeat,
+): Member {
+  const { env, group } = scope
   if (memberEpoch !== JOINING) {
     refuse('UNKNOWN_MEMBER_ID', `Member ${memberId} is not a member of group ${groupId}.`)
   }
@@ -64,11 +71,11 @@ function admit(place: Place, c: Change, { groupId, memberId, memberEpoch }: Hear
     const capacity = `its maximum capacity of ${sizeMax} members (group.share.max.size)`
     refuse('GROUP_MAX_SIZE_REACHED', `The share group has reached ${capacity}.`)
   }
-  if (chartOf(place).getSnapshot().matches('changingOffsets')) {
+  if (chartOf(scope).getSnapshot().matches('changingOffsets')) {
     refuse('COORDINATOR_LOAD_IN_PROGRESS', `the offsets of ${groupId} are changing; try again`)
   }
   if (group.members.size === 0) {
-    c.afterwards(() => tell(group, 'firstJoined'))
+    c.afterwards(() => sendEvent(group, 'firstJoined'))
     c.onUndo(() => dropIdleChart(group))
   }
   const member = newMember(memberId)
@@ -85,30 +92,34 @@ function checkEpoch({ memberEpoch, previousMemberEpoch }: Member, sent: number):
 
 type Sender = { member: Member; request: Heartbeat }
 
-function stay(place: Place, c: Change, { member, request }: Sender): Beaten {
-  const { env, group } = place
+function continueMembership(
+  scope: GroupScope,
+  c: Change,
+  { member, request }: Sender,
+): HeartbeatResult {
+  const { env, group } = scope
   const { assigned, memberEpoch } = member
-  const hasNewTopics = subscribe(place, c, { member, request })
+  const hasNewTopics = subscribe(scope, c, { member, request })
   const isUnchecked = hasNewTopics || group.checkedVersion !== env.metadataVersion()
   const hasNewMetadata = () => env.metadataHash(subscribedTopics(group)) !== group.metadataHash
-  if (hasNewTopics || (isUnchecked && hasNewMetadata())) raiseEpoch(place, c)
-  if (msUntilAssignment(place) === 0) assign(place, c)
-  if (isUnchecked || memberEpoch !== group.assignmentEpoch) reconcile(place, c, member)
-  if (isUnchecked) checkState(place, c)
-  c.afterwards(() => renewSession(place, member))
+  if (hasNewTopics || (isUnchecked && hasNewMetadata())) raiseEpoch(scope, c)
+  if (msUntilAssignment(scope) === 0) assign(scope, c)
+  if (isUnchecked || memberEpoch !== group.assignmentEpoch) reconcile(scope, c, member)
+  if (isUnchecked) checkState(scope, c)
+  c.afterwards(() => renewSession(scope, member))
   const knowsAssignment =
     request.subscribedTopicNames === null &&
     request.memberEpoch === memberEpoch &&
     (assigned === member.assigned || isSameTarget(assigned, member.assigned))
   return {
     memberEpoch: member.memberEpoch,
-    heartbeatIntervalMs: intervalMs(place, member),
+    heartbeatIntervalMs: intervalMs(scope, member),
     assignment: knowsAssignment ? null : { topicPartitions: listOfTarget(member.assigned) },
   }
 }
 
 /** Null fields of the request are unchanged. @returns whether the topics have changed */
-function subscribe({ group }: Place, c: Change, { member, request }: Sender): boolean {
+function subscribe({ group }: GroupScope, c: Change, { member, request }: Sender): boolean {
   const before = member.subscription
   const { clientId, clientHost, subscribedTopicNames: names } = request
   const rackId = request.rackId ?? before.rackId
@@ -124,52 +135,52 @@ function subscribe({ group }: Place, c: Change, { member, request }: Sender): bo
 }
 
 /** Begins to initialize the subscribed partitions that have no state. */
-function checkState(place: Place, c: Change): void {
-  const { env, group } = place
-  const starts = missingState(place)
+function checkState(scope: GroupScope, c: Change): void {
+  const { env, group } = scope
+  const starts = missingState(scope)
   const since = group.stateMissingSince ?? env.clock.monotonic()
   c.assign(group, {
     checkedVersion: env.metadataVersion(),
     stateMissingSince: starts.length > 0 ? since : undefined,
   })
-  if (starts.length === 0 || chartOf(place).getSnapshot().hasTag('busy')) return
-  noteNewTopics(place, c, starts)
-  c.afterwards(() => tell(group, 'stateMissing'))
+  if (starts.length === 0 || chartOf(scope).getSnapshot().hasTag('busy')) return
+  noteNewTopics(scope, c, starts)
+  c.afterwards(() => sendEvent(group, 'stateMissing'))
 }
 
 /**
  * Unlike in Kafka, a member that waits for its first partitions is asked to return early, so that it
  * is not idle for 5 s. While state is missing, its pauses double.
  */
-function intervalMs(place: Place, { assigned }: Member): number {
-  const { env, group } = place
+function intervalMs(scope: GroupScope, { assigned }: Member): number {
+  const { env, group } = scope
   const usualMs = env.groupConfig(group.groupId).int('share.heartbeat.interval.ms')
   if (assigned.size > 0) return usualMs
   const { stateMissingSince: since } = group
-  const earlyMs = since === undefined ? msUntilAssignment(place) : env.clock.monotonic() - since
+  const earlyMs = since === undefined ? msUntilAssignment(scope) : env.clock.monotonic() - since
   return Math.min(usualMs, Math.max(INTERVAL_MS_MIN, Math.ceil(earlyMs)))
 }
 
-export function renewSession(place: Place, member: Member): void {
-  const { env, shard, group } = place
+export function renewSession(scope: GroupScope, member: Member): void {
+  const { env, shard, group } = scope
   const { groupId } = group
   const { memberId } = member
   group.sessions.set(memberId, env.groupConfig(groupId).int('share.session.timeout.ms'), () => {
     env.log.info({ groupId, memberId }, 'the session of a share group member has expired')
     changeInBackground(env, { shard, groupId }, (c) => {
-      if (group.members.has(memberId) && !group.sessions.has(memberId)) remove(place, c, memberId)
+      if (group.members.has(memberId) && !group.sessions.has(memberId)) remove(scope, c, memberId)
     })
   })
 }
 
-function remove(place: Place, c: Change, memberId: string): void {
-  const { group } = place
+function remove(scope: GroupScope, c: Change, memberId: string): void {
+  const { group } = scope
   c.delete(group.members, memberId)
   c.delete(group.targets, memberId)
   for (const record of memberTombstones(group, memberId)) c.write(record)
-  raiseEpoch(place, c)
+  raiseEpoch(scope, c)
   c.afterwards(() => group.sessions.end(memberId))
   if (group.members.size > 0) return
   c.assign(group, { stateMissingSince: undefined })
-  c.afterwards(() => tell(group, 'lastLeft'))
+  c.afterwards(() => sendEvent(group, 'lastLeft'))
 }

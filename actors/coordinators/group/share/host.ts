@@ -4,15 +4,15 @@ import { type ShareGroupEvent, shareGroup } from '../../../../machines/share-gro
 import { KafkaError } from '../../../../transport/protocol/errors.ts'
 import { hostChart } from '../../../hosting/host-chart.ts'
 import { isServing } from '../../base/shard.ts'
-import type { Place } from './group.ts'
+import type { GroupScope } from './group.ts'
 import { initializeState, missingState } from './state.ts'
 
 /** Starts the chart if necessary. Call it before the group's members change. */
-export function chartOf(place: Place) {
-  const { env, group } = place
+export function chartOf(scope: GroupScope) {
+  const { env, group } = scope
   if (group.chart !== undefined) return group.chart
   const { groupId } = group
-  const actions = { initializeState: () => initialize(place) }
+  const actions = { initializeState: () => initialize(scope) }
   group.chart = hostChart(env, shareGroup, { actions }).wake({
     id: groupId,
     entity: { groupId },
@@ -22,7 +22,7 @@ export function chartOf(place: Place) {
 }
 
 /** An operation may finish after the group has stopped. */
-export function tell(group: Place['group'], type: ShareGroupEvent['type']): void {
+export function sendEvent(group: GroupScope['group'], type: ShareGroupEvent['type']): void {
   const { chart } = group
   if (chart?.getSnapshot().status !== 'active') return
   chart.send({ type })
@@ -30,15 +30,15 @@ export function tell(group: Place['group'], type: ShareGroupEvent['type']): void
 }
 
 /** An empty share group stays until it is deleted, and an actor would take most of its memory. */
-export function dropIdleChart(group: Place['group']): void {
+export function dropIdleChart(group: GroupScope['group']): void {
   if (!group.chart?.getSnapshot().matches('empty')) return
   group.chart.sleep()
   group.chart = undefined
 }
 
-function initialize(place: Place): void {
-  const { env, shard, group } = place
-  initializeState(place, missingState(place), { isAltering: false })
+function initialize(scope: GroupScope): void {
+  const { env, shard, group } = scope
+  initializeState(scope, missingState(scope), { isAltering: false })
     .catch((why: unknown) => {
       if (!(why instanceof KafkaError)) throw why
       if (!isServing(shard)) return
@@ -49,6 +49,6 @@ function initialize(place: Place): void {
     })
     .then(() => {
       group.checkedVersion = undefined
-      tell(group, 'finished')
+      sendEvent(group, 'finished')
     }, env.halt)
 }

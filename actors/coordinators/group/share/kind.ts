@@ -12,7 +12,7 @@ import type { Shard } from '../common/shard.ts'
 import { listOfTarget } from '../consumer/partitions.ts'
 import { type ShareGroup, stateOf } from './group.ts'
 import { type Heartbeat, heartbeat, renewSession } from './heartbeat.ts'
-import { chartOf, tell } from './host.ts'
+import { chartOf, sendEvent } from './host.ts'
 import { alterOffsets, deleteOffsets, deleteWithState } from './offsets.ts'
 import { groupTombstones, recordTypes, replay } from './records.ts'
 import { ASSIGNOR_NAME } from './simple-assignor.ts'
@@ -23,13 +23,13 @@ export function shareGroups(env: Environment) {
     recordTypes,
     replay: (shard, key, value) => replay(env, shard, { key, value }),
     resume(shard, group) {
-      const place = { env, shard, group }
-      if (group.members.size > 0) chartOf(place)
-      for (const member of group.members.values()) renewSession(place, member)
+      const scope = { env, shard, group }
+      if (group.members.size > 0) chartOf(scope)
+      for (const member of group.members.values()) renewSession(scope, member)
     },
     stop(_, group) {
       group.sessions.endAll()
-      tell(group, 'stopped')
+      sendEvent(group, 'stopped')
     },
     listed: (group) => ({ protocolType: 'share', groupState: stateOf(group) }),
     isEmpty: ({ members }) => members.size === 0,

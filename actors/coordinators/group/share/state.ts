@@ -11,7 +11,13 @@ import { isServing } from '../../base/shard.ts'
 import { type SharePartitionKey, UNKNOWN } from '../../share-state/types.ts'
 import { type Change, change, changeNow, onceCommitted } from '../common/change.ts'
 import { raiseEpoch } from './assignment.ts'
-import { ascending, newTopicState, type Place, subscribedTopics, type TopicState } from './group.ts'
+import {
+  ascending,
+  type GroupScope,
+  newTopicState,
+  subscribedTopics,
+  type TopicState,
+} from './group.ts'
 import { topicsRecord } from './records.ts'
 
 /** How many share partitions to ask for at the same time. */
@@ -31,7 +37,7 @@ function without(partitions: Iterable<number>, others: Iterable<number>): number
  * The subscribed partitions without state. Their leaders choose the start offsets, unless a partition
  * was added to a topic that the group knows: it starts at 0, so that no record is missed (Kafka 4.4).
  */
-export function missingState({ env, group }: Place): Starts {
+export function missingState({ env, group }: GroupScope): Starts {
   return [...subscribedTopics(group)].flatMap((name) => {
     const topic = env.image().topicByName(name)
     if (topic === undefined) return []
@@ -52,13 +58,13 @@ const isKnown = (state: TopicState | undefined): boolean =>
   state !== undefined && state.initializing.length + state.initialized.length > 0
 
 /** Notes the partitions of topics that are new to the group. */
-export function noteNewTopics(place: Place, c: Change, missing: Starts): void {
-  const starts = missing.filter(({ topic }) => !isKnown(place.group.topics.get(topic.id)))
-  note(place, c, { starts, as: 'initializing' })
+export function noteNewTopics(scope: GroupScope, c: Change, missing: Starts): void {
+  const starts = missing.filter(({ topic }) => !isKnown(scope.group.topics.get(topic.id)))
+  note(scope, c, { starts, as: 'initializing' })
 }
 
 export function note(
-  { group }: Place,
+  { group }: GroupScope,
   c: Change,
   { starts, as }: { starts: Starts; as: 'initializing' | 'initialized' },
 ): void {
@@ -77,11 +83,11 @@ export function note(
  * others count all the same.
  */
 export async function initializeState(
-  place: Place,
+  scope: GroupScope,
   starts: Starts,
   { isAltering }: { isAltering: boolean },
 ): Promise<void> {
-  const { env, shard, group } = place
+  const { env, shard, group } = scope
   const { groupId } = group
   // The epoch is committed first, so that the next coordinator never uses a lower one.
   const stateEpoch = await onceCommitted(shard, groupId, group.epoch)
@@ -98,20 +104,20 @@ export async function initializeState(
       done[index]?.startOffsets.set(partition, startOffset)
     }),
   )
-  const failure = await callAll(place, calls)
+  const failure = await callAll(scope, calls)
   const initialized = done.filter(
     ({ topic, startOffsets }) => startOffsets.size > 0 && env.image().topicById(topic.id),
   )
   changeNow(shard, groupId, (c) => {
-    note(place, c, { starts: initialized, as: 'initialized' })
-    if (initialized.length > 0 && group.members.size > 0) raiseEpoch(place, c)
+    note(scope, c, { starts: initialized, as: 'initialized' })
+    if (initialized.length > 0 && group.members.size > 0) raiseEpoch(scope, c)
   })
   if (failure !== undefined) throw failure
 }
 
 /** Rejects with a KafkaError. The deletion can be repeated then. */
-export async function deleteState(place: Place, topicIds: readonly string[]): Promise<void> {
-  const { env, shard, group } = place
+export async function deleteState(scope: GroupScope, topicIds: readonly string[]): Promise<void> {
+  const { env, shard, group } = scope
   const { groupId } = group
   if (topicIds.length === 0) return
   const topics = topicIds.flatMap((topicId) => env.image().topicById(topicId) ?? [])
@@ -125,12 +131,12 @@ export async function deleteState(place: Place, topicIds: readonly string[]): Pr
     c.write(topicsRecord(group))
   })
   const calls = keys.map((key) => () => env.persister.delete(key, () => isServing(shard)))
-  const failure = await callAll(place, calls)
+  const failure = await callAll(scope, calls)
   if (failure !== undefined) throw failure
-  changeNow(shard, groupId, (c) => forgetTopics(place, c, topicIds))
+  changeNow(shard, groupId, (c) => forgetTopics(scope, c, topicIds))
 }
 
-export function forgetTopics({ group }: Place, c: Change, topicIds: readonly string[]): void {
+export function forgetTopics({ group }: GroupScope, c: Change, topicIds: readonly string[]): void {
   if (topicIds.length === 0) return
   for (const topicId of topicIds) c.delete(group.topics, topicId)
   c.write(topicsRecord(group))
@@ -139,7 +145,7 @@ export function forgetTopics({ group }: Place, c: Change, topicIds: readonly str
 const codeOf = (why: unknown) => (why instanceof KafkaError ? why.code : undefined)
 
 /** @returns the first error, when all calls have ended. Deleted topics are no error. */
-async function callAll({ shard }: Place, calls: (() => Promise<void>)[]) {
+async function callAll({ shard }: GroupScope, calls: (() => Promise<void>)[]) {
   let failure: KafkaError | undefined
   for (let from = 0; from < calls.length; from += CALLS_MAX) {
     const some = calls.slice(from, from + CALLS_MAX)

@@ -9,7 +9,7 @@ import { refuse } from '../../../../transport/protocol/errors.ts'
 import type { Environment } from '../common/environment.ts'
 import { existingMember } from '../common/member-epochs.ts'
 import { existingGroup } from '../common/namespace.ts'
-import type { Changing, DescriptionUpdate, Graph, StreamsGroup } from './group.ts'
+import type { DescriptionUpdate, Graph, GroupChange, StreamsGroup } from './group.ts'
 import { checkNotBlank, invalid } from './request.ts'
 
 const PLUGIN = 'group.streams.topology.description.plugin.class'
@@ -23,7 +23,7 @@ const PAUSE_MS_MAX = 3_600_000
 const isEnabled = ({ config }: Environment) => Boolean(config.text(PLUGIN))
 
 /** Whether this heartbeat's answer should ask the member for the description. */
-export function askForDescription({ env, group: { description }, c }: Changing): boolean {
+export function askForDescription({ env, group: { description }, c }: GroupChange): boolean {
   const { graph, requests, nextRequestMs } = description
   if (graph !== null || !isEnabled(env) || env.clock.monotonic() < nextRequestMs) return false
   const pauseMs = Math.min(PAUSE_MS * 2 ** requests, PAUSE_MS_MAX)

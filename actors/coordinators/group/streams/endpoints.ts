@@ -2,22 +2,22 @@
  * Tells members which partitions are behind which `application.server`, so that they can route
  * interactive queries.
  */
-import type { Place } from './group.ts'
+import type { GroupScope } from './group.ts'
 import { type TaskList, taskList } from './tasks.ts'
 import { inputTopics } from './topology.ts'
 
-export function partitionsByEndpoint(place: Place) {
-  return [...place.group.members.values()].flatMap(({ metadata: { userEndpoint }, assigned }) => {
+export function partitionsByEndpoint(scope: GroupScope) {
+  return [...scope.group.members.values()].flatMap(({ metadata: { userEndpoint }, assigned }) => {
     if (userEndpoint === null) return []
     return {
       userEndpoint,
-      activePartitions: partitionsOf(place, taskList(assigned, 'activeTasks')),
-      standbyPartitions: partitionsOf(place, taskList(assigned, 'standbyTasks', 'warmupTasks')),
+      activePartitions: partitionsOf(scope, taskList(assigned, 'activeTasks')),
+      standbyPartitions: partitionsOf(scope, taskList(assigned, 'standbyTasks', 'warmupTasks')),
     }
   })
 }
 
-const partitionsOf = ({ env, group }: Place, tasks: TaskList) =>
+const partitionsOf = ({ env, group }: GroupScope, tasks: TaskList) =>
   tasks.flatMap((of) => {
     const subtopology = group.configured?.subtopologies.get(of.subtopologyId)
     if (subtopology === undefined) return []

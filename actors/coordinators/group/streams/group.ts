@@ -88,8 +88,8 @@ export type StreamsGroup = {
   readonly delays: Deadlines<'initialRebalance'>
 }
 
-export type Place = { env: Environment; shard: Shard; group: StreamsGroup }
-export type Changing = Place & { c: Change }
+export type GroupScope = { env: Environment; shard: Shard; group: StreamsGroup }
+export type GroupChange = GroupScope & { c: Change }
 
 export const NO_EPOCH = -1
 
@@ -181,7 +181,11 @@ function removeHolder({ holders }: StreamsGroup, member: Member): void {
 }
 
 /** Changes the member and `holders` together. */
-export function setProgress({ group, c }: Changing, member: Member, next: Partial<Progress>): void {
+export function setProgress(
+  { group, c }: GroupChange,
+  member: Member,
+  next: Partial<Progress>,
+): void {
   removeHolder(group, member)
   c.onUndo(() => addHolder(group, member))
   c.assign<Progress>(member, next)

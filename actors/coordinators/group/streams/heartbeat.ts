@@ -5,7 +5,7 @@
 import type { Response } from '../../../../transport/protocol/api.ts'
 import { refuse } from '../../../../transport/protocol/errors.ts'
 import type { StreamsGroupHeartbeat } from '../../../../transport/schemas/88-streams-group-heartbeat.ts'
-import type { Asker } from '../../../requests/handler.ts'
+import type { Caller } from '../../../requests/handler.ts'
 import { change } from '../common/change.ts'
 import type { Environment } from '../common/environment.ts'
 import { claimGroup, existingGroup, findGroup } from '../common/namespace.ts'
@@ -13,15 +13,15 @@ import type { Configured } from './configure.ts'
 import { askForDescription } from './description.ts'
 import { partitionsByEndpoint } from './endpoints.ts'
 import {
-  type Changing,
+  type GroupChange,
   isReconciled,
   type Member,
   type MemberMetadata,
   newGroup,
   type StreamsGroup,
 } from './group.ts'
-import { type Caller, createMissing } from './internal-topics.ts'
-import { admit, checkEpoch, removeMember, renewSession, senderOf, tellMember } from './members.ts'
+import { createMissing, type TopicCreator } from './internal-topics.ts'
+import { admit, checkEpoch, removeMember, renewSession, senderOf, sendToMember } from './members.ts'
 import { nextStep } from './reconcile.ts'
 import { memberRecord, topologyRecord } from './records.ts'
 import { AWAY_EPOCH, checkHeartbeat, type Heartbeat, invalid, JOIN_EPOCH } from './request.ts'
@@ -31,7 +31,7 @@ import {
   haveSameEntries,
   progressOf,
   refresh,
-  tellGroup,
+  sendToGroup,
   updateTarget,
 } from './target.ts'
 import {
@@ -73,7 +73,7 @@ const TAGS_AND_DESCRIPTIONS_SINCE = 1
 export function heartbeat(
   env: Environment,
   request: Heartbeat,
-  caller: Caller,
+  creator: TopicCreator,
 ): Answer | Promise<Answer> {
   checkHeartbeat(request)
   const { groupId, memberId, memberEpoch } = request
@@ -86,16 +86,20 @@ export function heartbeat(
       : existingGroup<StreamsGroup>(shard, groupId, 'streams')
     const changing = { env, shard, group, c }
     if (request.shutdownApplication) c.assign(group, { shutdownBy: group.shutdownBy ?? memberId })
-    if (memberEpoch >= JOIN_EPOCH) return stay(changing, request, caller)
+    if (memberEpoch >= JOIN_EPOCH) return continueMembership(changing, request, creator)
     const member = senderOf(group, request)
     if (memberEpoch === AWAY_EPOCH)
-      tellMember(changing, member, { event: { type: 'leftTemporarily' } })
+      sendToMember(changing, member, { event: { type: 'leftTemporarily' } })
     else removeMember(changing, member, 'it left')
     return { ...BLANK_ANSWER, memberId, memberEpoch }
   })
 }
 
-function stay(changing: Changing, request: Heartbeat, caller: Caller): Answer {
+function continueMembership(
+  changing: GroupChange,
+  request: Heartbeat,
+  creator: TopicCreator,
+): Answer {
   const { env, group, c } = changing
   const isJoining = request.memberEpoch === JOIN_EPOCH
   if (isJoining && group.members.size === 0) delayFirstAssignment(changing)
@@ -105,14 +109,14 @@ function stay(changing: Changing, request: Heartbeat, caller: Caller): Answer {
   const owned = tasksIn(request)
   const needsTasks = isJoining || hasMissedAnswer(member, request)
 
-  const isMemberChanged = updateMember(changing, member, { request, asker: caller.asker })
+  const isMemberChanged = updateMember(changing, member, { request, caller: creator.caller })
   const topology = agreeOnTopology(changing, request.topology)
   const configured = refresh(changing, topology, isMemberChanged)
   // A member may join without a new epoch, such as a static one that returns.
-  if (isJoining && !isMemberChanged) tellGroup(changing, progressOf(group))
+  if (isJoining && !isMemberChanged) sendToGroup(changing, progressOf(group))
   if (owned !== undefined) checkTasksExist(owned, member, configured)
   const delay = updateTarget(changing)
-  if (!isReconciled(group, member)) tellMember(changing, member, nextStep(group, member, owned))
+  if (!isReconciled(group, member)) sendToMember(changing, member, nextStep(group, member, owned))
   c.afterwards(() => renewSession(changing, member))
 
   const { metadata, assigned } = member
@@ -121,7 +125,7 @@ function stay(changing: Changing, request: Heartbeat, caller: Caller): Answer {
     c.assign(group, { endpointEpoch: group.endpointEpoch + 1 })
   }
   const config = env.groupConfig(group.groupId)
-  const isRecent = caller.asker.apiVersion >= TAGS_AND_DESCRIPTIONS_SINCE
+  const isRecent = creator.caller.apiVersion >= TAGS_AND_DESCRIPTIONS_SINCE
   const stale = staleTopology(metadata.topologyEpoch, topology.epoch)
   const { problem, missing } = configured
   const knowsEndpoints = request.endpointInformationEpoch === group.endpointEpoch
@@ -137,7 +141,7 @@ function stay(changing: Changing, request: Heartbeat, caller: Caller): Answer {
       delay,
       problem && {
         ...problem,
-        statusDetail: problem.statusDetail + createMissing(changing, missing, caller),
+        statusDetail: problem.statusDetail + createMissing(changing, missing, creator),
       },
       shutdown(group.shutdownBy),
       isRecent
@@ -153,9 +157,9 @@ function stay(changing: Changing, request: Heartbeat, caller: Caller): Answer {
 
 /** @returns whether the change calls for a new target assignment */
 function updateMember(
-  { group, c }: Changing,
+  { group, c }: GroupChange,
   member: Member,
-  { request, asker }: { request: Heartbeat; asker: Asker },
+  { request, caller }: { request: Heartbeat; caller: Caller },
 ): boolean {
   const { taskOffsets, taskEndOffsets, rebalanceTimeoutMs } = request
   if (taskOffsets !== null) c.assign(member, { taskOffsets })
@@ -164,8 +168,8 @@ function updateMember(
   const metadata: MemberMetadata = {
     instanceId: request.instanceId ?? old.instanceId,
     rackId: request.rackId ?? old.rackId,
-    clientId: asker.clientId ?? '',
-    clientHost: asker.clientAddress,
+    clientId: caller.clientId ?? '',
+    clientHost: caller.clientAddress,
     rebalanceTimeoutMs: rebalanceTimeoutMs === -1 ? old.rebalanceTimeoutMs : rebalanceTimeoutMs,
     topologyEpoch: request.topology?.epoch ?? old.topologyEpoch,
     processId: request.processId ?? old.processId,
@@ -194,7 +198,7 @@ const haveSameEndpoint = (
 ) => a?.host === b?.host && a?.port === b?.port
 
 /** The first member sets the topology. As in Kafka 4.4, it cannot be changed. */
-function agreeOnTopology({ group, c }: Changing, sent: Topology | null): Topology {
+function agreeOnTopology({ group, c }: GroupChange, sent: Topology | null): Topology {
   const { topology } = group
   if (topology === undefined) {
     const first = sent ?? refuse('FENCED_MEMBER_EPOCH', 'The group has no topology; rejoin.')

@@ -6,39 +6,43 @@ import { errorName } from '../../../../transport/protocol/errors.ts'
 import { CreateTopics } from '../../../../transport/schemas/19-create-topics.ts'
 import { InvariantError } from '../../../common/invariant.ts'
 import type { ControllerChannel } from '../../../requests/controller-channel.ts'
-import type { Asker } from '../../../requests/handler.ts'
+import type { Caller } from '../../../requests/handler.ts'
 import { mayCreateTopic } from '../../../security/authorizer/rights.ts'
-import type { Changing, Place } from './group.ts'
+import type { GroupChange, GroupScope } from './group.ts'
 import { firstFew } from './status.ts'
 import type { InternalTopic } from './topology.ts'
 
-export type Caller = { asker: Asker; controller: ControllerChannel }
+export type TopicCreator = { caller: Caller; controller: ControllerChannel }
 
 const BROKER_DEFAULT = -1
 
 /** @returns the text to append to the status MISSING_INTERNAL_TOPICS */
 export function createMissing(
-  changing: Changing,
+  changing: GroupChange,
   missing: InternalTopic[],
-  caller: Caller,
+  creator: TopicCreator,
 ): string {
   const { env, group, c } = changing
   if (missing.length === 0) return ''
   const denied = missing
     .map(({ name }) => name)
-    .filter((name) => !mayCreateTopic(caller.asker, name))
+    .filter((name) => !mayCreateTopic(creator.caller, name))
   if (denied.length > 0) return `; Unauthorized to CREATE on topics ${firstFew(denied)}.`
   const { failures = [], retryAtMs = -Infinity } = group.creation ?? {}
   if (env.clock.monotonic() >= retryAtMs) {
     c.assign(group, { creation: { failures, retryAtMs: Infinity } })
-    c.afterwards(() => void attempt(changing, missing, caller).catch(env.halt))
+    c.afterwards(() => void attempt(changing, missing, creator).catch(env.halt))
   }
   return failures.length === 0 ? '' : `; Creation failed: ${firstFew(failures)}.`
 }
 
-async function attempt({ env, group }: Place, missing: InternalTopic[], caller: Caller) {
+async function attempt(
+  { env, group }: GroupScope,
+  missing: InternalTopic[],
+  creator: TopicCreator,
+) {
   const { groupId } = group
-  const failures = await askController(missing, caller, env.config.int('request.timeout.ms'))
+  const failures = await askController(missing, creator, env.config.int('request.timeout.ms'))
   group.creation = undefined
   if (failures.length === 0) return
   env.log.warn({ groupId, why: firstFew(failures) }, 'internal topics could not be created')
@@ -49,7 +53,7 @@ async function attempt({ env, group }: Place, missing: InternalTopic[], caller: 
 /** @returns each topic that was not created, with the reason */
 async function askController(
   missing: InternalTopic[],
-  { asker, controller }: Caller,
+  { caller, controller }: TopicCreator,
   timeoutMs: number,
 ) {
   const topics = missing.map(({ name, partitions, replicationFactor, topicConfigs }) => ({
@@ -60,9 +64,9 @@ async function askController(
     configs: topicConfigs.map(({ key, value }) => ({ name: key, value })),
   }))
   const request = { topics, timeoutMs, validateOnly: false }
-  const creator = { ...asker, apiVersion: CreateTopics.versions[1] }
+  const sender = { ...caller, apiVersion: CreateTopics.versions[1] }
   try {
-    const answer = await controller.forward(CreateTopics, request, creator, timeoutMs)
+    const answer = await controller.forward(CreateTopics, request, sender, timeoutMs)
     return answer.topics.flatMap(({ name, errorCode, errorMessage }) => {
       const error = errorName(errorCode)
       return error === 'NONE' || error === 'TOPIC_ALREADY_EXISTS'

@@ -9,18 +9,18 @@ import { updateDescription } from './description.ts'
 import {
   addHolder,
   type DescriptionUpdate,
+  type GroupScope,
   groupState,
   type Member,
-  type Place,
   type StreamsGroup,
 } from './group.ts'
 import { heartbeat } from './heartbeat.ts'
-import type { Caller } from './internal-topics.ts'
+import type { TopicCreator } from './internal-topics.ts'
 import { renewSession, watchRevocation } from './members.ts'
 import { activeSince } from './reconcile.ts'
 import { groupTombstones, recordTypes, replay } from './records.ts'
 import type { Heartbeat } from './request.ts'
-import { progressOf, tellGroup } from './target.ts'
+import { progressOf, sendToGroup } from './target.ts'
 import { taskId } from './tasks.ts'
 import { inputTopics } from './topology.ts'
 
@@ -43,7 +43,7 @@ export function streamsGroups(env: Environment) {
   }
   return {
     ...kind,
-    heartbeat: (request: Heartbeat, caller: Caller) => heartbeat(env, request, caller),
+    heartbeat: (request: Heartbeat, creator: TopicCreator) => heartbeat(env, request, creator),
     updateDescription: (request: DescriptionUpdate) => updateDescription(env, request),
     describe(groupId: string, withDescription: boolean) {
       const shard = env.shardFor(groupId)
@@ -53,16 +53,16 @@ export function streamsGroups(env: Environment) {
   }
 }
 
-function resumeGroup(place: Place): void {
-  const { env, shard, group } = place
+function resumeGroup(scope: GroupScope): void {
+  const { env, shard, group } = scope
   if (group.members.size > 0)
-    changeNow(shard, group.groupId, (c) => tellGroup({ ...place, c }, progressOf(group)))
+    changeNow(shard, group.groupId, (c) => sendToGroup({ ...scope, c }, progressOf(group)))
   // Counting from 0 again could reach a member's epoch, and the member would miss a change.
   group.endpointEpoch = env.random.below(2 ** 30)
   for (const member of group.members.values()) {
     addHolder(group, member)
-    renewSession(place, member)
-    watchRevocation(place, member)
+    renewSession(scope, member)
+    watchRevocation(scope, member)
   }
 }
 

@@ -10,19 +10,19 @@ import { changeInBackground } from '../common/change.ts'
 import { existingMember } from '../common/member-epochs.ts'
 import { dropPlan } from '../common/planning.ts'
 import {
-  type Changing,
+  type GroupChange,
+  type GroupScope,
   isTopologyReady,
   type Member,
   NO_PROGRESS,
   newMember,
-  type Place,
   type StreamsGroup,
   setProgress,
 } from './group.ts'
 import type { Step } from './reconcile.ts'
 import { memberRecord, memberTombstones, progressRecord, targetRecord } from './records.ts'
 import { AWAY_EPOCH, type Heartbeat, invalid } from './request.ts'
-import { reportProgress, tellGroup } from './target.ts'
+import { reportProgress, sendToGroup } from './target.ts'
 import { areSameTasks, NO_TASKS, someTask, tasksIn } from './tasks.ts'
 
 function staticMember({ members }: StreamsGroup, { memberId, instanceId }: Heartbeat) {
@@ -65,12 +65,12 @@ export function checkEpoch(member: Member, request: Heartbeat): void {
 }
 
 /** Finds or adds the member that joins. */
-export function admit(changing: Changing, request: Heartbeat): Member {
+export function admit(changing: GroupChange, request: Heartbeat): Member {
   const { env, group, c } = changing
   const { memberId, instanceId } = request
   const known = group.members.get(memberId)
   const owner = staticMember(group, request)
-  if (owner?.memberEpoch === AWAY_EPOCH) return succeed(changing, owner, memberId)
+  if (owner?.memberEpoch === AWAY_EPOCH) return replaceStatic(changing, owner, memberId)
   if (owner !== undefined && owner !== known) {
     refuse(
       'UNRELEASED_INSTANCE_ID',
@@ -91,7 +91,7 @@ export function admit(changing: Changing, request: Heartbeat): Member {
 }
 
 /** A static member returns under a new member id, and inherits its tasks without a rebalance. */
-function succeed(changing: Changing, away: Member, memberId: string): Member {
+function replaceStatic(changing: GroupChange, away: Member, memberId: string): Member {
   const { group, c } = changing
   const { assigned, metadata } = away
   const target = group.targets.get(away.memberId) ?? NO_TASKS
@@ -109,7 +109,7 @@ function succeed(changing: Changing, away: Member, memberId: string): Member {
 }
 
 /** Lets the chart move the member, and stores the result. */
-export function tellMember(changing: Changing, member: Member, step: Step): void {
+export function sendToMember(changing: GroupChange, member: Member, step: Step): void {
   const { env, group, c } = changing
   const { event, kept = NO_TASKS, lost = NO_TASKS, gained = NO_TASKS } = step
   let { memberEpoch, assigned, revoking } = member
@@ -152,11 +152,11 @@ export function tellMember(changing: Changing, member: Member, step: Step): void
   c.afterwards(() => watchRevocation(changing, member))
 }
 
-export function removeMember(changing: Changing, member: Member, reason: string): void {
+export function removeMember(changing: GroupChange, member: Member, reason: string): void {
   const { env, group, c } = changing
   const { memberId } = member
-  tellMember(changing, member, { event: { type: 'fenced' } })
-  tellGroup(changing, {
+  sendToMember(changing, member, { event: { type: 'fenced' } })
+  sendToGroup(changing, {
     type: 'membersLeft',
     remaining: group.members.size,
     isTopologyReady: isTopologyReady(group, group.metadata),
@@ -167,7 +167,7 @@ export function removeMember(changing: Changing, member: Member, reason: string)
   c.afterwards(() => env.log.info({ groupId: group.groupId, memberId, reason }, 'member removed'))
 }
 
-function forget(changing: Changing, member: Member): void {
+function forget(changing: GroupChange, member: Member): void {
   const { group, c } = changing
   const { memberId } = member
   setProgress(changing, member, NO_PROGRESS)
@@ -180,7 +180,7 @@ function forget(changing: Changing, member: Member): void {
   })
 }
 
-export function renewSession({ env, shard, group }: Place, member: Member): void {
+export function renewSession({ env, shard, group }: GroupScope, member: Member): void {
   const { groupId, sessions } = group
   const { memberId } = member
   sessions.set(memberId, env.groupConfig(groupId).int('streams.session.timeout.ms'), () =>
@@ -191,7 +191,7 @@ export function renewSession({ env, shard, group }: Place, member: Member): void
   )
 }
 
-export function watchRevocation({ env, shard, group }: Place, member: Member): void {
+export function watchRevocation({ env, shard, group }: GroupScope, member: Member): void {
   const { groupId, revocations } = group
   const { memberId, revoking } = member
   revocations.end(memberId)

@@ -25,15 +25,15 @@ export type Candidate = {
 }
 export type Work = { subtopologyId: string; tasks: number; isStateful: boolean }
 
-type Seat = { member: Candidate; target: Map<TaskId, { role: Role }> }
+type Placement = { member: Candidate; target: Map<TaskId, { role: Role }> }
 type Task = {
   id: TaskId
   partition: number
   isStateful: boolean
   /** The member on which it is active now. */
-  owner: Seat | undefined
+  owner: Placement | undefined
   /** The other members that have its state, the most recent state first. */
-  copies: Seat[]
+  copies: Placement[]
   /** The processes that get it in the new assignment. */
   processes: string[]
 }
@@ -47,33 +47,35 @@ export function* assignTasks(
   work: readonly Work[],
   standbyReplicas: number,
 ): Steps<Map<string, Tasks>> {
-  const seats = alternatingProcesses(members).map((member): Seat => ({ member, target: new Map() }))
-  yield 5 * seats.length
-  const tasks = yield* tasksWithState(work, seats)
+  const placements = alternatingProcesses(members).map(
+    (member): Placement => ({ member, target: new Map() }),
+  )
+  yield 5 * placements.length
+  const tasks = yield* tasksWithState(work, placements)
   // In this order, a member with too many tasks keeps some of each subtopology.
   const byPartition = tasks.toSorted((a, b) => a.partition - b.partition)
   yield tasks.length
 
-  const keepActive = withinShare(seats, tasks.length, active)
+  const keepActive = withinShare(placements, tasks.length, active)
   yield* each(byPartition, (task) => {
     if (task.owner !== undefined) keepActive(task, task.owner)
   })
   yield* each(byPartition, (task) => {
-    if (task.processes.length === 0) task.copies.some((seat) => keepActive(task, seat))
+    if (task.processes.length === 0) task.copies.some((placement) => keepActive(task, placement))
   })
-  yield* spread(seats, tasks, { as: active, copies: 1 })
+  yield* spread(placements, tasks, { as: active, copies: 1 })
 
   const processes = new Set(members.map(({ processId }) => processId)).size
   const standbys = Math.min(standbyReplicas, processes - 1)
   const stateful = standbys > 0 ? tasks.filter(({ isStateful }) => isStateful) : []
-  const keepStandby = withinShare(seats, tasks.length + stateful.length * standbys, standby)
+  const keepStandby = withinShare(placements, tasks.length + stateful.length * standbys, standby)
   yield* each(stateful, (task) => {
-    for (const seat of [task.owner, ...task.copies]) {
-      if (seat !== undefined && task.processes.length <= standbys) keepStandby(task, seat)
+    for (const placement of [task.owner, ...task.copies]) {
+      if (placement !== undefined && task.processes.length <= standbys) keepStandby(task, placement)
     }
   })
-  yield* spread(seats, stateful, { as: standby, copies: 1 + standbys })
-  return new Map(seats.map(({ member, target }) => [member.memberId, target]))
+  yield* spread(placements, stateful, { as: standby, copies: 1 + standbys })
+  return new Map(placements.map(({ member, target }) => [member.memberId, target]))
 }
 
 /** If there are few tasks, they should not all go to the threads of the first process. */
@@ -86,7 +88,7 @@ function alternatingProcesses(members: readonly Candidate[]): Candidate[] {
     .map(({ member }) => member)
 }
 
-function* tasksWithState(work: readonly Work[], seats: Seat[]): Steps<Task[]> {
+function* tasksWithState(work: readonly Work[], placements: Placement[]): Steps<Task[]> {
   const tasks = new Map<TaskId, Task>()
   for (const { subtopologyId, tasks: count, isStateful } of work) {
     for (let partition = 0; partition < count; partition++) {
@@ -95,23 +97,25 @@ function* tasksWithState(work: readonly Work[], seats: Seat[]): Steps<Task[]> {
       yield 2
     }
   }
-  for (const seat of seats) {
-    yield* each(seat.member.assigned, ([id, { role }]) => {
+  for (const placement of placements) {
+    yield* each(placement.member.assigned, ([id, { role }]) => {
       const task = tasks.get(id)
-      if (task !== undefined && role === 'activeTasks') task.owner = seat
-      else task?.copies.push(seat)
+      if (task !== undefined && role === 'activeTasks') task.owner = placement
+      else task?.copies.push(placement)
     })
   }
-  const onDisk = seats.flatMap((seat) => seat.member.taskOffsets.map((at) => ({ seat, at })))
+  const onDisk = placements.flatMap((placement) =>
+    placement.member.taskOffsets.map((at) => ({ placement, at })),
+  )
   onDisk.sort((a, b) => b.at.offset - a.at.offset)
-  yield* each(onDisk, ({ seat, at }) => {
-    tasks.get(taskId(at.subtopologyId, at.partition))?.copies.push(seat)
+  yield* each(onDisk, ({ placement, at }) => {
+    tasks.get(taskId(at.subtopologyId, at.partition))?.copies.push(placement)
   })
   return [...tasks.values()]
 }
 
 /** @returns false if the member's process has the task already */
-function give(task: Task, { member, target }: Seat, as: { role: Role }): boolean {
+function give(task: Task, { member, target }: Placement, as: { role: Role }): boolean {
   if (task.processes.includes(member.processId)) return false
   task.processes.push(member.processId)
   target.set(task.id, as)
@@ -119,32 +123,33 @@ function give(task: Task, { member, target }: Seat, as: { role: Role }): boolean
 }
 
 /** Returns a `give` that refuses members who have their share of `total` tasks. */
-function withinShare(seats: Seat[], total: number, as: { role: Role }) {
-  const share = Math.floor(total / seats.length)
-  let extras = (total % seats.length) - seats.filter(({ target }) => target.size > share).length
-  return (task: Task, seat: Seat): boolean => {
+function withinShare(placements: Placement[], total: number, as: { role: Role }) {
+  const share = Math.floor(total / placements.length)
+  let extras =
+    (total % placements.length) - placements.filter(({ target }) => target.size > share).length
+  return (task: Task, placement: Placement): boolean => {
     const limit = extras > 0 ? share + 1 : share
-    if (seat.target.size >= limit || !give(task, seat, as)) return false
-    if (seat.target.size > share) extras--
+    if (placement.target.size >= limit || !give(task, placement, as)) return false
+    if (placement.target.size > share) extras--
     return true
   }
 }
 
 /** Gives each task to the members with the fewest tasks, until it has enough copies. */
 function* spread(
-  seats: Seat[],
+  placements: Placement[],
   tasks: Task[],
   goal: { as: { role: Role }; copies: number },
 ): Steps {
-  const queue = seats.toSorted((a, b) => a.target.size - b.target.size)
+  const queue = placements.toSorted((a, b) => a.target.size - b.target.size)
   for (const task of tasks) {
     for (let copies = task.processes.length; copies < goal.copies; copies++) {
-      const seat = queue.find((next) => give(task, next, goal.as))
-      if (seat === undefined) break
-      queue.splice(queue.indexOf(seat), 1)
-      const behind = queue.findLastIndex(({ target }) => target.size <= seat.target.size)
-      queue.splice(behind + 1, 0, seat)
-      yield 2 + seats.length / 100
+      const placement = queue.find((next) => give(task, next, goal.as))
+      if (placement === undefined) break
+      queue.splice(queue.indexOf(placement), 1)
+      const behind = queue.findLastIndex(({ target }) => target.size <= placement.target.size)
+      queue.splice(behind + 1, 0, placement)
+      yield 2 + placements.length / 100
     }
   }
 }

@@ -15,7 +15,7 @@ import { changeInBackground } from '../common/change.ts'
 import { type Plan, storeTargets, takePlan } from '../common/planning.ts'
 import { type Configured, configureTopology } from './configure.ts'
 import {
-  type Changing,
+  type GroupChange,
   type GroupMetadata,
   isMemberBehind,
   isTopologyReady,
@@ -29,8 +29,8 @@ import { areSameTasks, type Tasks } from './tasks.ts'
 import { requiredTopics, type Topology } from './topology.ts'
 
 /** `basis` has the facts to store with a new epoch. `plan` comes with `assignmentDue`. */
-export function tellGroup(
-  changing: Changing,
+export function sendToGroup(
+  changing: GroupChange,
   event: StreamsGroupEvent,
   { basis, plan }: { basis?: Partial<GroupMetadata>; plan?: Plan<Tasks> } = {},
 ): void {
@@ -63,15 +63,15 @@ export const progressOf = (group: StreamsGroup): StreamsGroupEvent => ({
 })
 
 /** Called after a member has taken a step. */
-export function reportProgress(changing: Changing): void {
+export function reportProgress(changing: GroupChange): void {
   if (changing.group.state === 'Assigning') return
   const event = progressOf(changing.group)
-  if (!isDeepStrictEqual(event, changing.group.lastEvent)) tellGroup(changing, event)
+  if (!isDeepStrictEqual(event, changing.group.lastEvent)) sendToGroup(changing, event)
 }
 
 /** Applies the topology to the present topics, and raises the epoch if the target is out of date. */
 export function refresh(
-  changing: Changing,
+  changing: GroupChange,
   topology: Topology,
   isMemberChanged: boolean,
 ): Configured {
@@ -96,7 +96,7 @@ export function refresh(
     haveSameEntries(basis.lastAssignmentConfigs, stored.lastAssignmentConfigs ?? [])
   if (isMemberChanged || !isCurrent) {
     const event = { type: 'groupChanged', isTopologyReady: isTopologyReady(group, basis) } as const
-    tellGroup(changing, event, { basis })
+    sendToGroup(changing, event, { basis })
   }
   return configured
 }
@@ -109,7 +109,7 @@ export function haveSameEntries(a: Entries, b: Entries): boolean {
   return a.length === b.length && a.every(({ key, value }) => values.get(key) === value)
 }
 
-function configure({ env, group, c }: Changing, topology: Topology) {
+function configure({ env, group, c }: GroupChange, topology: Topology) {
   const metadataVersion = env.metadataVersion()
   if (group.configured?.metadataVersion === metadataVersion) return group.configured
   const metadataHash = env.metadataHash(new Set(topology.subtopologies.flatMap(requiredTopics)))
@@ -123,7 +123,7 @@ function configure({ env, group, c }: Changing, topology: Topology) {
 }
 
 /** An empty group waits for more members, so that the first one does not restore all state. */
-export function delayFirstAssignment({ env, shard, group, c }: Changing): void {
+export function delayFirstAssignment({ env, shard, group, c }: GroupChange): void {
   const { groupId, delays } = group
   const delayMs = env.groupConfig(groupId).int('streams.initial.rebalance.delay.ms')
   if (delayMs === 0 || delays.has('initialRebalance')) return
@@ -136,7 +136,7 @@ export function delayFirstAssignment({ env, shard, group, c }: Changing): void {
 }
 
 /** @returns the status that tells why the target must wait */
-export function updateTarget(changing: Changing): Status | undefined {
+export function updateTarget(changing: GroupChange): Status | undefined {
   const { env, group } = changing
   if (group.delays.has('initialRebalance')) return delayed('initial rebalance delay')
   if (group.state !== 'Assigning' && group.state !== 'NotReadyAssigning') return undefined
@@ -154,11 +154,11 @@ export function updateTarget(changing: Changing): Status | undefined {
   })
   if (plan === undefined) return status('ASSIGNMENT_DELAYED', 'The assignment is being computed.')
   const epochs = { groupEpoch: group.metadata.epoch, assignmentEpoch: plan.epoch }
-  tellGroup(changing, { type: 'assignmentDue', ...epochs }, { plan })
+  sendToGroup(changing, { type: 'assignmentDue', ...epochs }, { plan })
   return undefined
 }
 
-function computeTargets({ env, group }: Changing) {
+function computeTargets({ env, group }: GroupChange) {
   const config = env.groupConfig(group.groupId)
   const members = Array.from(group.members.values(), (member) => ({
     memberId: member.memberId,
@@ -173,7 +173,7 @@ function computeTargets({ env, group }: Changing) {
   return assignTasks(members, work, config.int('streams.num.standby.replicas'))
 }
 
-function storePlan(changing: Changing, plan: Plan<Tasks>): void {
+function storePlan(changing: GroupChange, plan: Plan<Tasks>): void {
   storeTargets(changing, plan)
   completeTarget(changing, plan.epoch, changing.env.clock.now())
 }
@@ -182,7 +182,7 @@ const delayed = (by: string) =>
   status('ASSIGNMENT_DELAYED', `Assignment delayed due to the configured ${by}.`)
 
 function completeTarget(
-  { group, c }: Changing,
+  { group, c }: GroupChange,
   assignmentEpoch: number,
   assignmentTimestamp: number,
 ): void {

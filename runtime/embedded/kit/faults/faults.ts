@@ -70,7 +70,7 @@ export function createFaults({ clock, log, chance, nameOf, requests, closed }: P
     return (
       (match.node === undefined || match.node === node) &&
       (api === undefined || [api].flat().some((each) => each === asked.handler.api.name)) &&
-      (clientId === undefined || fitsClient(asked.asker.clientId, clientId)) &&
+      (clientId === undefined || fitsClient(asked.caller.clientId, clientId)) &&
       (topic === undefined || namesPartition(named, { topic, partition }, nameOf)) &&
       (group === undefined || groupsOf(fields).includes(group)) &&
       (transactionalId === undefined || transactionsOf(fields).includes(transactionalId)) &&
@@ -97,10 +97,10 @@ export function createFaults({ clock, log, chance, nameOf, requests, closed }: P
   async function applyFault(fault: Active, asked: Intercepted, node: number): Promise<Answer<Api>> {
     const { effect, match } = fault
     const { error, disconnect, after = false, silent, throttleMs } = effect
-    const { asker, handler, handle, request } = asked
+    const { caller, handler, handle, request } = asked
     const seen = effect.answer && requests.describe(asked, node)
-    const hangUp = (): undefined => asker.disconnect?.('injected fault') as undefined
-    const { clientId, connectionId } = asker
+    const hangUp = (): undefined => caller.disconnect?.('injected fault') as undefined
+    const { clientId, connectionId } = caller
     const fields = { fault: effect, node, api: handler.api.name, clientId, connectionId }
     log.info(fields, 'injected fault')
     // Later requests must not overtake this one.

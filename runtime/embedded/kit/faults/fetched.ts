@@ -41,14 +41,14 @@ export function fetchedPartitions() {
   return {
     /** Call this for each Fetch and ShareFetch, and for nothing else. */
     note(asked: Intercepted): void {
-      const { asker } = asked
-      if (asker.departure === undefined) return
+      const { caller } = asked
+      if (caller.departure === undefined) return
       const { sessionEpoch, topics, forgottenTopicsData } = changeOf(asked)
       if (sessionEpoch > INITIAL_EPOCH && topics.length + forgottenTopicsData.length === 0) return
       const isNew = sessionEpoch <= INITIAL_EPOCH
       const known =
-        (isNew ? undefined : byConnection.get(asker.departure)) ?? new Map<string, Known>()
-      byConnection.set(asker.departure, known)
+        (isNew ? undefined : byConnection.get(caller.departure)) ?? new Map<string, Known>()
+      byConnection.set(caller.departure, known)
       for (const topic of topics) {
         const entry = known.get(keyOf(topic)) ?? { named: topic, partitions: new Map() }
         known.set(keyOf(topic), entry)
@@ -60,9 +60,9 @@ export function fetchedPartitions() {
         if (partitions?.size === 0) known.delete(keyOf(forgotten))
       }
     },
-    of: ({ asker }: Intercepted): Topic[] =>
+    of: ({ caller }: Intercepted): Topic[] =>
       Array.from(
-        byConnection.get(asker.departure ?? asker)?.values() ?? [],
+        byConnection.get(caller.departure ?? caller)?.values() ?? [],
         ({ named, partitions }) => ({ ...named, partitions: [...partitions.values()] }),
       ),
   }

@@ -43,7 +43,7 @@ export function refusals(nameOf: NameOf, fetched: FetchedPartitions) {
    * and the error stands only at the partitions.
    */
   async function refuseFetch(asked: Intercepted, refusal: Refusal): Promise<Answer<Api>> {
-    const { request, asker, handler, handle } = asked
+    const { request, caller, handler, handle } = asked
     const { error, wanted = () => true } = refusal
     const topics = narrowed({ topics: fetched.of(asked) }, wanted, nameOf)?.topics ?? []
     const answer = await handle({ ...request, maxWaitMs: 0 } as Request<typeof Fetch>)
@@ -51,7 +51,7 @@ export function refusals(nameOf: NameOf, fetched: FetchedPartitions) {
       { ...request, topics, sessionEpoch: -1 } as Request<typeof Fetch>,
       error,
       MESSAGE,
-      { ...asker, apiVersion: Math.min(asker.apiVersion, PARTITION_ERRORS_UNTIL) },
+      { ...caller, apiVersion: Math.min(caller.apiVersion, PARTITION_ERRORS_UNTIL) },
     ) as Fields
     const empty = { ...(answer as Fields), responses: [] }
     const rest = narrowed(answer as Fields, allBut(wanted), nameOf) ?? empty
@@ -60,19 +60,19 @@ export function refusals(nameOf: NameOf, fetched: FetchedPartitions) {
 
   /** Keeps the brokers in the answer, since a client needs them. */
   async function refuseMetadata(asked: Intercepted, refusal: Refusal): Promise<Answer<Api>> {
-    const { request, asker, handler, handle } = asked
+    const { request, caller, handler, handle } = asked
     const { error, wanted = () => true } = refusal
     const answer = await handle(request)
     const meant = narrowed(answer as Fields, wanted, nameOf)
     if (answer === undefined || meant === undefined) return answer
     const topics = (meant['topics'] as Fields[]).map(({ name, topicId }) => ({ name, topicId }))
-    const refused = handler.refuse({ ...request, topics } as Request<Api>, error, MESSAGE, asker)
+    const refused = handler.refuse({ ...request, topics } as Request<Api>, error, MESSAGE, caller)
     const rest = narrowed(answer as Fields, allBut(wanted), nameOf) ?? { ...answer, topics: [] }
     return joined(rest, refused as Fields, nameOf) as Answer<Api>
   }
 
   return async (asked: Intercepted, refusal: Refusal): Promise<Answer<Api>> => {
-    const { request, asker, handler, handle } = asked
+    const { request, caller, handler, handle } = asked
     const { error, after } = refusal
     // Without some of its partitions, a heartbeat would tell that the member has revoked them.
     const wanted = handler.api === ConsumerGroupHeartbeat ? undefined : refusal.wanted
@@ -80,7 +80,7 @@ export function refusals(nameOf: NameOf, fetched: FetchedPartitions) {
     if (isFetch(asked) && !sessionErrors.has(error)) return refuseFetch(asked, refusal)
     if (handler.api === Metadata) return refuseMetadata(asked, refusal)
     const meant = wanted && narrowed(request as Fields, wanted, nameOf)
-    const refused = handler.refuse((meant ?? request) as Request<Api>, error, MESSAGE, asker)
+    const refused = handler.refuse((meant ?? request) as Request<Api>, error, MESSAGE, caller)
     if (after) return replaced(await handle(request), refused, { wanted: meant && wanted })
     if (wanted === undefined || meant === undefined) return refused
     const rest = narrowed(request as Fields, allBut(wanted), nameOf)

@@ -25,17 +25,17 @@ export const isShareRequest = ({ handler: { api } }: Intercepted): boolean =>
   api === ShareFetch || api === ShareAcknowledge
 
 export async function refuseShare(
-  { request, asker, handler, handle }: Intercepted,
+  { request, caller, handler, handle }: Intercepted,
   { error, wanted = () => true, after }: Refusal,
   nameOf: NameOf,
 ): Promise<Answer<Api>> {
   if (ofWholeRequest.has(error)) {
     if (after) await handle(request)
-    return handler.refuse(request, error, 'injected fault', asker)
+    return handler.refuse(request, error, 'injected fault', caller)
   }
   const isMeant = ({ topicId, partition }: PartitionId) => wanted(nameOf(topicId) ?? '', partition)
   if (!after) {
-    asker.injectedError = (of) => (isMeant(of) ? error : undefined)
+    caller.injectedError = (of) => (isMeant(of) ? error : undefined)
     return handle({ ...request, maxWaitMs: 0 } as Request<typeof ShareFetch>)
   }
   const answer = (await handle(request)) as Response<typeof ShareFetch>

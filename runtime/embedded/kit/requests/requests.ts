@@ -160,10 +160,10 @@ export function recordRequests(now: () => number, nameOf: NameOf) {
   })
 
   const keptOf = (asked: Intercepted, node: number): Kept => {
-    const { asker, handler } = asked
+    const { caller, handler } = asked
     const counted = { values: 0 }
     const fields = fieldsToKeep(asked, counted)
-    const { apiVersion: version, clientId, connectionId: connection } = asker
+    const { apiVersion: version, clientId, connectionId: connection } = caller
     const { name: api } = handler.api
     return { api, version, clientId, node, atMs: now(), connection, fields, size: counted.values }
   }

@@ -147,9 +147,9 @@ test('a refused request with acks=0 closes its connection, as it gets no answer'
   await withBrokers([1], async (rig) => {
     rig.createTopic('orders')
     const whys: string[] = []
-    const asker = { disconnect: (why: string) => void whys.push(why) }
+    const caller = { disconnect: (why: string) => void whys.push(why) }
     const ask = (records: Buffer, index = 0) =>
-      produceTo(rig, 1, 'orders', records, { acks: 0, index, asker })
+      produceTo(rig, 1, 'orders', records, { acks: 0, index, caller })
     assert.is(await ask(batchOf(['a'])), undefined)
     assert.equal(whys, [])
     const spoiled = batchOf(['b'])

@@ -17,7 +17,7 @@ import { Metadata } from '../../../../transport/schemas/03-metadata.ts'
 import { CreateTopics } from '../../../../transport/schemas/19-create-topics.ts'
 import { DescribeTopicPartitions } from '../../../../transport/schemas/75-describe-topic-partitions.ts'
 import { change } from '../replica/changes.ts'
-import { asker, type Rig, withBrokers } from '../replica/rig.ts'
+import { caller, type Rig, withBrokers } from '../replica/rig.ts'
 
 const test = suite('Metadata')
 
@@ -143,7 +143,7 @@ test('the reason why a missing topic cannot be created is logged, as the respons
     const { host } = rig.node(1).broker
     const log = { ...silentLogger, warn: (fields: object) => void warnings.push(fields) }
     const request = whole([{ name: 'new' }], { allowAutoTopicCreation: true })
-    await metadata.answer(request, asker(9), { ...host, log }, log)
+    await metadata.answer(request, caller(9), { ...host, log }, log)
     await rig.clock.advance(50)
     assert.equal(warnings, [
       { topic: 'new', error: 'INVALID_REPLICATION_FACTOR', why: 'too few brokers' },

@@ -20,7 +20,7 @@ import { DescribeQuorum } from '../../../../transport/schemas/55-describe-quorum
 import { Envelope } from '../../../../transport/schemas/58-envelope.ts'
 import { AllocateProducerIds } from '../../../../transport/schemas/67-allocate-producer-ids.ts'
 import { type FakeClock, fakeClock } from '../../../support/clock.ts'
-import { asker, clusterId } from '../replica/rig.ts'
+import { caller, clusterId } from '../replica/rig.ts'
 
 const test = suite('controller channel')
 
@@ -168,7 +168,7 @@ test('a forwarded request keeps its version, correlation id, principal and clien
   const asking = channel.forward(
     DescribeQuorum,
     { topics: [{ topicName: 'x', partitions: [{ partitionIndex: 0 }] }] },
-    asker(2, { clientAddress: '/2001:db8::1' }),
+    caller(2, { clientAddress: '/2001:db8::1' }),
     1_000,
   )
   await clock.advance(100)
@@ -187,7 +187,7 @@ test('M9: all copies of a forwarded change share a request id, which no other ch
   })
   const request = { topics: [], topicNames: ['x'], timeoutMs: 1_000 }
   for (let each = 0; each < 2; each++) {
-    const asking = channel.forward(DeleteTopics, request, asker(5), 1_000)
+    const asking = channel.forward(DeleteTopics, request, caller(5), 1_000)
     await clock.advance(100)
     await asking
   }
@@ -203,7 +203,7 @@ test('M9: a forwarded change is not sent again after its client disconnected', a
   const departure = createDeparture()
   const request = { topics: [], topicNames: ['x'], timeoutMs: 30_000 }
   const asking = channel
-    .forward(DeleteTopics, request, asker(5, { departure }), 30_000)
+    .forward(DeleteTopics, request, caller(5, { departure }), 30_000)
     .catch((why) => why)
   await clock.advance(100)
   assert.ok(copies > 1)
@@ -221,7 +221,7 @@ test('a forwarded change times out after a minute, even if its client would wait
     return new Promise(() => {})
   })
   const request = { topics: [], topicNames: ['x'], timeoutMs: 600_000 }
-  const asking = channel.forward(DeleteTopics, request, asker(5), 600_000).catch((why) => why)
+  const asking = channel.forward(DeleteTopics, request, caller(5), 600_000).catch((why) => why)
   await clock.advance(61_000)
   const error: unknown = await Promise.race([asking, Promise.resolve('still asking')])
   assert.instance(error, KafkaError)

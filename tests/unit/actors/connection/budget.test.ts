@@ -34,7 +34,7 @@ import { naming, requestOf } from '../security/authorizer/requests.ts'
 import { serve, clock as systemClock, until } from './support.ts'
 
 const MIB = 1024 * 1024
-const askerOf = (node: Budgets) => ({
+const callerOf = (node: Budgets) => ({
   budget: openBudget(node, { isBlocking: false }, node.clock.monotonic()),
 })
 const codeOf = (error: unknown) => (error instanceof KafkaError ? error.code : error)
@@ -58,7 +58,7 @@ test('a cluster of 100,000 topics accepts requests that name them all, and an em
     const header = { correlationId: 1, clientId: null }
     const frame = Buffer.concat(encodeRequest(list.api, list.version, header, request))
     const accept = (node: Budgets) => {
-      const { budget } = askerOf(node)
+      const { budget } = callerOf(node)
       decodeRequest(list.api, peekRequestHeader(frame), frame, budget)
       checkEntries(budget)
     }
@@ -75,7 +75,7 @@ test('a share consumer may acknowledge 400,000 records one by one', () => {
   const header = { correlationId: 1, clientId: null }
   const frame = Buffer.concat(encodeRequest(ShareAcknowledge, 1, header, request))
   assert.ok(frame.length > 400_000)
-  const { budget } = askerOf(createBudgets(fakeClock()))
+  const { budget } = callerOf(createBudgets(fakeClock()))
   decodeRequest(ShareAcknowledge, peekRequestHeader(frame), frame, budget)
   checkEntries(budget)
 })
@@ -93,7 +93,7 @@ test('the encoder stops an answer that is too large, and the next one is whole',
 
 test('a small request is answered at once, and a large one in slices that block its connection', async () => {
   const clock = fakeClock()
-  const [small, large] = [askerOf(createBudgets(clock)), askerOf(createBudgets(clock))]
+  const [small, large] = [callerOf(createBudgets(clock)), callerOf(createBudgets(clock))]
   assert.equal(
     answerEach(small, [1, 2], (one) => 2 * one),
     [2, 4],
@@ -118,7 +118,7 @@ test('large answers share one budget, and a request ends when its time is over',
   const clock = fakeClock()
   const node = createBudgets(clock)
   const part = Buffer.alloc(MIB)
-  const ask = (count: number) => answerEach(askerOf(node), Array(count).fill(0), () => part)
+  const ask = (count: number) => answerEach(callerOf(node), Array(count).fill(0), () => part)
   assert.equal(await outcomes(clock, ask(100)), ['INVALID_REQUEST'])
   assert.equal((await outcomes(clock, ask(60), ask(60))).sort(), [60, 'REQUEST_TIMED_OUT'])
   const late = outcomes(clock, ask(60))
@@ -133,8 +133,8 @@ test('requests that wait for a break or a slice are done although their client h
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, SLICE_MS + 1)
       return handle(request)
     },
-    ({ request, asker, handle }) =>
-      Promise.resolve(answerEach(asker, [1, 2, 3], () => part)).then(() => handle(request)),
+    ({ request, caller, handle }) =>
+      Promise.resolve(answerEach(caller, [1, 2, 3], () => part)).then(() => handle(request)),
   ]
   for (const intercept of costs) {
     const server = await serve({}, { intercept })
@@ -153,8 +153,8 @@ test('requests that wait for a break or a slice are done although their client h
 test('a connection also takes a break if its requests work after an await', async () => {
   let turns = 0
   const seen = new Set<number>()
-  const intercept: Intercept = async ({ request, asker, handle }) => {
-    await answerEach(asker, [0, SLICE_MS / 2], async (ms) => {
+  const intercept: Intercept = async ({ request, caller, handle }) => {
+    await answerEach(caller, [0, SLICE_MS / 2], async (ms) => {
       await undefined
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms)
       return 'described'

@@ -48,12 +48,12 @@ test('a request is answered, and its handler gets the details of the client', as
   const answer = (await client.next()) as Buffer
   assert.is(correlationOf(answer), 41)
   assert.is(decodeResponse(FindCoordinator, 3, answer).errorMessage, 'mine')
-  const [asker] = served.host.askers
-  assert.is(asker?.clientAddress, '/127.0.0.1')
-  assert.is(asker?.clientId, 'a test')
-  assert.is(asker?.principal, 'User:ANONYMOUS')
-  assert.is(asker?.apiVersion, 3)
-  assert.match(asker?.connectionId ?? '', /^127\.0\.0\.1:\d+-127\.0\.0\.1:\d+-0$/)
+  const [caller] = served.host.callers
+  assert.is(caller?.clientAddress, '/127.0.0.1')
+  assert.is(caller?.clientId, 'a test')
+  assert.is(caller?.principal, 'User:ANONYMOUS')
+  assert.is(caller?.apiVersion, 3)
+  assert.match(caller?.connectionId ?? '', /^127\.0\.0\.1:\d+-127\.0\.0\.1:\d+-0$/)
 })
 
 test('an open request delays the following ones, and answers keep the order', async ({
@@ -279,7 +279,7 @@ test('ApiVersions returns the APIs of the listener, and the features that its ve
   assert.is((await ask(4, 'fine', '')).errorCode, 42)
   find(client, 2)
   await client.next()
-  assert.is(served.host.askers[0]?.clientSoftwareName, 'test')
+  assert.is(served.host.callers[0]?.clientSoftwareName, 'test')
 })
 
 test('a client that expects another node or cluster gets REBOOTSTRAP_REQUIRED', async ({
@@ -333,9 +333,9 @@ test('after a client disconnects, nothing about it stays in memory', async ({
   await client.next()
   const waiting = ['for this', 'for that']
   for (const what of [...waiting]) {
-    host.askers[0]!.departure!.whenOver(() => waiting.splice(waiting.indexOf(what), 1))
+    host.callers[0]!.departure!.whenOver(() => waiting.splice(waiting.indexOf(what), 1))
   }
-  host.askers[0]!.departure!.whenOver(() => waiting.push('in vain'))()
+  host.callers[0]!.departure!.whenOver(() => waiting.push('in vain'))()
   beat(client, 1)
   await until(() => host.held.length === 1)
   client.socket.destroy()

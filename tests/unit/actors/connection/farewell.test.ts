@@ -3,7 +3,7 @@
  */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { isAwaited, newRhythm, noteRequest } from '../../../../actors/connection/farewell.ts'
+import { isAwaited, newRequestTiming, noteRequest } from '../../../../actors/connection/farewell.ts'
 import { FindCoordinator } from '../../../../transport/schemas/10-find-coordinator.ts'
 import { clock, correlationOf, serve } from './support.ts'
 
@@ -13,10 +13,10 @@ const test = suite('farewell')
  * Returns how long a broker that stops at `since` waits for a client with requests at these times.
  */
 function waitsFor(askedAt: number[], since: number, ms = 2_000): number {
-  const rhythm = newRhythm(askedAt[0]!)
-  for (const at of askedAt) noteRequest(rhythm, at)
+  const timing = newRequestTiming(askedAt[0]!)
+  for (const at of askedAt) noteRequest(timing, at)
   let now = since
-  while (isAwaited(rhythm, { since, ms, now })) now++
+  while (isAwaited(timing, { since, ms, now })) now++
   return now - since
 }
 
@@ -55,13 +55,13 @@ test('the listener serves until the regular client has sent its next request', a
   await pause(300)
   await ask(2)
   let isOver = false
-  const farewell = served.connections.farewell(10_000).then(() => {
+  const drainClients = served.connections.drainClients(10_000).then(() => {
     isOver = true
   })
   await pause(100)
   assert.not(isOver)
   await ask(3)
-  await farewell
+  await drainClients
   await served.close()
 })
 

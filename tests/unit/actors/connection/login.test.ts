@@ -73,7 +73,7 @@ scenario('after its login, a client is served under its name', async (client, { 
   assert.is(await authenticate(client, token('a secret')), 'NONE null')
   find(client)
   await client.next()
-  assert.is(host.askers[0]?.principal, 'User:client')
+  assert.is(host.callers[0]?.principal, 'User:client')
   assert.match(await authenticate(client, token('a secret')), /^ILLEGAL_SASL_STATE/)
 })
 
@@ -110,7 +110,7 @@ scenario('clients before Kafka 1.0 send their tokens as bare frames', async (cli
   assert.equal(await client.next(), Buffer.alloc(0))
   find(client)
   await client.next()
-  assert.is(host.askers[0]?.principal, 'User:client')
+  assert.is(host.callers[0]?.principal, 'User:client')
 })
 
 scenario('a request behind a bare token waits for the mechanism', async (client, { host }) => {
@@ -121,7 +121,7 @@ scenario('a request behind a bare token waits for the mechanism', async (client,
   client.socket.uncork()
   assert.equal(await client.next(), Buffer.alloc(0))
   await client.next()
-  assert.is(host.askers[0]?.principal, 'User:client')
+  assert.is(host.callers[0]?.principal, 'User:client')
 })
 
 scenario('a client logs in again only with the same mechanism', async (client) => {

@@ -7,7 +7,7 @@ import { hostConnections } from '../../../../actors/connection/connection.ts'
 import { createUnread } from '../../../../actors/connection/unread.ts'
 import type { Clock } from '../../../../actors/ports/clock.ts'
 import { type HandlerTable, handlerTable } from '../../../../actors/requests/dispatch.ts'
-import { type Asker, type Handler, handler } from '../../../../actors/requests/handler.ts'
+import { type Caller, type Handler, handler } from '../../../../actors/requests/handler.ts'
 import { systemClock } from '../../../../runtime/system/clock.ts'
 import {
   type Api,
@@ -32,7 +32,7 @@ export const clock: Clock = systemClock
  * once.
  */
 export type World = {
-  askers: Asker[]
+  callers: Caller[]
   begun: string[]
   /** Each call answers one held Heartbeat or Produce request, the oldest first. */
   held: (() => void)[]
@@ -53,9 +53,9 @@ const hold = <T>(host: World, value: T): Promise<T> =>
 const find = handler(
   FindCoordinator,
   { versions: [0, 6], needs: {} },
-  ({ key }, asker, host: Host) => {
+  ({ key }, caller, host: Host) => {
     host.begun.push(`find ${key}`)
-    host.askers.push(asker)
+    host.callers.push(caller)
     if (key === 'refused') refuse('GROUP_AUTHORIZATION_FAILED', 'not this group')
     if (key === 'surprise') throw new Error('a bug')
     return found(0, key === 'big' ? 'x'.repeat(30_000) : key)
@@ -111,7 +111,7 @@ export async function serve(
   const halts: unknown[] = []
   const log = loggedTo(lines)
   const host: Host = {
-    askers: [],
+    callers: [],
     begun: [],
     held: [],
     heartbeat: () => {},

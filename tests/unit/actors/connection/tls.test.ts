@@ -27,7 +27,7 @@ test('requests are answered, small and large ones', async () => {
   )
   find(client, 'x'.repeat(30_000))
   assert.is(correlationOf(await client.next()), 7)
-  assert.is(served.host.askers[0]?.principal, 'User:ANONYMOUS')
+  assert.is(served.host.callers[0]?.principal, 'User:ANONYMOUS')
   await served.close()
 })
 
@@ -46,7 +46,7 @@ for (const [what, certificate, outcome] of [
     find(client)
     const answer = await client.next()
     if (outcome === undefined) assert.is(answer, 'closed')
-    assert.is(served.host.askers[0]?.principal, outcome)
+    assert.is(served.host.callers[0]?.principal, outcome)
     await served.close()
   })
 }

@@ -92,7 +92,7 @@ test('a direct request to a controller may only remove directories from the list
   const set = async (value: string, forwarded: boolean) => {
     const configs = [{ name: 'cordoned.log.dirs', configOperation: 0, value }]
     const resources = [{ resourceType: 4, resourceName: '7', configs }]
-    it.asker.forwarded = forwarded
+    it.caller.forwarded = forwarded
     const answer = await it.ask(IncrementalAlterConfigs, { resources, validateOnly: false })
     return errorName(answer.responses[0]!.errorCode)
   }

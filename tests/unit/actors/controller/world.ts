@@ -16,7 +16,7 @@ import { createImage, type MutableImage } from '../../../../actors/metadata/crea
 import { createReplay } from '../../../../actors/metadata/replay.ts'
 import type { Random } from '../../../../actors/ports/random.ts'
 import { NotLeaderError, type Quorum } from '../../../../actors/quorum/types.ts'
-import type { Asker, Handler } from '../../../../actors/requests/handler.ts'
+import type { Caller, Handler } from '../../../../actors/requests/handler.ts'
 import { silentLogger } from '../../../../runtime/system/logging.ts'
 import type { Api, Request, Response } from '../../../../transport/protocol/api.ts'
 import { errorName } from '../../../../transport/protocol/errors.ts'
@@ -200,7 +200,7 @@ export function world(properties: Record<string, string> = {}) {
     mutationQuotaOf: () => undefined,
     quorum: undefined as unknown as ControllerHost['quorum'],
   } satisfies ControllerHost
-  const asker: Asker = {
+  const caller: Caller = {
     apiVersion: 0,
     correlationId: 7,
     clientId: 'test',
@@ -214,7 +214,7 @@ export function world(properties: Record<string, string> = {}) {
   function ask<A extends Api>(api: A, request: Request<A>, version?: number): Promise<Response<A>> {
     const handler = controllerTable.get(api.key) as Handler<ControllerHost>
     const apiVersion = version ?? handler.versions[1]
-    const answer = handler.answer(request, { ...asker, apiVersion }, host, silentLogger)
+    const answer = handler.answer(request, { ...caller, apiVersion }, host, silentLogger)
     return Promise.resolve(answer) as Promise<Response<A>>
   }
 
@@ -272,7 +272,7 @@ export function world(properties: Record<string, string> = {}) {
     silentSince,
     faults,
     host,
-    asker,
+    caller,
     ask,
     register,
     beat,

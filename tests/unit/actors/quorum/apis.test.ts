@@ -4,7 +4,7 @@ import * as assert from 'uvu/assert'
 import { describeQuorum } from '../../../../actors/apis/55-describe-quorum.ts'
 import { ask } from '../../../../actors/quorum/elections.ts'
 import { FETCH_VERSION, fetchRequest, MetadataFetch } from '../../../../actors/quorum/fetch-wire.ts'
-import type { Asker } from '../../../../actors/requests/handler.ts'
+import type { Caller } from '../../../../actors/requests/handler.ts'
 import type { Api, Request, Response } from '../../../../transport/protocol/api.ts'
 import { type ErrorName, errorName } from '../../../../transport/protocol/errors.ts'
 import { Vote } from '../../../../transport/schemas/52-vote.ts'
@@ -161,7 +161,7 @@ test('FetchSnapshot refuses an unknown snapshot and a wrong position', async () 
   assert.is(await errorOf(0, 0), 'NONE')
 })
 
-const asker: Asker = {
+const caller: Caller = {
   apiVersion: 2,
   correlationId: 1,
   clientId: 'test',
@@ -176,7 +176,7 @@ function describe(world: World, id: number): Response<typeof DescribeQuorum> {
     topics: [{ topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0 }] }],
   }
   const { logger } = quorum!.rpc.replica
-  const answer = describeQuorum.answer(request, asker, { quorum: quorum! }, logger)
+  const answer = describeQuorum.answer(request, caller, { quorum: quorum! }, logger)
   return answer as Response<typeof DescribeQuorum>
 }
 

@@ -1,7 +1,7 @@
 /** Requests of a producer and a consumer for one partition. */
 import { produce } from '../../../../actors/apis/00-produce.ts'
 import { fetch } from '../../../../actors/apis/01-fetch.ts'
-import type { Asker } from '../../../../actors/requests/handler.ts'
+import type { Caller } from '../../../../actors/requests/handler.ts'
 import { type ErrorName, errorName } from '../../../../transport/protocol/errors.ts'
 import { LONG_MAX, ZERO_UUID } from '../../../../transport/protocol/schema.ts'
 import { Produce } from '../../../../transport/schemas/00-produce.ts'
@@ -17,8 +17,8 @@ export const produceTo = (
     acks = -1,
     timeoutMs = 30_000,
     index = 0,
-    asker,
-  }: { acks?: number; timeoutMs?: number; index?: number; asker?: Partial<Asker> } = {},
+    caller,
+  }: { acks?: number; timeoutMs?: number; index?: number; caller?: Partial<Caller> } = {},
 ) =>
   rig.ask(
     node,
@@ -31,7 +31,7 @@ export const produceTo = (
       timeoutMs,
       topicData: [{ name, topicId: ZERO_UUID, partitionData: [{ index, records }] }],
     },
-    asker,
+    caller,
   )
 
 export const fetchFrom = (
@@ -47,7 +47,7 @@ export const fetchFrom = (
     partition = 0,
     sessionEpoch = -1,
     rackId = '',
-    asker,
+    caller,
   }: {
     maxWaitMs?: number
     minBytes?: number
@@ -56,7 +56,7 @@ export const fetchFrom = (
     partition?: number
     sessionEpoch?: number
     rackId?: string
-    asker?: Partial<Asker>
+    caller?: Partial<Caller>
   } = {},
 ) =>
   rig.ask(
@@ -95,7 +95,7 @@ export const fetchFrom = (
       forgottenTopicsData: [],
       rackId,
     },
-    asker,
+    caller,
   )
 
 /** The error code that a producer gets. */

@@ -27,7 +27,7 @@ test('a waiting Produce leaves no waiter and no timer, and its records stay', as
     const timers = rig.clock.pendingTimers()
     const departure = createDeparture()
     for (let i = 0; i < 50; i++) {
-      const options = { timeoutMs: 2_000_000, asker: { departure } }
+      const options = { timeoutMs: 2_000_000, caller: { departure } }
       produceTo(rig, 1, 'orders', batchOf([`${i}`]), options).catch(() => {})
     }
     const staying = produceTo(rig, 1, 'orders', batchOf(['last']), { timeoutMs: 1_000 })
@@ -49,7 +49,7 @@ test('a waiting Fetch, with or without a session, leaves no watcher', async () =
     const timers = rig.clock.pendingTimers()
     const departure = createDeparture()
     for (const sessionEpoch of [-1, 0]) {
-      const options = { maxWaitMs: 300_000, sessionEpoch, asker: { departure } }
+      const options = { maxWaitMs: 300_000, sessionEpoch, caller: { departure } }
       fetchFrom(rig, 1, 'orders', 0, options).catch(() => {})
     }
     assert.is(rig.clock.pendingTimers(), timers + 2)
@@ -67,8 +67,8 @@ test('a request from a closed connection does not wait', async () => {
     const departure = createDeparture()
     departure.over()
     const timers = rig.clock.pendingTimers()
-    produceTo(rig, 1, 'orders', batchOf(['a']), { asker: { departure } }).catch(() => {})
-    fetchFrom(rig, 1, 'orders', 0, { maxWaitMs: 300_000, asker: { departure } }).catch(() => {})
+    produceTo(rig, 1, 'orders', batchOf(['a']), { caller: { departure } }).catch(() => {})
+    fetchFrom(rig, 1, 'orders', 0, { maxWaitMs: 300_000, caller: { departure } }).catch(() => {})
     assert.is(rowOf(rig).commitWaiters.length, 0)
     assert.ok(rig.clock.pendingTimers() <= timers)
   })
@@ -82,8 +82,8 @@ test('a Fetch returns as much as memory allows, and always one batch', async () 
       await produceTo(rig, 1, 'orders', batchOf([value]))
     }
     const sizeAt = async (left: number) => {
-      const asker = { bytesLeft: () => left }
-      const { records } = await fetchedPartition(fetchFrom(rig, 1, 'orders', 0, { asker }))
+      const caller = { bytesLeft: () => left }
+      const { records } = await fetchedPartition(fetchFrom(rig, 1, 'orders', 0, { caller }))
       return records!.length
     }
     const [all, one, two] = [await sizeAt(1e9), await sizeAt(0), await sizeAt(170)]

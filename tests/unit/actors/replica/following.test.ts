@@ -159,8 +159,8 @@ test('a high watermark that was sent during a new election is sent again', async
     assert.is((await produced(rig, 1, batchOf(['a']))).error, 'NONE')
     assert.is(rowAt(rig, 2).highWatermark, 0, 'the next answer tells it')
     let fetches = 0
-    rig.onAnswer = (asker, api, answer) => {
-      if (asker === 2 && api === 'Fetch' && fetches++ === 0) {
+    rig.onAnswer = (caller, api, answer) => {
+      if (caller === 2 && api === 'Fetch' && fetches++ === 0) {
         rig.apply(change(topicId, 0, { leader: 1 }))
       }
       return answer
@@ -216,9 +216,9 @@ test('corrupt-fetch-response: a batch with a flipped bit is dropped and fetched 
     rig.createTopic('orders')
     await rig.clock.advance(600)
     let flips = 3
-    rig.onAnswer = (asker, api, answer) => {
+    rig.onAnswer = (caller, api, answer) => {
       const at = answer.indexOf('sound')
-      if (asker !== 2 || api !== 'Fetch' || at < 0 || flips-- <= 0) return answer
+      if (caller !== 2 || api !== 'Fetch' || at < 0 || flips-- <= 0) return answer
       const flipped = Buffer.from(answer)
       flipped[at]! ^= 1
       return flipped

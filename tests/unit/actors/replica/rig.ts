@@ -15,7 +15,7 @@ import { collectChanges } from '../../../../actors/metadata/delta.ts'
 import type { MetadataImage, PartitionState } from '../../../../actors/metadata/image.ts'
 import type { Logger } from '../../../../actors/ports/logger.ts'
 import type { LogStore } from '../../../../actors/ports/partition-log.ts'
-import type { Asker, Handler } from '../../../../actors/requests/handler.ts'
+import type { Caller, Handler } from '../../../../actors/requests/handler.ts'
 import { writeMetaProperties } from '../../../../runtime/storage/files/meta-properties.ts'
 import { type Directories, openDirectories } from '../../../../runtime/storage/store/directories.ts'
 import { openLogStore } from '../../../../runtime/storage/store/log-store.ts'
@@ -84,19 +84,19 @@ export type Rig = ControllerHooks & {
     schema: A,
     version: number,
     request: Request<A>,
-    asker?: Partial<Asker>,
+    caller?: Partial<Caller>,
   ): Promise<Response<A> | undefined>
   /** -1 means unfenced. */
   fence(brokerId: number, fenced: 1 | -1): void
   /** Can replace every answer from one node to another. */
-  onAnswer: (asker: number, api: string, answer: Buffer) => Buffer
+  onAnswer: (caller: number, api: string, answer: Buffer) => Buffer
   network: ReturnType<typeof memoryNetwork>
   /** Makes a node the leader of the metadata quorum, as far as brokers know. */
   setController(id: number): void
   lastOffset(): number
 }
 
-export const asker = (apiVersion: number, more: Partial<Asker> = {}): Asker => ({
+export const caller = (apiVersion: number, more: Partial<Caller> = {}): Caller => ({
   apiVersion,
   correlationId: 1,
   clientId: 'test',
@@ -190,7 +190,7 @@ export async function withBrokers(
     partition: (name, index = 0) => truth.topicByName(name)!.partition(index)!,
     async ask(id, api, schema, version, request, more) {
       const { host } = nodes.get(id)!.broker
-      const answer = (await api.answer(request, asker(version, more), host, silentLogger)) as never
+      const answer = (await api.answer(request, caller(version, more), host, silentLogger)) as never
       // Decode as the client does, which fails if a field is set that does not exist in the
       // version.
       if (answer === undefined) return undefined

@@ -11,7 +11,7 @@ import type { MetadataImage } from '../../../../actors/metadata/image.ts'
 import type { Log } from '../../../../actors/ports/partition-log.ts'
 import { newPartition } from '../../../../actors/replica/partition.ts'
 import { wakeAllFetches } from '../../../../actors/replica/wake-fetches.ts'
-import { askingItself } from '../../../../actors/requests/asker.ts'
+import { ownCaller } from '../../../../actors/requests/asker.ts'
 import type { AcknowledgementBatch } from '../../../../actors/share-partition/acknowledge.ts'
 import type { ShareFetchOptions } from '../../../../actors/share-partition/fetch.ts'
 import { createShares } from '../../../../actors/share-partition/manager.ts'
@@ -80,7 +80,7 @@ export function leader(configs: Record<string, string>, onAsked = (_: Asked) => 
     writeDeadLetters: async (_, spans) => void letters.push(...spans.flatMap(offsetsOf)),
     halt: (why) => failures.push(why),
   })
-  const client = askingItself(1, 2)
+  const client = ownCaller(1, 2)
   const limits = { maxWaitMs: 0, minBytes: 1, maxBytes: 1e6, maxRecords: 500, batchSize: 500 }
   return {
     ...{ clock, content, replica, asked, letters, failures, transitions },

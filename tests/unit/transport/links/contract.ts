@@ -43,18 +43,18 @@ export function linkContract(test: ReturnType<typeof suite>, network: () => Netw
     const asked = await serving(1, {
       Who: (message, from) => text(`${message} from ${from.nodeId} ${from.incarnationId}`),
     })
-    const asker = await serving(2, {})
-    const answer = await asker.request(1, 'Who', text('hello'), soon)
-    assert.is(String(answer), `hello from 2 ${asker.self.incarnationId}`)
-    assert.type(asked.lastHeard(asker.self), 'number')
-    assert.type(asker.lastHeard(asked.self), 'number')
+    const caller = await serving(2, {})
+    const answer = await caller.request(1, 'Who', text('hello'), soon)
+    assert.is(String(answer), `hello from 2 ${caller.self.incarnationId}`)
+    assert.type(asked.lastHeard(caller.self), 'number')
+    assert.type(caller.lastHeard(asked.self), 'number')
     assert.is(asked.lastHeard({ nodeId: 2, incarnationId: uuid() }), undefined)
   })
 
   test('chunks of a request arrive joined, and those of an answer in order', async () => {
     await serving(1, { Echo: (message) => [message, ...text('!'), Buffer.alloc(0)] })
-    const asker = await serving(2, {})
-    const answer = await asker.request(1, 'Echo', [...text('a'), ...text('b')], soon)
+    const caller = await serving(2, {})
+    const answer = await caller.request(1, 'Echo', [...text('a'), ...text('b')], soon)
     assert.is(String(Buffer.concat(answer)), 'ab!')
   })
 
@@ -70,9 +70,9 @@ export function linkContract(test: ReturnType<typeof suite>, network: () => Netw
         return [message]
       },
     })
-    const asker = await serving(2, {})
-    const first = asker.request(1, 'Held', text('first'), soon)
-    assert.is(String(await asker.request(1, 'Echo', text('second'), soon)), 'second')
+    const caller = await serving(2, {})
+    const first = caller.request(1, 'Held', text('first'), soon)
+    assert.is(String(await caller.request(1, 'Echo', text('second'), soon)), 'second')
     release()
     assert.is(String(await first), 'first')
   })
@@ -85,8 +85,8 @@ export function linkContract(test: ReturnType<typeof suite>, network: () => Netw
         return []
       },
     })
-    const asker = await serving(2, {})
-    const request = asker.request(1, 'Touch', text(''), soon)
+    const caller = await serving(2, {})
+    const request = caller.request(1, 'Touch', text(''), soon)
     assert.is(called, false)
     await request
     assert.is(called, true)
@@ -101,13 +101,13 @@ export function linkContract(test: ReturnType<typeof suite>, network: () => Netw
         }),
       ...echo,
     })
-    const asker = await serving(2, {})
+    const caller = await serving(2, {})
     assert.is(
-      await failure(asker.request(1, 'Silent', text(''), { ...soon, timeoutMs: 30 })),
+      await failure(caller.request(1, 'Silent', text(''), { ...soon, timeoutMs: 30 })),
       'timeout',
     )
     release()
-    await until(() => asker.dropped.unasked === 1)
+    await until(() => caller.dropped.unasked === 1)
   })
 
   test('if a handler fails, its request is refused, and the next one is served', async () => {
@@ -120,34 +120,34 @@ export function linkContract(test: ReturnType<typeof suite>, network: () => Netw
         throw new Error('async')
       },
     })
-    const asker = await serving(2, {})
-    assert.is(await failure(asker.request(1, 'Throws', text(''), soon)), 'refused')
-    assert.is(await failure(asker.request(1, 'Rejects', text(''), soon)), 'refused')
-    assert.is(String(await asker.request(1, 'Echo', text('fine'), soon)), 'fine')
+    const caller = await serving(2, {})
+    assert.is(await failure(caller.request(1, 'Throws', text(''), soon)), 'refused')
+    assert.is(await failure(caller.request(1, 'Rejects', text(''), soon)), 'refused')
+    assert.is(String(await caller.request(1, 'Echo', text('fine'), soon)), 'fine')
     assert.is(network().failures.length, 2)
   })
 
   test('a request to a missing node fails at once', async () => {
-    const asker = await serving(2, {})
-    assert.is(await failure(asker.request(7, 'Echo', text(''), bulk)), 'noResponders')
+    const caller = await serving(2, {})
+    assert.is(await failure(caller.request(7, 'Echo', text(''), bulk)), 'noResponders')
   })
 
   test('a closed node is missing at once, for requests and probes', async () => {
     const asked = await serving(1, echo)
-    const asker = await serving(2, {})
-    assert.is(await asker.probe(asked.self, 5_000), 'alive')
+    const caller = await serving(2, {})
+    assert.is(await caller.probe(asked.self, 5_000), 'alive')
     await asked.close()
-    await until(async () => (await asker.probe(asked.self, 5_000)) === 'noResponders')
-    assert.is(await failure(asker.request(1, 'Echo', text(''), soon)), 'noResponders')
+    await until(async () => (await caller.probe(asked.self, 5_000)) === 'noResponders')
+    assert.is(await failure(caller.request(1, 'Echo', text(''), soon)), 'noResponders')
   })
 
   test('a probe distinguishes the incarnations of a node', async () => {
     const before = await serving(1, echo)
-    const asker = await serving(2, {})
+    const caller = await serving(2, {})
     await before.close()
     const after = await serving(1, echo)
-    await until(async () => (await asker.probe(after.self, 5_000)) === 'alive')
-    await until(async () => (await asker.probe(before.self, 5_000)) === 'noResponders')
+    await until(async () => (await caller.probe(after.self, 5_000)) === 'alive')
+    await until(async () => (await caller.probe(before.self, 5_000)) === 'noResponders')
   })
 
   test('a request for a former incarnation reaches no handler', async () => {
@@ -158,24 +158,24 @@ export function linkContract(test: ReturnType<typeof suite>, network: () => Netw
         return []
       },
     })
-    const asker = await serving(2, {})
+    const caller = await serving(2, {})
     const other = { ...soon, incarnationId: uuid() }
-    assert.is(await failure(asker.request(1, 'Count', text(''), other)), 'noResponders')
+    assert.is(await failure(caller.request(1, 'Count', text(''), other)), 'noResponders')
     assert.is(calls, 0)
     assert.is(asked.dropped.otherIncarnation, 1)
     const right = { ...soon, incarnationId: asked.self.incarnationId }
-    assert.is(await failure(asker.request(1, 'Count', text(''), right)), 'none')
+    assert.is(await failure(caller.request(1, 'Count', text(''), right)), 'none')
     assert.is(calls, 1)
   })
 
   test('requests and answers may have twenty mebibytes', async () => {
     await serving(1, echo)
-    const asker = await serving(2, {})
+    const caller = await serving(2, {})
     const big = randomBytes(20 * 1024 * 1024)
     const answers = await Promise.all([
-      asker.request(1, 'Echo', [big.subarray(0, 5), big.subarray(5)], bulk),
-      asker.request(1, 'Echo', [big.subarray(1_000_000)], bulk),
-      asker.request(1, 'Echo', text('small'), soon),
+      caller.request(1, 'Echo', [big.subarray(0, 5), big.subarray(5)], bulk),
+      caller.request(1, 'Echo', [big.subarray(1_000_000)], bulk),
+      caller.request(1, 'Echo', text('small'), soon),
     ])
     assert.ok(Buffer.concat(answers[0]).equals(big))
     assert.ok(Buffer.concat(answers[1]).equals(big.subarray(1_000_000)))
@@ -188,27 +188,27 @@ export function linkContract(test: ReturnType<typeof suite>, network: () => Netw
       release = () => resolve([])
     })
     await serving(1, { Held: () => held })
-    const asker = await serving(2, {})
+    const caller = await serving(2, {})
     const half = [Buffer.alloc(60 * 1024 * 1024)]
-    const first = asker.request(1, 'Held', half, bulk)
-    assert.is(await failure(asker.request(1, 'Held', half, bulk)), 'overloaded')
+    const first = caller.request(1, 'Held', half, bulk)
+    assert.is(await failure(caller.request(1, 'Held', half, bulk)), 'overloaded')
     release()
     await first
-    assert.is(await failure(asker.request(1, 'Held', half, bulk)), 'none')
+    assert.is(await failure(caller.request(1, 'Held', half, bulk)), 'none')
   })
 
   test('closing a link ends open requests and refuses new ones', async () => {
     await serving(1, { Silent: () => new Promise(() => {}) })
-    const asker = await serving(2, {})
-    const open = failure(asker.request(1, 'Silent', text(''), soon))
+    const caller = await serving(2, {})
+    const open = failure(caller.request(1, 'Silent', text(''), soon))
     const changes: boolean[] = []
-    asker.onChange((up) => changes.push(up))
-    await asker.close()
+    caller.onChange((up) => changes.push(up))
+    await caller.close()
     assert.is(await open, 'closed')
-    assert.is(await failure(asker.request(1, 'Silent', text(''), soon)), 'closed')
+    assert.is(await failure(caller.request(1, 'Silent', text(''), soon)), 'closed')
     assert.equal(changes, [false])
-    assert.is(asker.isUp(), false)
-    assert.is(await asker.probe({ nodeId: 1, incarnationId: uuid() }, 50), 'unknown')
+    assert.is(caller.isUp(), false)
+    assert.is(await caller.probe({ nodeId: 1, incarnationId: uuid() }, 50), 'unknown')
   })
 
   test('a node can send requests to itself', async () => {

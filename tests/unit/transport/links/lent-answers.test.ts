@@ -34,7 +34,7 @@ if (hasNatsServer()) {
         nats: { servers: [server.url] },
       }),
     )
-    const [asked, asker] = links as [Link, Link]
+    const [asked, caller] = links as [Link, Link]
     const used = new Set<ArrayBufferLike>()
     const answer = (message: Buffer) => {
       const room = roomFor(bytes)
@@ -48,7 +48,7 @@ if (hasNatsServer()) {
       while (next < requests) {
         const content = Buffer.alloc(1, next++)
         const options = { timeoutMs: 10_000, lane: 'bulk' } as const
-        const chunks = await asker.request(1, 'Fetch', [content], options)
+        const chunks = await caller.request(1, 'Fetch', [content], options)
         assert.ok(
           Buffer.concat(chunks).equals(Buffer.alloc(bytes, content)),
           `answer ${content[0]}`,

@@ -42,30 +42,30 @@ async function twoNodes(versions: readonly [number, number]) {
       self: { nodeId, incarnationId: `incarnation-${nodeId}` },
       onHandlerError: (name, error) => failures.push(`${name}: ${(error as Error).message}`),
     })
-  const [asker, asked] = [node(1), node(2)]
+  const [caller, asked] = [node(1), node(2)]
   serveApi(asked, Greet, versions, ({ name, times }, { version, from }) => ({
     greeting: `${'hello '.repeat(times)}${name} from ${from.nodeId} in v${version}`,
   }))
   serveApi(asked, Carry, [0, 1], () => carried)
-  await asker.connect()
+  await caller.connect()
   await asked.connect()
-  return { asker, asked: 2, failures }
+  return { caller, asked: 2, failures }
 }
 
 test('a request is answered in its own version', async () => {
-  const { asker } = await twoNodes([0, 2])
+  const { caller } = await twoNodes([0, 2])
   const request = { name: 'Gregor', times: 2 }
-  assert.equal(await call(asker, Greet, 2, 2, request, options), {
+  assert.equal(await call(caller, Greet, 2, 2, request, options), {
     greeting: 'hello hello Gregor from 1 in v2',
   })
-  assert.equal(await call(asker, Greet, 0, 2, { name: 'Grete', times: 1 }, options), {
+  assert.equal(await call(caller, Greet, 0, 2, { name: 'Grete', times: 1 }, options), {
     greeting: 'hello Grete from 1 in v0',
   })
 })
 
 test('a version that is not served is refused', async () => {
-  const { asker, failures } = await twoNodes([0, 1])
-  const refused = call(asker, Greet, 2, 2, { name: 'Gregor', times: 1 }, options)
+  const { caller, failures } = await twoNodes([0, 1])
+  const refused = call(caller, Greet, 2, 2, { name: 'Gregor', times: 1 }, options)
   await refused.then(
     () => assert.unreachable(),
     (error) => {
@@ -77,7 +77,7 @@ test('a version that is not served is refused', async () => {
 })
 
 test('in memory, large byte fields are delivered as the same Buffers, next to any other fields', async () => {
-  const { asker, asked } = await twoNodes([0, 2])
+  const { caller, asked } = await twoNodes([0, 2])
   const sizes = [0, 10, 4095, 4096, 70_000, 1_000_000]
   const loads = [...sizes, ...sizes].map((size, after) => ({
     name: 'n'.repeat(after * 1_000),
@@ -88,7 +88,7 @@ test('in memory, large byte fields are delivered as the same Buffers, next to an
   for (const version of [0, 1]) {
     const sent = { before: 'b', loads, aside: version === 0 ? Buffer.alloc(0) : aside }
     carried = sent
-    const got = await call(asker, Carry, version, asked, { count: 1 }, options)
+    const got = await call(caller, Carry, version, asked, { count: 1 }, options)
     assert.equal(got, sent)
     got.loads.forEach(({ load }, index) => {
       if (load.length >= 4096) assert.is(load, loads[index]!.load)
@@ -97,9 +97,9 @@ test('in memory, large byte fields are delivered as the same Buffers, next to an
 })
 
 test('bytes that are not a request are refused', async () => {
-  const { asker, failures } = await twoNodes([0, 2])
+  const { caller, failures } = await twoNodes([0, 2])
   for (const bytes of ['', '0001', '000001', '0000000547726567']) {
-    await asker.request(2, 'Greet', [Buffer.from(bytes, 'hex')], options).then(
+    await caller.request(2, 'Greet', [Buffer.from(bytes, 'hex')], options).then(
       () => assert.unreachable(),
       (error) => assert.is(error.failure, 'refused'),
     )

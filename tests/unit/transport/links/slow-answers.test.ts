@@ -150,9 +150,9 @@ async function amidAnAnswer() {
     isFirstAnswered: () => isFirstAnswered,
     follower,
     restarted,
-    async isAnsweredSoon(asker: Link): Promise<boolean> {
+    async isAnsweredSoon(caller: Link): Promise<boolean> {
       let answered = false
-      fetch(asker).then(
+      fetch(caller).then(
         () => {
           answered = true
         },

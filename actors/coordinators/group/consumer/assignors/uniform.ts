@@ -35,7 +35,7 @@ export const uniform: Assignor = function* (members) {
     if (uneven.length === 0) break
     yield* each(uneven, level, ({ shares }) => shares.length)
   }
-  for (const plan of plans) yield* carryOut(plan)
+  for (const plan of plans) yield* applyPlan(plan)
   return assignmentsOf(takers)
 }
 
@@ -120,7 +120,7 @@ function level({ slots, shares }: Plan): void {
   for (const share of candidates.slice(0, extras)) resize(share, share.count + 1)
 }
 
-function* carryOut({ slots, shares, takers }: Plan): Steps {
+function* applyPlan({ slots, shares, takers }: Plan): Steps {
   for (const { taker, count } of shares) taker.room = count
   yield* place(slots, takers)
   yield* each(slots, ({ owner, topicId, partition }) => {

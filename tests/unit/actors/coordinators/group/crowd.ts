@@ -4,7 +4,7 @@ import { shareGroupHeartbeat } from '../../../../../actors/apis/76-share-group-h
 import { streamsGroupHeartbeat } from '../../../../../actors/apis/88-streams-group-heartbeat.ts'
 import type { BrokerHost } from '../../../../../actors/apis/hosts/broker.ts'
 import type { Listed } from '../../../../../actors/coordinators/group/consumer/partitions.ts'
-import { askingItself } from '../../../../../actors/requests/asker.ts'
+import { ownCaller } from '../../../../../actors/requests/asker.ts'
 import type { Handler } from '../../../../../actors/requests/handler.ts'
 import { silentLogger } from '../../../../../runtime/system/logging.ts'
 import {
@@ -137,12 +137,12 @@ export async function crowd(
   }
 
   let current = await start()
-  const asker = askingItself(1, 1)
+  const caller = ownCaller(1, 1)
   const send: Send = (handler, api) => async (request) => {
     const frame = Buffer.concat(encodeRequest(api, 1, { correlationId: 1, clientId: 'c' }, request))
     const answer = around(() => {
       const decoded = decodeRequest(api, peekRequestHeader(frame), frame)
-      const found = handler.answer(decoded, asker, current.host, silentLogger)
+      const found = handler.answer(decoded, caller, current.host, silentLogger)
       encodeResponse(api, 1, 1, found as Response<typeof api>)
       return found as Response<typeof api> & { errorCode: number }
     })

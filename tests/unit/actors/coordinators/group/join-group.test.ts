@@ -3,7 +3,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { newMember } from '../../../../../actors/coordinators/group/classic/members.ts'
 import type { Departure } from '../../../../../actors/requests/departure.ts'
-import type { Asker } from '../../../../../actors/requests/handler.ts'
+import type { Caller } from '../../../../../actors/requests/handler.ts'
 import { areAlike } from '../../../../support/hidden-class.ts'
 import { beat, enter, join, joinRequest, leave, settle, subscription, sync } from './members.ts'
 import { coordinated } from './support.ts'
@@ -219,9 +219,9 @@ test('a refused request leaves nothing in memory', async () => {
       return () => void waiting.delete(then)
     },
   }
-  const asker = { apiVersion: 9, clientId: 'c', clientAddress: '/127.0.0.1', departure } as Asker
+  const caller = { apiVersion: 9, clientId: 'c', clientAddress: '/127.0.0.1', departure } as Caller
   const stranger = joinRequest({ memberId: 'made-up' })
-  const refused = await broker.groups.joinGroup(stranger, asker).catch((error) => error.code)
+  const refused = await broker.groups.joinGroup(stranger, caller).catch((error) => error.code)
   assert.is(refused, 'UNKNOWN_MEMBER_ID')
   assert.is(waiting.size, 0)
 })

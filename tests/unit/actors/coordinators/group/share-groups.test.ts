@@ -12,7 +12,7 @@ import { assignSimply } from '../../../../../actors/coordinators/group/share/sim
 import { splitmix32 } from '../../../../../runtime/embedded/kit/splitmix.ts'
 import { errorName } from '../../../../../transport/protocol/errors.ts'
 import { authorizerOf } from '../../../../support/authorizer.ts'
-import { asker } from '../../replica/rig.ts'
+import { caller } from '../../replica/rig.ts'
 import { groupId, shareGroupStage } from './share-support.ts'
 import type { Settings } from './support.ts'
 
@@ -217,7 +217,7 @@ test('each api asks for its rights on the group and on the topic', async () => {
   const s = await withOneMember()
   const { host } = s.coordinator()
   async function errorsWithout(lacking: string, apiKey: number, request: object) {
-    const who = asker(1, { authorizer: authorizerOf((_, right) => right !== lacking) })
+    const who = caller(1, { authorizer: authorizerOf((_, right) => right !== lacking) })
     const answer = await brokerTable.get(apiKey)!.answer(request as never, who, host, host.log)
     const codes = JSON.stringify(answer).matchAll(/"errorCode":(-?[1-9]\d*)/g)
     return Array.from(codes, ([, code]) => errorName(Number(code))).join()

@@ -24,7 +24,7 @@ import type { TopicPartition } from '../../../../../actors/ports/partition-log.t
 import type { Random } from '../../../../../actors/ports/random.ts'
 import type { Replicas } from '../../../../../actors/replica/manager.ts'
 import type { PartitionView } from '../../../../../actors/replica/types.ts'
-import type { Asker, Handler } from '../../../../../actors/requests/handler.ts'
+import type { Caller, Handler } from '../../../../../actors/requests/handler.ts'
 import { silentLogger } from '../../../../../runtime/system/logging.ts'
 import {
   type Api,
@@ -329,7 +329,7 @@ export function broker(on: World, nodeId = 1, settings: Settings = {}, log = sil
       encodeRequest(api, version, { correlationId: 7, clientId }, request),
     )
     const header = peekRequestHeader(frame)
-    const asker: Asker = {
+    const caller: Caller = {
       apiVersion: version,
       correlationId: 7,
       clientId,
@@ -337,9 +337,9 @@ export function broker(on: World, nodeId = 1, settings: Settings = {}, log = sil
       clientAddress: '/127.0.0.1',
       listenerName: 'PLAINTEXT',
       connectionId: 'c',
-    } as Asker
+    } as Caller
     const decoded = decodeRequest(api, header, frame)
-    const answer = (await handler.answer(decoded, asker, host, silentLogger)) as Response<A>
+    const answer = (await handler.answer(decoded, caller, host, silentLogger)) as Response<A>
     assert.equal(failures, [], 'no invariant is broken')
     frame.fill(0xee) // frames are reused, so a handler that kept a part of one has garbage now
     return decodeResponse(api, version, Buffer.concat(encodeResponse(api, version, 7, answer)))

@@ -13,7 +13,7 @@ const collectGarbage = runInNewContext('gc') as () => void
 const asked = (values: number) =>
   ({
     request: { topics: Array.from({ length: values }, () => 0) },
-    asker: { apiVersion: 12, clientId: 'billing', connectionId: '1' },
+    caller: { apiVersion: 12, clientId: 'billing', connectionId: '1' },
     handler: { api: { name: 'Fetch' } },
   }) as unknown as Intercepted
 
