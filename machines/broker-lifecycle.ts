@@ -1,5 +1,5 @@
 /**
- * The life of a broker: it registers, catches up, is unfenced, runs, and hands over before it
+ * The lifecycle of a broker: it registers, catches up, is unfenced, runs, and hands over before it
  * stops.
  *
  * Source: KIP-631 (registration, heartbeats, fencing); states are Kafka's BrokerState.
@@ -37,7 +37,7 @@ export type BrokerLifecycleEvent =
     }
   | { type: 'heartbeatFailed'; token: number; staleBrokerEpoch: boolean }
   | { type: 'readyToUnfence' }
-  /** The broker has news for the controller, so it sends a heartbeat at once. */
+  /** The broker has a change to report to the controller, so it sends a heartbeat at once. */
   | { type: 'newsForController' }
   | { type: 'shutdown'; deadlineMs: number }
 

@@ -6,7 +6,8 @@
  * Out:    the steps of activation and deactivation, and the periodic work. Requests bypass the
  *         chart: while it is `active`, a function turns each request into one batch of records.
  *
- * In the names below, a "term" is the time for which this node is the active controller of an epoch.
+ * In the names below, a "term" is a leader epoch in which this node is the active controller. The
+ * package exports these names, so they stay.
  */
 import { and, assign, not, setup } from 'xstate'
 import { effect } from './effect.ts'

@@ -1,5 +1,5 @@
 /**
- * The life of a share partition: one partition, as its leader serves it to one share group.
+ * The lifecycle of a share partition: one partition, as its leader serves it to one share group.
  *
  * Source: KIP-932; the states are Kafka's SharePartitionState. `verifying` is an addition: Kafka notices
  *         altered offsets only after all members have disconnected, or when a write is refused.

@@ -12,7 +12,10 @@ export type ConfigType =
   | 'class'
   | 'password'
 
-/** Which dynamic values a broker applies. 'internal' means read-only and never described. */
+/**
+ * The mode says which dynamic values a broker applies. 'internal' means read-only and never
+ * described.
+ */
 export type UpdateMode = 'read-only' | 'cluster-wide' | 'per-broker' | 'per-resource' | 'internal'
 
 export type Definition<Name extends string = string> = {

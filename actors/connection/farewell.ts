@@ -1,6 +1,6 @@
 /**
- * Decides which clients should still learn, before the listeners close, that this broker leads
- * nothing any more.
+ * Decides which clients should still learn, before the listeners close, that this broker no longer
+ * leads any partition.
  *
  * Some clients (@platformatic/kafka) refresh their metadata only after NOT_LEADER_OR_FOLLOWER. If
  * the connection simply ends, they keep dialing an address where nobody listens. A Kafka broker

@@ -1,5 +1,5 @@
 /**
- * The place between the requests of clients and their handlers. An embedded cluster uses it to
+ * A hook between the requests of clients and their handlers. An embedded cluster uses it to
  * record requests and to inject faults. Other nodes have no interceptor.
  */
 import type { Api, Request } from '../../transport/protocol/api.ts'

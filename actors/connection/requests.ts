@@ -369,7 +369,9 @@ const takeDone = ({ open }: Row): Open | undefined => (open[0]?.isDone ? open.sh
 const hasRoomForAnswers = ({ socket, throttles }: Row): boolean =>
   throttles === 0 && socket.pendingBytes() < bounds.answerBytes
 
-/** Others had their turn while the connection had no request, so that time counts as a break. */
+/**
+ * Other connections were served while this one had no request, so that time counts as its pause.
+ */
 function noteIdleTime(row: Row, now: number): void {
   if (row.requestBytes > 0 || row.workedMs >= SLICE_MS) return
   row.workedMs = Math.max(0, row.workedMs - (now - row.workedUntil))

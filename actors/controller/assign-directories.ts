@@ -1,6 +1,6 @@
 /**
  * A broker reports in which log directories its replicas lie (KIP-858). A replica in a directory
- * that is not registered has no data that counts. It leaves the ISR, if there are other members,
+ * that is not registered is treated as lost. It leaves the ISR, if there are other members,
  * and no longer leads (S2).
  */
 import type { Request, Response } from '../../transport/protocol/api.ts'

@@ -1,6 +1,6 @@
 /**
  * Remembers which processes of brokers have ended, as probes found. A standby needs this when it
- * becomes active, since the brokers that died with the last controller have sessions in its term.
+ * becomes active, since the brokers that died with the last controller get sessions in its epoch.
  */
 import type { Link } from '../../transport/links/link.ts'
 import type { MetadataImage } from '../metadata/image.ts'
@@ -11,7 +11,9 @@ import type { Registrations } from './registrations.ts'
 const SILENCE_MS = 1_000
 
 export type BrokerProcesses = {
-  /** Ends the sessions of processes that have ended. Call it when a term begins. */
+  /**
+   * Ends the sessions of processes that have ended. Call it when this controller becomes active.
+   */
   endSessions(): void
   gone(brokerId: number, incarnationId: string): void
   noteAlive(brokerId: number, incarnationId: string): void

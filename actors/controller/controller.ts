@@ -76,9 +76,9 @@ export type Controller = QuorumListener & {
   unregistered(brokerId: number): void
   hasSession(brokerId: number, brokerEpoch: number): boolean
   /**
-   * Nothing shows that the broker's process is alive: either its session comes from the start of
-   * this term and not from a heartbeat, or it is silent for longer than a live broker, which
-   * fetches metadata all the time.
+   * Nothing shows that the broker's process is alive: either its session comes from the activation
+   * of this controller and not from a heartbeat, or it is silent for longer than a live broker,
+   * which fetches metadata all the time.
    */
   isSilent(brokerId: number): boolean
   /**

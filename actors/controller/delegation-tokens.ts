@@ -1,6 +1,6 @@
 /**
- * Decides the life of delegation tokens (KIP-48): a token expires unless its owner or a renewer renews it, and
- * no renewal takes it beyond its maximal lifetime.
+ * Creates, renews and expires delegation tokens (KIP-48): a token expires unless its owner or a
+ * renewer renews it, and no renewal takes it beyond its maximal lifetime.
  */
 import { refuse } from '../../transport/protocol/errors.ts'
 import type { MetadataRecord } from '../../transport/records/metadata.ts'

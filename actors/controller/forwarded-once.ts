@@ -7,7 +7,7 @@
  * - A broker gives up after FORWARDED_MS, and the link drops messages that are older than their
  *   attempt. Answers are kept longer than that. Above a limit of bytes, the oldest ones are
  *   dropped.
- * - NOT_CONTROLLER is not a decision, so the next copy is decided anew.
+ * - NOT_CONTROLLER is not a decision, so the next copy is decided again.
  * - The decisions of former controllers are unknown here. A copy that arrives after a change of the
  *   active controller is decided by the committed state, as in Kafka.
  */

@@ -1,7 +1,8 @@
 /**
  * Hosts the registration charts of all brokers in the active controller. Heartbeats go in; changes
- * of registrations, and the leader changes that follow, come out as batches. All of this ends with
- * the term (M4). A new term gives every unfenced broker a fresh session (M6).
+ * of registrations, and the leader changes that follow, come out as batches. All of this ends when
+ * the controller is no longer active (M4). A newly active controller gives every unfenced broker a
+ * fresh session (M6).
  */
 import { match } from 'ts-pattern'
 import {
@@ -29,7 +30,7 @@ export type RegistrationPorts = {
   log: Logger
   /** Called after a broken invariant, to end the node. */
   halt: (why: unknown) => void
-  /** A record could not be appended, so the term ends. */
+  /** A record could not be appended, so the controller must stop being active. */
   fail: (why: unknown) => void
   transitions?: Transitions | undefined
 }
@@ -57,7 +58,9 @@ export type Registrations = {
   gone(brokerId: number, incarnationId: string): void
   /** This incarnation of the broker has sent a heartbeat within the session timeout. */
   hasSession(brokerId: number, brokerEpoch: number): boolean
-  /** The broker was unfenced at the start of this term, and has sent no heartbeat since. */
+  /**
+   * The broker was unfenced when this controller became active, and has sent no heartbeat since.
+   */
   hasNoHeartbeat(brokerId: number): boolean
   end(): void
 }

@@ -1,6 +1,6 @@
 /**
  * Notices whether this process ran on time. After a stall of the event loop, heartbeats wait in its
- * queues, so missing ones say nothing about their senders (M6).
+ * queues, so a missing heartbeat does not show that its broker has failed (M6).
  */
 import type { Clock } from '../ports/clock.ts'
 

@@ -7,8 +7,8 @@ import type { Clock } from '../ports/clock.ts'
 import type { Logger } from '../ports/logger.ts'
 
 /**
- * What a chart decides about, under Kafka's names: `{ topic, partition }`, `{ groupId, memberId }`.
- * It is empty if a node runs the chart only once.
+ * Identifies the subject of a chart by Kafka's names: `{ topic, partition }`, `{ groupId, memberId
+ * }`. It is empty if a node runs the chart only once.
  */
 export type Entity = Readonly<Record<string, string | number>>
 
@@ -25,7 +25,7 @@ export type Transition = {
   /** null when the actor begins. */
   from: StateValue | null
   to: StateValue
-  /** Absent while the chart goes on. After `error`, the state is unchanged and the node ends. */
+  /** Absent while the chart is running. After `error`, the state is unchanged and the node ends. */
   status?: 'done' | 'stopped' | 'error'
 }
 

@@ -28,7 +28,7 @@ export type LoadedSnapshot = {
   batches: Iterable<MetadataRecord[]>
 }
 
-/** A listener hears everything once and in order (R8). */
+/** A listener gets every event once and in order (R8). */
 export type QuorumListener = {
   handleCommit(batch: CommittedBatch): void
   /**
@@ -39,7 +39,8 @@ export type QuorumListener = {
   handleLoadSnapshot(snapshot: LoadedSnapshot): Iterator<unknown> | undefined
   /**
    * There is a new epoch, or a new leader of the current one. If this replica leads, the listener
-   * hears of it only after all records of earlier epochs (R15). It hears at once when that ends.
+   * is notified only after all records of earlier epochs (R15). It is notified at once when the
+   * leadership ends.
    */
   handleLeaderChange(leader: LeaderAndEpoch): void
 }

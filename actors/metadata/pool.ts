@@ -6,7 +6,8 @@ import { invariant } from '../common/invariant.ts'
 
 export type Pool<T extends number | string> = {
   /**
-   * @returns the id of an equal list. The list lives until it was released as often as it was taken
+   * @returns the id of an equal list. The list is kept until it was released as often as it was
+   * taken
    */
   take(list: readonly T[]): number
   /** @returns true if nobody uses the list any more, so that its id may be given to another one */

@@ -1,7 +1,7 @@
 /**
  * The contents of the image, and the functions that change them. Every change can be undone: an
- * open journal receives the way back, and a snapshot in progress hears of a topic's change
- * beforehand.
+ * open journal records how to revert it, and a snapshot in progress is notified before a topic
+ * changes.
  */
 
 import type { RecordOf } from '../../transport/records/metadata.ts'

@@ -1,11 +1,11 @@
 /**
  * Probes other nodes a few times a second and tells which processes have ended. A node has one
  * prober: the active controller watches brokers, voters watch their leader. Standby controllers
- * watch both, so that they have heard everyone by the time they take over.
+ * watch both, so that they know which nodes run when they take over.
  *
- * A node that was just heard is not probed, because its messages prove that it lives. Of two nodes
- * that watch each other, only one has to ask. If a request finds nobody, its target is probed at
- * once.
+ * A node whose message has just arrived is not probed, because the message proves that it runs. If
+ * two nodes watch each other, only one has to probe. If a request finds nobody, its target is
+ * probed at once.
  *
  * While a node is suspected, all targets are probed at every tick, even if the last probe is still
  * unanswered: a probe that was under way when its target ended is never answered, and waiting for
@@ -28,8 +28,8 @@ export type ProberOf = {
   clock: Clock
   random: Pick<Random, 'below'>
   /**
-   * Nodes that are probed while one is suspected. Their answers show that this node can hear
-   * others.
+   * Nodes that are probed while one is suspected. Their answers show that messages of others reach
+   * this node.
    */
   witnesses?(): Iterable<Endpoint>
   intervalMs: number

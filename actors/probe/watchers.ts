@@ -1,4 +1,7 @@
-/** The watchers of a prober: which nodes each wants to know about, and what it was told of them. */
+/**
+ * The watchers of a prober: the nodes that each one watches, and the deaths that were reported to
+ * it.
+ */
 import type { Endpoint } from '../../transport/links/link.ts'
 
 export type Watched = {
@@ -25,7 +28,7 @@ export type Watchers = {
   /** Asks each watcher for its targets, and calls `found` with each of them. */
   choose(found: (target: Endpoint) => void): void
   wants(incarnationId: string): boolean
-  /** How long the least patient watcher lets the target be silent. */
+  /** The shortest time for which a watcher lets the target be silent. */
   silenceMsMax(target: Endpoint, otherwiseMs: number): number
   /** Tells those that want to know about the target and were not told yet. */
   notifyDead(target: Endpoint): void

@@ -1,7 +1,7 @@
 /**
  * Tells listeners which batches are committed, in order, and who leads (R8, R15).
  *
- * Listeners hear of a new batch in the turn of the event loop that commits it. A listener that is
+ * Listeners get a new batch in the turn of the event loop that commits it. A listener that is
  * far behind gets its batches in slices, so that the loop can do other work in between. If the log
  * starts above its position, it gets the snapshot first. Listeners may load a snapshot one batch at
  * a time, because 20,000 partitions take more than a tenth of a second.
@@ -58,7 +58,7 @@ export function createDelivery(ports: {
   running: () => boolean
   highWatermark: () => number
   /**
-   * `startOffset` is set if this replica leads. Listeners hear of that only after all batches below
+   * `startOffset` is set if this replica leads. Listeners are notified only after all batches below
    * it.
    */
   leader: () => LeaderAndEpoch & { startOffset: number | undefined }

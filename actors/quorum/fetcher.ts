@@ -66,7 +66,7 @@ export function createFetcher(
     const { leaderId, leaderEpoch: epoch } = currentLeader
     const { state, context } = replica.role()
     const isKnown = state === 'follower' && epoch === context.epoch && leaderId === context.leaderId
-    // Every answer names the leader. Tell the chart only if that is news.
+    // Every answer names the leader. Tell the chart only if it does not know that yet.
     if (epoch >= 0 && !isKnown) replica.send({ type: 'learned', leaderId, epoch, fromId })
   }
 
@@ -80,7 +80,8 @@ export function createFetcher(
       if (!isCurrent()) return 'failed'
     }
     if (replica.role().context.isSuspect && !log.isSuspect()) replica.send({ type: 'refetched' })
-    // Keep the long poll short, so that a leader without news does not look like a silent one.
+    // Keep the long poll short, so that a leader without new records does not look like a silent
+    // one.
     const maxWaitMs = Math.min(FETCH_MAX_WAIT_MS, Math.floor(config.fetchTimeoutMs / 2))
     const request = fetchRequest(replica, { epoch, maxWaitMs })
     // Give up on an answer well before the fetch timeout, so that one lost answer costs no

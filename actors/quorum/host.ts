@@ -1,6 +1,6 @@
 /**
  * Assembles the replica of the metadata quorum of one node: log, chart, elections, fetches, and the
- * listeners that hear what is committed and who leads.
+ * listeners for commits and leader changes.
  *
  * Source: KIP-595, 630, 853, 996. An error in the chart, the disk or a listener ends the node.
  */

@@ -16,7 +16,7 @@ export type Parked = {
 
 export type ParkedFetches = {
   park(fetch: Parked, maxWaitMs: number): void
-  /** Answers the fetches for which this state of the log has news. */
+  /** Answers the fetches that lack records or the high watermark of this state of the log. */
   wake(endOffset: number, highWatermark: number): void
   wakeAll(): void
 }

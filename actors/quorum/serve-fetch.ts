@@ -2,7 +2,7 @@
  * Serves Fetch for the metadata log. A node that does not lead answers with the leader it knows.
  *
  * Source: KIP-595, 630. Records are sent before they are committed, and before the leader has
- * synced them, because only a majority counts. A fetch without news waits.
+ * synced them, because only a majority counts. A fetch waits if the answer would tell nothing new.
  */
 import type { Endpoint } from '../../transport/links/link.ts'
 import type { Request } from '../../transport/protocol/api.ts'

@@ -1,6 +1,6 @@
 /**
  * Hosts the replica charts of one broker. The chart is provided once. While no timer of a replica
- * runs, it is only a row; the next event creates its actor again.
+ * runs, only its state is kept; the next event creates its actor again.
  */
 
 import {

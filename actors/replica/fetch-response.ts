@@ -1,6 +1,6 @@
 /**
- * Hands the partitions of a leader's answer on, and decides for each when it is fetched again.
- * Ignores data for an earlier leadership or offset.
+ * Passes each partition of a leader's answer to its replica, and decides for each when it is
+ * fetched again. Ignores data for an earlier leadership or offset.
  */
 import { giveBack } from '../../transport/message-memory.ts'
 import type { Response } from '../../transport/protocol/api.ts'

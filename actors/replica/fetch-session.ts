@@ -1,10 +1,10 @@
 /**
  * The fetch sessions of a broker: which partitions a client fetches, what it already knows, and
- * which partitions have news. An answer omits partitions without news.
+ * which partitions have changed. An answer omits the others.
  *
  * Source: KIP-227. The cache is bounded (max.incremental.fetch.session.cache.slots). If it is full,
  *         a client fetches without a session. A session keeps a set of the entries that may have
- *         news, which appends and high watermarks add to. So the cost of a fetch depends on the
+ * changed, which appends and high watermarks add to. So the cost of a fetch depends on the
  *         partitions that it returns, not on those that it watches.
  */
 import { KafkaError } from '../../transport/protocol/errors.ts'
@@ -204,8 +204,8 @@ function updatePartition(session: FetchSession, requested: FetchPartition): void
   }
   let entry = partitions.get(requested.partition)
   if (entry === undefined) {
-    // `...wish` must be last. Otherwise Node 20 gives each entry a hidden class of its own, which
-    // is slow to read.
+    // `...requested` must be last. Otherwise Node 20 gives each entry a hidden class of its own,
+    // which is slow to read.
     entry = { session, at: undefined, sentHighWatermark: -2, sentLogStartOffset: -2, ...requested }
     partitions.set(requested.partition, entry)
     session.size++

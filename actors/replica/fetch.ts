@@ -63,7 +63,7 @@ type Ports = {
 export function createFetches(ports: Ports) {
   const { clock, sessions, find, missing, followerFetched, chooseReplica } = ports
 
-  /** Finds the partition of an entry, and subscribes the entry to its news. */
+  /** Finds the partition of an entry, and subscribes the entry to its changes. */
   function rowOf(entry: FetchEntry): Partition | undefined {
     if (entry.at !== undefined && !entry.at.removed) return entry.at
     if (entry.at !== undefined) unwatch(entry.at, entry)

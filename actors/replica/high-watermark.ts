@@ -1,5 +1,6 @@
 /**
- * The arithmetic of the high watermark: up to which offset do all replicas that count have the log?
+ * Computes the high watermark: the offset up to which all replicas that the leader waits for have
+ * the log.
  *
  * Source: Kafka's Partition (maybeIncrementLeaderHW), KIP-497 for the maximal ISR, KIP-966 for the
  *         high watermark that stands still below min ISR.

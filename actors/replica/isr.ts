@@ -1,6 +1,5 @@
 /**
- * Decides who is in sync: what a fetch says about a follower, who may join the ISR, and who must
- * leave it.
+ * Tracks the fetches of followers, and decides which ones may join the ISR and which must leave it.
  *
  * Source: Kafka's Replica and Partition; KIP-497, KIP-841 (no fenced or stopping members), KIP-903
  *         (the broker epoch of the fetch is the registered one).

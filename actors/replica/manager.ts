@@ -1,5 +1,5 @@
 /**
- * The replicas of one broker: the entrance for metadata changes, appends, fetches and other
+ * The replicas of one broker: the entry point for metadata changes, appends, fetches and other
  * requests. It connects the parts that do the work.
  */
 

@@ -1,5 +1,5 @@
 /**
- * One replica as a row: the data of a partition that this broker leads or follows. The functions of
+ * The data of one replica, which is a partition that this broker leads or follows. The functions of
  * this folder change it; its chart decides its role.
  *
  * There are many rows, so lists that most rows never need are created on first use.
@@ -37,7 +37,7 @@ export type FetchPartition = {
 
 export type FetchEntry = FetchPartition & {
   readonly session: FetchSession
-  /** The partition that the entry gets news from. */
+  /** The partition whose changes the entry is subscribed to. */
   at: Partition | undefined
   /** The values in the last answer, which need not be repeated. */
   sentHighWatermark: number
@@ -63,7 +63,7 @@ export type FetchSession = {
   reads: ReaderKind
   readonly usesTopicIds: boolean
   readonly entries: Map<string, Map<number, FetchEntry>>
-  /** Entries that may have news, the longest waiting first. */
+  /** Entries whose partitions may have changed, the longest waiting first. */
   readonly dirty: Set<FetchEntry>
   parked: ParkedFetch | undefined
   lastFetchMs: number
@@ -108,7 +108,7 @@ export type Partition = TopicPartition & {
   /** Fetches that wait for an append, and fetches that wait for the high watermark. */
   replicaFetches: Set<FetchEntry>
   consumerFetches: Set<FetchEntry>
-  /** The share groups that read here. They get the same news as consumers. */
+  /** The share groups that read here. They are woken by the same changes as consumers. */
   sharePartitions: Set<{ wake(): void }> | undefined
   /** The topic was deleted, or replaced by one with the same name. */
   removed: boolean

@@ -1,4 +1,4 @@
-/** How far a partition may be read, and by whom. */
+/** Computes how far each kind of reader may read a partition. */
 import type { Log } from '../ports/partition-log.ts'
 
 type Committed = { readonly highWatermark: number; readonly log: Log | undefined }

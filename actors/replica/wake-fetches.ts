@@ -1,5 +1,5 @@
 /**
- * Wakes fetches that wait at this broker for news of a partition. They are answered in the same
+ * Wakes fetches that wait at this broker for a change of a partition. They are answered in the same
  * turn.
  */
 import type { FetchEntry, FetchSession, Partition } from './partition.ts'

@@ -1,4 +1,7 @@
-/** The way from a broker to another one, or to itself. `actors/broker/ask-broker.ts` implements it. */
+/**
+ * Sends a request from a broker to another one, or to itself. `actors/broker/ask-broker.ts`
+ * implements it.
+ */
 import type { Api, Request, Response } from '../../transport/protocol/api.ts'
 
 /** Rejects with a LinkError if there is no answer. */

@@ -1,4 +1,4 @@
-/** The way from a node to the active controller. */
+/** Sends the requests of a node to the active controller. */
 import type { Api, Request, Response } from '../../transport/protocol/api.ts'
 import type { Caller } from './handler.ts'
 

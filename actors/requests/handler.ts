@@ -17,7 +17,7 @@ import type { Login } from '../security/login.ts'
 import { type Budget, checkEntries } from './budget.ts'
 import type { Departure } from './departure.ts'
 
-/** The sender of a request: its header, principal and connection. */
+/** The sender of a request: its header, principal and connection. Kafka calls it RequestContext. */
 export type Caller = Requester & {
   apiVersion: number
   correlationId: number

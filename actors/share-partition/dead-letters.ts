@@ -1,8 +1,9 @@
 /**
  * Writes rejected records, and those at their delivery limit, to the dead-letter topic of their group.
  *
- * Source: KIP-1191. As in Kafka, the records are archived even if the topic is unusable, so that the
- *         queue goes on. Only the broker's log reports that. After a lost answer or a leader change, a
+ * Source: KIP-1191. As in Kafka, the records are archived even if the topic is unusable, so that
+ * deliveries continue. Only the broker's log reports that. After a lost answer or a leader change,
+ * a
  *         letter may be written twice.
  */
 import { LinkError } from '../../transport/links/link.ts'

@@ -1,6 +1,6 @@
 /**
- * The partition leader's part of share groups: the entrance for ShareFetch and ShareAcknowledge. It
- * connects sessions, share partitions and deliveries.
+ * The partition leader's part of share groups: the entry point for ShareFetch and ShareAcknowledge.
+ * It connects sessions, share partitions and deliveries.
  *
  * Source: Kafka's SharePartitionManager. A leader does not know the members of a group, only their
  *         sessions.

@@ -1,4 +1,4 @@
-/** Questions about one share partition, which all parts of this folder ask. */
+/** Checks of one share partition that all parts of this folder use. */
 import { type ErrorName, KafkaError } from '../../transport/protocol/errors.ts'
 import { type Log, StorageError } from '../ports/partition-log.ts'
 import { leaderLog } from '../replica/partition.ts'

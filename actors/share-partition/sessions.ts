@@ -1,6 +1,7 @@
 /**
- * Share sessions: the partitions that a member fetches from this broker. Epoch 0 opens a session, each
- * ShareFetch and ShareAcknowledge counts on, and -1 closes it. The end of its connection closes it, too.
+ * Share sessions: the partitions that a member fetches from this broker. Epoch 0 opens a session,
+ * each ShareFetch and ShareAcknowledge raises the epoch by one, and -1 closes it. The end of its
+ * connection closes it, too.
  *
  * Source: KIP-932. Unlike fetch sessions, they are never evicted.
  */

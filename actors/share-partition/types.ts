@@ -1,4 +1,4 @@
-/** Share partitions and share sessions as rows. The functions of this folder change them. */
+/** The data of share partitions and share sessions. The functions of this folder change them. */
 import type { ActorRefFrom } from 'xstate'
 import type { sharePartition } from '../../machines/share-partition.ts'
 import type { ErrorName } from '../../transport/protocol/errors.ts'

@@ -1,4 +1,6 @@
-/** Writes what clients need to use a cluster that `samsa start --security` has started. */
+/**
+ * Writes the files that clients need to use a cluster that `samsa start --security` has started.
+ */
 import { writeFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import type { Cluster } from '../embedded/cluster/type.ts'

@@ -1,4 +1,4 @@
-/** Asks several brokers for what each of them knows, and takes the first answer. */
+/** Asks several brokers a question that any of them can answer, and takes the first answer. */
 import { KafkaError } from '../../transport/protocol/errors.ts'
 import type { Timer, Timers } from '../../transport/timers.ts'
 

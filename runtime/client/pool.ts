@@ -15,7 +15,7 @@ export type Pool = {
   /** @throws KafkaError if the client is closed */
   at(address: Address): Connection
   /**
-   * Asks any broker, first those that have answered before and owe no answer.
+   * Asks any broker, first those that have answered before and have no open request.
    *
    * @param others further addresses
    * @throws NobodyAnswers, or KafkaError if one of them refuses

@@ -1,4 +1,4 @@
-/** How many characters to insert, remove or replace (Levenshtein). */
+/** Counts the characters to insert, remove or replace (Levenshtein). */
 export function editDistance(a: string, b: string): number {
   /** The distances from the part of `a` so far to each beginning of `b`. */
   let distances = Array.from({ length: b.length + 1 }, (_, length) => length)

@@ -1,4 +1,4 @@
-/** Adds to a message about a configuration where it stands in its file, and what is probably wrong there. */
+/** Adds the file, the line and the likely mistake to a message about a configuration. */
 import { subjectOf } from './config-error.ts'
 import type { Property } from './properties.ts'
 

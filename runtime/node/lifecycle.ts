@@ -1,4 +1,4 @@
-/** How a node ends: killed, by a failure, or stopped cleanly. */
+/** Ends a node: by a kill, after a failure, or by a clean stop. */
 import type { Logger } from '../../actors/ports/logger.ts'
 import { StorageError } from '../../actors/ports/partition-log.ts'
 import { UserError } from '../system/user-error.ts'

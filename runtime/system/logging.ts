@@ -1,5 +1,6 @@
 /**
- * Where a node logs to: JSON lines for machines, short lines for people at a terminal.
+ * Creates the logger of a node: it writes JSON lines for machines, short lines for people at a
+ * terminal.
  *
  * Written by a stream in this thread: pino's transports look for worker files that a bundle lacks.
  * Most tests log nothing, so pino is loaded for the first logger, and colours for the first line.

@@ -1,4 +1,4 @@
-/** How many files and sockets this process may have open. */
+/** Finds out how many files and sockets this process may have open. */
 import { readFileSync } from 'node:fs'
 
 /** Read at once: when no more files can be opened, this file cannot be read either. */

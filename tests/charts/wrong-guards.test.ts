@@ -22,7 +22,7 @@ type Case = {
   guard: string
   answer: boolean
   play(): Promise<unknown>
-  /** What the client sees with the real guard, and with the wrong one. */
+  /** The result for the client with the real guard, and with the wrong one. */
   sees: [unknown, unknown]
 }
 

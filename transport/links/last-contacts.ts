@@ -1,4 +1,7 @@
-/** The time at which each incarnation was last heard, for a limited number of incarnations. */
+/**
+ * Remembers when the last message of each incarnation arrived, for a limited number of
+ * incarnations.
+ */
 import { type Endpoint, senderKey } from './link.ts'
 
 const INCARNATIONS_MAX = 4096

@@ -1,7 +1,7 @@
 /**
  * Every API of Kafka 4.4.0 that has versions left, by key. Keys 4 to 7 are gone since 4.0.
  *
- * Which of them a node offers, and in which versions, is not said here.
+ * The tables of handlers decide which of them a node offers, and in which versions.
  */
 import type { Api } from '../protocol/api.ts'
 import { Produce } from './00-produce.ts'

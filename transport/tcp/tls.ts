@@ -1,6 +1,6 @@
 /**
- * Encrypts the accepted connections of a listener. Node's TLS server shakes hands with them; it listens
- * nowhere itself.
+ * Encrypts the accepted connections of a listener. Node's TLS server does the handshakes, but does
+ * not listen on a port.
  */
 
 import type { Socket } from 'node:net'

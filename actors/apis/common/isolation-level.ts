@@ -1,4 +1,7 @@
-/** How far a consumer reads: up to the high watermark, or up to the last stable offset (KIP-98). */
+/**
+ * The isolation level says how far a consumer reads: up to the high watermark, or up to the last
+ * stable offset (KIP-98).
+ */
 import { refuse } from '../../../transport/protocol/errors.ts'
 
 /** @throws KafkaError UNKNOWN_SERVER_ERROR for any other level, as in Kafka */

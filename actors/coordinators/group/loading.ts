@@ -1,4 +1,4 @@
-/** How a group coordinator loads and unloads a partition of `__consumer_offsets`. */
+/** Loads and unloads a partition of `__consumer_offsets` for the group coordinator. */
 
 import { prefixOf } from '../base/prefix.ts'
 import type { Kind } from '../base/shard.ts'

@@ -1,6 +1,6 @@
 /**
  * Offsets that a producer commits in a transaction, for the groups of one partition (KIP-98, KIP-447). They are
- * in the log at once, and count when the transaction is committed (T8).
+ * in the log at once, and take effect when the transaction is committed (T8).
  */
 import { type ErrorName, refuse } from '../../../transport/protocol/errors.ts'
 import type { VerificationGuard } from '../../ports/partition-log.ts'

@@ -45,14 +45,14 @@ export type GroupCoordinator = {
   leaveGroup(groupId: string, leavers: Leaver[]): Promise<{ left: Left[]; error: ErrorName }>
   /** Returns an error for each offset, in their order. */
   commitOffsets(request: CommitRequest, apiVersion: number): ErrorName[] | Promise<ErrorName[]>
-  /** The offsets count when the transaction is committed. */
+  /** The offsets take effect when the transaction is committed. */
   commitInTransaction(request: TransactionalCommit): ErrorName[] | Promise<ErrorName[]>
   checkFetcher(fetcher: Fetcher): void
   /** @param wanted null: all offsets of the group */
   fetchOffsets(groupId: string, wanted: (OffsetKey & { topicId: string })[] | null): FetchedOffset[]
   /**
-   * A transaction has ended, and its marker is committed in this partition of `__consumer_offsets`. Its offsets
-   * count from then on, or are dropped. Resolves when that is so.
+   * A transaction has ended, and its marker is committed in this partition of `__consumer_offsets`.
+   * Its offsets take effect, or are dropped. Resolves when that is so.
    */
   endTransaction(partition: number, of: EndedTransaction): Promise<void>
   /** Returns an error for each key, in their order. */

@@ -42,8 +42,8 @@ function find(env: Environment, transactionalId: string): EntryScope {
 }
 
 /**
- * Calls `act` as soon as the id is free. Of several waiting requests, the first one begins the next step, and the
- * others wait on. So `act` must begin its step before it waits for anything.
+ * Calls `act` as soon as the id is free. If several requests wait, the first one begins the next
+ * step, and the others keep waiting. So `act` must begin its step before it waits for anything.
  *
  * @throws KafkaError if the id is unknown, or busy for long
  */

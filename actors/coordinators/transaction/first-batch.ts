@@ -40,7 +40,10 @@ const guardOf = (
   baseSequence: number,
 ) => log?.startVerification({ ...producer, baseSequence, raisesEpoch: !verifyOnly })
 
-/** The partition must be refused even if this broker leads it at the append, since nobody has asked for it. */
+/**
+ * The partition must be refused even if this broker leads it at the append, since the coordinator
+ * was not asked about it.
+ */
 const notLed = ({ role, topic, partition }: Partition): KafkaError =>
   new KafkaError(
     role === 'offline' ? 'KAFKA_STORAGE_ERROR' : 'NOT_LEADER_OR_FOLLOWER',

@@ -17,7 +17,7 @@ export type ProducerIds = {
 }
 
 const TIMEOUT_MS = 5_000
-/** Which share of a block is used before the next one is requested. */
+/** The next block is requested when this share of the current one is used. */
 const PREFETCH_AT = 0.9
 
 export function createProducerIds({ nodeId, brokerEpoch, controller }: Ports): ProducerIds {

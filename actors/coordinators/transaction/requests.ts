@@ -91,8 +91,8 @@ export const addPartitions = (
   })
 
 /**
- * A partition counts when its record is committed. Otherwise a new coordinator might not know it, and would never
- * end the transaction there.
+ * A partition belongs to the transaction when its record is committed. Otherwise a new coordinator
+ * might not know it, and would never end the transaction there.
  *
  * @returns for each partition, whether the producer may write to it now
  */

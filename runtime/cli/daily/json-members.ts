@@ -1,4 +1,6 @@
-/** Finds in the text of a JSON object what `JSON.parse` loses: repeated names, and digits. */
+/**
+ * Scans the text of a JSON object for repeated names and for digits that `JSON.parse` would lose.
+ */
 
 const string = String.raw`"[^"\\]*(?:\\.[^"\\]*)*"`
 const structure = new RegExp(String.raw`${string}|[{}[\]:,]`, 'g')

@@ -1,4 +1,4 @@
-/** Places in a topic, as a user types them: an offset, a time, or one of its ends. */
+/** Parses a position in a topic, as a user types it: an offset, a time, or one of its ends. */
 import type { Client } from '../../client/client.ts'
 import { type From, rangeOf } from '../../client/records.ts'
 import { parseDuration } from '../../embedded/kit/common/duration.ts'

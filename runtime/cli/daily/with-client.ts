@@ -1,4 +1,6 @@
-/** The frame of the daily commands: a client for the time of one command, and errors in one line. */
+/**
+ * Runs a daily command with a client that is closed afterwards, and reports an error in one line.
+ */
 import { KafkaError } from '../../../transport/protocol/errors.ts'
 import { type Client, openClient } from '../../client/client.ts'
 import { printable } from '../../system/printable.ts'

@@ -1,6 +1,7 @@
 /**
  * Connects the kit's own client to the sockets of the brokers. The addresses that brokers advertise are
- * for other clients: behind a port mapping, they lead nowhere from this process, or to a stranger.
+ * for other clients: behind a port mapping, this process cannot reach them, or reaches another
+ * program.
  */
 import type { Dial } from '../../client/dial.ts'
 import type { Member } from './member.ts'

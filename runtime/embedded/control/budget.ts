@@ -1,6 +1,6 @@
 /**
- * What a request to the control port may cost. The brokers share its heap and its event loop, and
- * two bytes of JSON can become an object of sixty.
+ * Limits the cost of a request to the control port. The brokers share its heap and its event loop,
+ * and two bytes of JSON can become an object of sixty.
  */
 const MEBIBYTE = 1024 * 1024
 
@@ -19,7 +19,7 @@ export const limits = {
   partitions: 1_000,
   rules: 1_000,
   configurations: 1_000,
-  /** Of all rules: one for each operation on each resource. */
+  /** ACLs in all rules together. A rule has one for each operation on each resource. */
   acls: 10_000,
   /** Names, in all records together. */
   headers: 100_000,

@@ -1,5 +1,5 @@
 /**
- * Freezes a node as SIGSTOP does: nothing of it runs, and everything that happens to it waits. Clients
+ * Freezes a node as SIGSTOP does: none of its code runs, and its events are queued. Clients
  * and other nodes notice only that it is silent.
  */
 import type { Clock } from '../../../actors/ports/clock.ts'

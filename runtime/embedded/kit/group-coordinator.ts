@@ -1,4 +1,6 @@
-/** Tells a test that waits for a group in vain what has happened to its coordinator. */
+/**
+ * Describes the state of a group's coordinator, for the error of a test whose wait has timed out.
+ */
 import { partitionOf } from '../../../actors/coordinators/base/partition.ts'
 import { OFFSETS_TOPIC } from '../../../actors/coordinators/group/types.ts'
 import type { MetadataImage } from '../../../actors/metadata/image.ts'

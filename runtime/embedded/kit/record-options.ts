@@ -34,7 +34,7 @@ export const content = (): Shape<Content> =>
 
 export const offset = (): Shape<number> => numeral(whole(0, Number.MAX_SAFE_INTEGER))
 
-/** Of the records that `deleteRecords` leaves. As in Kafka, -1 stands for the high watermark. */
+/** The first offset that `deleteRecords` keeps. As in Kafka, -1 stands for the high watermark. */
 export const firstOffset = (): Shape<number> => numeral(whole(-1, Number.MAX_SAFE_INTEGER))
 
 /** KafkaJS takes null for "any partition". */

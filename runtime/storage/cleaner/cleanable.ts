@@ -1,6 +1,6 @@
 /**
- * Which part of a log compaction may clean now: whole segments below the limit, but never the
- * active one.
+ * Finds the part of a log that compaction may clean now: whole segments below the limit, but never
+ * the active one.
  *
  * Source: Kafka's LogCleanerManager; KIP-58 (min.compaction.lag.ms), KIP-354
  *         (max.compaction.lag.ms).

@@ -1,7 +1,7 @@
 /**
  * Finds out how far a log reached before its bytes were damaged. A crash damages only the last
- * write. If intact batches follow damaged ones, the disk has lost data, and these batches show how
- * much the log held (S2).
+ * write. If intact batches follow damaged ones, the disk has lost data, and these batches show
+ * where the log ended (S2).
  */
 import {
   batchSize,

@@ -15,7 +15,7 @@ import { TEMPORARY } from '../files/small-files.ts'
 import { offsetName, type Segment } from '../segment/segment.ts'
 import type { LogState } from './state.ts'
 
-/** A disk that damages a log again and again must not fill up. The oldest find goes first. */
+/** A disk that damages a log again and again must not fill up. The oldest file is deleted first. */
 export const FINDS_MAX = 8
 
 const SET_ASIDE = /^set-aside-(\d+)-\d{20}\.batches$/

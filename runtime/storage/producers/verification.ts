@@ -1,6 +1,7 @@
 /**
- * The producers whose first batch of a transaction waits for the word of their coordinator. That word is out of
- * date as soon as a marker is stored, so the log itself checks at the append (T1, T6).
+ * Tracks the producers whose first batch of a transaction waits for the verification by their
+ * coordinator. A verification is out of date as soon as a marker is stored, so the log itself
+ * checks at the append (T1, T6).
  *
  * Source: KIP-890; Kafka's VerificationGuard and VerificationStateEntry.
  */

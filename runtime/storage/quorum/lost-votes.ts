@@ -1,5 +1,5 @@
 /**
- * The safe way back for a node whose `quorum-state` is lost. It keeps its log and its directory id, and
+ * Safely recovers a node whose `quorum-state` is lost. It keeps its log and its directory id, and
  * continues in an epoch in which it cannot have voted (R2).
  *
  * A candidate stores its epoch before it asks for votes, and a voter before it answers. So every vote

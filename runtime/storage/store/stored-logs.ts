@@ -1,5 +1,5 @@
 /**
- * Which logs a broker has, and in which of its log directories. `log-store.ts` offers them as a
+ * Lists the logs of a broker by their log directories. `log-store.ts` offers them as a
  * port; `load-logs.ts` fills them at the start.
  */
 import { invariant } from '../../../actors/common/invariant.ts'

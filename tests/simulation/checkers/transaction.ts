@@ -19,7 +19,7 @@ type Known = {
   /** The producer has asked for the commit, so it may happen at any time. */
   isCommitAsked: boolean
   outcome: TransactionOutcome
-  /** What it has sent as the offsets of its group, in order. */
+  /** The offsets that it has sent for its group, in order. */
   offsets: { partitions: number[]; offset: number }[]
   /** By partition: after the commit, the group has this offset or a higher one. */
   least: Map<number, number>

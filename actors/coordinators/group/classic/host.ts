@@ -1,7 +1,7 @@
 /**
  * Hosts the charts of all groups of a node. The chart is provided once, and its effects find their
- * group by the id in its context. An empty group is a row without an actor, since nothing is
- * decided for it until a client joins.
+ * group by the id in its context. An empty group has no actor, only its data, because the chart has
+ * nothing to decide until a client joins.
  */
 import type { SnapshotFrom } from 'xstate'
 import { type GroupState, group as groupChart } from '../../../../machines/group.ts'

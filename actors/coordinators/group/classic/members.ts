@@ -1,6 +1,6 @@
 /**
- * The members of a group, static ids, promised member ids, and the votes for a protocol. These are
- * rows and arithmetic only; the chart decides when they change.
+ * The members of a group, static ids, promised member ids, and the votes for a protocol. This file
+ * only keeps the data; the chart decides when it changes.
  *
  * Source: KIP-345 (static members), KIP-394 (promised member ids), Kafka's ClassicGroup.
  */
@@ -181,7 +181,7 @@ const settingsOf = (member: Member): ClassicSettings => ({
   protocols: member.protocols,
 })
 
-/** Updates the terms of a member that joins again. Its identity stays. */
+/** Updates the settings of a member that joins again. Its identity stays. */
 export function updateSettings(group: Group, member: Member, settings: ClassicSettings): void {
   countSupport(group, member.protocols, -1)
   member.protocols = settings.protocols

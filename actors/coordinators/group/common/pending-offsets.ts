@@ -1,6 +1,6 @@
 /**
- * The offsets in transactions that have not ended. They count from the commit on, unless the group has
- * committed a later offset for the same partition in the meantime.
+ * The offsets in transactions that have not ended. They take effect at the commit, unless the group
+ * has committed a later offset for the same partition in the meantime.
  *
  * Source: KIP-98, KIP-447.
  */

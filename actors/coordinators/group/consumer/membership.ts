@@ -1,4 +1,4 @@
-/** Members of both protocols enter a consumer group, change their terms, and leave it. */
+/** Members of both protocols enter a consumer group, change their settings, and leave it. */
 
 import { isDeepStrictEqual } from 'node:util'
 import { refuse } from '../../../../transport/protocol/errors.ts'
@@ -81,7 +81,9 @@ function replace(editing: GroupChange, old: Member, memberId: string): Member {
   return member
 }
 
-/** The steps of a heartbeat or a JoinGroup: store the terms, update the target, move towards it. */
+/**
+ * The steps of a heartbeat or a JoinGroup: store the settings, update the target, move towards it.
+ */
 export function updateMember(
   editing: GroupChange,
   old: Member,

@@ -1,5 +1,5 @@
 /**
- * Decides what keeps the process alive while an embedded cluster is open.
+ * Decides which handles keep the process running while an embedded cluster is open.
  *
  * The cluster's sockets and timers do not. An awaited operation, such as a start, does, and so does
  * a cluster that serves. In a test, a cluster that was left open must not keep the test runner from

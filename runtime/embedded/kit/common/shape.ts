@@ -199,7 +199,7 @@ export const ruled = <T>(shape: Shape<T>, mistake: (value: T) => string | undefi
 type Wording = {
   /** @default 'option' */
   what?: string
-  /** What a right value looks like. */
+  /** Describes a valid value. */
   expected?: string
   /** A better message for an unknown field. */
   hint?: (key: string) => string | undefined
@@ -228,7 +228,7 @@ export function options<Of extends Entries>(
   return v.pipe(strict, v.object(entries, MISSING) as Shape<ValuesOf<Of>>)
 }
 
-/** Of the alternatives of a union, the one that got furthest tells the mistake. */
+/** For a union, report the mistake in the alternative that matched best. */
 function described({ path, issues, input, message }: Issue, before: string): string {
   const where = (path ?? []).reduce((sofar, item) => {
     if (item.origin === 'key' && message !== MISSING) return sofar

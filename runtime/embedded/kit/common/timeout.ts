@@ -1,4 +1,4 @@
-/** Waits for something that a test expects, and tells what happened instead if it does not come. */
+/** Waits for something that a test expects, and reports the actual state at the timeout. */
 import * as v from 'valibot'
 import { systemClock } from '../../../system/clock.ts'
 import { printable } from '../../../system/printable.ts'

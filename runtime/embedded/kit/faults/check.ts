@@ -1,4 +1,4 @@
-/** Finds faults that no request can meet, and effects that nobody would see. */
+/** Refuses faults that no request can match, and effects that no client would see. */
 import { match } from 'ts-pattern'
 import * as v from 'valibot'
 import { brokerTable } from '../../../../actors/apis/tables/broker.ts'
@@ -39,7 +39,7 @@ function valueShape(node: Node): Shape {
     .exhaustive()
 }
 
-/** Of several apis, each answer gets the fields that it has. */
+/** If the fault is for several apis, each answer gets only the fields that its api has. */
 function checkAnswer(answer: object, apis: readonly Api[]): void {
   const all: Struct = Object.assign({}, ...apis.map(({ response }) => response.struct))
   for (const [name, value] of Object.entries(answer)) {

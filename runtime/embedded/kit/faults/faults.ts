@@ -1,6 +1,6 @@
 /**
- * The faults that a test has set for the requests of clients. Each request meets at most one fault: the
- * first one set that fits and is not used up.
+ * The faults that a test has set for the requests of clients. At most one fault applies to a
+ * request: the oldest one that matches and is not used up.
  */
 
 import {

@@ -1,6 +1,6 @@
 /**
- * Which partitions a connection fetches. A client names them once, and later requests of its fetch
- * session name only what has changed (KIP-227). Share sessions work in the same way.
+ * Tracks the partitions that a connection fetches. A client names them once, and later requests of
+ * its fetch session name only what has changed (KIP-227). Share sessions work in the same way.
  */
 import type { Intercepted } from '../../../../actors/connection/intercept.ts'
 import type { Request } from '../../../../transport/protocol/api.ts'

@@ -1,6 +1,6 @@
 /**
- * Answers a request with an error. If the fault is for one topic or partition, the error stands only
- * there, and the broker does the rest of what was asked.
+ * Answers a request with an error. If the fault is for one topic or partition, only that one gets
+ * the error, and the broker handles the rest of the request.
  */
 
 import type { Intercepted } from '../../../../actors/connection/intercept.ts'

@@ -1,5 +1,5 @@
 /**
- * Which apis and versions the brokers of each Kafka release offer to clients.
+ * Lists the apis and versions that the brokers of each Kafka release offer to clients.
  *
  * The first release has all of its apis: key, name, and the lowest and highest version. Each further
  * release has what changed since the one before; `-` says that an api was left out.

@@ -7,7 +7,9 @@ import type { Api, Request } from '../../../../transport/protocol/api.ts'
 /** A request, or a part of one, whose fields depend on its api. */
 export type Fields = Readonly<Record<string, unknown>>
 
-/** Whether this partition is meant. `partition` is undefined if the api names only topics. */
+/**
+ * Whether the filter selects this partition. `partition` is undefined if the api names only topics.
+ */
 export type PartitionFilter = (topic: string, partition: number | undefined) => boolean
 export type NameOf = (topicId: string) => string | undefined
 

@@ -1,4 +1,4 @@
-/** Keeps what clients have asked lately, so that a test can look at it. */
+/** Keeps the latest requests of clients, so that a test can inspect them. */
 
 import { types } from 'node:util'
 import * as v from 'valibot'
