@@ -99,7 +99,7 @@ export const nodeMutants: Mutant[] = [
     name: 'a controller keeps uncommitted changes when it resigns',
     rules: ['M4', 'M1', 'R15', 'R8'],
     patches: [instead('actors/metadata/create-image.ts', 'undoAll', '() => {}')],
-    run: { ...kills, mix: restless({ isolate: 1_500, kill: 4_000 }) },
+    run: { scenario: 'leader-cut-from-voters' },
   },
   {
     name: 'a node keeps running after a record that it cannot apply',

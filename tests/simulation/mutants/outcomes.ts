@@ -72,7 +72,7 @@ export const outcomeMutants: Mutant[] = [
           reader === 'replica' ? log.endOffset() : Math.max(log.startOffset(), highWatermark - 1)`,
       ),
     ],
-    run: quiet,
+    run: { scenario: 'batch-too-large' },
   },
   {
     name: 'Metadata always returns the first leader of a partition',
@@ -108,7 +108,7 @@ export const outcomeMutants: Mutant[] = [
         '(ms) => original(ms, () => {})',
       ),
     ],
-    run: { ...settled, faultyMs: 20_000, mix: calm, workload: ['groups'] },
+    run: { scenario: 'member-dies-silently' },
   },
   {
     name: 'nodes with an odd id skip no-op records',

@@ -180,7 +180,7 @@ export const quorumMutants: Mutant[] = [
         '({ log }, { offset }) => offset <= log.endOffset()',
       ),
     ],
-    run: { ...elections, mix: restless({ isolate: 1_500, halves: 2_000, kill: 5_000 }) },
+    run: { scenario: 'leader-cut-from-voters' },
   },
   {
     name: 'a quorum follower counts its whole log as committed',

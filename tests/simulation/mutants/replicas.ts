@@ -82,7 +82,7 @@ export const replicaMutants: Mutant[] = [
     name: 'a fetch from a diverging log is answered with records',
     rules: ['P4', 'R11', 'P15', 'P14'],
     patches: [instead('actors/replica/read.ts', 'hasDiverged', '() => false')],
-    run: { ...failovers },
+    run: { scenario: 'bound-before-truncation' },
   },
   {
     name: 'the high watermark of a follower is above its log end',
