@@ -9,7 +9,7 @@ import { checkOutcomeOf, outcomeOf } from './runner/outcome.ts'
 import { type Job, plan, root, suiteFiles } from './runner/plan.ts'
 import { runQueue } from './runner/queue.ts'
 import { jsonReport, type Result, tableOf, textReport } from './runner/report.ts'
-import { bundleAll, bundleSamsa } from './support/bundles.ts'
+import { bundleInBatches, bundleSamsa } from './support/bundles.ts'
 import { INSTALL_SCRIPT, missingPeers, node24 } from './support/peers.ts'
 import { PORT_RANGES } from './support/ports.ts'
 
@@ -20,8 +20,8 @@ const isShort = options.short ?? !(options.all || options.node24 || words.length
 const jobs = plan(suiteFiles(), {
   words,
   run: isShort ? 'short' : 'all',
-  hasNode24: existsSync(node24),
-  repeatsOnNode24: !isShort && (options.all ?? options.node24 ?? strict),
+  hasNode24: !isShort && existsSync(node24),
+  repeatsOnNode24: options.all ?? options.node24 ?? strict,
 })
 for (const word of words) {
   if (jobs.some(({ name }) => name.includes(word))) continue
@@ -34,26 +34,23 @@ function limitSeconds({ name, needs }: Job): number {
   return name.startsWith('tests/real/') ? 900 : 300
 }
 
-async function bundleSuites() {
-  const files = jobs.flatMap((job) =>
-    job.kind === 'suite' && job.isBundled && !options.sources ? [job.file] : [],
-  )
-  const [bundleOf, samsa] = await Promise.all([bundleAll([...new Set(files)]), bundleSamsa()])
-  const argsOf = (file: string) =>
-    files.includes(file) ? [bundleOf(file)] : ['--import', 'tsx/esm', file]
-  return { argsOf, samsa }
-}
-
-let bundled: ReturnType<typeof bundleSuites> | undefined
+const bundled = new Set(
+  jobs.flatMap((job) =>
+    job.kind === 'suite' && job.isBundled && !options.sources ? job.file : [],
+  ),
+)
+const bundleOf = bundleInBatches([...bundled])
+let samsa: Promise<string> | undefined
 
 async function launchOf(job: Job): Promise<{ command: string[]; env: NodeJS.ProcessEnv }> {
   const env = { ...process.env, NO_COLOR: '1', FORCE_COLOR: '0' }
   if (job.kind === 'check') return { command: job.command, env }
-  bundled ??= bundleSuites()
-  const { argsOf, samsa } = await bundled
+  const { file, isOnNode24 } = job
+  const args = bundled.has(file) ? [await bundleOf(file)] : ['--import', 'tsx/esm', file]
+  samsa ??= bundleSamsa()
   return {
-    command: [job.isOnNode24 ? node24 : process.execPath, ...argsOf(job.file)],
-    env: { ...env, SAMSA_BUNDLE: samsa, SAMSA_TEST_RUN: isShort ? 'short' : 'all' },
+    command: [isOnNode24 ? node24 : process.execPath, ...args],
+    env: { ...env, SAMSA_BUNDLE: await samsa, SAMSA_TEST_RUN: isShort ? 'short' : 'all' },
   }
 }
 

@@ -43,7 +43,7 @@ function jobsOf(file: string, { hasNode24, repeatsOnNode24 }: Choice): Job[] {
 }
 
 /**
- * Types and lint come first, because the suites are bundled meanwhile. Then come the suites that
+ * Types and lint come first, because they find mistakes soonest. Then come the suites that
  * need the machine alone, while the simulation still has work for the time in which they wait.
  */
 export function plan(files: string[], choice: Choice): Job[] {

@@ -21,7 +21,7 @@ export type Traits = {
   seconds: number
   /**
    * - `again`: the result can depend on the Node version, so the whole run repeats it on Node 24.
-   * - `instead`: the result is the same, and Node 24 is faster. It is used where it is installed.
+   * - `instead`: the result is the same, and Node 24 is faster. The whole run uses it if it can.
    */
   node24: 'no' | 'again' | 'instead'
   /** False for suites that import all files of a folder while they run. */

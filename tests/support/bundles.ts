@@ -22,6 +22,17 @@ const sourceAddresses: Plugin = {
   },
 }
 
+let bundles: string | undefined
+
+function createFolder(): string {
+  // Within the project, so that Node finds the packages.
+  const cache = join(root, '.cache')
+  mkdirSync(cache, { recursive: true })
+  const folder = mkdtempSync(join(cache, 'bundles-'))
+  process.once('exit', () => rmSync(folder, { recursive: true, force: true }))
+  return folder
+}
+
 /**
  * The bundles are deleted when this process ends.
  *
@@ -30,11 +41,8 @@ const sourceAddresses: Plugin = {
  * @returns a function that gives the path of a file's bundle
  */
 export async function bundleAll(files: string[], options: { splitting?: boolean } = {}) {
-  // Within the project, so that Node finds the packages.
-  const cache = join(root, '.cache')
-  mkdirSync(cache, { recursive: true })
-  const outdir = mkdtempSync(join(cache, 'bundles-'))
-  process.once('exit', () => rmSync(outdir, { recursive: true, force: true }))
+  bundles ??= createFolder()
+  const outdir = bundles
   await build({
     ...options,
     absWorkingDir: root,
@@ -50,6 +58,21 @@ export async function bundleAll(files: string[], options: { splitting?: boolean 
     logLevel: 'error',
   })
   return (file: string): string => join(outdir, file.replace(/\.ts$/, '.js'))
+}
+
+/** Each batch parses the product again, but one batch of all suites needs much more memory. */
+const BATCH_SIZE = 40
+
+/** @returns a function that gives a file's bundle. It bundles the file's batch on first use. */
+export function bundleInBatches(files: string[]): (file: string) => Promise<string> {
+  const batches = new Map<number, ReturnType<typeof bundleAll>>()
+  return async (file) => {
+    const index = files.indexOf(file)
+    const first = index - (index % BATCH_SIZE)
+    const batch = batches.get(first) ?? bundleAll(files.slice(first, first + BATCH_SIZE))
+    batches.set(first, batch)
+    return (await batch)(file)
+  }
 }
 
 /** Bundles the `samsa` command. @returns its file */
