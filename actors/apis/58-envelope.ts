@@ -20,9 +20,9 @@ import { decodeRecord } from '../../transport/protocol/record.ts'
 import { Envelope } from '../../transport/schemas/58-envelope.ts'
 import { DefaultPrincipalData } from '../../transport/schemas/records/principal.ts'
 import type { Controller } from '../controller/controller.ts'
-import { isNode } from '../requests/asker.ts'
 import { answerBytesMax } from '../requests/budget.ts'
 import { type Caller, type Handler, handler } from '../requests/handler.ts'
+import { isNode } from '../requests/node-caller.ts'
 import type { ControllerHost } from './hosts/controller.ts'
 
 const VERSION_BYTES = 2

@@ -9,8 +9,8 @@ import type { BrokerHost } from '../apis/hosts/broker.ts'
 import { invariant } from '../common/invariant.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import type { AskBroker } from '../requests/ask-broker.ts'
-import { nodeCaller } from '../requests/asker.ts'
 import type { Handler } from '../requests/handler.ts'
+import { nodeCaller } from '../requests/node-caller.ts'
 
 type Ports = {
   link: Link

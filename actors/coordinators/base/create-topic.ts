@@ -5,8 +5,8 @@ import { CreateTopics } from '../../../transport/schemas/19-create-topics.ts'
 import { InvariantError } from '../../common/invariant.ts'
 import type { Config } from '../../config/config.ts'
 import type { Logger } from '../../ports/logger.ts'
-import { ownCaller } from '../../requests/asker.ts'
 import type { ControllerChannel } from '../../requests/controller-channel.ts'
+import { ownCaller } from '../../requests/node-caller.ts'
 
 export type Creator = {
   readonly nodeId: number

@@ -6,7 +6,7 @@
 import { blockLater, type Intercept } from '../../../actors/connection/intercept.ts'
 import type { MetadataImage } from '../../../actors/metadata/image.ts'
 import type { Logger } from '../../../actors/ports/logger.ts'
-import { asNode } from '../../../actors/requests/asker.ts'
+import { asNode } from '../../../actors/requests/node-caller.ts'
 import type { MemoryNetwork } from '../../../transport/links/memory/memory.ts'
 import { type Client, openClient } from '../../client/client.ts'
 import type { NodeParts } from '../../node/node.ts'

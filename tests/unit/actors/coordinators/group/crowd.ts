@@ -4,8 +4,8 @@ import { shareGroupHeartbeat } from '../../../../../actors/apis/76-share-group-h
 import { streamsGroupHeartbeat } from '../../../../../actors/apis/88-streams-group-heartbeat.ts'
 import type { BrokerHost } from '../../../../../actors/apis/hosts/broker.ts'
 import type { Listed } from '../../../../../actors/coordinators/group/consumer/partitions.ts'
-import { ownCaller } from '../../../../../actors/requests/asker.ts'
 import type { Handler } from '../../../../../actors/requests/handler.ts'
+import { ownCaller } from '../../../../../actors/requests/node-caller.ts'
 import { silentLogger } from '../../../../../runtime/system/logging.ts'
 import {
   type Api,
