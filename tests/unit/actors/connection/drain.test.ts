@@ -7,7 +7,7 @@ import { isAwaited, newRequestTiming, noteRequest } from '../../../../actors/con
 import { FindCoordinator } from '../../../../transport/schemas/10-find-coordinator.ts'
 import { clock, correlationOf, serve } from './support.ts'
 
-const test = suite('farewell')
+const test = suite('draining clients')
 
 /**
  * Returns how long a broker that stops at `since` waits for a client with requests at these times.
