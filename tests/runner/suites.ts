@@ -45,9 +45,9 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   // Whole seeds must also play on the oldest supported Node.
   'tests/simulation/simulation.test.ts': { run: 'all', seconds: 20, node24: 'no' },
   'tests/simulation/suites/first-seeds.test.ts': { seconds: 6 },
-  'tests/simulation/suites/long-scenarios.test.ts': { run: 'all', seconds: 70 },
-  'tests/simulation/suites/mutants-': { run: 'all', seconds: 110 },
-  'tests/simulation/suites/scenarios-': { seconds: 45 },
+  'tests/simulation/suites/long-scenarios.test.ts': { run: 'all', seconds: 105 },
+  'tests/simulation/suites/mutants-': { run: 'all', seconds: 80 },
+  'tests/simulation/suites/scenarios-': { seconds: 40 },
   'tests/simulation/suites/seeds-': { run: 'all', seconds: 95 },
 
   'tests/runner/': { node24: 'again' },

@@ -17,6 +17,16 @@ export const longScenarios = [
   'logins-across-failover',
   'minority-bit-flips',
   'nats-servers-in-turn',
+  'offsets-while-loading',
+  'one-directory-of-three-fails',
+  'one-write-error',
+  'peer-reconnects-late',
+  'permission-given-back',
+  'quorum-log-retention',
+  'reconnect-flushes-stale',
+  'route-split',
+  'small-file-missing-or-empty',
+  'two-hundred-consumers',
 ]
 export const shortScenarios = scenarioNames().filter((name) => !longScenarios.includes(name))
 
