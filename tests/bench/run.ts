@@ -4,6 +4,7 @@ import { existsSync, mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { Command, InvalidArgumentError } from 'commander'
 import pc from 'picocolors'
+import { isBuildCurrent } from '../../build/sources.js'
 import { root } from '../real/support/processes.ts'
 import { kafkaLibs, kafkaVersion } from '../support/peers.ts'
 import { type Comparison, compare, type WarmClusters, withClusters } from './compare.ts'
@@ -131,10 +132,12 @@ async function prepare(): Promise<void> {
     })
   }
   say('building Samsa and what Go builds')
-  execFileSync('npm', ['run', 'build', '--silent'], {
-    cwd: root,
-    stdio: ['ignore', 'ignore', 'inherit'],
-  })
+  if (!isBuildCurrent(root)) {
+    execFileSync('npm', ['run', 'build', '--silent'], {
+      cwd: root,
+      stdio: ['ignore', 'ignore', 'inherit'],
+    })
+  }
   mkdirSync(join(root, '.cache/bench'), { recursive: true })
   await buildLoad()
   if (forms.includes(samsaProcesses)) await buildNatsServer()

@@ -7,14 +7,15 @@ import * as assert from 'uvu/assert'
 import type { Comparison } from '../bench/compare.ts'
 import type { BothFences } from '../bench/table.ts'
 import { skipUnless } from '../support/peers.ts'
+import { quickJvms } from './support/kafka-tools.ts'
 import { root, run } from './support/processes.ts'
 
-async function compared(names: string[], ...args: string[]): Promise<Record<string, string[]>> {
+async function compared(names: string[], args: string[] = [], env: NodeJS.ProcessEnv = {}) {
   const size = ['--heat', 'warm', '--shared', '--scale', '0.01', '--pairs', '1', '--json']
   const lines = await run(
     process.execPath,
     ['--import', 'tsx/esm', 'tests/bench/run.ts', '--workload', ...names, ...size, ...args],
-    { cwd: root, timeoutMs: 580_000 },
+    { cwd: root, env, timeoutMs: 580_000 },
   )
   const { fences } = JSON.parse(lines.pop()!) as { fences: BothFences }
   assert.is(fences.ours.false, 0)
@@ -63,7 +64,7 @@ if (skipUnless('java', 'kafka-jars', 'go', 'nats-server')) {
     }
     // Only root may drop the page cache.
     if (isAll && process.getuid?.() === 0) rows['consume-disk'] = read
-    assert.equal(await compared(Object.keys(rows), '--embedded'), rows)
+    assert.equal(await compared(Object.keys(rows), ['--embedded'], quickJvms()), rows)
   })
 
   test('the row over NATS yields its figures for both sides', async () => {

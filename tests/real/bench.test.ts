@@ -9,12 +9,14 @@ import * as assert from 'uvu/assert'
 import type { Comparison } from '../bench/compare.ts'
 import type { BothFences } from '../bench/table.ts'
 import { skipUnless } from '../support/peers.ts'
+import { quickJvms } from './support/kafka-tools.ts'
 import { root, run } from './support/processes.ts'
 
 if (skipUnless('java', 'kafka-jars', 'go')) {
   const test = suite('The benchmark')
   const bench = (...args: string[]) =>
     run(process.execPath, ['--import', 'tsx/esm', join(root, 'tests/bench/run.ts'), ...args], {
+      env: quickJvms(),
       timeoutMs: 400_000,
     })
 

@@ -11,8 +11,18 @@ const quickToStart = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-Xlog:disa
 /** The classes of Kafka's admin client, parsed and verified. Java ignores an archive that does not fit. */
 const classArchive = join(kafkaLibs, 'tools.jsa')
 
+const archiveArgs = () =>
+  existsSync(classArchive) ? [`-XX:SharedArchiveFile=${classArchive}`] : []
+
+/** For a program that starts JVMs which live for seconds. They start with a third less CPU time. */
+export const quickJvms = (): NodeJS.ProcessEnv => ({
+  JAVA_TOOL_OPTIONS: ['-XX:TieredStopAtLevel=1', '-Xlog:disable', ...archiveArgs()]
+    .map((option) => `"${option}"`)
+    .join(' '),
+})
+
 export const javaArgs = (type: string, args: string[]) => [
-  ...(existsSync(classArchive) ? [`-XX:SharedArchiveFile=${classArchive}`] : []),
+  ...archiveArgs(),
   ...['-Xmx384m', ...quickToStart, '-cp', `${kafkaLibs}/*`, type],
   ...args,
 ]
