@@ -39,7 +39,7 @@ function jobsOf(file: string, { hasNode24, repeatsOnNode24 }: Choice): Job[] {
   const isOnNode24 = hasNode24 && node24 === 'instead'
   const job: Job = { ...traits, kind: 'suite', name: file, file, isOnNode24 }
   if (!hasNode24 || !repeatsOnNode24 || node24 !== 'again') return [job]
-  return [job, { ...job, name: `${file} (node 24)`, isOnNode24: true }]
+  return [job, { ...job, name: `${file} (node 24)`, run: 'all', isOnNode24: true }]
 }
 
 /**
