@@ -112,12 +112,12 @@ async function authenticate(send: Send, { credentials, nonce, name }: Login): Pr
   const { mechanism, username } = credentials
   const { errorCode, mechanisms } = await send(SaslHandshake, { mechanism })
   check(errorCode, `${name}: ${mechanism}`, `the broker offers ${mechanisms.join(', ')}`)
-  const talk = dialogue(credentials, nonce)
+  const exchange = dialogue(credentials, nonce)
   let lifetimeMs = 0
-  for (let next = talk.next(); !next.done; ) {
+  for (let next = exchange.next(); !next.done; ) {
     const answer = await send(SaslAuthenticate, { authBytes: next.value })
     check(answer.errorCode, `${name}: user ${username}`, answer.errorMessage)
-    next = talk.next(answer.authBytes)
+    next = exchange.next(answer.authBytes)
     lifetimeMs = answer.sessionLifetimeMs
   }
   return lifetimeMs

@@ -156,10 +156,10 @@ export function startHeartbeats(client: Client, member: Member): Heartbeats {
   const checked = ({ errorCode }: { errorCode: number }) => check(errorCode, `group ${group}`)
   let isOver = false
   let hasEnded = false
-  const beat = () => {
+  const scheduleHeartbeat = () => {
     timer = client.clock.setTimeout(() => {
       askCoordinator(client, group, request, { checked }).then(
-        () => hasEnded || beat(),
+        () => hasEnded || scheduleHeartbeat(),
         () => {
           isOver = true
         },
@@ -167,7 +167,7 @@ export function startHeartbeats(client: Client, member: Member): Heartbeats {
     }, HEARTBEAT_MS)
   }
   let timer: Timer
-  beat()
+  scheduleHeartbeat()
   return {
     isOver: () => isOver,
     end() {

@@ -105,7 +105,7 @@ export async function createTopics(
   return answer.topics.map((created) => {
     const { name: topic, errorCode, errorMessage } = created
     const asked = topics.find(({ name }) => name === topic)
-    const chosen = (told: number, given = DEFAULT) => (told < 0 ? given : told)
+    const chosen = (reported: number, given = DEFAULT) => (reported < 0 ? given : reported)
     return {
       topic,
       partitions: chosen(created.numPartitions, asked?.numPartitions),

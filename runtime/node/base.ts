@@ -36,10 +36,11 @@ export async function openBase(options: BaseOptions) {
   const log = loggers.of('root')
   const { random, openListener, nodesInProcess = 1, ...world } = options.world ?? systemWorld
   const formatting = checkFormatted(node, world.disk, random)
-  const life = createNodeLifecycle(log)
-  const clock = killableClock(world.clock, life)
-  const dataClock = world.dataClock === undefined ? clock : killableClock(world.dataClock, life)
-  const disk = killableDisk(world.disk, life)
+  const lifecycle = createNodeLifecycle(log)
+  const clock = killableClock(world.clock, lifecycle)
+  const dataClock =
+    world.dataClock === undefined ? clock : killableClock(world.dataClock, lifecycle)
+  const disk = killableDisk(world.disk, lifecycle)
   const directories = openDirectories({
     disk,
     logDirs: node.logDirs,
@@ -48,7 +49,7 @@ export async function openBase(options: BaseOptions) {
     clusterId: formatting.clusterId,
   })
   directories.onFailure(({ id }, why) => {
-    if (id === directories.metadata.id) life.halt(why)
+    if (id === directories.metadata.id) lifecycle.halt(why)
   })
   const self: Endpoint = { nodeId: node.nodeId, incarnationId: random.uuid() }
   const link = await linkOf(
@@ -56,9 +57,9 @@ export async function openBase(options: BaseOptions) {
     formatting.clusterId,
     self,
     clock,
-    life.halt,
+    lifecycle.halt,
   )
-  life.onEnd(() => void link.close())
+  lifecycle.onEnd(() => void link.close())
   const transitions = createTransitions({ node: node.nodeId, clock, log, inspect: options.inspect })
   if (options.onTransition) transitions.listen(options.onTransition)
   return {
@@ -67,7 +68,7 @@ export async function openBase(options: BaseOptions) {
       loggers,
       log,
       formatting,
-      life,
+      lifecycle,
       clock,
       dataClock,
       disk,
@@ -75,7 +76,7 @@ export async function openBase(options: BaseOptions) {
       openListener,
       directories,
     },
-    ...{ self, link, halt: life.halt, nodesInProcess },
+    ...{ self, link, halt: lifecycle.halt, nodesInProcess },
     transitions,
   }
 }

@@ -16,9 +16,9 @@ export async function openBroker(
   { loader, leader, config, kraftVersion }: NodeMetadata,
   listeners: () => BoundListener[],
 ): Promise<Broker> {
-  const { life, loggers, clock, dataClock, random, halt, transitions } = base
+  const { lifecycle, loggers, clock, dataClock, random, halt, transitions } = base
   const { nodeId } = base.node
-  const store = await life.unlessHalted(
+  const store = await lifecycle.unlessHalted(
     openLogStore({
       directories: base.directories,
       clock: dataClock,
@@ -56,7 +56,7 @@ export async function openBroker(
       }),
     giveUp: (why) => halt(new UserError(why)),
   })
-  life.onKill(broker.abandon)
+  lifecycle.onKill(broker.abandon)
   loader.listen(broker.onMetadata)
   return broker
 }

@@ -36,7 +36,7 @@ export function openController(base: NodeBase, metadata: NodeMetadata): NodeCont
     listenToBrokers: metadata.prober.listen,
     lastHeard: link.lastHeard,
   })
-  base.life.onKill(controller.stop)
+  base.lifecycle.onKill(controller.stop)
   quorum.listen(controller)
   const host: ControllerHost = {
     ...{ config, log, controller, quorum, image: loader.image, logLevels: loggers.levels },
@@ -57,9 +57,9 @@ export function joinControllers(
   { prober, leader, loader }: NodeMetadata,
   { controller, listeners }: { controller: Controller; listeners: BoundListener[] },
 ): void {
-  const { life, link, clock, log, self } = base
+  const { lifecycle, link, clock, log, self } = base
   const watch = watchBrokers({ prober, controller, leaderId: () => leader.current().leaderId })
-  life.onEnd(() => watch.close())
+  lifecycle.onEnd(() => watch.close())
   const registration = registerSelf({
     channel: createControllerChannel({ link, clock, leader }),
     clock,
@@ -76,5 +76,5 @@ export function joinControllers(
     },
   })
   loader.listen(registration.onMetadata)
-  life.onEnd(registration.stop)
+  lifecycle.onEnd(registration.stop)
 }

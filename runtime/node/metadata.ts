@@ -23,9 +23,9 @@ const probingOver = ({ reconnectMs }: Pick<Link, 'reconnectMs'>) => ({
 })
 
 export async function openMetadata(base: NodeBase) {
-  const { node, life, clock, halt } = base
+  const { node, lifecycle, clock, halt } = base
   const { nodeId } = node
-  const store = await life.unlessHalted(
+  const store = await lifecycle.unlessHalted(
     openQuorumStore({
       directories: base.directories,
       clock,
@@ -38,7 +38,7 @@ export async function openMetadata(base: NodeBase) {
     ...probingOver(base.link),
     witnesses: () => others(),
   })
-  life.onEnd(prober.close)
+  lifecycle.onEnd(prober.close)
   const quorum = await joinQuorum(base, store, prober)
   const leader = leaderOf(quorum)
   const fault = (why: unknown) => halt(explainNewerRecord(why))
@@ -65,12 +65,12 @@ async function joinQuorum(
   store: Awaited<ReturnType<typeof openQuorumStore>>,
   prober: ReturnType<typeof createProber>,
 ): Promise<HostedQuorum> {
-  const { node, formatting, life, clock, log, link, halt } = base
+  const { node, formatting, lifecycle, clock, log, link, halt } = base
   // A disk that names voters is enough. Addresses are for the first start of a node that joins.
   const isJoining = store.snapshots().length === 0 && node.staticVoters.length === 0
   const servers = isJoining ? node.bootstrapServers : []
   const finder = findQuorum(servers, { clock, log, ...(isJoining && { link }) })
-  life.onEnd(finder.stop)
+  lifecycle.onEnd(finder.stop)
   const endpoints = node.listeners.advertisedController.map(async (listener) => ({
     ...listener,
     host: await advertisedHost(listener.host),
@@ -78,7 +78,7 @@ async function joinQuorum(
   const quorum = hostQuorum({
     clusterId: formatting.clusterId,
     self: { id: node.nodeId, directoryId: formatting.metadataDirectoryId },
-    endpoints: await life.unlessHalted(Promise.all(endpoints)),
+    endpoints: await lifecycle.unlessHalted(Promise.all(endpoints)),
     staticVoters: node.staticVoters.map(({ id, host, port }) => ({
       id,
       endpoints: [{ name: 'CONTROLLER', host, port }],
@@ -91,7 +91,7 @@ async function joinQuorum(
     config: quorumConfig(node),
   })
   serveQuorum(quorum)
-  life.onKill(quorum.abandon)
+  lifecycle.onKill(quorum.abandon)
   return quorum
 }
 

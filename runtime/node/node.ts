@@ -71,14 +71,14 @@ const KAFKA_LISTENERS_DRAIN_MS = 1_000
 /** @throws UserError with one line that says what to do */
 export async function startNode(options: NodeOptions): Promise<RunningNode> {
   const base = await openBase(options)
-  const { life } = base
+  const { lifecycle } = base
   try {
     return await startParts(base, options)
   } catch (why) {
     // If the node ended during the start, that is the reason. Close what was opened since, too.
-    const reason = life.isOver() ? await life.failed : why
-    life.kill()
-    life.tearDown()
+    const reason = lifecycle.isOver() ? await lifecycle.failed : why
+    lifecycle.kill()
+    lifecycle.tearDown()
     throw reason
   }
 }
@@ -94,7 +94,7 @@ async function startParts(
   base: NodeBase,
   { observe, intercept, offer }: Pick<NodeOptions, 'observe' | 'intercept' | 'offer'>,
 ): Promise<RunningNode> {
-  const { node, life, link, loggers, clock, halt } = base
+  const { node, lifecycle, link, loggers, clock, halt } = base
   let listeners: BoundListener[] = []
   const metadata = await openMetadata(base)
   const { quorum, loader, config } = metadata
@@ -129,14 +129,14 @@ async function startParts(
       authorizer: controller.host.authorizer,
     },
   })
-  life.onKill(() => {
+  lifecycle.onKill(() => {
     for (const { destroy } of listeners) destroy()
   })
-  if (life.isOver()) throw await life.failed
+  if (lifecycle.isOver()) throw await lifecycle.failed
   if (controller) joinControllers(base, metadata, { controller: controller.controller, listeners })
   // Over NATS, this waits for the server as long as necessary: a node may start before it.
-  await life.unlessHalted(link.connect())
-  await life.unlessHalted(quorum.start())
+  await lifecycle.unlessHalted(link.connect())
+  await lifecycle.unlessHalted(quorum.start())
   return serve(base, { metadata, controller, broker, listeners })
 }
 
@@ -144,7 +144,7 @@ async function startParts(
 const mayServe = (broker: Broker | undefined): boolean => broker?.state() !== 'shuttingDown'
 
 function serve(base: NodeBase, parts: Parts): RunningNode {
-  const { life } = base
+  const { lifecycle } = base
   const { metadata, broker, listeners } = parts
   const { nodeId } = base.node
   // Controllers serve at once, since their answers may explain why no broker serves.
@@ -162,16 +162,16 @@ function serve(base: NodeBase, parts: Parts): RunningNode {
     listeners: listeners.map(({ name, advertised: { host, port } }) => ({ name, host, port })),
     bound: listeners.map(({ name, bound }) => ({ name, ...bound })),
     ready: async (brokers = 1) => {
-      await life.untilOver(Promise.all([serving, knowsLeader]))
-      if (broker !== undefined) await life.untilOver(imageShows(metadata.loader, brokers))
-      if (life.isOver()) throw new Error(`node ${nodeId} ended before it served`)
+      await lifecycle.untilOver(Promise.all([serving, knowsLeader]))
+      if (broker !== undefined) await lifecycle.untilOver(imageShows(metadata.loader, brokers))
+      if (lifecycle.isOver()) throw new Error(`node ${nodeId} ended before it served`)
     },
-    leave: (handOverMs) => life.untilOver(shutdown.leave(handOverMs)),
+    leave: (handOverMs) => lifecycle.untilOver(shutdown.leave(handOverMs)),
     async stop(handOverMs = SHUTDOWN_DEADLINE_MS) {
-      if (!life.isOver()) await life.untilOver(shutdown.close(handOverMs))
+      if (!lifecycle.isOver()) await lifecycle.untilOver(shutdown.close(handOverMs))
     },
-    kill: life.kill,
-    failed: life.failed,
+    kill: lifecycle.kill,
+    failed: lifecycle.failed,
   }
 }
 
@@ -201,7 +201,7 @@ function shutdownOf(base: NodeBase, { metadata, controller, broker, listeners }:
       await metadata.quorum.stop()
       await metadata.store.closeCleanly()
       base.directories.release()
-      base.life.end()
+      base.lifecycle.end()
     },
   }
 }

@@ -5,5 +5,5 @@ import { authorizedOperations, may, type Requester } from '../../security/author
 export const NOT_ASKED = -2_147_483_648
 
 /** A client that may not describe the cluster learns of none. */
-export const clusterOperations = (who: Requester): number =>
-  may(who, 'Cluster:Describe') ? authorizedOperations(who, 'Cluster') : 0
+export const clusterOperations = (requester: Requester): number =>
+  may(requester, 'Cluster:Describe') ? authorizedOperations(requester, 'Cluster') : 0

@@ -22,9 +22,9 @@ export function configRight(
 }
 
 /** For `alterSome`: refuses the resources that the requester may not alter. */
-export const refuseForbidden = (who: Requester) => (resource: NamedResource) => {
+export const refuseForbidden = (requester: Requester) => (resource: NamedResource) => {
   const [right, name] = configRight('AlterConfigs', resource)
-  if (may(who, right, name)) return undefined
+  if (may(requester, right, name)) return undefined
   const { error, message } = denialOf(right)
   return errorOf(error, message)
 }

@@ -110,7 +110,8 @@ export const brokerTable: HandlerTable<BrokerHost> = handlerTable<BrokerHost>([
   saslAuthenticate,
   apiVersions<BrokerHost>(
     () => brokerTable.values(),
-    (meant, { clusterId, nodeId }) => meant.clusterId !== clusterId || meant.nodeId !== nodeId,
+    (expected, { clusterId, nodeId }) =>
+      expected.clusterId !== clusterId || expected.nodeId !== nodeId,
   ),
   forwardCreateTopics,
   forwardDeleteTopics,

@@ -92,10 +92,10 @@ export type Requester = {
 }
 
 export type Authorizer = {
-  allows(who: Requester, right: Right, name: string): boolean
+  allows(requester: Requester, right: Right, name: string): boolean
   /** Whether there is a resource, existing or not, on which the requester has this right. */
-  allowsSome(who: Requester, right: Right): boolean
-  logDenial(who: Requester, right: Right, name: string): void
+  allowsSome(requester: Requester, right: Right): boolean
+  logDenial(requester: Requester, right: Right, name: string): void
 }
 
 /** A copy that may be kept after the request, because it does not refer to the connection. */
@@ -106,20 +106,20 @@ export const requesterOf = ({ principal, clientAddress, authorizer }: Requester)
 })
 
 /** Logs nothing. Use it to leave entries out of a list, or if another right would do as well. */
-export const maySee = (who: Requester, right: Right, name = CLUSTER_NAME): boolean =>
-  who.authorizer === undefined || who.authorizer.allows(who, right, name)
+export const maySee = (requester: Requester, right: Right, name = CLUSTER_NAME): boolean =>
+  requester.authorizer === undefined || requester.authorizer.allows(requester, right, name)
 
 /** Logs a denial. Use it for the resources that a request names. */
-export function may(who: Requester, right: Right, name = CLUSTER_NAME): boolean {
-  if (maySee(who, right, name)) return true
-  if (who.budget === undefined || who.budget.denialsLeft-- > 0) {
-    who.authorizer?.logDenial(who, right, name)
+export function may(requester: Requester, right: Right, name = CLUSTER_NAME): boolean {
+  if (maySee(requester, right, name)) return true
+  if (requester.budget === undefined || requester.budget.denialsLeft-- > 0) {
+    requester.authorizer?.logDenial(requester, right, name)
   }
   return false
 }
 
-export const mayCreateTopic = (who: Requester, name: string): boolean =>
-  maySee(who, 'Cluster:Create') || may(who, 'Topic:Create', name)
+export const mayCreateTopic = (requester: Requester, name: string): boolean =>
+  maySee(requester, 'Cluster:Create') || may(requester, 'Topic:Create', name)
 
 /** Kafka's error for a missing right. The message begins with Kafka's, and names the right. */
 export function denialOf(right: Right): { error: ErrorName; message: string } {
@@ -130,21 +130,21 @@ export function denialOf(right: Right): { error: ErrorName; message: string } {
 }
 
 /** @throws KafkaError with the resource type's ..._AUTHORIZATION_FAILED */
-export function demand(who: Requester, right: Right, name = CLUSTER_NAME): void {
-  if (may(who, right, name)) return
+export function demand(requester: Requester, right: Right, name = CLUSTER_NAME): void {
+  if (may(requester, right, name)) return
   const { error, message } = denialOf(right)
   refuse(error, message)
 }
 
 /** The operations that the requester may perform on a resource, one bit for each code (KIP-430). */
 export function authorizedOperations(
-  who: Requester,
+  requester: Requester,
   resource: Resource,
   name = CLUSTER_NAME,
 ): number {
   let bits = 0
   for (const operation of resources[resource].operations) {
-    if (maySee(who, `${resource}:${operation}` as Right, name))
+    if (maySee(requester, `${resource}:${operation}` as Right, name))
       bits |= 1 << operationCodes[operation]
   }
   return bits

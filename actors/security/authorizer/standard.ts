@@ -74,36 +74,36 @@ export function standardAuthorizer(settings: AuthorizerSettings, { acls, log }: 
   const codesOf = (right: Right) => present(rights.get(right), 'each right has codes')
   const isFrom = hostMatcher()
 
-  function verdictOf(entries: readonly AclEntry[], who: Requester, right: Coded) {
+  function verdictOf(entries: readonly AclEntry[], requester: Requester, right: Coded) {
     let verdict = 0
     for (const entry of entries) {
       const isAllow = entry.permissionType === permissionTypes.allow
       const operations = isAllow ? right.allowedBy : right.deniedBy
       if ((operations & (1 << entry.operation)) === 0) continue
-      if (isFrom(who, entry)) verdict |= isAllow ? ALLOWED : DENIED
+      if (isFrom(requester, entry)) verdict |= isAllow ? ALLOWED : DENIED
     }
     return verdict
   }
 
-  function allows(who: Requester, right: Right, name: string): boolean {
-    if (settings.superUsers.has(who.principal)) return true
+  function allows(requester: Requester, right: Right, name: string): boolean {
+    if (settings.superUsers.has(requester.principal)) return true
     const coded = codesOf(right)
     const { resourceType } = coded
     const { covering, isCovered } = acls()
     const verdict =
-      verdictOf(covering(who.principal, resourceType, name), who, coded) |
-      verdictOf(covering(EVERYONE, resourceType, name), who, coded)
+      verdictOf(covering(requester.principal, resourceType, name), requester, coded) |
+      verdictOf(covering(EVERYONE, resourceType, name), requester, coded)
     if (verdict !== 0) return isGranted(verdict)
     return settings.allowsEveryoneIfNoAcl && !isCovered(resourceType, name)
   }
 
   return {
     allows,
-    allowsSome(who, right) {
-      if (allows(who, right, UNUSED_NAME)) return true
+    allowsSome(requester, right) {
+      if (allows(requester, right, UNUSED_NAME)) return true
       for (const acl of acls().all()) {
-        const isOwn = acl.principal === who.principal || acl.principal === EVERYONE
-        if (isOwn && allows(who, right, exampleOf(acl))) return true
+        const isOwn = acl.principal === requester.principal || acl.principal === EVERYONE
+        if (isOwn && allows(requester, right, exampleOf(acl))) return true
       }
       return false
     },

@@ -100,7 +100,7 @@ function checked<Of extends object>(target: Of, prefix: string, signatures: Sign
 
 const topic = () => name('topic')
 const group = () => name('group')
-const patience = () => v.optional(options(timeoutFields()))
+const waitOptions = () => v.optional(options(timeoutFields()))
 const place = () => ({ topic: topic(), partition: numeral(whole()) })
 
 export const duration = (): Shape<number | string> =>
@@ -125,7 +125,7 @@ const checkedDisk = (disk: DiskFaults): DiskFaults =>
   })
 
 function checkedFault(fault: Fault): Fault {
-  const wait = async(() => ({ times: v.optional(numeral(whole())), options: patience() }))
+  const wait = async(() => ({ times: v.optional(numeral(whole())), options: waitOptions() }))
   return checked(fault, 'fault.', { used: wait, reached: wait, release: sync(), remove: sync() })
 }
 
@@ -141,14 +141,14 @@ const checkedNetwork = (network: NetworkFaults): NetworkFaults =>
 
 const checkedUntil = (until: Until): Until =>
   checked(until, 'until.', {
-    ready: async(() => ({ options: patience() })),
-    topic: async(() => ({ name: topic(), options: patience() })),
-    inSync: async(() => ({ topic: v.optional(topic()), options: patience() })),
+    ready: async(() => ({ options: waitOptions() })),
+    topic: async(() => ({ name: topic(), options: waitOptions() })),
+    inSync: async(() => ({ topic: v.optional(topic()), options: waitOptions() })),
     leader: async(() => ({ ...place(), options: v.optional(options(leaderFields())) })),
     group: async(() => ({
       group: group(),
       state: oneOf('state of groups', groupStates),
-      options: patience(),
+      options: waitOptions(),
     })),
     moved: async(() => ({
       ...place(),
@@ -156,9 +156,9 @@ const checkedUntil = (until: Until): Until =>
         list(whole(), 'a list of brokers'),
         v.minLength(1, 'name one broker at least'),
       ),
-      options: patience(),
+      options: waitOptions(),
     })),
-    lag: async(() => ({ group: group(), records: offset(), options: patience() })),
+    lag: async(() => ({ group: group(), records: offset(), options: waitOptions() })),
   })
 
 /** `close` never refuses, because that would leave the cluster running. */

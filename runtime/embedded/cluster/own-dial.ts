@@ -16,9 +16,9 @@ const loopbacks = new Map([
 export const ownDial =
   (members: readonly Member[], dial: Dial): Dial =>
   ({ host, port }, events) => {
-    const told = members.filter((member) => member.address() === `${host}:${port}`)
+    const advertisers = members.filter((member) => member.address() === `${host}:${port}`)
     // Another program may have taken the port of a broker that does not run.
-    const bound = told.find(({ node }) => node.isRunning())?.boundAddress()
+    const bound = advertisers.find(({ node }) => node.isRunning())?.boundAddress()
     if (bound !== undefined) {
       return dial({ host: loopbacks.get(bound.host) ?? bound.host, port: bound.port }, events)
     }

@@ -10,9 +10,9 @@ import {
   aboutAll,
   type Context,
   clientIdField,
-  patience,
   type Route,
   route,
+  timeoutQuery,
 } from './route.ts'
 
 function keptOf({ faults }: Context, id: number) {
@@ -100,7 +100,10 @@ export const faultRoutes: Route[] = [
     method: 'GET',
     path: '/faults/{fault}',
     summary: 'How many requests have met a fault',
-    query: { used: about(v.optional(whole()), 'Waits until so many have met it', 1), ...patience },
+    query: {
+      used: about(v.optional(whole()), 'Waits until so many have met it', 1),
+      ...timeoutQuery,
+    },
     returns: { count: 2 },
     async run(context, { fault: id, used, timeoutMs }) {
       const { fault } = keptOf(context, id)

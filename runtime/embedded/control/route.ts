@@ -103,14 +103,17 @@ export const aboutAll = <Of extends Entries>(
 ): Of =>
   Object.fromEntries(
     Object.entries(fields).map(([key, shape]) => {
-      const told = texts[key] ?? ''
-      return [key, typeof told === 'string' ? about(shape, told) : about(shape, ...told)]
+      const description = texts[key] ?? ''
+      return [
+        key,
+        typeof description === 'string' ? about(shape, description) : about(shape, ...description),
+      ]
     }),
   ) as Of
 
 export const waitText = { timeoutMs: 'How long to wait; 10000 if absent' }
 /** The part of a query that says how long to wait. */
-export const patience = aboutAll(timeoutFields(), waitText)
+export const timeoutQuery = aboutAll(timeoutFields(), waitText)
 
 export const clientIdField = v.optional(text())
 

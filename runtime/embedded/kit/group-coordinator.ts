@@ -25,9 +25,9 @@ export function coordinatorOf(
     const brokers = replicas.map((id) => `broker ${id} ${whyUnavailable(id) ?? 'is not in sync'}`)
     return { isThere: false, note: `; its coordinator is dead: ${brokers.join(', ')}` }
   }
-  const trouble = whyUnavailable(leader)
-  if (trouble !== undefined) {
-    return { isThere: false, note: `; its coordinator, broker ${leader}, ${trouble}` }
+  const reason = whyUnavailable(leader)
+  if (reason !== undefined) {
+    return { isThere: false, note: `; its coordinator, broker ${leader}, ${reason}` }
   }
   const [first = leader] = replicas
   const former = whyUnavailable(first)

@@ -23,11 +23,11 @@ export const leaderFields = () => ({
 
 export type Until = {
   /** Clients can use all running brokers: the controller has unfenced them. */
-  ready(patience?: TimeoutOptions): Promise<void>
+  ready(waitOptions?: TimeoutOptions): Promise<void>
   /** The topic exists, and each of its partitions has a leader. */
-  topic(name: string, patience?: TimeoutOptions): Promise<void>
+  topic(name: string, waitOptions?: TimeoutOptions): Promise<void>
   /** All replicas are in sync: of this topic, or of all topics. */
-  inSync(topic?: string, patience?: TimeoutOptions): Promise<void>
+  inSync(topic?: string, waitOptions?: TimeoutOptions): Promise<void>
   /**
    * The partition has a leader, which is one of these nodes or none of those.
    * @returns its node id
@@ -38,19 +38,19 @@ export type Until = {
    * The group is in this state. 'Stable': all members have their partitions. 'Empty': it has no members. 'Dead':
    * there is no such group. A share group is 'Stable' once it has fetched from all its partitions.
    */
-  group(group: string, state: GroupState, patience?: TimeoutOptions): Promise<void>
+  group(group: string, state: GroupState, waitOptions?: TimeoutOptions): Promise<void>
   /** A reassignment is complete: exactly these nodes have replicas, in this order, and all are in sync. */
   moved(
     topic: string,
     partition: number,
     replicas: readonly number[],
-    patience?: TimeoutOptions,
+    waitOptions?: TimeoutOptions,
   ): Promise<void>
   /**
    * The group has at most this many records left to read. Markers of transactions and aborted records do not count.
    * While a leader does not answer, the lag is unknown.
    */
-  lag(group: string, records: number, patience?: TimeoutOptions): Promise<void>
+  lag(group: string, records: number, waitOptions?: TimeoutOptions): Promise<void>
 }
 
 export const groupStates = [
@@ -88,7 +88,7 @@ export function createUntil({ client, image, running, whyUnavailable, closed }: 
   function wait<T>(
     look: () => T | undefined | Promise<T | undefined>,
     why: () => string,
-    patience?: TimeoutOptions,
+    waitOptions?: TimeoutOptions,
   ): Promise<T> {
     let isOver = false
     const looking = async (): Promise<T> => {
@@ -99,7 +99,7 @@ export function createUntil({ client, image, running, whyUnavailable, closed }: 
         await new Promise<void>((resolve) => backgroundClock.setTimeout(resolve, LOOK_EVERY_MS))
       }
     }
-    return withTimeout(looking(), why, { ...patience, closed }).finally(() => {
+    return withTimeout(looking(), why, { ...waitOptions, closed }).finally(() => {
       isOver = true
     })
   }
@@ -123,29 +123,29 @@ export function createUntil({ client, image, running, whyUnavailable, closed }: 
   const fenced = () => running().filter((id) => image()?.brokers().get(id)?.fenced !== false)
 
   return {
-    ready: (patience) =>
+    ready: (waitOptions) =>
       wait(
         () => (fenced().length === 0 ? null : undefined),
         () => `brokers ${fenced().join(', ')} are fenced`,
-        patience,
+        waitOptions,
       ).then(() => {}),
-    topic: (name, patience) =>
+    topic: (name, waitOptions) =>
       wait(
         () => {
           const found = topicNamed(name)
           return found && partitionsOf(found).every(({ leader }) => leader >= 0) ? null : undefined
         },
         () => `there is no topic ${name} with a leader for each partition`,
-        patience,
+        waitOptions,
       ).then(() => {}),
-    inSync: (topic, patience) =>
+    inSync: (topic, waitOptions) =>
       wait(
         () => (lagging(topic).length === 0 ? null : undefined),
         () => lagging(topic).join('; '),
-        patience,
+        waitOptions,
       ).then(() => {}),
     async leader(topic, partition, wanted = {}) {
-      const { is, not, ...patience } = wanted
+      const { is, not, ...waitOptions } = wanted
       return wait(
         () => {
           const leader = leaderOf(topic, partition)
@@ -153,10 +153,10 @@ export function createUntil({ client, image, running, whyUnavailable, closed }: 
           return isWanted ? leader : undefined
         },
         () => `the leader of ${topic}-${partition} is ${leaderOf(topic, partition)}`,
-        patience,
+        waitOptions,
       )
     },
-    moved(topic, partition, replicas, patience) {
+    moved(topic, partition, replicas, waitOptions) {
       const state = () => topicNamed(topic)?.partition(partition)
       const look = () => {
         const { replicas: now = [], isr = [] } = state() ?? {}
@@ -164,9 +164,9 @@ export function createUntil({ client, image, running, whyUnavailable, closed }: 
         return isDone ? null : undefined
       }
       const why = () => `${topic}-${partition} has replicas on ${state()?.replicas.join(', ')}`
-      return wait(look, why, patience).then(() => {})
+      return wait(look, why, waitOptions).then(() => {})
     },
-    async group(group, wanted, patience) {
+    async group(group, wanted, waitOptions) {
       let last = UNKNOWN
       const look = async () => {
         const state = await stateOf(client(), group)
@@ -175,9 +175,9 @@ export function createUntil({ client, image, running, whyUnavailable, closed }: 
         return last === wanted ? null : undefined
       }
       const why = () => `group ${group} is ${last}, not ${wanted}${coordinator(group).note}`
-      await wait(look, why, patience)
+      await wait(look, why, waitOptions)
     },
-    lag(group, records, patience) {
+    lag(group, records, waitOptions) {
       let last: string | undefined = 'has an unknown lag'
       const look = async () => {
         const hasTransactions = topicNamed(TRANSACTION_TOPIC) !== undefined
@@ -186,7 +186,7 @@ export function createUntil({ client, image, running, whyUnavailable, closed }: 
         return last === undefined ? null : undefined
       }
       const why = () => `group ${group} ${last}${coordinator(group).note}`
-      return wait(look, why, patience).then(() => {})
+      return wait(look, why, waitOptions).then(() => {})
     },
   }
 }

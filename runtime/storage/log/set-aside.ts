@@ -16,7 +16,7 @@ import { offsetName, type Segment } from '../segment/segment.ts'
 import type { LogState } from './state.ts'
 
 /** A disk that damages a log again and again must not fill up. The oldest file is deleted first. */
-export const FINDS_MAX = 8
+export const SET_ASIDE_MAX = 8
 
 const SET_ASIDE = /^set-aside-(\d+)-\d{20}\.batches$/
 const SLICE_BYTES = 4 * 1024 * 1024
@@ -74,12 +74,12 @@ function finish(log: LogState, why: string, keptAs: string[]) {
     { log: name, why, keptAs },
     'bytes taken out of a log and set aside; delete these files if their records are not needed',
   )
-  const finds = setAsideFilesIn(log)
-  const numbers = [...new Set(finds.map(({ number }) => number))].sort((a, b) => b - a)
-  const old = finds.filter(({ number }) => numbers.indexOf(number) >= FINDS_MAX)
+  const files = setAsideFilesIn(log)
+  const numbers = [...new Set(files.map(({ number }) => number))].sort((a, b) => b - a)
+  const old = files.filter(({ number }) => numbers.indexOf(number) >= SET_ASIDE_MAX)
   if (old.length === 0) return
   const paths = old.map(({ path }) => path)
-  logger.warn({ log: name, paths }, `files deleted that were set aside ${FINDS_MAX} finds ago`)
+  logger.warn({ log: name, paths }, `files deleted that were set aside ${SET_ASIDE_MAX} finds ago`)
   deletions.later(disk, paths, 0)
 }
 

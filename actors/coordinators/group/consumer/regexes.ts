@@ -48,7 +48,7 @@ function isSearchDue({ env, group }: GroupScope): boolean {
   return ageMs >= env.config.int('group.consumer.regex.refresh.interval.ms')
 }
 
-export function refreshRegexes(scope: GroupScope, who: Requester): void {
+export function refreshRegexes(scope: GroupScope, requester: Requester): void {
   if (!isSearchDue(scope)) return
   const { env, group } = scope
   group.search = {
@@ -66,14 +66,14 @@ export function refreshRegexes(scope: GroupScope, who: Requester): void {
     if (first && (!isServed(first.scope) || first.slices.next().done)) queue.shift()
     if (queue.length > 0) env.clock.setTimeout(step, 0)
   }
-  queue.push({ scope, slices: searchTopics(scope, regexes, requesterOf(who)) })
+  queue.push({ scope, slices: searchTopics(scope, regexes, requesterOf(requester)) })
   if (queue.length === 1) env.clock.setTimeout(step, 0)
 }
 
 function* searchTopics(
   { env, shard, group }: GroupScope,
   regexes: string[],
-  who: Requester,
+  requester: Requester,
 ): Slices {
   const version = env.image().offset
   const names = Array.from(env.image().topics(), ({ name }) => name)
@@ -84,7 +84,7 @@ function* searchTopics(
     const { matches, size } = compileStored(regex)
     let steps = 0
     for (const name of names) {
-      if (matches(name) && maySee(who, 'Topic:Describe', name)) topics.push(name)
+      if (matches(name) && maySee(requester, 'Topic:Describe', name)) topics.push(name)
       steps += name.length * size
       if (steps < STEPS_PER_SLICE) continue
       steps = 0

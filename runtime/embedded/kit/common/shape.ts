@@ -230,10 +230,10 @@ export function options<Of extends Entries>(
 
 /** For a union, report the mistake in the alternative that matched best. */
 function described({ path, issues, input, message }: Issue, before: string): string {
-  const where = (path ?? []).reduce((sofar, item) => {
-    if (item.origin === 'key' && message !== MISSING) return sofar
-    if (typeof item.key === 'number') return `${sofar}[${item.key}]`
-    return sofar === '' ? shownName(item.key) : `${sofar}.${shownName(item.key)}`
+  const where = (path ?? []).reduce((soFar, item) => {
+    if (item.origin === 'key' && message !== MISSING) return soFar
+    if (typeof item.key === 'number') return `${soFar}[${item.key}]`
+    return soFar === '' ? shownName(item.key) : `${soFar}.${shownName(item.key)}`
   }, before)
   const deeper = issues?.find((each) => each.path !== undefined)
   if (deeper !== undefined) return described(deeper, where)

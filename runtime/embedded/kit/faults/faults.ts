@@ -150,8 +150,8 @@ export function createFaults({ clock, log, chance, nameOf, requests, closed }: P
       const met = occurrences()
       const fault: Active = { match, effect, seen: 0, met, released, release }
       active.push(fault)
-      const used = (times = 1, patience?: TimeoutOptions) =>
-        withTimeout(met.reached(times), () => timeoutMessage(fault), { ...patience, closed })
+      const used = (times = 1, waitOptions?: TimeoutOptions) =>
+        withTimeout(met.reached(times), () => timeoutMessage(fault), { ...waitOptions, closed })
       return {
         get count() {
           return met.count()

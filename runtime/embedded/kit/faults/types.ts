@@ -128,9 +128,9 @@ export type Fault = {
   /** How many requests have met the fault. */
   readonly count: number
   /** Resolves when this many requests have met the fault; 1 if nothing is given. */
-  used(times?: number, patience?: TimeoutOptions): Promise<void>
+  used(times?: number, waitOptions?: TimeoutOptions): Promise<void>
   /** The same, for `hold`: resolves when a request waits. */
-  reached(times?: number, patience?: TimeoutOptions): Promise<void>
+  reached(times?: number, waitOptions?: TimeoutOptions): Promise<void>
   /** Lets all requests go on that wait because of `hold`, also those that are still to come. */
   release(): void
   /** Ends the fault, and releases what it holds. */

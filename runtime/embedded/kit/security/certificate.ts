@@ -47,7 +47,7 @@ const always = sequence(
   der(tags.shortTime, Buffer.from('700101000000Z')),
   der(tags.time, Buffer.from('99991231235959Z')),
 )
-const truth = der(tags.boolean, Buffer.from([0xff]))
+const derTrue = der(tags.boolean, Buffer.from([0xff]))
 
 const extension = (name: keyof typeof oids, content: Buffer) =>
   sequence(oid(name), der(tags.bytes, content))
@@ -88,7 +88,7 @@ export function createAuthority() {
   }
 
   return {
-    certificate: certify(issuer, own.publicKey, extension('basicConstraints', sequence(truth))),
+    certificate: certify(issuer, own.publicKey, extension('basicConstraints', sequence(derTrue))),
     issue(commonName: string): OwnCertificate {
       const { publicKey, privateKey } = newKeys()
       return {

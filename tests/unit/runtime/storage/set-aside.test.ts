@@ -12,7 +12,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { endMarker } from '../../../../actors/coordinators/transaction/end-marker.ts'
 import { writeCleanMarker } from '../../../../runtime/storage/files/clean-marker.ts'
-import { FINDS_MAX } from '../../../../runtime/storage/log/set-aside.ts'
+import { SET_ASIDE_MAX } from '../../../../runtime/storage/log/set-aside.ts'
 import { openQuorumStore } from '../../../../runtime/storage/quorum/store.ts'
 import { offsetName } from '../../../../runtime/storage/segment/segment.ts'
 import { nodeDisk } from '../../../../runtime/system/disk/node-disk.ts'
@@ -212,12 +212,12 @@ test('half a batch that comes back before the next segment does not stop compact
 
 test('only the newest finds are kept', async () => {
   await withStorage(async (bench) => {
-    const texts = Array.from({ length: FINDS_MAX + 3 }, (_, n) => `unknown bytes, number ${n}`)
+    const texts = Array.from({ length: SET_ASIDE_MAX + 3 }, (_, n) => `unknown bytes, number ${n}`)
     const path = write(bench, {})
     for (const text of texts) {
       write(bench, { [segment(0)]: text })
       await bench.start()
-      await until('the oldest is gone', () => namesAside(path).length <= FINDS_MAX)
+      await until('the oldest is gone', () => namesAside(path).length <= SET_ASIDE_MAX)
       bench.crash()
     }
     assert.equal(aside(path).map(String).sort(), texts.slice(3).sort())
