@@ -41,7 +41,7 @@ export type ConnectionInput = {
 export const connection = setup({
   types: {
     input: {} as ConnectionInput,
-    context: {} as ConnectionInput & { awaitsLogin: boolean },
+    context: {} as ConnectionInput & { awaitsLogin?: boolean },
     events: {} as ConnectionEvent,
     tags: {} as 'reading' | 'muted' | 'paused' | 'draining',
   },
@@ -51,7 +51,7 @@ export const connection = setup({
   },
   guards: {
     asksForLogin: ({ context }) => context.login !== undefined,
-    awaitsLogin: ({ context }) => context.awaitsLogin,
+    awaitsLogin: ({ context }) => context.awaitsLogin === true,
   },
   actions: {
     requireLogin: assign({ awaitsLogin: true }),

@@ -8,7 +8,8 @@ export type Hosted = { readonly actor: ActorRefFrom<typeof connection> }
 export const isLive = ({ actor }: Hosted): boolean => actor.getSnapshot().status === 'active'
 
 /** Only the requests of a login are answered. */
-export const awaitsLogin = ({ actor }: Hosted): boolean => actor.getSnapshot().context.awaitsLogin
+export const awaitsLogin = ({ actor }: Hosted): boolean =>
+  actor.getSnapshot().context.awaitsLogin !== false
 
 export const isDraining = ({ actor }: Hosted): boolean => actor.getSnapshot().hasTag('draining')
 

@@ -1,7 +1,8 @@
 /** Walks the connection chart at its host, on a socket that the test controls. */
 
 import { test } from 'uvu'
-import type { AnyMachineSnapshot, EventObject } from 'xstate'
+import * as assert from 'uvu/assert'
+import { type AnyMachineSnapshot, type EventObject, transition } from 'xstate'
 import { saslAuthenticate, saslHandshake } from '../../actors/apis/17-36-sasl.ts'
 import { describeUserScramCredentials } from '../../actors/apis/50-51-scram-credentials.ts'
 import { hostConnections } from '../../actors/connection/connection.ts'
@@ -223,6 +224,13 @@ test('a connection takes every planned path of its chart', async () => {
   await walk(connection, adapterOf(), coverage)
   await walk(connection, adapterOf(login), coverage)
   coverage.report()
+})
+
+test('a program may resume the chart with the input as its context', () => {
+  const context = { connectionId: 'a' }
+  const draining = connection.resolveState({ value: 'draining', context })
+  const [after] = transition(connection, draining, { type: 'congested' })
+  assert.is(after.value, 'draining')
 })
 
 test.run()
