@@ -12,7 +12,10 @@ import type { Logger } from '../ports/logger.ts'
  */
 export type Entity = Readonly<Record<string, string | number>>
 
-/** One event that a chart has handled, as plain JSON. `from` and `to` may be equal. */
+/**
+ * One event that a chart has handled, as plain JSON. `from` and `to` may be equal. If the records of
+ * a group cannot be appended, its change is undone without a record, and the next `from` shows that.
+ */
 export type Transition = {
   node: number
   /** The `id` of the chart. */
@@ -25,7 +28,10 @@ export type Transition = {
   /** null when the actor begins. */
   from: StateValue | null
   to: StateValue
-  /** Absent while the chart is running. After `error`, the state is unchanged and the node ends. */
+  /**
+   * Absent while the chart is running. After `error`, the state is unchanged. The node ends, unless
+   * the caller of `decide` handles the error.
+   */
   status?: 'done' | 'stopped' | 'error'
 }
 
@@ -61,6 +67,15 @@ type Ports = {
   inspect?: Transitions['inspect']
 }
 
+/** A listener may keep the record, but the event may refer to data that its sender changes. */
+function copyOf(event: Report['event']): Transition['event'] {
+  try {
+    return JSON.parse(JSON.stringify(event))
+  } catch {
+    return { type: event.type } // it has a bigint or a cycle, and listening must not end the node
+  }
+}
+
 export function createTransitions({ node, clock, log, inspect }: Ports): Transitions {
   const listeners = new Set<TransitionListener>()
 
@@ -82,8 +97,7 @@ export function createTransitions({ node, clock, log, inspect }: Ports): Transit
         node,
         chart: chart.id,
         entity,
-        // A listener may keep the record, but the event may refer to data that its sender changes.
-        event: JSON.parse(JSON.stringify(event)),
+        event: copyOf(event),
         timeMs: clock.now(),
         from,
         to,

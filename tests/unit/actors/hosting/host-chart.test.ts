@@ -120,6 +120,19 @@ test('a listener that throws is removed, and disturbs neither the chart nor othe
   assert.equal([logged.map(({ fields }) => fields['err']), halted], [[broken], []])
 })
 
+test('an event that JSON cannot hold is reported by its type, and does not end the node', () => {
+  const { doors, listen, heard, halted } = node()
+  const actor = doors.create(FRONT).start()
+  listen()
+  const withBigInt = { type: 'open' as const, offset: 1n }
+  actor.send(withBigInt)
+  assert.equal([actor.getSnapshot().value, halted], ['open', []])
+  assert.equal(
+    heard.map(({ event }) => event),
+    [{ type: 'open' }],
+  )
+})
+
 test('each host of a chart answers its own guards', () => {
   const [free, locked] = [node(), node({ isFree: () => false })]
   const actors = [free, locked].map(({ doors }) => doors.create(FRONT).start())
