@@ -9,6 +9,10 @@ import { isBuildCurrent } from './sources.js'
 if (isBuildCurrent(fileURLToPath(new URL('..', import.meta.url)))) {
   await import('../dist/runtime/cli/samsa.js')
 } else {
-  await import('tsx/esm')
+  await import('tsx/esm').catch((error) => {
+    if (error.code !== 'ERR_MODULE_NOT_FOUND') throw error
+    console.error('samsa: the dependencies are not installed; run npm ci first')
+    process.exit(1)
+  })
   await import('../runtime/cli/samsa.ts')
 }

@@ -30,11 +30,20 @@ export function describeSources(root) {
   return lines.join('')
 }
 
-export const noteBuilt = (root, sources) => writeFileSync(noteIn(root), sources)
+/** The files that the command loads. A build that is interrupted may have removed only some. */
+const describeBuild = (root) =>
+  ['dist/chunks', 'dist/runtime', 'dist/runtime/cli']
+    .flatMap((folder) => readdirSync(join(root, folder)).map((name) => `${folder}/${name}\n`))
+    .filter((line) => line.endsWith('js\n'))
+    .sort()
+    .join('')
+
+export const noteBuilt = (root, sources) =>
+  writeFileSync(noteIn(root), sources + describeBuild(root))
 
 export function isBuildCurrent(root) {
   try {
-    return readFileSync(noteIn(root), 'utf8') === describeSources(root)
+    return readFileSync(noteIn(root), 'utf8') === describeSources(root) + describeBuild(root)
   } catch {
     return false
   }

@@ -40,6 +40,7 @@ function builtCheckout() {
   for (const room of ['actors', 'machines', 'transport']) write(`${room}/deep/a.ts`, '// 1')
   write('runtime/cli/samsa.ts', command(`'sources' as string`))
   write('dist/runtime/cli/samsa.js', command(`'build'`))
+  write('dist/chunks/a.js', '')
   noteBuilt(folder, describeSources(folder))
   return { folder, at, write }
 }
@@ -57,6 +58,7 @@ const changes: Record<string, (checkout: Checkout) => void> = {
   'a source was renamed': ({ at }) => renameSync(at('actors/deep/a.ts'), at('actors/deep/b.ts')),
   'the dependencies have changed': ({ write }) => write('package-lock.json', '{}'),
   'the build did not end': ({ at }) => rmSync(at('dist/sources.txt')),
+  'the build was removed in part': ({ at }) => rmSync(at('dist/chunks/a.js')),
   'there is no build': ({ at }) => rmSync(at('dist'), { recursive: true }),
 }
 
@@ -87,5 +89,14 @@ for (const used of ['build', 'sources']) {
     assert.equal(samsa.errors, [])
   })
 }
+
+test('without dependencies, the command says how to install them', async () => {
+  const { folder, at } = builtCheckout()
+  rmSync(at('node_modules'))
+  rmSync(at('dist'), { recursive: true })
+  const samsa = start(process.execPath, ['build/samsa.js', 'start'], { cwd: folder })
+  assert.is(await samsa.exited, 1)
+  assert.equal(samsa.errors, ['samsa: the dependencies are not installed; run npm ci first'])
+})
 
 test.run()
