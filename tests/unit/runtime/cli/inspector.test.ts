@@ -127,19 +127,22 @@ test("the messages are those that Stately's own library makes of the same actor"
   inspector.close()
 })
 
-test('the page passes the events to its frame once that is ready, and to nobody else', async () => {
+/** Runs the script of the page, with stand-ins for the browser. */
+async function openPage() {
   const inspector = await openInspector(ANY_PORT)
-  const [, script = ''] =
-    /<script>(.*)<\/script>/s.exec(await (await fetch(inspector.url)).text()) ?? []
+  const html = await (await fetch(inspector.url)).text()
   inspector.close()
+  const [, script = ''] = /<script>(.*)<\/script>/s.exec(html) ?? []
+  const [, textContent = ''] = /<p role="status">(.*)<\/p>/s.exec(html) ?? []
+  const status = { textContent, hidden: false }
   const posted: unknown[] = []
   const frame = { postMessage: (...args: unknown[]) => posted.push(JSON.stringify(args)) }
-  const opened: { onmessage?(event: object): void }[] = []
-  let tell = (_: object) => {}
+  const opened: { onmessage?(event: object): void; onopen?(): void; onerror?(): void }[] = []
+  let listener = (_: object) => {}
   runInNewContext(script, {
-    document: { querySelector: () => ({ contentWindow: frame }) },
-    addEventListener(_: string, listener: typeof tell) {
-      tell = listener
+    document: { querySelector: (tag: string) => (tag === 'p' ? status : { contentWindow: frame }) },
+    addEventListener(_: string, added: typeof listener) {
+      listener = added
     },
     EventSource: class {
       constructor() {
@@ -147,12 +150,29 @@ test('the page passes the events to its frame once that is ready, and to nobody 
       }
     },
   })
-  const ready = { origin: 'the origin', data: { type: '@statelyai.connected' } }
-  tell({ ...ready, source: {} })
+  const connect = (source: object) =>
+    listener({ source, origin: 'the origin', data: { type: '@statelyai.connected' } })
+  return { status, posted, frame, opened, connect }
+}
+
+test('the page passes the events to its frame once that is ready, and to nobody else', async () => {
+  const { posted, frame, opened, connect } = await openPage()
+  connect({})
   assert.is(opened.length, 0)
-  tell({ ...ready, source: frame })
+  connect(frame)
   opened[0]?.onmessage?.({ data: '{"type":"@xstate.event"}' })
   assert.equal(posted, ['[{"type":"@xstate.event"},"the origin"]'])
+})
+
+test('the page says why it shows nothing: Stately is out of reach, or Samsa has stopped', async () => {
+  const { status, frame, opened, connect } = await openPage()
+  assert.match(status.textContent, /cannot reach\s+stately.ai/)
+  connect(frame)
+  opened[0]?.onopen?.()
+  assert.is(status.hidden, true)
+  opened[0]?.onerror?.()
+  assert.is(status.hidden, false)
+  assert.match(status.textContent, 'Samsa does not answer')
 })
 
 test.run()
