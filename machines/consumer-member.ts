@@ -1,6 +1,6 @@
 /**
  * A member of a consumer group on its way to its target assignment. It first gives partitions up,
- * then gets the target's epoch, and takes each new partition when nobody else owns it (G9).
+ * then gets the target's epoch, and takes each new partition when nobody else owns it (rule G9).
  *
  * Source: KIP-848; the states are Kafka's MemberState.
  * In:     each heartbeat that may change something, compared with the target.
