@@ -26,7 +26,11 @@ const kinds = [
 
 for (const [kind, definitions] of kinds) {
   test(`${kind}: each configuration has a sentence, and each sentence its configuration`, () => {
-    assert.equal([...documentation[kind].keys()].sort(), [...definitions.keys()].sort())
+    assert.equal(
+      [...documentation[kind].keys()].sort(),
+      [...definitions.keys()].sort(),
+      'each name in actors/config/tables/ needs a line in actors/config/documentation/',
+    )
   })
 }
 
@@ -35,7 +39,7 @@ const all = kinds.flatMap(([kind]) => [...documentation[kind]])
 test('the manual lists each configuration that only Samsa has', () => {
   const manual = readFileSync(new URL('../../../../docs/configuration.md', import.meta.url), 'utf8')
   const lacking = [...natsDefinitions.keys()].filter((name) => !manual.includes(`\`${name}\``))
-  assert.equal(lacking, [])
+  assert.equal(lacking, [], 'describe these in docs/configuration.md')
 })
 
 test('a sentence begins with a capital and ends with a full stop', () => {

@@ -179,6 +179,8 @@ test('a transaction is committed, but its producer never learns of it', async ()
 
 test('faults know every api that brokers offer', () => {
   const offered = Array.from(brokerTable.values(), ({ api }) => api.name)
+  const unknown = offered.filter((name) => !apiNames.some((known) => known === name))
+  assert.deepEqual(unknown, [], `add ${unknown} to runtime/embedded/kit/common/api-name.ts`)
   assert.deepEqual([...offered].sort(), [...apiNames].sort())
 })
 
