@@ -30,7 +30,7 @@ for (const word of words) {
 
 /** A job that takes longer counts as hanging. */
 function limitSeconds({ name, needs }: Job): number {
-  if (needs === 'spare') return 3_600
+  if (needs === 'spare' || name.startsWith('tests/simulation/')) return 3_600
   return name.startsWith('tests/real/') ? 900 : 300
 }
 

@@ -47,7 +47,9 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/simulation/suites/first-seeds.test.ts': { seconds: 6 },
   'tests/simulation/suites/long-scenarios.test.ts': { run: 'all', seconds: 105 },
   'tests/simulation/suites/mutants-': { run: 'all', seconds: 80 },
-  'tests/simulation/suites/scenarios-': { seconds: 40 },
+  'tests/simulation/suites/scenarios-': { run: 'all', seconds: 40 },
+  // With a low priority, it would be left over at the end of the short run.
+  'tests/simulation/suites/scenarios-1.test.ts': { run: 'short', needs: 'core' },
   'tests/simulation/suites/seeds-': { run: 'all', seconds: 95 },
 
   'tests/runner/': { node24: 'again' },
@@ -60,6 +62,7 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/unit/runtime/storage/': { node24: 'again' },
   'tests/unit/transport/': { node24: 'again' },
 
+  'tests/unit/actors/coordinators/group/large-groups.test.ts': { run: 'all', seconds: 5 },
   'tests/unit/actors/security/stores.test.ts': { run: 'all', seconds: 10 },
   'tests/unit/actors/share-partition/new-leader.test.ts': { needs: 'waits', seconds: 5 },
   'tests/unit/runtime/advice/configuration.test.ts': { needs: 'waits', seconds: 5 },
@@ -75,6 +78,7 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/unit/runtime/cli/start.test.ts': { seconds: 15 },
   'tests/unit/runtime/client/client-file.test.ts': { run: 'all' },
   'tests/unit/runtime/client/group.test.ts': { needs: 'waits', seconds: 10 },
+  'tests/unit/runtime/embedded/cluster/advertised.test.ts': { run: 'all' },
   'tests/unit/runtime/embedded/cluster/failures.test.ts': { needs: 'waits', seconds: 15 },
   'tests/unit/runtime/embedded/cluster/idle-memory.test.ts': { run: 'all', seconds: 10 },
   'tests/unit/runtime/embedded/cluster/lifecycle.test.ts': { needs: 'waits', seconds: 30 },
