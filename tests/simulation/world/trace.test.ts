@@ -46,6 +46,7 @@ test('a trace has messages, client frames, timers, disk calls and the transition
     'brokerRegistration',
     'connection',
     'controller',
+    'coordinatorPartition',
     'group',
     'probe',
     'quorum',
