@@ -21,14 +21,18 @@ const heartbeatIntervalMs = 2_000
 const deadlineMs = 30_000
 
 /** An unanswered request. The number is the token that its answer must carry. */
-type Asked = { token: number; api: string; answer(response: object): void }
+type OpenRequest = { token: number; api: string; answer(response: object): void }
 
-type BrokerWorld = World & { lifecycle: Lifecycle; asked: Asked[]; pass(ms: number): Promise<void> }
+type BrokerWorld = World & {
+  lifecycle: Lifecycle
+  asked: OpenRequest[]
+  pass(ms: number): Promise<void>
+}
 
 async function world(): Promise<BrokerWorld> {
   const clock = fakeClock()
   const lines: string[] = []
-  const asked: Asked[] = []
+  const asked: OpenRequest[] = []
   let sent = 0
   let halted: unknown
   const lifecycle = hostLifecycle({

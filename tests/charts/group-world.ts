@@ -58,7 +58,7 @@ export type Person = {
 }
 
 /** The request that the chart is processing. */
-export type Asked = {
+export type OpenRequest = {
   request: number
   person: Person
   /** Empty if the member has no id or does not send it. */
@@ -80,7 +80,7 @@ export type GroupWorld = World & {
   generationId: number
   /** The assignment that is being stored, or was stored last. */
   parts: Parts
-  asked: Asked | undefined
+  asked: OpenRequest | undefined
   /** Effects that the test itself caused, besides those of the chart. */
   expected: Set<string>
   promise(): Promise<string>

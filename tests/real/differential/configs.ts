@@ -16,16 +16,16 @@ const LOGGER = 8
 const CLIENT_METRICS = 16
 const GROUP = 32
 
-type Asked = Part<Request<typeof DescribeConfigs>['resources'][number]>
+type Resource = Part<Request<typeof DescribeConfigs>['resources'][number]>
 
 const resource = (
   resourceType: number,
   resourceName: string,
   configurationKeys: string[] | null = null,
-): Asked => ({ resourceType, resourceName, configurationKeys })
+): Resource => ({ resourceType, resourceName, configurationKeys })
 
 /** Waits until a broker returns the value that a controller has written. */
-const shows = (peer: Peer, of: Asked, value: string | null) =>
+const shows = (peer: Peer, of: Resource, value: string | null) =>
   untilDone(async () => {
     const { results } = await peer.quietly(DescribeConfigs, 4, { resources: [of] })
     if ((results[0]?.configs[0]?.value ?? null) !== value) throw new Error('not yet')
@@ -40,7 +40,7 @@ type Change = [name: string, operation: number, value: string | null]
 export const configScenarios: Scenario[] = [
   scenario('DescribeConfigs of topics', DescribeConfigs, async (peer, v, own) => {
     await makeTopic(peer, own, 1, { 'retention.ms': '12345', 'cleanup.policy': 'compact' })
-    const ask = (resources: Asked[], includeSynonyms = false, includeDocumentation = false) =>
+    const ask = (resources: Resource[], includeSynonyms = false, includeDocumentation = false) =>
       peer.ask(DescribeConfigs, v, { resources, includeSynonyms, includeDocumentation })
     await ask([resource(TOPIC, own)])
     await ask([resource(TOPIC, own)], true, true)
@@ -71,7 +71,7 @@ export const configScenarios: Scenario[] = [
       const configs = Object.entries(typed).map(([name, value]) => ({ name, value }))
       const topics = [{ name: own, numPartitions: 1, replicationFactor: 1, configs }]
       await peer.ask(CreateTopics, 7, { topics, timeoutMs: 5_000 })
-      const show = async (of: Asked, value: string | null) => {
+      const show = async (of: Resource, value: string | null) => {
         await shows(peer, of, value)
         await peer.ask(DescribeConfigs, v, { resources: [of], includeSynonyms: true })
       }
@@ -96,7 +96,7 @@ export const configScenarios: Scenario[] = [
   ),
 
   scenario('DescribeConfigs of brokers', DescribeConfigs, async (peer, v) => {
-    const ask = (resources: Asked[], includeSynonyms = false, includeDocumentation = false) =>
+    const ask = (resources: Resource[], includeSynonyms = false, includeDocumentation = false) =>
       peer.ask(DescribeConfigs, v, { resources, includeSynonyms, includeDocumentation })
     await ask([resource(BROKER, '1')], true, true)
     await ask([resource(BROKER, '')], true, true)
@@ -107,7 +107,7 @@ export const configScenarios: Scenario[] = [
   }),
 
   scenario('DescribeConfigs of others', DescribeConfigs, async (peer, v, own) => {
-    const ask = (...resources: Asked[]) =>
+    const ask = (...resources: Resource[]) =>
       peer.ask(DescribeConfigs, v, { resources, includeSynonyms: true })
     await ask(resource(GROUP, own))
     await ask(resource(GROUP, ''))

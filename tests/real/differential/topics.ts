@@ -213,8 +213,8 @@ export const topicScenarios: Scenario[] = [
   scenario('Metadata of topics', Metadata, async (peer, v, own) => {
     const id = await makeTopic(peer, own, 3)
     await makeTopic(peer, `${own}-b`)
-    type Asked = Part<Request<typeof Metadata>>
-    const ask = (request: Asked) =>
+    type MetadataRequest = Part<Request<typeof Metadata>>
+    const ask = (request: MetadataRequest) =>
       peer.ask(Metadata, v, { allowAutoTopicCreation: false, ...request })
     const named = (...names: string[]) => names.map((name) => ({ name }))
     await ask({ topics: named(own) })

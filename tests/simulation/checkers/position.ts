@@ -18,7 +18,7 @@ export type PositionChecker = {
   answered(asked: Endpoint, api: string, request: Buffer, answer: Buffer): void
 }
 
-type Asked = { fetchOffset: number; lastFetchedEpoch: number }
+type FetchPosition = { fetchOffset: number; lastFetchedEpoch: number }
 type Told = {
   errorCode: number
   records?: Buffer | null
@@ -44,7 +44,7 @@ export function checkPositions(
   logs: Logs,
   isCompacted: (view: LogView) => boolean,
 ): PositionChecker {
-  function check(view: LogView | undefined, asked: Asked, answered: Told): void {
+  function check(view: LogView | undefined, asked: FetchPosition, answered: Told): void {
     const { fetchOffset, lastFetchedEpoch } = asked
     const { divergingEpoch, snapshotId } = answered
     if (view === undefined || answered.errorCode !== errorCodes.NONE || lastFetchedEpoch < 0) return

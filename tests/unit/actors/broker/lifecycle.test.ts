@@ -7,11 +7,11 @@ import { fakeClock } from '../../../support/clock.ts'
 
 const test = suite('broker lifecycle')
 
-type Asked = { type: string; wantFence?: boolean; wantShutDown?: boolean }
+type SentRequest = { type: string; wantFence?: boolean; wantShutDown?: boolean }
 
 function host() {
   const clock = fakeClock()
-  const asked: Asked[] = []
+  const asked: SentRequest[] = []
   const chart = brokerLifecycle.provide({
     actions: {
       sendRegistration: () => void asked.push({ type: 'register' }),

@@ -34,14 +34,14 @@ async function dies(it: World, brokerId: number): Promise<void> {
   await settle()
 }
 
-type Asked = Request<typeof AlterPartition>['topics'][number]['partitions'][number]
+type IsrChange = Request<typeof AlterPartition>['topics'][number]['partitions'][number]
 
 /** Sends the AlterPartition request of the leader; `more` overrides its fields. */
 async function alter(
   it: World,
   { topicId, epochs }: { topicId: string; epochs: Epochs },
   isr: number[],
-  more: Partial<Asked> & { brokerId?: number; memberEpoch?: number } = {},
+  more: Partial<IsrChange> & { brokerId?: number; memberEpoch?: number } = {},
 ) {
   const { leader, leaderEpoch, partitionEpoch, leaderRecoveryState } = partition(it)
   const { brokerId = leader, memberEpoch, ...asked } = more

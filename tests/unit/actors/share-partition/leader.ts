@@ -23,7 +23,7 @@ import { fakeClock } from '../../../support/clock.ts'
 import { batchOf, of, topicId } from '../../runtime/storage/support.ts'
 
 /** A request to the share coordinator. Without `write`, it is a read. */
-export type Asked = {
+export type StateRequest = {
   write?: StateWrite
   answer(state: ReadState): void
   fail(code: ErrorName): void
@@ -56,13 +56,13 @@ const imageWith = (configs: Record<string, string>): MetadataImage => ({
   topicById: (id) => ({ id, name: of.topic, partitionCount: () => 1, partition: () => undefined }),
 })
 
-export function leader(configs: Record<string, string>, onAsked = (_: Asked) => {}) {
+export function leader(configs: Record<string, string>, onAsked = (_: StateRequest) => {}) {
   const clock = fakeClock()
   const { content, log } = looseLog()
   const replica = newPartition(of, topicId, log, 0)
   replica.role = 'leader'
   const image = imageWith(configs)
-  const asked: Asked[] = []
+  const asked: StateRequest[] = []
   const letters: number[] = []
   const failures: unknown[] = []
   const ask = (write?: StateWrite) =>

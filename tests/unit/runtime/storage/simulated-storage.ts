@@ -60,10 +60,10 @@ export function simulatedStorage(chance: SeededRandom, config: LogConfig) {
     pass: (ms: number) => scheduler.run(() => false, ms),
     start(): Promise<LogStore> {
       life = createKillSwitch()
-      const mortal = killableDisk(disk, life)
+      const killable = killableDisk(disk, life)
       return until(
         openLogStore({
-          directories: openDirectories({ disk: mortal, logDirs: [folder], nodeId: 1, clusterId }),
+          directories: openDirectories({ disk: killable, logDirs: [folder], nodeId: 1, clusterId }),
           clock: killableClock(machine, life),
           random: countingRandom(),
           logger: silentLogger,

@@ -21,18 +21,18 @@ const partitionOf = (partition: number, role = 'leader') =>
     log: { startVerification: () => ({ mustAsk: true }) },
   }) as unknown as Partition
 
-type Asked = Request<typeof AddPartitionsToTxn>
+type AddPartitionsRequest = Request<typeof AddPartitionsToTxn>
 
 /** A leader whose coordinator answers as the test says. */
 function leader(answer: (attempt: number) => ErrorName | Promise<ErrorName>, coordinator = 1) {
   const clock = fakeClock()
-  const asked: Asked[] = []
+  const asked: AddPartitionsRequest[] = []
   const host = {
     clock,
     config: layeredConfig(new Map()),
     transactions: { partitionFor: () => 0 },
     image: () => ({ topicByName: () => ({ partition: () => ({ leader: coordinator }) }) }),
-    async askBroker(_: number, __: unknown, request: Asked) {
+    async askBroker(_: number, __: unknown, request: AddPartitionsRequest) {
       asked.push(request)
       const partitionErrorCode = errorCodes[await answer(asked.length)]
       const resultsByTransaction = request.transactions.map(({ transactionalId, topics }) => ({

@@ -34,7 +34,7 @@ type MarkersRequest = Request<typeof WriteTxnMarkers>
 type Marker = MarkersRequest['markers'][number]
 /** The error of each partition, or no answer at all. */
 type Verdict = ErrorName | 'no answer' | ((topic: string, partition: number) => ErrorName)
-export type Asked = { leader: number; markers: Marker[]; answer(verdict: Verdict): void }
+export type MarkerRequest = { leader: number; markers: Marker[]; answer(verdict: Verdict): void }
 
 const idOf = (name: string) => Buffer.from(name.padEnd(16, '-')).toString('base64url')
 
@@ -52,7 +52,7 @@ export type World = {
   /** How leaders answer markers; undefined: the test answers them. */
   verdict: Verdict | undefined
   /** All requests with markers. */
-  asked: Asked[]
+  asked: MarkerRequest[]
 }
 
 export const world = (): World => ({
@@ -123,7 +123,7 @@ const answerOf = (markers: Marker[], verdict: ErrorName | Exclude<Verdict, strin
 
 function ask(on: World, leader: number, { markers }: MarkersRequest) {
   return new Promise<Response<typeof WriteTxnMarkers>>((resolve, reject) => {
-    const asked: Asked = {
+    const asked: MarkerRequest = {
       leader,
       markers,
       answer: (verdict) =>
