@@ -63,6 +63,7 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/unit/transport/': { node24: 'again' },
 
   'tests/unit/actors/coordinators/group/large-groups.test.ts': { run: 'all', seconds: 5 },
+  'tests/unit/actors/quorum/real-disk.test.ts': { needs: 'waits', seconds: 5 },
   'tests/unit/actors/security/stores.test.ts': { run: 'all', seconds: 10 },
   'tests/unit/actors/share-partition/new-leader.test.ts': { needs: 'waits', seconds: 5 },
   'tests/unit/runtime/advice/configuration.test.ts': { needs: 'waits', seconds: 5 },
@@ -70,6 +71,7 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/unit/runtime/advice/processes.test.ts': { run: 'all', seconds: 15 },
   'tests/unit/runtime/cli/daily.test.ts': { run: 'all', seconds: 15 },
   'tests/unit/runtime/cli/failing-disk.test.ts': { run: 'all', needs: 'waits', seconds: 25 },
+  'tests/unit/runtime/cli/inspector.test.ts': { needs: 'waits', seconds: 5 },
   'tests/unit/runtime/cli/launchers.test.ts': { run: 'all', needs: 'waits', seconds: 15 },
   'tests/unit/runtime/cli/mistakes.test.ts': { run: 'all', seconds: 15 },
   'tests/unit/runtime/cli/open-files.test.ts': { run: 'all', needs: 'waits', seconds: 10 },
