@@ -1,6 +1,7 @@
 /**
  * Reads `__consumer_offsets` from the disks, and compares it with what clients sent and got as
- * answers: G3, G5. It also knows the stored members of consumer groups, for G9 and G10.
+ * answers: G3, G5. It also knows the stored members of consumer groups, for G9 and G10,
+ * and the tombstones of classic groups, for G1.
  */
 
 import { prefixOf } from '../../../actors/coordinators/base/prefix.ts'
@@ -8,6 +9,7 @@ import { readKey, readValue } from '../../../actors/coordinators/group/common/re
 import { pushTo } from '../../../actors/coordinators/group/consumer/assignors/pools.ts'
 import { readOffsetRecord } from '../../../actors/coordinators/group/offset-records.ts'
 import { records } from '../../../transport/records/records.ts'
+import { GroupMetadataKey } from '../../../transport/schemas/records/classic-group.ts'
 import {
   ConsumerGroupCurrentMemberAssignmentKey as CurrentKey,
   ConsumerGroupCurrentMemberAssignmentValue as CurrentValue,
@@ -28,6 +30,8 @@ export type OffsetsChecker = {
   accepted(nodeId: number, commit: Commit): void
   /** Whether the log of the current leader is known to have this member of a consumer group. */
   isMember(groupId: string, memberId: string): boolean
+  /** How many tombstones were written for this classic group. */
+  deletions(groupId: string): number
   /** Whether all replicas in the ISR have this member epoch, unless they may have lost data. */
   isEpochReplicated(member: Identity): boolean
 }
@@ -48,6 +52,7 @@ export function checkOffsets(
   const wrong: { commit: Commit; where: Stored }[] = []
   /** The stored epochs by `group member`. Undefined stands for a tombstone. */
   const epochs = new Map<string, { epoch: number | undefined; where: Stored }[]>()
+  const deletions = new Map<string, number>()
   let wrongOffsets = 0
 
   const keyOf = ({ group, topic, partition, offset }: Commit) =>
@@ -111,7 +116,14 @@ export function checkOffsets(
     pushTo(epochs, `${groupId} ${memberId}`, { epoch, where })
   }
 
+  function noteDeletion(key: Buffer) {
+    if (prefixOf(key) !== GroupMetadataKey.key) return
+    const { group } = readKey(GroupMetadataKey, key)
+    deletions.set(group, (deletions.get(group) ?? 0) + 1)
+  }
+
   return {
+    deletions: (groupId) => deletions.get(groupId) ?? 0,
     isMember(groupId, memberId) {
       const last = epochs.get(`${groupId} ${memberId}`)?.findLast(({ where }) => {
         const leader = leaderNow(where)
@@ -157,6 +169,7 @@ export function checkOffsets(
       for (const { key: recordKey, value } of records(bytes, 0)) {
         if (recordKey === null) continue
         noteEpoch(recordKey, value, where)
+        if (value === null) noteDeletion(recordKey)
         const read = readOffsetRecord(recordKey, value)
         if (read === undefined || read.value === null) continue
         note(read.groupId, read.key.topic, read.key.partition, read.value.offset, where)

@@ -27,7 +27,7 @@ export function createGroups(
   const { checker, client, cluster, fail, trace } = world
   const ownership = checkOwnership(world)
   const members = new Map<string, { member: Member; group: string }>()
-  /** The owner's instance id or member id, by `group generation partition`. */
+  /** The owner's instance id or member id, by `group deletions generation partition`. */
   const owners = new Map<string, string>()
   const generations = new Map<string, number>()
   const offsets = new Map<string, Committed>()
@@ -62,8 +62,10 @@ export function createGroups(
         }))
         generations.set(memberId, generation)
         trace.note('synced', { group, memberId, generation, partitions })
+        // As in Kafka, a group that was deleted begins with generation 1 again.
+        const deletions = checker.offsets.deletions(group)
         for (const partition of partitions) {
-          const key = `${group} ${generation} ${partition}`
+          const key = `${group} ${deletions} ${generation} ${partition}`
           const self = groupInstanceId ?? memberId
           const owner = owners.get(key) ?? self
           must(owner === self, 'G1', 'a partition has one owner in a generation', () => ({

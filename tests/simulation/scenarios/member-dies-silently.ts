@@ -10,13 +10,13 @@ export const scenario: Scenario = {
     'L5, KIP-62: one of two members of a classic group dies without leaving. When its session ' +
     'expires, the other member must get its partition.',
   script,
-  async play(stage) {
+  async play(harness) {
     const settled = () =>
-      stage.until('L5', 'the group settles', 3 * sessionTimeoutMs, stage.clients.areSettled)
-    for (const member of ['member-0', 'member-1']) stage.act({ do: 'joinGroup', group, member })
+      harness.until('L5', 'the group settles', 3 * sessionTimeoutMs, harness.clients.areSettled)
+    for (const member of ['member-0', 'member-1']) harness.act({ do: 'joinGroup', group, member })
     await settled()
-    stage.act({ do: 'killMember', group, member: 'member-1' })
-    stage.require(!stage.clients.areSettled(), 'the dead member had a partition')
+    harness.act({ do: 'killMember', group, member: 'member-1' })
+    harness.require(!harness.clients.areSettled(), 'the dead member had a partition')
     await settled()
   },
 }
