@@ -7,8 +7,8 @@ import type { Clock } from '../ports/clock.ts'
 import type { Logger } from '../ports/logger.ts'
 
 /**
- * Identifies the subject of a chart by Kafka's names: `{ topic, partition }`, `{ groupId, memberId
- * }`. It is empty if a node runs the chart only once.
+ * Identifies the subject of a chart by Kafka's names, such as `{ topic, partition }` or
+ * `{ groupId, memberId }`. It is empty if a node runs the chart only once.
  */
 export type Entity = Readonly<Record<string, string | number>>
 

@@ -2,7 +2,7 @@
  * Coordinates an internal topic: it has one shard for each partition that this broker leads. A
  * shard is loaded when the broker becomes leader, and unloaded when it no longer leads.
  *
- * Coordinators of all kinds (groups, transactions, share groups) stand on this.
+ * The coordinators of groups, transactions and share state all use this module.
  */
 
 import { coordinatorPartition } from '../../../machines/coordinator-partition.ts'

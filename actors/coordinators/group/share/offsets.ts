@@ -35,7 +35,7 @@ export async function deleteOffsets(env: Environment, groupId: string, topicIds:
   return known
 }
 
-/** Nobody can join or alter offsets until `removeGroup` has run. */
+/** Deletes the state, then the group. Members cannot join and offsets cannot be altered meanwhile. */
 export const deleteWithState = (scope: GroupScope, removeGroup: () => void) =>
   changingOffsets(scope, async () => {
     await deleteState(scope, [...scope.group.topics.keys()])
