@@ -3,7 +3,6 @@
  * lets tests pass falsely. The compiler asks for an entry here for each new method.
  */
 import * as v from 'valibot'
-import { UserError } from '../../system/user-error.ts'
 import {
   amount,
   check,
@@ -18,7 +17,8 @@ import {
   shown,
   text,
   whole,
-} from '../kit/common/shape.ts'
+} from '../../config/shape.ts'
+import { UserError } from '../../system/user-error.ts'
 import { timeoutFields } from '../kit/common/timeout.ts'
 import { checkFault } from '../kit/faults/check.ts'
 import { effectFields, type Fault, matchFields, misplaced } from '../kit/faults/types.ts'

@@ -20,7 +20,7 @@ import {
   satisfying,
   text,
   whole,
-} from '../kit/common/shape.ts'
+} from '../../config/shape.ts'
 import type { ApiLimits } from '../kit/releases/offering.ts'
 import type { KafkaVersion } from '../kit/releases/table.ts'
 import { apiName } from '../kit/requests/requests.ts'

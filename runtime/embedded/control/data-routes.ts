@@ -1,11 +1,11 @@
 /** Topics, records and groups over HTTP. */
 import * as v from 'valibot'
+import { check, tolerating, whole } from '../../config/shape.ts'
+import { limits, recordsBody } from '../../http/budget.ts'
 import { clientOfCluster } from '../cluster/controls.ts'
-import { check, tolerating, whole } from '../kit/common/shape.ts'
 import { firstOffset, produceFields, recordsFields } from '../kit/record-options.ts'
 import { filterFields } from '../kit/requests/requests.ts'
 import { topicFields } from '../kit/topics.ts'
-import { limits, recordsBody } from './budget.ts'
 import { clientOf } from './client-pattern.ts'
 import { type Listing, slicesOf } from './listing.ts'
 import { ASK_FOR_LESS, fromJsonRecords, jsonRecords, jsonRecordsOf } from './records.ts'

@@ -1,9 +1,9 @@
 /** Faults of requests over HTTP. */
 import * as v from 'valibot'
+import { options, whole } from '../../config/shape.ts'
+import { HttpError, limits } from '../../http/budget.ts'
 import { UserError } from '../../system/user-error.ts'
-import { options, whole } from '../kit/common/shape.ts'
 import { effectFields, type FaultMatch, matchFields, misplaced } from '../kit/faults/types.ts'
-import { HttpError, limits } from './budget.ts'
 import { clientOf } from './client-pattern.ts'
 import {
   about,

@@ -1,6 +1,6 @@
 /** Checks the fields of a request against those that its route declares. */
 import * as v from 'valibot'
-import { check, type Entries, options, type Shape } from '../kit/common/shape.ts'
+import { check, type Entries, options, type Shape } from '../../config/shape.ts'
 import type { Route } from './route.ts'
 
 type Texts = Iterable<readonly [string, string]>

@@ -1,6 +1,7 @@
 /** Answers that are one long list. They become bytes piece by piece, while the brokers go on. */
+
+import { HttpError, limits, type Share } from '../../http/budget.ts'
 import { systemClock } from '../../system/clock.ts'
-import { HttpError, limits, type Share } from './budget.ts'
 
 const ITEMS_PER_TURN = 2_000
 const CHARACTERS_PER_CHUNK = 1024 * 1024

@@ -1,9 +1,9 @@
 /** Nodes, their disks, the network between them and their time over HTTP. */
 import * as v from 'valibot'
+import { amount, list, oneOf, whole } from '../../config/shape.ts'
 import { UserError } from '../../system/user-error.ts'
 import { duration } from '../cluster/checked.ts'
 import { millisecondsOf } from '../kit/common/duration.ts'
-import { amount, list, oneOf, whole } from '../kit/common/shape.ts'
 import { diskOperations, slowFields } from '../kit/faulty-disk.ts'
 import { limitFields } from '../kit/limited-write.ts'
 import { delayFields, peerGroups, peerList } from '../kit/network.ts'

@@ -4,7 +4,8 @@ import type { Client } from '../../client/client.ts'
 import { asJson, fromJson, type JsonRecord } from '../../client/json.ts'
 import { read } from '../../client/reading.ts'
 import { type ReceivedRecord, rangeOf, received } from '../../client/records.ts'
-import { isObject } from '../kit/common/shape.ts'
+import { isObject } from '../../config/shape.ts'
+import { HttpError, limits, recordsBody } from '../../http/budget.ts'
 import { jsonRecord } from '../kit/json-record.ts'
 import {
   type RecordsOptions,
@@ -12,7 +13,6 @@ import {
   readingOf,
   recordList,
 } from '../kit/record-options.ts'
-import { HttpError, limits, recordsBody } from './budget.ts'
 import { answerTooLarge, slicesOf } from './listing.ts'
 import { about, atMost } from './route.ts'
 

@@ -1,6 +1,5 @@
 /** One operation of the HTTP interface: what OpenAPI says of it, and what it does. */
 import * as v from 'valibot'
-import type { Cluster } from '../cluster/type.ts'
 import {
   type Entries,
   isObject,
@@ -10,12 +9,13 @@ import {
   text,
   type ValuesOf,
   whole,
-} from '../kit/common/shape.ts'
+} from '../../config/shape.ts'
+import { type BodyBudget, smallBody } from '../../http/budget.ts'
+import type { Cluster } from '../cluster/type.ts'
 import { timeoutFields } from '../kit/common/timeout.ts'
 import type { Fault } from '../kit/faults/types.ts'
 import { offset } from '../kit/record-options.ts'
 import { groupStates } from '../kit/until.ts'
-import { type BodyBudget, smallBody } from './budget.ts'
 
 export type Context = {
   cluster: Cluster

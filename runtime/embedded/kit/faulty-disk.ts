@@ -1,8 +1,8 @@
 /** A disk that can become full or fail. The node sees the same errors as from the operating system. */
 import { constants } from 'node:os'
 import type { Clock } from '../../../actors/ports/clock.ts'
+import { milliseconds, type OptionsOf } from '../../config/shape.ts'
 import type { Disk } from '../../system/disk/disk.ts'
-import { milliseconds, type OptionsOf } from './common/shape.ts'
 
 export const diskOperations = ['read', 'write', 'sync'] as const
 export type DiskOperation = (typeof diskOperations)[number]

@@ -11,7 +11,7 @@ import {
   satisfying,
   text,
   tolerating,
-} from './common/shape.ts'
+} from '../../config/shape.ts'
 import { content, type RecordToSend, record, recordFields } from './record-options.ts'
 
 type Rule = (value: unknown) => string | undefined

@@ -1,8 +1,15 @@
 /** The network faults of a test: between nodes, and between clients and nodes. */
 import * as v from 'valibot'
 import type { MemoryNetwork } from '../../../transport/links/memory/memory.ts'
+import {
+  either,
+  list,
+  milliseconds,
+  type OptionsOf,
+  type Shape,
+  whole,
+} from '../../config/shape.ts'
 import { UserError } from '../../system/user-error.ts'
-import { either, list, milliseconds, type OptionsOf, type Shape, whole } from './common/shape.ts'
 import type { Limit } from './limited-write.ts'
 import type { ClientSockets } from './sockets.ts'
 

@@ -17,7 +17,7 @@ import {
   satisfying,
   tolerating,
   whole,
-} from './common/shape.ts'
+} from '../../config/shape.ts'
 
 /** JSON would store these as `{}`, `null` or nothing. */
 const isLostInJson = (value: unknown): boolean =>

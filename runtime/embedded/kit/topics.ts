@@ -24,7 +24,7 @@ import {
   text,
   tolerating,
   whole,
-} from './common/shape.ts'
+} from '../../config/shape.ts'
 import { type RecordToSend, recordList } from './record-options.ts'
 import { partitionsOf, type Until } from './until.ts'
 

@@ -1,10 +1,10 @@
 /** Waits for something that a test expects, and reports the actual state at the timeout. */
 import * as v from 'valibot'
+import { milliseconds, numeral, type OptionsOf } from '../../../config/shape.ts'
 import { systemClock } from '../../../system/clock.ts'
 import { printable } from '../../../system/printable.ts'
 import { UserError } from '../../../system/user-error.ts'
 import { holdingProcess } from './hold.ts'
-import { milliseconds, numeral, type OptionsOf } from './shape.ts'
 
 export const timeoutFields = () => ({
   /**

@@ -19,7 +19,7 @@ import {
   type Shape,
   tolerating,
   whole,
-} from '../common/shape.ts'
+} from '../../../config/shape.ts'
 import type { TimeoutOptions } from '../common/timeout.ts'
 import type { Fields, PartitionFilter } from '../requests/fields.ts'
 import { apiName, type ClientRequest, clientPattern } from '../requests/requests.ts'

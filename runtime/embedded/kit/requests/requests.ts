@@ -6,7 +6,6 @@ import type { Intercepted } from '../../../../actors/connection/intercept.ts'
 import type { Request } from '../../../../transport/protocol/api.ts'
 import { Produce } from '../../../../transport/schemas/00-produce.ts'
 import { Fetch } from '../../../../transport/schemas/01-fetch.ts'
-import { type ApiName, apiNames } from '../common/api-name.ts'
 import {
   either,
   name,
@@ -17,7 +16,8 @@ import {
   satisfying,
   text,
   whole,
-} from '../common/shape.ts'
+} from '../../../config/shape.ts'
+import { type ApiName, apiNames } from '../common/api-name.ts'
 import { type Fields, fieldsOf, groupsOf, type NameOf, topicsOf } from './fields.ts'
 
 export type ClientRequest = {

@@ -14,7 +14,6 @@ import {
   operationCodes,
   resources,
 } from '../../../../actors/security/authorizer/rights.ts'
-import { UserError } from '../../../system/user-error.ts'
 import {
   flag,
   list,
@@ -24,7 +23,8 @@ import {
   oneOrList,
   options,
   type Shape,
-} from '../common/shape.ts'
+} from '../../../config/shape.ts'
+import { UserError } from '../../../system/user-error.ts'
 
 const operations = (): Shape<Operation | readonly Operation[]> =>
   oneOrList(oneOf('operation', Object.keys(operationCodes) as Operation[]))

@@ -4,7 +4,7 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createInterface } from 'node:readline'
 import { suite } from 'uvu'
-import { limits, recordsBody } from '../../../../../runtime/embedded/control/budget.ts'
+import { limits, recordsBody } from '../../../../../runtime/http/budget.ts'
 import { samsaArgs } from '../../../../support/samsa.ts'
 import { operationsOf } from './operations.ts'
 

@@ -7,8 +7,8 @@
  */
 import { inspect, types } from 'node:util'
 import * as v from 'valibot'
-import { nearest } from '../../../config/edit-distance.ts'
-import { UserError } from '../../../system/user-error.ts'
+import { UserError } from '../system/user-error.ts'
+import { nearest } from './edit-distance.ts'
 
 export type Shape<T = unknown> = v.GenericSchema<T>
 export type Entries = Record<string, Shape>

@@ -1,7 +1,7 @@
 /** Reads the body of a request, and refuses one that is too large before it becomes objects. */
 import { isUtf8 } from 'node:buffer'
 import type { IncomingMessage } from 'node:http'
-import { isObject } from '../kit/common/shape.ts'
+import { isObject } from '../config/shape.ts'
 import { type BodyBudget, HttpError, limits, type Share } from './budget.ts'
 
 export type RawBody = BodyBudget & { chunks: Buffer[] }
