@@ -25,6 +25,7 @@ import { ApiVersions } from '../../transport/schemas/18-api-versions.ts'
 import type { Socket } from '../../transport/tcp/socket.ts'
 import { unsupportedApiVersions } from '../apis/18-api-versions.ts'
 import { InvariantError } from '../common/invariant.ts'
+import type { Tap } from '../common/tap.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Logger } from '../ports/logger.ts'
 import type { Meter, Meters } from '../quota/meter.ts'
@@ -43,6 +44,7 @@ import type { Login, SaslListener } from '../security/login.ts'
 import { noteRequest, type RequestTiming } from './drain.ts'
 import type { Intercept } from './intercept.ts'
 import { admits, noteLogin, takeBareToken } from './logging-in.ts'
+import type { Served } from './served.ts'
 import { awaitsLogin, type Hosted, isDraining, isLive, reportLoad } from './state.ts'
 import { limitByQuotas, meteredAnswers, type Throttled } from './throttle.ts'
 import type { Unread } from './unread.ts'
@@ -64,6 +66,7 @@ export type Service<Host> = {
   /** Called after a broken invariant, to end the node. */
   halt: (why: unknown) => void
   intercept?: Intercept
+  served?: Tap<Served> | undefined
   /** Absent: clients have every right. */
   authorizer?: Authorizer | undefined
   /** Absent: clients need no login. */
@@ -135,7 +138,7 @@ export type Requests = {
 export function serveRequests<Host>(service: Service<Host>): Requests {
   const { table, host, listenerName, clock, log, requests, halt, unread, meters, intercept } =
     service
-  const { budgets = createBudgets(clock) } = service
+  const { budgets = createBudgets(clock), served } = service
   const encodeMetered = meteredAnswers(clock, proceed)
 
   function receive(row: Row, frame: Buffer): void {
@@ -235,7 +238,10 @@ export function serveRequests<Host>(service: Service<Host>): Requests {
       else close(row, 'failed', `${api.name} v${apiVersion}: ${messageOf(error)}`)
     }
     const logRequest = requestLogger(row, api.name, header)
+    const caller = callerOf(row, header, budget)
     const give = (answer: Response<typeof api> | undefined): void => {
+      if (served?.hasListeners)
+        served.report({ api, request, answer, caller, requestBytes: open.bytes, begunAt: now })
       if (!isLive(row)) return
       logRequest?.()
       if (meter !== undefined)
@@ -247,7 +253,6 @@ export function serveRequests<Host>(service: Service<Host>): Requests {
       else finish(row, open)
     }
     try {
-      const caller = callerOf(row, header, budget)
       if (begunAt !== undefined)
         meter = meters?.begin(caller, { api, request, bytes: frame.length })
       if (meter !== undefined) limitByQuotas(caller, meter)

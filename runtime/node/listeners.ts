@@ -5,9 +5,11 @@
  */
 
 import { present } from '../../actors/common/invariant.ts'
+import type { Tap } from '../../actors/common/tap.ts'
 import type { LayeredConfig } from '../../actors/config/config.ts'
 import { hostConnections } from '../../actors/connection/connection.ts'
 import type { Intercept } from '../../actors/connection/intercept.ts'
+import type { Served as ServedRequest } from '../../actors/connection/served.ts'
 import { createUnread, type Unread, unreadBytesMax } from '../../actors/connection/unread.ts'
 import type { Transitions } from '../../actors/hosting/transitions.ts'
 import type { Logger } from '../../actors/ports/logger.ts'
@@ -58,6 +60,7 @@ export type ListenerPorts<BrokerHost, ControllerHost> = ScramPorts & {
   halt: (why: unknown) => void
   transitions?: Transitions | undefined
   intercept?: Intercept
+  served?: Tap<ServedRequest> | undefined
   broker: Served<BrokerHost> | undefined
   controller: Served<ControllerHost> | undefined
 }
@@ -114,6 +117,7 @@ async function bind<Host>(
     | 'openListener'
     | 'random'
     | 'requests'
+    | 'served'
   > & {
     unread: Unread
     budgets: Budgets
@@ -144,6 +148,7 @@ async function bind<Host>(
     unread,
     budgets: ports.budgets,
     meters,
+    served: ports.served,
     ...(requests && { requests }),
     transitions,
     ...(intercept && { intercept }),

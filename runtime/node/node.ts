@@ -7,13 +7,12 @@ import type { BrokerHost } from '../../actors/apis/hosts/broker.ts'
 import { brokerTable } from '../../actors/apis/tables/broker.ts'
 import { controllerTable } from '../../actors/apis/tables/controller.ts'
 import type { Broker } from '../../actors/broker/broker.ts'
+import { createTap } from '../../actors/common/tap.ts'
 import type { Intercept } from '../../actors/connection/intercept.ts'
-import type { Controller } from '../../actors/controller/controller.ts'
 import type { Transitions } from '../../actors/hosting/transitions.ts'
 import type { MetadataLoader } from '../../actors/metadata/loader.ts'
-import type { HostedQuorum } from '../../actors/quorum/host.ts'
 import type { HandlerTable } from '../../actors/requests/dispatch.ts'
-import type { Endpoint } from '../../transport/links/link.ts'
+import type { NodeParts } from '../observe/common/parts.ts'
 import { brokerAuthorizer } from './authorizers.ts'
 import { type BaseOptions, type NodeBase, openBase } from './base.ts'
 import { openBroker } from './broker.ts'
@@ -30,14 +29,7 @@ export type NodeOptions = BaseOptions & {
   offer?: (table: HandlerTable<BrokerHost>) => HandlerTable<BrokerHost>
 }
 
-/** The parts that the checker of a simulation looks at. It must not change them. */
-export type NodeParts = {
-  endpoint: Endpoint
-  quorum: HostedQuorum
-  loader: MetadataLoader
-  controller: Controller | undefined
-  broker: Broker | undefined
-}
+export type { NodeParts }
 
 export type RunningNode = {
   readonly nodeId: number
@@ -100,7 +92,19 @@ async function startParts(
   const { quorum, loader, config } = metadata
   const controller = node.roles.controller ? openController(base, metadata) : undefined
   const broker = node.roles.broker ? await openBroker(base, metadata, () => listeners) : undefined
-  const parts = { endpoint: base.self, quorum, loader, controller: controller?.controller, broker }
+  const authorizer = broker && brokerAuthorizer(base, loader)
+  const parts: NodeParts = {
+    ...{ node, config, clock, link, quorum, loader, broker },
+    endpoint: base.self,
+    clusterId: base.formatting.clusterId,
+    startedAtMs: clock.now(),
+    isOver: lifecycle.isOver,
+    controller: controller?.controller,
+    authorizer: authorizer ?? controller?.host.authorizer,
+    listeners: () => listeners,
+    transitions: base.transitions,
+    served: createTap(),
+  }
   observe?.(parts)
   listeners = await openListeners({
     ...{
@@ -110,6 +114,7 @@ async function startParts(
       halt,
       openListener: base.openListener,
       transitions: base.transitions,
+      served: parts.served,
     },
     ...(intercept && { intercept }),
     quotas: () => loader.image().quotas(),
@@ -121,7 +126,7 @@ async function startParts(
     broker: broker && {
       table: offer?.(brokerTable) ?? brokerTable,
       host: broker.host,
-      authorizer: brokerAuthorizer(base, loader),
+      authorizer,
     },
     controller: controller && {
       table: controllerTable,

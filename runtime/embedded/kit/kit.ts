@@ -3,6 +3,7 @@
  * faults are in the ports of the nodes: clock, disk, network and sockets, as in the simulation.
  */
 
+import { createTap, type Tap } from '../../../actors/common/tap.ts'
 import { blockLater, type Intercept } from '../../../actors/connection/intercept.ts'
 import type { MetadataImage } from '../../../actors/metadata/image.ts'
 import type { Logger } from '../../../actors/ports/logger.ts'
@@ -48,6 +49,8 @@ export type Kit = {
   clock: ShiftedClock
   /** Lets new requests of clients wait, except the kit's own. @returns a function that ends this */
   pauseClients(): () => void
+  /** Hears of each node that starts, after its parts are created and before they start. */
+  readonly starts: Tap<NodeParts>
   /** The newest image of all nodes. */
   image(): MetadataImage | undefined
   hasAuthorizer(): boolean
@@ -78,6 +81,7 @@ export function createKit({ world, network, log, chance, ...cluster }: Ports): K
   /** The kit's own requests meet no faults and no ACLs, so other clients must not guess this id. */
   const ownClientId = `samsa-test-kit-${world.random.uuid()}`
   const observed = new Map<number, NodeParts>()
+  const starts = createTap<NodeParts>()
   const image = () =>
     [...observed.values()]
       .map(({ loader }) => loader.image())
@@ -150,7 +154,10 @@ export function createKit({ world, network, log, chance, ...cluster }: Ports): K
         openListener: ofClients.openListener,
       },
       intercept: guarded(id, (asked) => intercept(awaitCoordinator(asked))),
-      observe: (parts) => void observed.set(id, parts),
+      observe(parts) {
+        observed.set(id, parts)
+        starts.report(parts)
+      },
       gate,
       disk: diskFaults,
       checkOpen,
@@ -186,6 +193,7 @@ export function createKit({ world, network, log, chance, ...cluster }: Ports): K
     requests,
     network: networkFaults({ network, sockets }),
     clock,
+    starts,
     image,
     hasAuthorizer: () =>
       [...observed.values()].some(({ broker }) =>

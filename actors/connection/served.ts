@@ -1,0 +1,16 @@
+import type { Api, Request } from '../../transport/protocol/api.ts'
+import type { Answer, Caller } from '../requests/handler.ts'
+
+/**
+ * A request of a client, at the moment when its answer is ready. The memory of records is used again
+ * after that, so a listener copies what it keeps.
+ */
+export type Served = {
+  api: Api
+  request: Request<Api>
+  answer: Answer<Api>
+  caller: Caller
+  requestBytes: number
+  /** When the handler was called, in monotonic ms. */
+  begunAt: number
+}

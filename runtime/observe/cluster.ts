@@ -1,0 +1,107 @@
+/** The observer of a whole cluster, and its implementation for nodes that share this process. */
+import { createTap } from '../../actors/common/tap.ts'
+import type { Clock } from '../../actors/ports/clock.ts'
+import { UserError } from '../system/user-error.ts'
+import { createHistory, type History } from './common/history.ts'
+import type { NodeParts } from './common/parts.ts'
+import {
+  changesState,
+  type EventQuery,
+  type MarkEvent,
+  newest,
+  type Recorded,
+} from './model/events.ts'
+import type { AnswerTo, InputOf, Question } from './model/questions.ts'
+import type { ClusterNodeStatus, ClusterStatus } from './model/status.ts'
+import { type NodeObserver, observeNode } from './node.ts'
+
+export type ClusterObserver = {
+  /** Also lets all nodes record their frequent events for a while. */
+  watch(): Promise<ClusterStatus>
+  /** @throws UserError if the node does not answer */
+  ask<Name extends Question>(
+    node: number,
+    name: Name,
+    input: InputOf<Name>,
+  ): Promise<AnswerTo<Name>>
+  /** Leaves out the nodes that do not answer. */
+  askAll<Name extends Question>(
+    name: Name,
+    input: InputOf<Name>,
+  ): Promise<{ node: number; answer: AnswerTo<Name> }[]>
+  events(query: EventQuery): Promise<Recorded[]>
+  /** Calls the listener when a page should look again at once. @returns ends the listening */
+  onChange(listener: () => void): () => void
+  /** The nodes that run in this process. */
+  local(): NodeObserver[]
+}
+
+type Ports = {
+  clusterId: string
+  clock: Clock
+  nodes(): Omit<ClusterNodeStatus, 'status'>[]
+  cuts(): ClusterStatus['cuts']
+}
+
+export type LocalObserver = ClusterObserver & {
+  /** Call it for each start of a node, before its parts start. */
+  add(parts: NodeParts): void
+  mark(node: number, what: MarkEvent['what'], text: string): void
+}
+
+export function observeLocalNodes({ clusterId, clock, nodes, cuts }: Ports): LocalObserver {
+  const observers = new Map<number, NodeObserver>()
+  const histories = new Map<number, History>()
+  const changes = createTap<void>()
+
+  function onEvent(event: Recorded): void {
+    const isElection =
+      event.kind === 'transition' && event.chart === 'quorum' && changesState(event)
+    if (isElection || event.kind === 'mark') changes.report()
+  }
+
+  function historyOf(node: number): History {
+    const history = histories.get(node) ?? createHistory(node, onEvent)
+    histories.set(node, history)
+    return history
+  }
+
+  const local = () => [...observers.values()].filter(({ observed }) => !observed.isOver())
+  const running = (id: number) => local().find(({ observed }) => observed.node.nodeId === id)
+
+  return {
+    local,
+    add(parts) {
+      const { nodeId } = parts.node
+      observers.set(nodeId, observeNode(parts, historyOf(nodeId)))
+    },
+    mark: (node, what, text) =>
+      historyOf(node).record('marks', clock.now(), { kind: 'mark', what, text }),
+    async watch() {
+      const all = nodes().map(async (node) => {
+        const observer = node.condition === 'stopped' ? undefined : running(node.id)
+        observer?.watch()
+        return { ...node, status: (await observer?.ask('status', {})) ?? null }
+      })
+      return { clusterId, timeMs: clock.now(), cuts: cuts(), nodes: await Promise.all(all) }
+    },
+    async ask(node, name, input) {
+      const observer = running(node)
+      if (observer === undefined) throw new UserError(`node ${node} does not run`)
+      return observer.ask(name, input)
+    },
+    askAll: (name, input) =>
+      Promise.all(
+        local().map(async (observer) => ({
+          node: observer.observed.node.nodeId,
+          answer: await observer.ask(name, input),
+        })),
+      ),
+    events: async (query) =>
+      newest(
+        [...histories.values()].flatMap((history) => history.find(query)),
+        query.limit,
+      ),
+    onChange: changes.listen,
+  }
+}

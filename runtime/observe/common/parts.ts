@@ -1,0 +1,44 @@
+/** The parts of a running node, for those who look at it. They must not change them. */
+import type { Broker } from '../../../actors/broker/broker.ts'
+import type { Tap } from '../../../actors/common/tap.ts'
+import type { LayeredConfig } from '../../../actors/config/config.ts'
+import type { Served } from '../../../actors/connection/served.ts'
+import type { Controller } from '../../../actors/controller/controller.ts'
+import type { Transitions } from '../../../actors/hosting/transitions.ts'
+import type { MetadataLoader } from '../../../actors/metadata/loader.ts'
+import type { Clock } from '../../../actors/ports/clock.ts'
+import type { HostedQuorum } from '../../../actors/quorum/host.ts'
+import type { Authorizer } from '../../../actors/security/authorizer/rights.ts'
+import type { Endpoint, Link } from '../../../transport/links/link.ts'
+import type { Address } from '../../../transport/tcp/socket.ts'
+import type { NodeConfig } from '../../config/types.ts'
+
+export type NodeParts = {
+  node: NodeConfig
+  /** The same with the dynamic configuration. */
+  config: LayeredConfig
+  clusterId: string
+  endpoint: Endpoint
+  /** Its timers end with the node. */
+  clock: Clock
+  startedAtMs: number
+  /** The node has stopped, failed or was killed. */
+  isOver(): boolean
+  link: Link
+  quorum: HostedQuorum
+  loader: MetadataLoader
+  controller: Controller | undefined
+  broker: Broker | undefined
+  authorizer: Authorizer | undefined
+  /** Empty until they are bound. */
+  listeners(): readonly {
+    name: string
+    protocol: string
+    isController: boolean
+    advertised: Address
+    bound: Address
+  }[]
+  transitions: Pick<Transitions, 'listen'>
+  /** The requests of clients, with their answers. */
+  served: Tap<Served>
+}

@@ -1,0 +1,115 @@
+/** The events that are recorded at a node, as plain JSON, and the filter that selects some of them. */
+
+export type StateValue = string | { [state: string]: StateValue | undefined }
+export type Entity = Readonly<Record<string, string | number>>
+/** A message with the names of Kafka's protocol. Bytes appear as their length, and secrets not at all. */
+export type Fields = Record<string, unknown>
+
+/** An event that a chart has handled (`actors/hosting/transitions.ts`). */
+export type TransitionEvent = {
+  kind: 'transition'
+  chart: string
+  entity: Entity
+  event: { type: string; [field: string]: unknown }
+  from: StateValue | null
+  to: StateValue
+  status?: 'done' | 'stopped' | 'error'
+}
+
+/** A request of this node to another one. `timeMs` is when it was sent. */
+export type MessageEvent = {
+  kind: 'message'
+  to: number
+  api: string
+  /** Until the answer or the failure. */
+  durationMs: number
+  /** Why no answer came, such as `timeout`. */
+  failure?: string
+  request?: Fields
+  answer?: Fields
+}
+
+/** A request of a client to this node. `timeMs` is when it arrived. */
+export type RequestEvent = {
+  kind: 'request'
+  api: string
+  version: number
+  clientId: string | null
+  principal: string
+  connection: string
+  durationMs: number
+  topics: string[]
+  groups: string[]
+  /** The names of all errors in the answer, without NONE. */
+  errors: string[]
+  /** The injected faults that hit it, in words. */
+  faults: string[]
+  request?: Fields
+  answer?: Fields
+}
+
+/** Something that was done to a node or to the cluster. */
+export type MarkEvent = {
+  kind: 'mark'
+  what: 'start' | 'stop' | 'kill' | 'freeze' | 'thaw' | 'fault' | 'heal'
+  /** A sentence for people. */
+  text: string
+}
+
+export type EventBody = TransitionEvent | MessageEvent | RequestEvent | MarkEvent
+export type EventKind = EventBody['kind']
+
+/** The `node` of a mark that concerns the whole cluster. */
+export const WHOLE_CLUSTER = -1
+
+export type Recorded<Body = EventBody> = Body & {
+  node: number
+  /** By the node's clock, in ms since the epoch. */
+  timeMs: number
+  /** Rises with each event of this node, so `node` and `seq` identify an event. */
+  seq: number
+}
+
+export type EventOf<Kind extends EventKind> = Recorded<Extract<EventBody, { kind: Kind }>>
+
+/** An event fits if it fits all fields that concern its kind. */
+export type EventQuery<Kind extends EventKind = EventKind> = {
+  kinds: readonly Kind[]
+  node?: number
+  fromMs?: number
+  toMs?: number
+  /** Transitions of these charts. */
+  charts?: readonly string[]
+  /** Transitions of entities that have these fields. */
+  entity?: Entity
+  /** Transitions that change the state. */
+  isChange?: boolean
+  /** Messages and requests of these APIs. */
+  apis?: readonly string[]
+  /** The newest ones are returned, the oldest of them first. At most `EVENTS_MAX`. */
+  limit: number
+}
+
+export const EVENTS_MAX = 5_000
+
+export const changesState = ({ from, to, status }: Omit<TransitionEvent, 'kind'>): boolean =>
+  status !== undefined || (from !== to && JSON.stringify(from) !== JSON.stringify(to))
+
+export function fits(event: Recorded, query: EventQuery): boolean {
+  const { kinds, node, fromMs = 0, toMs = Number.POSITIVE_INFINITY } = query
+  if (!kinds.includes(event.kind) || event.timeMs < fromMs || event.timeMs > toMs) return false
+  if (node !== undefined && event.node !== node) return false
+  if (event.kind === 'mark') return true
+  if (event.kind !== 'transition') return query.apis?.includes(event.api) ?? true
+  return (
+    (query.charts?.includes(event.chart) ?? true) &&
+    Object.entries(query.entity ?? {}).every(([name, value]) => event.entity[name] === value) &&
+    (!query.isChange || changesState(event))
+  )
+}
+
+/** The newest `limit` events, the oldest first. */
+export const newest = <Event extends Recorded>(events: Event[], limit: number): Event[] =>
+  events
+    .sort((a, b) => a.timeMs - b.timeMs || a.node - b.node || a.seq - b.seq)
+    .slice(-Math.min(limit, EVENTS_MAX))

@@ -1,0 +1,52 @@
+/**
+ * The one way to observe a node: questions that it answers on demand, and a history of its events.
+ * Frequent events are recorded only while somebody watches.
+ */
+import type { Timer } from '../../transport/timers.ts'
+import type { History } from './common/history.ts'
+import type { Answering, Observed, Recorder } from './common/observed.ts'
+import type { NodeParts } from './common/parts.ts'
+import type { AnswerTo, InputOf, Question } from './model/questions.ts'
+import { statusOf } from './questions/status.ts'
+import { recordTransitions } from './recorders/transitions.ts'
+
+export type NodeObserver = {
+  readonly observed: Observed
+  ask<Name extends Question>(name: Name, input: InputOf<Name>): Promise<AnswerTo<Name>>
+  /** Records the frequent events, too. That ends by itself unless it is called again soon. */
+  watch(): void
+}
+
+const answers: { [Name in Question]: Answering<Name> } = {
+  status: statusOf,
+  events: ({ history }, query) => history.find(query),
+}
+
+/** These run from the start of the node on, so they must cost next to nothing. */
+const always: Recorder[] = [recordTransitions]
+
+const whileWatched: Recorder[] = []
+
+const WATCH_MS = 10_000
+
+export function observeNode(parts: NodeParts, history: History): NodeObserver {
+  const observed: Observed = { ...parts, history }
+  const { clock } = parts
+  for (const record of always) record(observed)
+  let watching: { ends: (() => void)[]; timer: Timer } | undefined
+
+  function unwatch(): void {
+    for (const end of watching?.ends ?? []) end()
+    watching = undefined
+  }
+
+  return {
+    observed,
+    ask: async (name, input) => answers[name](observed, input),
+    watch() {
+      if (watching !== undefined) clock.clearTimeout(watching.timer)
+      const ends = watching?.ends ?? whileWatched.map((record) => record(observed))
+      watching = { ends, timer: clock.setTimeout(unwatch, WATCH_MS) }
+    },
+  }
+}
