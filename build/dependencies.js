@@ -8,7 +8,7 @@ import { existsSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 
 const root = fileURLToPath(new URL('..', import.meta.url))
-const needed = ['esbuild', 'tsx', 'typescript', 'valibot', 'xstate']
+const needed = ['elkjs', 'esbuild', 'preact', 'tsx', 'typescript', 'valibot', 'xstate']
 
 if (needed.some((name) => !existsSync(new URL(`../node_modules/${name}`, import.meta.url)))) {
   console.error('samsa: installing the dependencies of the build')

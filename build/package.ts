@@ -21,6 +21,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { type BuildOptions, build, type Metafile, type Plugin } from 'esbuild'
 import { dailyCodecs, startCodecs } from './codecs.ts'
+import { buildPage } from './console/page.ts'
 import { describeSources, noteBuilt } from './sources.js'
 import { copyTypes } from './types.ts'
 
@@ -111,7 +112,8 @@ function writeLicenses(inputs: Metafile['inputs']): void {
     const text = file === undefined ? '' : readFileSync(join(folder, file), 'utf8')
     return `${name} ${version} (${license})\n\n${text.trim()}\n`
   })
-  const heading = 'runtime/library.cjs and runtime/cli/daily.cjs contain these packages:\n'
+  const heading =
+    'runtime/library.cjs, runtime/cli/daily.cjs and console/ contain these packages:\n'
   writeFileSync(join(dist, 'licenses.txt'), [heading, ...texts].join(`\n${'-'.repeat(72)}\n\n`))
 }
 
@@ -142,7 +144,8 @@ function writeTypes(): void {
 
 const sources = describeSources(root)
 if (existsSync(dist)) rmSync(dist, { recursive: true })
-const [library, daily] = await Promise.all([
+const [page, library, daily] = await Promise.all([
+  buildPage(join(dist, 'console')),
   build({
     ...cached,
     entryPoints: { 'runtime/library': 'runtime/package/library.ts' },
@@ -178,7 +181,7 @@ const [library, daily] = await Promise.all([
     chunkNames: 'chunks/[name]-[hash]',
   }),
 ])
-writeLicenses({ ...library.metafile.inputs, ...daily.metafile.inputs })
+writeLicenses({ ...page.inputs, ...library.metafile.inputs, ...daily.metafile.inputs })
 writeEntries(['UserError', 'startCluster', 'streamLogger'])
 writeTypes()
 chmodSync(join(dist, 'runtime/cli/samsa.js'), 0o755)

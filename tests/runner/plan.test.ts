@@ -17,7 +17,7 @@ test('the whole run has every suite once, and with that all of the short run', (
 
 test('a new suite is in the short run, unless its folder is left to the whole run', () => {
   const files = ['tests/elsewhere/new.test.ts', 'tests/real/new.test.ts']
-  assert.equal(namesOf(files, { run: 'short' }), ['types', 'lint', files[0]])
+  assert.equal(namesOf(files, { run: 'short' }), ['types', 'types of the page', 'lint', files[0]])
   assert.equal(namesOf(files, { words: ['new'] }).sort(), files)
 })
 

@@ -48,7 +48,11 @@ function jobsOf(file: string, { hasNode24, repeatsOnNode24 }: Choice): Job[] {
  */
 export function plan(files: string[], choice: Choice): Job[] {
   const { words, run } = choice
-  const checks = [check('types', 'tsc', '-p', '.'), check('lint', 'biome', 'check', '.')]
+  const checks = [
+    check('types', 'tsc', '-p', '.'),
+    check('types of the page', 'tsc', '-p', 'runtime/console/page'),
+    check('lint', 'biome', 'check', '.'),
+  ]
   const isAlone = (job: Job) => Number(job.needs === 'alone')
   const suites = files
     .flatMap((file) => jobsOf(file, choice))

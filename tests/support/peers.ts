@@ -66,7 +66,9 @@ function inPath(program: string): boolean {
 }
 
 const found = {
+  chromium: () => inPath('chromium'),
   git: () => inPath('git'),
+  prometheus: () => inPath('prometheus') && inPath('promtool'),
   kcat: () => inPath('kcat'),
   'nats-server': () => inPath('nats-server') || existsSync('/usr/sbin/nats-server'),
   openssl: () => inPath('openssl'),

@@ -29,6 +29,7 @@ import { splitmix32 } from '../kit/splitmix.ts'
 import { createTopics, type TopicsToCreate, withReplicas } from '../kit/topics.ts'
 import { brokersOf } from './brokers.ts'
 import { checkedCluster } from './checked.ts'
+import type { EmbeddedConsole } from './console.ts'
 import { controlsOf, registerClient } from './controls.ts'
 import { clusterClosed } from './first-close.ts'
 import { claimFolder, electSurvivors } from './folder.ts'
@@ -114,6 +115,7 @@ async function start(
         .filter((member) => member.address() !== undefined && member.node.isRunning())
         .map(({ node }) => node.id),
   })
+  let served: EmbeddedConsole | undefined
   try {
     const configs = parts.map((part) => configOf(part, folder, options))
     // Without a log, the user would not learn that a configuration has no effect.
@@ -150,6 +152,10 @@ async function start(
         kit: kit.nodeKit(config.nodeId),
       })
     members.push(...configs.map(host))
+    if (given.console !== undefined && given.console !== false) {
+      const { openEmbeddedConsole } = await import('./console.ts')
+      served = await openEmbeddedConsole(given.console, { clusterId, members, kit })
+    }
     // Wait until all nodes have started or failed, so that a failure leaves nothing of the others
     // behind.
     const launched = await Promise.allSettled(members.map((member) => member.launch()))
@@ -172,8 +178,10 @@ async function start(
       format()
       return host(config)
     }
-    return clusterOf({ clusterId, members, create, kit, topics, failed, temporary, secured })
+    const assembled = { clusterId, members, create, kit, topics, failed, temporary, secured }
+    return clusterOf({ ...assembled, served })
   } catch (why) {
+    served?.close()
     secured?.close()
     kit.close()
     killMembers()
@@ -203,15 +211,17 @@ type Assembled = {
   failed: Promise<Error>
   temporary: TemporaryFolder | undefined
   secured: Secured | undefined
+  served: EmbeddedConsole | undefined
 }
 
 function clusterOf(assembled: Assembled): Cluster {
-  const { clusterId, members, create, kit, topics, failed, temporary, secured } = assembled
+  const { clusterId, members, create, kit, topics, failed, temporary, secured, served } = assembled
   const nodes = members.map(({ node }) => node)
   const growth = brokersOf({ members, nodes, create, kit })
   const security = securityStateOf(kit.image())
   let closing: Promise<void> | undefined
   const close = () => {
+    served?.close()
     secured?.close()
     kit.close()
     closing ??= holdingProcess(temporary ? killAll(members) : stopAll(members)).then(() => {
@@ -239,6 +249,7 @@ function clusterOf(assembled: Assembled): Cluster {
       if (secured !== undefined) return secured.access(addressesOf(members), user)
       throw new UserError("access: start the cluster with a `security`, such as 'SASL_SSL'")
     },
+    consoleUrl: served?.url,
     nodes,
     node: growth.find,
     disk: (id) => kit.nodeKit(growth.find(id).id).disk,
@@ -260,7 +271,9 @@ function clusterOf(assembled: Assembled): Cluster {
     [Symbol.asyncDispose]: close,
   }
   registerClient(cluster, kit)
-  return checkedCluster(cluster, growth.checkKnown)
+  const checked = checkedCluster(cluster, growth.checkKnown)
+  served?.attach(checked)
+  return checked
 }
 
 const addressesOf = (members: readonly Member[]): string[] =>

@@ -34,6 +34,7 @@ export type ClusterNode = {
 export type Member = {
   node: ClusterNode
   isController: boolean
+  isBroker: boolean
   launch(): Promise<void>
   ready(brokers?: number): Promise<void>
   leave(handOverMs: number): Promise<void>
@@ -125,6 +126,7 @@ export function hostMember(
 
   return {
     isController: first.roles.controller,
+    isBroker: first.roles.broker,
     async launch() {
       await launch()
     },

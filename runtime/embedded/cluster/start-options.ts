@@ -136,6 +136,11 @@ export const clusterFields = () => ({
    * A pino logger, or `streamLogger(process.stderr, { level: 'info' })`. Without it, nothing is logged.
    */
   log: v.optional(logger()),
+  /**
+   * Serves the console and the metrics: `true` on a free port, or on this port, or on `host:port`.
+   * `consoleUrl` of the cluster has the address.
+   */
+  console: v.optional(either('true, a port or host:port', flag(), whole(0, 65_535), text())),
   /** Gets the events of all statecharts, as `inspect` of XState's `createActor` does. */
   inspect: v.optional(callback<(event: InspectionEvent) => void>()),
   /**

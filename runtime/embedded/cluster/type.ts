@@ -29,6 +29,8 @@ export type Cluster = {
    * @example new Kafka(cluster.access().kafkajs)
    */
   access(user?: ClusterUser): ClusterAccess
+  /** The address of the console and the metrics, if the cluster has the option `console`. */
+  readonly consoleUrl: string | undefined
   readonly nodes: readonly ClusterNode[]
   /** The node with this `node.id`, to kill, stop, freeze or start it. */
   node(id: number): ClusterNode

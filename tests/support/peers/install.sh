@@ -1,12 +1,14 @@
 #!/usr/bin/env bash
 # Brings what some suites need beside Node: NATS, openssl, iproute2, kcat, librdkafka's Python client,
-# foreman, Java, Go, Kafka's jars, Node 24 with @platformatic/kafka, and by clients.sh the clients of the
+# foreman, Chromium, Prometheus, Java, Go, Kafka's jars, Node 24 with @platformatic/kafka, and by clients.sh the clients of the
 # client matrix. On Debian and Ubuntu by apt (as root, or by sudo); elsewhere it says what to install.
 # Suites whose software is missing skip themselves.
 set -euo pipefail
 
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../../.." && pwd)
 packages=(nats-server openssl iproute2 kcat python3-confluent-kafka ruby-foreman maven)
+# For the console and the metrics.
+packages+=(chromium fonts-inter prometheus)
 # For the clients that are compiled here: a Java program, and librdkafka inside a package for Node.
 packages+=(python3-venv g++ make libsasl2-dev libzstd-dev liblz4-dev zlib1g-dev libssl-dev libcurl4-openssl-dev)
 # Often here already, and newer than the system's.

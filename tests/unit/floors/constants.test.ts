@@ -13,7 +13,7 @@ const wrongIn = (text: string): string[] => [...text.matchAll(lowerCase)].map(([
 test('a constant number or text of a module is named in upper case', () => {
   const wrong = ['machines', 'transport', 'actors', 'runtime'].flatMap((room) =>
     readdirSync(new URL(room, root), { recursive: true, encoding: 'utf8' })
-      .filter((name) => name.endsWith('.ts'))
+      .filter((name) => /\.tsx?$/.test(name))
       .flatMap((name) => {
         const text = readFileSync(new URL(`${room}/${name}`, root), 'utf8')
         // Users import from `machines/`, so the names of its exports cannot change.

@@ -9,7 +9,7 @@ const read = (path: string) => readFileSync(new URL(path, root), 'utf8')
 test('the product imports only from lower floors, and has no circle', () => {
   const files = ['machines', 'transport', 'actors', 'runtime'].flatMap((room) =>
     readdirSync(new URL(room, root), { recursive: true, encoding: 'utf8' })
-      .filter((name) => name.endsWith('.ts'))
+      .filter((name) => /\.tsx?$/.test(name))
       .map((name) => `${room}/${name.replaceAll('\\', '/')}`),
   )
   const parts = partsIn(read('docs/architecture.md'))

@@ -1,0 +1,25 @@
+/** Bundles the console's page. The result needs no other server than Samsa. */
+import { copyFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { build, type Metafile } from 'esbuild'
+
+const root = fileURLToPath(new URL('../..', import.meta.url))
+const PAGE = 'runtime/console/page'
+
+export async function buildPage(outdir: string): Promise<Metafile> {
+  const { metafile } = await build({
+    absWorkingDir: root,
+    entryPoints: { console: `${PAGE}/main.tsx` },
+    outdir,
+    bundle: true,
+    minify: true,
+    format: 'esm',
+    target: ['chrome123', 'firefox120', 'safari17.5'],
+    metafile: true,
+    logLevel: 'warning',
+  })
+  for (const name of ['index.html', 'icon.svg'])
+    copyFileSync(join(root, PAGE, name), join(outdir, name))
+  return metafile
+}

@@ -1,0 +1,16 @@
+/**
+ * The calls of the page to its server: `POST api/<name>`, with JSON both ways. Nothing in `model/`
+ * imports anything but other models, since the page uses it too.
+ */
+import type { EventQuery, Recorded } from '../../observe/model/events.ts'
+
+export type Calls = {
+  events: { input: EventQuery; answer: Recorded[] }
+}
+
+export type CallName = keyof Calls
+export type CallInput<Name extends CallName> = Calls[Name]['input']
+export type CallAnswer<Name extends CallName> = Calls[Name]['answer']
+
+/** The body of an answer whose status is not 200. `code` names Kafka's error, if there is one. */
+export type Refusal = { message: string; code?: string }

@@ -1,0 +1,40 @@
+/** The place in the console, after the `#` of its address, so that each view can be linked to. */
+import { signal } from '@preact/signals'
+
+export type Route = { path: string[]; query: URLSearchParams }
+
+function decoded(part: string): string {
+  try {
+    return decodeURIComponent(part)
+  } catch {
+    return part
+  }
+}
+
+function current(): Route {
+  const [path = '', query = ''] = location.hash.replace(/^#\/?/, '').split('?')
+  return { path: path.split('/').filter(Boolean).map(decoded), query: new URLSearchParams(query) }
+}
+
+export const route = signal(current())
+addEventListener('hashchange', () => {
+  route.value = current()
+})
+
+type Query = Record<string, string | number | undefined>
+
+/** @example href(['topics', 'orders'], { partition: 2 }) */
+export function href(path: readonly (string | number)[], query: Query = {}): string {
+  const given = Object.entries(query).flatMap(([name, value]) =>
+    value === undefined || value === '' ? [] : [[name, String(value)]],
+  )
+  const search = given.length === 0 ? '' : `?${new URLSearchParams(given)}`
+  return `#/${path.map(encodeURIComponent).join('/')}${search}`
+}
+
+/** Changes some parameters of the present view, without a new entry in the browser's history. */
+export function setQuery(changes: Query): void {
+  const { path, query } = route.value
+  history.replaceState(null, '', href(path, { ...Object.fromEntries(query), ...changes }))
+  route.value = current()
+}

@@ -1,0 +1,168 @@
+/** The small parts from which all pages are made. */
+import type { ComponentChildren, ComponentProps } from 'preact'
+import { useEffect, useRef } from 'preact/hooks'
+import type { Asked } from '../common/use-call.ts'
+import './parts.css'
+
+/** `leader`, `follower` and `pending` (candidates, rebalances) mean the same on every page. */
+export type Tone = 'neutral' | 'accent' | 'leader' | 'follower' | 'pending' | 'good' | 'bad'
+
+type Children = { children?: ComponentChildren }
+
+type PageProps = Children & {
+  title: string
+  /** One sentence that tells what the page shows. */
+  about?: ComponentChildren
+  parent?: { title: string; href: string }
+  actions?: ComponentChildren
+}
+
+export function Page({ title, about, parent, actions, children }: PageProps) {
+  useEffect(() => {
+    document.title = `${title} · Samsa`
+  }, [title])
+  return (
+    <div class="page">
+      <header>
+        <div>
+          {parent && (
+            <a class="crumb" href={parent.href}>
+              ‹ {parent.title}
+            </a>
+          )}
+          <h1>{title}</h1>
+          {about && <p class="muted">{about}</p>}
+        </div>
+        {actions && <div class="row">{actions}</div>}
+      </header>
+      {children}
+    </div>
+  )
+}
+
+type CardProps = Children & {
+  title: string
+  hint?: ComponentChildren
+  actions?: ComponentChildren
+  /** Without a margin, for tables and pictures. */
+  isFlush?: boolean
+}
+
+export const Card = ({ title, hint, actions, isFlush, children }: CardProps) => (
+  <section class="card">
+    <header>
+      <h2>{title}</h2>
+      {hint && <span class="muted">{hint}</span>}
+      {actions && <div class="row">{actions}</div>}
+    </header>
+    {isFlush ? children : <div class="card-body">{children}</div>}
+  </section>
+)
+
+export const Badge = ({ tone = 'neutral', children }: Children & { tone?: Tone }) => (
+  <span class={`badge tone-${tone}`}>{children}</span>
+)
+
+type ButtonProps = ComponentProps<'button'> & { kind?: 'primary' | 'danger'; isSmall?: boolean }
+
+export const Button = ({ kind, isSmall, ...rest }: ButtonProps) => (
+  <button type="button" class={`button ${kind ?? ''} ${isSmall ? 'small' : ''}`} {...rest} />
+)
+
+/** Gives the input, select or textarea inside it a label. */
+export const Field = ({ label, children }: Children & { label: string }) => (
+  // biome-ignore lint/a11y/noLabelWithoutControl: the control is among the children
+  <label class="field">
+    <span>{label}</span>
+    {children}
+  </label>
+)
+
+type Stat = { label: string; value: ComponentChildren; note?: string; tone?: Tone | undefined }
+
+export const Stats = ({ stats }: { stats: Stat[] }) => (
+  <dl class="stats">
+    {stats.map(({ label, value, note, tone }) => (
+      <div key={label} class={`card stat ${tone ? `tone-${tone}` : ''}`}>
+        <dt>{label}</dt>
+        <dd>
+          {value}
+          {note && <small>{note}</small>}
+        </dd>
+      </div>
+    ))}
+  </dl>
+)
+
+export const Notice = ({ tone = 'neutral', children }: Children & { tone?: Tone }) => (
+  <div class={`notice tone-${tone}`} role={tone === 'bad' ? 'alert' : 'status'}>
+    {children}
+  </div>
+)
+
+export const Problem = ({ error }: { error: Error | undefined }) =>
+  error ? <Notice tone="bad">{error.message}</Notice> : null
+
+/** Stands where there is nothing to show. It should tell how something gets there. */
+export const Empty = ({ children }: Children) => <div class="empty">{children}</div>
+
+/** Shows the answer of a call, its error, or that it is on its way. */
+export function Loaded<T>({
+  asked,
+  children,
+}: {
+  asked: Asked<T>
+  children(answer: T): ComponentChildren
+}) {
+  const { answer, error } = asked
+  return (
+    <>
+      <Problem error={error} />
+      {answer !== undefined ? children(answer) : !error && <Empty>Loading…</Empty>}
+    </>
+  )
+}
+
+type Tab = { title: string; href: string; isCurrent: boolean }
+
+export const Tabs = ({ label, tabs }: { label: string; tabs: Tab[] }) => (
+  <nav class="tabs" aria-label={label}>
+    {tabs.map(({ title, href, isCurrent }) => (
+      <a key={href} href={href} aria-current={isCurrent ? 'page' : undefined}>
+        {title}
+      </a>
+    ))}
+  </nav>
+)
+
+/** It is open while it is rendered. */
+export function Dialog({
+  title,
+  onClose,
+  children,
+}: Children & { title: string; onClose(): void }) {
+  const dialog = useRef<HTMLDialogElement>(null)
+  useEffect(() => dialog.current?.showModal(), [])
+  return (
+    <dialog ref={dialog} aria-label={title} onClose={onClose}>
+      <Card
+        title={title}
+        actions={
+          <Button isSmall onClick={() => dialog.current?.close()}>
+            Close
+          </Button>
+        }
+      >
+        {children}
+      </Card>
+    </dialog>
+  )
+}
+
+/** The fields of a decoded message or event. */
+export const Fields = ({ label, fields }: { label: string; fields: unknown }) => (
+  // biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard must be able to scroll it
+  <figure class="fields mono" aria-label={label} tabIndex={0}>
+    {JSON.stringify(fields, null, 2)}
+  </figure>
+)

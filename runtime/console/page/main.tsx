@@ -1,0 +1,7 @@
+import './components/theme.css'
+import { render } from 'preact'
+import { showLive } from './common/live.ts'
+import { Shell } from './shell.tsx'
+
+showLive()
+render(<Shell />, document.body)

@@ -1,0 +1,7 @@
+import type { FunctionComponent } from 'preact'
+import { ClusterPage } from './pages/cluster/cluster.tsx'
+
+/** The pages by the first part of their address. `shell.tsx` has their titles and their order. */
+export const pages: Record<string, FunctionComponent> = {
+  cluster: ClusterPage,
+}

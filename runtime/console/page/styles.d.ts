@@ -1,0 +1,2 @@
+/** esbuild joins the imported style sheets into one file. */
+declare module '*.css'

@@ -1,0 +1,36 @@
+/** The files of the page. A package has them in `dist/console/`; a checkout builds them when they are stale. */
+
+import { execFile } from 'node:child_process'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
+import { dirname, extname, join } from 'node:path'
+import { promisify } from 'node:util'
+
+export type Asset = { type: string; bytes: Buffer }
+
+const types: Record<string, string> = {
+  '.html': 'text/html; charset=utf-8',
+  '.js': 'text/javascript; charset=utf-8',
+  '.css': 'text/css; charset=utf-8',
+  '.svg': 'image/svg+xml',
+}
+
+async function folderOfPage(): Promise<string> {
+  const root = dirname(createRequire(import.meta.url).resolve('samsa/package.json'))
+  const builder = join(root, 'build/console/current.js')
+  const runsSources = import.meta.url.endsWith('.ts') && existsSync(builder)
+  if (!runsSources) return join(root, 'dist/console')
+  const { stdout } = await promisify(execFile)(process.execPath, [builder], { cwd: root })
+  return stdout.trim()
+}
+
+/** @returns the files by their path in a URL. No request can name another file. */
+export async function readAssets(): Promise<Map<string, Asset>> {
+  const folder = await folderOfPage()
+  return new Map(
+    readdirSync(folder).map((name) => [
+      name === 'index.html' ? '/' : `/${name}`,
+      { type: types[extname(name)] ?? 'text/plain', bytes: readFileSync(join(folder, name)) },
+    ]),
+  )
+}

@@ -1,0 +1,79 @@
+/** Debian's Chromium, for the tests and the screenshots of the console. */
+import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
+import { readFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
+import { type BrowserContextOptions, chromium, type Page } from 'playwright-core'
+
+export const wide = { width: 1440, height: 900 }
+export const narrow = { width: 420, height: 860 }
+
+export async function openBrowser() {
+  const browser = await chromium.launch({
+    executablePath: execFileSync('which', ['chromium'], { encoding: 'utf8' }).trim(),
+    // The page needs no network, and the browser's own services must not look for one.
+    args: [
+      '--no-sandbox',
+      '--disable-gpu',
+      '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE localhost',
+    ],
+  })
+  const problems: string[] = []
+  return {
+    /** @param address such as `${cluster.consoleUrl}/#/topics` */
+    async open(address: string, options: BrowserContextOptions = {}): Promise<Page> {
+      const context = await browser.newContext({ viewport: wide, timezoneId: 'UTC', ...options })
+      context.setDefaultTimeout(30_000)
+      const page = await context.newPage()
+      page.on('pageerror', (error) => problems.push(String(error.stack)))
+      page.on('console', (message) => {
+        const isRefusal = message.text().startsWith('Failed to load resource')
+        if (message.type() === 'error' && !isRefusal) problems.push(message.text())
+      })
+      page.on('dialog', (dialog) => {
+        problems.push(`a script opened a dialog: ${dialog.message()}`)
+        void dialog.dismiss()
+      })
+      await page.goto(address)
+      return page
+    },
+    /** Closes all pages. Fails if one had an uncaught error or broke its Content-Security-Policy. */
+    async closePages(): Promise<void> {
+      await Promise.all(browser.contexts().map((context) => context.close()))
+      assert.deepEqual(problems.splice(0), [])
+    },
+    close: () => browser.close(),
+  }
+}
+
+export type Browser = Awaited<ReturnType<typeof openBrowser>>
+
+type Violation = { id: string; nodes: { html: string; failureSummary: string }[] }
+
+/** Checks labels, roles and contrast with axe, in light and in dark, and that nothing overflows a phone. */
+export async function assertAccessible(page: Page): Promise<void> {
+  const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8')
+  if (!(await page.evaluate('"axe" in window'))) await page.evaluate(axe)
+  const runs = [
+    ['dark', "{ runOnly: ['color-contrast'], resultTypes: ['violations'] }"],
+    ['light', "{ resultTypes: ['violations'] }"],
+  ] as const
+  for (const [colorScheme, options] of runs) {
+    await page.emulateMedia({ colorScheme, reducedMotion: 'reduce' })
+    const found = await page.evaluate<Violation[]>(
+      `axe.run(${options}).then((all) => all.violations)`,
+    )
+    const lines = found.flatMap(({ id, nodes }) =>
+      nodes
+        .slice(0, 3)
+        .map(({ html, failureSummary }) => `${id}: ${html.slice(0, 200)}\n${failureSummary}`),
+    )
+    assert.ok(lines.length === 0, `${colorScheme}: ${lines.join('\n')}`)
+  }
+  await page.setViewportSize(narrow)
+  const fits = () => page.evaluate<boolean>('document.documentElement.scrollWidth <= innerWidth')
+  // Pictures take their new size in a later frame.
+  for (let tries = 0; tries < 100 && !(await fits()); tries++) await page.waitForTimeout(50)
+  assert.ok(await fits(), 'the page is wider than a phone')
+  await page.setViewportSize(wide)
+}
