@@ -11,7 +11,7 @@ import type { Clock } from '../../../actors/ports/clock.ts'
 import { maySee } from '../../../actors/security/authorizer/rights.ts'
 import { KafkaError } from '../../../transport/protocol/errors.ts'
 import { FindCoordinator } from '../../../transport/schemas/10-find-coordinator.ts'
-import { fieldsOf, groupsOf, transactionsOf } from './requests/fields.ts'
+import { fieldsOf, groupsOf, transactionsOf } from '../../observe/common/subjects.ts'
 
 /** If no broker can be the coordinator, the client learns so after this time. */
 const TIMEOUT_MS = 1_000

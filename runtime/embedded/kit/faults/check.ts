@@ -5,8 +5,8 @@ import { brokerTable } from '../../../../actors/apis/tables/broker.ts'
 import type { Api } from '../../../../transport/protocol/api.ts'
 import { type Node, nodeOf, type Struct } from '../../../../transport/protocol/schema.ts'
 import { check, flag, list, options, type Shape, satisfying, text } from '../../../config/shape.ts'
+import { fieldsThatName } from '../../../observe/common/subjects.ts'
 import { UserError } from '../../../system/user-error.ts'
-import { fieldsThatName } from '../requests/fields.ts'
 import { effectFields, type FaultEffect, type FaultMatch } from './types.ts'
 
 function refuse(why: string): never {

@@ -13,8 +13,6 @@ import type { Logger } from '../../../../actors/ports/logger.ts'
 import type { Answer } from '../../../../actors/requests/handler.ts'
 import type { Api } from '../../../../transport/protocol/api.ts'
 import { completed } from '../../../client/message.ts'
-import { occurrences } from '../common/occurrences.ts'
-import { type TimeoutOptions, withTimeout } from '../common/timeout.ts'
 import {
   type Fields,
   fieldsOf,
@@ -23,7 +21,9 @@ import {
   namesPartition,
   partitionFilterOf,
   transactionsOf,
-} from '../requests/fields.ts'
+} from '../../../observe/common/subjects.ts'
+import { occurrences } from '../common/occurrences.ts'
+import { type TimeoutOptions, withTimeout } from '../common/timeout.ts'
 import { fitsClient, type Requests } from '../requests/requests.ts'
 import { fetchedPartitions, isFetch } from './fetched.ts'
 import { refusals } from './refusal.ts'

@@ -10,7 +10,13 @@ import type { ErrorName } from '../../../../transport/protocol/errors.ts'
 import type { Fetch } from '../../../../transport/schemas/01-fetch.ts'
 import { Metadata } from '../../../../transport/schemas/03-metadata.ts'
 import { ConsumerGroupHeartbeat } from '../../../../transport/schemas/68-consumer-group-heartbeat.ts'
-import { allBut, type Fields, joined, type NameOf, narrowed } from '../requests/fields.ts'
+import {
+  allBut,
+  type Fields,
+  joined,
+  type NameOf,
+  narrowed,
+} from '../../../observe/common/subjects.ts'
 import { type FetchedPartitions, isFetch } from './fetched.ts'
 import { isShareRequest, refuseShare } from './share-refusal.ts'
 import type { Refusal } from './types.ts'

@@ -10,7 +10,7 @@ import type { Api, Request, Response } from '../../../../transport/protocol/api.
 import { type ErrorName, errorCodes } from '../../../../transport/protocol/errors.ts'
 import { ShareFetch } from '../../../../transport/schemas/78-share-fetch.ts'
 import { ShareAcknowledge } from '../../../../transport/schemas/79-share-acknowledge.ts'
-import type { NameOf } from '../requests/fields.ts'
+import type { NameOf } from '../../../observe/common/subjects.ts'
 import type { Refusal } from './types.ts'
 
 const ofWholeRequest: ReadonlySet<ErrorName> = new Set([

@@ -20,8 +20,8 @@ import {
   tolerating,
   whole,
 } from '../../../config/shape.ts'
+import type { Fields, PartitionFilter } from '../../../observe/common/subjects.ts'
 import type { TimeoutOptions } from '../common/timeout.ts'
-import type { Fields, PartitionFilter } from '../requests/fields.ts'
 import { apiName, type ClientRequest, clientPattern } from '../requests/requests.ts'
 
 export const matchFields = () => ({

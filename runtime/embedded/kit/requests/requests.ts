@@ -17,8 +17,14 @@ import {
   text,
   whole,
 } from '../../../config/shape.ts'
+import {
+  type Fields,
+  fieldsOf,
+  groupsOf,
+  type NameOf,
+  topicsOf,
+} from '../../../observe/common/subjects.ts'
 import { type ApiName, apiNames } from '../common/api-name.ts'
-import { type Fields, fieldsOf, groupsOf, type NameOf, topicsOf } from './fields.ts'
 
 export type ClientRequest = {
   readonly api: ApiName

@@ -2,7 +2,7 @@
  * Finds in any request which topics, groups and transactions it is about, and divides a request by
  * topics and partitions. Kafka's apis name these fields differently.
  */
-import type { Api, Request } from '../../../../transport/protocol/api.ts'
+import type { Api, Request } from '../../../transport/protocol/api.ts'
 
 /** A request, or a part of one, whose fields depend on its api. */
 export type Fields = Readonly<Record<string, unknown>>

@@ -1,0 +1,97 @@
+/**
+ * Copies a decoded request, answer or metadata record for people to read: as plain JSON of bounded
+ * size, with the length of bytes in their place, and without secrets.
+ */
+import {
+  brokerDefinitions,
+  clientMetricsDefinitions,
+  groupDefinitions,
+  topicDefinitions,
+} from '../../../actors/config/definitions.ts'
+import type { Fields } from '../model/events.ts'
+
+export const HIDDEN = '[hidden]'
+
+/** A list that is cut ends with a text such as `… 12 more`, and a text that is cut with `…`. */
+const limits = { values: 400, listLength: 32, textLength: 300, characters: 8_000, depth: 12 }
+
+/** These are hidden with their length, which would tell that of a password. */
+const secretFields: ReadonlySet<string> = new Set([
+  ...['authBytes', 'salt', 'saltedPassword', 'storedKey', 'serverKey', 'hmac', 'tokenId'],
+  ...['requestData', 'responseData'],
+])
+
+/** The error messages of these APIs may quote a secret of the request. */
+const quotingApis: ReadonlySet<string> = new Set([
+  ...['AlterConfigs', 'IncrementalAlterConfigs', 'CreateTopics'],
+  'SaslAuthenticate',
+])
+
+const tables = [topicDefinitions, brokerDefinitions, groupDefinitions, clientMetricsDefinitions]
+
+/** As in Kafka, an unknown configuration counts as sensitive, since it may belong to a plug-in. */
+const isPublicConfig = (name: unknown): boolean =>
+  tables.some((table) => (table.get(String(name))?.type ?? 'password') !== 'password')
+
+const isFields = (value: unknown): value is Fields => typeof value === 'object' && value !== null
+
+const isSecret = (of: Fields, field: string): boolean =>
+  field === 'value'
+    ? typeof of[field] === 'string' && !isPublicConfig(of['name'] ?? of['key'])
+    : secretFields.has(field) && of[field] !== null
+
+const hasSecret = (value: unknown): boolean =>
+  isFields(value) &&
+  !(value instanceof Uint8Array) &&
+  Object.keys(value).some((field) => isSecret(value, field) || hasSecret(value[field]))
+
+type Copying = { values: number; characters: number; hidesMessages: boolean }
+
+function copyText(text: string, left: Copying): string {
+  // Names and ids stay readable even after long texts have used up the limit.
+  const length = left.characters > 0 ? limits.textLength : 40
+  left.characters -= Math.min(text.length, length)
+  // A slice would keep the whole text in memory.
+  return text.length > length ? `${Buffer.from(text.slice(0, length)).toString()}…` : text
+}
+
+function copyList(list: readonly unknown[], left: Copying, depth: number): unknown[] {
+  const copies: unknown[] = []
+  for (const each of list) {
+    if (copies.length >= limits.listLength || left.values <= 0) break
+    copies.push(copy(each, left, depth + 1))
+  }
+  if (copies.length < list.length) copies.push(`… ${list.length - copies.length} more`)
+  return copies
+}
+
+function copyFields(of: Fields, left: Copying, depth: number): Fields {
+  const copies: Fields = {}
+  for (const field in of) {
+    const value = of[field]
+    const isHidden =
+      isSecret(of, field) || (left.hidesMessages && field === 'errorMessage' && Boolean(value))
+    if (value !== undefined) copies[field] = isHidden ? HIDDEN : copy(value, left, depth + 1)
+  }
+  return copies
+}
+
+function copy(value: unknown, left: Copying, depth: number): unknown {
+  left.values--
+  if (typeof value === 'string') return copyText(value, left)
+  if (typeof value === 'number') return Number.isFinite(value) ? value : String(value)
+  if (!isFields(value)) return value
+  if (value instanceof Uint8Array) return { bytes: value.length }
+  if (depth >= limits.depth) return '…'
+  return Array.isArray(value) ? copyList(value, left, depth) : copyFields(value, left, depth)
+}
+
+/**
+ * @param api the name of the API, or of the record's type
+ * @param request lets the error messages of its answer be shown, unless it contains a secret
+ */
+export function shownFields(api: string, message: object, request?: object): Fields {
+  const hidesMessages = quotingApis.has(api) && (request === undefined || hasSecret(request))
+  const { values, characters } = limits
+  return copyFields(message as Fields, { values, characters, hidesMessages }, 0)
+}
