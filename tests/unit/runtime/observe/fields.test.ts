@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
+import { test } from 'uvu'
 import { HIDDEN, shownFields } from '../../../../runtime/observe/common/fields.ts'
 import { absentOf, type Node, nodeOf, type Struct } from '../../../../transport/protocol/schema.ts'
 import { apis } from '../../../../transport/schemas/all.ts'
@@ -44,14 +44,14 @@ test('only bytes that hold no secret show their length', () => {
 })
 
 test('a configuration shows its value only if Kafka knows it and it is no password', () => {
-  const valueOf = (name: string, value: string | null = 'x') =>
+  const shown = (name: string, value: string | null = 'x') =>
     shownFields('ConfigRecord', { name, value })['value']
   for (const name of ['retention.ms', 'log.retention.ms', 'share.isolation.level', 'match'])
-    assert.equal(valueOf(name), 'x')
+    assert.equal(shown(name), 'x')
   const secrets = ['ssl.key.password', 'listener.name.a.plain.sasl.jaas.config', 'nats.servers']
   for (const name of [...secrets, 'SCRAM-SHA-256', 'my.plugin', '__proto__'])
-    assert.equal(valueOf(name), HIDDEN)
-  assert.equal(valueOf('ssl.key.password', null), null)
+    assert.equal(shown(name), HIDDEN)
+  assert.equal(shown('ssl.key.password', null), null)
 })
 
 test('an error message is hidden if it could quote a secret of the request', () => {
@@ -70,3 +70,5 @@ test('a huge message becomes a small copy that says what it leaves out', () => {
   assert.ok(shown.length < 10_000, `${shown.length} characters`)
   assert.match(shown, /n…".*"rate":"NaN".*"… 968 more"/)
 })
+
+test.run()
