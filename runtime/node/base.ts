@@ -5,6 +5,7 @@ import {
   type Transitions,
 } from '../../actors/hosting/transitions.ts'
 import type { Logger } from '../../actors/ports/logger.ts'
+import { tapMessages } from '../../actors/requests/messages.ts'
 import type { Endpoint } from '../../transport/links/link.ts'
 import type { NodeConfig } from '../config/types.ts'
 import { checkFormatted } from '../storage/format/check-formatted.ts'
@@ -52,13 +53,14 @@ export async function openBase(options: BaseOptions) {
     if (id === directories.metadata.id) lifecycle.halt(why)
   })
   const self: Endpoint = { nodeId: node.nodeId, incarnationId: random.uuid() }
-  const link = await linkOf(
+  const plainLink = await linkOf(
     { ...options, log: loggers.of('network') },
     formatting.clusterId,
     self,
     clock,
     lifecycle.halt,
   )
+  const { link, messages } = tapMessages(plainLink, clock)
   lifecycle.onEnd(() => void link.close())
   const transitions = createTransitions({ node: node.nodeId, clock, log, inspect: options.inspect })
   if (options.onTransition) transitions.listen(options.onTransition)
@@ -76,7 +78,7 @@ export async function openBase(options: BaseOptions) {
       openListener,
       directories,
     },
-    ...{ self, link, halt: lifecycle.halt, nodesInProcess },
+    ...{ self, link, messages, halt: lifecycle.halt, nodesInProcess },
     transitions,
   }
 }

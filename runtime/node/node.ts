@@ -104,6 +104,7 @@ async function startParts(
     listeners: () => listeners,
     transitions: base.transitions,
     served: createTap(),
+    messages: base.messages,
   }
   observe?.(parts)
   listeners = await openListeners({

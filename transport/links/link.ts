@@ -8,6 +8,7 @@
  * are dropped and counted. If two live processes have the same node id, both are heard. Epochs
  * decide which of them counts, so a handler learns the sender's incarnation.
  */
+import type { Api, Request, Response } from '../protocol/api.ts'
 
 /** One end of a link: a node id, and the uuid that the process chose when it started. */
 export type Endpoint = { nodeId: number; incarnationId: string }
@@ -107,7 +108,16 @@ export type Link = {
   onChange(listener: (up: boolean) => void): void
   /** Stops serving. Open requests fail with 'closed'. */
   close(): Promise<void>
+  /** Sees the requests of `rpc.ts`. */
+  watchCall?: WatchCall
 }
+
+/** Is called before a request leaves. Its result gets the decoded answer, or why none came. */
+export type WatchCall = (
+  api: Api,
+  to: number,
+  request: Request<Api>,
+) => ((answer: Response<Api> | undefined, why?: unknown) => void) | undefined
 
 export const nothingDropped = (): Dropped => ({
   otherIncarnation: 0,

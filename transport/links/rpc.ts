@@ -42,8 +42,17 @@ export async function call<A extends Api>(
   head.writeInt16BE(requestId === undefined ? version : version | HAS_REQUEST_ID)
   if (requestId !== undefined) head.writeInt32BE(requestId, VERSION_BYTES)
   const chunks = [head, ...encoder(api.request, version)(request)]
-  const answer = await link.request(to, api.name, chunks, options)
-  return decodeChunks(api.response, version, answer) as Response<A>
+  const ended = link.watchCall?.(api, to, request)
+  let answer: Response<A>
+  try {
+    const encoded = await link.request(to, api.name, chunks, options)
+    answer = decodeChunks(api.response, version, encoded) as Response<A>
+  } catch (why) {
+    ended?.(undefined, why)
+    throw why
+  }
+  ended?.(answer)
+  return answer
 }
 
 /** The part of a request before its body. */

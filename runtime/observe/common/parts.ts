@@ -8,6 +8,7 @@ import type { Transitions } from '../../../actors/hosting/transitions.ts'
 import type { MetadataLoader } from '../../../actors/metadata/loader.ts'
 import type { Clock } from '../../../actors/ports/clock.ts'
 import type { HostedQuorum } from '../../../actors/quorum/host.ts'
+import type { Message } from '../../../actors/requests/messages.ts'
 import type { Authorizer } from '../../../actors/security/authorizer/rights.ts'
 import type { Endpoint, Link } from '../../../transport/links/link.ts'
 import type { Address } from '../../../transport/tcp/socket.ts'
@@ -41,4 +42,6 @@ export type NodeParts = {
   transitions: Pick<Transitions, 'listen'>
   /** The requests of clients, with their answers. */
   served: Tap<Served>
+  /** The requests of this node to others, with their answers. */
+  messages: Tap<Message>
 }

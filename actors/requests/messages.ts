@@ -1,0 +1,42 @@
+/** The tap on the requests that a node sends to others. */
+import {
+  type Link,
+  LinkError,
+  type LinkFailure,
+  type WatchCall,
+} from '../../transport/links/link.ts'
+import type { Api, Request, Response } from '../../transport/protocol/api.ts'
+import { createTap, type Tap } from '../common/tap.ts'
+import type { Clock } from '../ports/clock.ts'
+
+/**
+ * A request in Kafka's protocol, at the moment when its answer or failure arrives. The memory of
+ * records is used again after that, so a listener copies what it keeps.
+ */
+export type Message = {
+  api: Api
+  to: number
+  request: Request<Api>
+  /** In monotonic ms. */
+  sentAt: number
+  /** Exactly one of `answer` and `failure` is defined. */
+  answer: Response<Api> | undefined
+  failure: LinkFailure | 'unreadable' | undefined
+}
+
+/** A listener gets the requests that leave after it has begun to listen. */
+export function tapMessages(
+  link: Link,
+  clock: Pick<Clock, 'monotonic'>,
+): { link: Link; messages: Tap<Message> } {
+  const messages = createTap<Message>()
+  const watchCall: WatchCall = (api, to, request) => {
+    if (!messages.hasListeners) return undefined
+    const sentAt = clock.monotonic()
+    return (answer, why) => {
+      const failure = answer ? undefined : why instanceof LinkError ? why.failure : 'unreadable'
+      messages.report({ api, to, request, sentAt, answer, failure })
+    }
+  }
+  return { link: { ...link, watchCall }, messages }
+}
