@@ -8,6 +8,7 @@ import type { Answering, Observed, Recorder } from './common/observed.ts'
 import type { NodeParts } from './common/parts.ts'
 import type { AnswerTo, InputOf, Question } from './model/questions.ts'
 import { statusOf } from './questions/status.ts'
+import { recordFrequentMessages, recordRareMessages } from './recorders/messages.ts'
 import { recordTransitions } from './recorders/transitions.ts'
 
 export type NodeObserver = {
@@ -23,9 +24,9 @@ const answers: { [Name in Question]: Answering<Name> } = {
 }
 
 /** These run from the start of the node on, so they must cost next to nothing. */
-const always: Recorder[] = [recordTransitions]
+const always: Recorder[] = [recordTransitions, recordRareMessages]
 
-const whileWatched: Recorder[] = []
+const whileWatched: Recorder[] = [recordFrequentMessages]
 
 const WATCH_MS = 10_000
 

@@ -29,6 +29,9 @@ export type MessageEvent = {
   answer?: Fields
 }
 
+/** Nodes send these all the time. `Fetch.metadata` is the Fetch of the metadata log. */
+export const FREQUENT_MESSAGES: readonly string[] = ['Fetch', 'Fetch.metadata', 'BrokerHeartbeat']
+
 /** A request of a client to this node. `timeMs` is when it arrived. */
 export type RequestEvent = {
   kind: 'request'
