@@ -2,9 +2,11 @@
 import { type Client, openClient } from '../../client/client.ts'
 import { CONSOLE_CLIENT_ID } from '../../console/common/call.ts'
 import { openConsole } from '../../console/console.ts'
-import { observeLocalNodes } from '../../observe/cluster.ts'
+import { type LocalObserver, observeLocalNodes } from '../../observe/cluster.ts'
+import type { Condition } from '../../observe/model/status.ts'
 import { backgroundClock } from '../../system/clock.ts'
 import type { Kit } from '../kit/kit.ts'
+import { followDeeds } from './in-force.ts'
 import type { Member } from './member.ts'
 import type { Cluster } from './type.ts'
 
@@ -22,17 +24,27 @@ export async function openEmbeddedConsole(
   at: true | number | string,
   { clusterId, members, kit }: Parts,
 ): Promise<EmbeddedConsole> {
-  const observer = observeLocalNodes({
+  const observer: LocalObserver = observeLocalNodes({
     clusterId,
     clock: kit.clock.steady,
-    cuts: () => [],
+    cuts: () => inForce.cuts(members.map(({ node }) => node.id)),
     nodes: () =>
-      members.map(({ node, isController, isBroker }) => {
-        const isFrozen = kit.nodeKit(node.id).gate.isFrozen()
-        const condition = !node.isRunning() ? 'stopped' : isFrozen ? 'frozen' : 'running'
-        return { id: node.id, isBroker, isController, condition }
-      }),
+      members
+        .map(({ node: { id }, isBroker, isController }) => ({
+          id,
+          isBroker,
+          isController,
+          condition: conditionOf(id),
+        }))
+        .sort((a, b) => a.id - b.id),
   })
+  /** A node that starts or hands its partitions over runs, too. Its broker's state tells the rest. */
+  function conditionOf(id: number): Condition {
+    if (!observer.local().some(({ observed }) => observed.node.nodeId === id)) return 'stopped'
+    return kit.nodeKit(id).gate.isFrozen() ? 'frozen' : 'running'
+  }
+  const inForce = followDeeds(observer.mark, (id) => conditionOf(id) !== 'stopped')
+  kit.deeds.listen(inForce.note)
   kit.starts.listen(observer.add)
   let cluster: Cluster | undefined
   let opened: Client | undefined

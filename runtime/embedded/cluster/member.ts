@@ -82,6 +82,7 @@ export function hostMember(
     await stopping
     if (running !== undefined) throw new UserError(`node ${id} runs already`)
     checkWanted()
+    kit.report({ call: 'start', node: id })
     const started = await startNode({
       node: config,
       link: linkTo,
@@ -100,6 +101,7 @@ export function hostMember(
     stopping = undefined
     started.failed.then((why) => {
       if (running === started) running = undefined
+      kit.report({ call: 'failed', node: id, why })
       fail(why)
     })
     config = withPorts(config, started)
@@ -116,6 +118,7 @@ export function hostMember(
   }
 
   async function stop(handOverMs?: number) {
+    kit.report({ call: 'stop', node: id })
     endings++
     kit.thaw()
     const stopped = running?.stop(handOverMs)
@@ -145,6 +148,7 @@ export function hostMember(
       id,
       isRunning: () => running !== undefined,
       kill() {
+        kit.report({ call: 'kill', node: id })
         endings++
         latest?.kill()
         running = undefined
@@ -154,9 +158,13 @@ export function hostMember(
       start: () => holdingProcess(launch().then((started) => started.ready())),
       freeze() {
         if (running === undefined) throw new UserError(`node ${id} does not run`)
+        if (!kit.gate.isFrozen()) kit.report({ call: 'freeze', node: id })
         kit.freeze()
       },
-      thaw: kit.thaw,
+      thaw() {
+        if (kit.gate.isFrozen()) kit.report({ call: 'thaw', node: id })
+        kit.thaw()
+      },
     },
   }
 }

@@ -42,12 +42,12 @@ export async function resetCluster(
   nodes: readonly ClusterNode[],
   { topics, security }: { topics: TopicsToCreate; security: SecurityState },
 ): Promise<void> {
+  kit.deeds.report({ call: 'reset' })
   kit.faults.clear()
   kit.network.heal()
   kit.clock.resetDate()
-  for (const { id } of nodes) {
-    const { thaw, disk } = kit.nodeKit(id)
-    disk.heal()
+  for (const { id, thaw } of nodes) {
+    kit.nodeKit(id).disk.heal()
     thaw()
   }
   await Promise.all(nodes.filter((node) => !node.isRunning()).map((node) => node.start()))

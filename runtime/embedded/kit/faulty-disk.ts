@@ -3,6 +3,7 @@ import { constants } from 'node:os'
 import type { Clock } from '../../../actors/ports/clock.ts'
 import { milliseconds, type OptionsOf } from '../../config/shape.ts'
 import type { Disk } from '../../system/disk/disk.ts'
+import type { Report } from './common/deed.ts'
 
 export const diskOperations = ['read', 'write', 'sync'] as const
 export type DiskOperation = (typeof diskOperations)[number]
@@ -35,7 +36,12 @@ const systemError = (code: 'EIO' | 'ENOSPC', words: string, syscall: DiskOperati
     syscall,
   })
 
-export function faultyDisk(disk: Disk, clock: Clock): { disk: Disk; faults: DiskFaults } {
+type Ports = { node: number; clock: Clock; report: Report }
+
+export function faultyDisk(
+  disk: Disk,
+  { node, clock, report }: Ports,
+): { disk: Disk; faults: DiskFaults } {
   let isFull = false
   const failing = new Set<DiskOperation>()
   let isHealthy = true
@@ -93,17 +99,21 @@ export function faultyDisk(disk: Disk, clock: Clock): { disk: Disk; faults: Disk
     },
     faults: {
       full() {
+        report({ call: 'disk.full', node })
         isFull = true
         isHealthy = false
       },
       fail(operation) {
+        report({ call: 'disk.fail', node, operation })
         failing.add(operation)
         isHealthy = false
       },
       slow(by) {
+        report({ call: 'disk.slow', node, ms: by.ms })
         slowMs = by.ms
       },
       heal() {
+        report({ call: 'disk.heal', node })
         isFull = false
         slowMs = 0
         for (const resume of waiting) resume()

@@ -14,6 +14,7 @@ import type { NodeParts } from '../../node/node.ts'
 import type { World } from '../../node/world.ts'
 import { backgroundClock } from '../../system/clock.ts'
 import { UserError } from '../../system/user-error.ts'
+import type { Deed, Report } from './common/deed.ts'
 import { createFaults, type Faults } from './faults/faults.ts'
 import { type DiskFaults, faultyDisk } from './faulty-disk.ts'
 import { awaitingCoordinators } from './first-coordinator.ts'
@@ -32,6 +33,7 @@ export type NodeKit = {
   observe(parts: NodeParts): void
   gate: Gate
   disk: DiskFaults
+  report: Report
   /** @throws UserError if the cluster is closed */
   checkOpen(): void
   /** Silent, but not dead. */
@@ -51,6 +53,8 @@ export type Kit = {
   pauseClients(): () => void
   /** Hears of each node that starts, after its parts are created and before they start. */
   readonly starts: Tap<NodeParts>
+  /** Hears of everything that is done to the cluster, before it takes effect. */
+  readonly deeds: Tap<Deed>
   /** The newest image of all nodes. */
   image(): MetadataImage | undefined
   hasAuthorizer(): boolean
@@ -82,6 +86,8 @@ export function createKit({ world, network, log, chance, ...cluster }: Ports): K
   const ownClientId = `samsa-test-kit-${world.random.uuid()}`
   const observed = new Map<number, NodeParts>()
   const starts = createTap<NodeParts>()
+  const deeds = createTap<Deed>()
+  const { report } = deeds
   const image = () =>
     [...observed.values()]
       .map(({ loader }) => loader.image())
@@ -102,7 +108,15 @@ export function createKit({ world, network, log, chance, ...cluster }: Ports): K
   const closed = new Promise<void>((resolve) => {
     endWaiting = resolve
   })
-  const faults = createFaults({ clock: backgroundClock, log, chance, nameOf, requests, closed })
+  const faults = createFaults({
+    clock: backgroundClock,
+    log,
+    chance,
+    nameOf,
+    requests,
+    closed,
+    report,
+  })
   const sockets = new Map<number, ClientSockets>()
   const nodes = new Map<number, NodeKit>()
   let opened: Client | undefined
@@ -140,7 +154,11 @@ export function createKit({ world, network, log, chance, ...cluster }: Ports): K
 
   function create(id: number): NodeKit {
     const gate = createGate()
-    const { disk, faults: diskFaults } = faultyDisk(world.disk, backgroundClock)
+    const { disk, faults: diskFaults } = faultyDisk(world.disk, {
+      node: id,
+      clock: backgroundClock,
+      report,
+    })
     const { openListener } = world
     const ofClients = clientSockets({ openListener, gate, clock: backgroundClock, chance })
     sockets.set(id, ofClients)
@@ -160,6 +178,7 @@ export function createKit({ world, network, log, chance, ...cluster }: Ports): K
       },
       gate,
       disk: diskFaults,
+      report,
       checkOpen,
       freeze() {
         gate.freeze()
@@ -191,9 +210,10 @@ export function createKit({ world, network, log, chance, ...cluster }: Ports): K
     },
     faults,
     requests,
-    network: networkFaults({ network, sockets }),
+    network: networkFaults({ network, sockets, report }),
     clock,
     starts,
+    deeds,
     image,
     hasAuthorizer: () =>
       [...observed.values()].some(({ broker }) =>

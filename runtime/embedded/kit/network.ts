@@ -10,6 +10,7 @@ import {
   whole,
 } from '../../config/shape.ts'
 import { UserError } from '../../system/user-error.ts'
+import type { Report } from './common/deed.ts'
 import type { Limit } from './limited-write.ts'
 import type { ClientSockets } from './sockets.ts'
 
@@ -66,9 +67,9 @@ export type NetworkFaults = {
   heal(): void
 }
 
-type Ports = { network: MemoryNetwork; sockets: ReadonlyMap<number, ClientSockets> }
+type Ports = { network: MemoryNetwork; sockets: ReadonlyMap<number, ClientSockets>; report: Report }
 
-export function networkFaults({ network, sockets }: Ports): NetworkFaults {
+export function networkFaults({ network, sockets, report }: Ports): NetworkFaults {
   function check(peers: readonly Peer[], call: string): void {
     const ids = [...sockets.keys()]
     const stray = peers.find((peer) => peer !== 'clients' && !ids.includes(peer))
@@ -92,6 +93,7 @@ export function networkFaults({ network, sockets }: Ports): NetworkFaults {
   return {
     partition(groups) {
       check(groups.flat(), 'partition')
+      report({ call: 'partition', groups })
       // Nodes that no group names stay together.
       network.partition(groups.map(nodesOf).filter((group) => group.length > 0))
       const ofClients = groups.find((group) => group.includes('clients'))
@@ -101,12 +103,14 @@ export function networkFaults({ network, sockets }: Ports): NetworkFaults {
     },
     cut(peers) {
       checkPair(peers, 'cut')
+      report({ call: 'cut', peers })
       const nodes = nodesOf(peers)
       network.lose(nodes, 1)
       if (peers.includes('clients')) for (const id of nodes) sockets.get(id)?.cut()
     },
     delay(peers, delay) {
       checkPair(peers, 'delay')
+      report({ call: 'delay', peers, delay })
       const nodes = nodesOf(peers)
       network.delay(nodes, delay)
       if (peers.includes('clients')) for (const id of nodes) sockets.get(id)?.delay(delay)
@@ -116,6 +120,7 @@ export function networkFaults({ network, sockets }: Ports): NetworkFaults {
       if (nodes.some((node) => typeof node !== 'number')) {
         throw new UserError('lose: clients use TCP, which loses nothing; use delay or partition')
       }
+      report({ call: 'lose', peers: nodes, rate })
       network.lose(nodes, rate)
     },
     limit(peers, limit) {
@@ -123,9 +128,11 @@ export function networkFaults({ network, sockets }: Ports): NetworkFaults {
       if (!peers.includes('clients') || peers.length < 2) {
         throw new UserError("limit: it is for connections of clients; write ['clients', 1]")
       }
+      report({ call: 'limit', peers, limit })
       for (const id of nodesOf(peers)) sockets.get(id)?.limit(limit)
     },
     heal() {
+      report({ call: 'heal' })
       network.heal()
       for (const each of sockets.values()) each.heal()
     },

@@ -22,6 +22,7 @@ import {
   partitionFilterOf,
   transactionsOf,
 } from '../../../observe/common/subjects.ts'
+import type { Report } from '../common/deed.ts'
 import { occurrences } from '../common/occurrences.ts'
 import { type TimeoutOptions, withTimeout } from '../common/timeout.ts'
 import { fitsClient, type Requests } from '../requests/requests.ts'
@@ -38,6 +39,7 @@ type Ports = {
   requests: Requests
   /** Settles when the cluster is closed. */
   closed?: Promise<void>
+  report?: Report
 }
 
 type Active = {
@@ -58,7 +60,7 @@ function withDefaults(change: Fields = {}, { response }: Api): Fields {
 
 export type Faults = ReturnType<typeof createFaults>
 
-export function createFaults({ clock, log, chance, nameOf, requests, closed }: Ports) {
+export function createFaults({ clock, log, chance, nameOf, requests, closed, report }: Ports) {
   let active: Active[] = []
   const fetched = fetchedPartitions()
   const refuse = refusals(nameOf, fetched)
@@ -152,21 +154,28 @@ export function createFaults({ clock, log, chance, nameOf, requests, closed }: P
       active.push(fault)
       const used = (times = 1, waitOptions?: TimeoutOptions) =>
         withTimeout(met.reached(times), () => timeoutMessage(fault), { ...waitOptions, closed })
-      return {
+      const handle: Fault = {
         get count() {
           return met.count()
         },
         used,
         reached: used,
-        release,
+        release() {
+          report?.({ call: 'release', fault: handle })
+          release()
+        },
         remove() {
+          report?.({ call: 'remove', fault: handle })
           active = active.filter((each) => each !== fault)
           release()
         },
       }
+      report?.({ call: 'fault', match, effect, fault: handle })
+      return handle
     },
     /** Removes all faults, and releases what they hold. */
     clear(): void {
+      report?.({ call: 'clearFaults' })
       const former = active
       active = []
       for (const { release } of former) release()

@@ -20,7 +20,10 @@ function errorOf(work: () => unknown): unknown {
 
 test('a node that ends by an injected error blames the disk, as for a real one', () => {
   const isThere = { sizeBytes: 0, modifiedMs: 0, isDirectory: true }
-  const { disk, faults } = faultyDisk({ ...nodeDisk, stat: () => isThere }, fakeClock())
+  const { disk, faults } = faultyDisk(
+    { ...nodeDisk, stat: () => isThere },
+    { node: 1, clock: fakeClock(), report() {} },
+  )
   const line = () => {
     const error = errorOf(() => disk.writeFile('/data/node-1/meta.properties', Buffer.alloc(1)))
     return failureLine(failureOf('/data/node-1', disk, error)) ?? 'this is a bug'
