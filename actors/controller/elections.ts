@@ -3,9 +3,8 @@
  * which a controller failover between two batches does no harm.
  */
 import type { MetadataRecord, RecordOf } from '../../transport/records/metadata.ts'
-import type { PartitionRef } from '../metadata/create-image.ts'
 import { directoryOn } from '../metadata/directory-ids.ts'
-import type { BrokerState } from '../metadata/image.ts'
+import type { BrokerState, PartitionRef } from '../metadata/image.ts'
 import { type Cluster, changeRules, ownRules } from './cluster.ts'
 import { type ChangeRules, partitionChange } from './partition-change.ts'
 

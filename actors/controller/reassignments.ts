@@ -10,8 +10,7 @@ import type { MetadataRecord } from '../../transport/records/metadata.ts'
 import type { ElectLeaders } from '../../transport/schemas/43-elect-leaders.ts'
 import type { AlterPartitionReassignments } from '../../transport/schemas/45-alter-partition-reassignments.ts'
 import type { ListPartitionReassignments } from '../../transport/schemas/46-list-partition-reassignments.ts'
-import type { PartitionRef } from '../metadata/create-image.ts'
-import type { PartitionState } from '../metadata/image.ts'
+import type { PartitionRef, PartitionState } from '../metadata/image.ts'
 import {
   type Cluster,
   changeRules,

@@ -1,6 +1,6 @@
 /**
  * The transitions of all charts of one node, for listeners that come and go: the trace of a
- * simulation, `--inspect`, a console. While nobody listens, no record is made.
+ * simulation, `--inspect`, a console. A record is made only if a listener wants it.
  */
 import type { AnyStateMachine, InspectionEvent, StateValue } from 'xstate'
 import type { Clock } from '../ports/clock.ts'
@@ -49,9 +49,15 @@ export type Report = Pick<Transition, 'entity' | 'from' | 'to' | 'status'> & {
   context?: unknown
 }
 
+/** Gets the live event and context before they are copied, so it must not keep or change them. */
+export type TransitionFilter = (chart: string, report: Report) => boolean
+
 export type Transitions = {
-  /** @returns ends the listening */
-  listen(listener: TransitionListener): () => void
+  /**
+   * @param wants if absent, the listener gets all transitions
+   * @returns ends the listening
+   */
+  listen(listener: TransitionListener, wants?: TransitionFilter): () => void
   /** Ask this before `report`, so that nothing is allocated while nobody listens. */
   readonly hasListeners: boolean
   /** Hosted actors report by themselves. Only a chart that runs as a generated table calls this. */
@@ -76,38 +82,45 @@ function copyOf(event: Report['event']): Transition['event'] {
   }
 }
 
-export function createTransitions({ node, clock, log, inspect }: Ports): Transitions {
-  const listeners = new Set<TransitionListener>()
+type Listening = { listener: TransitionListener; wants: TransitionFilter | undefined }
 
-  function remove(listener: TransitionListener): void {
-    listeners.delete(listener)
-    transitions.hasListeners = listeners.size > 0
+export function createTransitions({ node, clock, log, inspect }: Ports): Transitions {
+  let all: readonly Listening[] = []
+
+  function remove(listening: Listening): void {
+    all = all.filter((each) => each !== listening)
+    transitions.hasListeners = all.length > 0
   }
+
+  const recordOf = (chart: string, { entity, event, from, to, status }: Report): Transition => ({
+    node,
+    chart,
+    entity,
+    event: copyOf(event),
+    timeMs: clock.now(),
+    from,
+    to,
+    ...(status && { status }),
+  })
 
   const transitions = {
     inspect,
     hasListeners: false,
-    listen(listener: TransitionListener) {
-      listeners.add(listener)
+    listen(listener: TransitionListener, wants?: TransitionFilter) {
+      const listening = { listener, wants }
+      all = [...all, listening]
       transitions.hasListeners = true
-      return () => remove(listener)
+      return () => remove(listening)
     },
-    report(chart: AnyStateMachine, { entity, event, from, to, status, context }: Report) {
-      const transition: Transition = {
-        node,
-        chart: chart.id,
-        entity,
-        event: copyOf(event),
-        timeMs: clock.now(),
-        from,
-        to,
-        ...(status && { status }),
-      }
-      for (const listener of [...listeners]) {
+    report(chart: AnyStateMachine, report: Report) {
+      let transition: Transition | undefined
+      for (const listening of all) {
         try {
-          listener(transition, { chart, context })
+          if (listening.wants?.(chart.id, report) === false) continue
+          transition ??= recordOf(chart.id, report)
+          listening.listener(transition, { chart, context: report.context })
         } catch (err) {
-          remove(listener)
+          remove(listening)
           log.error({ err }, 'a listener of transitions has failed and gets no more of them')
         }
       }

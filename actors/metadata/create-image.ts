@@ -9,10 +9,8 @@ import { invariant } from '../common/invariant.ts'
 import type { ConfigResource } from '../config/types.ts'
 import { applyRecord } from './apply.ts'
 import type { Changes } from './delta.ts'
-import type { MetadataImage, PartitionState } from './image.ts'
+import type { MetadataImage, PartitionRef } from './image.ts'
 import { configKey, createState, type ImageState, metricName, resourceOf } from './state.ts'
-
-export type PartitionRef = { topicId: string; topicName: string; partition: PartitionState }
 
 export type MutableImage = MetadataImage & {
   /** The rows themselves, for snapshots and hashes. */
@@ -42,7 +40,6 @@ export type MutableImage = MetadataImage & {
   partitionsWithoutLeader(): PartitionRef[]
   partitionsNotPreferred(): Iterable<PartitionRef>
   partitionsInReassignment(): PartitionRef[]
-  leaderships(brokerId: number): number
   /** Topics whose names collide with this one in metric names. */
   topicsLike(name: string): readonly string[]
 }
@@ -111,6 +108,10 @@ export function createImage(): MutableImage {
     partitionsInReassignment: () => refs(state.partitions.reassigning()),
     leaderships: (brokerId) => state.partitions.leaderships(brokerId),
     partitionCount: () => state.partitions.size(),
+    census() {
+      const census = state.partitions.census()
+      return { ...census, outOfSync: refs(census.outOfSync) }
+    },
     topicsLike(name) {
       const alike = metricName(name)
       return (alike === undefined ? undefined : state.collidingNames.get(alike)) ?? noNames

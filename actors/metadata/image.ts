@@ -68,6 +68,19 @@ export type TopicView = {
   partition(index: number): PartitionState | undefined
 }
 
+export type PartitionRef = { topicId: string; topicName: string; partition: PartitionState }
+
+/** Counts over all partitions. */
+export type Census<Partition = PartitionRef> = {
+  /** Broker id → the number of its replicas. */
+  replicas: ReadonlyMap<number, number>
+  offline: number
+  /** They have a leader, but lack an in-sync replica. */
+  underReplicated: number
+  /** The first 100 that are offline or under-replicated. */
+  outOfSync: Partition[]
+}
+
 export type MetadataImage = {
   /** Offset, epoch and append time of the last record in the image; -1 if it is empty. */
   readonly offset: number
@@ -83,6 +96,8 @@ export type MetadataImage = {
   topics(): Iterable<TopicView>
   topicCount(): number
   partitionCount(): number
+  leaderships(brokerId: number): number
+  census(): Census
   acls(): Acls
   quotas(): QuotaTables
   /** The overrides of this resource. Broker '' holds the cluster-wide defaults. */

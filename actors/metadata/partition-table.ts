@@ -6,10 +6,11 @@
  * others (M7). A caller that changes rows while it follows a chain must collect them first.
  */
 import { invariant } from '../common/invariant.ts'
-import type { PartitionState } from './image.ts'
-import { createPool } from './pool.ts'
+import type { Census, PartitionState } from './image.ts'
+import { createPool, type Pool } from './pool.ts'
 
 const NONE = -1
+const OUT_OF_SYNC_MAX = 100
 
 export type PartitionTable = {
   /** @returns the row number, which is valid until the row is removed */
@@ -28,6 +29,8 @@ export type PartitionTable = {
   /** Rows with a reassignment under way. */
   reassigning(): ReadonlySet<number>
   size(): number
+  /** This reads all rows, but only if one has changed since the last call. */
+  census(): Census<number>
 }
 
 /** Chains of rows that share a number, with the length of each chain. */
@@ -115,6 +118,32 @@ const sharedLists = [
   'lastKnownElr',
 ] as const
 
+/** Reads only columns of numbers, so that a million rows take a few milliseconds. */
+function takeCensus(columns: Columns, rows: number, lists: Pool<number>): Census<number> {
+  const { topicSlot, replicas, addingReplicas, isr, leader } = columns
+  const sizeOf = (column: Int32Array, row: number) => lists.at(cell(column, row)).length
+  const rowsByList: number[] = []
+  const outOfSync: number[] = []
+  let offline = 0
+  let underReplicated = 0
+  for (let row = 0; row < rows; row++) {
+    if (topicSlot[row] === NONE) continue
+    const list = cell(replicas, row)
+    rowsByList[list] = (rowsByList[list] ?? 0) + 1
+    if (leader[row] === NONE) offline++
+    // As in Kafka, a replica that a reassignment adds need not be in sync yet.
+    else if (sizeOf(isr, row) < sizeOf(replicas, row) - sizeOf(addingReplicas, row))
+      underReplicated++
+    else continue
+    if (outOfSync.length < OUT_OF_SYNC_MAX) outOfSync.push(row)
+  }
+  const byBroker = new Map<number, number>()
+  rowsByList.forEach((count, list) => {
+    for (const id of lists.at(list)) byBroker.set(id, (byBroker.get(id) ?? 0) + count)
+  })
+  return { replicas: byBroker, offline, underReplicated, outOfSync }
+}
+
 export function createPartitionTable(): PartitionTable {
   let capacity = 64
   const columns = Object.fromEntries(
@@ -129,6 +158,7 @@ export function createPartitionTable(): PartitionTable {
   const moving = new Set<number>()
   const free: number[] = []
   let used = 0
+  let census: Census<number> | undefined
 
   function reserve(): number {
     const row = free.pop() ?? used++
@@ -141,6 +171,7 @@ export function createPartitionTable(): PartitionTable {
   }
 
   function put(row: number, state: PartitionState): void {
+    census = undefined
     columns.partition[row] = state.partition
     columns.leader[row] = state.leader
     columns.leaderEpoch[row] = state.leaderEpoch
@@ -154,6 +185,7 @@ export function createPartitionTable(): PartitionTable {
   }
 
   function clear(row: number): void {
+    census = undefined
     unchainIsr(row)
     byLeader.unlink(row, cell(columns.leader, row))
     moving.delete(row)
@@ -229,5 +261,9 @@ export function createPartitionTable(): PartitionTable {
     },
     reassigning: () => moving,
     size: () => used - free.length,
+    census() {
+      census ??= takeCensus(columns, used, brokerLists)
+      return census
+    },
   }
 }

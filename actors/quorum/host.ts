@@ -68,6 +68,8 @@ export type QuorumOptions = {
 
 export type HostedQuorum = Quorum & {
   readonly rpc: QuorumRpc
+  hasStarted(): boolean
+  /** Only after the start. */
   role(): { state: Role; context: QuorumContext }
   /** Stops everything and sends nothing, like `kill -9`. */
   abandon(): void
@@ -239,6 +241,7 @@ export function hostQuorum(options: QuorumOptions): HostedQuorum {
       vote: chart.vote,
       noteLeader: (leaderId, epoch, incarnationId) => watch?.note(leaderId, epoch, incarnationId),
     },
+    hasStarted: chart.hasStarted,
     role: chart.role,
     start,
     stop,

@@ -9,7 +9,7 @@ import type { NodeParts } from './common/parts.ts'
 import type { AnswerTo, InputOf, Question } from './model/questions.ts'
 import { statusOf } from './questions/status.ts'
 import { recordFrequentMessages, recordRareMessages } from './recorders/messages.ts'
-import { recordTransitions } from './recorders/transitions.ts'
+import { recordMilestones, recordRoutine } from './recorders/transitions.ts'
 
 export type NodeObserver = {
   readonly observed: Observed
@@ -24,9 +24,9 @@ const answers: { [Name in Question]: Answering<Name> } = {
 }
 
 /** These run from the start of the node on, so they must cost next to nothing. */
-const always: Recorder[] = [recordTransitions, recordRareMessages]
+const always: Recorder[] = [recordMilestones, recordRareMessages]
 
-const whileWatched: Recorder[] = [recordFrequentMessages]
+const whileWatched: Recorder[] = [recordRoutine, recordFrequentMessages]
 
 const WATCH_MS = 10_000
 

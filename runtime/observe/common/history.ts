@@ -2,29 +2,52 @@
 import { type EventBody, type EventQuery, fits, newest, type Recorded } from '../model/events.ts'
 
 export type History = {
-  /** @param shelf frequent events have a shelf of their own, so that they do not push rare ones out */
+  /**
+   * @param shelf frequent events have a shelf of their own, so that they do not push rare ones out
+   */
   record(shelf: string, timeMs: number, body: EventBody): void
   find(query: EventQuery): Recorded[]
 }
 
+type Shelf = { entries: { event: Recorded; bytes: number }[]; bytes: number }
+
 const SHELF_EVENTS_MAX = 2_000
+/** Counted as JSON, for all shelves together. The largest shelf makes room. */
+const BYTES_MAX = 6 * 1024 * 1024
 
 /** @param onEvent gets each event at once */
 export function createHistory(node: number, onEvent?: (event: Recorded) => void): History {
-  const shelves = new Map<string, { events: Recorded[]; written: number }>()
+  const shelves = new Map<string, Shelf>()
+  let bytes = 0
   let seq = 0
+
+  function dropOldest(shelf: Shelf): void {
+    const freed = shelf.entries.shift()?.bytes ?? 0
+    shelf.bytes -= freed
+    bytes -= freed
+  }
+
+  const largest = () => [...shelves.values()].reduce((a, b) => (b.bytes > a.bytes ? b : a))
+
   return {
     record(name, timeMs, body) {
-      const shelf = shelves.get(name) ?? { events: [], written: 0 }
+      const shelf = shelves.get(name) ?? { entries: [], bytes: 0 }
       shelves.set(name, shelf)
       const event = { ...body, node, timeMs, seq: seq++ }
-      shelf.events[shelf.written++ % SHELF_EVENTS_MAX] = event
+      const size = JSON.stringify(event).length
+      shelf.entries.push({ event, bytes: size })
+      shelf.bytes += size
+      bytes += size
+      if (shelf.entries.length > SHELF_EVENTS_MAX) dropOldest(shelf)
+      while (bytes > BYTES_MAX) dropOldest(largest())
       onEvent?.(event)
     },
-    find: (query) =>
-      newest(
-        [...shelves.values()].flatMap(({ events }) => events.filter((each) => fits(each, query))),
-        query.limit,
-      ),
+    find(query) {
+      const found: Recorded[] = []
+      for (const { entries } of shelves.values()) {
+        for (const { event } of entries) if (fits(event, query)) found.push(event)
+      }
+      return newest(found, query.limit)
+    },
   }
 }

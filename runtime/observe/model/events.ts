@@ -14,6 +14,11 @@ export type TransitionEvent = {
   from: StateValue | null
   to: StateValue
   status?: 'done' | 'stopped' | 'error'
+  /**
+   * Some fields of the chart's context after the event, such as `epoch` and `leaderId` of `quorum`,
+   * `leader`, `leaderEpoch` and `isr` of `replica`, or `generationId` of `group`.
+   */
+  context?: Fields
 }
 
 /** A request of this node to another one. `timeMs` is when it was sent. */
@@ -95,8 +100,15 @@ export type EventQuery<Kind extends EventKind = EventKind> = {
 
 export const EVENTS_MAX = 5_000
 
-export const changesState = ({ from, to, status }: Omit<TransitionEvent, 'kind'>): boolean =>
-  status !== undefined || (from !== to && JSON.stringify(from) !== JSON.stringify(to))
+/** Two values of one chart that share an outer state have the same regions inside it. */
+function isSameState(a: StateValue | null | undefined, b: StateValue | undefined): boolean {
+  if (typeof a !== 'object' || typeof b !== 'object' || a === null) return a === b
+  for (const name in a) if (!isSameState(a[name], b[name])) return false
+  return true
+}
+
+export const changesState = (step: Pick<TransitionEvent, 'from' | 'to' | 'status'>): boolean =>
+  step.status !== undefined || !isSameState(step.from, step.to)
 
 export function fits(event: Recorded, query: EventQuery): boolean {
   const { kinds, node, fromMs = 0, toMs = Number.POSITIVE_INFINITY } = query

@@ -1,62 +1,69 @@
 /** Reads the status of a node from its parts. */
 import type { MetadataImage } from '../../../actors/metadata/image.ts'
+import { includes, isSame } from '../../../machines/quorum/votes.ts'
 import type { Observed } from '../common/observed.ts'
-import type { MetadataStatus, NodeStatus, QuorumStatus } from '../model/status.ts'
+import type { MetadataStatus, NodeStatus, QuorumReplica, QuorumStatus } from '../model/status.ts'
 import { trafficOf } from './traffic.ts'
 
-const OUT_OF_SYNC_MAX = 100
+/** The same as DescribeQuorum tells. */
+function replicasOf({ quorum, clock }: Observed): QuorumReplica[] {
+  const progress = quorum.rpc.leadership()?.progress
+  if (progress === undefined) return []
+  const voters = quorum.voters()
+  const observers = progress
+    .states()
+    .map(({ replica }) => replica)
+    .filter((key) => !includes(voters, key))
+  const now = clock.now()
+  const own = { endOffset: quorum.endOffset(), lastFetchWallMs: now, lastCaughtUpWallMs: now }
+  return [...voters, ...observers].map((key, place) => {
+    const state = isSame(key, quorum.self) ? own : progress.stateOf(key)
+    return {
+      id: key.id,
+      isVoter: place < voters.length,
+      logEndOffset: state?.endOffset ?? -1,
+      lastFetchMs: state?.lastFetchWallMs ?? -1,
+      lastCaughtUpMs: state?.lastCaughtUpWallMs ?? -1,
+    }
+  })
+}
 
-function quorumOf({ quorum }: Observed): QuorumStatus {
-  const { state, context } = quorum.role()
+function quorumOf(observed: Observed): QuorumStatus {
+  const { quorum } = observed
+  const role = quorum.hasStarted() ? quorum.role() : undefined
   return {
-    state,
-    epoch: context.epoch,
-    leaderId: context.leaderId,
-    votedFor: context.voted?.id ?? -1,
-    voters: context.voters.map(({ id }) => id),
-    logEndOffset: quorum.endOffset(),
+    state: role?.state ?? 'unattached',
+    epoch: role?.context.epoch ?? 0,
+    leaderId: role?.context.leaderId ?? -1,
+    votedFor: role?.context.voted?.id ?? -1,
+    voters: role?.context.voters.map(({ id }) => id) ?? [],
+    logEndOffset: role ? quorum.endOffset() : 0,
     highWatermark: quorum.highWatermark(),
-    replicas: [],
+    replicas: replicasOf(observed),
   }
 }
 
 function metadataOf(image: MetadataImage): MetadataStatus {
-  const brokers = [...image.brokers().values()].map((broker) => ({
-    id: broker.id,
-    epoch: broker.epoch,
-    rack: broker.rack,
-    isFenced: broker.fenced,
-    isStopping: broker.inControlledShutdown,
-    replicas: 0,
-    leaders: 0,
-  }))
-  const status: MetadataStatus = {
+  const { replicas, offline, underReplicated, outOfSync } = image.census()
+  return {
     offset: image.offset,
     topics: image.topicCount(),
     partitions: image.partitionCount(),
-    brokers,
+    brokers: [...image.brokers().values()].map(({ id, epoch, rack, ...broker }) => ({
+      ...{ id, epoch, rack },
+      isFenced: broker.fenced,
+      isStopping: broker.inControlledShutdown,
+      replicas: replicas.get(id) ?? 0,
+      leaders: image.leaderships(id),
+    })),
     controllers: [...image.controllers().keys()],
-    underReplicated: 0,
-    offline: 0,
-    outOfSync: [],
-  }
-  for (const topic of image.topics()) {
-    for (let index = 0; index < topic.partitionCount(); index++) {
-      const state = topic.partition(index)
-      if (state === undefined) continue
+    underReplicated,
+    offline,
+    outOfSync: outOfSync.map(({ topicName: topic, partition: state }) => {
       const { partition, leader, leaderEpoch, replicas, isr } = state
-      for (const broker of brokers) {
-        if (replicas.includes(broker.id)) broker.replicas++
-        if (leader === broker.id) broker.leaders++
-      }
-      if (leader < 0) status.offline++
-      else if (isr.length < replicas.length) status.underReplicated++
-      else continue
-      if (status.outOfSync.length < OUT_OF_SYNC_MAX)
-        status.outOfSync.push({ topic: topic.name, partition, leader, leaderEpoch, replicas, isr })
-    }
+      return { topic, partition, leader, leaderEpoch, replicas, isr }
+    }),
   }
-  return status
 }
 
 export function statusOf(observed: Observed): NodeStatus {

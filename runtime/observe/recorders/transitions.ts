@@ -1,9 +1,94 @@
-/** Records the transitions of a node's charts. */
+/**
+ * Records the transitions of a node's charts. Milestones, such as elections, ISR changes and
+ * rebalances, are recorded all the time, since a user opens the console after they have happened.
+ * All other transitions are routine, and are recorded only while somebody watches.
+ */
+import { outerState } from '../../../actors/hosting/outer-state.ts'
+import type { Report, Source, Transition } from '../../../actors/hosting/transitions.ts'
+import { createBudget, type Rate } from '../common/budget.ts'
 import type { Recorder } from '../common/observed.ts'
-import { changesState } from '../model/events.ts'
+import { changesState, type Fields, type TransitionEvent } from '../model/events.ts'
 
-export const recordTransitions: Recorder = ({ transitions, history }) =>
-  transitions.listen(({ node: _, timeMs, ...transition }) => {
-    const shelf = changesState(transition) ? transition.chart : `${transition.chart}, unchanged`
-    history.record(shelf, timeMs, { kind: 'transition', ...transition })
-  })
+/** For each shelf. A broker that dies changes thousands of replicas, and the first ones tell the story. */
+const MILESTONES: Rate = { burst: 500, perSecond: 50 }
+const ROUTINE: Rate = { burst: 100, perSecond: 25 }
+const TEXT_MAX = 200
+
+const CONTEXT_FIELDS = [
+  ...['epoch', 'leaderId', 'brokerEpoch', 'generationId'],
+  ...['leader', 'leaderEpoch', 'partitionEpoch', 'isr', 'proposedIsr'],
+]
+
+/** The inner states of these charts change with each heartbeat or timer. */
+const changesOuterState = ({ from, to, status }: Report): boolean =>
+  from === null || status !== undefined || outerState(from) !== outerState(to)
+
+const STEPS_OF_ELECTIONS = new Set([
+  ...['Vote', 'VoteResponse', 'BeginQuorumEpoch', 'EndQuorumEpoch'],
+  ...['leaderGone', 'epochCommitted', 'votersChanged'],
+])
+
+function isMilestone(chart: string, report: Report): boolean {
+  const { type } = report.event
+  switch (chart) {
+    case 'connection':
+    case 'transaction':
+    case 'shareRecord':
+      return false
+    case 'quorum':
+      return changesOuterState(report) || STEPS_OF_ELECTIONS.has(type)
+    case 'controller':
+      return changesOuterState(report)
+    case 'brokerLifecycle':
+      return changesOuterState(report) || type === 'BrokerRegistration'
+    case 'replica':
+      // If the controller changes the ISR, the leader gets `lead` and stays in its state.
+      return changesState(report) || type === 'lead'
+    default:
+      return changesState(report)
+  }
+}
+
+/** New partitions and followers are many, and must not push the changes at leaders out. */
+function shelfOfMilestone(chart: string, { from, to }: Pick<Report, 'from' | 'to'>): string {
+  if (chart !== 'replica') return chart
+  return from !== 'assigned' && outerState(to) === 'leader' ? 'replica, leader' : chart
+}
+
+const shelfOfRoutine = (chart: string, step: Pick<Report, 'from' | 'to' | 'status'>): string =>
+  `${chart}, ${changesState(step) ? 'routine' : 'unchanged'}`
+
+function contextOf({ context }: Source): Fields | undefined {
+  const known = Object.entries(context ?? {}).filter(([name]) => CONTEXT_FIELDS.includes(name))
+  return known.length === 0 ? undefined : Object.fromEntries(known)
+}
+
+/** The events of all charts hold only numbers, flags, lists of brokers, and the reasons of errors. */
+export function transitionEvent(transition: Transition, source: Source): TransitionEvent {
+  const { node: _, timeMs: __, event, ...step } = transition
+  const { why } = event
+  const context = contextOf(source)
+  return {
+    kind: 'transition',
+    ...step,
+    event: typeof why === 'string' ? { ...event, why: why.slice(0, TEXT_MAX) } : event,
+    ...(context && { context }),
+  }
+}
+
+function recorder(takesMilestones: boolean, rate: Rate, shelfOf: typeof shelfOfRoutine): Recorder {
+  return ({ transitions, history, clock }) => {
+    const withinBudget = createBudget(clock, rate)
+    return transitions.listen(
+      (transition, source) => {
+        const { chart, timeMs } = transition
+        history.record(shelfOf(chart, transition), timeMs, transitionEvent(transition, source))
+      },
+      (chart, report) =>
+        isMilestone(chart, report) === takesMilestones && withinBudget(shelfOf(chart, report)),
+    )
+  }
+}
+
+export const recordMilestones = recorder(true, MILESTONES, shelfOfMilestone)
+export const recordRoutine = recorder(false, ROUTINE, shelfOfRoutine)

@@ -204,6 +204,8 @@ function imageOf({ topics, logs, brokers }: World): MetadataImage {
     quotas: () => ({ clients: new Map(), ips: new Map() }),
     topicCount: () => topics.size,
     partitionCount: () => 0,
+    leaderships: () => 0,
+    census: () => ({ replicas: new Map(), offline: 0, underReplicated: 0, outOfSync: [] }),
     configs: () => nothing,
     configResources: () => [],
     nextProducerId: () => 0,
