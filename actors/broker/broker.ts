@@ -10,7 +10,8 @@ import type { Link } from '../../transport/links/link.ts'
 import { WriteTxnMarkers } from '../../transport/schemas/27-write-txn-markers.ts'
 import { featuresOf } from '../apis/18-api-versions.ts'
 import type { BrokerHost } from '../apis/hosts/broker.ts'
-import { betweenBrokers, serveBrokers } from '../apis/tables/broker.ts'
+import { betweenBrokers, type ServedToBroker, serveBrokers } from '../apis/tables/broker.ts'
+import { createTap, type Tap } from '../common/tap.ts'
 import type { LayeredConfig } from '../config/config.ts'
 import type { ConfigResource } from '../config/types.ts'
 import type { GroupCoordinator } from '../coordinators/group/types.ts'
@@ -71,6 +72,8 @@ export type BrokerPorts = {
 export type Broker = {
   /** The argument of the handlers in the broker's table. */
   readonly host: BrokerHost
+  /** The requests of other brokers, with their answers. */
+  readonly served: Tap<ServedToBroker>
   /**
    * Handles each published image. The first one that holds this incarnation's registration creates
    * the replicas.
@@ -181,7 +184,8 @@ export function hostBroker(ports: BrokerPorts): Broker {
     succession: createSuccession({ link, clock, image }),
     ...featuresOf(ports.features, image, ports.kraftVersion),
   }
-  serveBrokers(link, host, halt)
+  const served = createTap<ServedToBroker>()
+  serveBrokers(link, host, halt, served)
 
   let isCaughtUp = false
   let end: 'running' | 'ended' = 'running'
@@ -206,6 +210,7 @@ export function hostBroker(ports: BrokerPorts): Broker {
 
   return {
     host,
+    served,
     onMetadata(now, delta) {
       if (end === 'ended') return
       if (!isCaughtUp) {

@@ -88,7 +88,7 @@ const FETCH_KEY = 1
 const SHARE_FETCH_KEY = 78
 const hasRecords = (key: number): boolean => key === FETCH_KEY || key === SHARE_FETCH_KEY
 
-type Received = { header: PeekedHeader; frame: Buffer }
+type Received = { header: PeekedHeader; frame: Buffer; receivedAt: number }
 
 /** A request that is being handled, or whose answer waits for earlier ones. */
 type Open = {
@@ -102,6 +102,8 @@ type Open = {
   isBlocking: boolean
   /** It has needed more than one slice. */
   isSliced: boolean
+  /** When its handler returned without the answer, in monotonic ms. */
+  waitedFrom: number | undefined
 }
 
 export type Row = Hosted &
@@ -157,7 +159,7 @@ export function serveRequests<Host>(service: Service<Host>): Requests {
     noteRequest(row.timing, now)
     noteIdleTime(row, now)
     row.requestBytes += frame.length
-    row.waiting.push({ header, frame })
+    row.waiting.push({ header, frame, receivedAt: now })
     proceed(row, now)
   }
 
@@ -169,6 +171,8 @@ export function serveRequests<Host>(service: Service<Host>): Requests {
       begin(row, next, begunAt)
       now = clock.monotonic()
       row.workedUntil = now
+      const waiting = row.open.at(-1)
+      if (waiting !== undefined) waiting.waitedFrom ??= now
       noteWork(row, now - begunAt)
     }
     reportLoad(row, isCongested(row))
@@ -197,6 +201,7 @@ export function serveRequests<Host>(service: Service<Host>): Requests {
       isDone: false,
       isBlocking: false,
       isSliced: false,
+      waitedFrom: undefined,
     }
     row.open.push(open)
     const handler = table.get(apiKey)
@@ -216,7 +221,7 @@ export function serveRequests<Host>(service: Service<Host>): Requests {
     row: Row,
     open: Open,
     handler: Handler<Host>,
-    { header, frame }: Received,
+    { header, frame, receivedAt }: Received,
     now: number,
   ): void {
     const { api } = handler
@@ -240,8 +245,11 @@ export function serveRequests<Host>(service: Service<Host>): Requests {
     const logRequest = requestLogger(row, api.name, header)
     const caller = callerOf(row, header, budget)
     const give = (answer: Response<typeof api> | undefined): void => {
-      if (served?.hasListeners)
-        served.report({ api, request, answer, caller, requestBytes: open.bytes, begunAt: now })
+      if (served?.hasListeners) {
+        const { bytes: requestBytes, waitedFrom } = open
+        // biome-ignore format: one line for each field would hide the rest
+        served.report({ api, request, answer, caller, requestBytes, receivedAt, begunAt: now, waitedFrom })
+      }
       if (!isLive(row)) return
       logRequest?.()
       if (meter !== undefined)

@@ -11,6 +11,10 @@ export type Served = {
   answer: Answer<Api>
   caller: Caller
   requestBytes: number
+  /** When the request had arrived completely, in monotonic ms. */
+  receivedAt: number
   /** When the handler was called, in monotonic ms. */
   begunAt: number
+  /** When the handler began to wait, for example for replicas; undefined if it answered at once. */
+  waitedFrom: number | undefined
 }

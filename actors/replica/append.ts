@@ -6,6 +6,7 @@
  */
 import { type ErrorName, KafkaError } from '../../transport/protocol/errors.ts'
 import { baseSequence, producerEpoch, producerId } from '../../transport/records/batch.ts'
+import { createTap } from '../common/tap.ts'
 import type { Clock } from '../ports/clock.ts'
 import {
   type Log,
@@ -31,6 +32,14 @@ export type Appending = {
   records: Buffer
   /** For a batch of a transaction. */
   guard?: VerificationGuard | undefined
+}
+
+/** An attempt to append a batch at a replica of this broker. */
+export type Appended = {
+  partition: Partition
+  records: Buffer
+  origin: AppendOptions['origin']
+  error: ErrorName
 }
 
 type Ports = { clock: Clock; leading: Leading }
@@ -86,7 +95,17 @@ function postpone({ partition, records, guard }: Appending, why: KafkaError): Ap
 }
 
 export function createAppends({ clock, leading }: Ports) {
-  function write({ partition, records, guard }: Appending, options: AppendOptions): Written {
+  const appended = createTap<Appended>()
+
+  function write(appending: Appending, options: AppendOptions): Written {
+    const written = tryToWrite(appending, options)
+    const { partition, records } = appending
+    if (appended.hasListeners && partition !== undefined)
+      appended.report({ partition, records, origin: options.origin, error: written.result.error })
+    return written
+  }
+
+  function tryToWrite({ partition, records, guard }: Appending, options: AppendOptions): Written {
     if (partition === undefined) return notWritten(refused('UNKNOWN_TOPIC_OR_PARTITION'))
     // The topic may have been deleted while the request waited.
     if (partition.removed) return notWritten(refused('NOT_LEADER_OR_FOLLOWER'))
@@ -193,6 +212,7 @@ export function createAppends({ clock, leading }: Ports) {
   }
 
   return {
+    appended,
     /**
      * Returns one result for each append, in their order. It waits only for acks=all, for a sync, or
      * for its next slice.

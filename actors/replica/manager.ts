@@ -6,6 +6,7 @@
 import type { Link } from '../../transport/links/link.ts'
 import type { ErrorName } from '../../transport/protocol/errors.ts'
 import { invariant } from '../common/invariant.ts'
+import type { Tap } from '../common/tap.ts'
 import type { Config } from '../config/config.ts'
 import type { Transitions } from '../hosting/transitions.ts'
 import type { MetadataDelta, MetadataImage } from '../metadata/image.ts'
@@ -20,7 +21,7 @@ import type {
 import type { Random } from '../ports/random.ts'
 import type { ControllerChannel } from '../requests/controller-channel.ts'
 import { createAlterPartitions } from './alter-partition.ts'
-import { type Appending, createAppends } from './append.ts'
+import { type Appended, type Appending, createAppends } from './append.ts'
 import { hostReplicaCharts } from './charts.ts'
 import { createDeletions, type Deleted } from './delete-records.ts'
 import { createDirectoryAssignments } from './directories.ts'
@@ -65,6 +66,7 @@ export type Replicas = ReplicaManager & {
     all: readonly Appending[],
     options: AppendOptions,
   ): AppendResult[] | Promise<AppendResult[]>
+  readonly appended: Tap<Appended>
   fetch(options: FetchOptions): Fetched | Promise<Fetched>
   /**
    * Moves the log start of a partition that this broker leads. Resolves when the live replicas have
@@ -208,6 +210,7 @@ export function createReplicas(ports: ReplicaPorts): Replicas {
     *partitions() {
       for (const row of rows()) yield viewOf(row)
     },
+    appended: appends.appended,
     appendAll: (all, options) => appends.appendAll(all, options),
     append: (of, records, options) => {
       const results = appends.appendAll([{ partition: findByName(of), records }], options)

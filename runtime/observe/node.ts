@@ -6,6 +6,7 @@ import type { Timer } from '../../transport/timers.ts'
 import type { History } from './common/history.ts'
 import type { Answering, Observed, Recorder } from './common/observed.ts'
 import type { NodeParts } from './common/parts.ts'
+import { startCounting } from './counters/counters.ts'
 import type { AnswerTo, InputOf, Question } from './model/questions.ts'
 import { statusOf } from './questions/status.ts'
 import { recordFrequentMessages, recordRareMessages } from './recorders/messages.ts'
@@ -24,7 +25,7 @@ const answers: { [Name in Question]: Answering<Name> } = {
 }
 
 /** These run from the start of the node on, so they must cost next to nothing. */
-const always: Recorder[] = [recordMilestones, recordRareMessages]
+const always: Recorder[] = [recordMilestones, recordRareMessages, startCounting]
 
 const whileWatched: Recorder[] = [recordRoutine, recordFrequentMessages]
 

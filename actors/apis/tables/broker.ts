@@ -10,8 +10,9 @@ import type { Api, Request, Response } from '../../../transport/protocol/api.ts'
 import { errorCodes } from '../../../transport/protocol/errors.ts'
 import { DescribeQuorum } from '../../../transport/schemas/55-describe-quorum.ts'
 import { InvariantError } from '../../common/invariant.ts'
+import type { Tap } from '../../common/tap.ts'
 import { type HandlerTable, handlerTable } from '../../requests/dispatch.ts'
-import type { Caller, Handler } from '../../requests/handler.ts'
+import type { Answer, Caller, Handler } from '../../requests/handler.ts'
 import { nodeCaller } from '../../requests/node-caller.ts'
 import { produce } from '../00-produce.ts'
 import { fetch } from '../01-fetch.ts'
@@ -177,8 +178,36 @@ export const betweenBrokers: readonly Handler<BrokerHost>[] = [
   ...shareStateHandlers,
 ]
 
+/** A request of another broker, at the moment when its answer is ready. Times are monotonic ms. */
+export type ServedToBroker = {
+  api: Api
+  request: Request<Api>
+  answer: Answer<Api>
+  caller: Caller
+  begunAt: number
+  /** When the handler began to wait; undefined if it answered at once. */
+  waitedFrom: number | undefined
+}
+
 /** Serves the other brokers. Call it before the link connects. */
-export function serveBrokers(link: Link, host: BrokerHost, halt: (why: unknown) => void): void {
+export function serveBrokers(
+  link: Link,
+  host: BrokerHost,
+  halt: (why: unknown) => void,
+  served: Tap<ServedToBroker>,
+): void {
+  function reported(handler: Handler<BrokerHost>, request: Request<Api>, caller: Caller) {
+    const begunAt = host.clock.monotonic()
+    const given = handler.answer(request, caller, host, host.log)
+    const waitedFrom = given instanceof Promise ? host.clock.monotonic() : undefined
+    const report = (answer: Answer<Api>) =>
+      served.report({ api: handler.api, request, answer, caller, begunAt, waitedFrom })
+    // A side branch, so that the answer is sent at the same moment as without a listener.
+    if (given instanceof Promise) given.then(report, () => {})
+    else report(given)
+    return given
+  }
+
   for (const handler of betweenBrokers) {
     const answerTo = (request: Request<Api>, called: Called) => {
       const caller: Caller = { ...nodeCaller(called, ''), room: roomFor }
@@ -187,7 +216,9 @@ export function serveBrokers(link: Link, host: BrokerHost, halt: (why: unknown) 
         throw error
       }
       try {
-        const answer = handler.answer(request, caller, host, host.log)
+        const answer = served.hasListeners
+          ? reported(handler, request, caller)
+          : handler.answer(request, caller, host, host.log)
         return (answer instanceof Promise ? answer.catch(failed) : answer) as Response<Api>
       } catch (error) {
         return failed(error)

@@ -32,5 +32,4 @@ export type Call<Name extends CallName> = {
 
 export type CallTable = { [Name in CallName]?: Call<Name> }
 
-/** The `client.id` of the console's own clients. */
-export const CONSOLE_CLIENT_ID = 'samsa-console'
+export { CONSOLE_CLIENT_ID } from '../../observe/common/console-client.ts'

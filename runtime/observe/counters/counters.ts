@@ -1,0 +1,87 @@
+/**
+ * The counters of a node, for its metrics and for the console's plots. They run for every request, so
+ * they are plain numbers, and they allocate nothing once an api or a topic is known.
+ */
+import type { ServedToBroker } from '../../../actors/apis/tables/broker.ts'
+import type { Request, Response } from '../../../transport/protocol/api.ts'
+import { recordCount } from '../../../transport/records/batch.ts'
+import { Fetch } from '../../../transport/schemas/01-fetch.ts'
+import { ShareFetch } from '../../../transport/schemas/78-share-fetch.ts'
+import { CONSOLE_CLIENT_ID } from '../common/console-client.ts'
+import type { Observed, Recorder } from '../common/observed.ts'
+import type { Traffic } from '../model/status.ts'
+import { noteDuration } from './durations.ts'
+import { type ApiCounts, countRequest, newApiCounts } from './requests.ts'
+import { countTopics, type TopicCounters } from './topics.ts'
+
+export type Counters = {
+  /** By api key. */
+  readonly apis: (ApiCounts | undefined)[]
+  /** Each Fetch is also counted in one of these, as in Kafka. */
+  readonly consumerFetches: ApiCounts
+  readonly followerFetches: ApiCounts
+  readonly topics: TopicCounters
+  /** Without replication, the coordinators' records, and the console's own reading. */
+  readonly ofClients: Omit<Traffic, 'produceMs'>
+}
+
+const counted = new WeakMap<Observed, Counters>()
+
+export function countersOf(observed: Observed): Counters {
+  const counters = counted.get(observed) ?? {
+    apis: [],
+    consumerFetches: newApiCounts(Fetch),
+    followerFetches: newApiCounts(Fetch),
+    topics: countTopics(observed.loader),
+    ofClients: { recordsIn: 0, bytesIn: 0, bytesOut: 0, requests: 0, failedRequests: 0 },
+  }
+  counted.set(observed, counters)
+  return counters
+}
+
+export const startCounting: Recorder = (observed) => {
+  const { clock, served, broker } = observed
+  const { apis, consumerFetches, followerFetches, topics, ofClients } = countersOf(observed)
+
+  function count(seen: ServedToBroker, receivedAt: number, isOfClient: boolean): void {
+    const { api, request, answer, caller, begunAt } = seen
+    const version = caller.apiVersion
+    const now = clock.monotonic()
+    const waitedFrom = seen.waitedFrom ?? now
+    const counts = apis[api.key] ?? newApiCounts(api)
+    apis[api.key] = counts
+    const { errorSum } = counts
+    countRequest(counts, version).findErrorCodes(answer, counts.noteErrorCode)
+    noteDuration(counts.durations, receivedAt, begunAt, waitedFrom, now)
+    let bytesOut = 0
+    if (api === Fetch) {
+      const { replicaId, replicaState } = request as Request<typeof Fetch>
+      const isFollower = replicaId >= 0 || replicaState.replicaId >= 0
+      const ofKind = isFollower ? followerFetches : consumerFetches
+      countRequest(ofKind, version)
+      noteDuration(ofKind.durations, receivedAt, begunAt, waitedFrom, now)
+      if (answer) bytesOut = topics.noteFetch(answer as Response<typeof Fetch>, version, isFollower)
+    } else if (api === ShareFetch && answer)
+      bytesOut = topics.noteShareFetch(answer as Response<typeof ShareFetch>)
+    if (!isOfClient) return
+    ofClients.requests++
+    ofClients.bytesOut += bytesOut
+    if (counts.errorSum > errorSum) ofClients.failedRequests++
+  }
+
+  const ends = [
+    served.listen((seen) =>
+      count(seen, seen.receivedAt, seen.caller.clientId !== CONSOLE_CLIENT_ID),
+    ),
+    broker?.served.listen((seen) => count(seen, seen.begunAt, false)),
+    broker?.host.replicas.appended.listen((appended) => {
+      topics.noteAppend(appended)
+      if (appended.origin !== 'client' || appended.error !== 'NONE') return
+      ofClients.recordsIn += recordCount(appended.records, 0)
+      ofClients.bytesIn += appended.records.length
+    }),
+  ]
+  return () => {
+    for (const end of ends) end?.()
+  }
+}

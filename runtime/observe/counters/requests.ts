@@ -1,0 +1,41 @@
+/** Counts requests by api, as Kafka's RequestMetrics. Only offered apis and versions get here. */
+import type { Api } from '../../../transport/protocol/api.ts'
+import { type Durations, noDurations } from './durations.ts'
+import { errorCodesOf, type FindErrorCodes } from './error-codes.ts'
+
+export type ApiCounts = {
+  readonly api: Api
+  /** By version. */
+  readonly versions: ({ requests: number; findErrorCodes: FindErrorCodes } | undefined)[]
+  /** How often the answers held NONE. It is apart from the others because it is so frequent. */
+  nones: number
+  /** How often they held each other error code, and the sum of that. */
+  readonly errors: Map<number, number>
+  errorSum: number
+  readonly durations: Durations
+  readonly noteErrorCode: (code: number) => void
+}
+
+export function newApiCounts(api: Api): ApiCounts {
+  const counts: ApiCounts = {
+    api,
+    versions: [],
+    nones: 0,
+    errors: new Map(),
+    errorSum: 0,
+    durations: noDurations(),
+    noteErrorCode(code) {
+      if (code === 0) return void counts.nones++
+      counts.errors.set(code, (counts.errors.get(code) ?? 0) + 1)
+      counts.errorSum++
+    },
+  }
+  return counts
+}
+
+export function countRequest(counts: ApiCounts, version: number) {
+  counts.versions[version] ??= { requests: 0, findErrorCodes: errorCodesOf(counts.api, version) }
+  const ofVersion = counts.versions[version]
+  ofVersion.requests++
+  return ofVersion
+}
