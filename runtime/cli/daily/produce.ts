@@ -3,13 +3,13 @@ import { createReadStream, readFileSync, statSync } from 'node:fs'
 import type { Compression } from '../../../transport/records/compression.ts'
 import type { Client } from '../../client/client.ts'
 import { grouped } from '../../client/grouped.ts'
+import { linesOf } from '../../client/input/lines.ts'
 import { type ProduceOptions, produce, type RecordToSend } from '../../client/produce.ts'
 import type { Written } from '../../client/sending.ts'
 import { printable } from '../../system/printable.ts'
 import { UserError } from '../../system/user-error.ts'
 import { pairOf } from '../common/pairs.ts'
 import { unescaped } from './escapes.ts'
-import { linesOf } from './lines.ts'
 import { progress } from './progress.ts'
 import { counted } from './table.ts'
 import { type CommonOptions, warn, withClient } from './with-client.ts'
@@ -56,7 +56,7 @@ async function parserOf(topic: string, command: ProduceCommand): Promise<Parse> 
   const { keySeparator, fromJson, keepPartitions = false, partition } = command
   if (keySeparator !== undefined) return keyed(unescaped(keySeparator))
   if (!fromJson) return (line) => ({ value: line })
-  const { recordOf } = await import('./record-lines.ts')
+  const { recordOf } = await import('../../client/input/record-lines.ts')
   const target = { topic, isPartitionDecided: keepPartitions || partition !== undefined }
   return (line, number) => {
     try {

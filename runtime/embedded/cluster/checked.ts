@@ -4,6 +4,13 @@
  */
 import * as v from 'valibot'
 import {
+  firstOffset,
+  offset,
+  produceFields,
+  recordList,
+  recordsFields,
+} from '../../client/input/record-options.ts'
+import {
   amount,
   check,
   type Entries,
@@ -25,13 +32,6 @@ import { effectFields, type Fault, matchFields, misplaced } from '../kit/faults/
 import { type DiskFaults, diskOperations, slowFields } from '../kit/faulty-disk.ts'
 import { limitFields } from '../kit/limited-write.ts'
 import { delayFields, type NetworkFaults, peerGroups, peerList } from '../kit/network.ts'
-import {
-  firstOffset,
-  offset,
-  produceFields,
-  recordList,
-  recordsFields,
-} from '../kit/record-options.ts'
 import { filterFields } from '../kit/requests/requests.ts'
 import { ruleList } from '../kit/security/acl-rules.ts'
 import { topicOptions } from '../kit/topics.ts'

@@ -1,13 +1,17 @@
 /** The type of the cluster that `startCluster` returns. */
 /// <reference lib="esnext.disposable" preserve="true" />
 
+import type {
+  ProduceOptions,
+  RecordsOptions,
+  RecordToSend,
+} from '../../client/input/record-options.ts'
 import type { ReceivedRecord } from '../../client/records.ts'
 import type { Written } from '../../client/sending.ts'
 import type { Duration } from '../kit/common/duration.ts'
 import type { Fault, FaultEffect, FaultMatch } from '../kit/faults/types.ts'
 import type { DiskFaults } from '../kit/faulty-disk.ts'
 import type { NetworkFaults } from '../kit/network.ts'
-import type { ProduceOptions, RecordsOptions, RecordToSend } from '../kit/record-options.ts'
 import type { ClientRequest, RequestFilter } from '../kit/requests/requests.ts'
 import type { ClusterAccess, ClusterUser } from '../kit/security/access.ts'
 import type { AclRule } from '../kit/security/acl-rules.ts'

@@ -1,9 +1,9 @@
 /** Topics, records and groups over HTTP. */
 import * as v from 'valibot'
+import { firstOffset, produceFields, recordsFields } from '../../client/input/record-options.ts'
 import { check, tolerating, whole } from '../../config/shape.ts'
 import { limits, recordsBody } from '../../http/budget.ts'
 import { clientOfCluster } from '../cluster/controls.ts'
-import { firstOffset, produceFields, recordsFields } from '../kit/record-options.ts'
 import { filterFields } from '../kit/requests/requests.ts'
 import { topicFields } from '../kit/topics.ts'
 import { clientOf } from './client-pattern.ts'

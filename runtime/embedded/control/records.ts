@@ -1,18 +1,18 @@
 /** Records between JSON and the cluster, in slices, so that the brokers go on meanwhile. */
 import * as v from 'valibot'
 import type { Client } from '../../client/client.ts'
-import { asJson, fromJson, type JsonRecord } from '../../client/json.ts'
-import { read } from '../../client/reading.ts'
-import { type ReceivedRecord, rangeOf, received } from '../../client/records.ts'
-import { isObject } from '../../config/shape.ts'
-import { HttpError, limits, recordsBody } from '../../http/budget.ts'
-import { jsonRecord } from '../kit/json-record.ts'
+import { jsonRecord } from '../../client/input/json-record.ts'
 import {
   type RecordsOptions,
   type RecordToSend,
   readingOf,
   recordList,
-} from '../kit/record-options.ts'
+} from '../../client/input/record-options.ts'
+import { asJson, fromJson, type JsonRecord } from '../../client/json.ts'
+import { read } from '../../client/reading.ts'
+import { type ReceivedRecord, rangeOf, received } from '../../client/records.ts'
+import { isObject } from '../../config/shape.ts'
+import { HttpError, limits, recordsBody } from '../../http/budget.ts'
 import { answerTooLarge, slicesOf } from './listing.ts'
 import { about, atMost } from './route.ts'
 

@@ -1,5 +1,6 @@
 /** One operation of the HTTP interface: what OpenAPI says of it, and what it does. */
 import * as v from 'valibot'
+import { offset } from '../../client/input/record-options.ts'
 import {
   type Entries,
   isObject,
@@ -14,7 +15,6 @@ import { type BodyBudget, smallBody } from '../../http/budget.ts'
 import type { Cluster } from '../cluster/type.ts'
 import { timeoutFields } from '../kit/common/timeout.ts'
 import type { Fault } from '../kit/faults/types.ts'
-import { offset } from '../kit/record-options.ts'
 import { groupStates } from '../kit/until.ts'
 
 export type Context = {

@@ -8,6 +8,7 @@ import { DeleteRecords } from '../../../transport/schemas/21-delete-records.ts'
 import { ElectLeaders } from '../../../transport/schemas/43-elect-leaders.ts'
 import { AlterPartitionReassignments } from '../../../transport/schemas/45-alter-partition-reassignments.ts'
 import type { Client } from '../../client/client.ts'
+import { type RecordToSend, recordList } from '../../client/input/record-options.ts'
 import { produce } from '../../client/produce.ts'
 import {
   either,
@@ -25,7 +26,6 @@ import {
   tolerating,
   whole,
 } from '../../config/shape.ts'
-import { type RecordToSend, recordList } from './record-options.ts'
 import { partitionsOf, type Until } from './until.ts'
 
 /** Kafka's configurations. A list becomes a text with commas. */

@@ -2,10 +2,10 @@
 import { readFileSync } from 'node:fs'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
+import { produceFields, recordsFields } from '../../../runtime/client/input/record-options.ts'
 import { clusterFields } from '../../../runtime/embedded/cluster/start-options.ts'
 import { timeoutFields } from '../../../runtime/embedded/kit/common/timeout.ts'
 import { effectFields, matchFields } from '../../../runtime/embedded/kit/faults/types.ts'
-import { produceFields, recordsFields } from '../../../runtime/embedded/kit/record-options.ts'
 import { filterFields } from '../../../runtime/embedded/kit/requests/requests.ts'
 import { topicFields } from '../../../runtime/embedded/kit/topics.ts'
 

@@ -2,10 +2,10 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { unescaped } from '../../../../runtime/cli/daily/escapes.ts'
-import { linesOf } from '../../../../runtime/cli/daily/lines.ts'
 import { fromOf } from '../../../../runtime/cli/daily/position.ts'
-import { recordOf } from '../../../../runtime/cli/daily/record-lines.ts'
 import { bytesOf, headersOf } from '../../../../runtime/client/content.ts'
+import { linesOf } from '../../../../runtime/client/input/lines.ts'
+import { recordOf } from '../../../../runtime/client/input/record-lines.ts'
 import { UserError } from '../../../../runtime/system/user-error.ts'
 
 const test = suite('input of the commands')

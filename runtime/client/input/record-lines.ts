@@ -1,12 +1,12 @@
 /** One record as one line of JSON, for `produce --from-json`. It reads kcat's lines (`-J`), too. */
 import { isUtf8 } from 'node:buffer'
 import * as v from 'valibot'
-import { fromJson } from '../../client/json.ts'
-import type { RecordToSend } from '../../client/produce.ts'
 import { check, isObject, name } from '../../config/shape.ts'
-import { jsonRecord } from '../../embedded/kit/json-record.ts'
 import { UserError } from '../../system/user-error.ts'
+import { fromJson } from '../json.ts'
+import type { RecordToSend } from '../produce.ts'
 import { inexactNumberIn, membersOf } from './json-members.ts'
+import { jsonRecord } from './json-record.ts'
 
 type Fields = Record<string, unknown>
 

@@ -1,6 +1,5 @@
 /** The records that a test writes, and the options for writing and reading them. */
 import * as v from 'valibot'
-import type { Content } from '../../client/content.ts'
 import {
   date,
   type Entries,
@@ -18,6 +17,7 @@ import {
   tolerating,
   whole,
 } from '../../config/shape.ts'
+import type { Content } from '../content.ts'
 
 /** JSON would store these as `{}`, `null` or nothing. */
 const isLostInJson = (value: unknown): boolean =>
