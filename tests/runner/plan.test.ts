@@ -12,7 +12,7 @@ const namesOf = (files: string[], choice: Partial<Choice>) =>
 
 test('the whole run has every suite once, and with that all of the short run', () => {
   const files = suiteFiles()
-  assert.equal(namesOf(files, {}).sort(), ['lint', ...files, 'types'].sort())
+  assert.equal(namesOf(files, {}).sort(), ['lint', ...files, 'types', 'types of the page'].sort())
 })
 
 test('a new suite is in the short run, unless its folder is left to the whole run', () => {
