@@ -42,3 +42,22 @@ export const dialBy =
   }
 
 export const dialTcp: Dial = dialBy(({ host, port }) => connect({ host, port }))
+
+/** Fails as a connection to a broker that does not run, without trying: another program may have its port. */
+export const dialNobody: Dial = (_, events) => {
+  const why = Object.assign(new Error('the broker does not run'), { code: 'ECONNREFUSED' })
+  void Promise.resolve().then(() => events.closed(why))
+  return { write() {}, setBusy() {}, destroy() {} }
+}
+
+const loopbacks = new Map([
+  ['', '127.0.0.1'],
+  ['0.0.0.0', '127.0.0.1'],
+  ['::', '::1'],
+])
+
+/** A socket of this machine that listens on all interfaces is reached on the loopback address. */
+export const reachable = ({ host, port }: Address): Address => ({
+  host: loopbacks.get(host) ?? host,
+  port,
+})

@@ -1,7 +1,7 @@
 /**
- * The client's side of the SASL mechanisms PLAIN and SCRAM.
+ * The client's side of the SASL mechanisms PLAIN, SCRAM and OAUTHBEARER.
  *
- * Source: RFC 4616 (PLAIN), RFC 5802 and 7677 (SCRAM).
+ * Source: RFC 4616 (PLAIN), RFC 5802 and 7677 (SCRAM), RFC 7628 (OAUTHBEARER).
  */
 import {
   clientKeyOf,
@@ -19,6 +19,7 @@ import { refuse } from '../../transport/protocol/errors.ts'
 export type Credentials = {
   mechanism: string
   username: string
+  /** With OAUTHBEARER, the token. */
   password: string
   /** Name and password are id and HMAC of a delegation token. */
   isToken?: boolean
@@ -27,6 +28,7 @@ export type Credentials = {
 /** Yields the client's messages, and gets the broker's answers. */
 export type Dialogue = Generator<Buffer, void, Buffer>
 
+/** The mechanisms that a client's properties can name. */
 export const mechanisms: readonly string[] = ['PLAIN', ...scramMechanisms.map(({ name }) => name)]
 
 /** A broker must not keep the client busy for long. */
@@ -44,6 +46,12 @@ const broken = (why: string): never =>
 /** @param nonce random text without commas */
 export function* dialogue(credentials: Credentials, nonce: string): Dialogue {
   const { mechanism, username, password } = credentials
+  if (mechanism === 'OAUTHBEARER') {
+    const refusal = yield Buffer.from(`n,,\x01auth=Bearer ${password}\x01\x01`)
+    // The broker reports the failure only after the client has confirmed the refusal.
+    if (refusal.length > 0) yield Buffer.from('\x01')
+    return
+  }
   const scram = scramNamed(mechanism)
   if (scram === undefined) {
     yield Buffer.from(`\0${username}\0${password}`)
