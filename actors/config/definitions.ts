@@ -2,12 +2,13 @@
  * The definitions of all configurations, by Kafka's names: their types, defaults and bounds, and
  * the broker configurations that topics and groups inherit from.
  *
- * Source: Kafka 4.4.0, as tables in `tables/`. Samsa adds `NATS_TABLE`.
+ * Source: Kafka 4.4.0, as tables in `tables/`. Samsa adds `NATS_TABLE` and `CONSOLE_TABLE`.
  */
 
 import { invariant } from '../common/invariant.ts'
 import type { NodeConfigName } from './names.ts'
 import { BROKER_TABLE } from './tables/broker.ts'
+import { CONSOLE_TABLE } from './tables/console.ts'
 import { NATS_TABLE } from './tables/nats.ts'
 import {
   CLIENT_METRICS_TABLE,
@@ -76,7 +77,7 @@ function resourceDefinitions(table: string): Definitions {
 /** Kafka's configurations of a node. */
 export const brokerDefinitions = nodeDefinitions(BROKER_TABLE, SECURITY_TABLE)
 /** Samsa's own configurations, in the same file. */
-export const natsDefinitions = nodeDefinitions(NATS_TABLE)
+export const samsaDefinitions = nodeDefinitions(NATS_TABLE, CONSOLE_TABLE)
 export const authorizerDefinitions = nodeDefinitions(AUTHORIZER_TABLE)
 export const topicDefinitions = resourceDefinitions(TOPIC_TABLE)
 export const groupDefinitions = resourceDefinitions(GROUP_TABLE)
@@ -88,7 +89,7 @@ export const brokerConfigDefinition = (name: string) => brokerDefinitions.get(na
 export const topicConfigDefinition = (name: string) => topicDefinitions.get(name)
 /** A configuration that may be in a node's properties: one of Kafka's or of Samsa's. */
 export const nodeConfigDefinition = (name: string) =>
-  brokerDefinitions.get(name) ?? natsDefinitions.get(name) ?? authorizerDefinitions.get(name)
+  brokerDefinitions.get(name) ?? samsaDefinitions.get(name) ?? authorizerDefinitions.get(name)
 
 /**
  * Names that Kafka leaves to users, plug-ins and vendors, for example for listeners and providers.

@@ -3,6 +3,7 @@
  * a misspelt name, and a name that is read as the wrong type.
  */
 import type { BROKER_TABLE } from './tables/broker.ts'
+import type { CONSOLE_TABLE } from './tables/console.ts'
 import type { NATS_TABLE } from './tables/nats.ts'
 import type { GROUP_TABLE, TOPIC_TABLE } from './tables/resources.ts'
 import type { AUTHORIZER_TABLE, SECURITY_TABLE } from './tables/security.ts'
@@ -28,6 +29,7 @@ type NodeNames = NamesByReader<
   | Rows<typeof SECURITY_TABLE>
   | Rows<typeof AUTHORIZER_TABLE>
   | Rows<typeof NATS_TABLE>
+  | Rows<typeof CONSOLE_TABLE>
 >
 type TopicNames = NamesByReader<Rows<typeof TOPIC_TABLE>>
 type GroupNames = NamesByReader<Rows<typeof GROUP_TABLE>>

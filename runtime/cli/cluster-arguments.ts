@@ -1,5 +1,6 @@
 /** The common options of `samsa start` and `samsa run`, which describe a cluster. */
 import { resolve } from 'node:path'
+import { hostNamesOf, httpAddressOf } from '../config/console.ts'
 import type { SaslMechanism, SecurityProtocol } from '../config/listeners.ts'
 import type { ClusterOptions } from '../embedded/cluster/options.ts'
 import type { LogLevel } from '../system/logging.ts'
@@ -20,6 +21,9 @@ export type ClusterArguments = InspectArguments & {
   config?: string[]
   /** Where to serve the test kit over HTTP: a port, or host:port. */
   control?: string
+  /** Where to serve the console: a port, or host:port. False after `--no-console`. */
+  console?: string | false
+  allowHost?: string[]
   kafkaVersion?: string
   security?: string
   acls?: boolean
@@ -37,6 +41,7 @@ async function releaseNamed(name: string): Promise<Pick<ClusterOptions, 'kafkaVe
 const replacedBy = [
   ['port', 'listeners'],
   ['racks', 'broker.rack'],
+  ['allowHost', 'console.allowed.hosts'],
 ] as const
 
 export async function clusterOptions(
@@ -49,8 +54,18 @@ export async function clusterOptions(
   for (const [option, name] of replacedBy) {
     // Port 0 asks for no particular port, so any listener satisfies it.
     if (!given[option] || !(name in config)) continue
-    throw new UserError(`--${option} and --config ${name} exclude each other; give one of them`)
+    const flag = option === 'allowHost' ? 'allow-host' : option
+    throw new UserError(`--${flag} and --config ${name} exclude each other; give one of them`)
   }
+  if (given.allowHost !== undefined) {
+    if (!given.console && given.control === undefined) {
+      throw new UserError(
+        '--allow-host has no effect without --console or --control; add one of them',
+      )
+    }
+    config['console.allowed.hosts'] = hostNamesOf('--allow-host', given.allowHost).join()
+  }
+  if (given.console) httpAddressOf('--console', given.console)
   const release = given.kafkaVersion === undefined ? {} : await releaseNamed(given.kafkaVersion)
   const { streamLogger } = await import('../system/logging.ts')
   return {
@@ -61,6 +76,7 @@ export async function clusterOptions(
     ...(racks === undefined ? {} : { racks }),
     config,
     ...release,
+    ...(given.console && { console: given.console }),
     // `startCluster` names the protocols if it is none.
     ...(given.security && { security: given.security.toUpperCase() as SecurityProtocol }),
     ...(given.acls && { acls: [] }),

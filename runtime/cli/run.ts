@@ -1,7 +1,7 @@
 /**
  * `samsa run -- COMMAND`: runs a command together with a cluster of its own, whose addresses are in
- * the environment. It ends with the command, and prints nothing itself, so the output is the
- * command's.
+ * the environment. It ends with the command, and prints nothing on standard output, so that
+ * belongs to the command.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { constants } from 'node:os'
@@ -52,7 +52,10 @@ export async function run([name, ...args]: string[], options: ClusterArguments):
     await clusterOptions(options),
     await inspected(options),
   )
-  const { bootstrapServers: servers } = cluster
+  const { bootstrapServers: servers, consoleUrl, consolePassword } = cluster
+  if (consoleUrl !== undefined) {
+    console.error(`console=${consoleUrl}${consolePassword ? `  password=${consolePassword}` : ''}`)
+  }
   const control = await startControlServer(cluster, options)
   let outcome: Ended = { code: 0, signal: asked ?? null }
   if (asked === undefined) {
@@ -63,6 +66,7 @@ export async function run([name, ...args]: string[], options: ClusterArguments):
         KAFKA_BROKERS: servers,
         KAFKA_BOOTSTRAP_SERVERS: servers,
         ...(control && { SAMSA_CONTROL: control.url }),
+        ...(consoleUrl && { SAMSA_CONSOLE: consoleUrl }),
       },
       shell: process.platform === 'win32', // npm and npx are scripts there
     })

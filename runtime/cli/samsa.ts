@@ -99,6 +99,11 @@ const clusterCommand = (command: Command, port: number): Command =>
       'let tests in any language inject faults over HTTP on this port; 0: a free port',
     )
     .option(
+      '--allow-host <name>',
+      'accept this host name at the console and the control port, such as a Compose service; repeatable',
+      collect,
+    )
+    .option(
       '--kafka-version <release>',
       'offer clients the APIs of an older Kafka release, from 2.8 on, such as 3.9',
     )
@@ -121,6 +126,11 @@ clusterCommand(program.command('start'), KAFKA_PORT)
       'keep everything in a temporary folder, and remove it at the end',
     ).conflicts('data'),
   )
+  .option(
+    '--console <port>',
+    'serve the console and the metrics on this port, or on host:port; default: 9404, or a free port',
+  )
+  .option('--no-console', 'serve no console and no metrics')
   .option(
     '--security <protocol>',
     'let clients in with TLS or a password only: SSL, SASL_PLAINTEXT or SASL_SSL',
@@ -149,12 +159,13 @@ clusterCommand(program.command('run'), 0)
   .argument('<command...>', 'what to run; put -- before it')
   .option('-d, --data <dir>', 'keep everything here; default: a temporary folder')
   .addOption(new Option('--ephemeral', 'use a temporary folder; the default').conflicts('data'))
+  .option('--console <port>', 'serve the console and the metrics on this port; 0: a free port')
   .passThroughOptions()
   .addHelpText(
     'after',
     `
-The command finds the brokers in KAFKA_BROKERS and KAFKA_BOOTSTRAP_SERVERS, as host:port,host:port, and
-the address of --control in SAMSA_CONTROL.
+The command finds the brokers in KAFKA_BROKERS and KAFKA_BOOTSTRAP_SERVERS, as host:port,host:port,
+the address of --control in SAMSA_CONTROL, and that of --console in SAMSA_CONSOLE.
 
 Examples:
   $ samsa run -- npm test

@@ -20,6 +20,15 @@ function progressPrinter(json: boolean) {
   }
 }
 
+/** Strimzi's pods serve their metrics on this port, and applications rarely want it. */
+const CONSOLE_PORT = 9404
+
+/** A cluster on free ports runs beside others, so its console takes a free port too. */
+function consoleAt({ console: at, port, control }: ClusterArguments): string | false {
+  const isControlPort = control?.split(':').at(-1) === String(CONSOLE_PORT)
+  return at ?? String(port === 0 || isControlPort ? 0 : CONSOLE_PORT)
+}
+
 /** @throws UserError, or the error that ended a node */
 export async function start(
   options: ClusterArguments & { data: string },
@@ -29,7 +38,7 @@ export async function start(
   const print = progressPrinter(options.json ?? false)
   const importing = import('../embedded/cluster/cluster.ts')
   // A wrong option is told before anything begins.
-  const given = await clusterOptions(options, defaultPort)
+  const given = await clusterOptions({ ...options, console: consoleAt(options) }, defaultPort)
   const onTransition = await inspected(options)
   const folder = options.ephemeral ? 'a temporary folder' : resolve(options.data)
   print(
@@ -42,14 +51,18 @@ export async function start(
   let control: ControlServer | undefined
   let removeFiles = () => {}
   const ready = starting.then(async (cluster) => {
-    const { bootstrapServers: servers } = cluster
+    const { bootstrapServers: servers, consoleUrl, consolePassword } = cluster
     control = await startControlServer(cluster, options)
-    const more = control === undefined ? '' : `  control=${pc.bold(control.url)}`
-    print(
-      'ready',
-      { 'bootstrap.servers': servers, ...(control && { control: control.url }) },
-      `ready  bootstrap.servers=${pc.bold(servers)}${more}`,
-    )
+    const addresses = {
+      'bootstrap.servers': servers,
+      ...(control && { control: control.url }),
+      ...(consoleUrl && { console: consoleUrl }),
+    }
+    const pairs = Object.entries(addresses).map(([name, value]) => `${name}=${pc.bold(value)}`)
+    print('ready', addresses, `ready  ${pairs.join('  ')}`)
+    if (consolePassword !== undefined) {
+      print('console', { password: consolePassword }, `console  password=${consolePassword}`)
+    }
     if (options.security !== undefined) {
       const { writeClientFiles } = await import('./client-files.ts')
       const { remove, ...files } = writeClientFiles(

@@ -24,6 +24,7 @@ import { KafkaError } from '../../transport/protocol/errors.ts'
 import { authorizerSettings } from './authorizer.ts'
 import { checkBetweenNodes } from './between-nodes.ts'
 import { ConfigError, misconfigured, subjectOf } from './config-error.ts'
+import { checkConsole } from './console.ts'
 import { listenersOf } from './listeners.ts'
 import { checkCordoned, folderOf, logDirsOf } from './log-dirs.ts'
 import { refuseKeyIn } from './pem.ts'
@@ -248,6 +249,7 @@ function assembled(properties: Properties): NodeConfig {
   const metadataLogDir = config.text('metadata.log.dir')
   refuseUnbuilt(config)
   const nats = natsOf(config)
+  checkConsole(config)
   orMisconfigured(() => checkBrokerRules(config))
   warnings.push(...wrongOrder(config), ...ofReplicaSelector(config), ...withoutEffect(properties))
   return {

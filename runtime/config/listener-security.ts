@@ -54,7 +54,7 @@ function checkOnlyOne(inline: Setting, location: Setting): void {
   )
 }
 
-function ownCertificate({ of }: Settings): Partial<TlsSettings> {
+export function ownCertificate({ of }: Settings): Partial<TlsSettings> {
   const passphrase = of('ssl.key.password').value ?? undefined
   const key = of('ssl.keystore.key')
   const chain = of('ssl.keystore.certificate.chain')
@@ -90,6 +90,10 @@ function trusted({ of }: Settings, checksClients: boolean): Partial<TlsSettings>
   const store = storeAt(location, of('ssl.truststore.type'), password)
   return { ca: trustedIn(store, { mayBeEmpty: !checksClients }) }
 }
+
+/** The authorities that a node trusts at this listener; undefined: the public ones. */
+export const trustedBy = (config: LayeredConfig, listener: string): TlsSettings['ca'] =>
+  trusted(settingsOf(config, listener), false).ca
 
 function tlsOf(settings: Settings, protocol: SecurityProtocol): TlsSettings {
   const clientAuth = clientAuthOf(settings, protocol)

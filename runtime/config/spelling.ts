@@ -3,7 +3,7 @@ import {
   authorizerDefinitions,
   brokerDefinitions,
   groupDefinitions,
-  natsDefinitions,
+  samsaDefinitions,
   topicConfigDefinition,
 } from '../../actors/config/definitions.ts'
 import { editDistance, nearest } from './edit-distance.ts'
@@ -43,7 +43,7 @@ export function closestName(name: string): string | undefined {
   const meant = plain(name)
   const known = [
     ...brokerDefinitions.keys(),
-    ...natsDefinitions.keys(),
+    ...samsaDefinitions.keys(),
     ...authorizerDefinitions.keys(),
   ]
   return nearest(meant, known, Math.min(3, Math.floor(meant.length / 3)))

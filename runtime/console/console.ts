@@ -1,73 +1,67 @@
-/** The HTTP server of the console. */
-import { once } from 'node:events'
-import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
-import type { AddressInfo } from 'node:net'
-import { KafkaError } from '../../transport/protocol/errors.ts'
-import type { Client } from '../client/client.ts'
-import { HttpError, sharedBudget } from '../http/budget.ts'
-import type { ClusterObserver } from '../observe/cluster.ts'
-import { UserError } from '../system/user-error.ts'
-import { calls } from './calls/table.ts'
-import type { CallTable } from './common/call.ts'
-import { type Asset, readAssets } from './server/assets.ts'
-import { answerCall } from './server/calling.ts'
-import { statusStream } from './server/stream.ts'
+/** Opens the console of a node or of an embedded cluster. Before its first request, it only listens. */
+import { contextOf } from '../../transport/tcp/tls.ts'
+import { hostNamesOf } from '../config/console.ts'
+import { ownCertificate } from '../config/listener-security.ts'
+import { protocolsAndSuites, settingsOf } from '../config/listener-settings.ts'
+import type { NodeParts } from '../observe/common/parts.ts'
+import { systemRandom } from '../system/random.ts'
+import { authenticates, mechanismsOf } from './access/brokers.ts'
+import type { LoginPorts } from './access/logins.ts'
+import { type RoutePorts, routesOf } from './routes.ts'
+import { type HttpPorts, listenHttp } from './server/http.ts'
 
-/** Serves a GET that is not for the page, such as `/metrics`. */
-export type Endpoint = {
-  /** It tells nothing about the data, so it needs no login. */
-  isPublic: boolean
-  serve(response: ServerResponse): void | Promise<void>
-}
-
-type Ports = {
-  port: number
-  observer: ClusterObserver
-  client(): Client
-  moreCalls?: CallTable
-  endpointAt?(path: string): Endpoint | undefined
-}
-
-export async function openConsole({ port, observer, client, moreCalls, endpointAt }: Ports) {
-  const table = { ...calls, ...moreCalls }
-  const stream = statusStream(observer)
-  const shareOf = sharedBudget()
-  let assets: Promise<Map<string, Asset>> | undefined
-
-  async function serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const { pathname } = new URL(request.url ?? '/', 'http://localhost')
-    if (pathname === '/stream') return stream(response)
-    const endpoint = endpointAt?.(pathname)
-    if (endpoint !== undefined) return endpoint.serve(response)
-    if (pathname.startsWith('/api/')) {
-      const share = shareOf()
-      const left = new AbortController()
-      response.once('close', () => left.abort(share.release()))
-      const user = { principal: 'User:ANONYMOUS', clientAddress: '/127.0.0.1' }
-      const context = { observer, client: client(), user, signal: left.signal }
-      const answer = await answerCall(table, pathname.slice(5), { request, share }, context)
-      response.writeHead(200, { 'content-type': 'application/json' })
-      return void response.end(JSON.stringify(answer ?? {}))
-    }
-    assets ??= readAssets()
-    const asset = (await assets).get(pathname)
-    if (asset === undefined) throw new HttpError(404, 'there is no such page')
-    const policy = "default-src 'self'; img-src 'self' data:; frame-ancestors 'none'"
-    response.writeHead(200, { 'content-type': asset.type, 'content-security-policy': policy })
-    response.end(asset.bytes)
+export type ConsolePorts = RoutePorts &
+  Pick<HttpPorts, 'addresses' | 'hostAdvice'> & {
+    /** The node of this process that has the newest metadata. It may have ended. */
+    node(): NodeParts
+    /** An embedded cluster makes up a password if it needs one. */
+    isEmbedded: boolean
   }
 
-  const server = createServer((request, response) => {
-    serve(request, response).catch((why: Error) => {
-      const isUsers = why instanceof UserError || why instanceof KafkaError
-      const code = why instanceof KafkaError ? why.code : undefined
-      response.writeHead(why instanceof HttpError ? why.status : isUsers ? 400 : 500)
-      response.end(JSON.stringify({ message: why.message, code }))
-    })
-  })
-  await once(server.listen(port, '127.0.0.1').unref(), 'listening')
+export type RunningConsole = {
+  urls: string[]
+  /** Only if it was made up. */
+  password: string | undefined
+  /** The console demands a login, but offers none. */
+  isLocked: boolean
+  close(): void
+}
+
+/** The name under which `listener.name.console.ssl.*` gives the console a certificate of its own. */
+const LISTENER = 'CONSOLE'
+
+function tlsOf({ config }: NodeParts) {
+  const settings = settingsOf(config, LISTENER)
+  return contextOf({ ...ownCertificate(settings), ...protocolsAndSuites(settings.of) })
+}
+
+/** @throws UserError */
+export async function openConsole(ports: ConsolePorts): Promise<RunningConsole> {
+  const { observer, node, isEmbedded } = ports
+  const { authorizer } = node()
+  const { config } = node().node
+  let password = config.text('console.password') ?? undefined
+  const logins: LoginPorts = {
+    ...{ node, isEmbedded, password: () => password },
+    local: () => observer.local().map(({ observed }) => observed),
+  }
+  const routes = routesOf(ports, logins)
+  const allowedHosts = hostNamesOf('console.allowed.hosts', config.list('console.allowed.hosts'))
+  const listening = await listenHttp(
+    { ...ports, allowedHosts, tls: () => tlsOf(node()) },
+    routes.serve,
+  )
+  const hasNoLogin = password === undefined && mechanismsOf(node()).length === 0
+  const needsLogin = listening.isExposed || authenticates(node())
+  const makesPassword = isEmbedded && hasNoLogin && (needsLogin || authorizer !== undefined)
+  if (makesPassword) password = systemRandom.uuid()
   return {
-    url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
-    close: () => server.close().closeAllConnections(),
+    urls: listening.urls,
+    password: makesPassword ? password : undefined,
+    isLocked: hasNoLogin && needsLogin && !makesPassword,
+    close() {
+      listening.close()
+      routes.close()
+    },
   }
 }

@@ -1,12 +1,15 @@
 /** The frame around all pages: the navigation, the state of the connection, and the theme. */
 
 import type { FunctionComponent } from 'preact'
-import { useErrorBoundary } from 'preact/hooks'
-import { isConnected } from './common/live.ts'
+import { useErrorBoundary, useState } from 'preact/hooks'
+import type { SessionInfo } from '../model/session.ts'
+import { outage } from './common/live.ts'
 import { href, route } from './common/route.ts'
+import { logOut, session } from './common/session.ts'
 import { source } from './common/source.ts'
 import { Icon, type IconName } from './components/icon.tsx'
-import { Badge, Button, Empty, Notice, Page } from './components/parts.tsx'
+import { Badge, Button, Card, Dialog, Empty, Notice, Page } from './components/parts.tsx'
+import { LoginForm } from './login.tsx'
 import { pages } from './pages.ts'
 import './shell.css'
 
@@ -34,12 +37,48 @@ function switchTheme(): void {
 
 function Connection() {
   if (source.value?.isLive === false) return <Badge tone="pending">Replay</Badge>
-  return isConnected.value ? (
-    <Badge tone="good">Live</Badge>
-  ) : (
-    <Badge tone="bad">Disconnected</Badge>
+  return outage.value ? <Badge tone="bad">Disconnected</Badge> : <Badge tone="good">Live</Badge>
+}
+
+/** Without a login, a user has the rights of ANONYMOUS, and may log in to get more. */
+function Account({ user, logins }: SessionInfo) {
+  const [isOpen, setOpen] = useState(false)
+  if (user === null && logins.length === 0) return null
+  return (
+    <div class="account">
+      <span class="muted" title={user ?? undefined}>
+        {user?.replace(/^User:/, '') ?? 'Anonymous'}
+      </span>
+      <Button isSmall onClick={user === null ? () => setOpen(true) : logOut}>
+        {user === null ? 'Log in' : 'Log out'}
+      </Button>
+      {isOpen && (
+        <Dialog title="Log in" onClose={() => setOpen(false)}>
+          <LoginForm offered={logins} onDone={() => setOpen(false)} />
+        </Dialog>
+      )}
+    </div>
   )
 }
+
+const Brand = () => (
+  <span class="brand">
+    <img src="icon.svg" alt="" width="28" height="28" />
+    Samsa
+  </span>
+)
+
+/** These pages ask only the brokers, or a file. */
+const needNoStatus = ['topics', 'groups', 'replay']
+
+const NoStatus = () => (
+  <Page title="Not allowed">
+    <Notice>
+      This page needs the right Describe on the cluster. <a href={href(['topics'])}>Topics</a> and{' '}
+      <a href={href(['groups'])}>Groups</a> show what you may see without it.
+    </Notice>
+  </Page>
+)
 
 const NoSuchPage = () => (
   <Page title="No such page">
@@ -57,51 +96,65 @@ function Guarded({ Content }: { Content: FunctionComponent }) {
   )
 }
 
+const Sidebar = ({ current, info }: { current: string; info: SessionInfo }) => (
+  <header class="sidebar">
+    <div>
+      <button
+        type="button"
+        class="button skip"
+        onClick={() => document.querySelector('main')?.focus()}
+      >
+        Skip to the content
+      </button>
+      <Brand />
+      <nav aria-label="Pages">
+        {navigation.map(([name, title]) => (
+          <a key={name} href={href([name])} aria-current={name === current ? 'page' : undefined}>
+            <Icon name={name} />
+            {title}
+          </a>
+        ))}
+      </nav>
+      <div class="sidebar-end">
+        <Account {...info} />
+        <Connection />
+        <Button isSmall aria-label="Switch between light and dark" onClick={switchTheme}>
+          <Icon name="theme" />
+        </Button>
+      </div>
+    </div>
+  </header>
+)
+
 export function Shell() {
+  const info = session.value
+  if (info === undefined || info.needsLogin) {
+    return (
+      <main class="entrance stack">
+        <h1>
+          <Brand />
+        </h1>
+        {outage.value && <Notice tone="bad">{outage.value}</Notice>}
+        {info && (
+          <Card title="Log in">
+            <LoginForm offered={info.logins} />
+          </Card>
+        )}
+      </main>
+    )
+  }
   const [current = 'cluster'] = route.value.path
-  const Content = (Object.hasOwn(pages, current) && pages[current]) || NoSuchPage
+  const isLive = source.value?.isLive
+  const isDenied = isLive && !info.seesStatus && !needNoStatus.includes(current)
+  const page = (Object.hasOwn(pages, current) && pages[current]) || NoSuchPage
   return (
     <div class="shell">
-      <header class="sidebar">
-        <div>
-          <button
-            type="button"
-            class="button skip"
-            onClick={() => document.querySelector('main')?.focus()}
-          >
-            Skip to the content
-          </button>
-          <span class="brand">
-            <img src="icon.svg" alt="" width="28" height="28" />
-            Samsa
-          </span>
-          <nav aria-label="Pages">
-            {navigation.map(([name, title]) => (
-              <a
-                key={name}
-                href={href([name])}
-                aria-current={name === current ? 'page' : undefined}
-              >
-                <Icon name={name} />
-                {title}
-              </a>
-            ))}
-          </nav>
-          <div class="sidebar-end">
-            <Connection />
-            <Button isSmall aria-label="Switch between light and dark" onClick={switchTheme}>
-              <Icon name="theme" />
-            </Button>
-          </div>
-        </div>
-      </header>
+      <Sidebar current={current} info={info} />
       <main tabIndex={-1} class="stack">
-        {source.value?.isLive && !isConnected.value && (
-          <Notice tone="bad">
-            Samsa does not answer, so this page shows its last known state.
-          </Notice>
+        {isLive && outage.value && (
+          <Notice tone="bad">{outage.value} This page shows the last known state.</Notice>
         )}
-        <Guarded key={current} Content={Content} />
+        <Guarded key={`${info.user} ${current}`} Content={isDenied ? NoStatus : page} />
       </main>
     </div>
   )

@@ -5,8 +5,10 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { dirname, extname, join } from 'node:path'
 import { promisify } from 'node:util'
+import { HttpError } from '../../http/budget.ts'
+import { checkMethod, type Exchange } from './http.ts'
 
-export type Asset = { type: string; bytes: Buffer }
+type Asset = { type: string; bytes: Buffer }
 
 const types: Record<string, string> = {
   '.html': 'text/html; charset=utf-8',
@@ -25,7 +27,7 @@ async function folderOfPage(): Promise<string> {
 }
 
 /** @returns the files by their path in a URL. No request can name another file. */
-export async function readAssets(): Promise<Map<string, Asset>> {
+async function readAssets(): Promise<Map<string, Asset>> {
   const folder = await folderOfPage()
   return new Map(
     readdirSync(folder).map((name) => [
@@ -33,4 +35,17 @@ export async function readAssets(): Promise<Map<string, Asset>> {
       { type: types[extname(name)] ?? 'text/plain', bytes: readFileSync(join(folder, name)) },
     ]),
   )
+}
+
+let assets: Promise<Map<string, Asset>> | undefined
+
+export async function serveAsset(exchange: Exchange): Promise<void> {
+  assets ??= readAssets().catch((why: unknown) => {
+    assets = undefined
+    throw why
+  })
+  const asset = (await assets).get(exchange.path)
+  if (asset === undefined) throw new HttpError(404, 'there is no such page; the console is at /')
+  checkMethod(exchange, 'GET')
+  exchange.response.writeHead(200, { 'content-type': asset.type }).end(asset.bytes)
 }

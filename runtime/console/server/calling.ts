@@ -1,25 +1,49 @@
-/** Carries out one call of the page. */
-import type { IncomingMessage } from 'node:http'
+/** Carries out one call of the page. It is loaded with the first call, together with all calls. */
 import { demand } from '../../../actors/security/authorizer/rights.ts'
 import { check } from '../../config/shape.ts'
 import { parseBody, readBody } from '../../http/body.ts'
-import { HttpError, type Share, smallBody } from '../../http/budget.ts'
+import { HttpError, sharedBudget, smallBody } from '../../http/budget.ts'
+import { calls } from '../calls/table.ts'
 import type { Call, CallContext, CallTable } from '../common/call.ts'
 import type { CallName } from '../model/calls.ts'
+import { checkMethod, type Exchange, sendJson } from './http.ts'
 
-export async function answerCall(
-  table: CallTable,
-  name: string,
-  { request, share }: { request: IncomingMessage; share: Share },
-  context: CallContext,
-): Promise<unknown> {
-  if (!Object.hasOwn(table, name)) throw new HttpError(404, `this console has no call ${name}`)
-  const call = table[name as CallName] as Call<CallName>
-  for (const right of call.needs) demand(context.user, right)
-  const raw = await readBody(request, call.budget ?? smallBody, share)
-  return share.inTurn(raw, async () => {
-    const input: unknown = parseBody(raw)
-    check(call.input(), input)
-    return call.run(context, input)
-  })
+type Caller = Pick<CallContext, 'observer' | 'user'> & { client(): CallContext['client'] }
+
+export function serveCalls(moreCalls: CallTable) {
+  const table = { ...calls, ...moreCalls }
+  const shareOf = sharedBudget()
+  return async (exchange: Exchange, { observer, user, client }: Caller): Promise<void> => {
+    const { request, response, path } = exchange
+    const name = path.slice('/api/'.length)
+    if (!Object.hasOwn(table, name)) throw new HttpError(404, `this console has no call ${name}`)
+    checkMethod(exchange, 'POST')
+    // A form of another site cannot send this type, and a script of another site must ask first.
+    if (!/^application\/json\b/i.test(request.headers['content-type'] ?? '')) {
+      throw new HttpError(415, 'send the body as application/json')
+    }
+    const call = table[name as CallName] as Call<CallName>
+    for (const right of call.needs) demand(user, right)
+    const share = shareOf()
+    const left = new AbortController()
+    response.once('close', () => left.abort())
+    const context: CallContext = {
+      ...{ observer, user, signal: left.signal },
+      // Calls that only observe must work while no broker can be reached.
+      get client() {
+        return client()
+      },
+    }
+    try {
+      const raw = await readBody(request, call.budget ?? smallBody, share)
+      const answer = await share.inTurn(raw, async () => {
+        const input: unknown = parseBody(raw)
+        check(call.input(), input)
+        return call.run(context, input)
+      })
+      sendJson(response, answer)
+    } finally {
+      share.release()
+    }
+  }
 }

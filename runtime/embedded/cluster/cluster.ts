@@ -8,6 +8,7 @@ import type { Link } from '../../../transport/links/link.ts'
 import { memoryNetwork } from '../../../transport/links/memory/memory.ts'
 import { dialTcp } from '../../client/dial.ts'
 import type { NodeConfig } from '../../config/types.ts'
+import type { RunningConsole } from '../../console/console.ts'
 import { backgroundWorld, systemWorld } from '../../node/world.ts'
 import { formatNodes } from '../../storage/format/format.ts'
 import { backgroundClock, isFaked, systemClock } from '../../system/clock.ts'
@@ -29,7 +30,7 @@ import { splitmix32 } from '../kit/splitmix.ts'
 import { createTopics, type TopicsToCreate, withReplicas } from '../kit/topics.ts'
 import { brokersOf } from './brokers.ts'
 import { checkedCluster } from './checked.ts'
-import type { EmbeddedConsole } from './console.ts'
+import { consoleOf, type OpenConsole } from './console-option.ts'
 import { controlsOf, registerClient } from './controls.ts'
 import { clusterClosed } from './first-close.ts'
 import { claimFolder, electSurvivors } from './folder.ts'
@@ -115,7 +116,6 @@ async function start(
         .filter((member) => member.address() !== undefined && member.node.isRunning())
         .map(({ node }) => node.id),
   })
-  let served: EmbeddedConsole | undefined
   try {
     const configs = parts.map((part) => configOf(part, folder, options))
     // Without a log, the user would not learn that a configuration has no effect.
@@ -152,10 +152,7 @@ async function start(
         kit: kit.nodeKit(config.nodeId),
       })
     members.push(...configs.map(host))
-    if (given.console !== undefined && given.console !== false) {
-      const { openEmbeddedConsole } = await import('./console.ts')
-      served = await openEmbeddedConsole(given.console, { clusterId, members, kit })
-    }
+    const openConsole = await consoleOf(given, { clusterId, members, kit, warn })
     // Wait until all nodes have started or failed, so that a failure leaves nothing of the others
     // behind.
     const launched = await Promise.allSettled(members.map((member) => member.launch()))
@@ -179,9 +176,8 @@ async function start(
       return host(config)
     }
     const assembled = { clusterId, members, create, kit, topics, failed, temporary, secured }
-    return clusterOf({ ...assembled, served })
+    return await clusterOf(assembled, openConsole)
   } catch (why) {
-    served?.close()
     secured?.close()
     kit.close()
     killMembers()
@@ -211,11 +207,11 @@ type Assembled = {
   failed: Promise<Error>
   temporary: TemporaryFolder | undefined
   secured: Secured | undefined
-  served: EmbeddedConsole | undefined
 }
 
-function clusterOf(assembled: Assembled): Cluster {
-  const { clusterId, members, create, kit, topics, failed, temporary, secured, served } = assembled
+async function clusterOf(assembled: Assembled, openConsole: OpenConsole | undefined) {
+  const { clusterId, members, create, kit, topics, failed, temporary, secured } = assembled
+  let served: RunningConsole | undefined
   const nodes = members.map(({ node }) => node)
   const growth = brokersOf({ members, nodes, create, kit })
   const security = securityStateOf(kit.image())
@@ -249,7 +245,12 @@ function clusterOf(assembled: Assembled): Cluster {
       if (secured !== undefined) return secured.access(addressesOf(members), user)
       throw new UserError("access: start the cluster with a `security`, such as 'SASL_SSL'")
     },
-    consoleUrl: served?.url,
+    get consoleUrl() {
+      return served?.urls[0]
+    },
+    get consolePassword() {
+      return served?.password
+    },
     nodes,
     node: growth.find,
     disk: (id) => kit.nodeKit(growth.find(id).id).disk,
@@ -272,7 +273,7 @@ function clusterOf(assembled: Assembled): Cluster {
   }
   registerClient(cluster, kit)
   const checked = checkedCluster(cluster, growth.checkKnown)
-  served?.attach(checked)
+  served = await openConsole?.(checked)
   return checked
 }
 

@@ -1,29 +1,28 @@
 /** The console of an embedded cluster. It is loaded only if the cluster has the option `console`. */
-import { type Client, openClient } from '../../client/client.ts'
-import { CONSOLE_CLIENT_ID } from '../../console/common/call.ts'
-import { openConsole } from '../../console/console.ts'
+import { present } from '../../../actors/common/invariant.ts'
+import { httpAddressOf } from '../../config/console.ts'
+import { hasCurrentAcls } from '../../console/access/rights.ts'
+import { openConsole, type RunningConsole } from '../../console/console.ts'
 import { type LocalObserver, observeLocalNodes } from '../../observe/cluster.ts'
+import type { NodeParts } from '../../observe/common/parts.ts'
 import type { Condition } from '../../observe/model/status.ts'
-import { backgroundClock } from '../../system/clock.ts'
 import type { Kit } from '../kit/kit.ts'
 import { followDeeds } from './in-force.ts'
 import type { Member } from './member.ts'
 import type { Cluster } from './type.ts'
 
-export type EmbeddedConsole = {
-  url: string
-  /** Call it when the cluster has started. */
-  attach(cluster: Cluster): void
-  close(): void
-}
+type Parts = { clusterId: string; members: readonly Member[]; kit: Kit; warn(text: string): void }
 
-type Parts = { clusterId: string; members: readonly Member[]; kit: Kit }
-
-/** Call it before the nodes start, so that it sees their first election. */
-export async function openEmbeddedConsole(
+/**
+ * Call it before the nodes start, so that the console sees their first election.
+ *
+ * @returns opens the port. Call that after the brokers have bound theirs, so that it takes none of them.
+ */
+export function prepareConsole(
   at: true | number | string,
-  { clusterId, members, kit }: Parts,
-): Promise<EmbeddedConsole> {
+  { clusterId, members, kit, warn }: Parts,
+): (cluster: Cluster) => Promise<RunningConsole> {
+  const addresses = [httpAddressOf('console', at === true ? 0 : at)]
   const observer: LocalObserver = observeLocalNodes({
     clusterId,
     clock: kit.clock.steady,
@@ -46,26 +45,16 @@ export async function openEmbeddedConsole(
   const inForce = followDeeds(observer.mark, (id) => conditionOf(id) !== 'stopped')
   kit.deeds.listen(inForce.note)
   kit.starts.listen(observer.add)
-  let cluster: Cluster | undefined
-  let opened: Client | undefined
-  const client = () => {
-    opened ??= openClient({
-      bootstrapServers: cluster?.brokers ?? [],
-      clientId: CONSOLE_CLIENT_ID,
-      clock: { ...backgroundClock, now: kit.clock.steady.now },
-      apiTimeoutMs: 10_000,
+  const started = new Map<number, NodeParts>()
+  kit.starts.listen((parts) => started.set(parts.node.nodeId, parts))
+  const rankOf = (parts: NodeParts) => (hasCurrentAcls(parts) ? parts.loader.image().offset : -2)
+  const node = () =>
+    present([...started.values()].sort((a, b) => rankOf(b) - rankOf(a))[0], 'a node has started')
+
+  return (_cluster) =>
+    openConsole({
+      ...{ addresses, observer, node, warn },
+      isEmbedded: true,
+      hostAdvice: (name) => `add ${name} to console.allowed.hosts (--allow-host ${name})`,
     })
-    return opened
-  }
-  const server = await openConsole({ port: at === true ? 0 : Number(at), observer, client })
-  return {
-    url: server.url,
-    attach(started) {
-      cluster = started
-    },
-    close() {
-      server.close()
-      opened?.close()
-    },
-  }
 }

@@ -35,6 +35,8 @@ export type Cluster = {
   access(user?: ClusterUser): ClusterAccess
   /** The address of the console and the metrics, if the cluster has the option `console`. */
   readonly consoleUrl: string | undefined
+  /** The password that the console has made up, if it needs a login and has neither users nor `console.password`. */
+  readonly consolePassword: string | undefined
   readonly nodes: readonly ClusterNode[]
   /** The node with this `node.id`, to kill, stop, freeze or start it. */
   node(id: number): ClusterNode

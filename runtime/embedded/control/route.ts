@@ -19,6 +19,8 @@ import { groupStates } from '../kit/until.ts'
 
 export type Context = {
   cluster: Cluster
+  /** The names by which programs may reach the port, besides addresses and `localhost`. */
+  allowedHosts: readonly string[]
   /** A test may still ask a removed fault for its count. */
   faults: Map<number, { fault: Fault; bytes: number; isRemoved: boolean }>
   /** Ids are not used again, so that a test cannot meet the fault of another one. */

@@ -7,6 +7,7 @@ import type { AddressInfo } from 'node:net'
 import { KafkaError } from '../../../transport/protocol/errors.ts'
 import { parseBody, readBody } from '../../http/body.ts'
 import { HttpError, limits, type Share, sharedBudget } from '../../http/budget.ts'
+import { checkHost } from '../../http/hosts.ts'
 import { UserError } from '../../system/user-error.ts'
 import type { Cluster } from '../cluster/type.ts'
 import { inputOf } from './input.ts'
@@ -26,12 +27,9 @@ const patternOf = (path: string): RegExp =>
 const compiled = routes.map((route) => ({ route, pattern: patternOf(route.path) }))
 
 /** A page in a browser could otherwise control the cluster, also by a name that it points here. */
-function refuseWebPages({ headers: { host = '', origin } }: IncomingMessage): void {
-  const name = host.replace(/:\d+$/, '')
-  const isAddress = /^(\d+\.\d+\.\d+\.\d+|\[[\da-f:.]+\]|localhost)$/i.test(name)
-  if (origin !== undefined || !isAddress) {
-    throw new HttpError(403, 'only programs may use this, by an address or localhost')
-  }
+function refuseWebPages(request: IncomingMessage, allowedHosts: readonly string[]): void {
+  if (request.headers.origin !== undefined) throw new HttpError(403, 'only programs may use this')
+  checkHost(request, allowedHosts, (name) => `start the cluster with --allow-host ${name}`)
 }
 
 const decoded = (text: string): string => {
@@ -63,7 +61,7 @@ function routeFor(
 const jsonOf = (answer: object): Buffer[] => [Buffer.from(`${JSON.stringify(answer)}\n`)]
 
 async function answer(request: IncomingMessage, context: Context, share: Share): Promise<Buffer[]> {
-  refuseWebPages(request)
+  refuseWebPages(request, context.allowedHosts)
   const { pathname, searchParams: query } = new URL(request.url ?? '/', 'http://localhost')
   if (request.method === 'GET' && pathname === '/openapi.json') {
     return jsonOf((await import('./openapi.ts')).openApi(routes))
@@ -124,13 +122,17 @@ const listening = (server: Server, port: number, host: string): Promise<void> =>
   })
 
 /** @param at a port of the loopback address, or `host:port`; port 0: any free one */
-export async function serveControl(cluster: Cluster, at: string): Promise<ControlServer> {
+export async function serveControl(
+  cluster: Cluster,
+  at: string,
+  allowedHosts: readonly string[] = [],
+): Promise<ControlServer> {
   const [, given, port] = /^(?:(.+):)?(\d{1,5})$/.exec(at) ?? []
   if (port === undefined || Number(port) > 65_535) {
     throw new UserError(`--control ${at}: give a port, or host:port`)
   }
   const host = (given ?? '127.0.0.1').replace(/^\[(.*)\]$/, '$1')
-  const context: Context = { cluster, faults: new Map(), faultsMade: 0 }
+  const context: Context = { cluster, allowedHosts, faults: new Map(), faultsMade: 0 }
   const shareOf = sharedBudget()
   const server = createServer((request, response) => {
     void serve(request, response, context, shareOf())

@@ -10,6 +10,7 @@ import type { Logger } from '../../../actors/ports/logger.ts'
 import { asNode } from '../../../actors/requests/node-caller.ts'
 import type { MemoryNetwork } from '../../../transport/links/memory/memory.ts'
 import { type Client, openClient } from '../../client/client.ts'
+import { CONSOLE_CLIENT_ID } from '../../console/common/call.ts'
 import type { NodeParts } from '../../node/node.ts'
 import type { World } from '../../node/world.ts'
 import { backgroundClock } from '../../system/clock.ts'
@@ -140,6 +141,8 @@ export function createKit({ world, network, log, chance, ...cluster }: Ports): K
         if (asked.caller.authorizer !== undefined) Object.assign(asked.caller, asNode(id))
         return asked.handle(asked.request)
       }
+      // An open page must not use up the faults of a test. ACLs apply to it, so its id is no secret.
+      if (asked.caller.clientId === CONSOLE_CLIENT_ID) return asked.handle(asked.request)
       if (pause === undefined) return intercept(asked)
       blockLater(asked)
       return pause.then(() => intercept(asked))

@@ -7,7 +7,7 @@ import {
   clientMetricsDefinitions,
   groupDefinitions,
   ipDefinitions,
-  natsDefinitions,
+  samsaDefinitions,
   topicDefinitions,
   userClientDefinitions,
 } from '../../../../actors/config/definitions.ts'
@@ -38,7 +38,7 @@ const all = kinds.flatMap(([kind]) => [...documentation[kind]])
 
 test('the manual lists each configuration that only Samsa has', () => {
   const manual = readFileSync(new URL('../../../../docs/configuration.md', import.meta.url), 'utf8')
-  const lacking = [...natsDefinitions.keys()].filter((name) => !manual.includes(`\`${name}\``))
+  const lacking = [...samsaDefinitions.keys()].filter((name) => !manual.includes(`\`${name}\``))
   assert.equal(lacking, [], 'describe these in docs/configuration.md')
 })
 

@@ -12,7 +12,7 @@ import {
   brokerDefinitions,
   clientMetricsDefinitions,
   groupDefinitions,
-  natsDefinitions,
+  samsaDefinitions,
   topicDefinitions,
 } from '../../../../actors/config/definitions.ts'
 import { effectOf, effects } from '../../../../actors/config/effects.ts'
@@ -56,7 +56,7 @@ const isRead = (name: string) =>
   ofTopics.some(({ brokerSynonym }) => brokerSynonym === name)
 
 const all = [brokerDefinitions, topicDefinitions, groupDefinitions, clientMetricsDefinitions]
-  .concat(natsDefinitions)
+  .concat(samsaDefinitions)
   .flatMap((definitions) => [...definitions.keys()])
 
 const isNamedBy = (pattern: string, name: string) =>

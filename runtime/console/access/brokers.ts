@@ -1,0 +1,152 @@
+/** How the console reaches the brokers, and whether they ask clients who they are. */
+import { connect } from 'node:tls'
+import { type Client, type ClientOptions, openClient } from '../../client/client.ts'
+import { type Dial, dialBy, dialNobody, dialTcp, reachable } from '../../client/dial.ts'
+import type { Credentials } from '../../client/sasl.ts'
+import { dialTls } from '../../client/tls-dial.ts'
+import { ownCertificate, trustedBy } from '../../config/listener-security.ts'
+import { clientAuthOf, listOf, settingsOf } from '../../config/listener-settings.ts'
+import { type SecurityProtocol, saslMechanisms, securityProtocols } from '../../config/listeners.ts'
+import { HttpError } from '../../http/budget.ts'
+import type { NodeParts } from '../../observe/common/parts.ts'
+import { backgroundClock } from '../../system/clock.ts'
+import { CONSOLE_CLIENT_ID } from '../common/call.ts'
+
+export type BrokerPorts = {
+  /** The node of this process that has the newest metadata. */
+  node(): NodeParts
+  /** The nodes that run in this process. */
+  local(): NodeParts[]
+  /** No broker runs in another process. */
+  isEmbedded: boolean
+}
+
+type Listener = { name: string; protocol: SecurityProtocol }
+
+/** The broker listeners of this node, and of all brokers that have registered. */
+function listenersOf({ node, loader }: NodeParts): Listener[] {
+  const own = node.listeners.broker.map(({ name }) => ({
+    name,
+    protocol: node.listeners.protocols.get(name) ?? 'PLAINTEXT',
+  }))
+  const registered = [...loader.image().brokers().values()].flatMap(({ endpoints }) =>
+    endpoints.map(({ name, securityProtocol }) => ({
+      name,
+      protocol: securityProtocols[securityProtocol] ?? 'SASL_SSL',
+    })),
+  )
+  return [...own, ...registered]
+}
+
+const isOwn = ({ node }: NodeParts, { name }: Listener): boolean =>
+  node.listeners.broker.some((each) => each.name === name)
+
+const hasSasl = ({ protocol }: Listener): boolean => protocol.startsWith('SASL')
+
+/** The metadata does not tell whether the TLS listener of another node asks for certificates. */
+const authenticatesAt = (parts: NodeParts, listener: Listener): boolean =>
+  hasSasl(listener) ||
+  (listener.protocol === 'SSL' &&
+    (!isOwn(parts, listener) ||
+      clientAuthOf(settingsOf(parts.config, listener.name), 'SSL') !== 'none'))
+
+export const authenticates = (parts: NodeParts): boolean =>
+  listenersOf(parts).some((listener) => authenticatesAt(parts, listener)) ||
+  parts.node.listeners.controller.some(({ name }) =>
+    parts.node.listeners.protocols.get(name)?.startsWith('SASL'),
+  )
+
+/** Users log in at a listener with SASL. All others need one without it. */
+function listenerFor(parts: NodeParts, withSasl: boolean): Listener | undefined {
+  const chosen = parts.node.config.text('console.broker.listener.name')?.toUpperCase()
+  return listenersOf(parts).find(
+    (each) => hasSasl(each) === withSasl && (chosen === undefined || each.name === chosen),
+  )
+}
+
+/** The mechanisms by which users may log in. Those of another node's listener are not known, so try all. */
+export function mechanismsOf(parts: NodeParts): readonly string[] {
+  const listener = listenerFor(parts, true)
+  if (listener === undefined) return []
+  if (!isOwn(parts, listener)) return saslMechanisms
+  return listOf(settingsOf(parts.config, listener.name).of('sasl.enabled.mechanisms'))
+}
+
+/** The claim of an OAuth token that names the user. */
+export const subjectClaimOf = (parts: NodeParts): string =>
+  settingsOf(parts.config, listenerFor(parts, true)?.name ?? '')
+    .within('OAUTHBEARER')
+    .of('sasl.oauthbearer.sub.claim.name').value ?? 'sub'
+
+/** Trusts what the node trusts, as Kafka's brokers do when they connect to each other. */
+function tlsOf({ config }: NodeParts, { name }: Listener, showsCertificate: boolean) {
+  const { of } = settingsOf(config, name)
+  const ca = trustedBy(config, name)
+  const hasKey = Boolean(of('ssl.keystore.location').value || of('ssl.keystore.key').value)
+  return {
+    ...(ca !== undefined && { ca, allowPartialTrustChain: true }),
+    ...(showsCertificate && hasKey && ownCertificate(settingsOf(config, name))),
+    ...(!of('ssl.endpoint.identification.algorithm').value && {
+      checkServerIdentity: () => undefined,
+    }),
+  }
+}
+
+/** Behind a port mapping, this process cannot reach its own brokers at the addresses that they advertise. */
+function dialOf(ports: BrokerPorts, listener: Listener, showsCertificate: boolean): Dial {
+  const tls = listener.protocol.endsWith('SSL') && tlsOf(ports.node(), listener, showsCertificate)
+  // The socket belongs to this process, so nobody can stand between.
+  const dialOwn = tls
+    ? dialBy((to) => connect({ ...to, ...tls, rejectUnauthorized: false }))
+    : dialTcp
+  return (address, events) => {
+    const own = ports
+      .local()
+      .flatMap((parts) => parts.listeners())
+      .find(
+        ({ advertised }) => advertised.host === address.host && advertised.port === address.port,
+      )
+    if (own !== undefined) return dialOwn(reachable(own.bound), events)
+    if (!ports.isEmbedded) return (tls ? dialTls(tls) : dialTcp)(address, events)
+    return dialNobody(address, events)
+  }
+}
+
+export type Identity = {
+  credentials?: Credentials
+  /** Shows the node's own certificate, if the listener asks for one. */
+  isNode?: boolean
+}
+
+const API_TIMEOUT_MS = 10_000
+
+/** @throws HttpError if no listener fits */
+export function clientOf(ports: BrokerPorts, { credentials, isNode = false }: Identity): Client {
+  const parts = ports.node()
+  const listener = listenerFor(parts, credentials !== undefined)
+  const bootstrapServers = [...parts.loader.image().brokers().values()].flatMap(({ endpoints }) =>
+    endpoints
+      .filter(({ name }) => name === listener?.name)
+      .map(({ host, port }) => `[${host}]:${port}`),
+  )
+  if (listener === undefined && mechanismsOf(parts).length > 0) {
+    throw new HttpError(
+      403,
+      'The brokers ask for a login. Log out, and log in as a user of the cluster.',
+    )
+  }
+  if (listener === undefined || bootstrapServers.length === 0) {
+    const chosen = parts.node.config.text('console.broker.listener.name')
+    const at = chosen === null ? '' : ` with the listener ${chosen} (console.broker.listener.name)`
+    throw new HttpError(503, `No broker${at} has registered yet.`)
+  }
+  const options: ClientOptions = {
+    bootstrapServers,
+    clientId: CONSOLE_CLIENT_ID,
+    // Records get the date of the cluster, since retention would delete older ones at once.
+    clock: { ...backgroundClock, now: () => ports.node().clock.now() },
+    apiTimeoutMs: API_TIMEOUT_MS,
+    dial: dialOf(ports, listener, isNode),
+  }
+  return openClient({ ...options, ...(credentials && { credentials }) })
+}
