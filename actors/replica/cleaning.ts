@@ -26,10 +26,13 @@ type Ports = {
 }
 
 const SLICE = 100
+/** Kafka gives up after one failure. But a disk may return wrong bytes once, although the file is intact. */
+const ATTEMPTS_MAX = 3
 
 export function createCleaning({ clock, config, log, rows, retain, halt }: Ports) {
-  /** Logs with a batch that cannot be read. Another attempt would find the same. */
-  const uncleanable = new WeakSet<Log>()
+  /** How many cleanings of a log have failed in a row. */
+  const failures = new WeakMap<Log, number>()
+  const isUncleanable = (own: Log) => (failures.get(own) ?? 0) >= ATTEMPTS_MAX
   let timer: Timer | undefined
   let stopped = false
 
@@ -68,7 +71,7 @@ export function createCleaning({ clock, config, log, rows, retain, halt }: Ports
   /** -1 if the log is not due. */
   function dirtyRatio(row: Partition): number {
     const { log: own } = row
-    if (stopped || own === undefined || !mayClean(row) || uncleanable.has(own)) return -1
+    if (stopped || own === undefined || !mayClean(row) || isUncleanable(own)) return -1
     try {
       const found = own.cleanable(compactableEnd(row), clock.now())
       return found?.isDue ? found.dirtyRatio : -1
@@ -89,6 +92,7 @@ export function createCleaning({ clock, config, log, rows, retain, halt }: Ports
       retain(row)
       const done = await own.clean(compactableEnd(row), clock.now(), limits())
       if (done === undefined) return false
+      failures.delete(own)
       log.info({ topic, partition, ...done }, 'log compacted')
       return true
     } catch (error) {
@@ -102,8 +106,10 @@ export function createCleaning({ clock, config, log, rows, retain, halt }: Ports
    * program.
    */
   function failed({ topic, partition }: Partition, own: Log, error: unknown): -1 {
-    uncleanable.add(own)
-    if (error instanceof KafkaError) {
+    failures.set(own, error instanceof KafkaError ? (failures.get(own) ?? 0) + 1 : ATTEMPTS_MAX)
+    if (!isUncleanable(own)) {
+      log.warn({ topic, partition, err: error }, 'log not compacted; trying again later')
+    } else if (error instanceof KafkaError) {
       log.error(
         { topic, partition, err: error },
         'log cannot be compacted; it is skipped until the broker restarts',
