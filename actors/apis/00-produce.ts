@@ -113,6 +113,7 @@ export const produce = handler<typeof Produce, BrokerHost>(
         transactionVersion: caller.apiVersion >= ADDS_PARTITIONS_SINCE ? 2 : 1,
         departure: caller.departure,
         budget: caller.budget,
+        producer: caller,
       })
       const answerOf: (all: AppendResult[]) => Answer | undefined = acks === 0 ? unanswered : answer
       return results instanceof Promise ? results.then(answerOf) : answerOf(results)

@@ -16,6 +16,8 @@ export type CommittedBatch = {
   sizeBytes: number
   /** Decoded on first use. */
   readonly records: MetadataRecord[]
+  /** The batch as the log holds it, if it was read from there. */
+  encoded?(): Buffer
 }
 
 export type LoadedSnapshot = {

@@ -123,6 +123,7 @@ export function createDelivery(ports: {
       epoch: partitionLeaderEpoch(bytes, at),
       appendTimestampMs: maxTimestamp(bytes, at),
       sizeBytes: batchSize(bytes, at),
+      encoded: () => bytes.subarray(at, at + batchSize(bytes, at)),
       get records() {
         records ??= isControl(bytes, at) ? [] : decodeDataBatch(bytes, at)
         return records

@@ -5,12 +5,14 @@
  * Source: Kafka's Partition (maybeIncrementLeaderHW); KIP-497, 966.
  */
 import { invariant } from '../common/invariant.ts'
+import type { Tap } from '../common/tap.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Log } from '../ports/partition-log.ts'
 import { highWatermark } from './high-watermark.ts'
 import { type Follower, isCaughtUp, isEligible, isStored } from './isr.ts'
 import { countedEnd, hasMinIsr, isSynced, leaderLog, type Partition } from './partition.ts'
+import type { Progress } from './progress.ts'
 import { wakeConsumerFetches } from './wake-fetches.ts'
 
 type Ports = {
@@ -19,9 +21,10 @@ type Ports = {
   /** replica.lag.time.max.ms */
   lagMsMax(): number
   halt(why: unknown): void
+  progress: Tap<Progress>
 }
 
-export function createAdvance({ clock, image, lagMsMax, halt }: Ports) {
+export function createAdvance({ clock, image, lagMsMax, halt, progress }: Ports) {
   const syncing = new Set<Partition>()
 
   /** The maximal ISR, and caught-up replicas that are about to be proposed (KIP-497, 966). */
@@ -49,8 +52,10 @@ export function createAdvance({ clock, image, lagMsMax, halt }: Ports) {
     const own = leaderLog(partition)
     if (own === undefined || !hasMinIsr(partition)) return
     if (!isSynced(own)) syncOwn(partition, own)
-    const next = highWatermark(countedEnd(own), counted(partition, own), partition.highWatermark)
-    if (!raise(partition, next)) return
+    const from = partition.highWatermark
+    const to = highWatermark(countedEnd(own), counted(partition, own), from)
+    if (!raise(partition, to)) return
+    if (progress.hasListeners) progress.report({ step: 'committed', partition, from, to })
     completeWaiters(partition)
     wakeConsumerFetches(partition)
   }

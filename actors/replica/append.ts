@@ -6,7 +6,7 @@
  */
 import { type ErrorName, KafkaError } from '../../transport/protocol/errors.ts'
 import { baseSequence, producerEpoch, producerId } from '../../transport/records/batch.ts'
-import { createTap } from '../common/tap.ts'
+import { createTap, type Tap } from '../common/tap.ts'
 import type { Clock } from '../ports/clock.ts'
 import {
   type Log,
@@ -24,6 +24,7 @@ import {
   type Partition,
   waitForCommit,
 } from './partition.ts'
+import type { Progress } from './progress.ts'
 import type { AppendOptions, AppendResult } from './types.ts'
 import { wakeFollowerFetches } from './wake-fetches.ts'
 
@@ -42,7 +43,7 @@ export type Appended = {
   error: ErrorName
 }
 
-type Ports = { clock: Clock; leading: Leading }
+type Ports = { clock: Clock; leading: Leading; progress: Tap<Progress> }
 
 const refused = (error: ErrorName, message: string | null = null): AppendResult => ({
   error,
@@ -94,7 +95,7 @@ function postpone({ partition, records, guard }: Appending, why: KafkaError): Ap
   return refused(why.code, why.message)
 }
 
-export function createAppends({ clock, leading }: Ports) {
+export function createAppends({ clock, leading, progress }: Ports) {
   const appended = createTap<Appended>()
 
   function write(appending: Appending, options: AppendOptions): Written {
@@ -121,7 +122,8 @@ export function createAppends({ clock, leading }: Ports) {
       return notWritten(refusedBy(log, new KafkaError('NOT_ENOUGH_REPLICAS', tooFew)))
     }
     try {
-      leading.beforeAppend(partition, log.endOffset())
+      const from = log.endOffset()
+      leading.beforeAppend(partition, from)
       const { baseOffset, lastOffset, logAppendTimeMs } = log.appendAsLeader(records, {
         leaderEpoch: context.leaderEpoch,
         nowMs: clock.now(),
@@ -129,6 +131,15 @@ export function createAppends({ clock, leading }: Ports) {
         transactionVersion: options.transactionVersion,
         guard: guard ?? options.guard,
       })
+      if (progress.hasListeners)
+        progress.report({
+          step: 'appended',
+          partition,
+          from,
+          to: log.endOffset(),
+          records,
+          options,
+        })
       const logStartOffset = log.startOffset()
       return {
         result: { error: 'NONE', message: null, baseOffset, logAppendTimeMs, logStartOffset },

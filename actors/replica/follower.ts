@@ -9,6 +9,7 @@ import { call } from '../../transport/links/rpc.ts'
 import { type ErrorName, KafkaError } from '../../transport/protocol/errors.ts'
 import { Fetch } from '../../transport/schemas/01-fetch.ts'
 import { InvariantError } from '../common/invariant.ts'
+import type { Tap } from '../common/tap.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Logger } from '../ports/logger.ts'
 import { type Log, StorageError } from '../ports/partition-log.ts'
@@ -17,6 +18,7 @@ import { type FetchedData, isDiverging, type Taken } from './fetch-response.ts'
 import { createFetcher, type Fetcher, type FetcherSettings } from './fetcher.ts'
 import { askLeaderOffsets, EARLIEST, LATEST } from './leader-offsets.ts'
 import type { Partition } from './partition.ts'
+import type { Progress } from './progress.ts'
 import { empty } from './read.ts'
 import { createTruncation } from './truncation.ts'
 import { wakeConsumerFetches } from './wake-fetches.ts'
@@ -31,6 +33,7 @@ type Ports = {
   find(of: { topicId: string; partition: number }): Partition | undefined
   send: SendToReplica
   halt(why: unknown): void
+  progress: Tap<Progress>
 }
 
 const FETCH_VERSION = 18
@@ -38,7 +41,7 @@ const FETCH_VERSION = 18
 export type Followers = ReturnType<typeof createFollowing>
 
 export function createFollowing(ports: Ports) {
-  const { nodeId, link, clock, log, settings, brokerEpoch, find, send, halt } = ports
+  const { nodeId, link, clock, log, settings, brokerEpoch, find, send, halt, progress } = ports
   const fetchers = new Map<number, Fetcher>()
   const leaderOffset = askLeaderOffsets({ nodeId, link, timeoutMs: settings.timeoutMs })
   const truncation = createTruncation(log)
@@ -86,6 +89,8 @@ export function createFollowing(ports: Ports) {
       // If the same gap arrives again, it is in the leader's log, because the topic was compacted
       // once.
       if (records.length > 0) own.appendAsFollower(records, partition.context.leaderEpoch, isRetry)
+      if (progress.hasListeners)
+        progress.report({ step: 'received', partition, from: before, to: own.endOffset() })
       takeBounds(partition, own, data)
       const moved = own.endOffset() > before || own.startOffset() > startBefore
       return moved ? 'progressed' : 'nothingNew'

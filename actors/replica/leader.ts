@@ -5,6 +5,7 @@
  * Source: Kafka's Partition; KIP-497, 903, 966.
  */
 import type { ErrorName } from '../../transport/protocol/errors.ts'
+import type { Tap } from '../common/tap.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Logger } from '../ports/logger.ts'
@@ -23,6 +24,7 @@ import {
   noteFetch,
 } from './isr.ts'
 import { type FetchEntry, leaderLog, type Partition, takeWaiters } from './partition.ts'
+import type { Progress } from './progress.ts'
 import { wakeAllFetches } from './wake-fetches.ts'
 
 type Ports = {
@@ -34,12 +36,14 @@ type Ports = {
   lagMsMax(): number
   send: SendToReplica
   halt(why: unknown): void
+  progress: Tap<Progress>
 }
 
 export type Leading = ReturnType<typeof createLeading>
 
-export function createLeading({ nodeId, clock, log, image, lagMsMax, send, halt }: Ports) {
-  const advance = createAdvance({ clock, image, lagMsMax, halt })
+export function createLeading(ports: Ports) {
+  const { nodeId, clock, log, image, lagMsMax, send, progress } = ports
+  const advance = createAdvance(ports)
 
   /** The follower is active: it has fetched recently, or has a session with this partition. */
   function isFetching(partition: Partition, { lastFetchMs, session }: Follower): boolean {
@@ -141,6 +145,8 @@ export function createLeading({ nodeId, clock, log, image, lagMsMax, send, halt 
         clock.monotonic(),
       )
       follower.session = entry.session
+      if (progress.hasListeners)
+        progress.report({ step: 'confirmed', partition, from: before, to: offset, replicaId })
       for (const look of partition.startWaiters) look()
       reviewJoiners(partition)
       if (before !== offset) advance(partition)

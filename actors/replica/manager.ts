@@ -6,7 +6,7 @@
 import type { Link } from '../../transport/links/link.ts'
 import type { ErrorName } from '../../transport/protocol/errors.ts'
 import { invariant } from '../common/invariant.ts'
-import type { Tap } from '../common/tap.ts'
+import { createTap, type Tap } from '../common/tap.ts'
 import type { Config } from '../config/config.ts'
 import type { Transitions } from '../hosting/transitions.ts'
 import type { MetadataDelta, MetadataImage } from '../metadata/image.ts'
@@ -32,6 +32,7 @@ import { createFollowing } from './follower.ts'
 import { createHosting } from './hosting.ts'
 import { createLeading } from './leader.ts'
 import { type FetchEntry, type Partition, viewOf, waitForCommit } from './partition.ts'
+import type { Progress } from './progress.ts'
 import { chooseReplica } from './replica-selector.ts'
 import { createReplicaTable } from './table.ts'
 import type { AppendOptions, AppendResult, ReplicaManager } from './types.ts'
@@ -67,6 +68,7 @@ export type Replicas = ReplicaManager & {
     options: AppendOptions,
   ): AppendResult[] | Promise<AppendResult[]>
   readonly appended: Tap<Appended>
+  readonly progress: Tap<Progress>
   fetch(options: FetchOptions): Fetched | Promise<Fetched>
   /**
    * Moves the log start of a partition that this broker leads. Resolves when the live replicas have
@@ -99,7 +101,7 @@ const LOST_ANSWER_MS = 2_500
 const CONTROLLER_TIMEOUT_MS = 5_000
 
 export function createReplicas(ports: ReplicaPorts): Replicas {
-  const { nodeId, clock, random, config, store, log, image, halt } = ports
+  const { nodeId, clock, random, config, store, image, halt } = ports
   let stopped = false
   const table = createReplicaTable(image)
   const { find, findByName, rows } = table
@@ -122,8 +124,10 @@ export function createReplicas(ports: ReplicaPorts): Replicas {
     transitions: ports.transitions,
   })
   const { send } = charts
-  const leading = createLeading({ nodeId, clock, log, image, lagMsMax, send, halt })
-  const following = createFollowing({ ...ports, find, send, settings: fetcherSettings(config) })
+  const progress = createTap<Progress>()
+  const leading = createLeading({ ...ports, lagMsMax, send, progress })
+  const settings = fetcherSettings(config)
+  const following = createFollowing({ ...ports, find, send, settings, progress })
   const alterPartitions = createAlterPartitions({
     ...ports,
     send,
@@ -148,7 +152,7 @@ export function createReplicas(ports: ReplicaPorts): Replicas {
     followerFetched: (partition, entry) => leading.followerFetched(partition, entry),
     chooseReplica: chooseReplica({ nodeId, config, image }),
   })
-  const appends = createAppends({ clock, leading })
+  const appends = createAppends({ clock, leading, progress })
   const upkeep = createUpkeep({
     ...ports,
     clock: ports.dataClock,
@@ -211,6 +215,7 @@ export function createReplicas(ports: ReplicaPorts): Replicas {
       for (const row of rows()) yield viewOf(row)
     },
     appended: appends.appended,
+    progress,
     appendAll: (all, options) => appends.appendAll(all, options),
     append: (of, records, options) => {
       const results = appends.appendAll([{ partition: findByName(of), records }], options)

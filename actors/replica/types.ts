@@ -27,6 +27,8 @@ export type AppendOptions = {
   departure?: Departure | undefined
   /** The budget of the client's request. If absent, all batches are appended at once. */
   budget?: Budget | undefined
+  /** The sender of the Produce request, for those who follow its batches. */
+  producer?: { clientId: string | null }
 }
 
 /** A partition that this broker leads or follows, as other modules see it. */

@@ -1,6 +1,8 @@
 /** A node's replica of the metadata quorum, and the metadata image that follows from its log. */
 
 import { serveQuorum } from '../../actors/apis/tables/quorum.ts'
+import { createTap } from '../../actors/common/tap.ts'
+import type { CommittedBatch } from '../../actors/metadata/committed.ts'
 import { createLoader } from '../../actors/metadata/loader.ts'
 import { createProber } from '../../actors/probe/probe.ts'
 import { type HostedQuorum, hostQuorum } from '../../actors/quorum/host.ts'
@@ -48,7 +50,14 @@ export async function openMetadata(base: NodeBase) {
     broker: loader.image().configs({ type: 'broker', name: String(nodeId) }),
   }))
   loader.listen(endIfUnsupported(node.roles.broker, halt))
-  quorum.listen(loader)
+  const commits = createTap<CommittedBatch>()
+  quorum.listen({
+    ...loader,
+    handleCommit(batch) {
+      loader.handleCommit(batch)
+      commits.report(batch)
+    },
+  })
 
   function* others(): Generator<Endpoint> {
     const { brokers, controllers } = loader.image()
@@ -57,7 +66,7 @@ export async function openMetadata(base: NodeBase) {
     }
   }
   const kraftVersion = () => quorum.rpc.replica.voterSets.kraftVersion()
-  return { store, prober, quorum, leader, loader, config, kraftVersion }
+  return { store, prober, quorum, leader, loader, commits, config, kraftVersion }
 }
 
 async function joinQuorum(

@@ -105,6 +105,7 @@ async function startParts(
     transitions: base.transitions,
     served: createTap(),
     messages: base.messages,
+    commits: metadata.commits,
   }
   observe?.(parts)
   listeners = await openListeners({

@@ -8,8 +8,14 @@ import type { Answering, Observed, Recorder } from './common/observed.ts'
 import type { NodeParts } from './common/parts.ts'
 import { startCounting } from './counters/counters.ts'
 import type { AnswerTo, InputOf, Question } from './model/questions.ts'
+import { follow, unfollow } from './questions/follow.ts'
+import { metadataChanges, metadataLog } from './questions/metadata-log.ts'
 import { statusOf } from './questions/status.ts'
-import { recordFrequentMessages, recordRareMessages } from './recorders/messages.ts'
+import {
+  recordFailedMessages,
+  recordFrequentMessages,
+  recordRareMessages,
+} from './recorders/messages.ts'
 import { recordMilestones, recordRoutine } from './recorders/transitions.ts'
 
 export type NodeObserver = {
@@ -21,11 +27,17 @@ export type NodeObserver = {
 
 const answers: { [Name in Question]: Answering<Name> } = {
   status: statusOf,
+  ...{ follow, unfollow, metadataLog, metadataChanges },
   events: ({ history }, query) => history.find(query),
 }
 
 /** These run from the start of the node on, so they must cost next to nothing. */
-const always: Recorder[] = [recordMilestones, recordRareMessages, startCounting]
+const always: Recorder[] = [
+  recordMilestones,
+  recordRareMessages,
+  recordFailedMessages,
+  startCounting,
+]
 
 const whileWatched: Recorder[] = [recordRoutine, recordFrequentMessages]
 

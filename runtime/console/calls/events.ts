@@ -26,6 +26,7 @@ export const eventCalls: CallTable = {
         fromMs: v.optional(amount(0)),
         toMs: v.optional(amount(0)),
         charts: names(),
+        causes: names(),
         entity: v.optional(named(either('a text or a number', text(), v.number()), 'an object')),
         isChange: v.optional(flag()),
         apis: names(),

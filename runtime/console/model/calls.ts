@@ -3,8 +3,9 @@
  * imports anything but other models, since the page uses it too.
  */
 import type { EventQuery, Recorded } from '../../observe/model/events.ts'
+import type { TimelineCalls } from './timeline.ts'
 
-export type Calls = {
+export type Calls = TimelineCalls & {
   events: { input: EventQuery; answer: Recorded[] }
 }
 

@@ -5,6 +5,7 @@ import type { LayeredConfig } from '../../../actors/config/config.ts'
 import type { Served } from '../../../actors/connection/served.ts'
 import type { Controller } from '../../../actors/controller/controller.ts'
 import type { Transitions } from '../../../actors/hosting/transitions.ts'
+import type { CommittedBatch } from '../../../actors/metadata/committed.ts'
 import type { MetadataLoader } from '../../../actors/metadata/loader.ts'
 import type { Clock } from '../../../actors/ports/clock.ts'
 import type { HostedQuorum } from '../../../actors/quorum/host.ts'
@@ -44,4 +45,6 @@ export type NodeParts = {
   served: Tap<Served>
   /** The requests of this node to others, with their answers. */
   messages: Tap<Message>
+  /** The batches of the metadata log, after the image has taken them. */
+  commits: Tap<CommittedBatch>
 }

@@ -1,4 +1,6 @@
 /** The events that are recorded at a node, as plain JSON, and the filter that selects some of them. */
+import type { LogRecord } from './metadata-log.ts'
+import type { Passage } from './passages.ts'
 
 export type StateValue = string | { [state: string]: StateValue | undefined }
 export type Entity = Readonly<Record<string, string | number>>
@@ -64,7 +66,17 @@ export type MarkEvent = {
   text: string
 }
 
-export type EventBody = TransitionEvent | MessageEvent | RequestEvent | MarkEvent
+/** Only a trace has these two kinds. A running node is asked for them instead. */
+export type MetadataEvent = { kind: 'metadata'; record: LogRecord }
+export type PassageEvent = { kind: 'passage'; passage: Passage }
+
+export type EventBody =
+  | TransitionEvent
+  | MessageEvent
+  | RequestEvent
+  | MarkEvent
+  | MetadataEvent
+  | PassageEvent
 export type EventKind = EventBody['kind']
 
 /** The `node` of a mark that concerns the whole cluster. */
@@ -88,6 +100,8 @@ export type EventQuery<Kind extends EventKind = EventKind> = {
   toMs?: number
   /** Transitions of these charts. */
   charts?: readonly string[]
+  /** Transitions whose event has one of these types. */
+  causes?: readonly string[]
   /** Transitions of entities that have these fields. */
   entity?: Entity
   /** Transitions that change the state. */
@@ -114,10 +128,11 @@ export function fits(event: Recorded, query: EventQuery): boolean {
   const { kinds, node, fromMs = 0, toMs = Number.POSITIVE_INFINITY } = query
   if (!kinds.includes(event.kind) || event.timeMs < fromMs || event.timeMs > toMs) return false
   if (node !== undefined && event.node !== node) return false
-  if (event.kind === 'mark') return true
-  if (event.kind !== 'transition') return query.apis?.includes(event.api) ?? true
+  if ('api' in event) return query.apis?.includes(event.api) ?? true
+  if (event.kind !== 'transition') return true
   return (
     (query.charts?.includes(event.chart) ?? true) &&
+    (query.causes?.includes(event.event.type) ?? true) &&
     Object.entries(query.entity ?? {}).every(([name, value]) => event.entity[name] === value) &&
     (!query.isChange || changesState(event))
   )

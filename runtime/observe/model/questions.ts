@@ -1,9 +1,16 @@
 /** The questions that a node answers, in this process or over the link. Both ways are plain JSON. */
 import type { EventQuery, Recorded } from './events.ts'
+import type { ChangesSoFar } from './metadata-changes.ts'
+import type { LogPage, LogQuery } from './metadata-log.ts'
+import type { Followed, Following } from './passages.ts'
 import type { NodeStatus } from './status.ts'
 
 export type Questions = {
   status: { input: object; answer: NodeStatus }
+  follow: { input: Following; answer: Followed }
+  unfollow: { input: { id: string }; answer: object }
+  metadataLog: { input: LogQuery; answer: LogPage }
+  metadataChanges: { input: object; answer: ChangesSoFar }
   events: { input: EventQuery; answer: Recorded[] }
 }
 

@@ -6,38 +6,26 @@
 import type { Message } from '../../../actors/requests/messages.ts'
 import type { Request } from '../../../transport/protocol/api.ts'
 import type { Envelope } from '../../../transport/schemas/58-envelope.ts'
+import { createBudget, type Rate } from '../common/budget.ts'
 import { shownFields } from '../common/fields.ts'
 import type { Observed, Recorder } from '../common/observed.ts'
 import { FREQUENT_MESSAGES } from '../model/events.ts'
 
 const electionApis: readonly string[] = ['Vote', 'BeginQuorumEpoch', 'EndQuorumEpoch']
 
-/** For each API and receiver: this many messages in a row, and then one for each interval. */
-type Allowance = { burst: number; intervalMs: number }
+/** For each API and receiver. */
+const RARE: Rate = { burst: 100, perSecond: 10 }
+const FREQUENT: Rate = { burst: 20, perSecond: 5 }
+const FAILED: Rate = { burst: 5, perSecond: 1 }
 
-const allowances = {
-  rare: { burst: 100, intervalMs: 100 },
-  frequent: { burst: 20, intervalMs: 200 },
-  failed: { burst: 5, intervalMs: 1_000 },
-}
-
-/** Tells whether a message may be recorded. */
-function createSampler({ burst, intervalMs }: Allowance): (message: Message) => boolean {
-  const dueAt = new Map<string, Map<number, number>>()
-  return ({ api, to, sentAt }) => {
-    const ofApi = dueAt.get(api.name) ?? new Map<number, number>()
-    const due = Math.max(ofApi.get(to) ?? sentAt, sentAt)
-    if (due - sentAt >= burst * intervalMs) return false
-    dueAt.set(api.name, ofApi.set(to, due + intervalMs))
-    return true
-  }
-}
+const isFrequent = ({ api }: Message): boolean => FREQUENT_MESSAGES.includes(api.name)
 
 /** Each kind has its own shelf, so that transactions or a dead node do not push an election out. */
-function shelfOf({ api, failure }: Message): string {
+function shelfOf(message: Message): string {
+  const { api, failure } = message
   const isBetweenBrokers = !api.listeners.includes('controller')
   const ofRare = electionApis.includes(api.name) ? 'election' : isBetweenBrokers ? 'broker' : 'rare'
-  const kind = FREQUENT_MESSAGES.includes(api.name) ? 'frequent' : ofRare
+  const kind = isFrequent(message) ? 'frequent' : ofRare
   return `${kind} messages${failure ? ', failed' : ''}`
 }
 
@@ -62,21 +50,19 @@ export function recordMessage({ clock, history }: Observed, message: Message): v
   })
 }
 
-export const recordRareMessages: Recorder = (observed) => {
-  const takesRare = createSampler(allowances.rare)
-  const takesFailed = createSampler(allowances.failed)
-  return observed.messages.listen((message) => {
-    const isTaken = FREQUENT_MESSAGES.includes(message.api.name)
-      ? message.failure !== undefined && takesFailed(message)
-      : takesRare(message)
-    if (isTaken) recordMessage(observed, message)
-  })
+function recorder(rate: Rate, takes: (message: Message) => boolean): Recorder {
+  return (observed) => {
+    const withinBudget = createBudget(observed.clock, rate)
+    return observed.messages.listen((message) => {
+      if (takes(message) && withinBudget(`${message.api.name} ${message.to}`))
+        recordMessage(observed, message)
+    })
+  }
 }
 
-export const recordFrequentMessages: Recorder = (observed) => {
-  const takes = createSampler(allowances.frequent)
-  return observed.messages.listen((message) => {
-    const isFrequent = FREQUENT_MESSAGES.includes(message.api.name)
-    if (isFrequent && !message.failure && takes(message)) recordMessage(observed, message)
-  })
-}
+export const recordRareMessages = recorder(RARE, (each) => !isFrequent(each))
+export const recordFailedMessages = recorder(FAILED, (each) => !!each.failure && isFrequent(each))
+export const recordFrequentMessages = recorder(
+  FREQUENT,
+  (each) => !each.failure && isFrequent(each),
+)

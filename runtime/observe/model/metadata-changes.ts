@@ -1,0 +1,151 @@
+/**
+ * Sums the metadata log up for the timeline. One event, such as the end of a broker, changes thousands of
+ * partitions, so changes of one sort that follow each other closely become one.
+ */
+import type { LogRecord } from './metadata-log.ts'
+
+export type BrokerChange = 'registered' | 'unfenced' | 'stopping' | 'fenced' | 'unregistered'
+
+export type MetadataChange = {
+  /** Of its first record. */
+  offset: number
+  timeMs: number
+  what:
+    | BrokerChange
+    | ('leader' | 'offline' | 'isrShrunk' | 'isrExpanded' | 'isr' | 'reassigned')
+    | ('topicCreated' | 'topicDeleted')
+  /** The broker that has changed, or that has left or joined the ISR; -1 if none. */
+  broker: number
+  /** The change of a broker that was committed in the same batch. */
+  cause?: { what: BrokerChange; broker: number }
+  /** The number of records. */
+  count: number
+  /** The first partitions, such as `orders-0`, or topics. */
+  names: string[]
+  /** The new leaders; or the ISR or the replicas of the first partition. */
+  brokers: number[]
+}
+
+/** While a node is behind with its summary, it tells no changes. */
+export type ChangesSoFar = { changes: MetadataChange[]; isBehind: boolean }
+
+export type Summary = {
+  /** Takes the records in the order of their offsets. */
+  add(record: LogRecord): void
+  forgetPartitions(): void
+  /** The oldest first. Call it only at the end of a batch. */
+  changes(): MetadataChange[]
+}
+
+type Found = Pick<MetadataChange, 'what' | 'broker' | 'brokers'> & { name?: string }
+type PartitionFields = {
+  partitionId: number
+  leader: number
+  isr: number[] | null
+  replicas: number[] | null
+}
+type Known = { leader: number; isr: number[] }
+
+const CHANGES_MAX = 500
+const NAMES_MAX = 3
+const BURST_MS = 1_000
+const SAME_LEADER = -2
+
+function brokerChange({ type, fields }: LogRecord): BrokerChange | undefined {
+  if (type === 'RegisterBrokerRecord') return 'registered'
+  if (type === 'UnregisterBrokerRecord') return 'unregistered'
+  if (type === 'FenceBrokerRecord') return 'fenced'
+  if (type === 'UnfenceBrokerRecord') return 'unfenced'
+  if (type !== 'BrokerRegistrationChangeRecord') return undefined
+  if (fields['fenced']) return fields['fenced'] === 1 ? 'fenced' : 'unfenced'
+  return fields['inControlledShutdown'] ? 'stopping' : undefined
+}
+
+/** @param before absent if the partition's creation is no longer in the log */
+function partitionChanges({ leader, isr, replicas }: PartitionFields, before?: Known): Found[] {
+  const found: Found[] = []
+  const note = (what: Found['what'], brokers: number[], broker = -1) =>
+    found.push({ what, broker, brokers })
+  if (replicas) note('reassigned', replicas)
+  if (leader !== SAME_LEADER && leader !== before?.leader)
+    note(leader < 0 ? 'offline' : 'leader', leader < 0 ? [] : [leader])
+  if (isr === null) return found
+  if (before === undefined) note('isr', isr)
+  for (const id of before?.isr ?? []) if (!isr.includes(id)) note('isrShrunk', isr, id)
+  for (const id of isr) if (before?.isr.includes(id) === false) note('isrExpanded', isr, id)
+  return found
+}
+
+/** Tells what each record changes. It remembers the leader and the ISR of each partition for that. */
+function findChanges(topics: Map<unknown, Known[]>, record: LogRecord): Found[] {
+  const { type, fields, topic = String(fields['topicId']) } = record
+  const ofTopic = { broker: -1, brokers: [], name: topic }
+  if (type === 'TopicRecord') return [{ what: 'topicCreated', ...ofTopic }]
+  if (type === 'RemoveTopicRecord') {
+    topics.delete(fields['topicId'])
+    return [{ what: 'topicDeleted', ...ofTopic }]
+  }
+  if (type !== 'PartitionRecord' && type !== 'PartitionChangeRecord') return []
+  const change = fields as PartitionFields
+  const partitions = topics.get(fields['topicId']) ?? []
+  const before = partitions[change.partitionId]
+  const isr = change.isr ?? before?.isr
+  const leader = change.leader === SAME_LEADER ? (before?.leader ?? SAME_LEADER) : change.leader
+  if (isr) partitions[change.partitionId] = { leader, isr }
+  topics.set(fields['topicId'], partitions)
+  if (type === 'PartitionRecord') return []
+  const name = `${topic}-${change.partitionId}`
+  return partitionChanges(change, before).map((found) => ({ ...found, name }))
+}
+
+function merge(into: MetadataChange, more: Pick<MetadataChange, 'count' | 'names' | 'brokers'>) {
+  into.count += more.count
+  if (into.names.length < NAMES_MAX) into.names = [...into.names, ...more.names].slice(0, NAMES_MAX)
+  if (into.what !== 'leader') return
+  for (const id of more.brokers) if (!into.brokers.includes(id)) into.brokers.push(id)
+}
+
+const sortOf = ({ what, broker, cause }: MetadataChange): string =>
+  `${what} ${broker} ${cause?.what} ${cause?.broker}`
+
+export function createSummary(): Summary {
+  const topics = new Map<unknown, Known[]>()
+  const changes: MetadataChange[] = []
+  /** The cause may be the last record of a batch, so its changes wait for its end. */
+  let open = { batch: -1, changes: new Map<string, MetadataChange>() }
+  let cause: MetadataChange['cause']
+
+  function endBatch(batch: number): void {
+    for (const change of open.changes.values()) {
+      if (cause && change.names.length > 0) change.cause = cause
+      const burst = changes.findLast((each) => sortOf(each) === sortOf(change))
+      const isBurst = burst && change.names.length > 0 && change.timeMs - burst.timeMs < BURST_MS
+      if (isBurst) merge(burst, change)
+      else if (changes.push(change) > CHANGES_MAX) changes.shift()
+    }
+    open = { batch, changes: new Map() }
+    cause = undefined
+  }
+
+  return {
+    add(record) {
+      const { offset, timeMs, batch, fields } = record
+      if (batch !== open.batch) endBatch(batch)
+      const what = brokerChange(record)
+      const broker = Number(fields['brokerId'] ?? fields['id'])
+      if (what) cause = { what, broker }
+      const all: Found[] = what ? [{ what, broker, brokers: [] }] : findChanges(topics, record)
+      for (const { name, ...found } of all) {
+        const change = { ...found, offset, timeMs, count: 1, names: name ? [name] : [] }
+        const former = open.changes.get(sortOf(change))
+        if (former) merge(former, change)
+        else open.changes.set(sortOf(change), change)
+      }
+    },
+    forgetPartitions: () => topics.clear(),
+    changes() {
+      endBatch(-1)
+      return changes
+    },
+  }
+}

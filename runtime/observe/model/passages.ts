@@ -1,0 +1,109 @@
+/** The steps that records take from their producer to their consumers, as plain JSON. */
+
+export type Step =
+  /** A Produce request has arrived at the leader. The node tells that when it answers. */
+  | { step: 'arrived'; clientId: string }
+  | {
+      step: 'appended'
+      clientId: string
+      acks: number
+      leaderEpoch: number
+      followers: number[]
+      isr: number[]
+      minIsr: number
+      /** The time of the first record, as its producer gave it. */
+      timestampMs: number
+      /** Only in a transaction. */
+      producerId?: number
+    }
+  | { step: 'received' }
+  | { step: 'confirmed'; follower: number }
+  | { step: 'committed'; isr: number[] }
+  | { step: 'answered'; clientId: string; error: string }
+  /** The leader has appended the marker that ends a transaction. */
+  | { step: 'marked'; producerId: number; isCommit: boolean }
+  | { step: 'delivered'; clientId: string; connection: string; isReadCommitted: boolean }
+  | { step: 'offsetCommitted'; clientId: string; groupId: string; isInTransaction: boolean }
+  | { step: 'acquired'; clientId: string; groupId: string; deliveryCount: number }
+  /** `types` has Kafka's AcknowledgeType for each offset, or one for all. */
+  | { step: 'acknowledged'; clientId: string; groupId: string; types: number[] }
+
+/** The offsets from `from` up to `to`, exclusive, have taken a step at a node. */
+export type Passage = Step & {
+  node: number
+  topic: string
+  partition: number
+  from: number
+  to: number
+  /** In ms of a monotonic clock, with fractions. */
+  at: number
+}
+
+export type PassageOf<Name extends Step['step']> = Extract<Passage, { step: Name }>
+
+export type Following = {
+  id: string
+  topic: string
+  partition: number
+  /** The record's offset, as soon as it is known. */
+  offset?: number | undefined
+  /** Lets the leader choose the next batch that fits. `but` is a client id. */
+  next?: { but: string } | { clientId: string; timestampMs: number }
+}
+
+export type Followed = {
+  /** Null while the node does not know the record. */
+  offset: number | null
+  passages: Passage[]
+  /** The node had to drop steps before it learned the offset. */
+  hasGaps: boolean
+  /** The node's monotonic clock when it answered. */
+  at: number
+}
+
+/** A node follows a record for this long. */
+export const FOLLOW_MS = 5 * 60_000
+
+const PASSAGES_MAX = 200
+
+export const covers = ({ from, to }: Passage, offset: number): boolean =>
+  from <= offset && offset < to
+
+export const acknowledgeType = ({ types, from }: PassageOf<'acknowledged'>, offset: number) =>
+  types[types.length === 1 ? 0 : offset - from]
+
+/** Passages with the same key repeat each other. */
+function keyOf(passage: Passage, offset: number): string {
+  switch (passage.step) {
+    case 'appended':
+      return `${passage.leaderEpoch}`
+    case 'confirmed':
+      return `${passage.follower}`
+    case 'marked':
+      return `${passage.producerId}`
+    case 'delivered':
+      return `${passage.connection}`
+    case 'offsetCommitted':
+      return passage.groupId
+    case 'acquired':
+      return `${passage.deliveryCount} ${passage.groupId}`
+    case 'acknowledged':
+      return `${acknowledgeType(passage, offset)} ${passage.groupId}`
+    default:
+      return `${passage.node}`
+  }
+}
+
+/**
+ * Keeps a passage if it tells something new about the record: it is the first of its sort that covers
+ * the offset, or it shows how far a reader has come that has not reached the record.
+ */
+export function notePassage(known: Map<string, Passage>, passage: Passage, offset: number): void {
+  const { step, to } = passage
+  const isReader = step === 'delivered' || step === 'offsetCommitted'
+  if (!covers(passage, offset) && !(isReader && to <= offset)) return
+  const key = `${step} ${keyOf(passage, offset)}`
+  const former = known.get(key)
+  if (former === undefined ? known.size < PASSAGES_MAX : !covers(former, offset))
+    known.set(key, passage)
+}

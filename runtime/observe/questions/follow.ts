@@ -1,0 +1,84 @@
+/**
+ * Follows one record through this node, without sampling. Only the leader knows the record's offset at
+ * once. The other nodes keep all steps of the partition until the console tells them.
+ */
+import type { Timer } from '../../../transport/timers.ts'
+import type { Answering, Observed } from '../common/observed.ts'
+import { listenToPassages } from '../common/passages.ts'
+import { FOLLOW_MS, type Following, notePassage, type Passage } from '../model/passages.ts'
+
+/** A further one ends the oldest, since a page that was closed may have left it behind. */
+const FOLLOWINGS_MAX = 8
+const EARLY_MAX = 8_192
+
+type State = {
+  next: Following['next']
+  offset: number | null
+  /** The passages from before the offset was known. */
+  early: Passage[]
+  /** The highest `to` of the early passages that were dropped. */
+  droppedTo: number
+  known: Map<string, Passage>
+  timer: Timer
+  endListening(): void
+}
+
+const followings = new WeakMap<Observed, Map<string, State>>()
+
+function isNext({ next }: State, passage: Passage): boolean {
+  if (next === undefined || passage.step !== 'appended') return false
+  return 'but' in next
+    ? passage.clientId !== next.but
+    : passage.clientId === next.clientId && passage.timestampMs === next.timestampMs
+}
+
+function fix(observed: Observed, id: string, state: State, offset: number): void {
+  state.offset = offset
+  for (const passage of state.early.splice(0)) notePassage(state.known, passage, offset)
+  observed.clock.clearTimeout(state.timer)
+  state.timer = endLater(observed, id)
+}
+
+const endLater = (observed: Observed, id: string): Timer =>
+  observed.clock.setTimeout(() => unfollow(observed, { id }), FOLLOW_MS)
+
+function begin(observed: Observed, { id, topic, partition }: Following): State {
+  const state: State = {
+    ...{ next: undefined, offset: null, early: [], droppedTo: -1, known: new Map() },
+    timer: endLater(observed, id),
+    endListening: listenToPassages(observed, { topic, partition }, (passage) => {
+      if (state.offset !== null) return notePassage(state.known, passage, state.offset)
+      if (state.early.push(passage) > EARLY_MAX) {
+        for (const { to } of state.early.splice(0, EARLY_MAX / 2))
+          state.droppedTo = Math.max(state.droppedTo, to)
+      }
+      if (isNext(state, passage)) fix(observed, id, state, passage.from)
+    }),
+  }
+  return state
+}
+
+export const follow: Answering<'follow'> = (observed, following) => {
+  const { id, offset, next } = following
+  const states = followings.get(observed) ?? new Map<string, State>()
+  const state = states.get(id) ?? begin(observed, following)
+  followings.set(observed, states.set(id, state))
+  const [oldest = id] = states.keys()
+  if (states.size > FOLLOWINGS_MAX) unfollow(observed, { id: oldest })
+  state.next = next ?? state.next
+  if (offset !== undefined && state.offset === null) fix(observed, id, state, offset)
+  return {
+    offset: state.offset,
+    passages: [...state.known.values()],
+    hasGaps: state.offset !== null && state.droppedTo > state.offset,
+    at: observed.clock.monotonic(),
+  }
+}
+
+export function unfollow(observed: Observed, { id }: { id: string }): object {
+  const state = followings.get(observed)?.get(id)
+  if (state !== undefined) observed.clock.clearTimeout(state.timer)
+  state?.endListening()
+  followings.get(observed)?.delete(id)
+  return {}
+}

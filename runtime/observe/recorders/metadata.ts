@@ -1,0 +1,14 @@
+/** Records the metadata log for a trace. It does not read the disk, since that would change a simulation. */
+import { decodeEntry, entriesOf, shownRecord } from '../common/metadata-log.ts'
+import type { Recorder } from '../common/observed.ts'
+import { NO_OP } from '../model/metadata-log.ts'
+
+export const recordMetadata: Recorder = (observed) =>
+  observed.commits.listen(({ encoded }) => {
+    for (const entry of encoded ? entriesOf(encoded(), 0) : []) {
+      const decoded = decodeEntry(observed, entry)
+      if (decoded.type === NO_OP) continue
+      const record = shownRecord(decoded)
+      observed.history.record('metadata', observed.clock.now(), { kind: 'metadata', record })
+    }
+  })

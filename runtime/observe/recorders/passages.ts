@@ -1,0 +1,10 @@
+/** Records the steps of all records. That costs too much for a running node, so it is for traces. */
+import type { Recorder } from '../common/observed.ts'
+import { listenToPassages } from '../common/passages.ts'
+
+export const recordPassages: Recorder = (observed) =>
+  listenToPassages(observed, undefined, (passage) => {
+    const { clock, history } = observed
+    const timeMs = clock.now() - (clock.monotonic() - passage.at)
+    history.record('passages', timeMs, { kind: 'passage', passage })
+  })
