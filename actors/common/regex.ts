@@ -10,6 +10,8 @@ import { estimatedSize } from './regex-size.ts'
 export type Regex = {
   /** Whether the whole text matches. @throws KafkaError if that takes too many steps */
   matches(text: string): boolean
+  /** Whether a part of the text matches. The caller limits the length of the text. */
+  occursIn(text: string): boolean
   /** The number of instructions. Matching a character takes at most this many steps. */
   size: number
 }
@@ -33,6 +35,7 @@ export function compileRegex(source: string, field: string): Regex {
   if (size > SIZE_MAX) tooLarge()
   return {
     size,
+    occursIn: (text) => compiled.test(text),
     matches: (text) =>
       text.length * size <= STEPS_MAX
         ? compiled.testExact(text)

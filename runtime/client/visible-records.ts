@@ -49,7 +49,7 @@ export function visibleRecords(
   return { entries, next }
 }
 
-function isAbort(bytes: Buffer, at: number): boolean {
+export function isAbort(bytes: Buffer, at: number): boolean {
   const [first] = records(bytes, at)
   return first !== undefined && decodeControlRecord(first.key, first.value)?.type === 'abort'
 }

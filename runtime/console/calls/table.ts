@@ -2,10 +2,12 @@ import type { CallTable } from '../common/call.ts'
 import { eventCalls } from './events.ts'
 import { followCalls } from './follow.ts'
 import { metadataLogCalls } from './metadata-log.ts'
+import { topicCalls } from './topics/topics.ts'
 
 /** The calls of every console. An embedded cluster adds those that inject faults. */
 export const calls: CallTable = {
   ...eventCalls,
   ...followCalls,
   ...metadataLogCalls,
+  ...topicCalls,
 }

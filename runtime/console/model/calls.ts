@@ -4,10 +4,12 @@
  */
 import type { EventQuery, Recorded } from '../../observe/model/events.ts'
 import type { TimelineCalls } from './timeline.ts'
+import type { TopicCalls } from './topics.ts'
 
-export type Calls = TimelineCalls & {
-  events: { input: EventQuery; answer: Recorded[] }
-}
+export type Calls = TimelineCalls &
+  TopicCalls & {
+    events: { input: EventQuery; answer: Recorded[] }
+  }
 
 export type CallName = keyof Calls
 export type CallInput<Name extends CallName> = Calls[Name]['input']

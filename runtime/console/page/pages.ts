@@ -1,7 +1,9 @@
 import type { FunctionComponent } from 'preact'
 import { ClusterPage } from './pages/cluster/cluster.tsx'
+import { TopicsPage } from './pages/topics/topics.tsx'
 
 /** The pages by the first part of their address. `shell.tsx` has their titles and their order. */
 export const pages: Record<string, FunctionComponent> = {
   cluster: ClusterPage,
+  topics: TopicsPage,
 }

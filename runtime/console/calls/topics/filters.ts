@@ -1,0 +1,128 @@
+/** Turns the filters of a search into tests. Filters are data, and no part of them is run as code. */
+import { isUtf8 } from 'node:buffer'
+import { compileRegex } from '../../../../actors/common/regex.ts'
+import type { RecordEntry } from '../../../../transport/records/entry.ts'
+import { UserError } from '../../../system/user-error.ts'
+import { valuesAt } from '../../model/json-text.ts'
+import { type Filter, type Operator, operatorsOf } from '../../model/records.ts'
+import type { Decoded } from './internal.ts'
+
+type Text = string | null
+type Warn = (warning: string) => void
+export type RecordTest = (entry: RecordEntry, decoded: Decoded) => boolean
+
+/** Matching cannot pause, so a pattern gets this many steps for one text. */
+const PATTERN_STEPS = 500_000
+/** The same holds for the search of a path in JSON. */
+const JSON_CHARACTERS = 1024 * 1024
+
+const opposites: Partial<Record<Operator, Operator>> = {
+  lacks: 'contains',
+  isNot: 'is',
+  isNull: 'isNotNull',
+}
+
+/** Binary data can be found by its hex digits, and by the text within it. */
+function textsOf(bytes: Buffer | null): Text[] {
+  if (bytes === null) return [null]
+  const text = bytes.toString()
+  return isUtf8(bytes) && !text.includes('\0') ? [text] : [text, bytes.toString('hex')]
+}
+
+const isWhole = (text: string): boolean => /^-?\d{1,100}$/.test(text)
+const isNumber = (text: string): boolean => text.trim() !== '' && !Number.isNaN(Number(text))
+
+/** Compares numbers by value, whole ones exactly, and texts such as ISO dates by their characters. */
+function isAtLeast(a: string, b: string): boolean {
+  if (isWhole(a) && isWhole(b)) return BigInt(a) >= BigInt(b)
+  if (isNumber(a) || isNumber(b)) return isNumber(a) && isNumber(b) && Number(a) >= Number(b)
+  return a >= b
+}
+
+function patternTest(pattern: string, warn: Warn): (text: string) => boolean {
+  const regex = compileRegex(pattern, 'The pattern')
+  const characters = Math.floor(PATTERN_STEPS / regex.size)
+  return (text) => {
+    if (text.length > characters) {
+      warn(`The pattern saw only the first ${characters} characters of longer texts.`)
+    }
+    return regex.occursIn(text.slice(0, characters))
+  }
+}
+
+function textTest(operator: Operator, value: string, warn: Warn): (text: string) => boolean {
+  const lowerCase = value.toLowerCase()
+  if (operator === 'contains') return (text) => text.toLowerCase().includes(lowerCase)
+  if (operator === 'is') return (text) => text === value
+  if (operator === 'atLeast') return (text) => isAtLeast(text, value)
+  if (operator === 'atMost') return (text) => isAtLeast(value, text)
+  return operator === 'matches' ? patternTest(value, warn) : () => true
+}
+
+function reader({ field, name }: Filter, warn: Warn) {
+  const part = (which: 'key' | 'value', entry: RecordEntry, decoded: Decoded): Text[] =>
+    decoded === null ? textsOf(entry[which]) : [decoded[which]]
+  return (entry: RecordEntry, decoded: Decoded): Text[] => {
+    if (field === 'offset') return [String(entry.offset)]
+    if (field === 'time') return [String(entry.timestamp)]
+    if (field === 'key' || field === 'value') {
+      const texts = part(field, entry, decoded)
+      if (!name) return texts
+      const json = texts[0] ?? ''
+      if (json.length <= JSON_CHARACTERS) return valuesAt(json, name)
+      warn('Keys and values above 1 MiB were not searched for JSON fields.')
+      return []
+    }
+    const headers = name
+      ? entry.headers.flatMap(({ key, value }) => (key === name ? textsOf(value) : []))
+      : entry.headers.flatMap(({ key, value }) => [key, ...textsOf(value)])
+    if (field === 'header') return headers
+    return [...part('key', entry, decoded), ...part('value', entry, decoded), ...headers]
+  }
+}
+
+/** @throws UserError */
+function checkFilter({ field, operator, value }: Filter): void {
+  const operators: readonly Operator[] = operatorsOf[field]
+  if (!operators.includes(operator)) {
+    throw new UserError(`${field} has the operators ${operators.join(', ')}, but not ${operator}`)
+  }
+  if (['partition', 'offset', 'time'].includes(field) && !/^\d{1,15}$/.test(value)) {
+    throw new UserError(`${field}: write a whole number, not "${value.slice(0, 60)}"`)
+  }
+}
+
+/**
+ * Leaves the filters of partitions to `isChosen`.
+ *
+ * @throws UserError, or KafkaError INVALID_REGULAR_EXPRESSION
+ */
+export function recordTest(filters: readonly Filter[], warn: Warn): RecordTest {
+  filters.forEach(checkFilter)
+  const tests = filters
+    .filter(({ field }) => field !== 'partition')
+    .map((filter): RecordTest => {
+      const opposite = opposites[filter.operator]
+      const value = filter.field === 'offset' ? String(Number(filter.value)) : filter.value
+      const test = textTest(opposite ?? filter.operator, value, warn)
+      const read = reader(filter, warn)
+      return (entry, decoded) =>
+        read(entry, decoded).some((text) => text !== null && test(text)) === !opposite
+    })
+  return (entry, decoded) => tests.every((test) => test(entry, decoded))
+}
+
+export const isChosen = (filters: readonly Filter[], partition: number): boolean =>
+  filters.every(
+    ({ field, operator, value }) =>
+      field !== 'partition' || (Number(value) === partition) === (operator === 'is'),
+  )
+
+/** The lowest and the highest number that the filters allow. */
+export function boundsOf(filters: readonly Filter[], of: 'offset' | 'time') {
+  const numbers = (without: Operator) =>
+    filters.flatMap(({ field, operator, value }) =>
+      field === of && operator !== without ? Number(value) : [],
+    )
+  return { min: Math.max(0, ...numbers('atMost')), max: Math.min(...numbers('atLeast')) }
+}

@@ -1,0 +1,62 @@
+/**
+ * Cuts a file into the texts of its records. It may hold a record on each line, indented records one
+ * after the other, or an array of records. The server checks each text as `samsa produce` does.
+ */
+import { closes, opens, tokensOf } from './json-text.ts'
+import type { RecordText } from './records.ts'
+
+/** JSON begins with ASCII, so a zero byte tells UTF-16 even without a byte-order mark. */
+function encodingOf([first, second]: Uint8Array): string {
+  if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return 'utf-16le'
+  return (first === 0xfe && second === 0xff) || first === 0 ? 'utf-16be' : 'utf-8'
+}
+
+function textOf(bytes: Uint8Array): string {
+  const encoding = encodingOf(bytes)
+  try {
+    return new TextDecoder(encoding, { fatal: true }).decode(bytes).replace(/\r\n?/g, '\n')
+  } catch {
+    const [intact = ''] = new TextDecoder(encoding).decode(bytes).split('\ufffd', 1)
+    const line = intact.split('\n').length
+    throw new Error(`line ${line}: it is not ${encoding.toUpperCase()}; save the file as UTF-8`)
+  }
+}
+
+/** @returns a function that tells the line of a position; the positions must not decrease */
+function lineCounter(text: string): (at: number) => number {
+  let line = 1
+  let next = text.indexOf('\n')
+  return (at) => {
+    for (; next >= 0 && next < at; next = text.indexOf('\n', next + 1)) line++
+    return line
+  }
+}
+
+/** @throws an error that names the line */
+export function recordTextsIn(bytes: Uint8Array): RecordText[] {
+  const file = textOf(bytes)
+  const lineAt = lineCounter(file)
+  const records: RecordText[] = []
+  const refuse = (at: number, problem: string): never => {
+    throw new Error(`line ${lineAt(at)}: ${problem}`)
+  }
+  let isInArray = false
+  let depth = 0
+  let start = 0
+  for (const { text, at } of tokensOf(file)) {
+    if (depth > 0 || text === '{') {
+      if (depth === 0) start = at
+      if (opens(text)) depth++
+      if (closes(text) && --depth === 0) {
+        records.push({ text: file.slice(start, at + 1), line: lineAt(start) })
+      }
+    } else if (text === (isInArray ? ']' : '[')) isInArray = !isInArray
+    else if (text !== ',') {
+      refuse(at, `${text.slice(0, 60)} is no record such as {"key":"a","value":"1"}`)
+    }
+  }
+  if (depth > 0) refuse(start, 'this record does not end; a quote or a bracket is missing')
+  if (isInArray) refuse(file.length, 'the array does not end; the file may be incomplete')
+  if (records.length === 0) throw new Error('the file has no records')
+  return records
+}

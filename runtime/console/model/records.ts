@@ -1,0 +1,134 @@
+/** The calls that search, read and write records. Their contents travel as text or as base64. */
+
+export const textOperators = [
+  'contains',
+  'lacks',
+  'is',
+  'isNot',
+  'matches',
+  'atLeast',
+  'atMost',
+  'isNull',
+  'isNotNull',
+] as const
+export type Operator = (typeof textOperators)[number]
+
+/** The fields of a filter, each with its operators. `any` stands for key, value and headers. */
+export const operatorsOf = {
+  value: textOperators,
+  key: textOperators,
+  header: textOperators,
+  any: ['contains', 'lacks', 'matches'],
+  partition: ['is', 'isNot'],
+  offset: ['atLeast', 'atMost', 'is'],
+  time: ['atLeast', 'atMost'],
+} as const satisfies Record<string, readonly Operator[]>
+export type FilterField = keyof typeof operatorsOf
+
+export type Filter = {
+  field: FilterField
+  /** The name of a header, or a path such as `customer.id` into a key or value in JSON. */
+  name?: string | undefined
+  operator: Operator
+  /** A text, so that long numbers keep their digits. A time is in ms since the epoch. */
+  value: string
+}
+
+export const FILTERS_MAX = 20
+
+export type Search = {
+  topic: string
+  order: 'newest' | 'oldest'
+  /** A record must pass all of them. */
+  filters: readonly Filter[]
+  showsMarkers: boolean
+  hidesAborted: boolean
+}
+
+/** The offsets of a partition that a search has still to read: `from` up to, but without, `to`. */
+export type Remainder = {
+  partition: number
+  from: number
+  to: number
+  /** The timestamp at which the search has stopped here. Absent: it has not begun. */
+  timestamp?: number | undefined
+  /** The number of offsets that one fetch is expected to cover. */
+  step?: number | undefined
+}
+
+export type Place = { partition: number; offset: number }
+
+export type SearchInput = Search & {
+  limit: number
+  /** Continues a search. */
+  rest?: readonly Remainder[] | undefined
+  /** Leaves out the records before these offsets. */
+  after?: readonly Place[] | undefined
+}
+
+/** `ended`: the transaction is over, but its marker lies too far ahead to tell how. */
+export type Outcome = 'committed' | 'aborted' | 'open' | 'ended'
+
+/** The beginning of a key or value; binary data is in hex. Null stands for null. */
+export type Preview = { text: string; isBinary: boolean; isCut: boolean; bytes: number } | null
+
+type RecordFacts = Place & {
+  timestamp: number
+  /** Null outside a transaction. */
+  outcome: Outcome | null
+  isMarker: boolean
+  /** -1 if the producer has none. */
+  producerId: number
+}
+
+export type ListedRecord = RecordFacts & { key: Preview; value: Preview }
+
+/** One slice of a search. */
+export type Slice<Item> = {
+  found: Item[]
+  /** Empty when the search is complete. */
+  rest: Remainder[]
+  /** The end of each partition, in the first slice. */
+  ends: Place[]
+  /** The numbers of offsets that were left to search before and after this slice. */
+  offsetsBefore: number
+  offsetsLeft: number
+  bytes: number
+  ms: number
+  /** Tells which records could not be searched. */
+  warnings: string[]
+}
+
+export type WholeRecord = RecordFacts & {
+  key: string | null
+  value: string | null
+  headers: { name: string; value: string | null }[]
+  /** Key and value as JSON, for markers and for the records of internal topics. */
+  decoded: { key: string; value: string | null } | null
+  timestampType: string
+  compression: string
+  producerEpoch: number
+  leaderEpoch: number
+}
+
+/** A record as `samsa consume --json` prints it. `line` is its place in a file. */
+export type RecordText = { text: string; line?: number | undefined }
+
+export type WriteInput = {
+  topic: string
+  records: readonly RecordText[]
+  keepsPartitions: boolean
+  keepsTimestamps: boolean
+  onlyChecks: boolean
+}
+
+export type RecordCalls = {
+  searchRecords: { input: SearchInput; answer: Slice<ListedRecord> }
+  /** Finds complete records, each as a line of JSON. */
+  exportRecords: { input: SearchInput; answer: Slice<string> }
+  readRecord: { input: Place & { topic: string }; answer: WholeRecord }
+  writeRecords: { input: WriteInput; answer: { last: Place | null } }
+}
+
+/** Valid UTF-8 with such a character is probably binary data, such as a number or Avro. */
+export const hasControlCharacter = (text: string): boolean => /[^\P{Cc}\t\n\r]/u.test(text)

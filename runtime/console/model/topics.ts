@@ -1,0 +1,87 @@
+/** The calls of the page Topics. */
+import type { RecordCalls } from './records.ts'
+
+export type TopicSummary = {
+  topic: string
+  isInternal: boolean
+  partitions: number
+  replicationFactor: number
+  underReplicated: number
+  offline: number
+}
+
+/** A figure is null if the user may not see it, or if a broker does not answer. */
+export type TopicFigures = {
+  topic: string
+  /** The distance between first and last offsets, so it includes markers and compacted records. */
+  records: number | null
+  /** The size of one copy. */
+  bytes: number | null
+}
+
+export type TopicPartition = {
+  partition: number
+  leader: number | null
+  replicas: number[]
+  isr: number[]
+  begin: number | null
+  /** The last stable offset, at which `read_committed` consumers stop. */
+  stable: number | null
+  end: number | null
+  bytes: number | null
+}
+
+export type TopicDetail = { isInternal: boolean; partitions: TopicPartition[] }
+
+export type TopicConfig = { name: string; value: string | null; source: string }
+
+export type Reader = { topic: string; group: string; type: string; state: string; lag: number }
+
+/** `isComplete` is false if there are too many groups, or if one could not be read. */
+export type Readers = { readers: Reader[]; isComplete: boolean }
+
+export type NewTopicInput = {
+  topic: string
+  partitions?: number | undefined
+  replicationFactor?: number | undefined
+  configs: readonly { name: string; value: string }[]
+}
+
+type OfTopic = { topic: string }
+type Nothing = Record<string, never>
+
+export type TopicCalls = RecordCalls & {
+  topicList: { input: Nothing; answer: TopicSummary[] }
+  topicFigures: { input: Nothing; answer: TopicFigures[] }
+  /** Without a topic, the answer has the group with the largest lag of each topic. */
+  topicReaders: { input: { topic?: string | undefined }; answer: Readers }
+  topicDetail: { input: OfTopic; answer: TopicDetail }
+  topicConfigs: { input: OfTopic; answer: TopicConfig[] }
+  /** Without a value, the default applies again. */
+  setTopicConfig: { input: OfTopic & { name: string; value?: string | undefined }; answer: Nothing }
+  createTopic: { input: NewTopicInput; answer: Nothing }
+  addPartitions: { input: OfTopic & { total: number }; answer: Nothing }
+  deleteTopic: { input: OfTopic; answer: Nothing }
+}
+
+type Placement = Pick<TopicPartition, 'leader' | 'replicas' | 'isr'>
+
+export const summaryOf = (
+  topic: string,
+  isInternal: boolean,
+  partitions: readonly Placement[],
+): TopicSummary => ({
+  topic,
+  isInternal,
+  partitions: partitions.length,
+  replicationFactor: partitions[0]?.replicas.length ?? 0,
+  underReplicated: partitions.filter(({ isr, replicas }) => isr.length < replicas.length).length,
+  offline: partitions.filter(({ leader }) => leader === null).length,
+})
+
+/** @returns null if a part is unknown, since a partial sum would mislead */
+export const totalOf = (parts: readonly (number | null)[]): number | null =>
+  parts.reduce((sum, part) => (sum === null || part === null ? null : sum + part), 0)
+
+export const recordsIn = ({ begin, end }: Pick<TopicPartition, 'begin' | 'end'>): number | null =>
+  begin === null || end === null ? null : Math.max(0, end - begin)

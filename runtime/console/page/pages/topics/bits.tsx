@@ -1,0 +1,119 @@
+/** The small parts that the views of topics share. */
+import type { ComponentChildren } from 'preact'
+import type { TopicSummary } from '../../../model/topics.ts'
+import { count } from '../../common/format.ts'
+import { route, setQuery } from '../../common/route.ts'
+import { source } from '../../common/source.ts'
+import { Badge, Button, Problem } from '../../components/parts.tsx'
+
+export const isLive = (): boolean => source.value?.isLive === true
+
+export const parameter = (name: string): string => route.value.query.get(name) ?? ''
+
+/** Larger clusters are asked less often, so that the cost of an open page stays the same. */
+export const repeatFor = (partitions: number) => ({ everyMs: 2_000 + 4 * partitions })
+
+export const figure = (value: number | null | undefined, format = count): string =>
+  value === null || value === undefined ? '–' : format(value)
+
+export function Health({ summary: { offline, underReplicated } }: { summary: TopicSummary }) {
+  if (offline > 0) return <Badge tone="bad">{count(offline)} offline</Badge>
+  if (underReplicated === 0) return <Badge tone="good">in sync</Badge>
+  return <Badge tone="pending">{count(underReplicated)} under-replicated</Badge>
+}
+
+type CheckProps = { label: string; isOn: boolean; onChange(isOn: boolean): void }
+
+export const Check = ({ label, isOn, onChange }: CheckProps) => (
+  <label class="topics-check">
+    <input type="checkbox" checked={isOn} onChange={() => onChange(!isOn)} />
+    {label}
+  </label>
+)
+
+/** A switch that is stored in the address. */
+export const Switch = ({ name, label }: { name: string; label: string }) => (
+  <Check
+    label={label}
+    isOn={parameter(name) !== ''}
+    onChange={(isOn) => setQuery({ [name]: isOn ? 1 : undefined })}
+  />
+)
+
+/** A text field that is stored in the address. */
+export const NameFilter = ({ label }: { label: string }) => (
+  <input
+    type="search"
+    aria-label={label}
+    placeholder={label}
+    value={parameter('q')}
+    onInput={({ currentTarget }) => setQuery({ q: currentTarget.value })}
+  />
+)
+
+export const passesNameFilter = (name: string): boolean =>
+  name.toLowerCase().includes(parameter('q').trim().toLowerCase())
+
+type ChoiceProps<Value extends string> = {
+  label: string
+  value: Value
+  options: readonly (readonly [value: Value, title: string])[]
+  onChange(value: Value): void
+}
+
+export function Choice<Value extends string>(props: ChoiceProps<Value>) {
+  const { label, value, options, onChange } = props
+  return (
+    <select
+      aria-label={label}
+      value={value}
+      onChange={({ currentTarget }) => onChange(options[currentTarget.selectedIndex]?.[0] ?? value)}
+    >
+      {options.map(([each, title]) => (
+        <option key={each} value={each}>
+          {title}
+        </option>
+      ))}
+    </select>
+  )
+}
+
+type FormProps = {
+  /** The title of the button that submits. */
+  submit: string
+  kind?: 'primary' | 'danger'
+  action: { run(field: (name: string) => string): void; isBusy: boolean; error?: Error }
+  children: ComponentChildren
+  /** Stands beside the button. */
+  more?: ComponentChildren
+}
+
+export const Form = ({ submit, kind = 'primary', action, children, more }: FormProps) => (
+  <form
+    class="stack topics-form"
+    onSubmit={(event) => {
+      event.preventDefault()
+      const data = new FormData(event.currentTarget)
+      action.run((name) => String(data.get(name) ?? ''))
+    }}
+  >
+    {children}
+    <Problem error={action.error} />
+    <div class="row topics-end">
+      {more}
+      <Button type="submit" kind={kind} disabled={action.isBusy}>
+        {submit}
+      </Button>
+    </div>
+  </form>
+)
+
+export type Fields = (name: string) => string
+
+export function download(name: string, parts: BlobPart[]): void {
+  const link = document.createElement('a')
+  link.href = URL.createObjectURL(new Blob(parts, { type: 'application/octet-stream' }))
+  link.download = name
+  link.click()
+  setTimeout(() => URL.revokeObjectURL(link.href), 60_000)
+}

@@ -1,0 +1,69 @@
+/** Converts between the bytes of a key, value or header and the texts that show them. */
+import { hasControlCharacter } from '../../../model/records.ts'
+import { time } from '../../common/format.ts'
+
+const dates = new Intl.DateTimeFormat('en-CA', { dateStyle: 'short' })
+
+/** Producers choose timestamps, so one may be missing (-1) or beyond all dates. */
+export function dateTime(ms: number): string {
+  if (ms < 0) return 'none'
+  return Number.isNaN(new Date(ms).getTime()) ? String(ms) : `${dates.format(ms)} ${time(ms)}`
+}
+
+export function fromBase64(base64: string): Uint8Array<ArrayBuffer> {
+  const characters = atob(base64)
+  const bytes = new Uint8Array(characters.length)
+  for (let at = 0; at < bytes.length; at++) bytes[at] = characters.charCodeAt(at)
+  return bytes
+}
+
+export const toBase64 = (bytes: Uint8Array): string =>
+  btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(''))
+
+export const toHex = (bytes: Uint8Array): string =>
+  Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join(' ')
+
+/** @returns undefined for binary data */
+export function textIn(bytes: Uint8Array): string | undefined {
+  try {
+    const text = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes)
+    return hasControlCharacter(text) ? undefined : text
+  } catch {
+    return undefined
+  }
+}
+
+const DUMP_WIDTH = 12
+
+/** Lines of position, hex digits and printable characters. */
+export function hexDump(bytes: Uint8Array): string {
+  const lines = Array.from({ length: Math.ceil(bytes.length / DUMP_WIDTH) }, (_, line) => {
+    const row = bytes.subarray(line * DUMP_WIDTH, (line + 1) * DUMP_WIDTH)
+    const text = String.fromCharCode(...row).replace(/[^ -~]/g, '·')
+    const position = (line * DUMP_WIDTH).toString(16).padStart(4, '0')
+    return `${position}  ${toHex(row).padEnd(DUMP_WIDTH * 3)} ${text}`
+  })
+  return lines.join('\n')
+}
+
+/** A key, value or header in a form. */
+export type Draft = { form: 'text' | 'hex' | 'base64' | 'null'; text: string }
+
+export function draftOf(base64: string | null): Draft {
+  if (base64 === null) return { form: 'null', text: '' }
+  const bytes = fromBase64(base64)
+  const text = textIn(bytes)
+  return text === undefined ? { form: 'hex', text: toHex(bytes) } : { form: 'text', text }
+}
+
+/** @param what names the field in the error */
+export function base64Of({ form, text }: Draft, what: string): string | null {
+  if (form === 'null') return null
+  if (form === 'text') return toBase64(new TextEncoder().encode(text))
+  const digits = text.replace(/\s/g, '')
+  if (form === 'base64') return digits
+  if (digits.length % 2 === 1 || /[^\da-f]/i.test(digits)) {
+    throw new Error(`${what} is not hex; write two digits for each byte, such as 00 ff`)
+  }
+  return toBase64(Uint8Array.from(digits.match(/../g) ?? [], (pair) => Number.parseInt(pair, 16)))
+}

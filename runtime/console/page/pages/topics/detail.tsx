@@ -1,0 +1,147 @@
+/** One record, complete. */
+import { useEffect, useRef, useState } from 'preact/hooks'
+import type { Outcome, Place, WholeRecord } from '../../../model/records.ts'
+import { count } from '../../common/format.ts'
+import { setQuery } from '../../common/route.ts'
+import { useCall } from '../../common/use-call.ts'
+import { Badge, Button, Card, Loaded, type Tone } from '../../components/parts.tsx'
+import { keyOf } from './address.ts'
+import { dateTime, draftOf } from './content.ts'
+import { SendRecord } from './send.tsx'
+import { Viewer } from './viewer.tsx'
+
+const HEADERS_SHOWN = 100
+
+const outcomes: Record<Outcome, [Tone, string]> = {
+  committed: ['good', 'All consumers get this record.'],
+  aborted: ['bad', 'Consumers with read_committed skip this record.'],
+  open: ['pending', 'Consumers with read_committed wait until it ends.'],
+  ended: ['neutral', 'Its marker lies too far ahead to tell how it ended.'],
+}
+
+export function Transaction({ record }: { record: Pick<WholeRecord, 'outcome' | 'isMarker'> }) {
+  const { outcome, isMarker } = record
+  if (isMarker) return <Badge>{outcome === 'aborted' ? 'abort' : 'commit'} marker</Badge>
+  if (outcome === null) return <span class="muted">committed</span>
+  return <Badge tone={outcomes[outcome][0]}>{outcome}</Badge>
+}
+
+function Facts({ record }: { record: WholeRecord }) {
+  const { timestamp, outcome, isMarker, producerId, producerEpoch } = record
+  return (
+    <dl class="topics-facts">
+      <dt>Transaction</dt>
+      <dd>
+        {outcome === null ? 'none' : <Transaction record={record} />}{' '}
+        {outcome !== null && !isMarker && outcomes[outcome][1]}
+      </dd>
+      <dt>{record.timestampType}</dt>
+      <dd>
+        {dateTime(timestamp)} <span class="muted">{timestamp}</span>
+      </dd>
+      <dt>Producer id</dt>
+      <dd>{producerId < 0 ? 'none' : `${producerId}, epoch ${producerEpoch}`}</dd>
+      <dt>Compression</dt>
+      <dd>{record.compression}</dd>
+      <dt>Leader epoch</dt>
+      <dd>{record.leaderEpoch}</dd>
+    </dl>
+  )
+}
+
+function HeaderValue({ base64 }: { base64: string | null }) {
+  const { form, text } = draftOf(base64)
+  if (text === '') return <i class="muted">{form === 'null' ? 'null' : 'empty'}</i>
+  return (
+    <code>
+      {form === 'hex' && <span class="topics-tag">hex</span>}
+      {text}
+    </code>
+  )
+}
+
+function Headers({ headers }: Pick<WholeRecord, 'headers'>) {
+  const [limit, setLimit] = useState(HEADERS_SHOWN)
+  return (
+    <div class="topics-part">
+      <div class="row">
+        <h3>Headers</h3>
+        <span class="muted">{headers.length === 0 ? 'none' : count(headers.length)}</span>
+      </div>
+      {headers.length > 0 && (
+        <dl class="topics-facts">
+          {headers.slice(0, limit).map(({ name, value }) => [
+            <dt class="mono">{name}</dt>,
+            <dd>
+              <HeaderValue base64={value} />
+            </dd>,
+          ])}
+        </dl>
+      )}
+      {headers.length > limit && (
+        <Button isSmall onClick={() => setLimit(limit * 10)}>
+          Show more headers
+        </Button>
+      )}
+    </div>
+  )
+}
+
+type PartProps = { topic: string; record: WholeRecord; part: 'key' | 'value' }
+
+function Part({ topic, record, part }: PartProps) {
+  const title = part === 'key' ? 'Key' : 'Value'
+  const base64 = record[part]
+  if (base64) {
+    const fileName = `${topic}-${keyOf(record)}.${part}`
+    return <Viewer {...{ title, base64, fileName }} decoded={record.decoded?.[part]} />
+  }
+  return (
+    <div class="row">
+      <h3>{title}</h3>
+      <i class="muted">{base64 === '' ? 'empty' : part === 'key' ? 'null' : 'null (tombstone)'}</i>
+    </div>
+  )
+}
+
+export function RecordDetail({ topic, place }: { topic: string; place: Place }) {
+  const asked = useCall('readRecord', { topic, ...place })
+  const [isSending, setSending] = useState(false)
+  const panel = useRef<HTMLDivElement>(null)
+  const record = asked.answer
+  // On a narrow screen, the record stands below the list.
+  useEffect(() => void panel.current?.scrollIntoView({ block: 'nearest' }), [record === undefined])
+  useEffect(() => {
+    const timer = record?.outcome === 'open' ? setTimeout(asked.again, 2_000) : undefined
+    return () => clearTimeout(timer)
+  }, [record])
+  const actions = (
+    <>
+      {record?.decoded === null && (
+        <Button isSmall onClick={() => setSending(true)}>
+          Send again
+        </Button>
+      )}
+      <Button isSmall aria-label="Close the record" onClick={() => setQuery({ record: undefined })}>
+        Close
+      </Button>
+    </>
+  )
+  return (
+    <div ref={panel} class="topics-detail">
+      <Card title={`Partition ${place.partition}, offset ${place.offset}`} actions={actions}>
+        <Loaded asked={asked}>
+          {(known) => (
+            <div class="stack">
+              <Facts record={known} />
+              <Part topic={topic} record={known} part="key" />
+              <Part topic={topic} record={known} part="value" />
+              <Headers headers={known.headers} />
+            </div>
+          )}
+        </Loaded>
+      </Card>
+      {isSending && <SendRecord topic={topic} like={record} onClose={() => setSending(false)} />}
+    </div>
+  )
+}

@@ -1,0 +1,92 @@
+/** The dialogs that create, enlarge and delete a topic. */
+import { counted } from '../../common/format.ts'
+import { href } from '../../common/route.ts'
+import { call } from '../../common/source.ts'
+import { useAction } from '../../common/use-call.ts'
+import { Dialog, Field } from '../../components/parts.tsx'
+import { type Fields, Form } from './bits.tsx'
+
+function configsIn(text: string) {
+  const lines = text.split('\n').filter((line) => line.trim() !== '')
+  return lines.map((line) => {
+    const at = line.indexOf('=')
+    if (at < 1) throw new Error(`${line}: write name=value, such as cleanup.policy=compact`)
+    return { name: line.slice(0, at).trim(), value: line.slice(at + 1).trim() }
+  })
+}
+
+export function CreateTopic({ onClose }: { onClose(): void }) {
+  const create = useAction(async (field: Fields) => {
+    const topic = field('topic').trim()
+    const number = (name: string) => (field(name) === '' ? undefined : Number(field(name)))
+    await call('createTopic', {
+      topic,
+      partitions: number('partitions'),
+      replicationFactor: number('replicas'),
+      configs: configsIn(field('configs')),
+    })
+    location.hash = href(['topics', topic])
+  })
+  return (
+    <Dialog title="Create a topic" onClose={onClose}>
+      <Form submit="Create" action={create}>
+        <Field label="Name">
+          <input name="topic" required autofocus autocomplete="off" />
+        </Field>
+        <div class="topics-pair">
+          <Field label="Partitions">
+            <input name="partitions" type="number" min={1} placeholder="default" />
+          </Field>
+          <Field label="Replication factor">
+            <input name="replicas" type="number" min={1} placeholder="default" />
+          </Field>
+        </div>
+        <Field label="Configurations, one on each line">
+          <textarea name="configs" class="mono" rows={3} placeholder="cleanup.policy=compact" />
+        </Field>
+      </Form>
+    </Dialog>
+  )
+}
+
+type Props = { topic: string; partitions: number; onClose(): void }
+
+export function AddPartitions({ topic, partitions, onClose }: Props) {
+  const add = useAction((field: Fields) =>
+    call('addPartitions', { topic, total: Number(field('total')) }).then(onClose),
+  )
+  return (
+    <Dialog title="Add partitions" onClose={onClose}>
+      <Form submit="Add" action={add}>
+        <p>
+          The topic has {counted(partitions, 'partition')}. With more of them, new records of a key
+          may go to another partition than its old ones. Partitions cannot be removed again.
+        </p>
+        <Field label="Partitions in all">
+          <input name="total" type="number" min={partitions + 1} required autofocus />
+        </Field>
+      </Form>
+    </Dialog>
+  )
+}
+
+export function DeleteTopic({ topic, partitions, onClose }: Props) {
+  const remove = useAction(async (field: Fields) => {
+    if (field('topic').trim() !== topic) throw new Error(`Type ${topic} to delete this topic.`)
+    await call('deleteTopic', { topic })
+    location.hash = href(['topics'])
+  })
+  return (
+    <Dialog title="Delete the topic" onClose={onClose}>
+      <Form submit="Delete for good" kind="danger" action={remove}>
+        <p>
+          This deletes <b>{topic}</b> with its {counted(partitions, 'partition')} and all records.
+          It cannot be undone.
+        </p>
+        <Field label="Type the name of the topic">
+          <input name="topic" required autofocus autocomplete="off" />
+        </Field>
+      </Form>
+    </Dialog>
+  )
+}

@@ -1,0 +1,90 @@
+/** Writes the records of a file. The whole file is checked before its first record is written. */
+import { useState } from 'preact/hooks'
+import { recordTextsIn } from '../../../model/record-file.ts'
+import type { RecordText } from '../../../model/records.ts'
+import { bytes, count, counted } from '../../common/format.ts'
+import { call } from '../../common/source.ts'
+import { Dialog, Field } from '../../components/parts.tsx'
+import { Check } from './bits.tsx'
+import { type Job, JobForm } from './job.tsx'
+
+const FILE_BYTES_MAX = 200_000_000
+const PORTION = { records: 1_000, characters: 250_000 }
+
+type Options = { topic: string; keepsPartitions: boolean; keepsTimestamps: boolean }
+
+function* portionsOf(all: RecordText[]): Generator<RecordText[], void> {
+  let [from, characters] = [0, 0]
+  for (const [index, { text }] of all.entries()) {
+    characters += text.length
+    const isFull = characters >= PORTION.characters || index + 1 - from === PORTION.records
+    if (!isFull && index + 1 < all.length) continue
+    yield all.slice(from, index + 1)
+    from = index + 1
+    characters = 0
+  }
+}
+
+async function recordsIn(file: File | undefined): Promise<RecordText[]> {
+  if (file === undefined) throw new Error('choose a file')
+  if (file.size <= FILE_BYTES_MAX) return recordTextsIn(new Uint8Array(await file.arrayBuffer()))
+  throw new Error(`the file exceeds ${bytes(FILE_BYTES_MAX)}; use samsa produce --from-json`)
+}
+
+async function importFile(file: File | undefined, options: Options, job: Job): Promise<string> {
+  let state = 'Nothing was written'
+  /** @returns the number of records that are done */
+  async function send(all: RecordText[], onlyChecks: boolean): Promise<number> {
+    let done = 0
+    for (const records of portionsOf(all)) {
+      if (job.isStopped()) break
+      const text = `${onlyChecks ? 'Checked' : 'Wrote'} ${count(done)} of ${count(all.length)} records`
+      job.report({ text, done, total: all.length })
+      if (!onlyChecks) {
+        state = `The import stopped after ${counted(done, 'record')}. Some from line ${records[0]?.line} to ${records.at(-1)?.line} may be written, too`
+      }
+      await call('writeRecords', { ...options, records, onlyChecks })
+      done += records.length
+    }
+    return done
+  }
+  try {
+    const all = await recordsIn(file)
+    await send(all, true)
+    const written = await send(all, false)
+    return written === all.length
+      ? `Imported ${counted(written, 'record')}.`
+      : `Stopped after writing ${count(written)} of ${counted(all.length, 'record')}.`
+  } catch (why) {
+    throw new Error(`${state}: ${why instanceof Error ? why.message : why}`)
+  }
+}
+
+export function ImportRecords({ topic, onClose }: { topic: string; onClose(): void }) {
+  const [file, setFile] = useState<File>()
+  const [keepsPartitions, setKeepsPartitions] = useState(false)
+  const [keepsTimestamps, setKeepsTimestamps] = useState(true)
+  const options = { topic, keepsPartitions, keepsTimestamps }
+  return (
+    <Dialog title="Import records" onClose={onClose}>
+      <JobForm submit="Check and import" work={(job) => importFile(file, options, job)}>
+        <p>
+          Choose a file from Export or from <code>samsa consume --json</code>, or your own: lines or
+          an array of records such as <code>{'{"key":"a","value":{"n":1}}'}</code>.
+        </p>
+        <Field label="File">
+          <input
+            type="file"
+            required
+            autofocus
+            onChange={({ currentTarget }) => setFile(currentTarget.files?.[0])}
+          />
+        </Field>
+        <div class="row">
+          <Check label="Keep the partitions" isOn={keepsPartitions} onChange={setKeepsPartitions} />
+          <Check label="Keep the timestamps" isOn={keepsTimestamps} onChange={setKeepsTimestamps} />
+        </div>
+      </JobForm>
+    </Dialog>
+  )
+}

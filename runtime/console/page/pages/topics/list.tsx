@@ -1,0 +1,150 @@
+/** All topics. Names come first; sizes and lag follow by calls of their own, which may fail. */
+import { useState } from 'preact/hooks'
+import type { Reader, TopicFigures, TopicSummary } from '../../../model/topics.ts'
+import { bytes, count, counted } from '../../common/format.ts'
+import { href, setQuery } from '../../common/route.ts'
+import { useCall } from '../../common/use-call.ts'
+import { Badge, Button, Card, Loaded, Page, Stats } from '../../components/parts.tsx'
+import { type Column, Table } from '../../components/table.tsx'
+import {
+  Choice,
+  figure,
+  Health,
+  isLive,
+  NameFilter,
+  parameter,
+  passesNameFilter,
+  repeatFor,
+  Switch,
+} from './bits.tsx'
+import { CreateTopic } from './dialogs.tsx'
+
+type Row = TopicSummary & { figures: TopicFigures | undefined; slowest: Reader | undefined }
+
+const orders: [name: string, title: string, weight: (row: Row) => number][] = [
+  ['', 'By name', () => 0],
+  ['health', 'Unhealthy first', (row) => row.offline * 1e6 + row.underReplicated],
+  ['partitions', 'Most partitions', (row) => row.partitions],
+  ['records', 'Most records', (row) => row.figures?.records ?? -1],
+  ['size', 'Largest first', (row) => row.figures?.bytes ?? -1],
+  ['lag', 'Largest lag', (row) => row.slowest?.lag ?? -1],
+]
+
+const placement: Column<Row>[] = [
+  {
+    title: 'Topic',
+    cell: ({ topic, isInternal }) => (
+      <>
+        <a class="topics-name" href={href(['topics', topic])}>
+          {topic}
+        </a>{' '}
+        {isInternal && <Badge>internal</Badge>}
+      </>
+    ),
+  },
+  { title: 'Health', cell: (row) => <Health summary={row} /> },
+  { title: 'Partitions', isNumber: true, cell: (row) => count(row.partitions) },
+  { title: 'Replicas', isNumber: true, cell: (row) => row.replicationFactor },
+]
+
+const contents: Column<Row>[] = [
+  { title: 'Records', isNumber: true, cell: (row) => figure(row.figures?.records) },
+  { title: 'Size', isNumber: true, cell: (row) => figure(row.figures?.bytes, bytes) },
+  { title: 'Lag', isNumber: true, cell: (row) => figure(row.slowest?.lag) },
+  {
+    title: 'Slowest group',
+    cell: ({ slowest }) => slowest && <a href={href(['groups', slowest.group])}>{slowest.group}</a>,
+  },
+]
+
+const sum = (rows: Row[], of: (row: Row) => number | null | undefined): number | null =>
+  rows.length > 0 && rows.every((row) => typeof of(row) !== 'number')
+    ? null
+    : rows.reduce((total, row) => total + (of(row) ?? 0), 0)
+
+function Totals({ rows }: { rows: Row[] }) {
+  const lacking = sum(rows, (row) => row.underReplicated)
+  const offline = sum(rows, (row) => row.offline)
+  const records = sum(rows, (row) => row.figures?.records)
+  const size = sum(rows, (row) => row.figures?.bytes)
+  const stats = [
+    { label: 'Topics', value: count(rows.length) },
+    { label: 'Partitions', value: figure(sum(rows, (row) => row.partitions)) },
+    { label: 'Under-replicated', value: figure(lacking), tone: lacking ? 'pending' : undefined },
+    { label: 'Offline', value: figure(offline), tone: offline ? 'bad' : undefined },
+    { label: 'Records', value: figure(records) },
+    { label: 'Size', value: figure(size, bytes) },
+  ] as const
+  return <Stats stats={stats.slice(0, isLive() ? undefined : 4)} />
+}
+
+const Controls = () => (
+  <>
+    <Switch name="internal" label="Internal topics" />
+    <NameFilter label="Filter topics" />
+    <Choice
+      label="Order"
+      value={parameter('order')}
+      options={orders.map(([name, title]) => [name, title])}
+      onChange={(order) => setQuery({ order })}
+    />
+  </>
+)
+
+const byTopic = <T extends { topic: string }>(all: T[] = []) =>
+  new Map(all.map((each) => [each.topic, each]))
+
+export function TopicList() {
+  const [isCreating, setCreating] = useState(false)
+  const list = useCall('topicList', {}, { everyMs: 3_000 })
+  const partitions = list.answer?.reduce((total, topic) => total + topic.partitions, 0) ?? 0
+  const further = isLive() && list.answer ? {} : null
+  const figures = useCall('topicFigures', further, repeatFor(partitions))
+  const readers = useCall('topicReaders', further, repeatFor(partitions + 1_000))
+  const [figuresOf, slowestOf] = [byTopic(figures.answer), byTopic(readers.answer?.readers)]
+  const all = (list.answer ?? [])
+    .filter(({ isInternal }) => !isInternal || parameter('internal') !== '')
+    .map((one) => ({
+      ...one,
+      figures: figuresOf.get(one.topic),
+      slowest: slowestOf.get(one.topic),
+    }))
+  const weight = orders.find(([name]) => name === parameter('order'))?.[2] ?? (() => 0)
+  const rows = all
+    .filter((row) => passesNameFilter(row.topic))
+    .sort((a, b) => weight(b) - weight(a))
+  const isLagPartial = readers.error !== undefined || readers.answer?.isComplete === false
+  const create = (
+    <Button kind="primary" onClick={() => setCreating(true)}>
+      Create a topic
+    </Button>
+  )
+  return (
+    <Page title="Topics" about="Partitions, records and readers." actions={isLive() && create}>
+      <Totals rows={all} />
+      <Card
+        title={
+          rows.length < all.length
+            ? `${count(rows.length)} of ${counted(all.length, 'topic')}`
+            : 'All topics'
+        }
+        hint={isLagPartial && 'The lag of some groups is not known.'}
+        actions={<Controls />}
+        isFlush
+      >
+        <Loaded asked={list}>
+          {() => (
+            <Table
+              label="Topics"
+              columns={isLive() ? [...placement, ...contents] : placement}
+              rows={rows}
+              keyOf={({ topic }) => topic}
+              empty={all.length > 0 ? 'No topic has such a name.' : 'There are no topics yet.'}
+            />
+          )}
+        </Loaded>
+      </Card>
+      {isCreating && <CreateTopic onClose={() => setCreating(false)} />}
+    </Page>
+  )
+}

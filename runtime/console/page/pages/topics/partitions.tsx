@@ -1,0 +1,102 @@
+/** The partitions of a topic, with their replicas and offsets. */
+import { useState } from 'preact/hooks'
+import { recordsIn, type TopicDetail, type TopicPartition } from '../../../model/topics.ts'
+import { bytes, count } from '../../common/format.ts'
+import { href } from '../../common/route.ts'
+import { Badge, Button, Card } from '../../components/parts.tsx'
+import { type Column, Table } from '../../components/table.tsx'
+import { recordsHref } from './address.ts'
+import { figure, isLive } from './bits.tsx'
+import { AddPartitions } from './dialogs.tsx'
+
+function Replicas({ topic, row }: { topic: string; row: TopicPartition }) {
+  const { partition, leader, replicas, isr } = row
+  return (
+    <span class="topics-links">
+      {replicas.map((node) => {
+        const role = node === leader ? 'leader' : isr.includes(node) ? 'follower' : 'bad'
+        const title = { leader: 'leads', follower: 'is in sync', bad: 'is out of sync' }[role]
+        return (
+          <a
+            key={node}
+            class={`topics-replica tone-${role}`}
+            href={href(['charts', 'replica'], { node, topic, partition })}
+            title={`Broker ${node} ${title}. Open the chart of its replica.`}
+            aria-label={`Broker ${node} ${title}`}
+          >
+            {node}
+          </a>
+        )
+      })}
+    </span>
+  )
+}
+
+const offsets: Column<TopicPartition>[] = [
+  { title: 'First offset', isNumber: true, cell: ({ begin }) => figure(begin) },
+  {
+    title: 'End offset',
+    isNumber: true,
+    cell: ({ stable, end }) => (
+      <>
+        {stable !== null && end !== null && stable < end && (
+          <Badge tone="pending">open transaction from {count(stable)}</Badge>
+        )}{' '}
+        {figure(end)}
+      </>
+    ),
+  },
+  { title: 'Records', isNumber: true, cell: (row) => figure(recordsIn(row)) },
+  { title: 'Size', isNumber: true, cell: (row) => figure(row.bytes, bytes) },
+]
+
+const columnsOf = (topic: string): Column<TopicPartition>[] => [
+  { title: 'Partition', cell: ({ partition }) => partition },
+  { title: 'Leader', cell: ({ leader }) => leader ?? <Badge tone="bad">offline</Badge> },
+  { title: 'Replicas', cell: (row) => <Replicas topic={topic} row={row} /> },
+  { title: 'ISR', cell: ({ isr }) => isr.join(', ') || '–' },
+  ...(isLive() ? offsets : []),
+  {
+    title: 'Show',
+    cell: ({ partition }) => (
+      <span class="topics-links topics-apart">
+        {isLive() && (
+          <a
+            href={recordsHref(topic, { field: 'partition', operator: 'is', value: `${partition}` })}
+          >
+            Records
+          </a>
+        )}
+        <a href={href(['charts', 'replica'], { topic, partition })}>Charts</a>
+        <a href={href(['follow'], { topic, partition })}>Follow a record</a>
+      </span>
+    ),
+  },
+]
+
+type Props = { topic: string; detail: TopicDetail; onChange(): void }
+
+export function Partitions({ topic, detail: { isInternal, partitions }, onChange }: Props) {
+  const [isAdding, setAdding] = useState(false)
+  function onClose(): void {
+    setAdding(false)
+    onChange()
+  }
+  const add = (
+    <Button isSmall onClick={() => setAdding(true)}>
+      Add partitions
+    </Button>
+  )
+  return (
+    <Card title="Partitions" actions={isLive() && !isInternal && add} isFlush>
+      <Table
+        label="Partitions of the topic"
+        columns={columnsOf(topic)}
+        rows={partitions}
+        keyOf={({ partition }) => partition}
+        empty="The topic has no partitions yet."
+      />
+      {isAdding && <AddPartitions topic={topic} partitions={partitions.length} onClose={onClose} />}
+    </Card>
+  )
+}

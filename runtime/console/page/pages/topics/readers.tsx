@@ -1,0 +1,37 @@
+/** The groups that read a topic. */
+import { count } from '../../common/format.ts'
+import { href } from '../../common/route.ts'
+import { useCall } from '../../common/use-call.ts'
+import { Badge, Card, Loaded, type Tone } from '../../components/parts.tsx'
+import { Table } from '../../components/table.tsx'
+
+const toneOf = (state: string): Tone =>
+  state === 'Stable' ? 'good' : state === 'Empty' ? 'neutral' : 'pending'
+
+export function Readers({ topic }: { topic: string }) {
+  const asked = useCall('topicReaders', { topic }, { everyMs: 5_000 })
+  const hint = asked.answer?.isComplete === false && 'Some groups or partitions could not be read.'
+  return (
+    <Card title="Groups that read this topic" hint={hint} isFlush>
+      <Loaded asked={asked}>
+        {({ readers }) => (
+          <Table
+            label="Groups of the topic"
+            rows={readers}
+            keyOf={({ group }) => group}
+            empty="A group appears here when it has a member or a committed offset in this topic."
+            columns={[
+              {
+                title: 'Group',
+                cell: ({ group }) => <a href={href(['groups', group])}>{group}</a>,
+              },
+              { title: 'Type', cell: ({ type }) => type },
+              { title: 'State', cell: ({ state }) => <Badge tone={toneOf(state)}>{state}</Badge> },
+              { title: 'Lag', isNumber: true, cell: ({ lag }) => count(lag) },
+            ]}
+          />
+        )}
+      </Loaded>
+    </Card>
+  )
+}

@@ -1,0 +1,146 @@
+/** The records of a topic: the search, its results, and the chosen record beside them. */
+import { useState } from 'preact/hooks'
+import type { ListedRecord, Preview, Search } from '../../../model/records.ts'
+import { bytes, count, counted } from '../../common/format.ts'
+import { setQuery } from '../../common/route.ts'
+import { Button, Card, Notice, Problem } from '../../components/parts.tsx'
+import { type Column, Table } from '../../components/table.tsx'
+import { keyOf, placeInAddress, searchInAddress } from './address.ts'
+import { parameter } from './bits.tsx'
+import { dateTime } from './content.ts'
+import { RecordDetail, Transaction } from './detail.tsx'
+import { ExportRecords } from './export.tsx'
+import { FilterBar } from './filter-bar.tsx'
+import { type Searching, useSearch } from './searching.ts'
+
+function Cell({ preview, ifNull }: { preview: Preview; ifNull: string }) {
+  if (preview === null) return <i class="muted">{ifNull}</i>
+  const { text, isBinary, isCut } = preview
+  if (preview.bytes === 0) return <i class="muted">empty</i>
+  return (
+    <code>
+      {isBinary && <span class="topics-tag">hex</span>}
+      {isBinary ? text.replace(/../g, '$& ') : text}
+      {isCut && '…'}
+    </code>
+  )
+}
+
+/** The date is hidden where the list is narrow. */
+function Time({ ms }: { ms: number }) {
+  const text = dateTime(ms)
+  const at = text.indexOf(' ') + 1
+  return (
+    <span class="muted">
+      <span class="topics-date">{text.slice(0, at)}</span>
+      {text.slice(at)}
+    </span>
+  )
+}
+
+const columns: Column<ListedRecord>[] = [
+  { title: 'Time', cell: ({ timestamp }) => <Time ms={timestamp} /> },
+  { title: 'Partition', isNumber: true, cell: ({ partition }) => partition },
+  { title: 'Offset', isNumber: true, cell: ({ offset }) => offset },
+  { title: 'Status', cell: (record) => <Transaction record={record} /> },
+  { title: 'Key', cell: ({ key }) => <Cell preview={key} ifNull="null" /> },
+  { title: 'Value', cell: ({ value }) => <Cell preview={value} ifNull="null (tombstone)" /> },
+  { title: 'Size', isNumber: true, cell: ({ value }) => value && bytes(value.bytes) },
+]
+
+function Progress({ searching, search }: { searching: Searching; search: Search }) {
+  const { records, rest, offsets, offsetsLeft, bytes: read } = searching.results.value
+  const phase = searching.phase.value
+  const isComplete = rest?.length === 0
+  const further = search.order === 'newest' ? 'Load older records' : 'Load newer records'
+  const ending = {
+    searching: 'Searching…',
+    spent: 'The search has used its budget.',
+    cancelled: 'The search was stopped.',
+    resting: '',
+  }[phase]
+  function more(): void {
+    // The tail would drop the older pages as soon as many records arrive.
+    if (rest !== undefined) setQuery({ paused: 1 })
+    searching.more()
+  }
+  return (
+    <div class="row topics-foot">
+      <progress
+        aria-label="Offsets searched"
+        max={offsets || 1}
+        value={isComplete ? offsets || 1 : offsets - offsetsLeft}
+      />
+      <span class="muted">
+        {counted(records.length, 'record')} from {count(offsets - offsetsLeft)} of{' '}
+        {counted(offsets, 'offset')}, {bytes(read)} read. {ending}
+      </span>
+      {!isComplete && (
+        <Button isSmall onClick={phase === 'searching' ? searching.cancel : more}>
+          {phase === 'searching' ? 'Cancel' : phase === 'resting' ? further : 'Continue'}
+        </Button>
+      )}
+    </div>
+  )
+}
+
+function emptyText({ results, phase }: Searching, { filters }: Search): string {
+  if (phase.value === 'searching') return 'Searching…'
+  if (results.value.rest?.length !== 0) return 'No record was found so far.'
+  return filters.length > 0 || results.value.offsets > 0
+    ? 'No record passes the filters.'
+    : 'This topic has no records. Produce one here or with your client.'
+}
+
+export function Records({ topic, isInternal }: { topic: string; isInternal: boolean }) {
+  const search = searchInAddress(topic)
+  const isTailing = search.order === 'newest' && parameter('paused') === ''
+  const searching = useSearch(search, isTailing)
+  const [isExporting, setExporting] = useState(false)
+  const { records, warnings } = searching.results.value
+  const place = placeInAddress()
+  const actions = (
+    <>
+      {search.order === 'newest' && (
+        <Button isSmall onClick={() => setQuery({ paused: isTailing ? 1 : undefined })}>
+          {isTailing ? 'Pause' : 'Resume'}
+        </Button>
+      )}
+      <Button isSmall onClick={searching.restart}>
+        Refresh
+      </Button>
+      <Button isSmall onClick={() => setExporting(true)}>
+        Export
+      </Button>
+    </>
+  )
+  const hint = isTailing && <span class="topics-live">New records appear as they arrive.</span>
+  return (
+    <div class={`topics-records ${place ? 'has-detail' : ''} ${isInternal ? 'is-decoded' : ''}`}>
+      <Card title="Records" hint={hint} actions={actions} isFlush>
+        <FilterBar />
+        <div class="topics-notices">
+          <Problem error={searching.error.value} />
+          {warnings.map((warning) => (
+            <Notice key={warning} tone="pending">
+              {warning}
+            </Notice>
+          ))}
+        </div>
+        <Table
+          label="Records"
+          columns={columns}
+          rows={records}
+          keyOf={keyOf}
+          visibleRows={14}
+          selectedKey={place && keyOf(place)}
+          onSelect={(record) => setQuery({ record: keyOf(record) })}
+          empty={emptyText(searching, search)}
+        />
+        <Progress searching={searching} search={search} />
+      </Card>
+      {place && <RecordDetail key={keyOf(place)} topic={topic} place={place} />}
+      {isExporting && <ExportRecords search={search} onClose={() => setExporting(false)} />}
+    </div>
+  )
+}

@@ -1,0 +1,184 @@
+/** Runs a search slice by slice, and adds the records that arrive later. */
+import { signal } from '@preact/signals'
+import { useEffect, useMemo } from 'preact/hooks'
+import type {
+  Filter,
+  ListedRecord,
+  Place,
+  Remainder,
+  Search,
+  SearchInput,
+  Slice,
+} from '../../../model/records.ts'
+import { call } from '../../common/source.ts'
+
+const PAGE = 100
+/** A search stops after this much work, until the user continues it. */
+const BUDGET = { ms: 15_000, bytes: 256_000_000 }
+const POLL_MS = 500
+/** The tail begins anew with the newest page when its list is this long. */
+const TAILED_MAX = 2_000
+const WATCHED_TRANSACTIONS = 5
+
+export type Results = {
+  records: ListedRecord[]
+  /** Undefined until the first slice has arrived. */
+  rest: Remainder[] | undefined
+  ends: Place[]
+  offsets: number
+  offsetsLeft: number
+  bytes: number
+  warnings: string[]
+}
+
+export type Phase = 'searching' | 'resting' | 'spent' | 'cancelled'
+
+const none: Results = {
+  records: [],
+  rest: undefined,
+  ends: [],
+  offsets: 0,
+  offsetsLeft: 0,
+  bytes: 0,
+  warnings: [],
+}
+
+const continued = (last: Results, slice: Slice<ListedRecord>): Results => ({
+  records: [...last.records, ...slice.found],
+  rest: slice.rest,
+  ends: last.rest ? last.ends : slice.ends,
+  offsets: last.rest ? last.offsets : slice.offsetsBefore,
+  offsetsLeft: slice.offsetsLeft,
+  bytes: last.bytes + slice.bytes,
+  warnings: [...new Set([...last.warnings, ...slice.warnings])].slice(0, 10),
+})
+
+/** A partition without a leader keeps its old end, so that its records do not come twice. */
+const prepended = (last: Results, fresh: Results): Results => ({
+  ...last,
+  records: [...fresh.records, ...last.records],
+  ends: [...new Map([...last.ends, ...fresh.ends].map((end) => [end.partition, end])).values()],
+  offsets: last.offsets + fresh.offsets,
+  bytes: last.bytes + fresh.bytes,
+})
+
+/** Searches until a page is full. @returns whether the budget ended it before that */
+async function searchPage(
+  input: Omit<SearchInput, 'limit'>,
+  abort: AbortSignal,
+  onSlice: (slice: Slice<ListedRecord>) => void,
+): Promise<boolean> {
+  const used = { records: 0, ms: 0, bytes: 0 }
+  for (let { rest } = input; used.ms < BUDGET.ms && used.bytes < BUDGET.bytes; ) {
+    const slice = await call('searchRecords', { ...input, rest, limit: PAGE - used.records }, abort)
+    abort.throwIfAborted()
+    onSlice(slice)
+    rest = slice.rest
+    used.records += slice.found.length
+    used.ms += slice.ms
+    used.bytes += slice.bytes
+    if (rest.length === 0 || used.records >= PAGE) return false
+  }
+  return true
+}
+
+/** Whether the transaction of a listed record has ended, or the topic was created anew. */
+async function isOutdated(search: Search, last: Results, ends: Place[], abort: AbortSignal) {
+  const now = new Map(ends.map(({ partition, offset }) => [partition, offset]))
+  if (last.ends.some(({ partition, offset }) => offset > (now.get(partition) ?? offset)))
+    return true
+  const open = last.records.filter(({ outcome }) => outcome === 'open')
+  const oldest = new Map(open.map((record) => [`${record.partition} ${record.producerId}`, record]))
+  for (const record of [...oldest.values()].slice(-WATCHED_TRANSACTIONS)) {
+    const filters = (['partition', 'offset'] as const).map(
+      (field): Filter => ({ field, operator: 'is', value: String(record[field]) }),
+    )
+    const { found } = await call('searchRecords', { ...search, filters, limit: 1 }, abort)
+    if (found[0]?.outcome !== 'open') return true
+  }
+  return false
+}
+
+function createSearch(search: Search) {
+  const results = signal(none)
+  const phase = signal<Phase>('searching')
+  const error = signal<Error | undefined>(undefined)
+  let running = new AbortController()
+
+  /** The old records stay until the first slice replaces them. */
+  async function run(from: Results): Promise<void> {
+    running.abort()
+    running = new AbortController()
+    const abort = running.signal
+    phase.value = 'searching'
+    let last = from
+    try {
+      const isSpent = await searchPage({ ...search, rest: from.rest }, abort, (slice) => {
+        last = continued(last, slice)
+        results.value = last
+        error.value = undefined
+      })
+      phase.value = isSpent ? 'spent' : 'resting'
+    } catch (why) {
+      if (abort.aborted) return
+      error.value = why as Error
+      phase.value = 'cancelled'
+    }
+  }
+
+  /** If more records have come than fit a page, the search begins anew, so the list never has a gap. */
+  async function poll(abort: AbortSignal): Promise<void> {
+    const last = results.value
+    if (phase.value === 'searching' || last.rest === undefined) return
+    let fresh = none
+    await searchPage({ ...search, after: last.ends }, abort, (slice) => {
+      fresh = continued(fresh, slice)
+    })
+    const isTooLong = fresh.records.length > 0 && last.records.length > TAILED_MAX
+    const beginsAnew =
+      fresh.offsetsLeft > 0 || isTooLong || (await isOutdated(search, last, fresh.ends, abort))
+    if (results.value !== last || phase.peek() === 'searching') return
+    if (beginsAnew) return run(none)
+    results.value = prepended(last, fresh)
+    error.value = undefined
+  }
+
+  return {
+    results,
+    phase,
+    error,
+    poll,
+    restart: () => void run(none),
+    more: () => void run(results.value),
+    cancel(): void {
+      running.abort()
+      phase.value = 'cancelled'
+    },
+  }
+}
+
+export type Searching = ReturnType<typeof createSearch>
+
+async function tail(searching: Searching, abort: AbortSignal): Promise<void> {
+  while (!abort.aborted) {
+    await new Promise((resolve) => setTimeout(resolve, POLL_MS))
+    if (document.hidden || abort.aborted) continue
+    await searching.poll(abort).catch((why: Error) => {
+      if (!abort.aborted) searching.error.value = why
+    })
+  }
+}
+
+export function useSearch(search: Search, isTailing: boolean): Searching {
+  const searching = useMemo(() => createSearch(search), [JSON.stringify(search)])
+  useEffect(() => {
+    searching.restart()
+    return searching.cancel
+  }, [searching])
+  useEffect(() => {
+    const left = new AbortController()
+    if (isTailing) void tail(searching, left.signal)
+    return () => left.abort()
+  }, [searching, isTailing])
+  return searching
+}

@@ -1,0 +1,173 @@
+/** The form that produces a record, or sends one again. Bytes that the user does not edit stay exact. */
+import { useState } from 'preact/hooks'
+import type { Place, WholeRecord } from '../../../model/records.ts'
+import { href } from '../../common/route.ts'
+import { call } from '../../common/source.ts'
+import { useAction, useCall } from '../../common/use-call.ts'
+import { Button, Dialog, Field, Notice } from '../../components/parts.tsx'
+import { keyOf } from './address.ts'
+import { Choice, type Fields, Form } from './bits.tsx'
+import { base64Of, type Draft, draftOf } from './content.ts'
+
+type Header = { name: string; value: Draft }
+type RecordDraft = { key: Draft; value: Draft; headers: Header[] }
+
+const emptyText: Draft = { form: 'text', text: '' }
+
+type DraftProps = { label: string; draft: Draft; rows?: number; onChange(draft: Draft): void }
+
+function DraftInput({ label, draft, rows = 1, onChange }: DraftProps) {
+  const isNull = draft.form === 'null'
+  const ofNull = label === 'Value' ? 'Tombstone' : 'Null'
+  return (
+    <div class="topics-draft">
+      <textarea
+        class="mono"
+        aria-label={label}
+        rows={rows}
+        spellcheck={false}
+        placeholder={isNull ? 'null' : 'empty'}
+        value={isNull ? '' : draft.text}
+        onInput={({ currentTarget }) =>
+          onChange({ form: isNull ? 'text' : draft.form, text: currentTarget.value })
+        }
+      />
+      <Choice
+        label={`Form of ${label.toLowerCase()}`}
+        value={draft.form}
+        options={[
+          ['text', 'Text'],
+          ['hex', 'Hex'],
+          ['base64', 'Base64'],
+          ['null', ofNull],
+        ]}
+        onChange={(form) => onChange({ ...draft, form })}
+      />
+    </div>
+  )
+}
+
+function HeaderInputs({ headers, onChange }: { headers: Header[]; onChange(all: Header[]): void }) {
+  return (
+    <div class="field topics-headers">
+      <span>Headers</span>
+      {headers.map(({ name, value }, index) => (
+        <div key={index} class="topics-header">
+          <input
+            class="mono"
+            aria-label={`Name of header ${index + 1}`}
+            placeholder="name"
+            value={name}
+            onInput={({ currentTarget }) =>
+              onChange(headers.with(index, { name: currentTarget.value, value }))
+            }
+          />
+          <DraftInput
+            label={`Header ${index + 1}`}
+            draft={value}
+            onChange={(to) => onChange(headers.with(index, { name, value: to }))}
+          />
+          <Button
+            aria-label={`Remove header ${index + 1}`}
+            onClick={() => onChange(headers.toSpliced(index, 1))}
+          >
+            ×
+          </Button>
+        </div>
+      ))}
+      <Button isSmall onClick={() => onChange([...headers, { name: '', value: emptyText }])}>
+        Add a header
+      </Button>
+    </div>
+  )
+}
+
+/** The line that `samsa produce --from-json` would read. */
+function lineOf({ key, value, headers }: RecordDraft, partition: string): string {
+  const byName = new Map<string, (string | null)[]>()
+  for (const header of headers) {
+    const content = base64Of(header.value, `The header ${header.name}`)
+    byName.set(header.name, [...(byName.get(header.name) ?? []), content])
+  }
+  return JSON.stringify({
+    keyBase64: base64Of(key, 'The key'),
+    valueBase64: base64Of(value, 'The value'),
+    headersBase64: Object.fromEntries(byName),
+    partition: partition === '' ? undefined : Number(partition),
+  })
+}
+
+const draftLike = (record: WholeRecord | undefined): RecordDraft => ({
+  key: draftOf(record?.key ?? null),
+  value: record ? draftOf(record.value) : emptyText,
+  headers: record?.headers.map(({ name, value }) => ({ name, value: draftOf(value) })) ?? [],
+})
+
+function Destination({ topic }: { topic: string }) {
+  const { answer: topics = [] } = useCall('topicList', {})
+  return (
+    <div class="topics-pair">
+      <Field label="Topic">
+        <input name="topic" list="topics-names" required autocomplete="off" defaultValue={topic} />
+      </Field>
+      <Field label="Partition">
+        <input name="partition" type="number" min={0} placeholder="chosen by the key" />
+      </Field>
+      <datalist id="topics-names">
+        {topics.map((each) => !each.isInternal && <option key={each.topic} value={each.topic} />)}
+      </datalist>
+    </div>
+  )
+}
+
+type Props = { topic: string; like?: WholeRecord | undefined; onClose(): void }
+
+export function SendRecord({ topic, like, onClose }: Props) {
+  const [draft, setDraft] = useState(() => draftLike(like))
+  const [sent, setSent] = useState<Place & { topic: string }>()
+  const change = (changes: Partial<RecordDraft>) => setDraft((last) => ({ ...last, ...changes }))
+  const send = useAction(async (field: Fields) => {
+    setSent(undefined)
+    const target = field('topic').trim()
+    const { last } = await call('writeRecords', {
+      topic: target,
+      records: [{ text: lineOf(draft, field('partition')) }],
+      keepsPartitions: true,
+      keepsTimestamps: false,
+      onlyChecks: false,
+    })
+    if (last !== null) setSent({ topic: target, ...last })
+  })
+  return (
+    <Dialog title={like ? 'Send the record again' : 'Produce a record'} onClose={onClose}>
+      <Form submit="Send" action={send}>
+        <Destination topic={topic} />
+        <div class="field">
+          <span>Key</span>
+          <DraftInput label="Key" draft={draft.key} onChange={(key) => change({ key })} />
+        </div>
+        <div class="field">
+          <span>Value</span>
+          <DraftInput
+            label="Value"
+            rows={7}
+            draft={draft.value}
+            onChange={(value) => change({ value })}
+          />
+        </div>
+        <HeaderInputs headers={draft.headers} onChange={(headers) => change({ headers })} />
+        {sent && (
+          <Notice tone="good">
+            <p>
+              The record is in {sent.topic}, at{' '}
+              <a href={href(['topics', sent.topic], { record: keyOf(sent) })} onClick={onClose}>
+                partition {sent.partition}, offset {sent.offset}
+              </a>
+              .
+            </p>
+          </Notice>
+        )}
+      </Form>
+    </Dialog>
+  )
+}

@@ -1,0 +1,100 @@
+/** One topic: its figures, and the tabs with its records, partitions, configuration and groups. */
+import { useState } from 'preact/hooks'
+import { recordsIn, summaryOf, type TopicDetail, totalOf } from '../../../model/topics.ts'
+import { bytes, counted } from '../../common/format.ts'
+import { href } from '../../common/route.ts'
+import { useCall } from '../../common/use-call.ts'
+import { Button, Loaded, Notice, Page, Tabs } from '../../components/parts.tsx'
+import { Health, isLive } from './bits.tsx'
+import { Configs } from './configs.tsx'
+import { DeleteTopic } from './dialogs.tsx'
+import { ImportRecords } from './import.tsx'
+import { Partitions } from './partitions.tsx'
+import { Readers } from './readers.tsx'
+import { Records } from './records.tsx'
+import { SendRecord } from './send.tsx'
+
+const tabs = {
+  records: 'Records',
+  partitions: 'Partitions',
+  configuration: 'Configuration',
+  groups: 'Groups',
+}
+
+function About({ topic, detail }: { topic: string; detail: TopicDetail }) {
+  const { isInternal, partitions } = detail
+  const summary = summaryOf(topic, isInternal, partitions)
+  const records = totalOf(partitions.map(recordsIn))
+  const size = totalOf(partitions.map((partition) => partition.bytes))
+  const facts = [
+    counted(summary.partitions, 'partition'),
+    `${counted(summary.replicationFactor, 'replica')} each`,
+    records !== null && counted(records, 'record'),
+    size !== null && bytes(size),
+  ]
+  return (
+    <span class="row">
+      {facts.filter(Boolean).join(' · ')} <Health summary={summary} />
+    </span>
+  )
+}
+
+export function TopicPage({ topic, tab }: { topic: string; tab: string | undefined }) {
+  const asked = useCall('topicDetail', { topic }, { everyMs: 2_000 })
+  const [dialog, setDialog] = useState<'send' | 'import' | 'delete'>()
+  const detail = asked.answer
+  const usual = isLive() ? 'records' : 'partitions'
+  const current = tab !== undefined && Object.hasOwn(tabs, tab) ? tab : usual
+  function onClose(): void {
+    setDialog(undefined)
+    asked.again()
+  }
+  const actions = isLive() && detail?.isInternal === false && (
+    <>
+      <Button kind="danger" onClick={() => setDialog('delete')}>
+        Delete
+      </Button>
+      <Button onClick={() => setDialog('import')}>Import</Button>
+      <Button kind="primary" onClick={() => setDialog('send')}>
+        Produce
+      </Button>
+    </>
+  )
+  function content(known: TopicDetail) {
+    if (current === 'partitions') {
+      return <Partitions topic={topic} detail={known} onChange={asked.again} />
+    }
+    if (!isLive()) {
+      return <Notice>A trace has no records, configurations or committed offsets.</Notice>
+    }
+    if (current === 'configuration') return <Configs topic={topic} />
+    return current === 'groups' ? (
+      <Readers topic={topic} />
+    ) : (
+      <Records topic={topic} isInternal={known.isInternal} />
+    )
+  }
+  return (
+    <Page
+      title={topic}
+      parent={{ title: 'Topics', href: href(['topics']) }}
+      about={detail && <About topic={topic} detail={detail} />}
+      actions={actions}
+    >
+      <Tabs
+        label="Views of the topic"
+        tabs={Object.entries(tabs).map(([name, title]) => ({
+          title,
+          href: href(['topics', topic, name]),
+          isCurrent: name === current,
+        }))}
+      />
+      <Loaded asked={asked}>{content}</Loaded>
+      {dialog === 'send' && <SendRecord topic={topic} onClose={onClose} />}
+      {dialog === 'import' && <ImportRecords topic={topic} onClose={onClose} />}
+      {dialog === 'delete' && (
+        <DeleteTopic topic={topic} partitions={detail?.partitions.length ?? 0} onClose={onClose} />
+      )}
+    </Page>
+  )
+}
