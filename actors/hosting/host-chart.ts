@@ -17,7 +17,8 @@ import {
 } from 'xstate'
 import { present } from '../common/invariant.ts'
 import type { Clock } from '../ports/clock.ts'
-import type { Entity, Transitions } from './transitions.ts'
+import type { Entity } from './census.ts'
+import type { Transitions } from './transitions.ts'
 
 export type ChartPorts = {
   clock: Clock
@@ -83,7 +84,10 @@ export class HostedActor<Chart extends AnyStateMachine> extends Actor<Chart> {
   }
 
   override start(): this {
-    if (!this.isSilent) report(this, INIT, undefined, this.getSnapshot())
+    if (!this.isSilent) {
+      this.host.ports.transitions?.census.add(this)
+      report(this, INIT, undefined, this.getSnapshot())
+    }
     this.isSilent = false
     return super.start()
   }

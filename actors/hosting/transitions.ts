@@ -5,12 +5,7 @@
 import type { AnyStateMachine, InspectionEvent, StateValue } from 'xstate'
 import type { Clock } from '../ports/clock.ts'
 import type { Logger } from '../ports/logger.ts'
-
-/**
- * Identifies the subject of a chart by Kafka's names, such as `{ topic, partition }` or
- * `{ groupId, memberId }`. It is empty if a node runs the chart only once.
- */
-export type Entity = Readonly<Record<string, string | number>>
+import { type Census, createCensus, type Entity } from './census.ts'
 
 /**
  * One event that a chart has handled, as plain JSON. `from` and `to` may be equal. If the records of
@@ -62,6 +57,7 @@ export type Transitions = {
   readonly hasListeners: boolean
   /** Hosted actors report by themselves. Only a chart that runs as a generated table calls this. */
   report(chart: AnyStateMachine, report: Report): void
+  readonly census: Census
   /** Gets XState's own events of every actor: the `inspect` option of `startCluster`. */
   readonly inspect: ((event: InspectionEvent) => void) | undefined
 }
@@ -105,6 +101,7 @@ export function createTransitions({ node, clock, log, inspect }: Ports): Transit
 
   const transitions = {
     inspect,
+    census: createCensus(),
     hasListeners: false,
     listen(listener: TransitionListener, wants?: TransitionFilter) {
       const listening = { listener, wants }

@@ -32,6 +32,7 @@ export type ReplicaEffects = {
 type Ports = {
   clock: Clock
   find(of: { topicId: string; partition: number }): Partition | undefined
+  rows(): Iterable<Partition>
   effects: ReplicaEffects
   halt(why: unknown): void
   transitions?: Transitions | undefined
@@ -80,6 +81,11 @@ export function hostReplicaCharts(ports: Ports): ReplicaCharts {
       unexpected: ({ event, context }) =>
         invariant(false, 'X1: no replica event is dropped in silence', { ...context, event }),
     },
+  })
+
+  ports.transitions?.census.offer('replica', function* () {
+    for (const { topic, partition, value } of ports.rows())
+      yield { entity: { topic, partition }, state: value }
   })
 
   function wake(partition: Partition) {

@@ -109,6 +109,7 @@ export function createReplicas(ports: ReplicaPorts): Replicas {
   const charts = hostReplicaCharts({
     clock,
     find,
+    rows,
     halt,
     effects: {
       beginLeading: (partition) => leading.beginLeading(partition),

@@ -5,10 +5,11 @@
 import { type SharePartitionEvent, sharePartition } from '../../machines/share-partition.ts'
 import { invariant, present } from '../common/invariant.ts'
 import type { Persister } from '../coordinators/share-state/types.ts'
+import type { Standing } from '../hosting/census.ts'
 import { hostChart } from '../hosting/host-chart.ts'
 import { leaderLog, type Partition } from '../replica/partition.ts'
 import { archive } from './deliveries.ts'
-import { ACQUIRED, ARCHIVING, restored } from './in-flight.ts'
+import { ACQUIRED, ARCHIVING, nameOf, restored } from './in-flight.ts'
 import { checkLeadership, coordinatorFailure, hasEnded, readable, supersede } from './partition.ts'
 import { firstStartOffset, settingsReader } from './settings.ts'
 import type { PartitionId, SessionEntry, SharePartition, SharePorts } from './types.ts'
@@ -21,6 +22,8 @@ const idOf = (groupId: string, { topicId, partition }: PartitionId) =>
 
 export function hostSharePartitions(ports: SharePorts) {
   const shares = new Map<string, SharePartition>()
+
+  ports.transitions?.census.offer('shareRecord', () => recordsIn(shares.values()))
 
   function find(groupId: string, of: PartitionId): SharePartition | undefined {
     const share = shares.get(idOf(groupId, of))
@@ -40,6 +43,18 @@ export function hostSharePartitions(ports: SharePorts) {
     unloadAll(): void {
       for (const share of [...shares.values()]) supersede(share)
     },
+  }
+}
+
+/** The records in flight. Neighbours in the same state are one entity. */
+function* recordsIn(shares: Iterable<SharePartition>): Iterable<Standing> {
+  for (const { key, replica, flight } of shares) {
+    const of = { groupId: key.groupId, topic: replica.topic, partition: replica.partition }
+    // The spans may be split or joined while the reader pauses.
+    yield* flight.spans.map(({ firstOffset, lastOffset, state }) => ({
+      entity: { ...of, firstOffset, lastOffset },
+      state: nameOf(state),
+    }))
   }
 }
 

@@ -7,10 +7,20 @@ export const ANY_STATE = 'anyState'
 /** The guard of a transition that is taken when the guards before it do not hold. */
 export const ELSE = 'else'
 
+/** If the chart starts by choosing among more states, words name them instead of arrows. */
+const STARTS_MAX = 3
+
 export type Box = AnyStateNode | typeof START | typeof ANY_STATE
 
 /** `to` is a child of the level, or a state outside it. `event` and `guard` may be empty. */
-export type Arrow = { from: Box; to: AnyStateNode; event: string; guard: string }
+export type Arrow = {
+  from: Box
+  to: AnyStateNode
+  event: string
+  guard: string
+  /** Absent on the arrow to the initial state. */
+  transition?: AnyTransitionDefinition
+}
 
 export function arrowsIn(level: AnyStateNode): Arrow[] {
   const [initial] = level.initial.target
@@ -38,13 +48,21 @@ export function arrowsIn(level: AnyStateNode): Arrow[] {
         to: childAround(target) ?? target,
         event: eventOf(transition),
         guard: guardOf(transition),
+        transition,
       })),
     ),
   )
   return initial ? [{ from: START, to: initial, event: '', guard: '' }, ...arrows] : arrows
 }
 
-function guardOf(transition: AnyTransitionDefinition): string {
+/** The arrows by which the initial state chooses another one, if they are too many to draw. */
+export function crowdedStarts(level: AnyStateNode, arrows: Arrow[]): Arrow[] {
+  const [initial] = level.initial.target
+  const starts = arrows.filter(({ from, event }) => from === initial && event === 'always')
+  return starts.length > STARTS_MAX ? starts.filter(({ guard }) => guard !== ELSE) : []
+}
+
+export function guardOf(transition: AnyTransitionDefinition): string {
   if (transition.guard) return conditionOf(transition.guard)
   return alternativesOf(transition.source).some(([first]) => first === transition) ? '' : ELSE
 }

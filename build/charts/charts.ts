@@ -1,5 +1,5 @@
 /** Finds the charts in `machines/`, and reads their states and transitions as names. */
-import { readdirSync } from 'node:fs'
+import { readdirSync, readFileSync } from 'node:fs'
 import { sep } from 'node:path'
 import {
   type AnyStateMachine,
@@ -7,6 +7,7 @@ import {
   type AnyTransitionDefinition,
   StateMachine,
 } from 'xstate'
+import { eventName } from '../../runtime/console/model/drawing.ts'
 
 export const machinesFolder = new URL('../../machines/', import.meta.url)
 
@@ -28,6 +29,19 @@ export async function allCharts(): Promise<Chart[]> {
   return charts
 }
 
+export const titleOf = ({ file }: Chart): string => file.replace(/\.ts$/, '')
+
+export const sourceOf = ({ file }: Chart): string =>
+  readFileSync(new URL(file, machinesFolder), 'utf8')
+
+/** The first paragraph of the file's opening comment. */
+export function summaryOf(chart: Chart): string {
+  const paragraph = /^\/\*\*(.*?)(\n \*\r?\n|\*\/)/s.exec(sourceOf(chart))?.[1]
+  if (!paragraph)
+    throw new Error(`machines/${chart.file} must open with a comment on what it decides`)
+  return paragraph.replace(/\s*\n \*\s*/g, ' ').trim()
+}
+
 export const childrenOf = (state: AnyStateNode): AnyStateNode[] => Object.values(state.states)
 
 /** This state and all states inside it, in the order of the source. */
@@ -42,12 +56,7 @@ export const alternativesOf = (state: AnyStateNode): AnyTransitionDefinition[][]
   ...state.transitions.values(),
 ]
 
-export const eventOf = ({ eventType }: AnyTransitionDefinition): string =>
-  eventType === ''
-    ? 'always'
-    : eventType
-        .replace(/^xstate\.after\.([^.]+)\..*$/, 'after $1')
-        .replace(/^xstate\.done\.state\..*$/, 'done')
+export const eventOf = ({ eventType }: AnyTransitionDefinition): string => eventName(eventType)
 
 /** The name of an action or guard, and the parameters that are plain values. */
 export function nameOf(named: unknown): string {

@@ -3,15 +3,13 @@
  * shows one level: first the chart's outer states, then the inside of each larger state.
  */
 import type { AnyStateMachine, AnyStateNode } from 'xstate'
-import { ANY_STATE, type Arrow, arrowsIn, type Box, ELSE, START } from './arrows.ts'
+import { ANY_STATE, type Arrow, arrowsIn, type Box, crowdedStarts, START } from './arrows.ts'
 import { childrenOf, statesFrom } from './charts.ts'
 
 /** A state with more inner states gets a diagram of its own. */
 const INNER_STATES_MAX = 2
 /** A diagram with more guarded events leaves their guards out. */
 const GUARDED_ARROWS_MAX = 17
-/** If the chart starts by choosing among more states, a sentence names them instead of arrows. */
-const STARTS_MAX = 3
 const LABEL_COLUMNS = 24
 /** On curved arrows, Mermaid prints neighbouring labels over each other. */
 const STRAIGHT_ARROWS = '%%{init: {"flowchart": {"curve": "linear"}}}%%'
@@ -96,9 +94,8 @@ function simplified(level: AnyStateNode): { arrows: Arrow[]; notes: string[] } {
   let arrows = arrowsIn(level)
   const notes: string[] = []
   const [initial] = level.initial.target
-  const starts = arrows.filter(({ from, event }) => from === initial && event === 'always')
-  if (starts.length > STARTS_MAX) {
-    const guarded = starts.filter(({ guard }) => guard !== ELSE)
+  const guarded = crowdedStarts(level, arrows)
+  if (guarded.length > 0) {
     const names = new Set(guarded.map(({ to }) => `\`${to.key}\``))
     notes.push(`Without an event, \`${initial?.key}\` can also lead to ${[...names].join(', ')}.`)
     arrows = arrows.filter((arrow) => !guarded.includes(arrow))
@@ -138,7 +135,7 @@ const wrap = (text: string): string =>
 
 const indent = (line: string): string => `  ${line}`
 
-function groupBy<Item>(items: Item[], keyOf: (item: Item) => string): Map<string, Item[]> {
+export function groupBy<Item>(items: Item[], keyOf: (item: Item) => string): Map<string, Item[]> {
   const groups = new Map<string, Item[]>()
   for (const item of items) groups.set(keyOf(item), [...(groups.get(keyOf(item)) ?? []), item])
   return groups

@@ -1,6 +1,5 @@
 /** The generated part of `docs/charts.md`. The text before and after it is written by hand. */
-import { readFileSync } from 'node:fs'
-import { allCharts, type Chart, machinesFolder } from './charts.ts'
+import { allCharts, type Chart, summaryOf, titleOf } from './charts.ts'
 import { diagramsOf } from './diagram.ts'
 
 export const pageFile = new URL('../../docs/charts.md', import.meta.url)
@@ -15,12 +14,10 @@ export async function withCurrentCharts(page: string): Promise<string> {
     throw new Error(`docs/charts.md must have these two lines, in this order:\n${BEGIN}\n${END}`)
   }
   const charts = await allCharts()
-  const contents = charts.map(nameOf).map((name) => `[${name}](#${name.replaceAll('/', '')})`)
+  const contents = charts.map(titleOf).map((name) => `[${name}](#${name.replaceAll('/', '')})`)
   const parts = [BEGIN, contents.join(' · '), ...charts.flatMap(sectionOf)]
   return `${page.slice(0, begin)}${parts.join('\n\n')}\n\n${page.slice(end)}`
 }
-
-const nameOf = ({ file }: Chart): string => file.replace(/\.ts$/, '')
 
 function sectionOf(chart: Chart): string[] {
   const { file, machine } = chart
@@ -36,13 +33,5 @@ function sectionOf(chart: Chart): string[] {
     ].filter(Boolean)
   })
   const source = `Source: [\`machines/${file}\`](../machines/${file}).`
-  return [`### ${nameOf(chart)}`, `${summaryOf(file)} ${source}`, ...diagrams]
-}
-
-/** The first paragraph of the file's opening comment. */
-function summaryOf(file: string): string {
-  const text = readFileSync(new URL(file, machinesFolder), 'utf8')
-  const paragraph = /^\/\*\*(.*?)(\n \*\r?\n|\*\/)/s.exec(text)?.[1]
-  if (!paragraph) throw new Error(`machines/${file} must open with a comment on what it decides`)
-  return paragraph.replace(/\s*\n \*\s*/g, ' ').trim()
+  return [`### ${titleOf(chart)}`, `${summaryOf(chart)} ${source}`, ...diagrams]
 }

@@ -3,6 +3,8 @@ import { copyFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { build, type Metafile } from 'esbuild'
+import { drawCharts } from '../charts/drawing.ts'
+import { storedLayouts } from '../charts/layouts.ts'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 const PAGE = 'runtime/console/page'
@@ -16,6 +18,7 @@ export async function buildPage(outdir: string): Promise<Metafile> {
     minify: true,
     format: 'esm',
     target: ['chrome123', 'firefox120', 'safari17.5'],
+    define: { DRAWINGS: JSON.stringify(await drawCharts(storedLayouts().layOut)) },
     metafile: true,
     logLevel: 'warning',
   })

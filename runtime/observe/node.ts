@@ -10,6 +10,7 @@ import { startCounting } from './counters/counters.ts'
 import type { AnswerTo, InputOf, Question } from './model/questions.ts'
 import { follow, unfollow } from './questions/follow.ts'
 import { metadataChanges, metadataLog } from './questions/metadata-log.ts'
+import { chartStates, replicaMap } from './questions/states.ts'
 import { statusOf } from './questions/status.ts'
 import {
   recordFailedMessages,
@@ -29,6 +30,8 @@ const answers: { [Name in Question]: Answering<Name> } = {
   status: statusOf,
   ...{ follow, unfollow, metadataLog, metadataChanges },
   events: ({ history }, query) => history.find(query),
+  chartStates,
+  replicaMap,
 }
 
 /** These run from the start of the node on, so they must cost next to nothing. */

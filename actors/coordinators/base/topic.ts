@@ -49,6 +49,8 @@ export type CoordinatedTopic<S extends Shard> = {
   shardFor(id: string): S
   /** All loaded shards. @throws KafkaError while one is being loaded, or if the broker stops */
   loaded(): S[]
+  /** The shards that are loaded by now. Unlike `loaded`, it refuses nothing. */
+  serving(): S[]
   /** Runs a task on every loaded shard, in slices between which the event loop runs. */
   inSlices(task: (shard: S) => Slices): void
   /** Unloads everything. Later requests are refused. */
@@ -184,6 +186,7 @@ export function coordinatedTopic<S extends Shard>(
       all.forEach(refuseWhileLoading)
       return all.filter(isServing)
     },
+    serving: () => [...shards.values()].filter(isServing),
     inSlices: (task) => run(onLoaded(task)),
     stop() {
       stopped = true

@@ -7,6 +7,7 @@ import { compressions } from '../../../transport/records/batch.ts'
 import { groupConfig } from '../../config/group-config.ts'
 import { isLoading, isServing } from '../base/shard.ts'
 import { coordinatedTopic } from '../base/topic.ts'
+import { offerGroups } from './census.ts'
 import { describeGroup } from './classic/describe-groups.ts'
 import { checkName, classicProtocol } from './classic-protocol.ts'
 import { checkFetcher, commitOffsets, fetchOffsets } from './commit-offsets.ts'
@@ -50,6 +51,7 @@ function assemble(ports: CoordinatorPorts) {
     topicsVersion: hashes.topicsVersion,
   }
   const kinds = createKinds(env)
+  if (ports.transitions) offerGroups(ports.transitions.census, topic.serving)
   const allKinds: GroupKind<Group>[] = Object.values(kinds)
 
   const onMetadata: GroupCoordinator['onMetadata'] = (published, delta) => {

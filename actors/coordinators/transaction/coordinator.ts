@@ -17,7 +17,7 @@ import type { Kind } from '../base/shard.ts'
 import { coordinatedTopic } from '../base/topic.ts'
 import { type Entry, newEntry, type Shard } from './entry.ts'
 import { type Environment, shardOf } from './environment.ts'
-import { type Host, hostTransactions } from './host.ts'
+import { type Host, hostTransactions, standingsIn } from './host.ts'
 import { createMarkers, type MarkerPorts } from './markers.ts'
 import type { ProducerIds } from './producer-ids.ts'
 import { readTransactionRecord } from './records.ts'
@@ -97,6 +97,7 @@ export function createTransactionCoordinator(ports: TransactionPorts): Transacti
     transactionVersion: () => transactionVersion(image()),
   }
   const upkeep = createUpkeep(env, halt)
+  ports.transitions?.census.offer('transaction', () => standingsIn(topic.serving()))
 
   return {
     onMetadata: topic.onMetadata,

@@ -5,6 +5,7 @@ import { transaction as chart, type TransactionEvent } from '../../../machines/t
 import { completed, type Transaction } from '../../../machines/transaction-rules.ts'
 import { type ErrorName, KafkaError } from '../../../transport/protocol/errors.ts'
 import { invariant } from '../../common/invariant.ts'
+import type { Standing } from '../../hosting/census.ts'
 import { hostChart } from '../../hosting/host-chart.ts'
 import type { Transitions } from '../../hosting/transitions.ts'
 import type { Clock } from '../../ports/clock.ts'
@@ -221,5 +222,18 @@ export function hostTransactions(ports: HostPorts) {
         entry.actor.stop()
       }
     },
+  }
+}
+
+/** The chart's state of each transactional id. An id without an actor has stored its last step. */
+export function* standingsIn(shards: Shard[]): Iterable<Standing> {
+  for (const { entries } of shards) {
+    for (const { transactionalId, transaction, actor } of entries.values()) {
+      const outer = transaction.state.replace(/^./, (first) => first.toLowerCase())
+      yield {
+        entity: { transactionalId },
+        state: actor?.getSnapshot().value ?? { [outer]: 'stored' },
+      }
+    }
   }
 }

@@ -16,6 +16,9 @@ import type { CallTable } from '../common/call.ts'
 
 const names = () => v.optional(list(text(), 'a list of names'))
 
+export const entityFields = () =>
+  named(either('a text or a number', text(), v.number()), 'an object')
+
 export const eventCalls: CallTable = {
   events: {
     needs: ['Cluster:ClusterAction'],
@@ -27,7 +30,7 @@ export const eventCalls: CallTable = {
         toMs: v.optional(amount(0)),
         charts: names(),
         causes: names(),
-        entity: v.optional(named(either('a text or a number', text(), v.number()), 'an object')),
+        entity: v.optional(entityFields()),
         isChange: v.optional(flag()),
         apis: names(),
         limit: whole(1, EVENTS_MAX),

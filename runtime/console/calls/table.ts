@@ -1,4 +1,5 @@
 import type { CallTable } from '../common/call.ts'
+import { chartCalls } from './charts.ts'
 import { eventCalls } from './events.ts'
 import { followCalls } from './follow.ts'
 import { metadataLogCalls } from './metadata-log.ts'
@@ -10,4 +11,5 @@ export const calls: CallTable = {
   ...followCalls,
   ...metadataLogCalls,
   ...topicCalls,
+  ...chartCalls,
 }

@@ -3,10 +3,12 @@
  * imports anything but other models, since the page uses it too.
  */
 import type { EventQuery, Recorded } from '../../observe/model/events.ts'
+import type { ChartCalls } from './charts.ts'
 import type { TimelineCalls } from './timeline.ts'
 import type { TopicCalls } from './topics.ts'
 
-export type Calls = TimelineCalls &
+export type Calls = ChartCalls &
+  TimelineCalls &
   TopicCalls & {
     events: { input: EventQuery; answer: Recorded[] }
   }

@@ -1,4 +1,5 @@
 import type { FunctionComponent } from 'preact'
+import { ChartsPage } from './pages/charts/charts.tsx'
 import { ClusterPage } from './pages/cluster/cluster.tsx'
 import { TopicsPage } from './pages/topics/topics.tsx'
 
@@ -6,4 +7,5 @@ import { TopicsPage } from './pages/topics/topics.tsx'
 export const pages: Record<string, FunctionComponent> = {
   cluster: ClusterPage,
   topics: TopicsPage,
+  charts: ChartsPage,
 }

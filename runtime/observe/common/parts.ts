@@ -40,7 +40,7 @@ export type NodeParts = {
     advertised: Address
     bound: Address
   }[]
-  transitions: Pick<Transitions, 'listen'>
+  transitions: Pick<Transitions, 'listen' | 'census'>
   /** The requests of clients, with their answers. */
   served: Tap<Served>
   /** The requests of this node to others, with their answers. */

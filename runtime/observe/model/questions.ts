@@ -3,6 +3,7 @@ import type { EventQuery, Recorded } from './events.ts'
 import type { ChangesSoFar } from './metadata-changes.ts'
 import type { LogPage, LogQuery } from './metadata-log.ts'
 import type { Followed, Following } from './passages.ts'
+import type { ReplicaMap, StateList, StateQuery } from './states.ts'
 import type { NodeStatus } from './status.ts'
 
 export type Questions = {
@@ -12,6 +13,8 @@ export type Questions = {
   metadataLog: { input: LogQuery; answer: LogPage }
   metadataChanges: { input: object; answer: ChangesSoFar }
   events: { input: EventQuery; answer: Recorded[] }
+  chartStates: { input: StateQuery; answer: StateList }
+  replicaMap: { input: { search: string }; answer: ReplicaMap }
 }
 
 export type Question = keyof Questions

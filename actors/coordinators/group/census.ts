@@ -1,0 +1,46 @@
+/** Tells the census the state of each group and member. Most of them are rows without an actor. */
+import type { Census, Standing } from '../../hosting/census.ts'
+import type { Group as ClassicGroup } from './classic/members.ts'
+import { findGroup } from './common/namespace.ts'
+import type { Group, Shard } from './common/shard.ts'
+import type { ConsumerGroup } from './consumer/group.ts'
+import type { ShareGroup } from './share/group.ts'
+import type { StreamsGroup } from './streams/group.ts'
+
+export function offerGroups(census: Census, shards: () => Shard[]): void {
+  function* groupsOf<G extends Group>(type: G['type']): Iterable<G> {
+    for (const shard of shards()) {
+      for (const groupId of shard.groups.keys()) {
+        const group = findGroup<G>(shard, groupId, type)
+        if (group !== undefined) yield group
+      }
+    }
+  }
+
+  function offer<G extends Group>(
+    chart: string,
+    type: G['type'],
+    stateOf: (group: G) => Standing['state'],
+  ): void {
+    census.offer(chart, function* () {
+      for (const group of groupsOf<G>(type))
+        yield { entity: { groupId: group.groupId }, state: stateOf(group) }
+    })
+  }
+
+  offer<ClassicGroup>('group', 'classic', ({ actor }) => actor?.getSnapshot().value ?? 'empty')
+  offer<ConsumerGroup>('consumerGroup', 'consumer', ({ state }) => state)
+  offer<StreamsGroup>('streamsGroup', 'streams', ({ state }) => state)
+  offer<ShareGroup>(
+    'shareGroup',
+    'share',
+    ({ chart, members }) => chart?.getSnapshot().value ?? (members.size > 0 ? 'stable' : 'empty'),
+  )
+  census.offer('consumerMember', function* () {
+    for (const type of ['consumer', 'streams'] as const) {
+      for (const { groupId, members } of groupsOf<ConsumerGroup | StreamsGroup>(type))
+        for (const { memberId, state } of members.values())
+          yield { entity: { groupId, memberId }, state }
+    }
+  })
+}

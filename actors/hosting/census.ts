@@ -1,0 +1,49 @@
+/** The present states of all charts of one node, for those who did not listen from the start. */
+import type { AnyActorRef, StateValue } from 'xstate'
+
+/**
+ * Identifies the subject of a chart by Kafka's names, such as `{ topic, partition }` or
+ * `{ groupId, memberId }`. It is empty if a node runs the chart only once.
+ */
+export type Entity = Readonly<Record<string, string | number>>
+
+export type Standing = { entity: Entity; state: StateValue }
+
+type Running = Pick<AnyActorRef, 'getSnapshot' | 'subscribe'> & {
+  entity: Entity
+  logic: { id: string }
+}
+
+export type Census = {
+  /** Counts an actor until it ends. */
+  add(actor: Running): void
+  /**
+   * Replaces the actors of a chart whose entities can be rows without an actor.
+   *
+   * @param chart its `id`. Reading that from the chart would build it (`runtime/package/lazy-charts.ts`).
+   */
+  offer(chart: string, rows: () => Iterable<Standing>): void
+  /** The reader may pause between two entities. */
+  of(chart: string): Iterable<Standing>
+}
+
+export function createCensus(): Census {
+  const actors = new Set<Running>()
+  const offers = new Map<string, () => Iterable<Standing>>()
+
+  function* running(chart: string): Iterable<Standing> {
+    for (const actor of actors) {
+      if (actor.logic.id === chart) yield { entity: actor.entity, state: actor.getSnapshot().value }
+    }
+  }
+
+  return {
+    add(actor) {
+      const remove = () => void actors.delete(actor)
+      actors.add(actor)
+      actor.subscribe({ complete: remove, error: remove })
+    },
+    offer: (chart, rows) => void offers.set(chart, rows),
+    of: (chart) => offers.get(chart)?.() ?? running(chart),
+  }
+}

@@ -1,0 +1,97 @@
+/**
+ * Places the boxes and arrows of one level of a chart, with ELK. That takes seconds for all charts, so
+ * `layouts.json` keeps each result under a hash of its graph, and a build loads ELK only for a new graph.
+ */
+import { createHash } from 'node:crypto'
+import { readFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
+import type { ELK, ElkNode } from 'elkjs'
+import type { Point } from '../../runtime/console/model/drawing.ts'
+
+export type Size = { width: number; height: number }
+
+export type Graph = {
+  boxes: Size[]
+  /** `from` and `to` are indexes of boxes. */
+  arrows: { from: number; to: number; label: Size | undefined }[]
+  /** Of several layouts, the one wins that can be shown largest in this frame. */
+  frame: Size
+  /** The distance between neighbouring arrows. */
+  gap: number
+}
+
+/** The lists are in the order of the graph. Boxes and labels are placed by their upper left corner. */
+export type Layout = Size & { boxes: Point[]; arrows: { points: Point[]; label?: Point }[] }
+export type LayOut = (graph: Graph) => Promise<Layout>
+
+export const layoutsFile = new URL('layouts.json', import.meta.url)
+
+export function storedLayouts() {
+  const stored: Record<string, Layout> = JSON.parse(readFileSync(layoutsFile, 'utf8'))
+  const used = new Map<string, Layout>()
+  const layOut: LayOut = async (graph) => {
+    const attempts = attemptsFor(graph)
+    const text = JSON.stringify([attempts, graph.frame])
+    const key = createHash('sha256').update(text).digest('hex').slice(0, 12)
+    const layout = used.get(key) ?? stored[key] ?? (await bestOf(attempts, graph.frame))
+    used.set(key, layout)
+    return layout
+  }
+  const lines = () => [...used].map(([key, layout]) => `"${key}":${JSON.stringify(layout)}`)
+  return { layOut, usedAsText: () => `{\n${lines().join(',\n')}\n}\n` }
+}
+
+function attemptsFor({ boxes, arrows, gap }: Graph): ElkNode[] {
+  const attempt = (direction: string, cycles: string): ElkNode => ({
+    id: 'level',
+    layoutOptions: {
+      'elk.algorithm': 'layered',
+      'elk.direction': direction,
+      'elk.padding': '[top=0,left=0,bottom=0,right=0]',
+      'elk.layered.cycleBreaking.strategy': cycles,
+      'elk.layered.nodePlacement.strategy': 'NETWORK_SIMPLEX',
+      'elk.layered.thoroughness': '20',
+      'elk.spacing.nodeNode': `${gap * 1.5}`,
+      'elk.spacing.edgeNode': `${gap}`,
+      'elk.spacing.edgeEdge': `${gap}`,
+      'elk.layered.spacing.nodeNodeBetweenLayers': '16',
+      'elk.layered.spacing.edgeNodeBetweenLayers': '13',
+      'elk.layered.spacing.edgeEdgeBetweenLayers': `${gap * 0.75}`,
+    },
+    children: boxes.map(({ width, height }, index) => ({ id: `box ${index}`, width, height })),
+    edges: arrows.map(({ from, to, label }, index) => ({
+      id: `arrow ${index}`,
+      sources: [`box ${from}`],
+      targets: [`box ${to}`],
+      // ELK ignores a label without a text.
+      labels: label && [
+        { ...label, text: '-', layoutOptions: { 'elk.edgeLabels.inline': 'true' } },
+      ],
+    })),
+  })
+  return ['DOWN', 'RIGHT'].flatMap((direction) =>
+    ['DEPTH_FIRST', 'MODEL_ORDER'].map((cycles) => attempt(direction, cycles)),
+  )
+}
+
+async function bestOf(attempts: ElkNode[], frame: Size): Promise<Layout> {
+  const Elk: new () => ELK = createRequire(import.meta.url)('elkjs/lib/elk.bundled.js')
+  const elk = new Elk()
+  const layouts = await Promise.all(attempts.map(async (each) => layoutOf(await elk.layout(each))))
+  const excess = ({ width, height }: Size) => Math.max(width / frame.width, height / frame.height)
+  return layouts.reduce((best, other) => (excess(other) < excess(best) ? other : best))
+}
+
+const pointOf = ({ x = 0, y = 0 }): Point => [Math.round(x), Math.round(y)]
+
+const layoutOf = ({ width = 0, height = 0, children = [], edges = [] }: ElkNode): Layout => ({
+  width: Math.ceil(width),
+  height: Math.ceil(height),
+  boxes: children.map(pointOf),
+  arrows: edges.map(({ sections = [], labels: [label] = [] }) => ({
+    points: sections
+      .flatMap(({ startPoint, bendPoints = [], endPoint }) => [startPoint, ...bendPoints, endPoint])
+      .map(pointOf),
+    ...(label && { label: pointOf(label) }),
+  })),
+})

@@ -1,0 +1,91 @@
+/** The same chart at several nodes, each with the way that it took last. */
+import type { ComponentChildren } from 'preact'
+import { keyOf } from '../../../../observe/model/states.ts'
+import type { Drawing } from '../../../model/drawing.ts'
+import { duration, time } from '../../common/format.ts'
+import { setQuery } from '../../common/route.ts'
+import { status } from '../../common/source.ts'
+import { Badge, Card } from '../../components/parts.tsx'
+import type { Member } from './members.ts'
+import { ChartPicture } from './picture.tsx'
+import { isActive, lastName, leavesOf, nameOf, toneOf } from './states.ts'
+import { lastStory, stepsOf } from './trail.ts'
+
+type Props = {
+  drawing: Drawing
+  title: string
+  hint: ComponentChildren
+  actions: ComponentChildren
+  members: Member[]
+  focused: Member | undefined
+  /** The page shows an earlier transition, so the nodes' present conditions do not apply. */
+  isPast: boolean
+}
+
+export const SideBySide = ({ drawing, members, focused, isPast, ...card }: Props) => (
+  <Card {...card}>
+    <div class="charts-members">
+      {members.map((member) => (
+        <MemberCard
+          key={member.node}
+          {...{ drawing, member, isPast }}
+          isFocused={member === focused}
+        />
+      ))}
+    </div>
+  </Card>
+)
+
+type MemberProps = { drawing: Drawing; member: Member; isFocused: boolean; isPast: boolean }
+
+function MemberCard({ drawing, member, isFocused, isPast }: MemberProps) {
+  const { node, state, changes } = member
+  const { condition = 'running' } =
+    (!isPast && status.value?.nodes.find(({ id }) => id === node)) || {}
+  /** The innermost state that the compact picture shows. */
+  const shown = (leaves: string[]) =>
+    drawing.compact.boxes.findLast(
+      ({ kind, path }) => kind !== 'start' && kind !== 'any' && isActive(path, leaves),
+    )?.path
+  const story = lastStory(
+    changes.filter(({ from, to }) => shown(leavesOf(keyOf(from))) !== shown(leavesOf(keyOf(to)))),
+  )
+  const trail = state === '' ? [] : story.flatMap((change) => stepsOf(drawing, change))
+  const way = trail
+    .flatMap(({ from, to }) => [shown(from), shown(to)])
+    .filter((path, index, all) => path !== all[index - 1])
+    .map((path = '') => lastName(path))
+  const [first, last] = [story[0], story.at(-1)]
+  const { epoch, isr } = changes.at(-1)?.context ?? {}
+  return (
+    <section
+      class={`charts-member tone-${toneOf(state)} ${state === '' ? 'ended' : ''}`}
+      aria-label={`Node ${node}`}
+    >
+      <header>
+        <button type="button" aria-pressed={isFocused} onClick={() => setQuery({ node })}>
+          Node {node}
+        </button>
+        {condition !== 'running' && <Badge tone="bad">{condition}</Badge>}
+        {state !== '' && <Badge tone={toneOf(state)}>{nameOf(state)}</Badge>}
+        {state === '' && condition === 'running' && <Badge>not running</Badge>}
+      </header>
+      <ChartPicture
+        picture={drawing.compact}
+        label={`Node ${node} is ${state ? `in the state ${nameOf(state)}` : 'in no state'}`}
+        {...{ state, trail }}
+      />
+      {first && last && way.length > 1 && (
+        <footer>
+          <b>{way.join(' → ')}</b>
+          <span class="muted">
+            at {time(last.timeMs)}
+            {last.timeMs > first.timeMs && `, in ${duration(last.timeMs - first.timeMs)}`}
+            {epoch !== undefined && `, to epoch ${epoch}`}
+            {Array.isArray(isr) && `, with ISR ${isr.join(', ')}`}
+          </span>
+        </footer>
+      )}
+    </section>
+  )
+}

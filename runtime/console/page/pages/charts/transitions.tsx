@@ -1,0 +1,127 @@
+/** The last transitions as a table, and the buttons that step through them. */
+import { useEffect, useState } from 'preact/hooks'
+import { changesState } from '../../../../observe/model/events.ts'
+import { keyOf } from '../../../../observe/model/states.ts'
+import { eventName } from '../../../model/drawing.ts'
+import { time } from '../../common/format.ts'
+import { Badge, Button, Card, Fields } from '../../components/parts.tsx'
+import { type Column, Table } from '../../components/table.tsx'
+import type { Held } from './members.ts'
+import { entityName, nameOf, toneOf } from './states.ts'
+import { type Change, lastStory } from './trail.ts'
+
+type Stepping = { events: Change[]; held: Held | undefined; onHold(held: Held | undefined): void }
+
+const PLAY_STEP_MS = 900
+const PLAY_STEPS_MAX = 20
+
+export function Stepper({ events, held, onHold }: Stepping) {
+  const [isPlaying, setPlaying] = useState(false)
+  const index = held?.index ?? events.length
+  const goTo = (to: number) => onHold(to < events.length ? { events, index: to } : undefined)
+  useEffect(() => {
+    if (held === undefined) return setPlaying(false)
+    const timer = isPlaying ? setTimeout(() => goTo(index + 1), PLAY_STEP_MS) : undefined
+    return () => clearTimeout(timer)
+  }, [isPlaying, held])
+  function play(): void {
+    if (held === undefined) goTo(events.length - lastStory(events, PLAY_STEPS_MAX).length)
+    setPlaying(!isPlaying)
+  }
+  return (
+    <>
+      <Button isSmall disabled={events.length === 0} onClick={play}>
+        {isPlaying ? 'Pause' : 'Play in slow motion'}
+      </Button>
+      <Button isSmall disabled={index === 0} onClick={() => goTo(index - 1)}>
+        ‹ Earlier
+      </Button>
+      <Button isSmall disabled={!held} onClick={() => goTo(index + 1)}>
+        Later ›
+      </Button>
+      <Button isSmall disabled={!held} onClick={() => onHold(undefined)}>
+        Now
+      </Button>
+    </>
+  )
+}
+
+export const inWords = ({ timeMs, node, event }: Change): string =>
+  `${time(timeMs)}: node ${node} handled ${eventName(event.type)}`
+
+const idOf = ({ node, seq }: Change): string => `${node} ${seq}`
+
+function Outcome({ change }: { change: Change }) {
+  const [from, to] = [keyOf(change.from), keyOf(change.to)]
+  if (!changesState(change)) return <span class="muted">stays in {nameOf(to)}</span>
+  return (
+    <>
+      <span class="muted">{nameOf(from, to) || 'begins'} → </span>
+      {from !== to && <Badge tone={toneOf(to)}>{nameOf(to, from)}</Badge>}{' '}
+      {change.status && (
+        <Badge tone={change.status === 'error' ? 'bad' : 'neutral'}>{change.status}</Badge>
+      )}
+    </>
+  )
+}
+
+function factsOf({ context = {} }: Change): string {
+  const facts = Object.entries(context).filter(([, value]) => value !== null)
+  return facts
+    .map(([name, value]) => `${name} ${Array.isArray(value) ? `[${value}]` : value}`)
+    .join(' · ')
+}
+
+type Props = Stepping & {
+  showsEntity: boolean
+  showsAll: boolean
+  onShowAll(showsAll: boolean): void
+}
+
+export function Transitions({ events, held, onHold, showsEntity, showsAll, onShowAll }: Props) {
+  const selected = held?.events[held.index]
+  const columns: Column<Change>[] = [
+    { title: 'Time', cell: ({ timeMs }) => <span class="mono">{time(timeMs)}</span> },
+    { title: 'Node', cell: ({ node }) => node },
+    ...(showsEntity ? [{ title: 'Entity', cell: ({ entity }: Change) => entityName(entity) }] : []),
+    { title: 'Event', cell: ({ event }) => <code>{eventName(event.type)}</code> },
+    { title: 'Transition', cell: (change) => <Outcome change={change} /> },
+  ]
+  if (events.some(({ context }) => context))
+    columns.push({
+      title: 'Afterwards',
+      cell: (change) => <span class="muted">{factsOf(change)}</span>,
+    })
+  const actions = (
+    <label class="row">
+      <input type="checkbox" checked={showsAll} onChange={() => onShowAll(!showsAll)} />
+      Also events that change no state
+    </label>
+  )
+  return (
+    <Card
+      title="Last transitions"
+      hint="Choose one to see it in the chart."
+      actions={actions}
+      isFlush
+    >
+      <Table
+        label="Last transitions"
+        rows={events.toReversed()}
+        columns={columns}
+        keyOf={idOf}
+        visibleRows={10}
+        selectedKey={selected && idOf(selected)}
+        onSelect={(change) =>
+          onHold(change === selected ? undefined : { events, index: events.indexOf(change) })
+        }
+        empty="No transition is recorded yet. New ones appear here while this page is open."
+      />
+      {selected && (
+        <div class="card-body">
+          <Fields label="The event" fields={selected.event} />
+        </div>
+      )}
+    </Card>
+  )
+}

@@ -1,0 +1,118 @@
+/**
+ * The present states of a chart's entities at one node. A node and a replay collect them in the same
+ * way. A state is given as a key: the paths of its innermost states, with spaces between them.
+ */
+import type { Entity, StateValue } from './events.ts'
+
+export type StateQuery = {
+  chart: string
+  /** Only entities that have these fields. */
+  entity?: Entity | undefined
+  /** Only entities with this text in one of their fields, in any case. */
+  search?: string | undefined
+  /** Lists only the entities in the state with this key. The others are still counted. */
+  state?: string | undefined
+  /** Leaves out so many entities at the beginning of the list. */
+  skip?: number | undefined
+}
+
+export type StateCount = { state: string; count: number }
+
+export type StateList = {
+  counts: StateCount[]
+  rows: { entity: Entity; state: string }[]
+  /** Skip so many to get the next rows. Null at the end of the list. */
+  next: number | null
+}
+
+export type ReplicaMap = {
+  counts: StateCount[]
+  /** A text has one letter for each partition: `NO_REPLICA`, or the place of its state in `counts`. */
+  topics: [name: string, letters: string][]
+  /** These replicas are counted, but the answer had no room for them. */
+  omitted: number
+}
+
+export type Collector<Answer> = { add(entity: Entity, state: StateValue): void; answer(): Answer }
+
+export const ROWS_MAX = 200
+/** Of the names and letters in an answer. A group id alone may have 32,767. */
+const LETTERS_MAX = 200_000
+export const NO_REPLICA = '.'
+const FIRST_LETTER = 'A'.charCodeAt(0)
+
+export const placeOf = (letter: string): number => letter.charCodeAt(0) - FIRST_LETTER
+
+/** @example 'leader.epoch.committed leader.contact.awaited' */
+export function keyOf(value: StateValue | null | undefined, outer = ''): string {
+  if (typeof value === 'string') return outer + value
+  let key = ''
+  for (const name in value) key += (key && ' ') + keyOf(value[name], `${outer}${name}.`)
+  return key || outer.slice(0, -1)
+}
+
+function createCounter() {
+  const counts: StateCount[] = []
+  const places = new Map<string, number>()
+  /** @returns the place of the state in `counts` */
+  function count(state: string): number {
+    const place = places.get(state) ?? counts.length
+    if (place === counts.length) places.set(state, place)
+    counts[place] ??= { state, count: 0 }
+    counts[place].count++
+    return place
+  }
+  return { counts, count }
+}
+
+export function collectStates(query: StateQuery): Collector<StateList> {
+  const fields = Object.entries(query.entity ?? {})
+  const search = query.search?.toLowerCase() ?? ''
+  const hasText = (field: string | number) => String(field).toLowerCase().includes(search)
+  const { skip = 0 } = query
+  const { counts, count } = createCounter()
+  const rows: StateList['rows'] = []
+  let [listed, letters] = [0, 0]
+  return {
+    add(entity, value) {
+      if (fields.some(([name, field]) => entity[name] !== field)) return
+      if (search !== '' && !Object.values(entity).some(hasText)) return
+      const state = keyOf(value)
+      count(state)
+      if (query.state !== undefined && state !== query.state) return
+      if (listed++ < skip || rows.length === ROWS_MAX || letters > LETTERS_MAX) return
+      rows.push({ entity, state })
+      letters += JSON.stringify(entity).length
+    },
+    answer: () => ({ counts, rows, next: listed > skip + rows.length ? skip + rows.length : null }),
+  }
+}
+
+/** @param search a part of the topics' names, in any case */
+export function collectReplicas(search: string): Collector<ReplicaMap> {
+  const wanted = search.toLowerCase()
+  const { counts, count } = createCounter()
+  const topics = new Map<string, string[]>()
+  let [letters, omitted] = [0, 0]
+  return {
+    add(entity, value) {
+      const [topic, partition] = [String(entity['topic']), Number(entity['partition'])]
+      if (wanted !== '' && !topic.toLowerCase().includes(wanted)) return
+      const letter = String.fromCharCode(FIRST_LETTER + count(keyOf(value)))
+      const cells = topics.get(topic) ?? []
+      const more =
+        (cells.length === 0 ? topic.length : 0) + Math.max(0, partition + 1 - cells.length)
+      if (letters + more <= LETTERS_MAX) {
+        letters += more
+        while (cells.length < partition) cells.push(NO_REPLICA)
+        cells[partition] = letter
+        topics.set(topic, cells)
+      } else omitted++
+    },
+    answer: () => ({
+      counts,
+      topics: Array.from(topics, ([name, cells]) => [name, cells.join('')]),
+      omitted,
+    }),
+  }
+}
