@@ -5,6 +5,8 @@
 import type { Request } from '../../transport/protocol/api.ts'
 import { Produce } from '../../transport/schemas/00-produce.ts'
 import { Fetch } from '../../transport/schemas/01-fetch.ts'
+import type { Obstacle } from '../common/obstacle.ts'
+import type { Tap } from '../common/tap.ts'
 import type { LayeredConfig } from '../config/config.ts'
 import type { QuotaTables } from '../metadata/quotas.ts'
 import type { Clock } from '../ports/clock.ts'
@@ -12,7 +14,12 @@ import { createAccounts } from './accounts.ts'
 import { type Client, type Match, matchesOf, quotaAmong } from './precedence.ts'
 import { burstOf, createRate, type Rate, type Window, windowOf } from './rate.ts'
 
-export type QuotaPorts = { quotas(): QuotaTables; config: LayeredConfig; clock: Clock }
+export type QuotaPorts = {
+  quotas(): QuotaTables
+  config: LayeredConfig
+  clock: Clock
+  obstacles?: Tap<Obstacle> | undefined
+}
 
 type Metered = { api: { key: number; name: string }; request: unknown; bytes: number }
 
@@ -34,10 +41,12 @@ export type Meters = {
   /** False while the cluster has no quotas. Requests then need no measuring. */
   isActive(): boolean
   /** @returns undefined if no quota applies */
-  begin(client: Client, asked: Metered): Meter | undefined
+  begin(client: Client & { clientAddress?: string }, asked: Metered): Meter | undefined
 }
 
 type Usage = { rate: Rate; perSecond: number } | undefined
+
+type OnThrottle = (quota: 'consumer_byte_rate' | 'request_percentage', throttleMs: number) => void
 
 const exempt = new Set(['SaslHandshake', 'SaslAuthenticate', 'WriteTxnMarkers'])
 const fetches = new Set(['Fetch', 'ShareFetch'])
@@ -46,7 +55,7 @@ const mutations = new Set(['CreateTopics', 'DeleteTopics', 'CreatePartitions'])
 /** One percent of a second. */
 const PERCENT_MS = 10
 
-export function createMeters({ quotas, config, clock }: QuotaPorts): Meters {
+export function createMeters({ quotas, config, clock, obstacles }: QuotaPorts): Meters {
   const window = windowOf(config)
   const newAccounts = () => createAccounts(() => createRate(window))
   const accounts = {
@@ -72,7 +81,12 @@ export function createMeters({ quotas, config, clock }: QuotaPorts): Meters {
         fetched: fetches.has(api.name) ? usageOf(matches, 'consumer_byte_rate') : undefined,
         time: usageOf(matches, 'request_percentage'),
       }
-      return meterOf(asked, usages, { window, clock })
+      const onThrottle: OnThrottle = (quota, throttleMs) => {
+        const { principal, clientId, clientAddress = '' } = client
+        const throttled = { principal, clientId, clientAddress }
+        obstacles?.report({ kind: 'throttle', client: throttled, quota, throttleMs })
+      }
+      return meterOf(asked, usages, { window, clock, onThrottle })
     },
   }
 }
@@ -93,7 +107,7 @@ function charge(usage: Usage, amount: number, now: number): number {
 function meterOf(
   { api, bytes }: Metered,
   { produced, fetched, time }: Record<'produced' | 'fetched' | 'time', Usage>,
-  { window, clock }: { window: Window; clock: Clock },
+  { window, clock, onThrottle }: { window: Window; clock: Clock; onThrottle: OnThrottle },
 ): Meter {
   // Charge a Produce now, because the next one may start before this one is answered.
   const produceMs = charge(produced, bytes, clock.monotonic())
@@ -120,6 +134,8 @@ function meterOf(
       // The limit keeps a pause of the garbage collector from stopping a client for long.
       const timeMs = Math.min(charge(time, workedMs / PERCENT_MS, now), window.sampleMs)
       const mutationMs = mutations.has(api.name) ? throttleTimeOf(answer) : 0
+      if (fetchMs > 0) onThrottle('consumer_byte_rate', fetchMs)
+      if (timeMs > 0) onThrottle('request_percentage', timeMs)
       return Math.max(produceMs, fetchMs, timeMs, mutationMs)
     },
   }

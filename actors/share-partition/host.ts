@@ -32,6 +32,8 @@ export function hostSharePartitions(ports: SharePorts) {
 
   return {
     find,
+    /** Changes nothing, so the share partition may be one of an earlier leadership. */
+    peek: (groupId: string, of: PartitionId) => shares.get(idOf(groupId, of)),
     /** Connects a session to the share partition of a replica that this broker leads. */
     attach(entry: SessionEntry, replica: Partition): void {
       const { groupId } = entry.session

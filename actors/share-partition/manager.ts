@@ -36,6 +36,7 @@ export function createShares(ports: SharePorts) {
 
   return {
     sessions,
+    peek: partitions.peek,
     fetch: createShareFetch(ports, partitions),
     /** Resolves to undefined when the acknowledgements are durable, or to the partition's error. */
     async acknowledge(

@@ -2,8 +2,10 @@
 import { KafkaError, refuse } from '../../transport/protocol/errors.ts'
 import { OffsetCommit } from '../../transport/schemas/08-offset-commit.ts'
 import { OffsetFetch } from '../../transport/schemas/09-offset-fetch.ts'
+import { OffsetDelete } from '../../transport/schemas/47-offset-delete.ts'
 import { DescribeShareGroupOffsets } from '../../transport/schemas/90-describe-share-group-offsets.ts'
 import { AlterShareGroupOffsets } from '../../transport/schemas/91-alter-share-group-offsets.ts'
+import { DeleteShareGroupOffsets } from '../../transport/schemas/92-delete-share-group-offsets.ts'
 import type { Client } from './client.ts'
 import { check } from './failures.ts'
 import type { GroupDescription } from './group-members.ts'
@@ -143,6 +145,43 @@ async function moveStart(client: Client, group: string, offsets: ByPartition): P
       for (const { topicName, partitions } of answer.responses) {
         for (const one of partitions) check(one.errorCode, `${topicName}-${one.partitionIndex}`)
       }
+    },
+  })
+}
+
+/**
+ * Deletes all offsets that a group has of a topic.
+ *
+ * @throws KafkaError GROUP_SUBSCRIBED_TO_TOPIC or NON_EMPTY_GROUP while members may read the topic
+ */
+export async function deleteOffsets(
+  client: Client,
+  { group, type }: Pick<GroupDescription, 'group' | 'type'>,
+  topic: string,
+): Promise<void> {
+  if (type === 'share') return deleteStart(client, group, topic)
+  const committed = (await committedOffsets(client, group)).get(topic)?.keys() ?? []
+  const partitions = [...committed].map((partitionIndex) => ({ partitionIndex }))
+  const body = { groupId: group, topics: [{ name: topic, partitions }] }
+  const request = { api: OffsetDelete, body }
+  await askCoordinator(client, group, request, {
+    checked(answer) {
+      check(answer.errorCode, `group ${group}`)
+      for (const one of answer.topics[0]?.partitions ?? []) check(one.errorCode, `topic ${topic}`)
+    },
+  })
+}
+
+async function deleteStart(client: Client, group: string, topicName: string): Promise<void> {
+  const request = {
+    api: DeleteShareGroupOffsets,
+    body: { groupId: group, topics: [{ topicName }] },
+  }
+  await askCoordinator(client, group, request, {
+    checked(answer) {
+      check(answer.errorCode, `group ${group}`, answer.errorMessage)
+      for (const one of answer.responses)
+        check(one.errorCode, `topic ${topicName}`, one.errorMessage)
     },
   })
 }

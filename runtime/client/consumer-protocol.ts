@@ -39,3 +39,12 @@ export const assignedIn = (assignment: Buffer): Assigned[] =>
   assignment.length < INT16_BYTES
     ? []
     : contentOf(ConsumerProtocolAssignment, assignment).assignedPartitions
+
+/** For tools that only look at a group. Its members may send any bytes, and a rebalance shows none. */
+export function orNone<T>(read: (bytes: Buffer) => T[], bytes: Buffer): T[] {
+  try {
+    return read(bytes)
+  } catch {
+    return []
+  }
+}

@@ -5,7 +5,7 @@ import { ConsumerGroupDescribe } from '../../transport/schemas/69-consumer-group
 import { ShareGroupDescribe } from '../../transport/schemas/77-share-group-describe.ts'
 import { StreamsGroupDescribe } from '../../transport/schemas/89-streams-group-describe.ts'
 import type { Client } from './client.ts'
-import { type Assigned, assignedIn } from './consumer-protocol.ts'
+import { type Assigned, assignedIn, orNone, topicsIn } from './consumer-protocol.ts'
 import { check } from './failures.ts'
 import { askCoordinator, type GroupType, listGroups } from './groups.ts'
 
@@ -16,7 +16,13 @@ export type Member = {
   clientId: string
   /** The member's address, as the coordinator sees it. */
   host: string
+  /** The member epoch; null in a classic group. */
+  epoch: number | null
+  /** The names of topics, and a regular expression between slashes. */
+  subscribed: string[]
   assigned: Assigned[]
+  /** The assignment that the member moves to; null if the group's protocol tells none. */
+  target: Assigned[] | null
 }
 
 export type GroupDescription = {
@@ -26,6 +32,10 @@ export type GroupDescription = {
   state: string
   /** Its members subscribe to topics, and share their partitions. */
   isSubscribed: boolean
+  /** The group epoch, and that of the target assignment; null in a classic group. */
+  epochs: { group: number; assignment: number } | null
+  /** Empty if none is chosen. */
+  assignor: string
   members: Member[]
 }
 
@@ -44,46 +54,64 @@ function checked(group: string, described: Described | undefined): void {
 
 const hostOf = (clientHost: string): string => clientHost.replace(/^\//, '')
 
-/** Members of other protocols, such as Kafka Connect's workers, have assignments of another form. */
-const classicAssignment = (protocolType: string, assignment: Buffer): Assigned[] =>
-  protocolType === CONSUMER ? assignedIn(assignment) : []
+const epochsOf = (described: { groupEpoch: number; assignmentEpoch: number } | undefined) =>
+  described ? { group: described.groupEpoch, assignment: described.assignmentEpoch } : null
 
 const describeClassic: Describe = async (client, group) => {
   const request = { api: DescribeGroups, body: { groups: [group] } }
   const { groups } = await askCoordinator(client, group, request, {
     checked: (answer) => checked(group, answer.groups[0]),
   })
+  // Members of other protocols, such as Kafka Connect's workers, send data of another form.
+  const isSubscribed = groups[0]?.protocolType === CONSUMER
   return {
     group,
     state: groups[0]?.groupState ?? DEAD,
-    isSubscribed: groups[0]?.protocolType === CONSUMER,
+    isSubscribed,
+    epochs: null,
+    assignor: groups[0]?.protocolData ?? '',
     members: (groups[0]?.members ?? []).map((member) => ({
       memberId: member.memberId,
       instanceId: member.groupInstanceId,
       clientId: member.clientId,
       host: hostOf(member.clientHost),
-      assigned: classicAssignment(groups[0]?.protocolType ?? '', member.memberAssignment),
+      epoch: null,
+      subscribed: isSubscribed ? orNone(topicsIn, member.memberMetadata) : [],
+      assigned: isSubscribed ? orNone(assignedIn, member.memberAssignment) : [],
+      target: null,
     })),
   }
 }
+
+type Assignment = { topicPartitions: { topicName: string; partitions: number[] }[] }
 
 type Newer = {
   memberId: string
   instanceId?: string | null
   clientId: string
   clientHost: string
-  assignment: { topicPartitions: { topicName: string; partitions: number[] }[] }
+  memberEpoch: number
+  subscribedTopicNames: string[]
+  subscribedTopicRegex?: string | null
+  assignment: Assignment
+  targetAssignment?: Assignment
 }
+
+const assignedOf = ({ topicPartitions }: Assignment): Assigned[] =>
+  topicPartitions.map(({ topicName, partitions }) => ({ topic: topicName, partitions }))
 
 const newerMember = (member: Newer): Member => ({
   memberId: member.memberId,
   instanceId: member.instanceId ?? null,
   clientId: member.clientId,
   host: hostOf(member.clientHost),
-  assigned: member.assignment.topicPartitions.map(({ topicName, partitions }) => ({
-    topic: topicName,
-    partitions,
-  })),
+  epoch: member.memberEpoch,
+  subscribed: [
+    ...member.subscribedTopicNames,
+    ...(member.subscribedTopicRegex ? [`/${member.subscribedTopicRegex}/`] : []),
+  ],
+  assigned: assignedOf(member.assignment),
+  target: member.targetAssignment ? assignedOf(member.targetAssignment) : null,
 })
 
 const describeNewer =
@@ -97,6 +125,8 @@ const describeNewer =
       group,
       state: groups[0]?.groupState ?? DEAD,
       isSubscribed: true,
+      epochs: epochsOf(groups[0]),
+      assignor: groups[0]?.assignorName ?? '',
       members: (groups[0]?.members ?? []).map(newerMember),
     }
   }
@@ -114,18 +144,26 @@ const describeStreams: Describe = async (client, group) => {
       [...one.sourceTopics, ...one.repartitionSourceTopics.map(({ name }) => name)],
     ]),
   )
+  const partitionsOf = (tasks: { subtopologyId: string; partitions: number[] }[]): Assigned[] =>
+    tasks.flatMap(({ subtopologyId, partitions }) =>
+      (sources.get(subtopologyId) ?? []).map((topic) => ({ topic, partitions })),
+    )
+  const subscribed = [...new Set([...sources.values()].flat())]
   return {
     group,
     state: groups[0]?.groupState ?? DEAD,
     isSubscribed: true,
+    epochs: epochsOf(groups[0]),
+    assignor: groups[0]?.assignorName ?? '',
     members: (groups[0]?.members ?? []).map((member) => ({
       memberId: member.memberId,
       instanceId: member.instanceId,
       clientId: member.clientId,
       host: hostOf(member.clientHost),
-      assigned: member.assignment.activeTasks.flatMap(({ subtopologyId, partitions }) =>
-        (sources.get(subtopologyId) ?? []).map((topic) => ({ topic, partitions })),
-      ),
+      epoch: member.memberEpoch,
+      subscribed,
+      assigned: partitionsOf(member.assignment.activeTasks),
+      target: partitionsOf(member.targetAssignment.activeTasks),
     })),
   }
 }

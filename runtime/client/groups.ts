@@ -17,34 +17,33 @@ export type GroupListing = { group: string; type: GroupType; state: string; prot
 
 /** FindCoordinator in the form for a single key. */
 const SINGLE_KEY_UP_TO = 3
+/** The console's client lives long, and groups come and go. */
+const COORDINATORS_KEPT_MAX = 10_000
 
 const typeOf = (groupType: string): GroupType => {
   const type = groupType.toLowerCase()
   return type === 'consumer' || type === 'share' || type === 'streams' ? type : 'classic'
 }
 
-/** Each broker lists the groups that it coordinates. */
+/** The groups that one broker coordinates. It is asked once. */
+export async function groupsAt(client: Client, node: number): Promise<GroupListing[]> {
+  const { errorCode, groups } = await client.request(ListGroups, {}, { node })
+  check(errorCode, `groups of broker ${node}`)
+  return groups.map(({ groupId, groupType, groupState, protocolType }) => ({
+    group: groupId,
+    type: typeOf(groupType),
+    state: groupState,
+    protocolType,
+  }))
+}
+
 export async function listGroups(client: Client): Promise<GroupListing[]> {
   // A broker may die meanwhile, so each attempt asks again which brokers there are.
   const lists = await client.retrying(async () => {
     const { brokers } = await client.metadata([])
-    return Promise.all(
-      brokers.map(async ({ nodeId: node }) => {
-        const answer = await client.request(ListGroups, {}, { node })
-        check(answer.errorCode, `groups of broker ${node}`)
-        return answer.groups
-      }),
-    )
+    return Promise.all(brokers.map(({ nodeId }) => groupsAt(client, nodeId)))
   })
-  return lists
-    .flat()
-    .map(({ groupId, groupType, groupState, protocolType }) => ({
-      group: groupId,
-      type: typeOf(groupType),
-      state: groupState,
-      protocolType,
-    }))
-    .sort((a, b) => (a.group < b.group ? -1 : 1))
+  return lists.flat().sort((a, b) => (a.group < b.group ? -1 : 1))
 }
 
 export type ToCoordinator<A extends Api> = SendOptions & {
@@ -70,6 +69,7 @@ export function askCoordinator<A extends Api>(
 ): Promise<Response<A>> {
   const known = coordinators.get(client) ?? new Map<string, number>()
   coordinators.set(client, known)
+  if (known.size > COORDINATORS_KEPT_MAX) known.clear()
   return client.retrying(async () => {
     const node = known.get(group) ?? (await findCoordinator(client, group))
     known.set(group, node)

@@ -2,7 +2,7 @@
 import type { Client } from './client.ts'
 import { committedOffsets, shareProgress } from './committed.ts'
 import { describeGroup, type GroupDescription } from './group-members.ts'
-import { listOffsets } from './offsets.ts'
+import { type ByPartition, listOffsets } from './offsets.ts'
 
 export type PartitionLag = {
   topic: string
@@ -28,31 +28,79 @@ export async function groupLag(
   group: string | GroupDescription,
 ): Promise<GroupLag> {
   const description = typeof group === 'string' ? await describeGroup(client, group) : group
-  const { offsets: committed, lags } =
-    description.type === 'share'
-      ? await shareProgress(client, description.group)
-      : { offsets: await committedOffsets(client, description.group), lags: undefined }
-  const assigned = description.members.flatMap((member) => member.assigned)
-  const names = [...new Set([...committed.keys(), ...assigned.map(({ topic }) => topic)])].sort()
+  const progress = await progressOf(client, description)
+  return lagWithin(await boundsOf(client, progress.topics), progress)
+}
+
+export type Progress = {
+  description: GroupDescription
+  /** The topics with a committed offset or an assigned partition, sorted. */
+  topics: string[]
+  offsets: ByPartition
+  /** Only of share groups. */
+  lags?: ByPartition
+}
+
+export async function progressOf(client: Client, description: GroupDescription): Promise<Progress> {
+  const { group, type, members } = description
+  const read =
+    type === 'share'
+      ? await shareProgress(client, group)
+      : { offsets: await committedOffsets(client, group) }
+  const assigned = members.flatMap((member) => member.assigned.map(({ topic }) => topic))
+  const topics = [...new Set([...read.offsets.keys(), ...assigned])].sort()
+  return { description, topics, ...read }
+}
+
+export type Bounds = {
+  /** The partitions by topic. */
+  partitions: Map<string, number[]>
+  begins: ByPartition
+  ends: ByPartition
+}
+
+/**
+ * Where the partitions of these topics begin and end. Many groups can share the result.
+ *
+ * @param isAsked leaves out a leader that is known to be silent, rather than wait for it
+ */
+export async function boundsOf(
+  client: Client,
+  names: readonly string[],
+  isAsked: (leader: number) => boolean = () => true,
+): Promise<Bounds> {
   const { topics } = names.length === 0 ? { topics: [] } : await client.metadata(names)
+  const asked = topics.map((topic) => ({
+    ...topic,
+    partitions: topic.partitions.filter(({ leaderId }) => isAsked(leaderId)),
+  }))
   const [begins, ends] = await Promise.all([
-    listOffsets(client, topics, { at: 'earliest' }),
-    listOffsets(client, topics, { at: 'latest' }),
+    listOffsets(client, asked, { at: 'earliest' }),
+    listOffsets(client, asked, { at: 'latest' }),
   ])
+  const partitions = new Map(
+    topics.map(({ name, partitions }) => [name ?? '', partitions.map((one) => one.partitionIndex)]),
+  )
+  return { partitions, begins: begins.offsets, ends: ends.offsets }
+}
+
+export function lagWithin(bounds: Bounds, progress: Progress): GroupLag {
+  const { description, topics, offsets: committed, lags } = progress
   const lagOf = (topic: string, partition: number): PartitionLag => {
     const at = committed.get(topic)?.get(partition) ?? null
-    const end = ends.offsets.get(topic)?.get(partition) ?? null
-    const from = at ?? begins.offsets.get(topic)?.get(partition) ?? 0
+    const end = bounds.ends.get(topic)?.get(partition) ?? null
+    const from = at ?? bounds.begins.get(topic)?.get(partition) ?? 0
     const unread = end === null ? null : Math.max(0, end - from)
     const lag = lags?.get(topic)?.get(partition) ?? unread
     return { topic, partition, committed: at, end, lag }
   }
   const partitionsOf = (topic: string): number[] => {
     const own = [...(committed.get(topic)?.keys() ?? [])]
-    const found = topics.find(({ name }) => name === topic)?.partitions ?? []
-    const all = found.map(({ partitionIndex }) => partitionIndex)
+    const all = bounds.partitions.get(topic) ?? []
     return [...new Set(description.isSubscribed ? [...own, ...all] : own)].sort((x, y) => x - y)
   }
-  const partitions = names.flatMap((topic) => partitionsOf(topic).map((each) => lagOf(topic, each)))
+  const partitions = topics.flatMap((topic) =>
+    partitionsOf(topic).map((each) => lagOf(topic, each)),
+  )
   return { ...description, partitions }
 }

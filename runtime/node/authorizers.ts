@@ -3,6 +3,8 @@
  * node (A3).
  */
 
+import type { Obstacle } from '../../actors/common/obstacle.ts'
+import type { Tap } from '../../actors/common/tap.ts'
 import type { Controller } from '../../actors/controller/controller.ts'
 import type { Acls } from '../../actors/metadata/acls.ts'
 import type { MetadataLoader } from '../../actors/metadata/loader.ts'
@@ -15,8 +17,22 @@ const authorizerOver = ({ node, loggers }: NodeBase, acls: () => Acls): Authoriz
   node.authorizer && standardAuthorizer(node.authorizer, { acls, log: loggers.of('authorizer') })
 
 /** A broker opens its listeners only after it has replayed its own registration. */
-export const brokerAuthorizer = (base: NodeBase, loader: MetadataLoader) =>
-  authorizerOver(base, () => loader.image().acls())
+export function brokerAuthorizer(
+  base: NodeBase,
+  loader: MetadataLoader,
+  obstacles: Tap<Obstacle>,
+): Authorizer | undefined {
+  const authorizer = authorizerOver(base, () => loader.image().acls())
+  return (
+    authorizer && {
+      ...authorizer,
+      logDenial(client, right, name) {
+        authorizer.logDenial(client, right, name)
+        obstacles.report({ kind: 'denial', client, right, name })
+      },
+    }
+  )
+}
 
 /**
  * A controller listens from its start on, and serves only super users until it has caught up. It

@@ -52,6 +52,7 @@ export type ListenerPorts<BrokerHost, ControllerHost> = ScramPorts & {
   openListener: World['openListener']
   config: LayeredConfig
   quotas: QuotaPorts['quotas']
+  obstacles?: QuotaPorts['obstacles']
   /** Absent: requests have the budgets of an empty cluster. */
   clusterSize?: () => ClusterSize
   log: Logger

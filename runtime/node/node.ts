@@ -92,7 +92,8 @@ async function startParts(
   const { quorum, loader, config } = metadata
   const controller = node.roles.controller ? openController(base, metadata) : undefined
   const broker = node.roles.broker ? await openBroker(base, metadata, () => listeners) : undefined
-  const authorizer = broker && brokerAuthorizer(base, loader)
+  const obstacles: NodeParts['obstacles'] = createTap()
+  const authorizer = broker && brokerAuthorizer(base, loader, obstacles)
   const parts: NodeParts = {
     ...{ node, config, clock, link, quorum, loader, broker },
     endpoint: base.self,
@@ -104,6 +105,7 @@ async function startParts(
     listeners: () => listeners,
     transitions: base.transitions,
     served: createTap(),
+    obstacles,
     messages: base.messages,
     commits: metadata.commits,
   }
@@ -117,6 +119,7 @@ async function startParts(
       openListener: base.openListener,
       transitions: base.transitions,
       served: parts.served,
+      obstacles,
     },
     ...(intercept && { intercept }),
     quotas: () => loader.image().quotas(),

@@ -9,6 +9,10 @@ import type { NodeParts } from './common/parts.ts'
 import { startCounting } from './counters/counters.ts'
 import type { AnswerTo, InputOf, Question } from './model/questions.ts'
 import { follow, unfollow } from './questions/follow.ts'
+import { groupOf, transactionsOf } from './questions/groups/coordinator.ts'
+import { obstaclesOf, recordObstacles } from './questions/groups/obstacles.ts'
+import { groupReading } from './questions/groups/reading.ts'
+import { readToMarkers } from './questions/groups/unread.ts'
 import { metadataChanges, metadataLog } from './questions/metadata-log.ts'
 import { chartStates, replicaMap } from './questions/states.ts'
 import { statusOf } from './questions/status.ts'
@@ -27,6 +31,11 @@ export type NodeObserver = {
 }
 
 const answers: { [Name in Question]: Answering<Name> } = {
+  group: groupOf,
+  groupReading,
+  obstacles: obstaclesOf,
+  readToMarkers,
+  transactionsOf,
   status: statusOf,
   ...{ follow, unfollow, metadataLog, metadataChanges },
   events: ({ history }, query) => history.find(query),
@@ -40,6 +49,7 @@ const always: Recorder[] = [
   recordRareMessages,
   recordFailedMessages,
   startCounting,
+  recordObstacles,
 ]
 
 const whileWatched: Recorder[] = [recordRoutine, recordFrequentMessages]

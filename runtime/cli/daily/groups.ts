@@ -5,8 +5,7 @@ import { moveGroup } from '../../client/committed.ts'
 import { describeGroup, type GroupDescription } from '../../client/group-members.ts'
 import { deleteGroup, type GroupListing, listGroups } from '../../client/groups.ts'
 import { type GroupLag, groupLag } from '../../client/lag.ts'
-import { type ByPartition, setIn } from '../../client/offsets.ts'
-import { rangeOf } from '../../client/records.ts'
+import { type Move, offsetsAfter, planMoves } from '../../client/moves.ts'
 import { printable } from '../../system/printable.ts'
 import { UserError } from '../../system/user-error.ts'
 import { lagTable } from './lag-table.ts'
@@ -85,8 +84,6 @@ export type ResetOptions = CommonOptions & {
   dryRun?: boolean
 }
 
-type Move = { topic: string; partition: number; from: number | null; to: number }
-
 /** @throws UserError if the group has members, which would commit their own offsets again */
 async function movesOf(client: Client, lag: GroupLag, options: ResetOptions): Promise<Move[]> {
   const { group, state, members, partitions } = lag
@@ -98,18 +95,9 @@ async function movesOf(client: Client, lag: GroupLag, options: ResetOptions): Pr
   const topics = [...new Set(options.topic ?? partitions.map(({ topic }) => topic))]
   if (topics.length === 0) throw new UserError(`group ${group} has read nothing; name a --topic`)
   const from = fromOf(options.to, Date.now())
-  const moves = await Promise.all(
-    topics.map(async (topic) => {
-      const range = { from, partition: options.partition }
-      await checkReached(client, topic, range)
-      const { positions } = await rangeOf(client, topic, range)
-      return [...positions].map(([partition, to]) => {
-        const known = partitions.find((one) => one.topic === topic && one.partition === partition)
-        return { topic, partition, from: known?.committed ?? null, to }
-      })
-    }),
-  )
-  return moves.flat()
+  const { partition } = options
+  await Promise.all(topics.map((topic) => checkReached(client, topic, { from, partition })))
+  return planMoves(client, partitions, { topics, partition, to: from })
 }
 
 /** Committing offsets creates the group. */
@@ -118,6 +106,8 @@ const newGroup = (group: string): GroupLag => ({
   type: 'classic',
   state: 'Dead',
   isSubscribed: false,
+  epochs: null,
+  assignor: '',
   members: [],
   partitions: [],
 })
@@ -130,9 +120,7 @@ export const reset = (group: string, options: ResetOptions): Promise<void> =>
         ? newGroup(group)
         : await groupLag(client, await describeGroup(client, group, found.type))
     const moves = await movesOf(client, lag, options)
-    const offsets: ByPartition = new Map()
-    for (const { topic, partition, to } of moves) setIn(offsets, topic, partition, to)
-    if (!options.dryRun) await moveGroup(client, lag, offsets)
+    if (!options.dryRun) await moveGroup(client, lag, offsetsAfter(moves))
     const rows = moves.map(({ topic, partition, from, to }) => [topic, partition, from, to])
     show(options, { group, dryRun: options.dryRun ?? false, moves }, () =>
       table(['TOPIC', 'PARTITION', 'OLD OFFSET', 'NEW OFFSET'], rows),

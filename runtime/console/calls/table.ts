@@ -2,6 +2,7 @@ import type { CallTable } from '../common/call.ts'
 import { chartCalls } from './charts.ts'
 import { eventCalls } from './events.ts'
 import { followCalls } from './follow.ts'
+import { groupCalls } from './groups/calls.ts'
 import { metadataLogCalls } from './metadata-log.ts'
 import { topicCalls } from './topics/topics.ts'
 
@@ -12,4 +13,5 @@ export const calls: CallTable = {
   ...metadataLogCalls,
   ...topicCalls,
   ...chartCalls,
+  ...groupCalls,
 }

@@ -4,10 +4,12 @@
  */
 import type { EventQuery, Recorded } from '../../observe/model/events.ts'
 import type { ChartCalls } from './charts.ts'
+import type { GroupCalls } from './groups.ts'
 import type { TimelineCalls } from './timeline.ts'
 import type { TopicCalls } from './topics.ts'
 
-export type Calls = ChartCalls &
+export type Calls = GroupCalls &
+  ChartCalls &
   TimelineCalls &
   TopicCalls & {
     events: { input: EventQuery; answer: Recorded[] }

@@ -1,6 +1,7 @@
 import type { FunctionComponent } from 'preact'
 import { ChartsPage } from './pages/charts/charts.tsx'
 import { ClusterPage } from './pages/cluster/cluster.tsx'
+import { GroupsPage } from './pages/groups/groups.tsx'
 import { TopicsPage } from './pages/topics/topics.tsx'
 
 /** The pages by the first part of their address. `shell.tsx` has their titles and their order. */
@@ -8,4 +9,5 @@ export const pages: Record<string, FunctionComponent> = {
   cluster: ClusterPage,
   topics: TopicsPage,
   charts: ChartsPage,
+  groups: GroupsPage,
 }

@@ -110,6 +110,7 @@ export function createKit({ world, network, log, chance, ...cluster }: Ports): K
     endWaiting = resolve
   })
   const faults = createFaults({
+    onObstacle: (node, obstacle) => observed.get(node)?.obstacles.report(obstacle),
     clock: backgroundClock,
     log,
     chance,

@@ -1,5 +1,6 @@
 /** The parts of a running node, for those who look at it. They must not change them. */
 import type { Broker } from '../../../actors/broker/broker.ts'
+import type { Obstacle } from '../../../actors/common/obstacle.ts'
 import type { Tap } from '../../../actors/common/tap.ts'
 import type { LayeredConfig } from '../../../actors/config/config.ts'
 import type { Served } from '../../../actors/connection/served.ts'
@@ -43,6 +44,8 @@ export type NodeParts = {
   transitions: Pick<Transitions, 'listen' | 'census'>
   /** The requests of clients, with their answers. */
   served: Tap<Served>
+  /** Denials, throttles and injected faults. */
+  obstacles: Tap<Obstacle>
   /** The requests of this node to others, with their answers. */
   messages: Tap<Message>
   /** The batches of the metadata log, after the image has taken them. */

@@ -1,12 +1,13 @@
 /** The questions that a node answers, in this process or over the link. Both ways are plain JSON. */
 import type { EventQuery, Recorded } from './events.ts'
+import type { GroupQuestions } from './groups.ts'
 import type { ChangesSoFar } from './metadata-changes.ts'
 import type { LogPage, LogQuery } from './metadata-log.ts'
 import type { Followed, Following } from './passages.ts'
 import type { ReplicaMap, StateList, StateQuery } from './states.ts'
 import type { NodeStatus } from './status.ts'
 
-export type Questions = {
+export type Questions = GroupQuestions & {
   status: { input: object; answer: NodeStatus }
   follow: { input: Following; answer: Followed }
   unfollow: { input: { id: string }; answer: object }

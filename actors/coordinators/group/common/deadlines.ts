@@ -48,6 +48,12 @@ export class Deadlines<Key = string> {
     return this.#running?.has(key) === true
   }
 
+  /** Undefined if the key has no timer. */
+  leftMs(key: Key): number | undefined {
+    const entry = this.#running?.get(key)
+    return entry && entry.deadline.deadlineMs - this.#clock.monotonic()
+  }
+
   end(key: Key): void {
     const entry = this.#take(key)
     if (entry !== undefined) this.#clock.clearTimeout(entry.deadline.timer)

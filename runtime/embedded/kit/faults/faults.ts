@@ -3,6 +3,7 @@
  * request: the oldest one that matches and is not used up.
  */
 
+import type { Obstacle } from '../../../../actors/common/obstacle.ts'
 import {
   blockLater,
   type Intercept,
@@ -39,6 +40,7 @@ type Ports = {
   requests: Requests
   /** Settles when the cluster is closed. */
   closed?: Promise<void>
+  onObstacle?(node: number, obstacle: Obstacle): void
   report?: Report
 }
 
@@ -58,9 +60,13 @@ function withDefaults(change: Fields = {}, { response }: Api): Fields {
   return Object.fromEntries(all.filter(([name]) => change[name] !== undefined))
 }
 
+const isUsedUp = ({ match: { times = 1 }, met }: Active): boolean =>
+  times !== 'always' && met.count() >= times
+
 export type Faults = ReturnType<typeof createFaults>
 
-export function createFaults({ clock, log, chance, nameOf, requests, closed, report }: Ports) {
+export function createFaults(ports: Ports) {
+  const { clock, log, chance, nameOf, requests, closed, report, onObstacle } = ports
   let active: Active[] = []
   const fetched = fetchedPartitions()
   const refuse = refusals(nameOf, fetched)
@@ -83,8 +89,8 @@ export function createFaults({ clock, log, chance, nameOf, requests, closed, rep
   /** Counts the request for each fault that fits, until one takes it. */
   function take(asked: Intercepted, node: number): Active | undefined {
     for (const each of active) {
-      const { times = 1, nth = 1, chance: rate = 1 } = each.match
-      if ((times !== 'always' && each.met.count() >= times) || !fits(each, asked, node)) continue
+      const { nth = 1, chance: rate = 1 } = each.match
+      if (isUsedUp(each) || !fits(each, asked, node)) continue
       each.seen++
       if (each.seen >= nth && (rate >= 1 || chance() < rate)) return each
     }
@@ -126,6 +132,28 @@ export function createFaults({ clock, log, chance, nameOf, requests, closed, rep
     return throttleMs === undefined ? changed : { ...changed, throttleTimeMs: throttleMs }
   }
 
+  function applyAndReport(fault: Active, asked: Intercepted, node: number): Promise<Answer<Api>> {
+    const { caller, handler, request } = asked
+    let isHeld = true
+    const endHolding = () => {
+      isHeld = false
+    }
+    const stopWatching = caller.departure?.whenOver(endHolding)
+    onObstacle?.(node, {
+      kind: 'fault',
+      client: caller,
+      api: handler.api.name,
+      groups: groupsOf(fieldsOf(request)),
+      topic: fault.match.topic,
+      effect: JSON.stringify({ ...fault.effect, answer: fault.effect.answer && '…' }),
+      lasts: () => isHeld || (active.includes(fault) && !isUsedUp(fault)),
+    })
+    const answer = applyFault(fault, asked, node)
+    // The caller handles a failure, and gets the answer no later than without this.
+    void answer.then(endHolding, endHolding).then(stopWatching)
+    return answer
+  }
+
   /** The error message if no request meets the fault in time. */
   function timeoutMessage({ match: { api, topic, clientId } }: Active): string {
     const asked = new Map<string, number>()
@@ -142,7 +170,9 @@ export function createFaults({ clock, log, chance, nameOf, requests, closed, rep
         requests.note(asked, node)
         if (isFetch(asked)) fetched.note(asked)
         const fault = active.length === 0 ? undefined : take(asked, node)
-        return fault === undefined ? asked.handle(asked.request) : applyFault(fault, asked, node)
+        return fault === undefined
+          ? asked.handle(asked.request)
+          : applyAndReport(fault, asked, node)
       },
     add(match: FaultMatch, effect: FaultEffect): Fault {
       let release = () => {}

@@ -211,7 +211,13 @@ test('the lag of a share group is what its coordinator tells', async ({ client, 
   const groups = [{ groupId: 'splitting', topics, errorCode: 0, errorMessage: null }]
   cluster.fault({ api: 'DescribeShareGroupOffsets' }, { answer: { groups } })
   const group = { group: 'splitting', type: 'share', state: 'Empty' } as const
-  const { partitions: lags } = await groupLag(client, { ...group, isSubscribed: true, members: [] })
+  const { partitions: lags } = await groupLag(client, {
+    ...group,
+    isSubscribed: true,
+    epochs: null,
+    assignor: '',
+    members: [],
+  })
   assert.equal(
     lags.map(({ lag }) => lag),
     [2, 3],

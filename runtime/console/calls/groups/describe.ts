@@ -1,0 +1,109 @@
+/** Lists and describes groups through Kafka's protocol, with the user's rights. */
+import { present } from '../../../../actors/common/invariant.ts'
+import { maySee } from '../../../../actors/security/authorizer/rights.ts'
+import { KafkaError } from '../../../../transport/protocol/errors.ts'
+import { describeGroup } from '../../../client/group-members.ts'
+import { groupsAt } from '../../../client/groups.ts'
+import { boundsOf, lagWithin, type Progress, progressOf } from '../../../client/lag.ts'
+import { keyOf } from '../../../observe/model/groups.ts'
+import { type CallContext, CONSOLE_CLIENT_ID } from '../../common/call.ts'
+import {
+  type GroupDetail,
+  type GroupFilter,
+  type GroupList,
+  type GroupName,
+  type GroupSummary,
+  type ListedGroup,
+  REFUSED,
+  selectGroups,
+  totalLag,
+} from '../../model/groups.ts'
+import { type Brokers, brokersOf } from './brokers.ts'
+
+/** A larger lag is not searched for its first record. */
+const MARKERS_MAX = 1_000
+
+const unlessRefused = <T>(asking: Promise<T>): Promise<T | undefined> =>
+  asking.catch((why: unknown) => {
+    if (why instanceof KafkaError) return undefined
+    throw why
+  })
+
+export async function listedGroups(
+  { client, observer, user }: CallContext,
+  filter: GroupFilter,
+): Promise<GroupList> {
+  const brokers = await brokersOf(observer)
+  const [obstacles, lists] = await Promise.all([
+    brokers.ask('obstacles', () => ({})),
+    Promise.all(
+      brokers.running.map(async ({ id }) => ({
+        id,
+        groups: await unlessRefused(groupsAt(client, id)),
+      })),
+    ),
+  ])
+  const all = new Map<string, ListedGroup>()
+  for (const { resource, name, clientId } of [...obstacles.values()].flatMap(
+    (one) => one.denials,
+  )) {
+    if (resource !== 'Group' || clientId === CONSOLE_CLIENT_ID) continue
+    if (maySee(user, 'Group:Describe', name))
+      all.set(name, { group: name, type: null, state: REFUSED })
+  }
+  for (const listed of lists.flatMap(({ groups = [] }) => groups)) all.set(listed.group, listed)
+  const hasAnswered = (id: number) => lists.some((one) => one.id === id && one.groups !== undefined)
+  // The groups of a fenced broker have moved to the others, if they can be served at all.
+  const { brokers: unfenced } = await client.metadata([])
+  const silent = unfenced.map(({ nodeId }) => nodeId).filter((id) => !hasAnswered(id))
+  return { ...selectGroups([...all.values()], filter), silent }
+}
+
+/** As `until.lag` does, this counts no lag where only transaction markers and aborted records are left. */
+async function withoutMarkers(brokers: Brokers, detail: GroupDetail): Promise<GroupDetail> {
+  const partitions = detail.partitions
+    .filter(({ lag }) => lag !== null && lag > 0 && lag <= MARKERS_MAX)
+    .map(({ topic, partition, committed }) => ({ topic, partition, committed }))
+  if (partitions.length === 0) return detail
+  const answers = await brokers.ask('readToMarkers', () => ({ partitions }))
+  const read = new Set([...answers.values()].flat().map(keyOf))
+  return {
+    ...detail,
+    partitions: detail.partitions.map((one) => (read.has(keyOf(one)) ? { ...one, lag: 0 } : one)),
+  }
+}
+
+async function detailsOf(
+  { client, observer }: CallContext,
+  all: Progress[],
+): Promise<GroupDetail[]> {
+  const brokers = await brokersOf(observer)
+  const names = [...new Set(all.flatMap(({ topics }) => topics))]
+  const bounds = await boundsOf(client, names, brokers.isRunning)
+  return Promise.all(all.map((progress) => withoutMarkers(brokers, lagWithin(bounds, progress))))
+}
+
+const readProgress = async ({ client }: CallContext, { group, type }: GroupName) =>
+  progressOf(client, await describeGroup(client, group, type))
+
+export async function groupDetail(context: CallContext, name: GroupName): Promise<GroupDetail> {
+  const [detail] = await detailsOf(context, [await readProgress(context, name)])
+  return present(detail, 'each group has its detail')
+}
+
+export async function groupSummaries(
+  context: CallContext,
+  names: readonly GroupName[],
+): Promise<GroupSummary[]> {
+  const all = await Promise.all(names.map((name) => unlessRefused(readProgress(context, name))))
+  const details = await detailsOf(
+    context,
+    all.filter((each) => each !== undefined),
+  )
+  return details.map(({ group, members, partitions }) => ({
+    group,
+    members: members.length,
+    topics: [...new Set(partitions.map(({ topic }) => topic))],
+    lag: totalLag(partitions),
+  }))
+}

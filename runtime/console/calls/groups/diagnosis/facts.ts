@@ -1,0 +1,90 @@
+/** The facts from which a diagnosis is made, and the words that its findings share. */
+import type {
+  CoordinatorAnswer,
+  FetchFacts,
+  GroupFacts,
+  GroupPartition,
+  LeaderFacts,
+  MemberFacts,
+  ObstacleFacts,
+  RefusalFacts,
+  TopicPartition,
+  TransactionFacts,
+} from '../../../../observe/model/groups.ts'
+import { keyOf } from '../../../../observe/model/groups.ts'
+import type { Condition } from '../../../../observe/model/status.ts'
+import type { Finding } from '../../../model/groups.ts'
+
+export type PartitionFacts = GroupPartition & {
+  /** Null if no running broker leads it. */
+  at: LeaderFacts | null
+  /** The latest fetch of an owner at one of its replicas; null if none was seen. */
+  fetch: (Pick<FetchFacts, 'agoMs' | 'isReadCommitted'> & Reading) | null
+}
+
+type Reading = {
+  /** How long ago a fetch has included this partition; null if none has. */
+  includedAgoMs: number | null
+  /** The offset from which the owner has fetched last. */
+  offset: number | null
+}
+
+export type Facts = ObstacleFacts &
+  Pick<CoordinatorAnswer, 'coordinator' | 'isServing' | 'shortage'> & {
+    groupId: string
+    /** The address for commands. */
+    bootstrapServer: string
+    conditions: ReadonlyMap<number, Condition>
+    group: Omit<GroupFacts, 'partitions'> | null
+    partitions: PartitionFacts[]
+    /** The id is null if the user may not describe it. Then its times must not be shown either. */
+    transactions: (Omit<TransactionFacts, 'transactionalId'> & { transactionalId: string | null })[]
+    /** Each broker has told its transactions, so a missing one has no coordinator. */
+    areTransactionsComplete: boolean
+    refusals: RefusalFacts[]
+    /** The user may not describe some topics of the group, so they are left out. */
+    hasHiddenTopics: boolean
+    mayDescribeQuotas: boolean
+  }
+
+export type Rule = (facts: Facts) => Finding[]
+
+export type Led = PartitionFacts & { at: LeaderFacts }
+
+export const ledOf = ({ partitions }: Facts): Led[] =>
+  partitions.filter((each): each is Led => each.at !== null)
+
+export const hasUnread = ({ at }: Led): boolean => Math.max(at.next, at.logStart) < at.highWatermark
+
+/** Twice the interval in which clients commit by default, and in which KafkaJS repeats a fetch. */
+export const STILL_MS = 10_000
+
+const NAMED_MAX = 4
+
+/** @example 'a, b and c', 'a, b, c, d and 7 more' */
+export function listed(names: readonly (string | number)[]): string {
+  const more = names.length - NAMED_MAX
+  const all = more > 1 ? [...names.slice(0, NAMED_MAX), `${more} more`] : names
+  return all.length < 2 ? all.join('') : `${all.slice(0, -1).join(', ')} and ${all.at(-1)}`
+}
+
+export const partitionNames = (partitions: readonly TopicPartition[]): string =>
+  listed(partitions.map(keyOf))
+
+/** One sentence for each of the first few. */
+export function eachOf<T>(all: readonly T[], sentence: (one: T) => string): string[] {
+  const more = all.length - NAMED_MAX
+  const sentences = all.slice(0, NAMED_MAX).map(sentence)
+  return more > 0 ? [...sentences, `The same holds for ${more} more.`] : sentences
+}
+
+export const memberName = ({ memberId, clientId, host }: MemberFacts): string =>
+  `${memberId} (client “${clientId}” on ${host})`
+
+/** Clients choose the names in a command, so a shell must not read anything into them. */
+const quoted = (word: string): string =>
+  /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`
+
+/** A command of Kafka's tools. */
+export const commandOf = (facts: Facts, tool: string, words: readonly string[]): string =>
+  [tool, '--bootstrap-server', facts.bootstrapServer, ...words].map(quoted).join(' ')

@@ -1,0 +1,185 @@
+/** Findings about partitions whose records could be read, but whose offsets do not move. */
+import { grouped } from '../../../../client/grouped.ts'
+import { isSameClient, keyOf, type MemberFacts } from '../../../../observe/model/groups.ts'
+import type { Finding } from '../../../model/groups.ts'
+import { count, counted, duration } from '../../../page/common/format.ts'
+import {
+  commandOf,
+  eachOf,
+  type Facts,
+  type Led,
+  ledOf,
+  listed,
+  memberName,
+  partitionNames,
+  type Rule,
+  STILL_MS,
+} from './facts.ts'
+import { isSilent } from './membership.ts'
+import { isReadCommitted } from './transactions.ts'
+
+const isOutside = ({ at }: Led, offset: number | null | undefined): boolean =>
+  typeof offset === 'number' && (offset < at.logStart || offset > at.logEnd)
+
+/** A consumer that has already reset its position only lacks a commit. */
+const isOutOfRange = (one: Led): boolean =>
+  isOutside(one, one.committed) && isOutside(one, one.fetch?.offset ?? one.committed)
+
+export const offsetsOutOfRange: Rule = (facts) => {
+  const outside = ledOf(facts).filter(isOutOfRange)
+  if (outside.length === 0) return []
+  const isStuck = ({ at, committed }: Led) => at.stillMs >= STILL_MS || (committed ?? 0) > at.logEnd
+  return [
+    {
+      cause: 'outOfRange',
+      level: outside.some(isStuck) ? 'stops' : 'note',
+      title: `The committed offset of ${partitionNames(outside)} is out of range.`,
+      evidence: eachOf(
+        outside,
+        ({ at, committed }) =>
+          `The group has committed ${count(committed ?? 0)}, but ${keyOf(at)} starts at ${count(at.logStart)} and ends at ${count(at.logEnd)}.`,
+      ),
+      advice:
+        'Reset the offsets. Otherwise auto.offset.reset decides: latest skips all present records, and none makes the consumer fail.',
+      topic: outside[0]?.topic,
+    },
+  ]
+}
+
+const isFull = ({ at: { share, next, highWatermark } }: Led): boolean =>
+  share !== null &&
+  share.inFlight >= share.inFlightMax &&
+  !share.hasAvailable &&
+  next + share.inFlight < highWatermark
+
+const isLocked = ({ at }: Led): boolean => (at.share?.locks.length ?? 0) > 0
+
+const locksOf = ({ at }: Led): string =>
+  listed(
+    (at.share?.locks ?? []).map(
+      ({ memberId, records, leftMs }) =>
+        `member ${memberId} has locked ${counted(records, 'record')} for another ${duration(Math.max(0, leftMs))}`,
+    ),
+  ) || 'no record is locked'
+
+export const shareLocks: Rule = (facts) => {
+  const standing = ledOf(facts).filter(({ at }) => at.stillMs >= STILL_MS)
+  const full = standing.filter(isFull)
+  const locked = standing.filter((one) => isLocked(one) && !isFull(one))
+  const findings: Finding[] = []
+  if (full.length > 0) {
+    const config = `share.partition.max.record.locks=${2 * (full[0]?.at.share?.inFlightMax ?? 0)}`
+    findings.push({
+      cause: 'inFlightLimit',
+      level: 'stops',
+      title: `The limit of records in flight is reached in ${partitionNames(full)}, so no new ones are delivered.`,
+      evidence: eachOf(
+        full,
+        (one) =>
+          `In ${keyOf(one)}, ${count(one.at.share?.inFlight ?? 0)} offsets are in flight and the limit is ${count(one.at.share?.inFlightMax ?? 0)}: ${locksOf(one)}.`,
+      ),
+      advice:
+        'Acknowledge the oldest records, since the limit counts from the first unfinished one. Or raise the limit.',
+      command: commandOf(facts, 'kafka-configs', [
+        '--alter',
+        '--group',
+        facts.groupId,
+        '--add-config',
+        config,
+      ]),
+    })
+  }
+  if (locked.length > 0) {
+    findings.push({
+      cause: 'lockedRecords',
+      level: 'delays',
+      title: `Records of ${partitionNames(locked)} are locked and not acknowledged.`,
+      evidence: eachOf(
+        locked,
+        (one) =>
+          `${keyOf(one)} has stood at offset ${count(one.at.next)} for ${duration(one.at.stillMs)}: ${locksOf(one)}.`,
+      ),
+      advice:
+        'Acknowledge or release the records. Other members get them only when share.record.lock.duration.ms has passed.',
+    })
+  }
+  return findings
+}
+
+/** Another finding tells why this member does nothing. */
+const isExcused = (facts: Facts, member: MemberFacts): boolean =>
+  member.owes !== null ||
+  member.session === null ||
+  isSilent(member) ||
+  [...facts.denials, ...facts.throttles, ...facts.faults].some((met) => isSameClient(met, member))
+
+const isStalled = (one: Led, pending: ReadonlySet<string>): boolean =>
+  one.at.stillMs >= STILL_MS &&
+  (one.at.next < one.at.lastStable || isReadCommitted(one) !== true) &&
+  !(isOutOfRange(one) || isLocked(one) || isFull(one) || pending.has(keyOf(one)))
+
+type Stall = 'notFetching' | 'sameOffset' | 'notCommitting'
+
+function stallOf({ fetch, at }: Led): Stall {
+  if ((fetch?.includedAgoMs ?? STILL_MS) >= STILL_MS) return 'notFetching'
+  return fetch?.offset != null && fetch.offset <= at.next ? 'sameOffset' : 'notCommitting'
+}
+
+const committedOf = ({ committed }: Led): string =>
+  committed === null ? 'no offset is committed' : `the committed offset is ${count(committed)}`
+
+const stalls: Record<Stall, { does: string; evidence(one: Led): string; advice: string }> = {
+  notFetching: {
+    does: 'sends heartbeats, but does not fetch',
+    evidence: (one) =>
+      `Records have waited in ${keyOf(one)} for ${duration(one.at.stillMs)} or longer, and no fetch for it was answered in the last ${duration(STILL_MS)}.`,
+    advice:
+      'Look for a handler that is slow or awaits something for ever, for a paused partition, or for a loop that no longer polls.',
+  },
+  sameOffset: {
+    does: 'fetches, but gets no further in',
+    evidence: (one) =>
+      `It fetches ${keyOf(one)} from offset ${count(one.fetch?.offset ?? 0)}, where the group has stood for ${duration(one.at.stillMs)} or longer.`,
+    advice:
+      'Look at the record at that offset. If the handler throws on it, the consumer reads it again and again. Handle the error, or shift the offset by 1.',
+  },
+  notCommitting: {
+    does: 'fetches, but does not commit',
+    evidence: (one) =>
+      `${keyOf(one)} ends at ${count(one.at.highWatermark)}, and ${committedOf(one)}, as it was ${duration(one.at.stillMs)} ago.${one.fetch?.offset == null ? '' : ` The member fetches from offset ${count(one.fetch.offset)}.`}`,
+    advice:
+      'Commit after handling, or turn automatic commits on. A new group starts at the end by default, and so skips older records: set fromBeginning or auto.offset.reset=earliest to read them.',
+  },
+}
+
+export const stalledMembers: Rule = (facts) => {
+  const { group, shortage } = facts
+  if (group === null || shortage !== null) return []
+  const pending = new Set(group.pending.map(keyOf))
+  const ownersOf = ({ owners }: Led) => owners.flatMap((index) => group.members[index] ?? [])
+  const stalled = ledOf(facts).filter(
+    (one) =>
+      isStalled(one, pending) &&
+      one.owners.length > 0 &&
+      !ownersOf(one).some((member) => isExcused(facts, member)),
+  )
+  return [...grouped(stalled, stallOf)].flatMap(([cause, partitions]): Finding[] => {
+    // A share group has no commits: its leaders move the offset when records are acknowledged.
+    if (group.kind === 'share' && cause !== 'notFetching') return []
+    const { does, evidence, advice } = stalls[cause]
+    const members = [...new Set(partitions.flatMap(ownersOf))]
+    return [
+      {
+        cause,
+        level: 'stops',
+        title: `${members.length === 1 ? 'A member' : `Each of ${members.length} members`} ${does} ${partitionNames(partitions)}.`,
+        evidence: [
+          ...eachOf(partitions, evidence),
+          `This concerns ${listed(members.map(memberName))}.`,
+        ],
+        advice,
+        topic: partitions[0]?.topic,
+      },
+    ]
+  })
+}

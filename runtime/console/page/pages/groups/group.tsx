@@ -1,0 +1,141 @@
+/** One group. Its diagnosis is a call of its own, which also answers while the coordinator does not. */
+import { useRef, useState } from 'preact/hooks'
+import { type Diagnosis, type GroupDetail, totalLag } from '../../../model/groups.ts'
+import { count } from '../../common/format.ts'
+import { href } from '../../common/route.ts'
+import { source } from '../../common/source.ts'
+import { useCall } from '../../common/use-call.ts'
+import { Button, Empty, Loaded, Page, Stats } from '../../components/parts.tsx'
+import { Assignment } from './assignment.tsx'
+import { Findings } from './findings.tsx'
+import { chartOfKind } from './history.ts'
+import { aboutKind, NOTHING, orNothing, toneOf } from './labels.tsx'
+import { Members } from './members.tsx'
+import { Partitions, trendOf } from './partitions.tsx'
+import { Rebalances } from './rebalances.tsx'
+import { DeleteDialog } from './remove.tsx'
+import { ResetDialog } from './reset.tsx'
+import { useTrend } from './trend.ts'
+
+/** A large group costs more, so it is read less often. */
+const refreshMsOf = (partitions: number): number => Math.min(5_000, 900 + 4 * partitions)
+
+function epochStat({ epochs, type }: GroupDetail, { epoch }: Diagnosis) {
+  if (epochs === null)
+    return { label: type === 'classic' ? 'Generation' : 'Group epoch', value: orNothing(epoch) }
+  return {
+    label: 'Group epoch',
+    value: count(epochs.group),
+    note: `assignment ${count(epochs.assignment)}`,
+  }
+}
+
+function Detail({
+  detail,
+  diagnosis,
+  isLive,
+}: {
+  detail: GroupDetail
+  diagnosis: Diagnosis
+  isLive: boolean
+}) {
+  const { group, type, state, members, partitions } = detail
+  const { coordinator } = diagnosis
+  const trend = useTrend(detail)
+  const lag = totalLag(partitions)
+  const stats = [
+    { label: 'State', value: <span class="groups-state">{state}</span>, tone: toneOf(state) },
+    { label: 'Members', value: count(members.length) },
+    ...(isLive
+      ? [{ label: 'Lag', value: orNothing(lag), note: trendOf(lag, trend.rateOf()).text }]
+      : []),
+    epochStat(detail, diagnosis),
+    { label: 'Coordinator', value: coordinator === null ? NOTHING : `Broker ${coordinator}` },
+  ]
+  return (
+    <>
+      <Stats stats={stats} />
+      {isLive && <Assignment {...detail} />}
+      {isLive && <Partitions detail={detail} trend={trend} />}
+      <Members detail={detail} isLive={isLive} />
+      {type !== 'share' && <Rebalances group={group} type={type} />}
+    </>
+  )
+}
+
+function Links({ group, diagnosis }: { group: string; diagnosis: Diagnosis | undefined }) {
+  const { type, coordinator } = diagnosis ?? {}
+  return (
+    <>
+      {type && (
+        <a
+          class="button"
+          href={href(['charts', chartOfKind[type]], {
+            node: coordinator ?? undefined,
+            groupId: group,
+          })}
+        >
+          Its chart
+        </a>
+      )}
+      <a class="button" href={href(['requests'], { group })}>
+        Its requests
+      </a>
+    </>
+  )
+}
+
+export function GroupPage({ group }: { group: string }) {
+  const isLive = source.value?.isLive ?? true
+  const size = useRef(0)
+  const repeat = { everyMs: refreshMsOf(size.current) }
+  const diagnosed = useCall('groupDiagnosis', { group }, repeat)
+  const type = diagnosed.answer?.type
+  const described = useCall('group', type ? { group, type } : null, repeat)
+  const detail = described.answer
+  size.current = detail?.partitions.length ?? 0
+  const [dialog, setDialog] = useState<'reset' | 'delete'>()
+  function close(): void {
+    setDialog(undefined)
+    diagnosed.again()
+    described.again()
+  }
+  const actions = (
+    <>
+      <Links group={group} diagnosis={diagnosed.answer} />
+      {isLive && detail && (
+        <>
+          <Button onClick={() => setDialog('reset')}>Reset offsets…</Button>
+          <Button kind="danger" onClick={() => setDialog('delete')}>
+            Delete…
+          </Button>
+        </>
+      )}
+    </>
+  )
+  return (
+    <Page
+      title={group}
+      about={type && aboutKind[type]}
+      parent={{ title: 'Groups', href: href(['groups']) }}
+      actions={actions}
+    >
+      <Loaded asked={diagnosed}>
+        {(diagnosis) => (
+          <>
+            <Findings {...diagnosis} />
+            {type ? (
+              <Loaded asked={described}>
+                {(each) => <Detail detail={each} diagnosis={diagnosis} isLive={isLive} />}
+              </Loaded>
+            ) : (
+              !isLive && <Empty>The trace has no such group at this time.</Empty>
+            )}
+          </>
+        )}
+      </Loaded>
+      {detail && dialog === 'reset' && <ResetDialog detail={detail} onClose={close} />}
+      {detail && dialog === 'delete' && <DeleteDialog detail={detail} onClose={close} />}
+    </Page>
+  )
+}

@@ -1,0 +1,172 @@
+/** All groups. The server filters them, and only those of the shown page are described. */
+import { useRef } from 'preact/hooks'
+import {
+  GROUPS_PER_PAGE,
+  type GroupFilter,
+  groupKinds,
+  type GroupList as Listed,
+  type ListedGroup,
+} from '../../../model/groups.ts'
+import { count, counted } from '../../common/format.ts'
+import { href, route, setQuery } from '../../common/route.ts'
+import { useCall } from '../../common/use-call.ts'
+import { Button, Card, Empty, Field, Notice, Page, Problem } from '../../components/parts.tsx'
+import { type Column, Table } from '../../components/table.tsx'
+import { LagBar, longestOf, NOTHING, orNothing, State } from './labels.tsx'
+
+const REFRESH_MS = 3_000
+
+function filterOf(query: URLSearchParams): GroupFilter {
+  const page = Number(query.get('page'))
+  return {
+    text: query.get('filter') ?? '',
+    type: query.get('kind') ?? '',
+    state: query.get('state') ?? '',
+    page: Number.isInteger(page) && page > 0 && page < 1e6 ? page - 1 : 0,
+  }
+}
+
+function Filters({ filter, states }: { filter: GroupFilter; states: Listed['states'] }) {
+  const set = (name: string) => (event: { currentTarget: { value: string } }) =>
+    setQuery({ [name]: event.currentTarget.value, page: undefined })
+  const isOffered = filter.state === '' || states.some(([state]) => state === filter.state)
+  return (
+    <div class="row of-fields groups-filters">
+      <Field label="Filter">
+        <input
+          type="search"
+          placeholder="A part of the group id"
+          value={filter.text}
+          onInput={set('filter')}
+        />
+      </Field>
+      <Field label="Kind">
+        <select value={filter.type} onChange={set('kind')}>
+          <option value="">All kinds</option>
+          {groupKinds.map((kind) => (
+            <option key={kind}>{kind}</option>
+          ))}
+        </select>
+      </Field>
+      <Field label="State">
+        <select value={filter.state} onChange={set('state')}>
+          <option value="">All states</option>
+          {[...states, ...(isOffered ? [] : [[filter.state, 0] as const])].map(
+            ([state, groups]) => (
+              <option key={state} value={state}>
+                {state} ({count(groups)})
+              </option>
+            ),
+          )}
+        </select>
+      </Field>
+    </div>
+  )
+}
+
+function Pager({ page, matching }: Listed) {
+  const pages = Math.ceil(matching / GROUPS_PER_PAGE)
+  if (pages < 2) return null
+  return (
+    <>
+      <span class="muted">
+        Page {count(page + 1)} of {count(pages)}
+      </span>
+      <Button isSmall disabled={page === 0} onClick={() => setQuery({ page })}>
+        Previous
+      </Button>
+      <Button isSmall disabled={page + 1 === pages} onClick={() => setQuery({ page: page + 2 })}>
+        Next
+      </Button>
+    </>
+  )
+}
+
+const NoGroups = ({ text, type, state }: GroupFilter) =>
+  text === '' ? (
+    <p>
+      {type || state
+        ? 'No group fits these filters.'
+        : 'There are no groups yet. One appears when a consumer with a group id starts.'}
+    </p>
+  ) : (
+    <p>
+      No group fits these filters.{' '}
+      <a href={href(['groups', text])}>Examine the group id “{text}”</a>
+    </p>
+  )
+
+function Rows({ groups, filter }: { groups: ListedGroup[]; filter: GroupFilter }) {
+  const names = groups.flatMap(({ group, type }) =>
+    type === null || group === '' ? [] : { group, type },
+  )
+  const asked = useCall('groupSummaries', names.length === 0 ? null : { groups: names }, {
+    everyMs: REFRESH_MS,
+  })
+  const summaries = new Map(asked.answer?.map((summary) => [summary.group, summary]))
+  const longest = longestOf(asked.answer ?? [])
+  const columns: Column<ListedGroup>[] = [
+    {
+      title: 'Group',
+      cell: ({ group }) =>
+        group === '' ? '(empty id)' : <a href={href(['groups', group])}>{group}</a>,
+    },
+    { title: 'Kind', cell: ({ type }) => type ?? NOTHING },
+    { title: 'State', cell: ({ state }) => <State state={state} /> },
+    { title: 'Topics', cell: ({ group }) => summaries.get(group)?.topics.join(', ') || NOTHING },
+    {
+      title: 'Members',
+      isNumber: true,
+      cell: ({ group }) => orNothing(summaries.get(group)?.members),
+    },
+    {
+      title: 'Lag',
+      isNumber: true,
+      cell: ({ group }) => <LagBar lag={summaries.get(group)?.lag} longest={longest} />,
+    },
+  ]
+  return (
+    <>
+      <Problem error={asked.error} />
+      <Table
+        label="Groups"
+        columns={columns}
+        rows={groups}
+        keyOf={({ group }) => group}
+        visibleRows={GROUPS_PER_PAGE}
+        empty={<NoGroups {...filter} />}
+      />
+    </>
+  )
+}
+
+export function GroupList() {
+  const filter = filterOf(route.value.query)
+  const { answer, error } = useCall('groups', filter, { everyMs: REFRESH_MS })
+  // The last list stays while the next one is on its way, so that typing does not make it flicker.
+  const last = useRef(answer)
+  last.current = answer ?? last.current
+  const list = last.current
+  return (
+    <Page
+      title="Groups"
+      about="Open a group to see its members, its lag, and why it stands still if it does."
+    >
+      <Filters filter={filter} states={list?.states ?? []} />
+      <Problem error={error} />
+      {list !== undefined && list.silent.length > 0 && (
+        <Notice tone="pending">
+          The groups of broker {list.silent.join(' and ')} are missing here, because it does not
+          answer or still loads them.
+        </Notice>
+      )}
+      {list === undefined ? (
+        !error && <Empty>Loading…</Empty>
+      ) : (
+        <Card isFlush title={counted(list.matching, 'group')} actions={<Pager {...list} />}>
+          <Rows groups={list.groups} filter={filter} />
+        </Card>
+      )}
+    </Page>
+  )
+}

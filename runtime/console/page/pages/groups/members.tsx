@@ -1,0 +1,62 @@
+/** The members of a group. */
+import type { GroupDetail, GroupMember } from '../../../model/groups.ts'
+import { href } from '../../common/route.ts'
+import { Card } from '../../components/parts.tsx'
+import { type Column, Table } from '../../components/table.tsx'
+import { NOTHING, orNothing } from './labels.tsx'
+
+const memberColumn: Column<GroupMember> = {
+  title: 'Member id',
+  cell: ({ memberId }) => (
+    <span class="mono" title={memberId}>
+      {memberId}
+    </span>
+  ),
+}
+
+const clientLink = ({ clientId }: GroupMember) =>
+  clientId === '' ? NOTHING : <a href={href(['requests'], { clientId })}>{clientId}</a>
+
+function liveColumns({ members, epochs }: GroupDetail): Column<GroupMember>[] {
+  const instance: Column<GroupMember> = {
+    title: 'Instance id',
+    cell: ({ instanceId }) => instanceId ?? NOTHING,
+  }
+  const epoch: Column<GroupMember> = {
+    title: 'Epoch',
+    isNumber: true,
+    cell: (one) => orNothing(one.epoch),
+  }
+  return [
+    { title: 'Client id', cell: clientLink },
+    { title: 'Host', cell: ({ host }) => host },
+    ...(members.some(({ instanceId }) => instanceId !== null) ? [instance] : []),
+    { title: 'Subscription', cell: ({ subscribed }) => subscribed.join(', ') || NOTHING },
+    ...(epochs === null ? [] : [epoch]),
+    {
+      title: 'Partitions',
+      isNumber: true,
+      cell: ({ assigned }) => assigned.reduce((sum, { partitions }) => sum + partitions.length, 0),
+    },
+  ]
+}
+
+export function Members({ detail, isLive }: { detail: GroupDetail; isLive: boolean }) {
+  const columns: Column<GroupMember>[] = isLive
+    ? liveColumns(detail)
+    : [{ title: 'State', cell: ({ state }) => state }]
+  return (
+    <Card isFlush title="Members">
+      <Table
+        label="Members"
+        columns={[memberColumn, ...columns]}
+        rows={detail.members}
+        keyOf={({ memberId }) => memberId}
+        visibleRows={8}
+        empty={
+          isLive ? 'No consumer is in the group now.' : 'The trace names no member at this time.'
+        }
+      />
+    </Card>
+  )
+}

@@ -1,0 +1,58 @@
+/** The last rebalances of a group. */
+import type { GroupName } from '../../../model/groups.ts'
+import { duration, time } from '../../common/format.ts'
+import { href } from '../../common/route.ts'
+import { now } from '../../common/source.ts'
+import { useEvents } from '../../common/use-call.ts'
+import { Card } from '../../components/parts.tsx'
+import { type Column, Table } from '../../components/table.tsx'
+import { chartOfKind, type Rebalance, rebalancesIn } from './history.ts'
+import { orNothing, State } from './labels.tsx'
+
+export function Rebalances({ group, type }: GroupName) {
+  const { answer } = useEvents(
+    {
+      kinds: ['transition'],
+      charts: [chartOfKind[type]],
+      entity: { groupId: group },
+      isChange: true,
+      limit: 200,
+    },
+    { everyMs: 2_000 },
+  )
+  // There is no answer for a user who may not see transitions.
+  if (answer === undefined) return null
+  const columns: Column<Rebalance>[] = [
+    {
+      title: 'Began',
+      cell: ({ beganMs }) => <a href={href(['timeline'], { at: beganMs })}>{time(beganMs)}</a>,
+    },
+    { title: 'Reason', cell: ({ reason }) => reason },
+    { title: 'Result', cell: ({ state }) => <State state={state} /> },
+    {
+      title: type === 'classic' ? 'Generation' : 'Epoch',
+      isNumber: true,
+      cell: ({ epoch }) => orNothing(epoch),
+    },
+    {
+      title: 'Duration',
+      isNumber: true,
+      cell: ({ beganMs, endedMs }) =>
+        endedMs === null
+          ? `${duration(Math.max(0, now.value - beganMs))} so far`
+          : duration(endedMs - beganMs),
+    },
+  ]
+  return (
+    <Card isFlush title="Last rebalances">
+      <Table
+        label="Last rebalances"
+        columns={columns}
+        rows={rebalancesIn(answer)}
+        keyOf={({ key }) => key}
+        visibleRows={6}
+        empty="No rebalance is recorded. The nodes keep only their latest transitions."
+      />
+    </Card>
+  )
+}

@@ -1,0 +1,181 @@
+/** Reads the members of a group of any kind from its coordinator. */
+import type { BrokerHost } from '../../../../actors/apis/hosts/broker.ts'
+import { groupConfig } from '../../../../actors/config/group-config.ts'
+import type * as classic from '../../../../actors/coordinators/group/classic/members.ts'
+import type { Deadlines } from '../../../../actors/coordinators/group/common/deadlines.ts'
+import { isOfType } from '../../../../actors/coordinators/group/common/namespace.ts'
+import type { Group } from '../../../../actors/coordinators/group/common/shard.ts'
+import {
+  type ConsumerGroup,
+  topicsOf,
+} from '../../../../actors/coordinators/group/consumer/group.ts'
+import { listOf, listOfTarget } from '../../../../actors/coordinators/group/consumer/partitions.ts'
+import type { ShareGroup } from '../../../../actors/coordinators/group/share/group.ts'
+import {
+  groupState,
+  type StreamsGroup,
+} from '../../../../actors/coordinators/group/streams/group.ts'
+import {
+  roles,
+  type TaskList,
+  taskList,
+} from '../../../../actors/coordinators/group/streams/tasks.ts'
+import { type Assigned, assignedIn, orNone, topicsIn } from '../../../client/consumer-protocol.ts'
+import type { Debt, GroupFacts, MemberFacts, TopicPartition } from '../../model/groups.ts'
+
+export type Roster = Pick<
+  GroupFacts,
+  'state' | 'epoch' | 'isSubscribed' | 'topologyProblem' | 'topologyTopics'
+> & {
+  members: (MemberFacts & { owned: TopicPartition[] })[]
+}
+
+export const MEMBERS_MAX = 1_000
+
+const noTopology = { topologyProblem: null, topologyTopics: [] }
+
+const firstOf = <Member>(members: Map<string, Member>): Member[] =>
+  [...members.values()].slice(0, MEMBERS_MAX)
+
+export const hostOf = (clientAddress: string): string => clientAddress.replace(/^\//, '')
+
+const flat = (assigned: Assigned[]): TopicPartition[] =>
+  assigned.flatMap(({ topic, partitions }) => partitions.map((partition) => ({ topic, partition })))
+
+const byName = (host: BrokerHost, listed: { topicId: string; partitions: number[] }[]) =>
+  flat(
+    listed.flatMap(({ topicId, partitions }) => {
+      const topic = host.image().topicById(topicId)?.name
+      return topic === undefined ? [] : [{ topic, partitions }]
+    }),
+  )
+
+/** @returns a function that tells the session of a member of the newer protocols */
+function sessionsOf(host: BrokerHost, group: ConsumerGroup | ShareGroup | StreamsGroup) {
+  const own = host.image().configs({ type: 'group', name: group.groupId })
+  const usualMs = groupConfig(host.config, own).int(`${group.type}.session.timeout.ms`)
+  return (memberId: string, timeoutMs = usualMs): MemberFacts['session'] => {
+    const leftMs = group.sessions.leftMs(memberId)
+    return leftMs === undefined ? null : { timeoutMs, leftMs }
+  }
+}
+
+function revocation(
+  timers: Deadlines,
+  memberId: string,
+  partitions: TopicPartition[],
+): Debt | null {
+  const leftMs = timers.leftMs(memberId)
+  if (leftMs === undefined || partitions.length === 0) return null
+  return { step: 'revocation', leftMs, partitions }
+}
+
+function classicStep(group: classic.Group, member: classic.Member): Debt['step'] | undefined {
+  if (group.state === 'PreparingRebalance' && member.join === null) return 'JoinGroup'
+  const leads = member.memberId === group.leaderId
+  return group.state === 'CompletingRebalance' && leads && !member.synced ? 'SyncGroup' : undefined
+}
+
+function classicRoster(host: BrokerHost, group: classic.Group): Roster {
+  const { clock } = host.groups.kinds.classic.env
+  const all = firstOf(group.members)
+  const isSubscribed = group.protocolType === 'consumer'
+  const longestMs = Math.max(0, ...all.map(({ rebalanceTimeoutMs }) => rebalanceTimeoutMs))
+  const leftMs = group.stateTimestampMs + longestMs - clock.now()
+  const members = all.map((member) => {
+    const { memberId, clientId, session, protocols, sessionTimeoutMs: timeoutMs } = member
+    const step = classicStep(group, member)
+    const waits = session === null || member.join !== null || member.sync !== null
+    const subscription = isSubscribed ? protocols[0]?.metadata : undefined
+    return {
+      memberId,
+      clientId,
+      host: hostOf(member.clientHost),
+      topics: subscription === undefined ? [] : orNone(topicsIn, subscription),
+      owned: isSubscribed ? flat(orNone(assignedIn, member.assignment)) : [],
+      session: waits ? null : { timeoutMs, leftMs: session.deadlineMs - clock.monotonic() },
+      owes: step === undefined ? null : { step, leftMs, partitions: [] },
+    }
+  })
+  const { state, generationId: epoch } = group
+  return { state, epoch, isSubscribed, members, ...noTopology }
+}
+
+function consumerRoster(host: BrokerHost, group: ConsumerGroup): Roster {
+  const sessionOf = sessionsOf(host, group)
+  const members = firstOf(group.members).map(({ memberId, settings, assigned, revoking }) => {
+    const held = byName(host, listOf(revoking))
+    return {
+      memberId,
+      clientId: settings.clientId,
+      host: hostOf(settings.clientHost),
+      topics: [...topicsOf(group, [settings.subscription])],
+      owned: [...byName(host, listOf(assigned)), ...held],
+      session: sessionOf(memberId, settings.classic?.sessionTimeoutMs),
+      owes: revocation(group.rebalances, memberId, held),
+    }
+  })
+  const { state, groupEpoch: epoch } = group
+  return { state, epoch, isSubscribed: true, members, ...noTopology }
+}
+
+function shareRoster(host: BrokerHost, group: ShareGroup): Roster {
+  const sessionOf = sessionsOf(host, group)
+  const members = firstOf(group.members).map(({ memberId, subscription, assigned }) => ({
+    memberId,
+    clientId: subscription.clientId,
+    host: hostOf(subscription.clientHost),
+    topics: subscription.subscribedTopicNames,
+    owned: byName(host, listOfTarget(assigned)),
+    session: sessionOf(memberId),
+    owes: null,
+  }))
+  const state = members.length === 0 ? 'Empty' : 'Stable'
+  return { state, epoch: group.epoch, isSubscribed: true, members, ...noTopology }
+}
+
+function streamsRoster(host: BrokerHost, group: StreamsGroup): Roster {
+  const sessionOf = sessionsOf(host, group)
+  const inputs = new Map(
+    group.topology?.subtopologies.map((one) => [
+      one.subtopologyId,
+      [...one.sourceTopics, ...one.repartitionSourceTopics.map(({ name }) => name)],
+    ]),
+  )
+  const topics = [...new Set([...inputs.values()].flat())]
+  const partitionsOf = (tasks: TaskList) =>
+    flat(
+      tasks.flatMap(({ subtopologyId, partitions }) =>
+        (inputs.get(subtopologyId) ?? []).map((topic) => ({ topic, partitions })),
+      ),
+    )
+  const members = firstOf(group.members).map(({ memberId, metadata, assigned, revoking }) => ({
+    memberId,
+    clientId: metadata.clientId,
+    host: hostOf(metadata.clientHost),
+    topics,
+    owned: [assigned, revoking].flatMap((tasks) => partitionsOf(taskList(tasks, 'activeTasks'))),
+    session: sessionOf(memberId),
+    owes: revocation(group.revocations, memberId, partitionsOf(taskList(revoking, ...roles))),
+  }))
+  const state = groupState(group)
+  const problems = [group.configured?.problem?.statusDetail, ...(group.creation?.failures ?? [])]
+  const topologyProblem = state === 'NotReady' ? problems.filter(Boolean).join(' ') : null
+  const internal = group.topology?.subtopologies.flatMap((one) => one.stateChangelogTopics) ?? []
+  const topologyTopics = [...topics, ...internal.map(({ name }) => name)]
+  return {
+    state,
+    epoch: group.metadata.epoch,
+    isSubscribed: true,
+    members,
+    topologyProblem,
+    topologyTopics,
+  }
+}
+
+export function rosterOf(host: BrokerHost, group: Group): Roster {
+  if (isOfType<ConsumerGroup>(group, 'consumer')) return consumerRoster(host, group)
+  if (isOfType<ShareGroup>(group, 'share')) return shareRoster(host, group)
+  if (isOfType<StreamsGroup>(group, 'streams')) return streamsRoster(host, group)
+  return classicRoster(host, group as classic.Group)
+}
