@@ -1,11 +1,16 @@
 /** Works on JSON as text, because `JSON.parse` rounds 64-bit numbers. */
 
-const PUNCTUATION = '{}[],:'
-const SPACE = ' \t\r\n\ufeff'
+/** The kinds of characters by their codes. All others belong to words. */
+const [SPACE, PUNCTUATION, QUOTE] = [1, 2, 3]
+const kinds = new Uint8Array(2 ** 16)
+for (const each of ' \t\r\n\ufeff') kinds[each.charCodeAt(0)] = SPACE
+for (const each of '{}[],:') kinds[each.charCodeAt(0)] = PUNCTUATION
+kinds['"'.charCodeAt(0)] = QUOTE
+
 /** Deeper levels are not indented further, so that the output stays in proportion to the input. */
 const INDENTS_MAX = 20
 
-export type Token = { text: string; at: number }
+type Token = { text: string; at: number }
 
 /** A string ends with its line at the latest, so that a missing quote damages only that line. */
 function endOfString(text: string, start: number): number {
@@ -16,14 +21,11 @@ function endOfString(text: string, start: number): number {
 
 /** Yields strings, punctuation and words such as numbers. It accepts any text. */
 export function* tokensOf(text: string): Generator<Token, void> {
-  const ends = `${PUNCTUATION}${SPACE}"`
   for (let at = 0, end = 1; at < text.length; at = end++) {
-    const first = text.charAt(at)
-    if (SPACE.includes(first)) continue
-    if (first === '"') end = endOfString(text, at)
-    else if (!PUNCTUATION.includes(first)) {
-      while (end < text.length && !ends.includes(text.charAt(end))) end++
-    }
+    const kind = kinds[text.charCodeAt(at)]
+    if (kind === SPACE) continue
+    if (kind === QUOTE) end = endOfString(text, at)
+    else if (kind !== PUNCTUATION) while (end < text.length && !kinds[text.charCodeAt(end)]) end++
     yield { text: text.slice(at, end), at }
   }
 }
@@ -56,7 +58,21 @@ export function* indented(json: string): Generator<{ space: string; text: string
   }
 }
 
-const unquoted = (token: string): string => (token[0] === '"' ? JSON.parse(token) : token)
+/** Removes the white space between tokens, but not between two words, which are a mistake. */
+export function compacted(json: string): string {
+  let [all, wasWord] = ['', false]
+  for (const { text } of tokensOf(json)) {
+    const isWord = !kinds[text.charCodeAt(0)]
+    all += wasWord && isWord ? ` ${text}` : text
+    wasWord = isWord
+  }
+  return all
+}
+
+function unquoted(token: string): string {
+  if (token[0] !== '"') return token
+  return token.includes('\\') ? JSON.parse(token) : token.slice(1, -1)
+}
 
 /**
  * The values at a path such as `customer.id`: strings without their quotes, all else as it is written.

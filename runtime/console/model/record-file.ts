@@ -2,7 +2,7 @@
  * Cuts a file into the texts of its records. It may hold a record on each line, indented records one
  * after the other, or an array of records. The server checks each text as `samsa produce` does.
  */
-import { closes, opens, tokensOf } from './json-text.ts'
+import { closes, compacted, opens, tokensOf } from './json-text.ts'
 import type { RecordText } from './records.ts'
 
 /** JSON begins with ASCII, so a zero byte tells UTF-16 even without a byte-order mark. */
@@ -48,7 +48,12 @@ export function recordTextsIn(bytes: Uint8Array): RecordText[] {
       if (depth === 0) start = at
       if (opens(text)) depth++
       if (closes(text) && --depth === 0) {
-        records.push({ text: file.slice(start, at + 1), line: lineAt(start) })
+        // The indentation of the file must not become part of a value.
+        const record = file.slice(start, at + 1)
+        records.push({
+          text: record.includes('\n') ? compacted(record) : record,
+          line: lineAt(start),
+        })
       }
     } else if (text === (isInArray ? ']' : '[')) isInArray = !isInArray
     else if (text !== ',') {

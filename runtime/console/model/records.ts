@@ -58,6 +58,14 @@ export type Remainder = {
 
 export type Place = { partition: number; offset: number }
 
+/** The filters that only the record at this place passes. */
+export const filtersFor = (place: Place): Filter[] =>
+  (['partition', 'offset'] as const).map((field) => ({
+    field,
+    operator: 'is',
+    value: String(place[field]),
+  }))
+
 export type SearchInput = Search & {
   limit: number
   /** Continues a search. */

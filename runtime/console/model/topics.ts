@@ -37,8 +37,13 @@ export type TopicConfig = { name: string; value: string | null; source: string }
 
 export type Reader = { topic: string; group: string; type: string; state: string; lag: number }
 
-/** `isComplete` is false if there are too many groups, or if one could not be read. */
-export type Readers = { readers: Reader[]; isComplete: boolean }
+export type Readers = {
+  readers: Reader[]
+  /** The number of groups that were asked. */
+  groups: number
+  /** False if there are too many groups, or if one could not be read. */
+  isComplete: boolean
+}
 
 export type NewTopicInput = {
   topic: string

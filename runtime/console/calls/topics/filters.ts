@@ -14,7 +14,7 @@ export type RecordTest = (entry: RecordEntry, decoded: Decoded) => boolean
 /** Matching cannot pause, so a pattern gets this many steps for one text. */
 const PATTERN_STEPS = 500_000
 /** The same holds for the search of a path in JSON. */
-const JSON_CHARACTERS = 1024 * 1024
+const JSON_CHARACTERS = 256 * 1024
 
 const opposites: Partial<Record<Operator, Operator>> = {
   lacks: 'contains',
@@ -70,7 +70,7 @@ function reader({ field, name }: Filter, warn: Warn) {
       if (!name) return texts
       const json = texts[0] ?? ''
       if (json.length <= JSON_CHARACTERS) return valuesAt(json, name)
-      warn('Keys and values above 1 MiB were not searched for JSON fields.')
+      warn('Keys and values above 256 KiB were not searched for JSON fields.')
       return []
     }
     const headers = name

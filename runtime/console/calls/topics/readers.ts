@@ -78,5 +78,5 @@ export async function readersOf({ client, signal }: CallContext, only?: string):
       readers.push(...(only === undefined ? ofTopic.slice(0, 1) : ofTopic))
     }
   }
-  return { readers, isComplete }
+  return { readers, groups: all.length, isComplete }
 }

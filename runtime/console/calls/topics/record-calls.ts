@@ -6,8 +6,8 @@ import { UserError } from '../../../system/user-error.ts'
 import type { CallContext, CallTable } from '../../common/call.ts'
 import {
   FILTERS_MAX,
-  type Filter,
   type FilterField,
+  filtersFor,
   operatorsOf,
   type Place,
   textOperators,
@@ -55,9 +55,7 @@ const search = () =>
 
 async function readRecord(context: CallContext, place: Place & { topic: string }) {
   const { topic, partition, offset } = place
-  const filters = (['partition', 'offset'] as const).map(
-    (field): Filter => ({ field, operator: 'is', value: String(place[field]) }),
-  )
+  const filters = filtersFor(place)
   const only = { topic, filters, showsMarkers: true, hidesAborted: false, limit: 1 }
   const { found, warnings } = await searchSlice(context, { ...only, order: 'oldest' }, views.whole)
   if (found[0] !== undefined) return found[0]

@@ -10,9 +10,6 @@ export const isLive = (): boolean => source.value?.isLive === true
 
 export const parameter = (name: string): string => route.value.query.get(name) ?? ''
 
-/** Larger clusters are asked less often, so that the cost of an open page stays the same. */
-export const repeatFor = (partitions: number) => ({ everyMs: 2_000 + 4 * partitions })
-
 export const figure = (value: number | null | undefined, format = count): string =>
   value === null || value === undefined ? '–' : format(value)
 
@@ -94,14 +91,15 @@ export const Form = ({ submit, kind = 'primary', action, children, more }: FormP
     onSubmit={(event) => {
       event.preventDefault()
       const data = new FormData(event.currentTarget)
-      action.run((name) => String(data.get(name) ?? ''))
+      if (!action.isBusy) action.run((name) => String(data.get(name) ?? ''))
     }}
   >
     {children}
     <Problem error={action.error} />
     <div class="row topics-end">
       {more}
-      <Button type="submit" kind={kind} disabled={action.isBusy}>
+      {/* A disabled button would lose the focus. */}
+      <Button type="submit" kind={kind} aria-disabled={action.isBusy}>
         {submit}
       </Button>
     </div>

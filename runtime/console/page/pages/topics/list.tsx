@@ -3,7 +3,6 @@ import { useState } from 'preact/hooks'
 import type { Reader, TopicFigures, TopicSummary } from '../../../model/topics.ts'
 import { bytes, count, counted } from '../../common/format.ts'
 import { href, setQuery } from '../../common/route.ts'
-import { useCall } from '../../common/use-call.ts'
 import { Badge, Button, Card, Loaded, Page, Stats } from '../../components/parts.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import {
@@ -14,10 +13,10 @@ import {
   NameFilter,
   parameter,
   passesNameFilter,
-  repeatFor,
   Switch,
 } from './bits.tsx'
 import { CreateTopic } from './dialogs.tsx'
+import { usePacedCall } from './use-paced-call.ts'
 
 type Row = TopicSummary & { figures: TopicFigures | undefined; slowest: Reader | undefined }
 
@@ -91,16 +90,19 @@ const Controls = () => (
   </>
 )
 
+const partitionsIn = (topics: TopicSummary[] = []): number =>
+  topics.reduce((total, { partitions }) => total + partitions, 0)
+
 const byTopic = <T extends { topic: string }>(all: T[] = []) =>
   new Map(all.map((each) => [each.topic, each]))
 
 export function TopicList() {
   const [isCreating, setCreating] = useState(false)
-  const list = useCall('topicList', {}, { everyMs: 3_000 })
-  const partitions = list.answer?.reduce((total, topic) => total + topic.partitions, 0) ?? 0
+  const list = usePacedCall('topicList', {}, (topics) => partitionsIn(topics) / 2)
+  const partitions = partitionsIn(list.answer)
   const further = isLive() && list.answer ? {} : null
-  const figures = useCall('topicFigures', further, repeatFor(partitions))
-  const readers = useCall('topicReaders', further, repeatFor(partitions + 1_000))
+  const figures = usePacedCall('topicFigures', further, () => partitions)
+  const readers = usePacedCall('topicReaders', further, ({ groups }) => partitions + 4 * groups)
   const [figuresOf, slowestOf] = [byTopic(figures.answer), byTopic(readers.answer?.readers)]
   const all = (list.answer ?? [])
     .filter(({ isInternal }) => !isInternal || parameter('internal') !== '')

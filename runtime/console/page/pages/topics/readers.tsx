@@ -1,15 +1,15 @@
 /** The groups that read a topic. */
 import { count } from '../../common/format.ts'
 import { href } from '../../common/route.ts'
-import { useCall } from '../../common/use-call.ts'
 import { Badge, Card, Loaded, type Tone } from '../../components/parts.tsx'
 import { Table } from '../../components/table.tsx'
+import { usePacedCall } from './use-paced-call.ts'
 
 const toneOf = (state: string): Tone =>
   state === 'Stable' ? 'good' : state === 'Empty' ? 'neutral' : 'pending'
 
 export function Readers({ topic }: { topic: string }) {
-  const asked = useCall('topicReaders', { topic }, { everyMs: 5_000 })
+  const asked = usePacedCall('topicReaders', { topic }, ({ groups }) => 4 * groups)
   const hint = asked.answer?.isComplete === false && 'Some groups or partitions could not be read.'
   return (
     <Card title="Groups that read this topic" hint={hint} isFlush>

@@ -1,21 +1,22 @@
 /** Runs a search slice by slice, and adds the records that arrive later. */
 import { signal } from '@preact/signals'
 import { useEffect, useMemo } from 'preact/hooks'
-import type {
-  Filter,
-  ListedRecord,
-  Place,
-  Remainder,
-  Search,
-  SearchInput,
-  Slice,
+import {
+  filtersFor,
+  type ListedRecord,
+  type Place,
+  type Remainder,
+  type Search,
+  type SearchInput,
+  type Slice,
 } from '../../../model/records.ts'
 import { call } from '../../common/source.ts'
 
 const PAGE = 100
 /** A search stops after this much work, until the user continues it. */
 const BUDGET = { ms: 15_000, bytes: 256_000_000 }
-const POLL_MS = 500
+/** The tail waits longer after more work, so that it takes a few percent of a core on any topic. */
+const WAIT_MS = { least: 500, eachPartition: 2, eachFetch: 40, restart: 1_500 }
 /** The tail begins anew with the newest page when its list is this long. */
 const TAILED_MAX = 2_000
 const WATCHED_TRANSACTIONS = 5
@@ -82,21 +83,30 @@ async function searchPage(
   return true
 }
 
-/** Whether the transaction of a listed record has ended, or the topic was created anew. */
-async function isOutdated(search: Search, last: Results, ends: Place[], abort: AbortSignal) {
-  const now = new Map(ends.map(({ partition, offset }) => [partition, offset]))
-  if (last.ends.some(({ partition, offset }) => offset > (now.get(partition) ?? offset)))
-    return true
+/** Whether the transaction of a listed record has ended. */
+async function hasEnded(search: Search, last: Results, abort: AbortSignal): Promise<boolean> {
   const open = last.records.filter(({ outcome }) => outcome === 'open')
   const oldest = new Map(open.map((record) => [`${record.partition} ${record.producerId}`, record]))
   for (const record of [...oldest.values()].slice(-WATCHED_TRANSACTIONS)) {
-    const filters = (['partition', 'offset'] as const).map(
-      (field): Filter => ({ field, operator: 'is', value: String(record[field]) }),
-    )
+    const filters = filtersFor(record)
     const { found } = await call('searchRecords', { ...search, filters, limit: 1 }, abort)
     if (found[0]?.outcome !== 'open') return true
   }
   return false
+}
+
+async function newsSince(search: Search, last: Results, abort: AbortSignal) {
+  let fresh = none
+  await searchPage({ ...search, after: last.ends }, abort, (slice) => {
+    fresh = continued(fresh, slice)
+  })
+  const before = new Map(last.ends.map(({ partition, offset }) => [partition, offset]))
+  const growths = fresh.ends.map(({ partition, offset }) => offset - (before.get(partition) ?? 0))
+  const isNewTopic = growths.some((growth) => growth < 0)
+  const isTooLong = fresh.records.length > 0 && last.records.length > TAILED_MAX
+  const isOutdated =
+    fresh.offsetsLeft > 0 || isNewTopic || isTooLong || (await hasEnded(search, last, abort))
+  return { fresh, isOutdated, grown: growths.filter((growth) => growth > 0).length }
 }
 
 function createSearch(search: Search) {
@@ -126,21 +136,25 @@ function createSearch(search: Search) {
     }
   }
 
-  /** If more records have come than fit a page, the search begins anew, so the list never has a gap. */
-  async function poll(abort: AbortSignal): Promise<void> {
+  /**
+   * If more records have come than fit a page, the search begins anew, so the list never has a gap.
+   *
+   * @returns the additional time to wait
+   */
+  async function poll(abort: AbortSignal): Promise<number> {
     const last = results.value
-    if (phase.value === 'searching' || last.rest === undefined) return
-    let fresh = none
-    await searchPage({ ...search, after: last.ends }, abort, (slice) => {
-      fresh = continued(fresh, slice)
-    })
-    const isTooLong = fresh.records.length > 0 && last.records.length > TAILED_MAX
-    const beginsAnew =
-      fresh.offsetsLeft > 0 || isTooLong || (await isOutdated(search, last, fresh.ends, abort))
-    if (results.value !== last || phase.peek() === 'searching') return
-    if (beginsAnew) return run(none)
+    if (phase.value === 'searching' || last.rest === undefined) return 0
+    const { fresh, isOutdated, grown } = await newsSince(search, last, abort)
+    if (results.value !== last || phase.peek() === 'searching') return 0
+    const { length } = fresh.ends
+    const waitMs = length * WAIT_MS.eachPartition + grown * WAIT_MS.eachFetch
+    if (isOutdated) {
+      await run(none)
+      return waitMs + WAIT_MS.restart + length * WAIT_MS.eachFetch
+    }
     results.value = prepended(last, fresh)
     error.value = undefined
+    return waitMs
   }
 
   return {
@@ -160,11 +174,12 @@ function createSearch(search: Search) {
 export type Searching = ReturnType<typeof createSearch>
 
 async function tail(searching: Searching, abort: AbortSignal): Promise<void> {
-  while (!abort.aborted) {
-    await new Promise((resolve) => setTimeout(resolve, POLL_MS))
+  for (let waitMs = 0; !abort.aborted; ) {
+    await new Promise((resolve) => setTimeout(resolve, WAIT_MS.least + waitMs))
     if (document.hidden || abort.aborted) continue
-    await searching.poll(abort).catch((why: Error) => {
+    waitMs = await searching.poll(abort).catch((why: Error) => {
       if (!abort.aborted) searching.error.value = why
+      return WAIT_MS.restart
     })
   }
 }

@@ -3,7 +3,6 @@ import { useState } from 'preact/hooks'
 import { recordsIn, summaryOf, type TopicDetail, totalOf } from '../../../model/topics.ts'
 import { bytes, counted } from '../../common/format.ts'
 import { href } from '../../common/route.ts'
-import { useCall } from '../../common/use-call.ts'
 import { Button, Loaded, Notice, Page, Tabs } from '../../components/parts.tsx'
 import { Health, isLive } from './bits.tsx'
 import { Configs } from './configs.tsx'
@@ -13,6 +12,7 @@ import { Partitions } from './partitions.tsx'
 import { Readers } from './readers.tsx'
 import { Records } from './records.tsx'
 import { SendRecord } from './send.tsx'
+import { usePacedCall } from './use-paced-call.ts'
 
 const tabs = {
   records: 'Records',
@@ -40,7 +40,7 @@ function About({ topic, detail }: { topic: string; detail: TopicDetail }) {
 }
 
 export function TopicPage({ topic, tab }: { topic: string; tab: string | undefined }) {
-  const asked = useCall('topicDetail', { topic }, { everyMs: 2_000 })
+  const asked = usePacedCall('topicDetail', { topic }, ({ partitions }) => 2 * partitions.length)
   const [dialog, setDialog] = useState<'send' | 'import' | 'delete'>()
   const detail = asked.answer
   const usual = isLive() ? 'records' : 'partitions'

@@ -1,0 +1,169 @@
+import assert from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
+import { Kafka, logLevel } from 'kafkajs'
+import type { Page } from 'playwright-core'
+import { test } from 'uvu'
+import { openClient } from '../../../runtime/client/client.ts'
+import { createTopics } from '../../../runtime/client/topics.ts'
+import { type Cluster, startCluster } from '../../../runtime/index.ts'
+import { assertAccessible, type Browser, openBrowser } from '../../support/browser.ts'
+import { skipUnless } from '../../support/peers.ts'
+
+const SCRIPT = '<script>alert(1)</script>'
+const LONG = '9007199254740993'
+
+let cluster: Cluster
+let browser: Browser
+
+test.before(async () => {
+  ;[cluster, browser] = await Promise.all([
+    startCluster({ brokers: 1, console: true }),
+    openBrowser(),
+  ])
+})
+test.after.each(() => browser.closePages())
+test.after(async () => {
+  await Promise.all([browser.close(), cluster.close()])
+})
+
+const open = (path: string) => browser.open(`${cluster.consoleUrl}/#/topics${path}`)
+const press = (page: Page, name: string) =>
+  page.getByRole('button', { name, exact: true }).press('Enter')
+const row = (page: Page, hasText: string | RegExp) => page.locator('tbody tr').filter({ hasText })
+const fill = (page: Page, label: string, text: string) =>
+  page.getByRole('dialog').getByLabel(label, { exact: true }).fill(text)
+
+test('records show their transactions as they end, and are searched and sent again', async () => {
+  await cluster.createTopic('orders', { partitions: 1 })
+  await cluster.createTopic('retries', { partitions: 1 })
+  const headers = { [SCRIPT]: Buffer.of(0, 255) }
+  await cluster.produce('orders', [
+    { key: 'neighbour', value: '{"id":9007199254740992}' },
+    { key: SCRIPT, value: `{"id":${LONG},"n":1}`, headers },
+  ])
+  const producer = new Kafka({ brokers: cluster.brokers, logLevel: logLevel.NOTHING }).producer({
+    transactionalId: 'shop',
+    transactionTimeout: 600_000,
+    retry: { initialRetryTime: 20, retries: 15 },
+  })
+  await producer.connect()
+  async function begin(key: string) {
+    const transaction = await producer.transaction()
+    await transaction.send({ topic: 'orders', messages: [{ key, value: null }] })
+    return transaction
+  }
+  await (await begin('first')).abort()
+  const second = await begin('second')
+
+  const page = await open('/orders')
+  await row(page, /aborted.*first.*tombstone/).waitFor()
+  await row(page, /open.*second/).waitFor()
+  await row(page, SCRIPT).press('Enter')
+  await page.getByRole('figure', { name: 'Value' }).getByText(LONG).waitFor()
+  await assertAccessible(page)
+  await second.commit()
+  await producer.disconnect()
+  await row(page, /committed.*second/).waitFor()
+  await page.getByLabel('Show markers').press('Space')
+  await page.getByLabel('Hide aborted').press('Space')
+  await row(page, 'abort marker').waitFor()
+  await row(page, 'first').waitFor({ state: 'detached' })
+
+  await press(page, 'Add a filter')
+  await page.getByLabel('JSON path').fill('id')
+  await page.getByLabel('Operator').selectOption('is')
+  await page.getByLabel('Compared with').fill(LONG)
+  await page.keyboard.press('Enter')
+  await page.getByText('1 record from 6 of 6 offsets').waitFor()
+  await page.reload()
+  await page.getByText(`Value id is ${LONG}`).waitFor()
+  await page.getByText('1 record from 6 of 6 offsets').waitFor()
+
+  await press(page, 'Send again')
+  await fill(page, 'Topic', 'retries')
+  const value = page.getByRole('textbox', { name: 'Value', exact: true })
+  await value.fill((await value.inputValue()).replace('"n":1', '"n":2'))
+  await assertAccessible(page)
+  await press(page, 'Send')
+  await page.getByText('The record is in retries').waitFor()
+  const [copy] = await cluster.records('retries')
+  assert.deepEqual(
+    [String(copy?.key), copy?.text(), copy?.headers],
+    [SCRIPT, `{"id":${LONG},"n":2}`, headers],
+  )
+})
+
+test('a topic is created, filled from a file, paged, exported, configured and deleted', async () => {
+  const page = await open('')
+  await press(page, 'Create a topic')
+  await fill(page, 'Name', 'imported')
+  await fill(page, 'Partitions', '1')
+  await page.keyboard.press('Enter')
+  await page.getByText('This topic has no records').waitFor()
+
+  const lines = Array.from({ length: 1_100 }, (_, n) => `{"key":"k${n}","value":{"id":${LONG}}}`)
+  async function importLines(all: string[]) {
+    const buffer = Buffer.from(`\ufeff${all.join('\r\n')}`, 'utf16le')
+    await page.getByLabel('File').setInputFiles({ name: 'a.json', mimeType: 'text/plain', buffer })
+    await press(page, 'Check and import')
+  }
+  await press(page, 'Import')
+  await importLines([...lines, '{"key":"no value"}'])
+  await page.getByText('Nothing was written: line 1101: value is missing').waitFor()
+  assert.equal((await cluster.records('imported')).length, 0)
+  await importLines(lines)
+  await page.getByText('Imported 1,100 records.').waitFor()
+  await page.keyboard.press('Escape')
+  await row(page, 'k1099').waitFor()
+
+  await press(page, 'Pause')
+  await page.reload()
+  await page.getByText('100 records from 100 of 1,100 offsets').waitFor()
+  await cluster.produce('imported', [{ key: 'late', value: Buffer.of(0, 255) }])
+  await press(page, 'Load older records')
+  await page.getByText('200 records from 200 of 1,100 offsets').waitFor()
+  await press(page, 'Resume')
+  await row(page, /late.*00 ff/).waitFor()
+
+  await press(page, 'Export')
+  await fill(page, 'Only the newest records', '2')
+  const [saved] = await Promise.all([page.waitForEvent('download'), page.keyboard.press('Enter')])
+  const file = readFileSync(await saved.path(), 'utf8')
+  assert.match(file, /^.*"k1099","value":"\{\\"id\\":9007199254740993}.*\n.*"AP8=".*\n$/)
+  await page.keyboard.press('Escape')
+
+  await page.getByRole('link', { name: 'Configuration' }).press('Enter')
+  await row(page, /^retention\.ms/).press('Enter')
+  await fill(page, 'Value', '86400000')
+  await page.keyboard.press('Enter')
+  await page.locator('tbody tr').first().getByText('24 h').waitFor()
+  await page.getByRole('link', { name: 'Partitions' }).press('Enter')
+  await page.getByRole('link', { name: 'Broker 1 leads' }).waitFor()
+  await assertAccessible(page)
+
+  await press(page, 'Delete')
+  await fill(page, 'Type the name of the topic', 'imported')
+  await page.keyboard.press('Enter')
+  await page.getByRole('link', { name: 'orders' }).waitFor()
+  await row(page, 'imported').waitFor({ state: 'detached' })
+})
+
+test('the list of 1,000 topics renders only the visible ones, and is filtered', async () => {
+  const client = openClient({ bootstrapServers: cluster.brokers, requestTimeoutMs: 120_000 })
+  const names = Array.from({ length: 1_000 }, (_, n) => `many-${n}`)
+  await createTopics(
+    client,
+    names.map((topic) => ({ topic, partitions: 1 })),
+  )
+  client.close()
+  await cluster.produce('many-999', [{ value: 'a' }])
+  const page = await open('')
+  await row(page, 'many-0').waitFor()
+  assert.ok((await page.locator('tbody tr').count()) < 50)
+  await page.getByLabel('Filter topics').fill('y-999')
+  await page.getByText(/^1 of 1,00\d topics$/).waitFor()
+  await row(page, /many-999.*in sync.*\d\d B/).waitFor()
+  await assertAccessible(page)
+})
+
+if (skipUnless('chromium')) test.run()
