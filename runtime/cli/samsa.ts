@@ -278,6 +278,15 @@ To add a node, run it again in the same folder, which keeps the password of the 
 addDailyCommands(program, { running: (work) => running(false, work) })
 
 program
+  .command('replay')
+  .description('watch the trace of a simulation in the console, without a cluster')
+  .argument('<file>', 'written by npm run simulate -- --seed N --trace FILE')
+  .option('-p, --port <port>', 'the port on this machine; 0: a free port', count(0, 65_535), 0)
+  .action((file, options) =>
+    running(false, async () => (await import('./replay.ts')).replay(file, options)),
+  )
+
+program
   .command('raft-perf')
   .description('measure the metadata quorum alone: committed records a second, commit latency')
   .option('--record-size <bytes>', 'the size of each record', count(32, 1_000_000), 256)

@@ -76,7 +76,9 @@ function take(outcome: Outcome): boolean {
 
 /** Plays one history in this thread, so that it can be traced. */
 async function playHere(playing: (onTrace?: Listen) => Promise<Result>): Promise<void> {
-  take(await outcomeOf(playing(options.trace === undefined ? undefined : traceInto(options.trace))))
+  const { trace } = options
+  take(await outcomeOf(playing(trace === undefined ? undefined : traceInto(trace))))
+  if (trace !== undefined) console.error(`watch it: npm run samsa -- replay ${trace}`)
 }
 
 async function playMany(): Promise<void> {

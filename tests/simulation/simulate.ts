@@ -111,9 +111,11 @@ export async function settle(
   process.on('unhandledRejection', onRejection)
   try {
     await story()
+    world.film?.end()
     return summary()
   } catch (thrown) {
     const why = thrown instanceof Error ? thrown : new Error(String(thrown))
+    world.film?.end(why)
     const atMs = Math.round(scheduler.now() - begunAt())
     const failure = { why, recent: trace.recent(), states: statesOf(cluster), atMs }
     return { ...summary(), failure }

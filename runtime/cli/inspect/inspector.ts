@@ -5,7 +5,6 @@
  * The server of `@statelyai/inspect` does not fit: it listens on all interfaces, answers any web page,
  * and cannot report that its port is taken.
  */
-import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createServer, type Server, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
@@ -89,13 +88,4 @@ async function listen(server: Server, at: { port: number; orAnyPort: boolean }):
       `--inspect-port ${at.port} ${why}; give another port, or 0 for any free one`,
     )
   }
-}
-
-const OPENERS: Partial<Record<NodeJS.Platform, string>> = { darwin: 'open', win32: 'explorer' }
-
-/** If the machine has no browser, the printed address is enough. */
-export function openBrowser(url: string): void {
-  spawn(OPENERS[process.platform] ?? 'xdg-open', [url], { stdio: 'ignore', detached: true })
-    .on('error', () => {})
-    .unref()
 }

@@ -1,5 +1,6 @@
 /** The options `--inspect` and `--inspect-port`. Without them, the inspector is not even loaded. */
 import type { TransitionListener } from '../../../actors/hosting/transitions.ts'
+import { openBrowser } from '../common/browser.ts'
 
 export type InspectArguments = { inspect?: boolean; inspectPort?: number }
 
@@ -11,7 +12,7 @@ export async function inspected({
   inspectPort,
 }: InspectArguments): Promise<TransitionListener | undefined> {
   if (!inspect && inspectPort === undefined) return undefined
-  const { openBrowser, openInspector } = await import('./inspector.ts')
+  const { openInspector } = await import('./inspector.ts')
   const port = inspectPort ?? USUAL_PORT
   const inspector = await openInspector({ port, orAnyPort: inspectPort === undefined })
   const isMoved = port !== 0 && inspector.port !== port

@@ -2,6 +2,7 @@ import type { FunctionComponent } from 'preact'
 import { ChartsPage } from './pages/charts/charts.tsx'
 import { ClusterPage } from './pages/cluster/cluster.tsx'
 import { GroupsPage } from './pages/groups/groups.tsx'
+import { ReplayPage } from './pages/replay/replay.tsx'
 import { TopicsPage } from './pages/topics/topics.tsx'
 
 /** The pages by the first part of their address. `shell.tsx` has their titles and their order. */
@@ -10,4 +11,5 @@ export const pages: Record<string, FunctionComponent> = {
   topics: TopicsPage,
   charts: ChartsPage,
   groups: GroupsPage,
+  replay: ReplayPage,
 }

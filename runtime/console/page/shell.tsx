@@ -11,6 +11,7 @@ import { Icon, type IconName } from './components/icon.tsx'
 import { Badge, Button, Card, Dialog, Empty, Notice, Page } from './components/parts.tsx'
 import { LoginForm } from './login.tsx'
 import { pages } from './pages.ts'
+import { ReplayBar } from './replay/bar.tsx'
 import './shell.css'
 
 const navigation: [name: IconName, title: string][] = [
@@ -143,8 +144,9 @@ export function Shell() {
       </main>
     )
   }
-  const [current = 'cluster'] = route.value.path
   const isLive = source.value?.isLive
+  // `samsa replay` has no cluster, so its pages have nothing to show until the trace is read.
+  const [current = 'cluster'] = isLive && info.trace !== undefined ? ['replay'] : route.value.path
   const isDenied = isLive && !info.seesStatus && !needNoStatus.includes(current)
   const page = (Object.hasOwn(pages, current) && pages[current]) || NoSuchPage
   return (
@@ -155,6 +157,7 @@ export function Shell() {
           <Notice tone="bad">{outage.value} This page shows the last known state.</Notice>
         )}
         <Guarded key={`${info.user} ${current}`} Content={isDenied ? NoStatus : page} />
+        <ReplayBar canGoLive={info.trace === undefined} />
       </main>
     </div>
   )

@@ -1,13 +1,12 @@
 /**
- * Records the transitions of a node's charts. Milestones, such as elections, ISR changes and
- * rebalances, are recorded all the time, since a user opens the console after they have happened.
- * All other transitions are routine, and are recorded only while somebody watches.
+ * Records the transitions of a node's charts. Milestones are recorded all the time, since a user opens
+ * the console after they have happened. Routine is recorded only while somebody watches.
  */
-import { outerState } from '../../../actors/hosting/outer-state.ts'
 import type { Report, Source, Transition } from '../../../actors/hosting/transitions.ts'
 import { createBudget, type Rate } from '../common/budget.ts'
 import type { Recorder } from '../common/observed.ts'
 import { changesState, type Fields, type TransitionEvent } from '../model/events.ts'
+import { isMilestone, outerStateOf } from '../model/milestones.ts'
 
 /** For each shelf. A broker that dies changes thousands of replicas, and the first ones tell the story. */
 const MILESTONES: Rate = { burst: 500, perSecond: 50 }
@@ -19,40 +18,10 @@ const CONTEXT_FIELDS = [
   ...['leader', 'leaderEpoch', 'partitionEpoch', 'isr', 'proposedIsr'],
 ]
 
-/** The inner states of these charts change with each heartbeat or timer. */
-const changesOuterState = ({ from, to, status }: Report): boolean =>
-  from === null || status !== undefined || outerState(from) !== outerState(to)
-
-const STEPS_OF_ELECTIONS = new Set([
-  ...['Vote', 'VoteResponse', 'BeginQuorumEpoch', 'EndQuorumEpoch'],
-  ...['leaderGone', 'epochCommitted', 'votersChanged'],
-])
-
-function isMilestone(chart: string, report: Report): boolean {
-  const { type } = report.event
-  switch (chart) {
-    case 'connection':
-    case 'transaction':
-    case 'shareRecord':
-      return false
-    case 'quorum':
-      return changesOuterState(report) || STEPS_OF_ELECTIONS.has(type)
-    case 'controller':
-      return changesOuterState(report)
-    case 'brokerLifecycle':
-      return changesOuterState(report) || type === 'BrokerRegistration'
-    case 'replica':
-      // If the controller changes the ISR, the leader gets `lead` and stays in its state.
-      return changesState(report) || type === 'lead'
-    default:
-      return changesState(report)
-  }
-}
-
 /** New partitions and followers are many, and must not push the changes at leaders out. */
 function shelfOfMilestone(chart: string, { from, to }: Pick<Report, 'from' | 'to'>): string {
   if (chart !== 'replica') return chart
-  return from !== 'assigned' && outerState(to) === 'leader' ? 'replica, leader' : chart
+  return from !== 'assigned' && outerStateOf(to) === 'leader' ? 'replica, leader' : chart
 }
 
 const shelfOfRoutine = (chart: string, step: Pick<Report, 'from' | 'to' | 'status'>): string =>

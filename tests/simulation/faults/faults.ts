@@ -19,6 +19,7 @@ import type { Trace } from '../world/trace.ts'
 import { createClientFaults } from './client-faults.ts'
 import { createDiskFaults } from './disk-faults.ts'
 import { createLinkFaults } from './link-faults.ts'
+import { HEALED, markOfFault } from './marks.ts'
 import { createZombieFaults } from './zombie-faults.ts'
 
 export type Faults = {
@@ -221,9 +222,11 @@ export function createFaults(ports: FaultPorts): Faults {
     },
     perform(fault) {
       if (nodes.some(({ isSuspect }) => isSuspect)) return false
+      // A fault may change who its target is, so the mark is made first.
+      const mark = trace.detail && markOfFault(fault, (target) => find(target)?.id)
       if (!performed[fault.do](fault as never)) return false
       happened(fault.as ?? fault.do)
-      trace.note('fault', fault)
+      trace.note('fault', fault, mark)
       return true
     },
     heal() {
@@ -237,7 +240,7 @@ export function createFaults(ports: FaultPorts): Faults {
       // A node uses a failed directory again only after a restart.
       for (const node of nodes) if (node.offline.size > 0) cluster.kill(node)
       for (const node of nodes) if (node.end === undefined) cluster.start(node)
-      trace.note('healed', {})
+      trace.note('healed', {}, HEALED)
     },
     injected: () => counts,
     steppedMs: () => steppedMs,

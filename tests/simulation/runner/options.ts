@@ -54,7 +54,10 @@ Kinds of events (tests/simulation/world/trace.ts describes each field):
   timer                         set, fired, cleared
   disk                          each disk call of a node, and its error
   chart                         each transition: actor, event, from which state to which
+  observed, status              decoded messages and requests, and the state of all nodes
   others                        log lines of nodes, and faults
+Watch that trace in the console, forwards and backwards:
+  $ npm run samsa -- replay seed.jsonl
 
 Only kill nodes, every two seconds; then also lose messages:
   $ npm run simulate -- --faults all=0,kill=30

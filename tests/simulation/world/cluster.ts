@@ -8,6 +8,7 @@ import type { MetadataImage } from '../../../actors/metadata/image.ts'
 import { nodeConfig } from '../../../runtime/config/config.ts'
 import { createKillSwitch, killableClock, killableDisk } from '../../../runtime/node/killable.ts'
 import { type NodeParts, type RunningNode, startNode } from '../../../runtime/node/node.ts'
+import type { TraceMark } from '../../../runtime/observe/model/trace.ts'
 import { writeMetaProperties } from '../../../runtime/storage/files/meta-properties.ts'
 import { replaceFile } from '../../../runtime/storage/files/small-files.ts'
 import {
@@ -152,6 +153,12 @@ const foundNoController = (why: unknown): boolean =>
   why instanceof UserError &&
   /\((initial\.broker\.registration|log\.dir\.failure)\.timeout\.ms\)/.test(why.message)
 
+const markOf = ({ id }: SimNode, what: TraceMark['what'], does: string): TraceMark => ({
+  node: id,
+  what,
+  text: `Node ${id} ${does}.`,
+})
+
 const first = '/data'
 const metadataPartition = `${first}/__cluster_metadata-0`
 const pathOf = (index: number) => (index === 0 ? first : `${first}-${index + 1}`)
@@ -267,11 +274,24 @@ export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimClus
     if (isCurrent) ended(node)
     if (isCurrent && refused !== undefined && !isStricken) {
       node.refused = undefined
-      trace.note('refused to start', { node: node.id, why: String(why) })
+      trace.note(
+        'refused to start',
+        { node: node.id, why: String(why) },
+        markOf(node, 'kill', 'refuses to start'),
+      )
       refused(why)
-    } else if (isCurrent && isStricken) trace.note('stopped by its disk', { node: node.id })
-    else if (isCurrent && foundNoController(why)) {
-      trace.note('found no controller', { node: node.id })
+    } else if (isCurrent && isStricken) {
+      trace.note(
+        'stopped by its disk',
+        { node: node.id },
+        markOf(node, 'kill', 'ends, since its disk failed'),
+      )
+    } else if (isCurrent && foundNoController(why)) {
+      trace.note(
+        'found no controller',
+        { node: node.id },
+        markOf(node, 'kill', 'ends without a controller'),
+      )
       // Start the node again, as a service manager does.
       scheduler.after(1_000, () => {
         if (node.end === undefined) start(node)
@@ -284,7 +304,7 @@ export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimClus
     const { detail } = trace
     const number = ++node.lives
     node.awakeSinceMs = scheduler.now()
-    trace.note('start', { node: node.id, life: number })
+    trace.note('start', { node: node.id, life: number }, markOf(node, 'start', 'starts'))
     // A node that is still starting has no `kill` yet, so end the clock, the disk and the sockets
     // that it uses.
     const life = createKillSwitch()
@@ -339,7 +359,7 @@ export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimClus
   }
 
   function kill(node: SimNode): void {
-    trace.note('kill', { node: node.id, life: node.lives })
+    trace.note('kill', { node: node.id, life: node.lives }, markOf(node, 'kill', 'is killed'))
     const { end } = node
     ended(node)
     end?.()
@@ -379,7 +399,7 @@ export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimClus
     startTwin: seconds.startTwin,
     startDuplicate: seconds.startDuplicate,
     stop(node) {
-      trace.note('stop', { node: node.id, life: node.lives })
+      trace.note('stop', { node: node.id, life: node.lives }, markOf(node, 'stop', 'shuts down'))
       const { running, end } = node
       node.isStopping = running !== undefined
       void running?.stop().then(

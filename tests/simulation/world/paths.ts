@@ -26,6 +26,7 @@ export type Paths = {
   cut(from: number, to: number): void
   mend(from: number, to: number): void
   isCut(from: number, to: number): boolean
+  hasCuts(): boolean
   /** The node loses the permission to subscribe, and its subscriptions end. */
   revoke(nodeId: number): void
   grant(nodeId: number): void
@@ -110,6 +111,7 @@ export function createPaths(now: () => number): Paths {
     cut: (from, to) => void cuts.add(path(from, to)),
     mend: (from, to) => void cuts.delete(path(from, to)),
     isCut: (from, to) => cuts.size > 0 && cuts.has(path(from, to)),
+    hasCuts: () => cuts.size > 0,
     revoke: (nodeId) => void revoked.add(nodeId),
     grant: (nodeId) => void revoked.delete(nodeId),
     isRevoked: (nodeId) => revoked.has(nodeId),

@@ -174,7 +174,7 @@ export type Machine = Clock & {
   setRate(rate: number): void
 }
 
-const wallStartMs = 1_700_000_000_000
+export const wallStartMs = 1_700_000_000_000
 /**
  * The shortest wait, so that rounding does not turn it into none. A real timer waits for a
  * millisecond at least.

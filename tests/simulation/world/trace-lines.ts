@@ -2,6 +2,7 @@
  * Formats a trace for readers: a line for each event, with its time, its sender and receiver, and
  * its content.
  */
+import type { ClusterNodeStatus, ClusterStatus } from '../../../runtime/observe/model/status.ts'
 import type { TraceEvent } from './trace.ts'
 
 type Fields = Record<string, unknown>
@@ -16,6 +17,12 @@ const others = (fields: Fields): string =>
 
 const whoOf = (node: unknown): string =>
   node === undefined ? 'world' : node === 0 ? 'client' : `node ${node}`
+
+function stateOf({ id, condition, status }: ClusterNodeStatus): string {
+  const quorum = status && `${status.quorum.state} in epoch ${status.quorum.epoch}`
+  const broker = status?.broker && `broker ${status.broker.state}`
+  return [`node ${id} ${condition}`, quorum, broker].filter(Boolean).join(', ')
+}
 
 function describe(what: string, fields: Fields): [who: string, words: string] {
   switch (what) {
@@ -46,8 +53,17 @@ function describe(what: string, fields: Fields): [who: string, words: string] {
       const name = [chart, ...Object.values(entity ?? {})].join(' ')
       return [whoOf(node), `${name}: ${words(from)} → ${words(to)} on ${on}${end}`]
     }
+    case 'observed': {
+      const { node, kind, timeMs: _, ...more } = fields['event'] as Fields
+      return [whoOf(node), `observed ${kind} ${others(more)}`]
+    }
+    case 'status':
+      return [
+        'world',
+        `status: ${(fields['status'] as ClusterStatus).nodes.map(stateOf).join('; ')}`,
+      ]
     default: {
-      const { node, level, ...more } = fields
+      const { node, level, mark: _, ...more } = fields
       const text = level === undefined ? what : `${level}: ${what}`
       return [whoOf(node), `${text} ${others(more)}`.trimEnd()]
     }

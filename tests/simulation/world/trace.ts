@@ -17,15 +17,18 @@
  *   timer        event: set (with `inMs`), fired, cleared; node (0: the clients' machine); id
  *   disk         node; op: a call of the port `Disk`; path; position and bytes, if there are any;
  *                failed: the system's error. A `datasync` has a second line, `datasync done`.
- *   chart        node; chart: its name; actor: its id; on: the type of the event; from, to: state
- *                values (from: null at the start); status, when it is no longer active
+ *
+ * `runtime/observe/model/trace.ts` describes the lines that the console replays: `trace`, `status`,
+ * `chart`, `observed` and `end`, and the field `mark`. They are only for listeners, too.
  */
 import { createHash } from 'node:crypto'
+import type { TraceMark } from '../../../runtime/observe/model/trace.ts'
 
 export type TraceEvent = { ms: number; step: number; what: string; [field: string]: unknown }
 
 export type Trace = {
-  note(what: string, fields: Record<string, unknown>): void
+  /** @param mark shows the event in a replay. It is not hashed */
+  note(what: string, fields: Record<string, unknown>, mark?: TraceMark): void
   /** Adds an event only to the hash, if it is too frequent to be kept as a line. */
   mix(...parts: (string | number)[]): void
   /** Reports details that do not affect the history. Undefined if nobody listens. */
@@ -62,12 +65,12 @@ export function createTrace(
   })
 
   return {
-    note(what, fields) {
+    note(what, fields, mark) {
       const event = eventOf(what, fields)
       add(`${JSON.stringify(event)}\n`)
       ring.push(event)
       if (ring.length > recentMax * 2) ring.splice(0, recentMax)
-      sink?.(event)
+      sink?.(mark === undefined ? event : { ...event, mark })
     },
     detail: sink && ((what, fields) => sink(eventOf(what, fields))),
     mix: (...parts) => add(`${now()} ${parts.join(' ')}\n`),

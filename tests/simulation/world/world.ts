@@ -6,6 +6,7 @@ import { must, Violation } from '../checkers/violation.ts'
 import { type Client, createClient } from '../clients/client.ts'
 import { createFaults, type Faults } from '../faults/faults.ts'
 import { createCluster, type SimCluster } from './cluster.ts'
+import { createFilm, type Film } from './film.ts'
 import { type SeededRandom, seededRandom } from './random.ts'
 import { createMachine, createScheduler, type Scheduler } from './scheduler.ts'
 import type { Script, Workload } from './script.ts'
@@ -15,6 +16,8 @@ export type World = {
   scheduler: Scheduler
   random: SeededRandom
   trace: Trace
+  /** Undefined if nobody listens to the trace. */
+  film: Film | undefined
   cluster: SimCluster
   checker: Checker
   faults: Faults
@@ -56,12 +59,17 @@ export function createWorld(
     scheduler,
     random,
     trace,
-    onStarting: (node, parts) => checker.starting(node, parts),
+    onStarting(node, parts) {
+      checker.starting(node, parts)
+      film?.add(parts)
+    },
     onFailure(node, why) {
       trace.note('node failed', { node: node.id, why: String(why) })
       fail(why)
     },
   })
+  const film: Film | undefined =
+    trace.detail && createFilm(script.seed, { scheduler, cluster, tell: trace.detail })
   const checker: Checker = createChecker(cluster, {
     minIsrOf: (topic) => minIsrOf(script, topic),
     bytesMaxOf: (log) =>
@@ -96,6 +104,7 @@ export function createWorld(
     scheduler,
     random,
     trace,
+    film,
     cluster,
     checker,
     faults,

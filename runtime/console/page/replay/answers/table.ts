@@ -1,0 +1,6 @@
+/** The calls that a trace can answer. All others fail with the code `NOT_IN_TRACE`. */
+import type { ReplayAnswers } from '../common/answering.ts'
+
+export const replayAnswers: ReplayAnswers = {
+  events: (moment, query) => moment.events(query),
+}

@@ -1,0 +1,21 @@
+/** Times and steps of a trace in words. */
+import { stateName } from '../common/format.ts'
+import type { Trace } from './common/trace.ts'
+import type { Step } from './player.ts'
+
+/** The time since the start, as `ms` in the file. @example '41.768 s' */
+export const elapsed = ({ zeroMs }: Trace, timeMs: number): string =>
+  `${((timeMs - zeroMs) / 1_000).toFixed(3)} s`
+
+/** Regions that run side by side would make the name too long. */
+const shortName = (name: string): string => (name.includes(',') ? name.replace(/\..*/, '') : name)
+
+export function wordsOf(step: Step): string {
+  if (step.kind === 'mark') return step.text
+  const { node, chart, entity, event, from, to, status } = step
+  const subject = [chart, ...Object.values(entity)].join(' ')
+  const [before, after] = [from, to].map((state) => shortName(stateName(state)))
+  if (from === null) return `Node ${node}, ${subject}: begins in ${after}`
+  if (status === 'stopped') return `Node ${node}, ${subject}: stops in ${after}`
+  return `Node ${node}, ${subject}: ${before} → ${after} on ${event.type}`
+}
