@@ -49,11 +49,11 @@ const PRODUCE_KEY = 0
 const clientSoftware = /^[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?$/
 
 /**
- * @param table the handlers of the listener, including this one; called for each request
+ * @param table the handlers to advertise, including this one; called for each request
  * @param isOther whether the client expects a node other than this one
  */
 export function apiVersions<Host extends Features>(
-  table: () => Iterable<Handler<Host>>,
+  table: (host: Host) => Iterable<Handler<Host>>,
   isOther: (expected: ExpectedNode, host: Host) => boolean = () => false,
 ): Handler<Host> {
   return handler<typeof ApiVersions, Host>(
@@ -76,7 +76,7 @@ export function apiVersions<Host extends Features>(
       const { epoch, features } = host.finalizedFeatures()
       return {
         errorCode: errorCodes.NONE,
-        apiKeys: advertised(table()),
+        apiKeys: advertised(table(host)),
         throttleTimeMs: 0,
         supportedFeatures: host
           .supportedFeatures()

@@ -31,6 +31,7 @@ import { createReplicas } from '../replica/manager.ts'
 import type { ReplicaManager } from '../replica/types.ts'
 import { writeDeadLetters } from '../share-partition/dead-letters.ts'
 import { createShares } from '../share-partition/manager.ts'
+import { createTelemetry } from '../telemetry/telemetry.ts'
 import { createAskBroker } from './ask-broker.ts'
 import { type ControllerLeader, createControllerChannel } from './controller-channel.ts'
 import { hostLifecycle } from './lifecycle.ts'
@@ -179,6 +180,7 @@ export function hostBroker(ports: BrokerPorts): Broker {
     transactions,
     shareState,
     shares,
+    telemetry: createTelemetry({ clock, random, config }),
     askBroker: brokers.ask,
     activeControllerId: () => ports.leader.current().leaderId,
     succession: createSuccession({ link, clock, image }),
@@ -223,6 +225,7 @@ export function hostBroker(ports: BrokerPorts): Broker {
       const published = isCaughtUp ? delta : { ...delta, fromSnapshot: true }
       const isFirst = !isCaughtUp
       isCaughtUp = true
+      host.telemetry.onMetadata(now, published)
       const isOwn = ({ type, name }: ConfigResource) => type === 'broker' && name === `${nodeId}`
       // Its log directories may be cordoned now, or no more.
       if (oneStops() || delta.changedConfigs.some(isOwn)) lifecycle.heartbeatNow()

@@ -178,11 +178,6 @@ const notBuilt: Entry[] = [
   },
   {
     effect: 'not built',
-    of: 'client metrics',
-    names: ['interval.ms', 'match', 'metrics', 'telemetry.max.bytes'],
-  },
-  {
-    effect: 'not built',
     of: 'quota plug-ins',
     names: ['client.quota.callback.class'],
   },

@@ -8,6 +8,7 @@
 import { refuse } from '../../transport/protocol/errors.ts'
 import { invariant } from '../common/invariant.ts'
 import type { Config } from './config.ts'
+import { clientPatternOf } from './client-pattern.ts'
 import {
   brokerConfigDefinition,
   clientMetricsDefinitions,
@@ -134,27 +135,6 @@ function checkSession(config: Config, values: Values, kind: (typeof groupKinds)[
   }
 }
 
-const clientProperties = [
-  'client_instance_id',
-  'client_id',
-  'client_software_name',
-  'client_software_version',
-  'client_source_address',
-  'client_source_port',
-]
-
-/** A pattern selects clients by a property, such as `client_id=app-.*`. */
-function isClientPattern(text: string): boolean {
-  const [property = '', pattern, ...more] = text.split('=')
-  if (!clientProperties.includes(property.trim()) || !pattern || more.length > 0) return false
-  try {
-    new RegExp(pattern.trim())
-    return true
-  } catch {
-    return false
-  }
-}
-
 /** @throws KafkaError INVALID_CONFIG; INVALID_REQUEST for unknown names and invalid intervals */
 export function validateClientMetrics(values: Values): void {
   for (const [name, text] of values) {
@@ -170,9 +150,9 @@ export function validateClientMetrics(values: Values): void {
       )
     }
     const patterns = name === 'match' && Array.isArray(value) ? value : []
-    const wrong = patterns.find((pattern) => !isClientPattern(pattern))
+    const wrong = patterns.find((pattern) => clientPatternOf(pattern) === undefined)
     if (wrong !== undefined) {
-      refuse('INVALID_CONFIG', `Illegal client matching pattern: ${wrong}; write client_id=.*`)
+      refuse('INVALID_CONFIG', `Illegal client matching pattern: ${wrong}; write client_id=.*, in RE2's syntax`)
     }
   }
 }

@@ -1,4 +1,4 @@
-/** Reads and changes the configurations of topics, brokers and groups. */
+/** Reads and changes the configurations of topics, brokers, groups and subscriptions to client metrics. */
 import { refuse } from '../../transport/protocol/errors.ts'
 import { DescribeConfigs } from '../../transport/schemas/32-describe-configs.ts'
 import { IncrementalAlterConfigs } from '../../transport/schemas/44-incremental-alter-configs.ts'
@@ -6,7 +6,7 @@ import type { Client, To } from './client.ts'
 import { check } from './failures.ts'
 
 /** An empty name of a broker stands for the defaults of all brokers. */
-export type Resource = { type: 'topic' | 'broker' | 'group'; name: string }
+export type Resource = { type: 'topic' | 'broker' | 'group' | 'client-metrics'; name: string }
 
 export type ConfigEntry = {
   name: string
@@ -17,7 +17,7 @@ export type ConfigEntry = {
   isReadOnly: boolean
 }
 
-const types = { topic: 2, broker: 4, group: 32 }
+const types = { topic: 2, broker: 4, group: 32, 'client-metrics': 16 }
 
 const sources = [
   'UNKNOWN',

@@ -6,6 +6,7 @@
  */
 
 import * as assert from 'uvu/assert'
+import { isTelemetry } from '../../actors/apis/71-72-telemetry.ts'
 import { brokerTable } from '../../actors/apis/tables/broker.ts'
 import { startCluster } from '../../runtime/embedded/cluster/cluster.ts'
 import type { Cluster } from '../../runtime/embedded/cluster/type.ts'
@@ -88,6 +89,8 @@ if (skipUnless('java', 'kafka-jars')) {
     })
     peers[0].close()
     for (const { api, versions } of brokerTable.values()) {
+      // Kafka answers these, but lists them only if it has a plug-in for them.
+      if (isTelemetry(api)) continue
       const theirs = apiKeys.find(({ apiKey }) => apiKey === api.key)
       assert.ok(theirs, api.name)
       assert.ok(versions[0] >= theirs.minVersion && versions[1] <= theirs.maxVersion, api.name)

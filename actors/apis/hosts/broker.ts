@@ -14,6 +14,7 @@ import type { Replicas } from '../../replica/manager.ts'
 import type { AskBroker } from '../../requests/ask-broker.ts'
 import type { ControllerChannel } from '../../requests/controller-channel.ts'
 import type { Shares } from '../../share-partition/manager.ts'
+import type { Telemetry } from '../../telemetry/telemetry.ts'
 
 /**
  * Waits for the successors of leaders whose process has ended (`actors/broker/succession.ts`).
@@ -43,6 +44,7 @@ export type BrokerHost = Features & {
   readonly shareState: ShareCoordinator
   /** The share partitions that this broker leads, and their sessions. */
   readonly shares: Shares
+  readonly telemetry: Telemetry
   /** Asks another broker, or this one. */
   readonly askBroker: AskBroker
   readonly producerIds: ProducerIds

@@ -63,6 +63,7 @@ import { forwardUnregisterBroker } from '../64-unregister-broker.ts'
 import { describeTransactions, listTransactions } from '../65-66-transactions.ts'
 import { consumerGroupHeartbeat } from '../68-consumer-group-heartbeat.ts'
 import { consumerGroupDescribe } from '../69-consumer-group-describe.ts'
+import { getTelemetrySubscriptions, isTelemetry, pushTelemetry } from '../71-72-telemetry.ts'
 import { listConfigResources } from '../74-list-config-resources.ts'
 import { describeTopicPartitions } from '../75-describe-topic-partitions.ts'
 import { shareGroupHeartbeat } from '../76-share-group-heartbeat.ts'
@@ -110,7 +111,10 @@ export const brokerTable: HandlerTable<BrokerHost> = handlerTable<BrokerHost>([
   saslHandshake,
   saslAuthenticate,
   apiVersions<BrokerHost>(
-    () => brokerTable.values(),
+    ({ telemetry }) =>
+      [...brokerTable.values()].filter(
+        ({ api }) => !isTelemetry(api) || telemetry.subscriptions().length > 0,
+      ),
     (expected, { clusterId, nodeId }) =>
       expected.clusterId !== clusterId || expected.nodeId !== nodeId,
   ),
@@ -153,6 +157,8 @@ export const brokerTable: HandlerTable<BrokerHost> = handlerTable<BrokerHost>([
   describeCluster,
   describeProducers,
   forwardUnregisterBroker,
+  getTelemetrySubscriptions,
+  pushTelemetry,
   listConfigResources,
   describeTopicPartitions,
   shareGroupHeartbeat,

@@ -12,14 +12,11 @@ import { restoreSecurity, type SecurityState } from '../kit/security/restore.ts'
 import { createTopics, deleteTopics, type TopicsToCreate } from '../kit/topics.ts'
 import type { ClusterNode } from './member.ts'
 
-const resourceTypes = { topic: undefined, broker: 'broker', group: 'group' } as const
-
 async function resetConfigs(kit: Kit, image: MetadataImage): Promise<void> {
   for (const { type, name } of [...image.configResources()]) {
-    const resourceType = type === 'client-metrics' ? undefined : resourceTypes[type]
     const changes = new Map([...image.configs({ type, name }).keys()].map((key) => [key, null]))
-    if (resourceType === undefined || changes.size === 0) continue
-    await alterConfigs(kit.client(), { type: resourceType, name }, changes)
+    if (type === 'topic' || changes.size === 0) continue
+    await alterConfigs(kit.client(), { type, name }, changes)
   }
 }
 

@@ -56,6 +56,8 @@ export const apiNames = [
   'ListTransactions',
   'ConsumerGroupHeartbeat',
   'ConsumerGroupDescribe',
+  'GetTelemetrySubscriptions',
+  'PushTelemetry',
   'ListConfigResources',
   'DescribeTopicPartitions',
   'ShareGroupHeartbeat',

@@ -7,8 +7,8 @@
  * Source: the message definitions of the newest patch of each release, compared with the answers of
  * running brokers of 2.8.2, 3.3.2, 3.7.2, 3.9.1, 4.0.0 and 4.4.0. `tests/unit/runtime/embedded/kit/compare-release.ts`
  * compares a running broker. Up to 3.2, these are brokers with ZooKeeper, from 3.3 on with KRaft.
- * Apis that only brokers and controllers send are left out, and so are those of telemetry, which
- * brokers offer only if a metrics reporter wants it.
+ * Apis that only brokers and controllers send are left out. Kafka advertises those of
+ * telemetry only if a metrics reporter wants it.
  */
 export const apisOfReleases = {
   '2.8': `
@@ -116,6 +116,8 @@ export const apisOfReleases = {
 9 OffsetFetch 0-9
 60 DescribeCluster 0-1
 68 ConsumerGroupHeartbeat 0-0
+71 GetTelemetrySubscriptions 0-0
+72 PushTelemetry 0-0
 74 ListClientMetricsResources 0-0
 `,
   '3.8': `

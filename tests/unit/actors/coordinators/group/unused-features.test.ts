@@ -4,7 +4,6 @@ import * as assert from 'uvu/assert'
 import { describeAcls } from '../../../../../actors/apis/29-31-acls.ts'
 import { consumerGroupDescribe } from '../../../../../actors/apis/69-consumer-group-describe.ts'
 import { shareGroupDescribe } from '../../../../../actors/apis/77-share-group-describe.ts'
-import { brokerTable } from '../../../../../actors/apis/tables/broker.ts'
 import { errorName } from '../../../../../transport/protocol/errors.ts'
 import { DescribeAcls } from '../../../../../transport/schemas/29-describe-acls.ts'
 import { ConsumerGroupDescribe } from '../../../../../transport/schemas/69-consumer-group-describe.ts'
@@ -46,13 +45,6 @@ test('a classic group is neither a consumer nor a share group', async () => {
       'Group none not found.',
     ],
   )
-})
-
-test('apis that need a missing feature are not advertised', () => {
-  const switches = {
-    GetTelemetrySubscriptions: 71,
-  }
-  for (const [name, key] of Object.entries(switches)) assert.not(brokerTable.has(key), name)
 })
 
 test.run()

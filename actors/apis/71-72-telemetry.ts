@@ -1,0 +1,65 @@
+/**
+ * GetTelemetrySubscriptions v0 and PushTelemetry v0: clients push their own metrics (KIP-714).
+ *
+ * - Both are always answered, and need no right.
+ * - ApiVersions lists them only while a subscription exists. Kafka lists them only if a plug-in
+ *   takes the metrics. Either way, clients send nothing that nobody wants.
+ * - The metrics are decoded only when the console shows them, so a push is never refused for its
+ *   content.
+ */
+import type { Api } from '../../transport/protocol/api.ts'
+import { errorCodes, refuse } from '../../transport/protocol/errors.ts'
+import { ZERO_UUID } from '../../transport/protocol/schema.ts'
+import { compressions } from '../../transport/records/batch.ts'
+import { GetTelemetrySubscriptions } from '../../transport/schemas/71-get-telemetry-subscriptions.ts'
+import { PushTelemetry } from '../../transport/schemas/72-push-telemetry.ts'
+import { handler } from '../requests/handler.ts'
+import type { BrokerHost } from './hosts/broker.ts'
+
+/** Clients take the first one that they have. */
+const preferred = ['zstd', 'lz4', 'gzip', 'snappy'] as const
+
+export const isTelemetry = (api: Api): boolean =>
+  api === GetTelemetrySubscriptions || api === PushTelemetry
+
+export const getTelemetrySubscriptions = handler(
+  GetTelemetrySubscriptions,
+  { versions: [0, 0], needs: {} },
+  ({ clientInstanceId }, caller, { telemetry, config }: BrokerHost) => {
+    const wanted =
+      telemetry.subscribe(clientInstanceId, caller) ??
+      refuse('THROTTLING_QUOTA_EXCEEDED', 'The client asked again before its interval was over.')
+    return {
+      throttleTimeMs: 0,
+      errorCode: errorCodes.NONE,
+      clientInstanceId: wanted.instanceId,
+      subscriptionId: wanted.subscriptionId,
+      acceptedCompressionTypes: preferred.map((name) => compressions.indexOf(name)),
+      pushIntervalMs: wanted.intervalMs,
+      telemetryMaxBytes: config.int('telemetry.max.bytes'),
+      deltaTemporality: true,
+      requestedMetrics: wanted.metrics,
+    }
+  },
+  (_, error) => ({
+    throttleTimeMs: 0,
+    errorCode: errorCodes[error],
+    clientInstanceId: ZERO_UUID,
+    subscriptionId: 0,
+    acceptedCompressionTypes: [],
+    pushIntervalMs: 0,
+    telemetryMaxBytes: 0,
+    deltaTemporality: false,
+    requestedMetrics: [],
+  }),
+)
+
+export const pushTelemetry = handler(
+  PushTelemetry,
+  { versions: [0, 0], needs: {} },
+  (request, caller, { telemetry }: BrokerHost) => ({
+    throttleTimeMs: 0,
+    errorCode: errorCodes[telemetry.push(request, caller)],
+  }),
+  (_, error) => ({ throttleTimeMs: 0, errorCode: errorCodes[error] }),
+)
