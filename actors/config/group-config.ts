@@ -7,8 +7,8 @@
 
 import { refuse } from '../../transport/protocol/errors.ts'
 import { invariant } from '../common/invariant.ts'
-import type { Config } from './config.ts'
 import { clientPatternOf } from './client-pattern.ts'
+import type { Config } from './config.ts'
 import {
   brokerConfigDefinition,
   clientMetricsDefinitions,
@@ -152,7 +152,10 @@ export function validateClientMetrics(values: Values): void {
     const patterns = name === 'match' && Array.isArray(value) ? value : []
     const wrong = patterns.find((pattern) => clientPatternOf(pattern) === undefined)
     if (wrong !== undefined) {
-      refuse('INVALID_CONFIG', `Illegal client matching pattern: ${wrong}; write client_id=.*, in RE2's syntax`)
+      refuse(
+        'INVALID_CONFIG',
+        `Illegal client matching pattern: ${wrong}; write client_id=.*, in RE2's syntax`,
+      )
     }
   }
 }

@@ -106,6 +106,7 @@ async function startParts(
     transitions: base.transitions,
     served: createTap(),
     obstacles,
+    faulted: intercept && createTap(),
     messages: base.messages,
     commits: metadata.commits,
   }

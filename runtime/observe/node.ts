@@ -2,12 +2,14 @@
  * The one way to observe a node: questions that it answers on demand, and a history of its events.
  * Frequent events are recorded only while somebody watches.
  */
+
 import type { Timer } from '../../transport/timers.ts'
 import type { History } from './common/history.ts'
 import type { Answering, Observed, Recorder } from './common/observed.ts'
 import type { NodeParts } from './common/parts.ts'
 import { startCounting } from './counters/counters.ts'
 import type { AnswerTo, InputOf, Question } from './model/questions.ts'
+import { clientTelemetryOf, pushedMetricsOf } from './questions/client-metrics.ts'
 import { follow, unfollow } from './questions/follow.ts'
 import { groupOf, transactionsOf } from './questions/groups/coordinator.ts'
 import { obstaclesOf, recordObstacles } from './questions/groups/obstacles.ts'
@@ -21,6 +23,11 @@ import {
   recordFrequentMessages,
   recordRareMessages,
 } from './recorders/messages.ts'
+import {
+  recordEmbeddedRequests,
+  recordWatchedRequests,
+  requestSumsOf,
+} from './recorders/requests/requests.ts'
 import { recordMilestones, recordRoutine } from './recorders/transitions.ts'
 
 export type NodeObserver = {
@@ -38,6 +45,9 @@ const answers: { [Name in Question]: Answering<Name> } = {
   transactionsOf,
   status: statusOf,
   ...{ follow, unfollow, metadataLog, metadataChanges },
+  requestSums: requestSumsOf,
+  clientTelemetry: clientTelemetryOf,
+  pushedMetrics: pushedMetricsOf,
   events: ({ history }, query) => history.find(query),
   chartStates,
   replicaMap,
@@ -48,11 +58,12 @@ const always: Recorder[] = [
   recordMilestones,
   recordRareMessages,
   recordFailedMessages,
+  recordEmbeddedRequests,
   startCounting,
   recordObstacles,
 ]
 
-const whileWatched: Recorder[] = [recordRoutine, recordFrequentMessages]
+const whileWatched: Recorder[] = [recordWatchedRequests, recordRoutine, recordFrequentMessages]
 
 const WATCH_MS = 10_000
 

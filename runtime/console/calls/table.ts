@@ -4,6 +4,7 @@ import { eventCalls } from './events.ts'
 import { followCalls } from './follow.ts'
 import { groupCalls } from './groups/calls.ts'
 import { metadataLogCalls } from './metadata-log.ts'
+import { requestCalls } from './requests.ts'
 import { topicCalls } from './topics/topics.ts'
 
 /** The calls of every console. An embedded cluster adds those that inject faults. */
@@ -14,4 +15,5 @@ export const calls: CallTable = {
   ...topicCalls,
   ...chartCalls,
   ...groupCalls,
+  ...requestCalls,
 }

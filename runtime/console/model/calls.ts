@@ -5,11 +5,13 @@
 import type { EventQuery, Recorded } from '../../observe/model/events.ts'
 import type { ChartCalls } from './charts.ts'
 import type { GroupCalls } from './groups.ts'
+import type { RequestCalls } from './requests.ts'
 import type { TimelineCalls } from './timeline.ts'
 import type { TopicCalls } from './topics.ts'
 
 export type Calls = GroupCalls &
   ChartCalls &
+  RequestCalls &
   TimelineCalls &
   TopicCalls & {
     events: { input: EventQuery; answer: Recorded[] }

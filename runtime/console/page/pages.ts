@@ -3,6 +3,7 @@ import { ChartsPage } from './pages/charts/charts.tsx'
 import { ClusterPage } from './pages/cluster/cluster.tsx'
 import { GroupsPage } from './pages/groups/groups.tsx'
 import { ReplayPage } from './pages/replay/replay.tsx'
+import { RequestsPage } from './pages/requests/requests.tsx'
 import { TopicsPage } from './pages/topics/topics.tsx'
 
 /** The pages by the first part of their address. `shell.tsx` has their titles and their order. */
@@ -12,4 +13,5 @@ export const pages: Record<string, FunctionComponent> = {
   charts: ChartsPage,
   groups: GroupsPage,
   replay: ReplayPage,
+  requests: RequestsPage,
 }

@@ -13,6 +13,7 @@ import { type Client, openClient } from '../../client/client.ts'
 import { CONSOLE_CLIENT_ID } from '../../console/common/call.ts'
 import type { NodeParts } from '../../node/node.ts'
 import type { World } from '../../node/world.ts'
+import { KIT_CLIENT_PREFIX } from '../../observe/common/console-client.ts'
 import { backgroundClock } from '../../system/clock.ts'
 import { UserError } from '../../system/user-error.ts'
 import type { Deed, Report } from './common/deed.ts'
@@ -84,7 +85,7 @@ type Ports = {
 export function createKit({ world, network, log, chance, ...cluster }: Ports): Kit {
   const clock = shiftedClock(world.clock)
   /** The kit's own requests meet no faults and no ACLs, so other clients must not guess this id. */
-  const ownClientId = `samsa-test-kit-${world.random.uuid()}`
+  const ownClientId = `${KIT_CLIENT_PREFIX}${world.random.uuid()}`
   const observed = new Map<number, NodeParts>()
   const starts = createTap<NodeParts>()
   const deeds = createTap<Deed>()
@@ -118,6 +119,7 @@ export function createKit({ world, network, log, chance, ...cluster }: Ports): K
     requests,
     closed,
     report,
+    onHit: (node, faulted) => observed.get(node)?.faulted?.report(faulted),
   })
   const sockets = new Map<number, ClientSockets>()
   const nodes = new Map<number, NodeKit>()

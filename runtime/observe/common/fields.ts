@@ -33,7 +33,8 @@ const tables = [topicDefinitions, brokerDefinitions, groupDefinitions, clientMet
 const isPublicConfig = (name: unknown): boolean =>
   tables.some((table) => (table.get(String(name))?.type ?? 'password') !== 'password')
 
-const isFields = (value: unknown): value is Fields => typeof value === 'object' && value !== null
+export const isFields = (value: unknown): value is Fields =>
+  typeof value === 'object' && value !== null
 
 const isSecret = (of: Fields, field: string): boolean =>
   field === 'value'
@@ -47,12 +48,17 @@ const hasSecret = (value: unknown): boolean =>
 
 type Copying = { values: number; characters: number; hidesMessages: boolean }
 
+/** Cuts a text that is too long. The result is a copy, since a slice would keep the whole text in memory. */
+const cutAt = (length: number, text: string): string =>
+  text.length > length ? `${Buffer.from(text.slice(0, length)).toString()}…` : text
+
+export const clipped = (text: string): string => cutAt(limits.textLength, text)
+
 function copyText(text: string, left: Copying): string {
   // Names and ids stay readable even after long texts have used up the limit.
-  const length = left.characters > 0 ? limits.textLength : 40
-  left.characters -= Math.min(text.length, length)
-  // A slice would keep the whole text in memory.
-  return text.length > length ? `${Buffer.from(text.slice(0, length)).toString()}…` : text
+  const shown = left.characters > 0 ? clipped(text) : cutAt(40, text)
+  left.characters -= shown.length
+  return shown
 }
 
 function copyList(list: readonly unknown[], left: Copying, depth: number): unknown[] {

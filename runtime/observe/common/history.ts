@@ -15,6 +15,12 @@ const SHELF_EVENTS_MAX = 2_000
 /** Counted as JSON, for all shelves together. The largest shelf makes room. */
 const BYTES_MAX = 6 * 1024 * 1024
 
+function brief(event: Recorded): Recorded {
+  if (event.kind !== 'request' && event.kind !== 'message') return event
+  const { request: _request, answer: _answer, ...rest } = event
+  return rest
+}
+
 /** @param onEvent gets each event at once */
 export function createHistory(node: number, onEvent?: (event: Recorded) => void): History {
   const shelves = new Map<string, Shelf>()
@@ -47,7 +53,8 @@ export function createHistory(node: number, onEvent?: (event: Recorded) => void)
       for (const { entries } of shelves.values()) {
         for (const { event } of entries) if (fits(event, query)) found.push(event)
       }
-      return newest(found, query.limit)
+      const events = newest(found, query.limit)
+      return query.isBrief ? events.map(brief) : events
     },
   }
 }

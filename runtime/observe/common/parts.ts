@@ -16,6 +16,14 @@ import type { Endpoint, Link } from '../../../transport/links/link.ts'
 import type { Address } from '../../../transport/tcp/socket.ts'
 import type { NodeConfig } from '../../config/types.ts'
 
+/** A request at the moment when an injected fault hits it. */
+export type Faulted = Pick<Served, 'api' | 'request' | 'caller'> & {
+  /** The effect in words, such as `never answers`. */
+  fault: string
+  /** The answer comes later, or never. */
+  isPending: boolean
+}
+
 export type NodeParts = {
   node: NodeConfig
   /** The same with the dynamic configuration. */
@@ -46,6 +54,8 @@ export type NodeParts = {
   served: Tap<Served>
   /** Denials, throttles and injected faults. */
   obstacles: Tap<Obstacle>
+  /** Only an embedded node has this. The test kit reports here. */
+  faulted: Tap<Faulted> | undefined
   /** The requests of this node to others, with their answers. */
   messages: Tap<Message>
   /** The batches of the metadata log, after the image has taken them. */

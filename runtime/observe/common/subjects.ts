@@ -3,6 +3,7 @@
  * topics and partitions. Kafka's apis name these fields differently.
  */
 import type { Api, Request } from '../../../transport/protocol/api.ts'
+import { isFields } from './fields.ts'
 
 /** A request, or a part of one, whose fields depend on its api. */
 export type Fields = Readonly<Record<string, unknown>>
@@ -33,8 +34,6 @@ const partitionLists = [
   'resultsByPartition',
 ]
 const indexNames = ['index', 'partition', 'partitionIndex']
-
-const isFields = (value: unknown): value is Fields => typeof value === 'object' && value !== null
 
 const listIn = (of: Fields, names: readonly string[]): [string, readonly unknown[]] | undefined => {
   const name = names.find((each) => Array.isArray(of[each]))

@@ -45,8 +45,11 @@ export type RequestEvent = {
   api: string
   version: number
   clientId: string | null
+  /** Name and version, if the client has told them. */
+  software: string | null
   principal: string
   connection: string
+  correlationId: number
   durationMs: number
   topics: string[]
   groups: string[]
@@ -54,6 +57,12 @@ export type RequestEvent = {
   errors: string[]
   /** The injected faults that hit it, in words. */
   faults: string[]
+  /** A fault keeps the answer back. If it comes, another event has the same connection and correlation id. */
+  isPending?: boolean
+  /** An empty fetch, or a heartbeat that changes nothing. */
+  isRoutine: boolean
+  /** How many similar requests of this client were left out before this one. */
+  skipped: number
   request?: Fields
   answer?: Fields
 }
@@ -108,6 +117,16 @@ export type EventQuery<Kind extends EventKind = EventKind> = {
   isChange?: boolean
   /** Messages and requests of these APIs. */
   apis?: readonly string[]
+  /** Requests that fit all of these. `isFailed` stands for an error or an injected fault. */
+  clientId?: string
+  topic?: string
+  group?: string
+  isFailed?: boolean
+  isRoutine?: boolean
+  /** With `node`, this selects one event. */
+  seq?: number
+  /** Leaves out the fields `request` and `answer`, which are most of an event's size. */
+  isBrief?: boolean
   /** The newest ones are returned, the oldest of them first. At most `EVENTS_MAX`. */
   limit: number
 }
@@ -124,10 +143,22 @@ function isSameState(a: StateValue | null | undefined, b: StateValue | undefined
 export const changesState = (step: Pick<TransitionEvent, 'from' | 'to' | 'status'>): boolean =>
   step.status !== undefined || !isSameState(step.from, step.to)
 
+export const hasFailed = ({ errors, faults }: RequestEvent): boolean =>
+  errors.length > 0 || faults.length > 0
+
+const fitsRequest = (event: RequestEvent, query: EventQuery): boolean =>
+  (query.clientId === undefined || query.clientId === event.clientId) &&
+  (query.topic === undefined || event.topics.includes(query.topic)) &&
+  (query.group === undefined || event.groups.includes(query.group)) &&
+  (query.isFailed === undefined || query.isFailed === hasFailed(event)) &&
+  (query.isRoutine === undefined || query.isRoutine === event.isRoutine)
+
 export function fits(event: Recorded, query: EventQuery): boolean {
   const { kinds, node, fromMs = 0, toMs = Number.POSITIVE_INFINITY } = query
   if (!kinds.includes(event.kind) || event.timeMs < fromMs || event.timeMs > toMs) return false
   if (node !== undefined && event.node !== node) return false
+  if (query.seq !== undefined && event.seq !== query.seq) return false
+  if (event.kind === 'request' && !fitsRequest(event, query)) return false
   if ('api' in event) return query.apis?.includes(event.api) ?? true
   if (event.kind !== 'transition') return true
   return (

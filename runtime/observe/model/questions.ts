@@ -1,9 +1,11 @@
 /** The questions that a node answers, in this process or over the link. Both ways are plain JSON. */
+
 import type { EventQuery, Recorded } from './events.ts'
 import type { GroupQuestions } from './groups.ts'
 import type { ChangesSoFar } from './metadata-changes.ts'
 import type { LogPage, LogQuery } from './metadata-log.ts'
 import type { Followed, Following } from './passages.ts'
+import type { ClientTelemetry, PushedMetrics, RequestSum } from './requests.ts'
 import type { ReplicaMap, StateList, StateQuery } from './states.ts'
 import type { NodeStatus } from './status.ts'
 
@@ -16,6 +18,9 @@ export type Questions = GroupQuestions & {
   events: { input: EventQuery; answer: Recorded[] }
   chartStates: { input: StateQuery; answer: StateList }
   replicaMap: { input: { search: string }; answer: ReplicaMap }
+  requestSums: { input: object; answer: RequestSum[] }
+  clientTelemetry: { input: object; answer: ClientTelemetry }
+  pushedMetrics: { input: { instanceId: string }; answer: PushedMetrics }
 }
 
 export type Question = keyof Questions

@@ -90,6 +90,7 @@ const rules: Record<string, Rule> = {
   memberId,
   leader: memberId,
   producerId: symbol('producer'),
+  subscriptionId: (value) => (value === 0 ? 0 : 'an id'),
   sessionId: symbol('session'),
   // Members only send it back. Its effect is compared: whether an answer has the endpoints.
   endpointInformationEpoch: () => 'an epoch',

@@ -11,6 +11,7 @@ import type { Scenario } from './scenario.ts'
 import { shareFetchScenarios } from './share-fetch.ts'
 import { shareGroupScenarios } from './share-groups.ts'
 import { streamsScenarios } from './streams.ts'
+import { telemetryScenarios } from './telemetry.ts'
 import { topicScenarios } from './topics.ts'
 import { transactionScenarios } from './transactions.ts'
 import { unusedScenarios } from './unused.ts'
@@ -29,4 +30,5 @@ export const scenarios: Scenario[] = [
   ...shareFetchScenarios,
   ...streamsScenarios,
   ...unusedScenarios,
+  ...telemetryScenarios,
 ]

@@ -14,6 +14,7 @@ import type { Logger } from '../../../../actors/ports/logger.ts'
 import type { Answer } from '../../../../actors/requests/handler.ts'
 import type { Api } from '../../../../transport/protocol/api.ts'
 import { completed } from '../../../client/message.ts'
+import type { Faulted } from '../../../observe/common/parts.ts'
 import {
   type Fields,
   fieldsOf,
@@ -28,6 +29,7 @@ import { occurrences } from '../common/occurrences.ts'
 import { type TimeoutOptions, withTimeout } from '../common/timeout.ts'
 import { fitsClient, type Requests } from '../requests/requests.ts'
 import { fetchedPartitions, isFetch } from './fetched.ts'
+import { inWords } from './in-words.ts'
 import { refusals } from './refusal.ts'
 import type { Fault, FaultEffect, FaultMatch } from './types.ts'
 
@@ -42,6 +44,7 @@ type Ports = {
   closed?: Promise<void>
   onObstacle?(node: number, obstacle: Obstacle): void
   report?: Report
+  onHit?(node: number, faulted: Faulted): void
 }
 
 type Active = {
@@ -66,7 +69,7 @@ const isUsedUp = ({ match: { times = 1 }, met }: Active): boolean =>
 export type Faults = ReturnType<typeof createFaults>
 
 export function createFaults(ports: Ports) {
-  const { clock, log, chance, nameOf, requests, closed, report, onObstacle } = ports
+  const { clock, log, chance, nameOf, requests, closed, report, onObstacle, onHit } = ports
   let active: Active[] = []
   const fetched = fetchedPartitions()
   const refuse = refusals(nameOf, fetched)
@@ -111,6 +114,8 @@ export function createFaults(ports: Ports) {
     const { clientId, connectionId } = caller
     const fields = { fault: effect, node, api: handler.api.name, clientId, connectionId }
     log.info(fields, 'injected fault')
+    const isPending = Boolean(silent || effect.hold || effect.delayMs)
+    onHit?.(node, { api: handler.api, request, caller, fault: inWords(effect), isPending })
     // Later requests must not overtake this one.
     blockLater(asked)
     fault.met.note()

@@ -1,0 +1,106 @@
+/** One request beside its answer. */
+import type { ComponentChildren } from 'preact'
+import { useEffect, useRef } from 'preact/hooks'
+import { duration, time } from '../../common/format.ts'
+import { href, setQuery } from '../../common/route.ts'
+import { useEvents } from '../../common/use-call.ts'
+import { Button, Card, Loaded, Notice } from '../../components/parts.tsx'
+import { ClientName, type Request } from './common.tsx'
+import { explained, isUsual } from './errors.ts'
+import { Tree } from './tree.tsx'
+
+const links = (page: string, names: string[]) =>
+  names.length > 0 &&
+  names.map((name) => (
+    <a key={name} href={href([page, name])}>
+      {name}
+    </a>
+  ))
+
+function Facts({ request }: { request: Request }) {
+  const { timeMs, node } = request
+  const facts: [string, ComponentChildren][] = [
+    ['Client', <ClientName key="client" id={request.clientId} />],
+    ['Software', request.software],
+    ['Principal', request.principal],
+    ['Node', String(node)],
+    [
+      'Arrived',
+      <a key="arrived" href={href(['timeline'], { at: timeMs })}>
+        {time(timeMs)}
+      </a>,
+    ],
+    ['Took', !request.isPending && duration(request.durationMs)],
+    ['Topics', links('topics', request.topics)],
+    ['Groups', links('groups', request.groups)],
+    ['Connection', request.connection],
+  ]
+  return (
+    <dl class="requests-facts">
+      {facts
+        .filter(([, value]) => value)
+        .map(([label, value]) => (
+          <div key={label}>
+            <dt>{label}</dt>
+            <dd>{value}</dd>
+          </div>
+        ))}
+    </dl>
+  )
+}
+
+function whyNoAnswer({ isPending, faults, api }: Request): string {
+  if (isPending) return 'The fault keeps the answer back.'
+  const isUnwanted = faults.length === 0 && api === 'Produce'
+  return isUnwanted ? 'With acks=0, the client wants no answer.' : 'The client got no answer.'
+}
+
+function Exchange({ request }: { request: Request }) {
+  const place = useRef<HTMLDivElement>(null)
+  useEffect(() => place.current?.scrollIntoView({ block: 'nearest' }), [])
+  const close = (
+    <Button isSmall onClick={() => setQuery({ request: undefined })}>
+      Close
+    </Button>
+  )
+  return (
+    <div ref={place} class="requests-detail">
+      <Card title={request.api} hint={`version ${request.version}`} actions={close}>
+        <div class="stack">
+          <Facts request={request} />
+          {request.faults.map((fault) => (
+            <Notice key={fault} tone="pending">
+              An injected fault {fault}.
+            </Notice>
+          ))}
+          {request.errors.map((error) => (
+            <Notice key={error} tone={isUsual(error) ? 'neutral' : 'bad'}>
+              <strong>{error}</strong> {explained(error)}
+            </Notice>
+          ))}
+          <div class="columns">
+            <Tree title="Request" fields={request.request} absent="The fields were not recorded." />
+            <Tree title="Answer" fields={request.answer} absent={whyNoAnswer(request)} />
+          </div>
+        </div>
+      </Card>
+    </div>
+  )
+}
+
+/** @param selected the key of a request */
+export function Detail({ selected }: { selected: string }) {
+  const [node = 0, seq = 0] = selected.split('.').map(Number)
+  const asked = useEvents({ kinds: ['request'], node, seq, limit: 1 })
+  return (
+    <Loaded asked={asked}>
+      {([request]) =>
+        request ? (
+          <Exchange key={selected} request={request} />
+        ) : (
+          <Notice>The selected request is not among the recorded ones.</Notice>
+        )
+      }
+    </Loaded>
+  )
+}

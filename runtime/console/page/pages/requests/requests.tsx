@@ -1,0 +1,28 @@
+/** The page Requests: what the user's own clients asked, and what they report about themselves. */
+import { href, route } from '../../common/route.ts'
+import { source } from '../../common/source.ts'
+import { Page, Tabs } from '../../components/parts.tsx'
+import { RequestList } from './list.tsx'
+import { ClientMetrics } from './metrics.tsx'
+import { Summary } from './summary.tsx'
+import './requests.css'
+
+const list = { title: 'List', path: [], View: RequestList }
+const summary = { title: 'Summary', path: ['summary'], View: Summary }
+const metrics = { title: 'Client metrics', path: ['metrics'], View: ClientMetrics }
+
+export function RequestsPage() {
+  const views = source.value?.isLive ? [list, summary, metrics] : [list, summary]
+  const current = views.find(({ path }) => path[0] === route.value.path[1]) ?? list
+  const tabs = views.map((view) => ({
+    title: view.title,
+    href: href(['requests', ...view.path]),
+    isCurrent: view === current,
+  }))
+  return (
+    <Page title="Requests" about="The requests of your own clients, with the brokers' answers.">
+      <Tabs label="Views of the requests" tabs={tabs} />
+      <current.View />
+    </Page>
+  )
+}

@@ -1,0 +1,66 @@
+/**
+ * Makes the copy of a client's request or answer easy to read. It keeps only the fields of its version,
+ * names errors and topics, and decodes what the consumers of a classic group send each other.
+ */
+import type { Api } from '../../../../transport/protocol/api.ts'
+import { DecodeError, errorName } from '../../../../transport/protocol/errors.ts'
+import { type Node, nodeOf, placeOf } from '../../../../transport/protocol/schema.ts'
+import { assignedIn, topicsIn } from '../../../client/consumer-protocol.ts'
+import { isFields, shownFields } from '../../common/fields.ts'
+import type { NameOf } from '../../common/subjects.ts'
+import type { Fields } from '../../model/events.ts'
+
+export type Exchange = { api: Api; version: number; request: Fields; nameOf: NameOf }
+
+const DECODED_BYTES_MAX = 16 * 1024
+const DECODED_MEMBERS_MAX = 32
+
+function consumerData(field: string, bytes: Buffer): unknown {
+  if (bytes.length > DECODED_BYTES_MAX) return bytes
+  try {
+    return field === 'metadata'
+      ? { topics: topicsIn(bytes) }
+      : { assignedPartitions: assignedIn(bytes) }
+  } catch (error) {
+    if (error instanceof DecodeError) return bytes
+    throw error
+  }
+}
+
+function withConsumerData(value: unknown, field: string): unknown {
+  if (Buffer.isBuffer(value)) return consumerData(field, value)
+  if (Array.isArray(value))
+    return value.map((each, at) => (at < DECODED_MEMBERS_MAX ? withConsumerData(each, '') : each))
+  if (!isFields(value)) return value
+  const entries = Object.entries(value)
+  return Object.fromEntries(entries.map(([name, each]) => [name, withConsumerData(each, name)]))
+}
+
+/** Early versions of SyncGroup do not name the protocol. */
+const isOfConsumers = ({ api, request }: Exchange): boolean =>
+  (api.name === 'JoinGroup' || api.name === 'SyncGroup') &&
+  (request['protocolType'] ?? 'consumer') === 'consumer'
+
+function tidied(value: unknown, node: Node, field: string, of: Exchange): unknown {
+  if (typeof value === 'number') return /errorCode$/i.test(field) ? errorName(value) : value
+  if (typeof value === 'string') {
+    const topic = field === 'topicId' ? of.nameOf(value) : undefined
+    return topic === undefined ? value : `${value} (${topic})`
+  }
+  if (node.type === 'array' && Array.isArray(value))
+    return value.map((each) => tidied(each, node.of, '', of))
+  if (node.type !== 'struct' || !isFields(value)) return value
+  const fields: Fields = {}
+  for (const [name, schema] of Object.entries(node.fields)) {
+    const inner = nodeOf(schema)
+    if (name in value && placeOf(inner, of.version) !== 'lacking')
+      fields[name] = tidied(value[name], inner, name, of)
+  }
+  return fields
+}
+
+export function readable(of: Exchange, side: 'request' | 'response', message: Fields): Fields {
+  const decoded = isOfConsumers(of) ? (withConsumerData(message, '') as Fields) : message
+  const copy = shownFields(of.api.name, decoded, of.request)
+  return tidied(copy, nodeOf(of.api[side].struct), '', of) as Fields
+}

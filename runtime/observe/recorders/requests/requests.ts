@@ -1,0 +1,121 @@
+/**
+ * Records the requests of the user's clients while somebody watches. Developers run their application
+ * first and open the page afterwards, so an embedded node always records all but the routine.
+ */
+import type { Served } from '../../../../actors/connection/served.ts'
+import type { Caller } from '../../../../actors/requests/handler.ts'
+import type { Api } from '../../../../transport/protocol/api.ts'
+import { errorName } from '../../../../transport/protocol/errors.ts'
+import { createBudget } from '../../common/budget.ts'
+import { isOwnClient } from '../../common/console-client.ts'
+import type { Answering, Observed, Recorder } from '../../common/observed.ts'
+import type { Faulted } from '../../common/parts.ts'
+import { errorCodesOf, type FindErrorCodes } from '../../counters/error-codes.ts'
+import { requestEvent, softwareOf } from './event.ts'
+import { type Sort, sortOf } from './sorts.ts'
+import { createTallies, type Tally } from './tallies.ts'
+
+/** For each sort, and all clients together. */
+const rates = {
+  watched: { burst: 500, perSecond: 30 },
+  unwatched: { burst: 500, perSecond: 1 },
+}
+
+const finders = new Map<Api, FindErrorCodes[]>()
+
+function errorsIn({ api, answer, caller: { apiVersion } }: Served): string[] {
+  const ofApi = finders.get(api) ?? []
+  if (ofApi[apiVersion] === undefined) finders.set(api, ofApi)
+  ofApi[apiVersion] ??= errorCodesOf(api, apiVersion)
+  const errors: string[] = []
+  ofApi[apiVersion](answer, (code) => {
+    if (code !== 0 && !errors.includes(errorName(code))) errors.push(errorName(code))
+  })
+  return errors
+}
+
+function createRecording(observed: Observed) {
+  const { clock, history } = observed
+  const tallies = createTallies(clock)
+  const watched = createBudget(clock, rates.watched)
+  const unwatched = createBudget(clock, rates.unwatched)
+  /** `isShown`: the request was recorded as pending, so its end must be recorded, too. */
+  const hits = new WeakMap<Caller, { fault: string; isShown: boolean }>()
+
+  function takes(tally: Tally, sort: Sort): boolean {
+    if (recording.isWatched) return tally.allows(sort) && watched(sort)
+    return sort !== 'routine' && tally.allows(sort) && unwatched(sort)
+  }
+
+  function onFaulted({ fault, isPending, ...seen }: Faulted): void {
+    if (isOwnClient(seen.caller.clientId)) return
+    const isShown = isPending && takes(tallies.of(seen.caller, seen.api), 'failed')
+    hits.set(seen.caller, { fault, isShown })
+    if (!isShown) return
+    const outcome = { durationMs: 0, errors: [], faults: [fault], isRoutine: false, skipped: 0 }
+    const event = requestEvent(observed, { ...seen, answer: undefined }, { ...outcome, isPending })
+    history.record('failed requests', clock.now(), event)
+  }
+
+  function onServed(seen: Served): void {
+    const { api, caller } = seen
+    if (isOwnClient(caller.clientId)) return
+    const tookMs = clock.monotonic() - seen.begunAt
+    const errors = errorsIn(seen)
+    const hit = hits.get(caller)
+    const sort = hit || errors.length > 0 ? 'failed' : sortOf(seen)
+    const tally = tallies.of(caller, api)
+    const { sum, skipped } = tally
+    sum.software ??= softwareOf(caller)
+    sum.requests++
+    if (sort === 'failed') sum.failed++
+    sum.totalMs += tookMs
+    sum.maxMs = Math.max(sum.maxMs, tookMs)
+    sum.lastMs = clock.now()
+    if (!hit?.isShown && !takes(tally, sort)) {
+      skipped[sort]++
+      return
+    }
+    const event = requestEvent(observed, seen, {
+      durationMs: Math.round(tookMs * 100) / 100,
+      errors,
+      faults: hit ? [hit.fault] : [],
+      isRoutine: sort === 'routine',
+      skipped: skipped[sort],
+    })
+    skipped[sort] = 0
+    history.record(`${sort} requests`, sum.lastMs - Math.round(tookMs), event)
+  }
+
+  const recording = { isWatched: false, onFaulted, onServed, sums: tallies.sums }
+  return recording
+}
+
+const recordings = new WeakMap<Observed, ReturnType<typeof createRecording>>()
+
+function recordingOf(observed: Observed) {
+  const recording = recordings.get(observed) ?? createRecording(observed)
+  recordings.set(observed, recording)
+  return recording
+}
+
+export const recordEmbeddedRequests: Recorder = (observed) => {
+  if (observed.faulted === undefined) return () => {}
+  const { onFaulted, onServed } = recordingOf(observed)
+  const ends = [observed.faulted.listen(onFaulted), observed.served.listen(onServed)]
+  return () => {
+    for (const end of ends) end()
+  }
+}
+
+export const recordWatchedRequests: Recorder = (observed) => {
+  const recording = recordingOf(observed)
+  recording.isWatched = true
+  const end = observed.faulted ? undefined : observed.served.listen(recording.onServed)
+  return () => {
+    recording.isWatched = false
+    end?.()
+  }
+}
+
+export const requestSumsOf: Answering<'requestSums'> = (observed) => recordingOf(observed).sums()
