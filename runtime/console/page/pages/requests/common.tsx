@@ -13,7 +13,7 @@ export const ClientName = ({ id }: { id: string | null }) =>
   id ? <span class="requests-name">{id}</span> : <span class="muted">no client id</span>
 
 export const ErrorBadge = ({ error }: { error: string }) => (
-  <Badge tone={isUsual(error) ? 'pending' : 'bad'}>{error}</Badge>
+  <Badge tone={isUsual(error) ? 'neutral' : 'bad'}>{error}</Badge>
 )
 
 export const NoRequests = () => (

@@ -55,17 +55,34 @@ function whyNoAnswer({ isPending, faults, api }: Request): string {
   return isUnwanted ? 'With acks=0, the client wants no answer.' : 'The client got no answer.'
 }
 
+const selectedRow = () => document.querySelector<HTMLElement>('.table .selected')
+
+function close(): void {
+  selectedRow()?.focus()
+  setQuery({ request: undefined })
+}
+
 function Exchange({ request }: { request: Request }) {
-  const place = useRef<HTMLDivElement>(null)
-  useEffect(() => place.current?.scrollIntoView({ block: 'nearest' }), [])
-  const close = (
-    <Button isSmall onClick={() => setQuery({ request: undefined })}>
+  const place = useRef<HTMLElement>(null)
+  useEffect(() => {
+    // The list has become shorter, and its other rows would stand in the keyboard's way.
+    for (const each of [selectedRow(), place.current]) each?.scrollIntoView({ block: 'nearest' })
+    place.current?.focus({ preventScroll: true })
+  }, [])
+  const closing = (
+    <Button isSmall onClick={close}>
       Close
     </Button>
   )
   return (
-    <div ref={place} class="requests-detail">
-      <Card title={request.api} hint={`version ${request.version}`} actions={close}>
+    <section
+      ref={place}
+      class="requests-detail"
+      aria-label="Selected request"
+      tabIndex={-1}
+      onKeyDown={({ key }) => key === 'Escape' && close()}
+    >
+      <Card title={request.api} hint={`version ${request.version}`} actions={closing}>
         <div class="stack">
           <Facts request={request} />
           {request.faults.map((fault) => (
@@ -84,7 +101,7 @@ function Exchange({ request }: { request: Request }) {
           </div>
         </div>
       </Card>
-    </div>
+    </section>
   )
 }
 

@@ -27,7 +27,7 @@ function Outcome({ errors: [error, ...others], faults, isPending }: Request) {
 
 const ApiName = ({ api, version, skipped }: Request) => (
   <>
-    <strong class="requests-api">{api}</strong>{' '}
+    <span class="requests-strong">{api}</span>{' '}
     <span class="muted">
       v{version}
       {skipped > 0 && ` · +${count(skipped)}`}

@@ -30,7 +30,7 @@ export function useSums(repeat: Repeat): Asked<RequestSum[]> {
   return { ...recorded, answer: recorded.answer && mergedSums(recorded.answer.map(sumOf)) }
 }
 
-/** Only the first row of a client names it. */
+/** The first row of each client stands out. */
 type Row = RequestSum & { isFirst: boolean }
 
 function rowsOf(sums: RequestSum[]): Row[] {
@@ -61,7 +61,14 @@ const Failed = (row: Row) =>
   )
 
 const columns: Column<Row>[] = [
-  { title: 'Client', cell: (row) => row.isFirst && <ClientName id={row.clientId} /> },
+  {
+    title: 'Client',
+    cell: ({ isFirst, clientId }) => (
+      <span class={isFirst ? 'requests-strong' : 'muted'}>
+        <ClientName id={clientId} />
+      </span>
+    ),
+  },
   { title: 'Software', cell: (row) => row.isFirst && <span class="muted">{row.software}</span> },
   { title: 'API', cell: (row) => <a href={listOf(row, { routine: 1 })}>{row.api}</a> },
   { title: 'Requests', cell: ({ requests }) => count(requests), isNumber: true },

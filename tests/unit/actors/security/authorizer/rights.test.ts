@@ -32,7 +32,9 @@ test('the handlers declare the rights of the table', () => {
     [...handlers.broker, ...handlers.controller].map(({ api, rights }) => [api.name, rights]),
   )
   const wanted = byApi(table.map(({ api, needs, or }) => [api, or ? [...needs, or] : needs]))
-  assert.deepEqual(declared, { ...wanted, SaslHandshake: [], SaslAuthenticate: [] })
+  // These have no trials, since brokers do not always list them.
+  const ofTelemetry = { GetTelemetrySubscriptions: [], PushTelemetry: [] }
+  assert.deepEqual(declared, { ...wanted, ...ofTelemetry, SaslHandshake: [], SaslAuthenticate: [] })
 })
 
 for (const row of table) {

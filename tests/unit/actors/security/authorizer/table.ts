@@ -189,7 +189,6 @@ const ofCluster = [
     ['Cluster:ClusterAction'],
   ),
   ...rows('ApiVersions RenewDelegationToken ExpireDelegationToken', []),
-  ...rows('GetTelemetrySubscriptions PushTelemetry', []),
   ...rows('CreateDelegationToken', ['User:CreateTokens'], { since: 3 }),
   ...rows('DescribeDelegationToken', ['DelegationToken:Describe'], {
     or: 'User:DescribeTokens',

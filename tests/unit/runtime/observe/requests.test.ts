@@ -1,0 +1,135 @@
+/** The recorded requests of clients, as the console's page gets them. No page is open here. */
+import assert from 'node:assert/strict'
+import { gzipSync } from 'node:zlib'
+import { test } from 'uvu'
+import { type Client, openClient } from '../../../../runtime/client/client.ts'
+import { alterConfigs } from '../../../../runtime/client/configs.ts'
+import { type Cluster, startCluster } from '../../../../runtime/index.ts'
+import type { EventOf } from '../../../../runtime/observe/model/events.ts'
+import type { RequestSum } from '../../../../runtime/observe/model/requests.ts'
+import { Metadata } from '../../../../transport/schemas/03-metadata.ts'
+import { ListGroups } from '../../../../transport/schemas/16-list-groups.ts'
+import { ApiVersions } from '../../../../transport/schemas/18-api-versions.ts'
+import { GetTelemetrySubscriptions } from '../../../../transport/schemas/71-get-telemetry-subscriptions.ts'
+import { PushTelemetry } from '../../../../transport/schemas/72-push-telemetry.ts'
+import { eventually } from '../../../real/support/processes.ts'
+import { callConsole, watchConsole } from '../../../support/console.ts'
+import { consuming, kafkaOf, sendOne } from '../embedded/kit/support.ts'
+
+let cluster: Cluster
+const clients: Client[] = []
+
+function clientOf(clientId: string): Client {
+  const client = openClient({ bootstrapServers: cluster.brokers, clientId })
+  clients.push(client)
+  return client
+}
+
+const call = (name: string, input = {}) => callConsole(cluster.consoleUrl, name, input)
+const recorded = (query: object): Promise<EventOf<'request'>[]> =>
+  call('events', { kinds: ['request'], limit: 5_000, ...query })
+
+test.before(async () => {
+  cluster = await startCluster({ console: true, brokers: 1, topics: { orders: {} } })
+})
+test.after(async () => {
+  for (const client of clients) client.close()
+  await cluster.close()
+})
+
+test('requests are recorded before a page opens, without contents and without the kit’s own', async () => {
+  await cluster.produce('orders', [{ value: 'of the kit' }])
+  await sendOne(kafkaOf(cluster), 'orders', 'a private book')
+  const [produce, ...others] = await recorded({ apis: ['Produce'], topic: 'orders' })
+  assert.deepEqual([produce?.clientId, others], ['billing', []])
+  assert.match(JSON.stringify(produce?.request), /"name":"orders".*"records":\{"bytes":\d+\}/)
+  assert.match(JSON.stringify(produce?.answer), /"errorCode":"NONE","baseOffset":1/)
+  assert.doesNotMatch(JSON.stringify(produce), /private|topicId/)
+  const [brief] = await recorded({ node: produce?.node, seq: produce?.seq, isBrief: true })
+  assert.deepEqual([brief?.api, brief?.request], ['Produce', undefined])
+})
+
+test('a password in a configuration is not recorded', async () => {
+  const changes = new Map([['ssl.key.password', 'open sesame']])
+  await alterConfigs(clientOf('operator'), { type: 'broker', name: '' }, changes).catch(() => {})
+  const all = JSON.stringify(await recorded({ clientId: 'operator' }))
+  assert.match(all, /"ssl.key.password"/)
+  assert.doesNotMatch(all, /sesame/)
+})
+
+test('a request that a fault holds is recorded at once, and again with its answer', async () => {
+  const match = { api: 'ListGroups', clientId: 'held' } as const
+  const fault = cluster.fault(match, { hold: true, error: 'COORDINATOR_NOT_AVAILABLE' })
+  const answer = clientOf('held').request(ListGroups, {})
+  await fault.reached()
+  const failed = () => recorded({ clientId: 'held', isFailed: true })
+  const [pending] = await failed()
+  assert.equal(pending?.isPending, true)
+  assert.match(pending?.faults[0] ?? '', /^holds the request .* answers COORDINATOR_NOT_AVAILABLE$/)
+  fault.release()
+  await answer
+  const ended = (await failed()).find(({ isPending }) => !isPending)
+  assert.deepEqual(ended?.errors, ['COORDINATOR_NOT_AVAILABLE'])
+  assert.equal(ended?.correlationId, pending?.correlationId)
+})
+
+test('a busy client is sampled and counted, and hides no other one', async () => {
+  const busy = clientOf('busy')
+  const ask = () => busy.request(Metadata, { topics: [] })
+  await Promise.all(Array.from({ length: 400 }, ask))
+  await clientOf('quiet').request(Metadata, { topics: [] })
+  assert.ok((await recorded({ clientId: 'busy' })).length < 400)
+  assert.ok((await recorded({ clientId: 'quiet', apis: ['Metadata'] })).length > 0)
+  const sums: RequestSum[] = await call('requestSums')
+  const sum = sums.find(({ clientId, api }) => clientId === 'busy' && api === 'Metadata')
+  assert.ok(sum !== undefined && sum.requests >= 400)
+})
+
+test('brokers offer telemetry only while a subscription exists, and unpack a push within bounds', async () => {
+  const offers = (wanted: boolean) =>
+    eventually(
+      `telemetry is offered: ${wanted}`,
+      () => admin.request(ApiVersions, { clientSoftwareName: 'a', clientSoftwareVersion: '1' }),
+      ({ apiKeys }) => apiKeys.some(({ apiKey }) => apiKey === PushTelemetry.key) === wanted,
+    )
+  const admin = clientOf('admin')
+  await offers(false)
+  await alterConfigs(admin, { type: 'client-metrics', name: 'all' }, new Map([['metrics', '*']]))
+  await offers(true)
+  const client = clientOf('reporter')
+  const { clientInstanceId, subscriptionId } = await client.request(GetTelemetrySubscriptions, {})
+  const metrics = gzipSync(Buffer.alloc(5_000_000))
+  await client.request(PushTelemetry, {
+    clientInstanceId,
+    subscriptionId,
+    compressionType: 1,
+    metrics,
+  })
+  const [{ node, instanceId }] = (await call('clientTelemetry')).clients
+  assert.match((await call('pushedMetrics', { node, instanceId })).problem, /more than 4 MiB/)
+  await cluster.reset()
+  await offers(false)
+})
+
+test('a consumer’s subscription and assignment are decoded, and a watcher also gets the routine', async () => {
+  const page = await watchConsole(cluster.consoleUrl)
+  const consumer = await consuming(kafkaOf(cluster), 'readers', 'orders')
+  const found = (query: object) =>
+    eventually(
+      JSON.stringify(query),
+      () => recorded(query),
+      (all) => all.length > 0,
+    )
+  try {
+    const syncs = await found({ group: 'readers', apis: ['SyncGroup'], isFailed: false })
+    assert.match(JSON.stringify(syncs), /"assignedPartitions":\[\{"topic":"orders"/)
+    const joins = await found({ group: 'readers', apis: ['JoinGroup'] })
+    assert.match(JSON.stringify(joins), /"metadata":\{"topics":\["orders"\]\}/)
+    await found({ apis: ['Fetch'], isRoutine: true })
+  } finally {
+    page.close()
+    await consumer.stop()
+  }
+})
+
+test.run()
