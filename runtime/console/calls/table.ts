@@ -3,6 +3,7 @@ import { chartCalls } from './charts.ts'
 import { eventCalls } from './events.ts'
 import { followCalls } from './follow.ts'
 import { groupCalls } from './groups/calls.ts'
+import { kitCalls } from './kit.ts'
 import { metadataLogCalls } from './metadata-log.ts'
 import { requestCalls } from './requests.ts'
 import { topicCalls } from './topics/topics.ts'
@@ -16,4 +17,5 @@ export const calls: CallTable = {
   ...chartCalls,
   ...groupCalls,
   ...requestCalls,
+  ...kitCalls,
 }

@@ -4,6 +4,7 @@
  */
 import type { EventQuery, Recorded } from '../../observe/model/events.ts'
 import type { ChartCalls } from './charts.ts'
+import type { FaultCalls } from './faults.ts'
 import type { GroupCalls } from './groups.ts'
 import type { RequestCalls } from './requests.ts'
 import type { TimelineCalls } from './timeline.ts'
@@ -11,6 +12,7 @@ import type { TopicCalls } from './topics.ts'
 
 export type Calls = GroupCalls &
   ChartCalls &
+  FaultCalls &
   RequestCalls &
   TimelineCalls &
   TopicCalls & {

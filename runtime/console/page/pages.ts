@@ -1,6 +1,7 @@
 import type { FunctionComponent } from 'preact'
 import { ChartsPage } from './pages/charts/charts.tsx'
 import { ClusterPage } from './pages/cluster/cluster.tsx'
+import { FaultsPage } from './pages/faults/faults.tsx'
 import { GroupsPage } from './pages/groups/groups.tsx'
 import { ReplayPage } from './pages/replay/replay.tsx'
 import { RequestsPage } from './pages/requests/requests.tsx'
@@ -14,4 +15,5 @@ export const pages: Record<string, FunctionComponent> = {
   groups: GroupsPage,
   replay: ReplayPage,
   requests: RequestsPage,
+  faults: FaultsPage,
 }

@@ -147,7 +147,7 @@ async function start(
         log,
         inspect,
         onTransition,
-        fail,
+        fail: (why) => void (kit.mayFail.has(config.nodeId) || fail(why)),
         offer,
         kit: kit.nodeKit(config.nodeId),
       })

@@ -51,10 +51,15 @@ export function prepareConsole(
   const node = () =>
     present([...started.values()].sort((a, b) => rankOf(b) - rankOf(a))[0], 'a node has started')
 
-  return (_cluster) =>
+  return (cluster) =>
     openConsole({
       ...{ addresses, observer, node, warn },
       isEmbedded: true,
+      async moreCalls() {
+        const { faultCalls } = await import('./fault-calls.ts')
+        const nodes = () => observer.local().map(({ observed }) => observed)
+        return faultCalls({ kit, cluster, forces: inForce, nodes })
+      },
       hostAdvice: (name) => `add ${name} to console.allowed.hosts (--allow-host ${name})`,
     })
 }

@@ -97,6 +97,7 @@ export function followDeeds(mark: LocalObserver['mark'], isAlive: (node: number)
     note: (deed: Deed): void =>
       deed.call === 'release' || deed.call === 'remove' ? noteEnd(deed) : noteOther(deed),
     count: () => entries.length,
+    endings: (): Control[] => entries.flatMap(({ shown }) => shown.endedBy ?? []),
     /** The newest ones, the oldest of them first. */
     list: (): InForce[] => entries.slice(-IN_FORCE_MAX).map(withHits),
     /** @throws UserError if no such fault of requests is in force */

@@ -57,6 +57,11 @@ export type Kit = {
   readonly starts: Tap<NodeParts>
   /** Hears of everything that is done to the cluster, before it takes effect. */
   readonly deeds: Tap<Deed>
+  /**
+   * The nodes whose disk was broken by a button of the console. Their failure does not settle
+   * `cluster.failed`, because that would end `samsa start` and the console with it.
+   */
+  readonly mayFail: Set<number>
   /** The newest image of all nodes. */
   image(): MetadataImage | undefined
   hasAuthorizer(): boolean
@@ -220,6 +225,7 @@ export function createKit({ world, network, log, chance, ...cluster }: Ports): K
     clock,
     starts,
     deeds,
+    mayFail: new Set(),
     image,
     hasAuthorizer: () =>
       [...observed.values()].some(({ broker }) =>

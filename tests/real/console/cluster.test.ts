@@ -1,3 +1,5 @@
+import assert from 'node:assert/strict'
+import type { Page } from 'playwright-core'
 import { test } from 'uvu'
 import { type Cluster, startCluster } from '../../../runtime/index.ts'
 import { assertAccessible, type Browser, openBrowser } from '../../support/browser.ts'
@@ -5,19 +7,76 @@ import { skipUnless } from '../../support/peers.ts'
 
 let cluster: Cluster
 let browser: Browser
+let page: Page
 
 test.before(async () => {
-  ;[cluster, browser] = await Promise.all([startCluster({ console: true }), openBrowser()])
+  const topics = { orders: { partitions: 3 } }
+  ;[cluster, browser] = await Promise.all([startCluster({ console: true, topics }), openBrowser()])
+  page = await browser.open(`${cluster.consoleUrl}/`, { reducedMotion: 'reduce' })
 })
-test.after.each(() => browser.closePages())
 test.after(async () => {
-  await Promise.all([browser.close(), cluster.close()])
+  await browser.closePages().finally(() => Promise.all([browser.close(), cluster.close()]))
 })
 
-test('the first page shows who leads the quorum', async () => {
-  const page = await browser.open(`${cluster.consoleUrl}/`)
-  await page.getByRole('table', { name: 'Nodes' }).getByText('leader').waitFor()
+const litNode = async (not = '') =>
+  String(await page.locator(`.is-lit:not([data-node="${not}"])`).getAttribute('data-node'))
+const picture = (text: string) => page.getByRole('img', { name: text }).waitFor()
+
+test('the active controller is killed by its button, and the new leader is lit', async () => {
+  const former = await litNode()
+  const kill = page.getByRole('button', { name: `Kill node ${former}` })
+  await kill.focus()
+  const pressedAt = performance.now()
+  await page.keyboard.press('Enter')
+  const leader = await litNode(former)
+  console.log(`The new leader was lit after ${Math.round(performance.now() - pressedAt)} ms.`)
+  assert.notEqual(leader, former)
+  assert.equal(cluster.node(Number(former)).isRunning(), false)
+
+  await picture(`Node ${former}: down, fenced`)
+  await page
+    .getByRole('list', { name: 'Latest changes' })
+    .getByText(/is fenced|is elected/)
+    .first()
+    .waitFor()
+  const outOfSync = page.getByRole('table', { name: 'Partitions out of sync' })
+  await outOfSync
+    .getByRole('row', { name: /orders-0/ })
+    .getByText(`${former} is out of sync`)
+    .waitFor()
   await assertAccessible(page)
+
+  // The keyboard is still on the same button, which now starts the node.
+  await page.keyboard.press('Enter')
+  await page.getByRole('button', { name: `Kill node ${former}` }).waitFor()
+  await page.getByText('all its replicas are in sync').waitFor()
+})
+
+test('a frozen leader and its successor both believe that they lead', async () => {
+  const frozen = await litNode()
+  await page.getByRole('button', { name: `Freeze node ${frozen}` }).click()
+  await page.getByText(/each believe that they lead/).waitFor()
+  await picture(`Node ${frozen}: frozen leader`)
+  await page.getByRole('button', { name: `Thaw node ${frozen}` }).click()
+  await page.getByText(/each believe that they lead/).waitFor({ state: 'detached' })
+})
+
+test('a cut link is drawn, and the page offers the bootstrap address', async () => {
+  cluster.network.cut([1, 2])
+  await page.locator('.cluster-cross').waitFor()
+  cluster.heal()
+  await page.getByText(cluster.bootstrapServers).waitFor()
+})
+
+test('the plots show the records that a client writes', async () => {
+  const legend = page
+    .getByRole('figure', { name: 'Per second', exact: true })
+    .getByText(/records [\d.]*[1-9]/)
+  for (let tries = 0; tries < 300 && !(await legend.isVisible()); tries++) {
+    await cluster.produce('orders', [{ value: 'a' }, { value: 'b' }])
+    await page.waitForTimeout(100)
+  }
+  assert.ok(await legend.isVisible())
 })
 
 if (skipUnless('chromium')) test.run()

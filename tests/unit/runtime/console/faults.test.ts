@@ -1,5 +1,9 @@
 import assert from 'node:assert/strict'
+import { setTimeout as delay } from 'node:timers/promises'
 import { test } from 'uvu'
+import { createActor, SimulatedClock } from 'xstate'
+import { IDLE_MS, progress } from '../../../../runtime/embedded/kit/lessons/progress.ts'
+import { step } from '../../../../runtime/embedded/kit/lessons/stage.ts'
 import { type Cluster, startCluster } from '../../../../runtime/index.ts'
 import { callConsole, watchConsole } from '../../../support/console.ts'
 
@@ -68,6 +72,127 @@ test('the status names the pairs of nodes that cannot reach each other', async (
   assert.deepEqual(await cuts(), [[2, 3]])
   cluster.heal()
   assert.deepEqual(await cuts(), [])
+})
+
+const inForce = async () => (await call('inForce')).shown
+
+async function until<T>(look: () => Promise<T | undefined | false>): Promise<T> {
+  for (const deadline = Date.now() + 60_000; Date.now() < deadline; await delay(10)) {
+    const found = await look()
+    if (found) return found
+  }
+  throw new Error(`in vain: ${look}`)
+}
+
+test('each control shows the line of a test that does the same', async () => {
+  const controls = [
+    { call: 'delay', peers: [1, 2], delay: { ms: 1 } },
+    { call: 'lose', peers: [1, 2], rate: 0 },
+    { call: 'limit', peers: ['clients', 3], limit: { pieceBytes: 7000 } },
+    { call: 'partition', groups: [[1, 2, 3]] },
+    { call: 'disk.slow', node: 1, ms: 1 },
+    { call: 'fault', match: { clientId: "it's\n" }, effect: { delayMs: 1 } },
+    { call: 'advance', by: '1s' },
+    { call: 'freeze', node: 2 },
+  ]
+  for (const control of controls) await call('control', control)
+  const codes = async () => (await inForce()).map(({ code }: { code: string }) => code)
+  const lines = await codes()
+  assert.equal(lines.length, controls.length)
+  await cluster.reset()
+  assert.deepEqual(await codes(), [])
+  await new Function('cluster', `return (async () => { ${lines.join('\n')} })()`)(cluster)
+  assert.deepEqual(await codes(), lines)
+})
+
+test('a mistake is refused with advice', async () => {
+  const mistakes = [
+    [{}, /call is missing/],
+    [{ call: 'kil', node: 1 }, /did you mean.*kill/],
+    [{ call: 'kill' }, /node is missing/],
+    [{ call: 'kill', node: 9 }, /there is no node 9, only 1, 2, 3/],
+    [{ call: 'removeBroker', node: 1 }, /kill it instead/],
+    [{ call: 'fault', match: {}, effect: {} }, /this fault does nothing/],
+    [{ call: 'advance', by: 'soon' }, /is no duration/],
+  ] as const
+  for (const [control, message] of mistakes) {
+    await assert.rejects(call('control', control), { status: 400, message })
+  }
+  await assert.rejects(call('endFault', { id: 0, by: 'remove' }), /is not in force/)
+  for (let count = 0; count < 200; count++) cluster.fault({ clientId: 'nobody' }, { hold: true })
+  await assert.rejects(call('control', { call: 'cut', peers: [1, 2] }), /end some of them first/)
+})
+
+test('a node whose disk a button has broken fails without ending the cluster', async () => {
+  let hasFailed = false
+  void cluster.failed.then(() => (hasFailed = true))
+  await call('control', { call: 'disk.full', node: 3 })
+  await cluster.createTopic('orders', { replicas: [[1, 2]] }).catch(() => {})
+  const failure = await until(async () => (await inForce())[1])
+  assert.match(failure.text, /^Node 3 has failed: /)
+  assert.deepEqual(failure.endedBy, { call: 'start', node: 3 })
+  assert.equal(hasFailed, false)
+})
+
+const lessonIn = (state: string) =>
+  until(async () => {
+    const { progress } = await call('lesson')
+    assert.equal(progress.problem, undefined)
+    return progress.state === state && progress
+  })
+
+test('a lesson that is abandoned in the middle of a step leaves the cluster whole', async () => {
+  await call('beginLesson', { name: 'isr' })
+  await assert.rejects(call('beginLesson', { name: 'zombie' }), /a lesson is under way/)
+  const { topic } = await lessonIn('ready')
+  await assert.rejects(call('continueLesson', { step: 1 }), /is not at this step/)
+  await call('continueLesson', { step: 0 })
+  await until(async () => (await inForce())[0])
+  await call('endLesson')
+  await lessonIn('over')
+  assert.deepEqual(await inForce(), [])
+  await assert.rejects(cluster.until.topic(topic, { timeoutMs: 1 }), /there is no topic/)
+})
+
+test('a lesson restores the cluster if the user walks away', () => {
+  const clock = new SimulatedClock()
+  const done: string[] = []
+  const note = (name: string) => () => void done.push(name)
+  const actions = { takeStep() {}, interrupt: note('interrupt'), restore: note('restore') }
+  const lesson = createActor(progress.provide({ actions }), { clock }).start()
+  lesson.send({ type: 'reached', step: step('A step.', 'Go on', 'Waiting.') })
+  clock.increment(IDLE_MS)
+  assert.deepEqual(done, ['interrupt', 'restore'])
+})
+
+test('a lesson refuses a cluster that is damaged or too small', async () => {
+  cluster.network.delay([1, 2], { ms: 1 })
+  await assert.rejects(call('beginLesson', { name: 'election' }), /needs a whole cluster/)
+  await using small = await startCluster({ brokers: 1, console: true })
+  const begin = (name: string) => callConsole(small.consoleUrl, 'beginLesson', { name })
+  await assert.rejects(begin('election'), /needs 3 controllers, but the cluster has 1/)
+  await assert.rejects(begin('zombie'), /start one with --brokers 3/)
+})
+
+test('a user needs the rights Alter and ClusterAction', async () => {
+  await using guarded = await startCluster({ brokers: 1, console: true, acls: [] })
+  for (const allow of ['Alter', 'ClusterAction'] as const) {
+    await guarded.setAcls([{ allow, cluster: true }])
+    for (const name of [
+      'kit',
+      'control',
+      'inForce',
+      'endFault',
+      'lesson',
+      'beginLesson',
+      'continueLesson',
+      'endLesson',
+    ]) {
+      await assert.rejects(callConsole(guarded.consoleUrl, name), {
+        code: 'CLUSTER_AUTHORIZATION_FAILED',
+      })
+    }
+  }
 })
 
 test.run()

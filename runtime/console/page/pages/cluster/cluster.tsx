@@ -1,23 +1,144 @@
-import { status } from '../../common/source.ts'
-import { Badge, Card, Page } from '../../components/parts.tsx'
-import { Table } from '../../components/table.tsx'
+import { type ClusterStatus, newestMetadata } from '../../../../observe/model/status.ts'
+import { bytes, compact, count, counted, duration } from '../../common/format.ts'
+import { source, status, statuses } from '../../common/source.ts'
+import { Copyable } from '../../components/copy.tsx'
+import { Card, Empty, Page, Stats } from '../../components/parts.tsx'
+import { Plot } from '../../components/plot.tsx'
+import { Changes } from './changes.tsx'
+import { Nodes, useKit } from './nodes.tsx'
+import { Picture } from './picture.tsx'
+import { ratesOf } from './rates.ts'
+import { OutOfSync, Quorum } from './tables.tsx'
+import { nodeViews } from './views.ts'
 
-export const ClusterPage = () => (
-  <Page title="Cluster" about="The nodes, their roles and the metadata quorum.">
-    <Card title="Nodes" isFlush>
-      <Table
-        label="Nodes"
-        rows={status.value?.nodes ?? []}
-        keyOf={({ id }) => id}
-        empty="Loading…"
-        columns={[
-          { title: 'Node', cell: ({ id }) => id },
-          {
-            title: 'Quorum',
-            cell: (node) => <Badge>{node.status?.quorum.state ?? node.condition}</Badge>,
-          },
+/** A client finds the other brokers through these. */
+const BOOTSTRAP_SERVERS_MAX = 3
+
+function Bootstrap({ cluster }: { cluster: ClusterStatus }) {
+  const servers = cluster.nodes
+    .flatMap((node) => (node.isBroker && node.status?.listeners[0]) || [])
+    .slice(0, BOOTSTRAP_SERVERS_MAX)
+    .map(({ host, port }) => `${host.includes(':') ? `[${host}]` : host}:${port}`)
+  if (servers.length === 0 || !source.value?.isLive) return null
+  return (
+    <div class="cluster-bootstrap">
+      <small class="muted">bootstrap.servers</small>
+      <Copyable label="bootstrap.servers" text={servers.join(',')} />
+    </div>
+  )
+}
+
+function Figures({ cluster }: { cluster: ClusterStatus }) {
+  const nodes = nodeViews(cluster)
+  const leader = nodes.find(({ isLeader }) => isLeader)
+  const {
+    topics = 0,
+    partitions = 0,
+    underReplicated = 0,
+    offline = 0,
+  } = newestMetadata(cluster) ?? {}
+  const running = nodes.filter(({ condition }) => condition === 'running').length
+  const badIf = (isBad: boolean) => (isBad ? 'bad' : undefined)
+  return (
+    <Stats
+      stats={[
+        {
+          label: 'Nodes running',
+          value: running,
+          note: `of ${nodes.length}`,
+          tone: badIf(running < nodes.length),
+        },
+        {
+          label: 'Active controller',
+          ...(leader
+            ? {
+                value: `Node ${leader.id}`,
+                note: `epoch ${leader.status?.quorum.epoch}`,
+                tone: 'leader',
+              }
+            : { value: 'None', tone: 'bad' }),
+        },
+        { label: 'Partitions', value: count(partitions), note: `in ${counted(topics, 'topic')}` },
+        {
+          label: 'Under-replicated',
+          value: count(underReplicated),
+          tone: badIf(underReplicated > 0),
+        },
+        { label: 'Offline', value: count(offline), tone: badIf(offline > 0) },
+      ]}
+    />
+  )
+}
+
+function Plots() {
+  const { timesMs, perSecond, produceMs } = ratesOf(statuses.value)
+  return (
+    <div class="cluster-plots">
+      <Plot
+        title="Per second"
+        timesMs={timesMs}
+        format={compact}
+        series={[
+          { name: 'records', tone: 'accent', values: perSecond('recordsIn') },
+          { name: 'requests', tone: 'neutral', values: perSecond('requests') },
+          { name: 'failed', tone: 'bad', values: perSecond('failedRequests') },
         ]}
       />
-    </Card>
-  </Page>
-)
+      <Plot
+        title="Bytes per second"
+        timesMs={timesMs}
+        format={bytes}
+        series={[
+          { name: 'in', tone: 'accent', values: perSecond('bytesIn') },
+          { name: 'out', tone: 'neutral', values: perSecond('bytesOut') },
+        ]}
+      />
+      <Plot
+        title="Produce latency"
+        timesMs={timesMs}
+        format={duration}
+        series={[
+          { name: 'median', tone: 'accent', values: produceMs('p50') },
+          { name: 'p99', tone: 'neutral', values: produceMs('p99') },
+        ]}
+      />
+    </div>
+  )
+}
+
+export function ClusterPage() {
+  const cluster = status.value
+  const hasButtons = useKit().answer?.isEmbedded ?? false
+  if (cluster === undefined) {
+    return (
+      <Page title="Cluster">
+        <Empty>Loading…</Empty>
+      </Page>
+    )
+  }
+  return (
+    <Page
+      title="Cluster"
+      about="The nodes, their roles and the metadata quorum."
+      actions={<Bootstrap cluster={cluster} />}
+    >
+      <Figures cluster={cluster} />
+      <div class="cluster-top">
+        <Card title="Roles and links" hint={<span class="mono">{cluster.clusterId}</span>} isFlush>
+          <Picture cluster={cluster} />
+        </Card>
+        <div class="cluster-side">
+          <Card title="Nodes" isFlush>
+            <Nodes cluster={cluster} hasButtons={hasButtons} />
+          </Card>
+          <Changes />
+        </div>
+      </div>
+      <Plots />
+      <div class="cluster-tables">
+        <Quorum cluster={cluster} />
+        <OutOfSync cluster={cluster} />
+      </div>
+    </Page>
+  )
+}

@@ -1,0 +1,31 @@
+import { useRef, useState } from 'preact/hooks'
+import { Button } from './parts.tsx'
+import './copy.css'
+
+/** A line of code or an address, with a button that copies it. @param label names it for screen readers */
+export function Copyable({ label, text }: { label: string; text: string }) {
+  const code = useRef<HTMLElement>(null)
+  const [copied, setCopied] = useState<string>()
+  async function copy(): Promise<void> {
+    try {
+      await navigator.clipboard.writeText(text)
+      setCopied(text)
+    } catch {
+      // Without HTTPS, browsers offer the clipboard only on loopback. The user can copy a selection.
+      if (code.current) getSelection()?.selectAllChildren(code.current)
+    }
+  }
+  return (
+    <div class="copyable">
+      <code ref={code}>{text}</code>
+      <Button
+        isSmall
+        aria-label={`Copy ${label}`}
+        onClick={copy}
+        onBlur={() => setCopied(undefined)}
+      >
+        {copied === text ? 'Copied' : 'Copy'}
+      </Button>
+    </div>
+  )
+}

@@ -1,0 +1,112 @@
+/** Turns a status into the words and tones of its nodes and links. */
+import {
+  type ClusterNodeStatus,
+  type ClusterStatus,
+  type MetadataStatus,
+  newestMetadata,
+} from '../../../../observe/model/status.ts'
+import { count, duration } from '../../common/format.ts'
+import type { Tone } from '../../components/parts.tsx'
+
+export type NodeView = ClusterNodeStatus & {
+  isVoter: boolean
+  /** It leads the newest epoch that has a leader. */
+  isLeader: boolean
+  /** Its place in the quorum, or its condition if it does not run. */
+  role: string
+  tone: Tone
+  /** Null for a node that is only a controller. */
+  broker: { text: string; isWell: boolean; replicas: number; leaders: number } | null
+}
+
+export type Link = {
+  /** A follower, if the link is a fetch. */
+  from: number
+  to: number
+  kind: 'fetch' | 'silent' | 'cut'
+  note?: string
+}
+
+/** A follower hears from its leader twice a second, even if there are no records. */
+const SILENT_FROM_MS = 1_500
+
+const quorumRoles = new Map<string, [string, Tone]>([
+  ['follower', ['Follower', 'follower']],
+  ['prospective', ['Prospective', 'pending']],
+  ['candidate', ['Candidate', 'pending']],
+  ['unattached', ['Unattached', 'pending']],
+  ['resigned', ['Resigned', 'pending']],
+])
+
+const brokerPhases = new Map([
+  ['starting', 'starting'],
+  ['recovery', 'catching up'],
+  ['pendingControlledShutdown', 'handing over'],
+  ['shuttingDown', 'stopping'],
+])
+
+const epochOf = (node: ClusterNodeStatus): number => node.status?.quorum.epoch ?? -1
+
+/** The nodes that believe that they lead the quorum, the newest epoch first. */
+export const leadersOf = ({ nodes }: ClusterStatus): ClusterNodeStatus[] =>
+  nodes
+    .filter(({ status }) => status?.quorum.state === 'leader')
+    .sort((a, b) => epochOf(b) - epochOf(a))
+
+function roleOf(
+  { condition, status }: ClusterNodeStatus,
+  isVoter: boolean,
+  isLeader: boolean,
+): [string, Tone] {
+  if (condition === 'unreachable') return ['Unreachable', 'bad']
+  if (status === null) return ['Down', 'neutral']
+  const { state } = status.quorum
+  if (condition === 'frozen') return [state === 'leader' ? 'Frozen leader' : 'Frozen', 'neutral']
+  if (isLeader) return [status.controller?.isActive ? 'Active controller' : 'Leader', 'leader']
+  if (state === 'leader') return ['Stale leader', 'bad']
+  if (state === 'follower' && !isVoter) return ['Observer', 'follower']
+  return quorumRoles.get(state) ?? [state, 'neutral']
+}
+
+function brokerOf(
+  node: ClusterNodeStatus,
+  metadata: MetadataStatus | undefined,
+): NodeView['broker'] {
+  if (!node.isBroker) return null
+  const known = metadata?.brokers.find(({ id }) => id === node.id)
+  const { replicas = 0, leaders = 0, isFenced = true } = known ?? {}
+  const phase = brokerPhases.get(node.status?.broker?.state ?? '')
+  const work = replicas === 0 ? 'no replicas' : `leads ${count(leaders)} of ${count(replicas)}`
+  const trouble = phase ?? (isFenced ? 'fenced' : undefined)
+  return { replicas, leaders, isWell: trouble === undefined, text: trouble ?? work }
+}
+
+export function nodeViews(cluster: ClusterStatus): NodeView[] {
+  const metadata = newestMetadata(cluster)
+  const [leader] = leadersOf(cluster)
+  const voters = (leader ?? cluster.nodes.find(({ status }) => status?.quorum.voters.length))
+    ?.status?.quorum.voters
+  return cluster.nodes.map((node) => {
+    const isVoter = voters?.includes(node.id) ?? node.isController
+    const isLeader = node === leader && node.condition === 'running'
+    const [role, tone] = roleOf(node, isVoter, isLeader)
+    return { ...node, isVoter, isLeader, role, tone, broker: brokerOf(node, metadata) }
+  })
+}
+
+/** Each follower's fetch of the metadata log, and all cuts. */
+export function linksOf({ nodes, cuts }: ClusterStatus): Link[] {
+  const fetches = nodes.flatMap(({ id: from, condition, status }): Link[] => {
+    if (status?.quorum.state !== 'follower') return []
+    const to = status.quorum.leaderId
+    if (cuts.some((pair) => pair.includes(from) && pair.includes(to))) return []
+    const silentMs = status.peers.find(({ nodeId }) => nodeId === to)?.silentMs ?? 0
+    if (silentMs >= SILENT_FROM_MS)
+      return [{ from, to, kind: 'silent', note: `silent for ${duration(silentMs)}` }]
+    const isAlive =
+      condition === 'running' &&
+      nodes.some((node) => node.id === to && node.condition === 'running')
+    return [{ from, to, kind: isAlive ? 'fetch' : 'silent' }]
+  })
+  return [...cuts.map(([from, to]): Link => ({ from, to, kind: 'cut' })), ...fetches]
+}

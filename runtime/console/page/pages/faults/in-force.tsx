@@ -1,0 +1,88 @@
+/** The faults that are in force now, whether a button, a test or the control port has set them. */
+import { type Control, codeOf, type InForce } from '../../../model/controls.ts'
+import { counted } from '../../common/format.ts'
+import { call } from '../../common/source.ts'
+import { useAction, useCall } from '../../common/use-call.ts'
+import { Copyable } from '../../components/copy.tsx'
+import { Badge, Button, Card, Empty, Loaded, Problem } from '../../components/parts.tsx'
+import { useControl } from '../cluster/nodes.tsx'
+
+const endings: Partial<Record<Control['call'], string>> = {
+  start: 'Start',
+  thaw: 'Thaw',
+  'disk.heal': 'Heal the disk',
+  heal: 'Heal the network',
+}
+
+function Entry({ id, text, code, endedBy, requests }: InForce) {
+  const control = useControl()
+  const fault = useAction((by: 'release' | 'remove') => call('endFault', { id, by }))
+  return (
+    <li>
+      <div class="row">
+        <p>{text}</p>
+        {requests && (
+          <>
+            <Badge tone={requests.isUsedUp ? 'neutral' : 'pending'}>
+              {counted(requests.hits, 'hit')}
+              {requests.isUsedUp && ', used up'}
+            </Badge>
+            {requests.isHolding && (
+              <Button isSmall title="fault.release()" onClick={() => fault.run('release')}>
+                Release
+              </Button>
+            )}
+            <Button isSmall title="fault.remove()" onClick={() => fault.run('remove')}>
+              Remove
+            </Button>
+          </>
+        )}
+        {endedBy && (
+          <Button isSmall title={codeOf(endedBy)} onClick={() => control.run(endedBy)}>
+            {endings[endedBy.call]}
+          </Button>
+        )}
+      </div>
+      {code && <Copyable label="the code of this fault" text={code} />}
+      <Problem error={control.error ?? fault.error} />
+    </li>
+  )
+}
+
+export function InForceList() {
+  const asked = useCall('inForce', {}, { everyMs: 0 })
+  const { shown = [], count = 0 } = asked.answer ?? {}
+  const { run, error } = useControl()
+  const clear = shown.some(({ requests }) => requests) && (
+    <Button
+      isSmall
+      title={codeOf({ call: 'clearFaults' })}
+      onClick={() => run({ call: 'clearFaults' })}
+    >
+      Remove all faults of requests
+    </Button>
+  )
+  return (
+    <Card
+      title="In force"
+      hint={count > shown.length && `The latest ${shown.length} of ${count}`}
+      actions={clear}
+      isFlush
+    >
+      <Problem error={error} />
+      <Loaded asked={asked}>
+        {() =>
+          shown.length === 0 ? (
+            <Empty>No fault is in force. Those that your tests set appear here, too.</Empty>
+          ) : (
+            <ul class="faults-in-force" aria-label="In force">
+              {shown.toReversed().map((entry) => (
+                <Entry key={entry.id} {...entry} />
+              ))}
+            </ul>
+          )
+        }
+      </Loaded>
+    </Card>
+  )
+}
