@@ -16,6 +16,9 @@ import { awaitsLogin, isDraining, isLive } from './state.ts'
 
 export type ConnectionsOf<Host> = Service<Host> & { transitions?: Transitions | undefined }
 
+/** Requests that wait for their handler, and answers that wait for earlier ones of their connection. */
+export type Queued = { requests: number; answers: number }
+
 const LOOK_EVERY_MS = 10
 
 export function hostConnections<Host>(of: ConnectionsOf<Host>) {
@@ -127,5 +130,13 @@ export function hostConnections<Host>(of: ConnectionsOf<Host>) {
       }
     },
     count: (): number => rows.size,
+    queued(): Queued {
+      const queued = { requests: 0, answers: 0 }
+      for (const { waiting, open } of rows.values()) {
+        queued.requests += waiting.length
+        for (const { isDone } of open) if (isDone) queued.answers++
+      }
+      return queued
+    },
   }
 }

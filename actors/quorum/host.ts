@@ -9,6 +9,7 @@ import type { QuorumContext, QuorumTiming } from '../../machines/quorum/types.ts
 import { includes } from '../../machines/quorum/votes.ts'
 import type { Link } from '../../transport/links/link.ts'
 import { invariant } from '../common/invariant.ts'
+import { createTap, type Tap } from '../common/tap.ts'
 import type { Transitions } from '../hosting/transitions.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Logger } from '../ports/logger.ts'
@@ -22,7 +23,7 @@ import { createElections } from './elections.ts'
 import { createFetcher } from './fetcher.ts'
 import { createLeaderRole } from './leader-role.ts'
 import { watchLeader } from './leader-watch.ts'
-import { createMetadataLog } from './metadata-log.ts'
+import { createMetadataLog, type MetadataLog } from './metadata-log.ts'
 import { createPersistedState } from './persisted-state.ts'
 import {
   advertisedLeader,
@@ -66,7 +67,11 @@ export type QuorumOptions = {
   transitions?: Transitions | undefined
 }
 
+/** The log end or the high watermark has risen. Both offsets are exclusive. */
+export type LogStep = { what: 'appended' | 'fetched' | 'committed'; from: number; to: number }
+
 export type HostedQuorum = Quorum & {
+  readonly steps: Tap<LogStep>
   readonly rpc: QuorumRpc
   hasStarted(): boolean
   /** Only after the start. */
@@ -119,12 +124,14 @@ export function hostQuorum(options: QuorumOptions): HostedQuorum {
 
   const sleep = (ms: number) => new Promise<void>((done) => void clock.setTimeout(done, ms))
   const voterSets = createVoterSets(options.staticVoters ?? [])
-  const log = createMetadataLog({
+  const steps = createTap<LogStep>()
+  const log: MetadataLog = createMetadataLog({
     log: options.log,
     store,
     voterSets,
     votersChanged: () => chart.send({ type: 'votersChanged', voters: voterKeys(replica) }),
     turn: () => sleep(0),
+    grown: (what, from) => steps.report({ what, from, to: log.endOffset() }),
   })
 
   const replica: Replica = {
@@ -156,6 +163,7 @@ export function hostQuorum(options: QuorumOptions): HostedQuorum {
   function raiseHighWatermark(to: number): void {
     if (to <= highWatermark || !running()) return
     invariant(to <= log.endOffset(), 'R8: what is committed is in the log', { to })
+    steps.report({ what: 'committed', from: highWatermark, to })
     highWatermark = to
     delivery.deliver()
     leader.highWatermarkRaised(to)
@@ -242,6 +250,7 @@ export function hostQuorum(options: QuorumOptions): HostedQuorum {
       noteLeader: (leaderId, epoch, incarnationId) => watch?.note(leaderId, epoch, incarnationId),
     },
     hasStarted: chart.hasStarted,
+    steps,
     role: chart.role,
     start,
     stop,

@@ -60,8 +60,10 @@ export function createMetadataLog(ports: {
   /** Called when the current voter set may have changed. */
   votersChanged: () => void
   turn: () => Promise<void>
+  /** Called after each append, with the former end offset. */
+  grown?: (how: 'appended' | 'fetched', from: number) => void
 }): MetadataLog {
-  const { log, store, voterSets, votersChanged, turn } = ports
+  const { log, store, voterSets, votersChanged, turn, grown } = ports
   let durable = 0
   let truncations = 0
 
@@ -153,6 +155,7 @@ export function createMetadataLog(ports: {
         ...appended,
         before,
       })
+      grown?.('appended', before)
       noteControls(batch)
       return { lastOffset }
     },
@@ -164,6 +167,7 @@ export function createMetadataLog(ports: {
         ...appended,
         before,
       })
+      grown?.('fetched', before)
       noteControls(records)
     },
     truncateToDivergence({ epoch, endOffset }, highWatermark) {

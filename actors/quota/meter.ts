@@ -11,14 +11,23 @@ import type { LayeredConfig } from '../config/config.ts'
 import type { QuotaTables } from '../metadata/quotas.ts'
 import type { Clock } from '../ports/clock.ts'
 import { createAccounts } from './accounts.ts'
-import { type Client, type Match, matchesOf, quotaAmong } from './precedence.ts'
+import { type Client, type Match, matchesOf, type Quota, quotaAmong } from './precedence.ts'
 import { burstOf, createRate, type Rate, type Window, windowOf } from './rate.ts'
+
+/** A request that counts against a quota for bytes. */
+export type Charged = {
+  kind: 'produce' | 'fetch'
+  account: string
+  bytes: number
+  throttleMs: number
+}
 
 export type QuotaPorts = {
   quotas(): QuotaTables
   config: LayeredConfig
   clock: Clock
   obstacles?: Tap<Obstacle> | undefined
+  charged?: Tap<Charged> | undefined
 }
 
 type Metered = { api: { key: number; name: string }; request: unknown; bytes: number }
@@ -44,7 +53,7 @@ export type Meters = {
   begin(client: Client & { clientAddress?: string }, asked: Metered): Meter | undefined
 }
 
-type Usage = { rate: Rate; perSecond: number } | undefined
+type Usage = (Quota & { rate: Rate }) | undefined
 
 type OnThrottle = (quota: 'consumer_byte_rate' | 'request_percentage', throttleMs: number) => void
 
@@ -55,7 +64,7 @@ const mutations = new Set(['CreateTopics', 'DeleteTopics', 'CreatePartitions'])
 /** One percent of a second. */
 const PERCENT_MS = 10
 
-export function createMeters({ quotas, config, clock, obstacles }: QuotaPorts): Meters {
+export function createMeters({ quotas, config, clock, obstacles, charged }: QuotaPorts): Meters {
   const window = windowOf(config)
   const newAccounts = () => createAccounts(() => createRate(window))
   const accounts = {
@@ -67,7 +76,8 @@ export function createMeters({ quotas, config, clock, obstacles }: QuotaPorts): 
   function usageOf(matches: Match[], name: keyof typeof accounts): Usage {
     const quota = quotaAmong(matches, name)
     if (quota === undefined) return undefined
-    return { rate: accounts[name](quota.account, clock.monotonic()), perSecond: quota.perSecond }
+    const { account, perSecond } = quota
+    return { account, perSecond, rate: accounts[name](account, clock.monotonic()) }
   }
 
   return {
@@ -86,7 +96,7 @@ export function createMeters({ quotas, config, clock, obstacles }: QuotaPorts): 
         const throttled = { principal, clientId, clientAddress }
         obstacles?.report({ kind: 'throttle', client: throttled, quota, throttleMs })
       }
-      return meterOf(asked, usages, { window, clock, onThrottle })
+      return meterOf(asked, usages, { window, clock, onThrottle, charged })
     },
   }
 }
@@ -104,13 +114,21 @@ function charge(usage: Usage, amount: number, now: number): number {
   return usage.rate.throttleMs(usage.perSecond, now)
 }
 
+type MeterPorts = Pick<QuotaPorts, 'clock' | 'charged'> & { window: Window; onThrottle: OnThrottle }
+
 function meterOf(
   { api, bytes }: Metered,
   { produced, fetched, time }: Record<'produced' | 'fetched' | 'time', Usage>,
-  { window, clock, onThrottle }: { window: Window; clock: Clock; onThrottle: OnThrottle },
+  { window, clock, onThrottle, charged }: MeterPorts,
 ): Meter {
+  function report(kind: Charged['kind'], usage: Usage, bytes: number, throttleMs: number): void {
+    if (usage && charged?.hasListeners)
+      charged.report({ kind, account: usage.account, bytes, throttleMs })
+  }
+
   // Charge a Produce now, because the next one may start before this one is answered.
   const produceMs = charge(produced, bytes, clock.monotonic())
+  report('produce', produced, bytes, produceMs)
   const fetchBytesMax = fetched ? burstOf(window, fetched.perSecond) : Number.POSITIVE_INFINITY
   let withheldMs = 0
   let workedMs = 0
@@ -131,6 +149,7 @@ function meterOf(
       if (answer === undefined) return produceMs
       const now = clock.monotonic()
       const fetchMs = withheldMs > 0 ? withheldMs : charge(fetched, answerBytes, now)
+      report('fetch', fetched, withheldMs > 0 ? 0 : answerBytes, fetchMs)
       // The limit keeps a pause of the garbage collector from stopping a client for long.
       const timeMs = Math.min(charge(time, workedMs / PERCENT_MS, now), window.sampleMs)
       const mutationMs = mutations.has(api.name) ? throttleTimeOf(answer) : 0

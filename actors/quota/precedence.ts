@@ -34,6 +34,14 @@ export function matchesOf({ clients }: QuotaTables, { principal, clientId }: Cli
   return matches
 }
 
+/** The names that the clients of an account share. As in Kafka, a name that may differ is empty. */
+export function namesOfAccount(account: string): { user: string; clientId: string } {
+  const [prefix = '', length = 0] = /^client-id(\d+):/.exec(account) ?? []
+  const end = prefix.length + Number(length)
+  const user = account.slice(end).replace(/^user\d+:/, '')
+  return { user, clientId: account.slice(prefix.length, end) }
+}
+
 /** Each kind of quota comes from the first entity that sets it. */
 export function quotaAmong(matches: readonly Match[], name: ClientQuotaName): Quota | undefined {
   for (const { account, values } of matches) {

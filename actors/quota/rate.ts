@@ -31,6 +31,9 @@ export function createRate(window: Window) {
     while (samples[0] !== undefined && isExpired(samples[0], window, now)) samples.shift()
   }
 
+  const total = () => samples.reduce((sum, { amount }) => sum + amount, 0)
+  const windowMs = (now: number) => lengthMs(window, now - (samples[0]?.startMs ?? now))
+
   return {
     add(amount: number, now: number): void {
       expire(now)
@@ -45,9 +48,11 @@ export function createRate(window: Window) {
     /** @param planned an amount that counts for this result, but is not added */
     throttleMs(perSecond: number, now: number, planned = 0): number {
       expire(now)
-      const total = samples.reduce((sum, { amount }) => sum + amount, planned)
-      const elapsedMs = now - (samples[0]?.startMs ?? now)
-      return asThrottleMs((total / perSecond) * 1_000 - lengthMs(window, elapsedMs))
+      return asThrottleMs(((total() + planned) / perSecond) * 1_000 - windowMs(now))
+    },
+    perSecond(now: number): number {
+      expire(now)
+      return (total() * 1_000) / windowMs(now)
     },
   }
 }

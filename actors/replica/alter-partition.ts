@@ -30,7 +30,11 @@ type Proposal = {
   leaderEpoch: number
   partitionEpoch: number
   isr: { brokerId: number; brokerEpoch: number }[]
+  kind: keyof IsrChanges
 }
+
+/** The proposals of this broker that the controller has committed. */
+export type IsrChanges = { shrinks: number; expands: number }
 
 type PartitionResult = {
   error: ErrorName
@@ -66,6 +70,7 @@ export function createAlterPartitions(ports: Ports) {
   const { nodeId, brokerEpoch, controller, log, send, timeoutMs, halt } = ports
   /** Proposals that are not sent yet. A newer proposal of a partition replaces the older one. */
   const wanted = new Map<Partition, Proposal>()
+  const committed: IsrChanges = { shrinks: 0, expands: 0 }
   let asking = false
   let stopped = false
 
@@ -77,15 +82,18 @@ export function createAlterPartitions(ports: Ports) {
       return joining?.brokerEpoch ?? partition.followers.find((f) => f.id === id)?.brokerEpoch ?? -1
     }
     const isr = proposedIsr.map((id) => ({ brokerId: id, brokerEpoch: known(id) }))
-    return { partition, leaderEpoch, partitionEpoch, isr }
+    const kind = isr.length < partition.context.isr.length ? 'shrinks' : 'expands'
+    return { partition, leaderEpoch, partitionEpoch, isr, kind }
   }
 
-  function report({ partition, leaderEpoch, partitionEpoch }: Proposal, result: PartitionResult) {
+  function report(proposal: Proposal, result: PartitionResult) {
+    const { partition, leaderEpoch, partitionEpoch } = proposal
     const outcome =
       result.error === 'NONE' && result.leaderEpoch !== leaderEpoch
         ? 'superseded'
         : outcomeOf(result.error)
-    if (outcome !== 'committed') {
+    if (outcome === 'committed') committed[proposal.kind]++
+    else {
       const { topic, partition: index } = partition
       log.info(
         { topic, partition: index, error: result.error, outcome },
@@ -146,6 +154,7 @@ export function createAlterPartitions(ports: Ports) {
   }
 
   return {
+    committed,
     /** Sends the proposal that is in the partition's context now. */
     propose(partition: Partition): void {
       wanted.set(partition, proposalOf(partition))

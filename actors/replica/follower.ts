@@ -180,6 +180,7 @@ function takeBounds(partition: Partition, own: Log, data: FetchedData): void {
   const highWatermark = highWatermarkIn(own, data.highWatermark)
   const moved = highWatermark !== partition.highWatermark
   partition.highWatermark = highWatermark
+  partition.fetchLag = Math.max(0, data.highWatermark - own.endOffset())
   if (data.logStartOffset > own.startOffset() && data.logStartOffset <= highWatermark) {
     own.advanceStartOffset(data.logStartOffset)
   }

@@ -20,7 +20,7 @@ import type {
 } from '../ports/partition-log.ts'
 import type { Random } from '../ports/random.ts'
 import type { ControllerChannel } from '../requests/controller-channel.ts'
-import { createAlterPartitions } from './alter-partition.ts'
+import { createAlterPartitions, type IsrChanges } from './alter-partition.ts'
 import { type Appended, type Appending, createAppends } from './append.ts'
 import { hostReplicaCharts } from './charts.ts'
 import { createDeletions, type Deleted } from './delete-records.ts'
@@ -69,6 +69,7 @@ export type Replicas = ReplicaManager & {
   ): AppendResult[] | Promise<AppendResult[]>
   readonly appended: Tap<Appended>
   readonly progress: Tap<Progress>
+  readonly isrChanges: Readonly<IsrChanges>
   fetch(options: FetchOptions): Fetched | Promise<Fetched>
   /**
    * Moves the log start of a partition that this broker leads. Resolves when the live replicas have
@@ -217,6 +218,7 @@ export function createReplicas(ports: ReplicaPorts): Replicas {
     },
     appended: appends.appended,
     progress,
+    isrChanges: alterPartitions.committed,
     appendAll: (all, options) => appends.appendAll(all, options),
     append: (of, records, options) => {
       const results = appends.appendAll([{ partition: findByName(of), records }], options)

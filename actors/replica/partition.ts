@@ -96,6 +96,8 @@ export type Partition = TopicPartition & {
    */
   joining: readonly { id: number; brokerEpoch: number }[]
   highWatermark: number
+  /** How far this follower's log ended below the leader's high watermark after its last fetch. */
+  fetchLag: number
   /** This leader has sent consumers to followers (KIP-392). */
   isReadAtFollowers: boolean
   /** The log end at the start of this leadership. */
@@ -151,6 +153,7 @@ export function newPartition(
     highWatermark: log
       ? Math.max(log.startOffset(), Math.min(checkpointedHighWatermark, log.endOffset()))
       : -1,
+    fetchLag: 0,
     isReadAtFollowers: false,
     epochStart: 0,
     minIsr: 1,

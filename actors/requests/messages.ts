@@ -17,6 +17,9 @@ export type Message = {
   api: Api
   to: number
   request: Request<Api>
+  requestBytes: number
+  /** 0 after a failure. */
+  answerBytes: number
   /** In monotonic ms. */
   sentAt: number
   /** Exactly one of `answer` and `failure` is defined. */
@@ -24,18 +27,23 @@ export type Message = {
   failure: LinkFailure | 'unreadable' | undefined
 }
 
+const bytesOf = (chunks: readonly Buffer[]): number =>
+  chunks.reduce((sum, { length }) => sum + length, 0)
+
 /** A listener gets the requests that leave after it has begun to listen. */
 export function tapMessages(
   link: Link,
   clock: Pick<Clock, 'monotonic'>,
 ): { link: Link; messages: Tap<Message> } {
   const messages = createTap<Message>()
-  const watchCall: WatchCall = (api, to, request) => {
+  const watchCall: WatchCall = (api, to, request, sent) => {
     if (!messages.hasListeners) return undefined
     const sentAt = clock.monotonic()
-    return (answer, why) => {
+    const requestBytes = bytesOf(sent)
+    return (answer, received, why) => {
+      const answerBytes = bytesOf(received)
       const failure = answer ? undefined : why instanceof LinkError ? why.failure : 'unreadable'
-      messages.report({ api, to, request, sentAt, answer, failure })
+      messages.report({ api, to, request, requestBytes, answerBytes, sentAt, answer, failure })
     }
   }
   return { link: { ...link, watchCall }, messages }

@@ -7,7 +7,7 @@
 import { present } from '../../actors/common/invariant.ts'
 import type { Tap } from '../../actors/common/tap.ts'
 import type { LayeredConfig } from '../../actors/config/config.ts'
-import { hostConnections } from '../../actors/connection/connection.ts'
+import { hostConnections, type Queued } from '../../actors/connection/connection.ts'
 import type { Intercept } from '../../actors/connection/intercept.ts'
 import type { Served as ServedRequest } from '../../actors/connection/served.ts'
 import { createUnread, type Unread, unreadBytesMax } from '../../actors/connection/unread.ts'
@@ -38,6 +38,7 @@ export type BoundListener = {
   advertised: Address
   /** Where the socket listens, with the port that the operating system chose. */
   bound: Address
+  connections: { count(): number; queued(): Queued }
   /** Serves waiting and future clients. */
   open(): void
   /** Lets clients learn that this broker no longer leads anything, for at most `ms`. */
@@ -53,6 +54,7 @@ export type ListenerPorts<BrokerHost, ControllerHost> = ScramPorts & {
   config: LayeredConfig
   quotas: QuotaPorts['quotas']
   obstacles?: QuotaPorts['obstacles']
+  charged?: QuotaPorts['charged']
   /** Absent: requests have the budgets of an empty cluster. */
   clusterSize?: () => ClusterSize
   log: Logger
@@ -188,6 +190,7 @@ async function bind<Host>(
       port: advertised.port === 0 ? at.port : advertised.port,
     },
     bound: { host, port: at.port },
+    connections,
     open: acceptor.open,
     drainClients: connections.drainClients,
     async drain(ms) {

@@ -107,6 +107,7 @@ async function startParts(
     served: createTap(),
     obstacles,
     faulted: intercept && createTap(),
+    charged: createTap(),
     messages: base.messages,
     commits: metadata.commits,
   }
@@ -121,6 +122,7 @@ async function startParts(
       transitions: base.transitions,
       served: parts.served,
       obstacles,
+      charged: parts.charged,
     },
     ...(intercept && { intercept }),
     quotas: () => loader.image().quotas(),

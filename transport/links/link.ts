@@ -112,12 +112,18 @@ export type Link = {
   watchCall?: WatchCall
 }
 
-/** Is called before a request leaves. Its result gets the decoded answer, or why none came. */
+/**
+ * Is called before a request leaves. Its result gets the decoded answer, or why none came. Both get the
+ * encoded message, too, whose memory they must not keep.
+ */
 export type WatchCall = (
   api: Api,
   to: number,
   request: Request<Api>,
-) => ((answer: Response<Api> | undefined, why?: unknown) => void) | undefined
+  encoded: readonly Buffer[],
+) =>
+  | ((answer: Response<Api> | undefined, encoded: readonly Buffer[], why?: unknown) => void)
+  | undefined
 
 export const nothingDropped = (): Dropped => ({
   otherIncarnation: 0,

@@ -42,16 +42,17 @@ export async function call<A extends Api>(
   head.writeInt16BE(requestId === undefined ? version : version | HAS_REQUEST_ID)
   if (requestId !== undefined) head.writeInt32BE(requestId, VERSION_BYTES)
   const chunks = [head, ...encoder(api.request, version)(request)]
-  const ended = link.watchCall?.(api, to, request)
+  const ended = link.watchCall?.(api, to, request, chunks)
+  let encoded: Buffer[]
   let answer: Response<A>
   try {
-    const encoded = await link.request(to, api.name, chunks, options)
+    encoded = await link.request(to, api.name, chunks, options)
     answer = decodeChunks(api.response, version, encoded) as Response<A>
   } catch (why) {
-    ended?.(undefined, why)
+    ended?.(undefined, [], why)
     throw why
   }
-  ended?.(answer)
+  ended?.(answer, encoded)
   return answer
 }
 

@@ -8,4 +8,5 @@ console.listeners                list      read-only  ""
 console.allowed.hosts            list      read-only  ""
 console.password                 password  read-only  null
 console.broker.listener.name     string    read-only  null
+console.metrics.exporter.enable  boolean   read-only  true
 `

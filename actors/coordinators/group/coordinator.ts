@@ -20,7 +20,7 @@ import { createKinds } from './kinds.ts'
 import { groupShards } from './loading.ts'
 import { deleteGroup, deleteOffsets, removeExpired, removeTopics } from './remove-offsets.ts'
 import { commitInTransaction, endTransaction } from './transactional-offsets.ts'
-import type { GroupCoordinator } from './types.ts'
+import type { GroupCoordinator, GroupOverview } from './types.ts'
 
 /** How often to look whether a partition is loaded by now. */
 const LOADING_RETRY_MS = 10
@@ -65,6 +65,16 @@ function assemble(ports: CoordinatorPorts) {
   return { topic, env, kinds, onMetadata }
 }
 
+function* overview(env: Environment, shards: Shard[]): Iterable<GroupOverview> {
+  for (const { groups, offsets } of shards) {
+    for (const group of groups.values()) {
+      const { groupId, type, members } = group
+      const state = env.kindOf(group).listed(group).groupState
+      yield { groupId, type, state, members: members.size, offsets: offsets.allCommitted(groupId) }
+    }
+  }
+}
+
 export function createGroupCoordinator(ports: CoordinatorPorts): GroupCoordinator {
   const { config, clock } = ports
   const { topic, env, kinds, onMetadata } = assemble(ports)
@@ -107,6 +117,7 @@ export function createGroupCoordinator(ports: CoordinatorPorts): GroupCoordinato
     describeGroup: (groupId, apiVersion) => describeGroup(shardFor(groupId), groupId, apiVersion),
     listGroups: (states, types) =>
       topic.loaded().flatMap((shard) => [...listGroups(env, shard, { states, types })]),
+    overview: () => overview(env, topic.serving()),
     stop() {
       clock.clearTimeout(sweep)
       topic.stop()

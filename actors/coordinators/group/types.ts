@@ -16,12 +16,20 @@ import type { JoinOutcome, SyncOutcome } from './classic/members.ts'
 import type { FetchedOffset } from './commit-offsets.ts'
 import type { Fetcher } from './common/group-kind.ts'
 import type { ListedGroup } from './common/namespace.ts'
-import type { CommitRequest, OffsetKey } from './common/offsets.ts'
-import type { Shard } from './common/shard.ts'
+import type { CommitRequest, CommittedOffset, OffsetKey } from './common/offsets.ts'
+import type { GroupType, Shard } from './common/shard.ts'
 import type { Kinds } from './kinds.ts'
 import type { TransactionalCommit } from './transactional-offsets.ts'
 
 export const OFFSETS_TOPIC = '__consumer_offsets'
+
+export type GroupOverview = {
+  groupId: string
+  type: GroupType
+  state: string
+  members: number
+  offsets: Iterable<[OffsetKey, CommittedOffset]>
+}
 
 /**
  * Methods throw a KafkaError, or reject with one, if the group cannot be served here:
@@ -61,6 +69,8 @@ export type GroupCoordinator = {
   describeGroup(groupId: string, apiVersion: number): DescribedGroup
   /** Lists the groups in partitions that this broker leads. */
   listGroups(states: string[], types: string[]): ListedGroup[]
+  /** The groups of the partitions that are loaded by now. It never refuses. */
+  overview(): Iterable<GroupOverview>
   /** Stops, and answers waiting clients. */
   stop(): void
   /**

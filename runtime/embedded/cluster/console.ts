@@ -3,6 +3,7 @@ import { present } from '../../../actors/common/invariant.ts'
 import { httpAddressOf } from '../../config/console.ts'
 import { hasCurrentAcls } from '../../console/access/rights.ts'
 import { openConsole, type RunningConsole } from '../../console/console.ts'
+import { metricsEndpoints } from '../../metrics/endpoints.ts'
 import { type LocalObserver, observeLocalNodes } from '../../observe/cluster.ts'
 import type { NodeParts } from '../../observe/common/parts.ts'
 import type { Condition } from '../../observe/model/status.ts'
@@ -51,6 +52,11 @@ export function prepareConsole(
   const node = () =>
     present([...started.values()].sort((a, b) => rankOf(b) - rankOf(a))[0], 'a node has started')
 
+  const embedded = {
+    ids: () => members.map(({ node }) => node.id).sort((a, b) => a - b),
+    isFrozen: (id: number) => conditionOf(id) === 'frozen',
+  }
+
   return (cluster) =>
     openConsole({
       ...{ addresses, observer, node, warn },
@@ -60,6 +66,7 @@ export function prepareConsole(
         const nodes = () => observer.local().map(({ observed }) => observed)
         return faultCalls({ kit, cluster, forces: inForce, nodes })
       },
+      endpointAt: metricsEndpoints({ observer, embedded }),
       hostAdvice: (name) => `add ${name} to console.allowed.hosts (--allow-host ${name})`,
     })
 }

@@ -3,6 +3,7 @@ import type { Broker } from '../../../actors/broker/broker.ts'
 import type { Obstacle } from '../../../actors/common/obstacle.ts'
 import type { Tap } from '../../../actors/common/tap.ts'
 import type { LayeredConfig } from '../../../actors/config/config.ts'
+import type { Queued } from '../../../actors/connection/connection.ts'
 import type { Served } from '../../../actors/connection/served.ts'
 import type { Controller } from '../../../actors/controller/controller.ts'
 import type { Transitions } from '../../../actors/hosting/transitions.ts'
@@ -10,6 +11,7 @@ import type { CommittedBatch } from '../../../actors/metadata/committed.ts'
 import type { MetadataLoader } from '../../../actors/metadata/loader.ts'
 import type { Clock } from '../../../actors/ports/clock.ts'
 import type { HostedQuorum } from '../../../actors/quorum/host.ts'
+import type { Charged } from '../../../actors/quota/meter.ts'
 import type { Message } from '../../../actors/requests/messages.ts'
 import type { Authorizer } from '../../../actors/security/authorizer/rights.ts'
 import type { Endpoint, Link } from '../../../transport/links/link.ts'
@@ -48,6 +50,7 @@ export type NodeParts = {
     isController: boolean
     advertised: Address
     bound: Address
+    connections: { count(): number; queued(): Queued }
   }[]
   transitions: Pick<Transitions, 'listen' | 'census'>
   /** The requests of clients, with their answers. */
@@ -56,6 +59,8 @@ export type NodeParts = {
   obstacles: Tap<Obstacle>
   /** Only an embedded node has this. The test kit reports here. */
   faulted: Tap<Faulted> | undefined
+  /** The bytes that count against quotas. */
+  charged: Tap<Charged>
   /** The requests of this node to others, with their answers. */
   messages: Tap<Message>
   /** The batches of the metadata log, after the image has taken them. */

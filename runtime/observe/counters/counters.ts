@@ -11,8 +11,12 @@ import { CONSOLE_CLIENT_ID } from '../common/console-client.ts'
 import type { Observed, Recorder } from '../common/observed.ts'
 import type { Traffic } from '../model/status.ts'
 import { noteDuration } from './durations.ts'
+import { countLink, type LinkCounts } from './link.ts'
+import { countQuorum, type QuorumCounters } from './quorum.ts'
+import { countQuotas, type QuotaCounters } from './quotas.ts'
 import { type ApiCounts, countRequest, newApiCounts } from './requests.ts'
 import { countTopics, type TopicCounters } from './topics.ts'
+import { countUncleanElections } from './unclean.ts'
 
 export type Counters = {
   /** By api key. */
@@ -21,27 +25,43 @@ export type Counters = {
   readonly consumerFetches: ApiCounts
   readonly followerFetches: ApiCounts
   readonly topics: TopicCounters
+  readonly link: LinkCounts
+  readonly quorum: QuorumCounters
+  readonly quotas: QuotaCounters
+  uncleanElections(): number
   /** Without replication, the coordinators' records, and the console's own reading. */
   readonly ofClients: Omit<Traffic, 'produceMs'>
 }
 
 const counted = new WeakMap<Observed, Counters>()
 
+/** The counting begins with the first call, and ends with the node. */
 export function countersOf(observed: Observed): Counters {
-  const counters = counted.get(observed) ?? {
+  const known = counted.get(observed)
+  if (known !== undefined) return known
+  const counters: Counters = {
     apis: [],
     consumerFetches: newApiCounts(Fetch),
     followerFetches: newApiCounts(Fetch),
     topics: countTopics(observed.loader),
+    link: countLink(observed.messages),
+    quorum: countQuorum(observed),
+    quotas: countQuotas(observed),
+    uncleanElections: observed.controller ? countUncleanElections(observed.loader) : () => 0,
     ofClients: { recordsIn: 0, bytesIn: 0, bytesOut: 0, requests: 0, failedRequests: 0 },
   }
+  countRequests(observed, counters)
   counted.set(observed, counters)
   return counters
 }
 
 export const startCounting: Recorder = (observed) => {
-  const { clock, served, broker } = observed
-  const { apis, consumerFetches, followerFetches, topics, ofClients } = countersOf(observed)
+  countersOf(observed)
+  return () => {}
+}
+
+function countRequests({ clock, served, broker }: Observed, counters: Counters): void {
+  const { apis, consumerFetches, followerFetches, topics, ofClients } = counters
 
   function count(seen: ServedToBroker, receivedAt: number, isOfClient: boolean): void {
     const { api, request, answer, caller, begunAt } = seen
@@ -69,19 +89,12 @@ export const startCounting: Recorder = (observed) => {
     if (counts.errorSum > errorSum) ofClients.failedRequests++
   }
 
-  const ends = [
-    served.listen((seen) =>
-      count(seen, seen.receivedAt, seen.caller.clientId !== CONSOLE_CLIENT_ID),
-    ),
-    broker?.served.listen((seen) => count(seen, seen.begunAt, false)),
-    broker?.host.replicas.appended.listen((appended) => {
-      topics.noteAppend(appended)
-      if (appended.origin !== 'client' || appended.error !== 'NONE') return
-      ofClients.recordsIn += recordCount(appended.records, 0)
-      ofClients.bytesIn += appended.records.length
-    }),
-  ]
-  return () => {
-    for (const end of ends) end?.()
-  }
+  served.listen((seen) => count(seen, seen.receivedAt, seen.caller.clientId !== CONSOLE_CLIENT_ID))
+  broker?.served.listen((seen) => count(seen, seen.begunAt, false))
+  broker?.host.replicas.appended.listen((appended) => {
+    topics.noteAppend(appended)
+    if (appended.origin !== 'client' || appended.error !== 'NONE') return
+    ofClients.recordsIn += recordCount(appended.records, 0)
+    ofClients.bytesIn += appended.records.length
+  })
 }

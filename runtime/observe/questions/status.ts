@@ -6,7 +6,7 @@ import type { MetadataStatus, NodeStatus, QuorumReplica, QuorumStatus } from '..
 import { trafficOf } from './traffic.ts'
 
 /** The same as DescribeQuorum tells. */
-function replicasOf({ quorum, clock }: Observed): QuorumReplica[] {
+export function replicasOf({ quorum, clock }: Observed): QuorumReplica[] {
   const progress = quorum.rpc.leadership()?.progress
   if (progress === undefined) return []
   const voters = quorum.voters()

@@ -7,7 +7,11 @@ import type { PendingOffsets } from './pending-offsets.ts'
 export type GroupType = 'classic' | 'consumer' | 'share' | 'streams'
 
 /** The fields that groups of all kinds have. Only a group's own kind reads the others. */
-export type Group = { readonly type: GroupType; readonly groupId: string }
+export type Group = {
+  readonly type: GroupType
+  readonly groupId: string
+  readonly members: { readonly size: number }
+}
 
 export type Shard = CoordinatedPartition & {
   readonly groups: Map<string, Group>

@@ -1,0 +1,44 @@
+/** The view of one node during one scrape. The node keeps working between the slices of a scrape. */
+import type { PartitionState } from '../../../actors/metadata/image.ts'
+import type { Partition } from '../../../actors/replica/partition.ts'
+import type { Observed } from '../../observe/common/observed.ts'
+import { type Counters, countersOf } from '../../observe/counters/counters.ts'
+import { isInContact } from './contact.ts'
+import { type ScrapedGroups, scrapeGroups } from './groups.ts'
+import type { ScrapedProcess } from './process.ts'
+import type { InSlices } from './slices.ts'
+
+export type ScrapedNode = Observed & {
+  counters: Counters
+  process: ScrapedProcess
+  /** Whether the node reports its share of kafka_exporter's series. */
+  isExporter: boolean
+  /** A copy of the list, so that a topic that is created again cannot appear twice. */
+  replicas: Partition[]
+  /** Undefined at a node that is no broker. */
+  groups: ScrapedGroups | undefined
+}
+
+export async function scrapeNode(
+  observed: Observed,
+  process: ScrapedProcess,
+  inSlices: InSlices,
+): Promise<ScrapedNode> {
+  const host = observed.broker?.host
+  const isExporter =
+    observed.config.bool('console.metrics.exporter.enable') && isInContact(observed)
+  const groups = host && (await scrapeGroups(host, isExporter, inSlices))
+  const replicas = [...(host?.replicas.rows() ?? [])]
+  return { ...observed, counters: countersOf(observed), process, isExporter, replicas, groups }
+}
+
+/** All partitions of the cluster. Each step reads the current image, whose rows are used again. */
+export function* partitionsOf({ loader }: Observed): Iterable<[topic: string, PartitionState]> {
+  for (const { id, name } of [...loader.image().topics()]) {
+    for (let index = 0; ; index++) {
+      const state = loader.image().topicById(id)?.partition(index)
+      if (state === undefined) break
+      yield [name, state]
+    }
+  }
+}

@@ -1,0 +1,71 @@
+/**
+ * The metrics of controllers. As in Kafka, a standby reports them too. Sources: Kafka's
+ * QuorumControllerMetrics and ControllerMetadataMetrics.
+ */
+import type { MetadataImage } from '../../../actors/metadata/image.ts'
+import { familyOf, type Samples } from '../common/family.ts'
+import { partitionsOf, type ScrapedNode } from '../common/node.ts'
+
+const ofController = familyOf((node: ScrapedNode) => node.controller && node.loader.image())
+
+const brokers = (image: MetadataImage, isFenced: boolean): number =>
+  [...image.brokers().values()].filter(({ fenced }) => fenced === isFenced).length
+
+function* imbalance(node: ScrapedNode): Samples {
+  let count = 0
+  for (const [, { leader, replicas }] of partitionsOf(node)) {
+    if (leader !== replicas[0]) count++
+    yield undefined
+  }
+  yield ['', count]
+}
+
+/** @returns undefined before the first record */
+export const recordAgeMs = ({ loader, clock }: ScrapedNode): number | undefined =>
+  loader.image().timestampMs > 0 ? clock.now() - loader.image().timestampMs : undefined
+
+export const controllerFamilies = [
+  ofController(
+    'kafka_controller_kafkacontroller_activecontrollercount',
+    '1 at the active controller, and 0 at the others.',
+    (_, { controller }) => Number(controller?.isActive()),
+  ),
+  ofController(
+    'kafka_controller_kafkacontroller_offlinepartitionscount',
+    'Partitions without a leader.',
+    (image) => image.census().offline,
+  ),
+  ofController(
+    'kafka_controller_kafkacontroller_activebrokercount',
+    'Registered brokers that are not fenced.',
+    (image) => brokers(image, false),
+  ),
+  ofController(
+    'kafka_controller_kafkacontroller_fencedbrokercount',
+    'Registered brokers that are fenced.',
+    (image) => brokers(image, true),
+  ),
+  ofController('kafka_controller_kafkacontroller_globaltopiccount', 'All topics.', (image) =>
+    image.topicCount(),
+  ),
+  ofController(
+    'kafka_controller_kafkacontroller_globalpartitioncount',
+    'All partitions.',
+    (image) => image.partitionCount(),
+  ),
+  ofController(
+    'kafka_controller_kafkacontroller_preferredreplicaimbalancecount',
+    'Partitions that their first replica does not lead.',
+    (_, node) => imbalance(node),
+  ),
+  ofController(
+    'kafka_controller_kafkacontroller_lastappliedrecordlagms',
+    'The age of the last metadata record that this controller applied.',
+    (_, node) => recordAgeMs(node),
+  ),
+  ofController(
+    'kafka_controller_controllerstats_uncleanleaderelections_total',
+    'Elections of a leader from outside the ISR.',
+    (_, { counters }) => counters.uncleanElections(),
+  ),
+]

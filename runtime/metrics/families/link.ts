@@ -1,0 +1,48 @@
+/** The metrics of the link between nodes. A request counts at its sender, when it has ended. */
+import type { MessageCounts } from '../../observe/counters/link.ts'
+import { familyOf, labels, samplesOf } from '../common/family.ts'
+import type { ScrapedNode } from '../common/node.ts'
+
+/** Kafka sends these over the channel of its quorum. */
+const QUORUM_APIS = [
+  ...['Vote', 'BeginQuorumEpoch', 'EndQuorumEpoch'],
+  ...['Fetch.metadata', 'FetchSnapshot', 'UpdateRaftVoter'],
+]
+
+type Field = Exclude<keyof MessageCounts, 'failures'>
+
+const ofNode = familyOf((node: ScrapedNode) => node)
+
+const ofQuorum = (ending: string, help: string, field: Field) =>
+  ofNode(`kafka_server_raftchannelmetrics_${ending}`, help, ({ counters }) =>
+    QUORUM_APIS.reduce((sum, api) => sum + (counters.link.get(api)?.[field] ?? 0), 0),
+  )
+
+const ofApi = (name: string, help: string, field: Field) =>
+  ofNode(name, help, ({ counters }) =>
+    samplesOf(
+      counters.link,
+      ([request]) => labels({ request }),
+      ([, counts]) => counts[field],
+    ),
+  )
+
+export const linkFamilies = [
+  ofQuorum('request_total', 'Requests of this replica to others.', 'requests'),
+  ofQuorum('response_total', 'Answers that this replica got.', 'answers'),
+  ofQuorum('outgoing_byte_total', 'Bytes of the requests of this replica.', 'sentBytes'),
+  ofQuorum('incoming_byte_total', 'Bytes of the answers that this replica got.', 'receivedBytes'),
+  ofNode('samsa_link_up', '1 while this node is connected to its link.', ({ link }) =>
+    Number(link.isUp()),
+  ),
+  ofApi('samsa_link_requests_total', 'Requests of this node to others.', 'requests'),
+  ofApi('samsa_link_request_bytes_total', 'Bytes of the requests of this node.', 'sentBytes'),
+  ofApi('samsa_link_response_bytes_total', 'Bytes of the answers to them.', 'receivedBytes'),
+  ofNode('samsa_link_failures_total', 'Requests that got no answer.', function* ({ counters }) {
+    for (const [request, { failures }] of counters.link)
+      for (const [reason, count] of failures) yield [labels({ request, reason }), count]
+  }),
+  ofNode('samsa_link_dropped_total', 'Messages that arrived and were dropped.', ({ link }) =>
+    Object.entries(link.dropped).map(([reason, count]) => [labels({ reason }), count] as const),
+  ),
+]

@@ -1,0 +1,111 @@
+/** The metrics of a broker's replicas and logs. Sources: Kafka's ReplicaManager, Partition and UnifiedLog. */
+import { hasMinIsr, type Partition } from '../../../actors/replica/partition.ts'
+import { familyOf, labels, partitionLabels, samplesOf } from '../common/family.ts'
+import type { ScrapedNode } from '../common/node.ts'
+
+/** The values of Kafka's BrokerState. */
+const BROKER_STATES: Record<string, number> = {
+  starting: 1,
+  recovery: 2,
+  running: 3,
+  pendingControlledShutdown: 6,
+  shuttingDown: 7,
+}
+
+const leads = ({ role }: Partition) => role === 'leader'
+const isUnderReplicated = (row: Partition) =>
+  leads(row) && row.context.isr.length < row.replicas.length
+const isUnderMinIsr = (row: Partition) => leads(row) && !hasMinIsr(row)
+const isAtMinIsr = (row: Partition) => leads(row) && row.context.isr.length === row.minIsr
+
+const ofBroker = familyOf((node: ScrapedNode) => node.broker)
+
+const counted = (name: string, help: string, counts: (row: Partition) => boolean) =>
+  ofBroker(name, help, (_, { replicas }) =>
+    replicas.reduce((sum, row) => sum + Number(!row.removed && counts(row)), 0),
+  )
+
+export const replicaSamples = (
+  { replicas }: ScrapedNode,
+  read: (row: Partition) => number | boolean | undefined,
+) =>
+  samplesOf(
+    replicas,
+    (row) => partitionLabels(row.topic, row.partition),
+    (row) => (row.removed || row.role === 'offline' ? undefined : read(row)),
+  )
+
+const ofReplica = (name: string, help: string, read: Parameters<typeof replicaSamples>[1]) =>
+  ofBroker(name, help, (_, node) => replicaSamples(node, read))
+
+export const replicaFamilies = [
+  ofBroker(
+    'kafka_server_kafkaserver_brokerstate',
+    '1: starting, 2: recovery, 3: running, 6: pending controlled shutdown, 7: shutting down.',
+    (broker) => BROKER_STATES[broker.state()],
+  ),
+  counted('kafka_server_replicamanager_partitioncount', 'Replicas on this broker.', () => true),
+  counted('kafka_server_replicamanager_leadercount', 'Partitions that this broker leads.', leads),
+  counted(
+    'kafka_server_replicamanager_underreplicatedpartitions',
+    'Led partitions whose ISR lacks a replica.',
+    isUnderReplicated,
+  ),
+  counted(
+    'kafka_server_replicamanager_underminisrpartitioncount',
+    'Led partitions whose ISR is smaller than min.insync.replicas.',
+    isUnderMinIsr,
+  ),
+  counted(
+    'kafka_server_replicamanager_atminisrpartitioncount',
+    'Led partitions whose ISR has exactly min.insync.replicas.',
+    isAtMinIsr,
+  ),
+  counted(
+    'kafka_server_replicamanager_offlinereplicacount',
+    'Replicas that are offline, for example in a failed log directory.',
+    ({ role }) => role === 'offline',
+  ),
+  ofBroker(
+    'kafka_server_replicamanager_isrshrinks_total',
+    'Times that this leader removed lagging replicas from an ISR.',
+    ({ host }) => host.replicas.isrChanges.shrinks,
+  ),
+  ofBroker(
+    'kafka_server_replicamanager_isrexpands_total',
+    'Times that this leader added replicas to an ISR.',
+    ({ host }) => host.replicas.isrChanges.expands,
+  ),
+  ofBroker(
+    'kafka_server_replicafetchermanager_maxlag',
+    'The most records that a follower on this broker lacked after its last fetch.',
+    (_, { replicas }) => {
+      const lagOf = (row: Partition) => (row.role === 'follower' ? row.fetchLag : 0)
+      const lag = replicas.reduce((max, row) => Math.max(max, lagOf(row)), 0)
+      return [[labels({ clientId: 'Replica' }), lag]]
+    },
+  ),
+  ofBroker(
+    'kafka_log_logmanager_offlinelogdirectorycount',
+    'Log directories that have failed.',
+    ({ host }) => host.replicas.directories().filter(({ online }) => !online).length,
+  ),
+  ofReplica(
+    'kafka_cluster_partition_underminisr',
+    '1 at the leader if the ISR is smaller than min.insync.replicas.',
+    isUnderMinIsr,
+  ),
+  ofReplica(
+    'kafka_cluster_partition_atminisr',
+    '1 at the leader if the ISR has exactly min.insync.replicas.',
+    isAtMinIsr,
+  ),
+  ofReplica(
+    'kafka_cluster_partition_replicascount',
+    'The number of replicas at the leader, and 0 at followers.',
+    (row) => (leads(row) ? row.replicas.length : 0),
+  ),
+  ofReplica('kafka_log_log_size', 'The size of the log in bytes.', ({ log }) => log?.sizeBytes()),
+  ofReplica('kafka_log_log_logstartoffset', 'The first offset.', ({ log }) => log?.startOffset()),
+  ofReplica('kafka_log_log_logendoffset', 'The next offset.', ({ log }) => log?.endOffset()),
+]

@@ -1,0 +1,33 @@
+/** Counts the requests that a node sends to others. Its own code chooses their apis. */
+import type { Tap } from '../../../actors/common/tap.ts'
+import type { Message } from '../../../actors/requests/messages.ts'
+
+export type MessageCounts = {
+  /** A request counts when it has ended. */
+  requests: number
+  answers: number
+  sentBytes: number
+  receivedBytes: number
+  /** By their reason. */
+  readonly failures: Map<string, number>
+}
+
+/** By the name of the api. */
+export type LinkCounts = ReadonlyMap<string, Readonly<MessageCounts>>
+
+export function countLink(messages: Tap<Message>): LinkCounts {
+  const byApi = new Map<string, MessageCounts>()
+  messages.listen(({ api, requestBytes, answerBytes, failure }) => {
+    let counts = byApi.get(api.name)
+    if (counts === undefined) {
+      counts = { requests: 0, answers: 0, sentBytes: 0, receivedBytes: 0, failures: new Map() }
+      byApi.set(api.name, counts)
+    }
+    counts.requests++
+    counts.sentBytes += requestBytes
+    counts.receivedBytes += answerBytes
+    if (failure === undefined) counts.answers++
+    else counts.failures.set(failure, (counts.failures.get(failure) ?? 0) + 1)
+  })
+  return byApi
+}

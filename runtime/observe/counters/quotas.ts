@@ -1,0 +1,57 @@
+/** Measures the clients that have a quota for bytes. They choose their own ids, so their number is bounded. */
+import type { Charged } from '../../../actors/quota/meter.ts'
+import { namesOfAccount } from '../../../actors/quota/precedence.ts'
+import { createRate, type Rate, windowOf } from '../../../actors/quota/rate.ts'
+import type { Observed } from '../common/observed.ts'
+import { type Average, createAverage } from './average.ts'
+
+export const ACCOUNTS_MAX = 500
+/** Kafka keeps the metrics of an idle client for an hour. Here they make room for others sooner. */
+const IDLE_MS = 300_000
+const SWEEP_MS = 1_000
+
+export type Account = {
+  user: string
+  clientId: string
+  bytes: Rate
+  /** Of the requests that were throttled. */
+  throttleMs: Average
+  usedAt: number
+}
+
+export type QuotaCounters = (kind: Charged['kind']) => Account[]
+
+export function countQuotas({ charged, config, clock }: Observed): QuotaCounters {
+  const window = windowOf(config)
+  const byKind = { produce: new Map<string, Account>(), fetch: new Map<string, Account>() }
+  let sweptAt = 0
+
+  function sweep(now: number): void {
+    sweptAt = now
+    for (const accounts of Object.values(byKind))
+      for (const [key, { usedAt }] of accounts) if (now - usedAt > IDLE_MS) accounts.delete(key)
+  }
+
+  function open(accounts: Map<string, Account>, key: string, now: number): Account | undefined {
+    if (now - sweptAt > SWEEP_MS) sweep(now)
+    if (accounts.size >= ACCOUNTS_MAX) return undefined
+    const [bytes, throttleMs] = [createRate(window), createAverage(window)]
+    const account = { ...namesOfAccount(key), bytes, throttleMs, usedAt: now }
+    accounts.set(key, account)
+    return account
+  }
+
+  charged.listen(({ kind, account: key, bytes, throttleMs }) => {
+    const now = clock.monotonic()
+    const account = byKind[kind].get(key) ?? open(byKind[kind], key, now)
+    if (account === undefined) return
+    account.usedAt = now
+    account.bytes.add(bytes, now)
+    if (throttleMs > 0) account.throttleMs.add(throttleMs, now)
+  })
+
+  return (kind) => {
+    sweep(clock.monotonic())
+    return [...byKind[kind].values()]
+  }
+}
