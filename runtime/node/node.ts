@@ -13,6 +13,7 @@ import type { Transitions } from '../../actors/hosting/transitions.ts'
 import type { MetadataLoader } from '../../actors/metadata/loader.ts'
 import type { HandlerTable } from '../../actors/requests/dispatch.ts'
 import type { NodeParts } from '../observe/common/parts.ts'
+import { serveQuestions } from '../observe/inbox.ts'
 import { brokerAuthorizer } from './authorizers.ts'
 import { type BaseOptions, type NodeBase, openBase } from './base.ts'
 import { openBroker } from './broker.ts'
@@ -82,10 +83,8 @@ type Parts = {
   listeners: BoundListener[]
 }
 
-async function startParts(
-  base: NodeBase,
-  { observe, intercept, offer }: Pick<NodeOptions, 'observe' | 'intercept' | 'offer'>,
-): Promise<RunningNode> {
+async function startParts(base: NodeBase, options: NodeOptions): Promise<RunningNode> {
+  const { observe, intercept, offer } = options
   const { node, lifecycle, link, loggers, clock, halt } = base
   let listeners: BoundListener[] = []
   const metadata = await openMetadata(base)
@@ -112,6 +111,7 @@ async function startParts(
     commits: metadata.commits,
   }
   observe?.(parts)
+  if (options.link === 'nats') serveQuestions(parts)
   listeners = await openListeners({
     ...{
       node,

@@ -27,6 +27,8 @@ export type RequestOptions = {
   incarnationId?: string
   /** Called with the incarnation that answers, before the promise resolves. */
   answeredBy?: (from: Endpoint) => void
+  /** Nodes of older releases lack this inbox, so a missing answer is no sign that the peer has ended. */
+  mayLackInbox?: boolean
 }
 
 export type LinkFailure =

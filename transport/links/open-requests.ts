@@ -3,7 +3,7 @@
  * their way to one peer is limited.
  */
 import type { LinkClock, Timer } from '../timers.ts'
-import { type Endpoint, LinkError, type LinkFailure } from './link.ts'
+import { type Endpoint, LinkError, type LinkFailure, type RequestOptions } from './link.ts'
 
 type Open = {
   to: number
@@ -12,6 +12,7 @@ type Open = {
   timeoutMs: number
   timer: Timer
   answeredBy: ((from: Endpoint) => void) | undefined
+  mayLackInbox: boolean
   resolve: (answer: Buffer[]) => void
   reject: (error: LinkError) => void
 }
@@ -21,6 +22,8 @@ type Open = {
  * small ones.
  */
 const PER_REQUEST_BYTES = 512
+
+export type AskOptions = Pick<RequestOptions, 'answeredBy' | 'mayLackInbox'>
 
 export type OpenRequests = ReturnType<typeof openRequests>
 
@@ -57,7 +60,7 @@ export function openRequests(
     const request = take(id)
     if (request === undefined) return false
     request.reject(new LinkError(failure, message))
-    if (failure === 'noResponders') nobodyThere(request.to)
+    if (failure === 'noResponders' && !request.mayLackInbox) nobodyThere(request.to)
     return true
   }
 
@@ -77,7 +80,7 @@ export function openRequests(
       bytes: number,
       timeoutMs: number,
       send: (id: number) => void,
-      answeredBy?: (from: Endpoint) => void,
+      { answeredBy, mayLackInbox = false }: AskOptions = {},
     ): Promise<Buffer[]> {
       const already = inFlight.get(to) ?? 0
       if (already > 0 && already + bytes > inFlightBytesMax) {
@@ -98,6 +101,7 @@ export function openRequests(
           timeoutMs,
           timer,
           answeredBy,
+          mayLackInbox,
           resolve,
           reject,
         })

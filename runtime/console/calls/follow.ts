@@ -1,7 +1,8 @@
 /** Follows one record through all nodes (`observe/questions/follow.ts`). */
 import * as v from 'valibot'
 import { produce } from '../../client/produce.ts'
-import { oneOf, options, ruled, text, whole } from '../../config/shape.ts'
+import { oneOf, options, text, whole } from '../../config/shape.ts'
+import { followedFields, inputs } from '../../observe/inputs.ts'
 import type { Following } from '../../observe/model/passages.ts'
 import { UserError } from '../../system/user-error.ts'
 import { type CallContext, type CallTable, CONSOLE_CLIENT_ID } from '../common/call.ts'
@@ -12,13 +13,6 @@ import type { FollowedPartition, Journey, RecordToFollow } from '../model/timeli
 const ASK_EVERY_MS = 25
 const ASKS_FOR_EACH_CALL = 80
 const CLOCK_READINGS = 3
-const ID_LENGTH_MAX = 64
-
-const id = () =>
-  ruled(text(), (given) =>
-    given.length > ID_LENGTH_MAX ? `an id has at most ${ID_LENGTH_MAX} characters` : undefined,
-  )
-const place = () => ({ id: id(), topic: text(), partition: whole() })
 
 /** @returns -1 if the partition has no leader */
 async function leaderOf({ client }: CallContext, { topic, partition }: FollowedPartition) {
@@ -93,7 +87,7 @@ export const followCalls: CallTable = {
     needs: ['Cluster:ClusterAction'],
     input: () =>
       options({
-        ...place(),
+        ...followedFields(),
         send: v.optional(options({ key: text(), value: text(), acks: oneOf('acks', [-1, 0, 1]) })),
       }),
     async run(context, { send: record, ...where }) {
@@ -106,7 +100,7 @@ export const followCalls: CallTable = {
   },
   followRecord: {
     needs: ['Cluster:ClusterAction'],
-    input: () => options({ ...place(), offset: whole(0, Number.MAX_SAFE_INTEGER) }),
+    input: () => options({ ...followedFields(), offset: whole(0, Number.MAX_SAFE_INTEGER) }),
     async run(context, following) {
       const answers = await context.observer.askAll('follow', following)
       const asked = answers
@@ -122,7 +116,7 @@ export const followCalls: CallTable = {
   },
   unfollowRecord: {
     needs: ['Cluster:ClusterAction'],
-    input: () => options({ id: id() }),
+    input: inputs.unfollow,
     run: ({ observer }, input) => observer.askAll('unfollow', input).then(() => ({})),
   },
 }

@@ -1,7 +1,7 @@
 /** The metadata log, record by record and summed up. A node reads it in slices, and works in between. */
-import * as v from 'valibot'
-import { options, text, whole } from '../../config/shape.ts'
-import { LOG_RECORDS_MAX, type LogRecord } from '../../observe/model/metadata-log.ts'
+import { options, whole } from '../../config/shape.ts'
+import { logQueryFields } from '../../observe/inputs.ts'
+import type { LogRecord } from '../../observe/model/metadata-log.ts'
 import { UserError } from '../../system/user-error.ts'
 import type { CallTable } from '../common/call.ts'
 import { pause } from '../common/pause.ts'
@@ -12,14 +12,7 @@ const SUMMARY_SLICES = 200
 export const metadataLogCalls: CallTable = {
   metadataLog: {
     needs: ['Cluster:ClusterAction'],
-    input: () =>
-      options({
-        node: whole(),
-        before: v.optional(whole(0, Number.MAX_SAFE_INTEGER)),
-        type: v.optional(text()),
-        text: v.optional(text()),
-        limit: whole(1, LOG_RECORDS_MAX),
-      }),
+    input: () => options({ node: whole(), ...logQueryFields() }),
     async run(context, { node, ...query }) {
       const records: LogRecord[] = []
       for (let slices = 1, { before } = query; ; slices++) {

@@ -26,3 +26,10 @@ export type Questions = GroupQuestions & {
 export type Question = keyof Questions
 export type InputOf<Name extends Question> = Questions[Name]['input']
 export type AnswerTo<Name extends Question> = Questions[Name]['answer']
+
+/** The inbox on which a node over NATS answers. Kafka has no API of this name. */
+export const OBSERVE_INBOX = 'Observe'
+
+/** A question over the link. With `watch`, the node also records its frequent events for a while. */
+export type Asking = { name: Question; input: object; watch?: boolean }
+export type Reply<Name extends Question = Question> = { answer: AnswerTo<Name> } | { error: string }

@@ -97,7 +97,7 @@ export type ClusterNodeStatus = {
   isBroker: boolean
   isController: boolean
   condition: Condition
-  /** Null if the node is stopped or unreachable. */
+  /** Null if the node is stopped or unreachable, or runs a release that answers no questions. */
   status: NodeStatus | null
 }
 

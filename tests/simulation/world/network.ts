@@ -384,7 +384,7 @@ export function createNetwork(
           carry({ from: member, to, what: api, lane: options.lane, sent }, () =>
             handOver(member, id, to, api, sent, options, deadline),
           )
-        return member.open.ask(to, sent.bytes.length, options.timeoutMs, send, options.answeredBy)
+        return member.open.ask(to, sent.bytes.length, options.timeoutMs, send, options)
       },
       probe: (to, timeoutMs) =>
         member.isUp ? probe(member, to, timeoutMs) : Promise.resolve('unknown'),

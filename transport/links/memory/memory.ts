@@ -207,7 +207,7 @@ function memoryLink(
           const arrive = () => network.handOver(member, id, to, api, message, options)
           network.pass(self.nodeId, to, arrive)
         }, bytes)
-      return member.open.ask(to, bytes, options.timeoutMs, send, options.answeredBy)
+      return member.open.ask(to, bytes, options.timeoutMs, send, options)
     },
     probe(to, timeoutMs) {
       if (state !== 'up') return Promise.resolve('unknown')

@@ -17,7 +17,7 @@ import {
   type LinkHandler,
   senderKey,
 } from '../link.ts'
-import { openRequests } from '../open-requests.ts'
+import { type AskOptions, openRequests } from '../open-requests.ts'
 import type { Connect, NatsMessage } from './connection.ts'
 import { type Kind, kinds, PREFIX_BYTES, type Prefix, readPrefix } from './prefix.ts'
 import { joins } from './reassembly.ts'
@@ -211,7 +211,7 @@ export function natsLane(options: LaneOptions) {
       to: { nodeId: number; incarnationId: string | null },
       chunks: Buffer[],
       timeoutMs: number,
-      answeredBy?: (from: Endpoint) => void,
+      more?: AskOptions,
     ): Promise<Buffer[]> {
       if (!connection.isUp()) {
         return Promise.reject(new LinkError('disconnected', 'this node is not connected to NATS'))
@@ -221,7 +221,7 @@ export function natsLane(options: LaneOptions) {
         const reply = `${answersHere}.${correlationId.toString(36)}`
         sending.send({ kind: kinds.request, to, subject, reply, correlationId, timeoutMs }, chunks)
       }
-      return open.ask(to.nodeId, bytes, timeoutMs, leave, answeredBy)
+      return open.ask(to.nodeId, bytes, timeoutMs, leave, more)
     },
     async close(): Promise<void> {
       refused.stop()

@@ -159,8 +159,10 @@ export function natsLink(options: NatsLinkOptions): Link {
     let from = self
     const to = { nodeId: self.nodeId, incarnationId: null }
     const subject = sameNodeId(clusterId, self.nodeId)
-    const answer = await lanes.control.ask(subject, to, [], timeoutMs, (other) => {
-      from = other
+    const answer = await lanes.control.ask(subject, to, [], timeoutMs, {
+      answeredBy(other) {
+        from = other
+      },
     })
     return { from, answer: Buffer.concat(answer) }
   }
@@ -218,7 +220,8 @@ export function natsLink(options: NatsLinkOptions): Link {
         lanes[lane].serve(inbox(clusterId, self.nodeId, api, lane), api, handler, isLent)
       }
     },
-    request(to, api, message, { timeoutMs, lane, incarnationId = null, answeredBy }) {
+    request(to, api, message, options) {
+      const { timeoutMs, lane, incarnationId = null, answeredBy } = options
       if (state === 'closed') return Promise.reject(new LinkError('closed', 'this link was closed'))
       if (to === self.nodeId) {
         if (incarnationId === null || incarnationId === self.incarnationId) {
@@ -228,9 +231,9 @@ export function natsLink(options: NatsLinkOptions): Link {
         const gone = `node ${to} is another incarnation now`
         return Promise.reject(new LinkError('noResponders', gone))
       }
-      routes.asked(to)
+      if (!options.mayLackInbox) routes.asked(to)
       const subject = inbox(clusterId, to, api, lane)
-      return lanes[lane].ask(subject, { nodeId: to, incarnationId }, message, timeoutMs, answeredBy)
+      return lanes[lane].ask(subject, { nodeId: to, incarnationId }, message, timeoutMs, options)
     },
     async probe(to, timeoutMs) {
       routes.asked(to.nodeId)

@@ -1,0 +1,186 @@
+/**
+ * Observes a whole cluster from a node in a process of its own. It answers for that node directly, and
+ * asks the others over the link (`inbox.ts`).
+ */
+import { createTap } from '../../actors/common/tap.ts'
+import type { QuorumContext } from '../../machines/quorum/types.ts'
+import { LinkError } from '../../transport/links/link.ts'
+import { UserError } from '../system/user-error.ts'
+import type { ClusterObserver } from './cluster.ts'
+import type { NodeParts } from './common/parts.ts'
+import { newest } from './model/events.ts'
+import {
+  type AnswerTo,
+  type Asking,
+  type InputOf,
+  OBSERVE_INBOX,
+  type Question,
+  type Reply,
+} from './model/questions.ts'
+import type { ClusterNodeStatus, Condition, NodeStatus } from './model/status.ts'
+import { observerOf } from './own-node.ts'
+
+const TIMEOUT_MS = 3_000
+/** A cluster's status waits this long for a node. A later answer goes into the next one. */
+const PATIENCE_MS = 250
+/** After this time, the last outcome for a node says nothing any more. */
+const OUTDATED_MS = TIMEOUT_MS + 2_000
+
+/** @throws LinkError if the node does not answer, UserError if it refuses */
+async function askOverLink<Name extends Question>(
+  { link }: NodeParts,
+  node: number,
+  asking: Asking & { name: Name },
+): Promise<AnswerTo<Name>> {
+  const chunks = await link.request(node, OBSERVE_INBOX, [Buffer.from(JSON.stringify(asking))], {
+    timeoutMs: TIMEOUT_MS,
+    // Large answers must not delay votes, and the small status must not wait behind fetches.
+    lane: asking.name === 'status' ? 'control' : 'bulk',
+    mayLackInbox: true,
+  })
+  const reply: Reply<Name> = JSON.parse(Buffer.concat(chunks).toString())
+  if ('error' in reply) throw new UserError(`node ${node}: ${reply.error}`)
+  return reply.answer
+}
+
+/** The nodes that the metadata and the quorum know of, in the order of their ids. */
+function membersOf({ node, loader, quorum }: NodeParts) {
+  const [brokers, controllers] = [loader.image().brokers(), loader.image().controllers()]
+  const voters = quorum.voters().map(({ id }) => id)
+  return [...new Set([node.nodeId, ...voters, ...brokers.keys(), ...controllers.keys()])]
+    .sort((a, b) => a - b)
+    .map((id) => ({
+      id,
+      isBroker: brokers.has(id),
+      isController: voters.includes(id) || controllers.has(id),
+      isExpected: voters.includes(id) || brokers.has(id),
+      incarnationId: (brokers.get(id) ?? controllers.get(id))?.incarnationId,
+    }))
+}
+
+type Member = ReturnType<typeof membersOf>[number]
+type Outcome = { condition: Condition; status: NodeStatus | null }
+
+const UNREACHABLE: Outcome = { condition: 'unreachable', status: null }
+
+async function askStatus(parts: NodeParts, { id, incarnationId }: Member): Promise<Outcome> {
+  try {
+    const status = await askOverLink(parts, id, { name: 'status', input: {}, watch: true })
+    return { condition: 'running', status }
+  } catch (why) {
+    const hasNoInbox = why instanceof LinkError && why.failure === 'noResponders'
+    if (!hasNoInbox || incarnationId === undefined) return UNREACHABLE
+    // A node of an older release has no such inbox, but it answers probes.
+    const verdict = await parts.link.probe({ nodeId: id, incarnationId }, TIMEOUT_MS)
+    return verdict === 'alive' ? { condition: 'running', status: null } : UNREACHABLE
+  }
+}
+
+const essenceOf = ({ condition, status }: Outcome): string =>
+  `${condition} ${status?.quorum.state} ${status?.quorum.epoch}`
+
+/** Asks each other node for one status at a time, and keeps the last outcome. */
+function createPeers(parts: NodeParts, onLateChange: () => void) {
+  const { clock } = parts
+  const outcomes = new Map<number, { outcome: Outcome; atMs: number }>()
+  const asking = new Set<number>()
+
+  function lastOf(id: number): Outcome | undefined {
+    const last = outcomes.get(id)
+    return last && clock.monotonic() - last.atMs < OUTDATED_MS ? last.outcome : undefined
+  }
+
+  /** A node that is dead or slow delays only the first status. */
+  function refresh(member: Member): Promise<void> | undefined {
+    const { id } = member
+    if (asking.has(id)) return undefined
+    asking.add(id)
+    const before = lastOf(id)
+    let isLate = before === UNREACHABLE
+    return new Promise((resolve) => {
+      const timer = clock.setTimeout(
+        () => {
+          isLate = true
+          resolve()
+        },
+        isLate ? 0 : PATIENCE_MS,
+      )
+      void askStatus(parts, member).then((outcome) => {
+        clock.clearTimeout(timer)
+        asking.delete(id)
+        outcomes.set(id, { outcome, atMs: clock.monotonic() })
+        if (isLate && essenceOf(outcome) !== essenceOf(before ?? UNREACHABLE)) onLateChange()
+        resolve()
+      })
+    })
+  }
+
+  return { lastOf, refresh }
+}
+
+/** Each node follows the quorum, so it learns of a new leader and of a fenced broker at once. */
+function reportChanges({ transitions, loader }: NodeParts, report: () => void): void {
+  let known = ''
+  loader.listen((_, { changedBrokers }) => changedBrokers.size > 0 && report())
+  transitions.listen(report, (chart, { context }) => {
+    if (chart !== 'quorum') return false
+    const { epoch, leaderId } = context as QuorumContext
+    const before = known
+    known = `${epoch} ${leaderId}`
+    return known !== before
+  })
+}
+
+/** Call it in the `observe` hook of `startNode`. */
+export function observeOverLink(parts: NodeParts): ClusterObserver {
+  const { clusterId, clock, node: own } = parts
+  const observer = observerOf(parts)
+  const changes = createTap<void>()
+  const peers = createPeers(parts, changes.report)
+  reportChanges(parts, changes.report)
+
+  async function ask<Name extends Question>(node: number, name: Name, input: InputOf<Name>) {
+    if (node === own.nodeId) return observer.ask(name, input)
+    return askOverLink(parts, node, { name, input }).catch((why: unknown) => {
+      if (!(why instanceof LinkError)) throw why
+      throw new UserError(`node ${node} does not answer; it is down, or runs an older release`)
+    })
+  }
+
+  async function askAll<Name extends Question>(name: Name, input: InputOf<Name>) {
+    const asked = membersOf(parts)
+      .filter(({ id }) => peers.lastOf(id)?.status !== null)
+      .map(async ({ id }) => ({ node: id, answer: await ask(id, name, input) }))
+    const settled = await Promise.allSettled(asked)
+    return settled.flatMap((each) => (each.status === 'fulfilled' ? [each.value] : []))
+  }
+
+  async function watch() {
+    observer.watch()
+    const members = membersOf(parts)
+    await Promise.all(members.filter(({ id }) => id !== own.nodeId).map(peers.refresh))
+    const here: Outcome = { condition: 'running', status: await observer.ask('status', {}) }
+    const nodes = members.flatMap(({ id, isExpected, ...known }): ClusterNodeStatus[] => {
+      const { condition, status } = id === own.nodeId ? here : (peers.lastOf(id) ?? UNREACHABLE)
+      // A controller stays registered after it has left the quorum for good.
+      if (!isExpected && condition === 'unreachable') return []
+      const isBroker = status ? status.broker !== null : known.isBroker
+      const isController = status ? status.controller !== null : known.isController
+      return [{ id, isBroker, isController, condition, status }]
+    })
+    return { clusterId, timeMs: clock.now(), nodes, cuts: [] }
+  }
+
+  return {
+    ...{ ask, askAll, watch },
+    async events(query) {
+      const all = await askAll('events', query)
+      return newest(
+        all.flatMap(({ answer }) => answer),
+        query.limit,
+      )
+    },
+    onChange: changes.listen,
+    local: () => (parts.isOver() ? [] : [observer]),
+  }
+}
