@@ -7,7 +7,7 @@
 import { DecodeError } from '../../../transport/protocol/errors.ts'
 import type { ClientMetric, PushedMetrics } from '../model/requests.ts'
 
-const limits = { metrics: 2_000, fields: 50_000, labels: 8, textBytes: 200 }
+const limits = { metrics: 1_000, fields: 25_000, labels: 8, textBytes: 200 }
 
 const wireTypes = { varint: 0, fixed64: 1, bytes: 2, fixed32: 5 }
 const VARINT_BYTES_MAX = 10

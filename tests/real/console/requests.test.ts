@@ -45,7 +45,7 @@ test('a developer finds by keyboard why a request failed before the page was ope
 
   await page.getByRole('link', { name: 'Summary' }).press('Enter')
   const sums = page.getByRole('table', { name: 'Requests by client and API' })
-  await sums.getByRole('link', { name: '1', exact: true }).waitFor()
+  await sums.getByRole('link', { name: '1', exact: true }).first().waitFor()
   await assertAccessible(page)
 })
 
@@ -74,7 +74,7 @@ if (skipOneUnless('the metrics of a Java client', ['java', 'kafka-jars'])) {
     start('java', javaArgs('org.apache.kafka.tools.consumer.ConsoleConsumer', reading))
     await page.getByText('apache-kafka-java 4.4.0').waitFor({ timeout: 120_000 })
     await page.getByLabel('Search the metrics').fill('assigned.partitions')
-    await page.getByText('consumer.coordinator.assigned.partitions').waitFor()
+    await page.getByText('consumer.coordinator.assigned.partitions').first().waitFor()
     await assertAccessible(page)
   })
 }

@@ -114,8 +114,6 @@ export function createFaults(ports: Ports) {
     const { clientId, connectionId } = caller
     const fields = { fault: effect, node, api: handler.api.name, clientId, connectionId }
     log.info(fields, 'injected fault')
-    const isPending = Boolean(silent || effect.hold || effect.delayMs)
-    onHit?.(node, { api: handler.api, request, caller, fault: inWords(effect), isPending })
     // Later requests must not overtake this one.
     blockLater(asked)
     fault.met.note()
@@ -153,6 +151,9 @@ export function createFaults(ports: Ports) {
       effect: JSON.stringify({ ...fault.effect, answer: fault.effect.answer && '…' }),
       lasts: () => isHeld || (active.includes(fault) && !isUsedUp(fault)),
     })
+    const { effect } = fault
+    const isPending = Boolean(effect.silent || effect.hold || effect.delayMs)
+    onHit?.(node, { api: handler.api, request, caller, fault: inWords(effect), isPending })
     const answer = applyFault(fault, asked, node)
     // The caller handles a failure, and gets the answer no later than without this.
     void answer.then(endHolding, endHolding).then(stopWatching)

@@ -13,11 +13,22 @@ const NAMES_MAX = 32
 const shownNames = (names: string[]): string[] =>
   [...new Set(names)].slice(0, NAMES_MAX).map(clipped)
 
+/** A fetch may name thousands of topics, and going through them would be most of an event's cost. */
+const withShortLists = (message: Fields): Fields =>
+  Object.fromEntries(
+    Object.entries(message).map(([name, value]) => [
+      name,
+      Array.isArray(value) ? value.slice(0, NAMES_MAX) : value,
+    ]),
+  )
+
 export const softwareOf = ({ clientSoftwareName, clientSoftwareVersion }: Caller): string | null =>
   clientSoftwareName ? clipped(`${clientSoftwareName} ${clientSoftwareVersion}`) : null
 
-type Outcome = Pick<RequestEvent, 'durationMs' | 'errors' | 'faults' | 'isRoutine' | 'skipped'> &
-  Pick<RequestEvent, 'isPending'>
+type Outcome = Pick<
+  RequestEvent,
+  'durationMs' | 'errors' | 'faults' | 'isPending' | 'isRoutine' | 'skipped'
+>
 
 export function requestEvent(
   { loader }: Observed,
@@ -39,7 +50,7 @@ export function requestEvent(
     principal: clipped(caller.principal),
     connection: caller.connectionId,
     correlationId: caller.correlationId,
-    topics: shownNames(naming.flatMap((each) => topicsOf(each, nameOf))),
+    topics: shownNames(naming.flatMap((each) => topicsOf(withShortLists(each), nameOf))),
     groups: shownNames(groupsOf(request)),
     ...outcome,
     request: readable(exchange, 'request', request),

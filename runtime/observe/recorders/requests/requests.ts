@@ -17,7 +17,7 @@ import { createTallies, type Tally } from './tallies.ts'
 
 /** For each sort, and all clients together. */
 const rates = {
-  watched: { burst: 500, perSecond: 30 },
+  watched: { burst: 500, perSecond: 15 },
   unwatched: { burst: 500, perSecond: 1 },
 }
 

@@ -25,8 +25,8 @@ test('damaged bytes give a problem, and never an exception', () => {
 })
 
 test('the reader stops after too many metrics or fields', () => {
-  const { metrics, problem } = readMetrics(metricsData(Array<Metric>(2_001).fill(['a', 1])))
-  assert.equal(metrics.length, 2_000)
+  const { metrics, problem } = readMetrics(metricsData(Array<Metric>(1_001).fill(['a', 1])))
+  assert.equal(metrics.length, 1_000)
   assert.match(problem ?? '', /too many metrics/)
   assert.match(readMetrics(Buffer.alloc(4_000_000)).problem ?? '', /too many metrics/)
 })

@@ -83,6 +83,9 @@ const columns: Column<Row>[] = [
 ]
 
 function Sums({ rows }: { rows: Row[] }) {
+  const hint = source.value?.isLive
+    ? 'Requests that the list leaves out count, too.'
+    : `Estimated from up to ${count(EVENTS_MAX)} of the latest requests in the trace.`
   const total = (field: 'requests' | 'failed') => rows.reduce((sum, row) => sum + row[field], 0)
   return (
     <>
@@ -93,7 +96,7 @@ function Sums({ rows }: { rows: Row[] }) {
           { label: 'With an error or a fault', value: count(total('failed')) },
         ]}
       />
-      <Card title="By client and API" hint="Requests that the list leaves out count, too." isFlush>
+      <Card title="By client and API" hint={hint} isFlush>
         <Table
           label="Requests by client and API"
           {...{ columns, rows }}
