@@ -4,7 +4,12 @@ import { compileRegex } from '../../../../actors/common/regex.ts'
 import type { RecordEntry } from '../../../../transport/records/entry.ts'
 import { UserError } from '../../../system/user-error.ts'
 import { valuesAt } from '../../model/json-text.ts'
-import { type Filter, type Operator, operatorsOf } from '../../model/records.ts'
+import {
+  type Filter,
+  hasControlCharacter,
+  type Operator,
+  operatorsOf,
+} from '../../model/records.ts'
 import type { Decoded } from './internal.ts'
 
 type Text = string | null
@@ -26,7 +31,7 @@ const opposites: Partial<Record<Operator, Operator>> = {
 function textsOf(bytes: Buffer | null): Text[] {
   if (bytes === null) return [null]
   const text = bytes.toString()
-  return isUtf8(bytes) && !text.includes('\0') ? [text] : [text, bytes.toString('hex')]
+  return isUtf8(bytes) && !hasControlCharacter(text) ? [text] : [text, bytes.toString('hex')]
 }
 
 const isWhole = (text: string): boolean => /^-?\d{1,100}$/.test(text)
@@ -50,9 +55,15 @@ function patternTest(pattern: string, warn: Warn): (text: string) => boolean {
   }
 }
 
+/** The page shows hex with a space after each byte, and people copy it from there. */
+function containing(part: string): (text: string) => boolean {
+  const isHex = /^[\da-f]{2}( [\da-f]{2})+ ?$/.test(part)
+  const parts = isHex ? [part, part.replaceAll(' ', '')] : [part]
+  return (text) => parts.some((each) => text.toLowerCase().includes(each))
+}
+
 function textTest(operator: Operator, value: string, warn: Warn): (text: string) => boolean {
-  const lowerCase = value.toLowerCase()
-  if (operator === 'contains') return (text) => text.toLowerCase().includes(lowerCase)
+  if (operator === 'contains') return containing(value.toLowerCase())
   if (operator === 'is') return (text) => text === value
   if (operator === 'atLeast') return (text) => isAtLeast(text, value)
   if (operator === 'atMost') return (text) => isAtLeast(value, text)

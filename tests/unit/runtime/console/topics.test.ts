@@ -9,6 +9,7 @@ import type {
   ListedRecord,
   SearchInput,
 } from '../../../../runtime/console/model/records.ts'
+import { replayedTopics } from '../../../../runtime/console/model/replayed-topics.ts'
 import type { Reader } from '../../../../runtime/console/model/topics.ts'
 import { type Cluster, startCluster } from '../../../../runtime/index.ts'
 import { encodeRecord } from '../../../../transport/protocol/record.ts'
@@ -115,7 +116,7 @@ test('filters compare 64-bit numbers exactly, and tell null from empty', async (
   assert.equal(await found(where('value', 'atMost', '9007199254740992', 'user.id')), 'a')
   assert.equal(await found(where('value', 'isNull')), 'c')
   assert.equal(await found(where('value', 'is', '')), 'd')
-  assert.equal(await found(where('value', 'contains', 'C0FFEE')), 'e')
+  assert.equal(await found(where('value', 'contains', 'C0 FF EE')), 'e')
   assert.equal(await found(where('value', 'matches', '"id":\\d+3}')), 'b')
   assert.equal(await found(where('any', 'contains', 'shop')), 'cd')
   assert.equal(await found(where('header', 'isNotNull', '', 'source')), 'c')
@@ -274,5 +275,26 @@ test('a user with few rights gets the list, and the brokers refuse the rest', ()
     const records = [{ text: '{"value":"b"}' }]
     await assert.rejects(ask('writeRecords', { topic: 'seen', records, ...flags }), denied)
   }))
+
+test('a replay builds the partitions from the records that any node has replayed', () => {
+  const log = [
+    ['TopicRecord', {}],
+    ['PartitionRecord', { partitionId: 0, leader: 1, replicas: [1, 2], isr: [1, 2] }],
+    ['PartitionChangeRecord', { partitionId: 0, leader: -2, replicas: null, isr: [1] }],
+    ['PartitionChangeRecord', { partitionId: 0, leader: -1, replicas: null, isr: null }],
+    ['RemoveTopicRecord', {}],
+  ] as const
+  const records = log.map(([type, fields], offset) => {
+    return { offset, batch: offset, epoch: 1, timeMs: 0, topic: 'orders', type, fields }
+  })
+  function after(count: number) {
+    const ofSlowNode = records.slice(0, 2)
+    const topic = replayedTopics([...records.slice(0, count), ...ofSlowNode]).get('orders')
+    return topic?.partitions.map(({ leader, replicas, isr }) => [leader, replicas, isr])
+  }
+  assert.deepEqual(after(3), [[1, [1, 2], [1]]])
+  assert.deepEqual(after(4), [[null, [1, 2], [1]]])
+  assert.equal(after(5), undefined)
+})
 
 test.run()

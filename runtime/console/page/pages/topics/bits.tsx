@@ -41,6 +41,7 @@ export const Switch = ({ name, label }: { name: string; label: string }) => (
 export const NameFilter = ({ label }: { label: string }) => (
   <input
     type="search"
+    class="topics-name-filter"
     aria-label={label}
     placeholder={label}
     value={parameter('q')}

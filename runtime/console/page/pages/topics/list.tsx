@@ -79,7 +79,6 @@ function Totals({ rows }: { rows: Row[] }) {
 
 const Controls = () => (
   <>
-    <Switch name="internal" label="Internal topics" />
     <NameFilter label="Filter topics" />
     <Choice
       label="Order"
@@ -87,6 +86,7 @@ const Controls = () => (
       options={orders.map(([name, title]) => [name, title])}
       onChange={(order) => setQuery({ order })}
     />
+    <Switch name="internal" label="Internal topics" />
   </>
 )
 
@@ -122,7 +122,15 @@ export function TopicList() {
     </Button>
   )
   return (
-    <Page title="Topics" about="Partitions, records and readers." actions={isLive() && create}>
+    <Page
+      title="Topics"
+      about={
+        isLive()
+          ? 'The topics with their partitions, records and readers.'
+          : 'The topics at this moment. A trace holds no records.'
+      }
+      actions={isLive() && create}
+    >
       <Totals rows={all} />
       <Card
         title={

@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks'
 import { recordsIn, summaryOf, type TopicDetail, totalOf } from '../../../model/topics.ts'
 import { bytes, counted } from '../../common/format.ts'
 import { href } from '../../common/route.ts'
-import { Button, Loaded, Notice, Page, Tabs } from '../../components/parts.tsx'
+import { Button, Loaded, Notice, Page, Problem, Tabs } from '../../components/parts.tsx'
 import { Health, isLive } from './bits.tsx'
 import { Configs } from './configs.tsx'
 import { DeleteTopic } from './dialogs.tsx'
@@ -65,7 +65,12 @@ export function TopicPage({ topic, tab }: { topic: string; tab: string | undefin
       return <Partitions topic={topic} detail={known} onChange={asked.again} />
     }
     if (!isLive()) {
-      return <Notice>A trace has no records, configurations or committed offsets.</Notice>
+      return (
+        <Notice>
+          A trace holds no records, and this page shows only its partitions. Configurations and
+          groups need a live cluster.
+        </Notice>
+      )
     }
     if (current === 'configuration') return <Configs topic={topic} />
     return current === 'groups' ? (
@@ -89,7 +94,12 @@ export function TopicPage({ topic, tab }: { topic: string; tab: string | undefin
           isCurrent: name === current,
         }))}
       />
-      <Loaded asked={asked}>{content}</Loaded>
+      {/* In a replay, the last answer may be from a time when the topic still existed. */}
+      {asked.error && !isLive() ? (
+        <Problem error={asked.error} />
+      ) : (
+        <Loaded asked={asked}>{content}</Loaded>
+      )}
       {dialog === 'send' && <SendRecord topic={topic} onClose={onClose} />}
       {dialog === 'import' && <ImportRecords topic={topic} onClose={onClose} />}
       {dialog === 'delete' && (

@@ -1,0 +1,48 @@
+/** The topics of a trace, as its records of the metadata log describe them. */
+import type { LogRecord } from '../../observe/model/metadata-log.ts'
+import type { TopicDetail, TopicPartition } from './topics.ts'
+
+type PartitionFields = {
+  partitionId: number
+  leader?: number
+  replicas?: number[] | null
+  isr?: number[] | null
+}
+
+/** In a PartitionChangeRecord, this leader and lists that are null stand for no change. */
+const SAME_LEADER = -2
+const INTERNAL_TOPICS = ['__consumer_offsets', '__transaction_state', '__share_group_state']
+const unmeasured = { begin: null, stable: null, end: null, bytes: null }
+
+function changed(last: TopicPartition | undefined, fields: PartitionFields): TopicPartition {
+  const { partitionId, leader = SAME_LEADER, replicas, isr } = fields
+  const newLeader = leader < 0 ? null : leader
+  return {
+    ...unmeasured,
+    partition: partitionId,
+    leader: leader === SAME_LEADER ? (last?.leader ?? null) : newLeader,
+    replicas: replicas ?? last?.replicas ?? [],
+    isr: isr ?? last?.isr ?? [],
+  }
+}
+
+/** @param records in any order, and once for each node that has replayed them */
+export function replayedTopics(records: readonly LogRecord[]): Map<string, TopicDetail> {
+  const log = [...new Map(records.map((record) => [record.offset, record])).values()]
+  const topics = new Map<string, TopicDetail>()
+  for (const { type, topic, fields } of log.sort((a, b) => a.offset - b.offset)) {
+    if (topic === undefined) continue
+    if (type === 'RemoveTopicRecord') topics.delete(topic)
+    if (type === 'TopicRecord') {
+      topics.set(topic, { isInternal: INTERNAL_TOPICS.includes(topic), partitions: [] })
+    }
+    const partitions = topics.get(topic)?.partitions
+    if (partitions && (type === 'PartitionRecord' || type === 'PartitionChangeRecord')) {
+      const change = fields as PartitionFields
+      // A damaged trace must not leave holes in the list.
+      const at = Math.min(change.partitionId, partitions.length)
+      partitions[at] = changed(partitions[at], change)
+    }
+  }
+  return topics
+}
