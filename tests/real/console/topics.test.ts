@@ -120,7 +120,15 @@ test('a topic is created, filled from a file, paged, exported, configured and de
   await page.reload()
   await page.getByText('100 records from 100 of 1,100 offsets').waitFor()
   await cluster.produce('imported', [{ key: 'late', value: Buffer.of(0, 255) }])
-  await press(page, 'Load older records')
+  // The next slice gets no answer, so the search runs until it is cancelled.
+  await page.route('**/api/searchRecords', () => {})
+  await Promise.all([
+    page.waitForRequest('**/api/searchRecords'),
+    press(page, 'Load older records'),
+  ])
+  await press(page, 'Cancel')
+  await page.unrouteAll()
+  await press(page, 'Continue')
   await page.getByText('200 records from 200 of 1,100 offsets').waitFor()
   await press(page, 'Resume')
   await row(page, /late.*00 ff/).waitFor()
