@@ -44,6 +44,8 @@ export type ReplicaCharts = {
   send: SendToReplica
   /** Stops the timers. The row accepts no more events. */
   stop(partition: Partition): void
+  /** Stops a replica that leaves this broker. Listeners learn of that even if the row sleeps. */
+  remove(partition: Partition): void
 }
 
 export function hostReplicaCharts(ports: Ports): ReplicaCharts {
@@ -84,15 +86,14 @@ export function hostReplicaCharts(ports: Ports): ReplicaCharts {
   })
 
   ports.transitions?.census.offer('replica', function* () {
-    for (const { topic, partition, value } of ports.rows())
-      yield { entity: { topic, partition }, state: value }
+    for (const row of ports.rows()) yield { entity: entityOf(row), state: row.value }
   })
 
   function wake(partition: Partition) {
     const { value, context } = partition
     const actor = charts.wake({
       id: `replica ${partition.topic}-${partition.partition}`,
-      entity: { topic: partition.topic, partition: partition.partition },
+      entity: entityOf(partition),
       input: context,
       snapshot: replica.resolveState({ value, context }),
       onSnapshot() {
@@ -122,6 +123,12 @@ export function hostReplicaCharts(ports: Ports): ReplicaCharts {
     partition.actor = undefined
   }
 
+  function stop(partition: Partition) {
+    partition.removed = true
+    partition.actor?.stop()
+    partition.actor = undefined
+  }
+
   return {
     send(partition, event) {
       if (partition.removed) return
@@ -131,13 +138,24 @@ export function hostReplicaCharts(ports: Ports): ReplicaCharts {
       settle(partition)
       if (--partition.depth === 0) putAway(partition)
     },
-    stop(partition) {
-      partition.removed = true
-      partition.actor?.stop()
-      partition.actor = undefined
+    stop,
+    remove(partition) {
+      const { actor, value } = partition
+      if (actor === undefined && ports.transitions?.hasListeners) {
+        const end = { event: { type: 'xstate.stop' }, status: 'stopped' } as const
+        ports.transitions.report(replica, {
+          entity: entityOf(partition),
+          from: value,
+          to: value,
+          ...end,
+        })
+      }
+      stop(partition)
     },
   }
 }
+
+const entityOf = ({ topic, partition }: Partition) => ({ topic, partition })
 
 function roleOf(snapshot: { hasTag(tag: 'leader' | 'follower' | 'offline'): boolean }): Role {
   if (snapshot.hasTag('leader')) return 'leader'

@@ -94,7 +94,7 @@ export function createHosting(ports: Ports) {
     if (row === undefined) return
     following.stop(row)
     leading.endLeading(row)
-    charts.stop(row)
+    charts.remove(row)
     table.delete(of)
     wakeAllFetches(row)
     directoryAssignments.forget(row)

@@ -34,7 +34,7 @@ const REGIONS_PX = 820
 
 const frames = {
   chart: { width: 1100, height: 860 },
-  inside: { width: 540, height: 290 },
+  inside: { width: 620, height: 250 },
   compact: { width: 280, height: 420 },
 }
 

@@ -34,6 +34,7 @@ const usual: Traits = { run: 'short', needs: 'core', seconds: 1, node24: 'no', i
 export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/charts/every-chart.test.ts': { isBundled: false },
   'tests/charts/page.test.ts': { isBundled: false },
+  'tests/charts/drawings.test.ts': { isBundled: false },
   'tests/charts/stately.test.ts': { isBundled: false },
   'tests/charts/silence.test.ts': { isBundled: false },
 

@@ -134,7 +134,7 @@ export type EventQuery<Kind extends EventKind = EventKind> = {
 export const EVENTS_MAX = 5_000
 
 /** Two values of one chart that share an outer state have the same regions inside it. */
-function isSameState(a: StateValue | null | undefined, b: StateValue | undefined): boolean {
+export function isSameState(a: StateValue | null | undefined, b: StateValue | undefined): boolean {
   if (typeof a !== 'object' || typeof b !== 'object' || a === null) return a === b
   for (const name in a) if (!isSameState(a[name], b[name])) return false
   return true

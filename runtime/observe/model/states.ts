@@ -2,7 +2,7 @@
  * The present states of a chart's entities at one node. A node and a replay collect them in the same
  * way. A state is given as a key: the paths of its innermost states, with spaces between them.
  */
-import type { Entity, StateValue } from './events.ts'
+import { type Entity, isSameState, type StateValue } from './events.ts'
 
 export type StateQuery = {
   chart: string
@@ -51,14 +51,20 @@ export function keyOf(value: StateValue | null | undefined, outer = ''): string 
   return key || outer.slice(0, -1)
 }
 
+export const leavesOf = (key: string): string[] => (key === '' ? [] : key.split(' '))
+
+export const isActive = (path: string, leaves: readonly string[]): boolean =>
+  path === '' || leaves.some((leaf) => leaf === path || leaf.startsWith(`${path}.`))
+
 function createCounter() {
   const counts: StateCount[] = []
-  const places = new Map<string, number>()
+  const values: StateValue[] = []
   /** @returns the place of the state in `counts` */
-  function count(state: string): number {
-    const place = places.get(state) ?? counts.length
-    if (place === counts.length) places.set(state, place)
-    counts[place] ??= { state, count: 0 }
+  function count(value: StateValue): number {
+    // A chart has few states, so comparing is faster than making a key for each entity.
+    const known = values.findIndex((other) => isSameState(other, value))
+    const place = known >= 0 ? known : values.push(value) - 1
+    counts[place] ??= { state: keyOf(value), count: 0 }
     counts[place].count++
     return place
   }
@@ -77,8 +83,7 @@ export function collectStates(query: StateQuery): Collector<StateList> {
     add(entity, value) {
       if (fields.some(([name, field]) => entity[name] !== field)) return
       if (search !== '' && !Object.values(entity).some(hasText)) return
-      const state = keyOf(value)
-      count(state)
+      const { state = '' } = counts[count(value)] ?? {}
       if (query.state !== undefined && state !== query.state) return
       if (listed++ < skip || rows.length === ROWS_MAX || letters > LETTERS_MAX) return
       rows.push({ entity, state })
@@ -98,7 +103,7 @@ export function collectReplicas(search: string): Collector<ReplicaMap> {
     add(entity, value) {
       const [topic, partition] = [String(entity['topic']), Number(entity['partition'])]
       if (wanted !== '' && !topic.toLowerCase().includes(wanted)) return
-      const letter = String.fromCharCode(FIRST_LETTER + count(keyOf(value)))
+      const letter = String.fromCharCode(FIRST_LETTER + count(value))
       const cells = topics.get(topic) ?? []
       const more =
         (cells.length === 0 ? topic.length : 0) + Math.max(0, partition + 1 - cells.length)

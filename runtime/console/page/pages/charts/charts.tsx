@@ -1,5 +1,7 @@
 /** The page Charts: each chart of `machines/`, with the states that it is in at the nodes. */
+import { useEffect, useRef } from 'preact/hooks'
 import type { Entity } from '../../../../observe/model/events.ts'
+import { isActive, leavesOf } from '../../../../observe/model/states.ts'
 import type { Drawing } from '../../../model/drawing.ts'
 import { time } from '../../common/format.ts'
 import { href, route } from '../../common/route.ts'
@@ -10,7 +12,7 @@ import { currentFilter, sumOf } from './filter.tsx'
 import { HeatMap } from './heat-map.tsx'
 import { SideBySide } from './side-by-side.tsx'
 import { CopyForStately } from './stately.tsx'
-import { entityName, isActive, isSameEntity, leavesOf } from './states.ts'
+import { entityName, isSameEntity } from './states.ts'
 import { lastStory, stepsOf } from './trail.ts'
 import { inWords, Stepper, Transitions } from './transitions.tsx'
 import { useChart } from './use-chart.ts'
@@ -26,23 +28,36 @@ export function ChartsPage() {
       about="Each role in Samsa is a statechart. These are the running ones."
       actions={drawing && <CopyForStately key={drawing.id} drawing={drawing} />}
     >
-      <nav class="charts-choice" aria-label="Charts">
-        {drawings.map(({ id, name }) => (
-          <a
-            key={id}
-            href={href(['charts', id])}
-            aria-current={id === drawing?.id ? 'page' : undefined}
-          >
-            {name}
-          </a>
-        ))}
-      </nav>
+      <Choice current={drawing} />
       {drawing ? (
         <Chart key={drawing.id} drawing={drawing} />
       ) : (
         <Empty>There is no chart {wanted}. Choose one above.</Empty>
       )}
     </Page>
+  )
+}
+
+function Choice({ current }: { current: Drawing | undefined }) {
+  const nav = useRef<HTMLElement>(null)
+  // On a phone, the links scroll sideways.
+  useEffect(() => {
+    nav.current
+      ?.querySelector('[aria-current]')
+      ?.scrollIntoView({ block: 'nearest', inline: 'center' })
+  }, [current])
+  return (
+    <nav ref={nav} class="charts-choice" aria-label="Charts">
+      {drawings.map(({ id, name }) => (
+        <a
+          key={id}
+          href={href(['charts', id])}
+          aria-current={id === current?.id ? 'page' : undefined}
+        >
+          {name}
+        </a>
+      ))}
+    </nav>
   )
 }
 
@@ -58,14 +73,11 @@ function Chart({ drawing }: { drawing: Drawing }) {
     })
   const select = (node: number | undefined, fields: Entity) =>
     location.assign(addressOf({ node, ...fields }))
-  const isSideBySide =
-    isOnce ||
-    (hasEntity && members.length > 1 && members.every((each) => isSameEntity(each.entity, entity)))
+  const isExact = hasEntity && members.every((each) => isSameEntity(each.entity, entity))
+  const isSideBySide = isOnce || (isExact && members.length > 1)
   const story = shown ? [shown] : lastStory(focused?.changes ?? [])
   const countOf = (path: string) =>
     sumOf(totals.filter(({ state }) => isActive(path, leavesOf(state))))
-  const subject =
-    focused && `${entityName(focused.entity)} at node ${focused.node}`.replace(/^ at n/, 'N')
   const stepper = <Stepper {...stepping} />
   return (
     <>
@@ -90,13 +102,12 @@ function Chart({ drawing }: { drawing: Drawing }) {
         drawing={drawing}
         hint={
           <>
-            {subject ??
-              (hasEntity
-                ? `The chart does not run for ${entityName(entity)}`
-                : 'The numbers count the entities in each state')}
-            {focused?.state === '' && ', where the chart no longer runs'}
-            {shown && `, at ${time(shown.timeMs)}`}.{' '}
-            {hasEntity && <a href={addressOf({})}>Show all</a>}
+            {subjectOf(chart)}{' '}
+            {hasEntity && (
+              <a class="button small" href={addressOf({})}>
+                Show all
+              </a>
+            )}
           </>
         }
         state={focused?.state ?? ''}
@@ -106,10 +117,23 @@ function Chart({ drawing }: { drawing: Drawing }) {
       />
       <Transitions
         {...stepping}
-        showsEntity={!isOnce}
+        showsEntity={!isOnce && !isExact}
         showsAll={chart.showsAll}
         onShowAll={chart.setShowsAll}
       />
     </>
   )
+}
+
+/** Tells whose state the large picture shows. */
+function subjectOf({ focused, shown, hasEntity, entity }: ReturnType<typeof useChart>): string {
+  if (focused === undefined) {
+    return hasEntity
+      ? `The chart does not run for ${entityName(entity)}.`
+      : 'A number tells how many are in that state.'
+  }
+  const name = entityName(focused.entity)
+  const place = name === '' ? `At node ${focused.node}` : `${name} at node ${focused.node}`
+  if (shown !== undefined) return `${place}, at ${time(shown.timeMs)}.`
+  return focused.state === '' ? `${place}, where the chart no longer runs.` : `${place}.`
 }

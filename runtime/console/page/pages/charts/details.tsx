@@ -55,11 +55,14 @@ function OfState({ drawing, state }: { drawing: Drawing; state: ChartState }) {
   )
 }
 
+/** The space lets a line break before the parameters. */
+const listed = (actions: string[]): string => actions.join(', ').replaceAll('(', ' (')
+
 const Actions = ({ title, names }: { title: string; names: string[] }) =>
   names.length === 0 ? null : (
     <div>
       <h3>{title}</h3>
-      <code>{names.join(', ')}</code>
+      <code>{listed(names)}</code>
     </div>
   )
 
@@ -80,7 +83,7 @@ const Transitions = ({ title, list, showsSource }: ListProps) =>
             {target !== undefined && (
               <span>{target === source ? '↻ enters it again' : `→ ${spelled(target)}`}</span>
             )}
-            {actions.length > 0 && <code class="muted">do {actions.join(', ')}</code>}
+            {actions.length > 0 && <code class="muted">do {listed(actions)}</code>}
             {target === undefined && actions.length === 0 && !description && (
               <span class="muted">is ignored</span>
             )}

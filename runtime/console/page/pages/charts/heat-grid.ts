@@ -71,15 +71,13 @@ function gridWith(cell: number, columns: Column[], nodes: number, width: number)
   let [x, y, labelEnd] = [left, top, 0]
   for (const [index, column] of columns.entries()) {
     const isFirst = column.topic !== columns[index - 1]?.topic
-    const labelPx =
-      hasLabels && isFirst ? Math.min(column.topic.length, LABEL_LETTERS_MAX) * LETTER_PX : 0
+    const text = hasLabels ? shortened(column.topic) : ''
+    const labelPx = text.length * LETTER_PX
     if (isFirst && index > 0) x = Math.max(x, labelEnd) + (hasLabels ? cell : 2)
-    if (index > 0 && x + Math.max(cell, labelPx) > width)
-      [x, y, labelEnd] = [left, y + top + (nodes + 1) * cell, 0]
+    if (index > 0 && x + Math.max(cell, isFirst ? labelPx : 0) > width)
+      [x, y] = [left, y + top + (nodes + 1) * cell]
     if (y > HEIGHT_MAX_PX) break
-    if (labelPx > 0) {
-      const isLong = column.topic.length > LABEL_LETTERS_MAX
-      const text = isLong ? `${column.topic.slice(0, LABEL_LETTERS_MAX - 1)}…` : column.topic
+    if (hasLabels && (isFirst || x === left)) {
       grid.labels.push({ text, x, y: y - LABEL_PX / 2 })
       labelEnd = x + labelPx
     }
@@ -89,6 +87,9 @@ function gridWith(cell: number, columns: Column[], nodes: number, width: number)
   }
   return grid
 }
+
+const shortened = (topic: string): string =>
+  topic.length > LABEL_LETTERS_MAX ? `${topic.slice(0, LABEL_LETTERS_MAX - 1)}…` : topic
 
 export const columnAt = (
   { columns, cell }: Grid,

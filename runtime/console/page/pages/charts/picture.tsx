@@ -1,4 +1,6 @@
 /** Draws the picture of a chart as SVG, with the active states lit and the last arrows as a fading trail. */
+
+import { isActive, leavesOf } from '../../../../observe/model/states.ts'
 import {
   type Arrow,
   type Box,
@@ -8,7 +10,7 @@ import {
   type Point,
 } from '../../../model/drawing.ts'
 import { compact } from '../../common/format.ts'
-import { isActive, lastName, leavesOf, toneOf } from './states.ts'
+import { lastName, toneOf } from './states.ts'
 import type { Step } from './trail.ts'
 
 /** A state by its path, or the transitions of an arrow. */

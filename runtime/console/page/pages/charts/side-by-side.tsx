@@ -1,6 +1,6 @@
 /** The same chart at several nodes, each with the way that it took last. */
 import type { ComponentChildren } from 'preact'
-import { keyOf } from '../../../../observe/model/states.ts'
+import { isActive, keyOf, leavesOf } from '../../../../observe/model/states.ts'
 import type { Drawing } from '../../../model/drawing.ts'
 import { duration, time } from '../../common/format.ts'
 import { setQuery } from '../../common/route.ts'
@@ -8,7 +8,7 @@ import { status } from '../../common/source.ts'
 import { Badge, Card } from '../../components/parts.tsx'
 import type { Member } from './members.ts'
 import { ChartPicture } from './picture.tsx'
-import { isActive, lastName, leavesOf, nameOf, toneOf } from './states.ts'
+import { lastName, nameOf, toneOf } from './states.ts'
 import { lastStory, stepsOf } from './trail.ts'
 
 type Props = {
@@ -24,7 +24,7 @@ type Props = {
 
 export const SideBySide = ({ drawing, members, focused, isPast, ...card }: Props) => (
   <Card {...card}>
-    <div class="charts-members">
+    <div class="charts-members" style={{ '--picture': `${drawing.compact.width}px` }}>
       {members.map((member) => (
         <MemberCard
           key={member.node}
@@ -56,7 +56,7 @@ function MemberCard({ drawing, member, isFocused, isPast }: MemberProps) {
     .filter((path, index, all) => path !== all[index - 1])
     .map((path = '') => lastName(path))
   const [first, last] = [story[0], story.at(-1)]
-  const { epoch, isr } = changes.at(-1)?.context ?? {}
+  const { epoch, isr } = last?.context ?? {}
   return (
     <section
       class={`charts-member tone-${toneOf(state)} ${state === '' ? 'ended' : ''}`}

@@ -1,11 +1,7 @@
-/** The names and colours of states. A key lists the paths of the innermost states that are active. */
+/** The names and colours of states. They are given by their keys (`observe/model/states.ts`). */
 import type { Entity } from '../../../../observe/model/events.ts'
+import { leavesOf } from '../../../../observe/model/states.ts'
 import type { Tone } from '../../components/parts.tsx'
-
-export const leavesOf = (key: string): string[] => (key === '' ? [] : key.split(' '))
-
-export const isActive = (path: string, leaves: readonly string[]): boolean =>
-  path === '' || leaves.some((leaf) => leaf === path || leaf.startsWith(`${path}.`))
 
 export const lastName = (path: string): string => path.slice(path.lastIndexOf('.') + 1)
 

@@ -3,9 +3,8 @@
  * after it, while the chart may have passed other states without an event.
  */
 import type { EventOf } from '../../../../observe/model/events.ts'
-import { keyOf } from '../../../../observe/model/states.ts'
+import { isActive, keyOf, leavesOf } from '../../../../observe/model/states.ts'
 import { type Drawing, eventName } from '../../../model/drawing.ts'
-import { isActive, leavesOf } from './states.ts'
 
 export type Change = EventOf<'transition'>
 

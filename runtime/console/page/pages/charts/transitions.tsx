@@ -1,6 +1,5 @@
 /** The last transitions as a table, and the buttons that step through them. */
 import { useEffect, useState } from 'preact/hooks'
-import { changesState } from '../../../../observe/model/events.ts'
 import { keyOf } from '../../../../observe/model/states.ts'
 import { eventName } from '../../../model/drawing.ts'
 import { time } from '../../common/format.ts'
@@ -51,26 +50,19 @@ export const inWords = ({ timeMs, node, event }: Change): string =>
 
 const idOf = ({ node, seq }: Change): string => `${node} ${seq}`
 
-function Outcome({ change }: { change: Change }) {
+function After({ change }: { change: Change }) {
   const [from, to] = [keyOf(change.from), keyOf(change.to)]
-  if (!changesState(change)) return <span class="muted">stays in {nameOf(to)}</span>
-  return (
-    <>
-      <span class="muted">{nameOf(from, to) || 'begins'} → </span>
-      {from !== to && <Badge tone={toneOf(to)}>{nameOf(to, from)}</Badge>}{' '}
-      {change.status && (
-        <Badge tone={change.status === 'error' ? 'bad' : 'neutral'}>{change.status}</Badge>
-      )}
-    </>
-  )
+  const { status } = change
+  if (from !== to) return <Badge tone={toneOf(to)}>{nameOf(to, from)}</Badge>
+  if (status === undefined) return <span class="muted">the same</span>
+  return <Badge tone={status === 'error' ? 'bad' : 'neutral'}>{status}</Badge>
 }
 
-function factsOf({ context = {} }: Change): string {
-  const facts = Object.entries(context).filter(([, value]) => value !== null)
-  return facts
-    .map(([name, value]) => `${name} ${Array.isArray(value) ? `[${value}]` : value}`)
-    .join(' · ')
-}
+/** The other fields of the context are shown with the event. */
+const FACTS = ['epoch', 'leaderId', 'brokerEpoch', 'generationId', 'leaderEpoch', 'isr']
+
+const factsOf = ({ context = {} }: Change): string =>
+  FACTS.flatMap((name) => (name in context ? `${name} ${context[name]}` : [])).join(' · ')
 
 type Props = Stepping & {
   showsEntity: boolean
@@ -85,7 +77,11 @@ export function Transitions({ events, held, onHold, showsEntity, showsAll, onSho
     { title: 'Node', cell: ({ node }) => node },
     ...(showsEntity ? [{ title: 'Entity', cell: ({ entity }: Change) => entityName(entity) }] : []),
     { title: 'Event', cell: ({ event }) => <code>{eventName(event.type)}</code> },
-    { title: 'Transition', cell: (change) => <Outcome change={change} /> },
+    {
+      title: 'From',
+      cell: ({ from, to }) => <span class="muted">{nameOf(keyOf(from), keyOf(to))}</span>,
+    },
+    { title: 'To', cell: (change) => <After change={change} /> },
   ]
   if (events.some(({ context }) => context))
     columns.push({
@@ -119,7 +115,7 @@ export function Transitions({ events, held, onHold, showsEntity, showsAll, onSho
       />
       {selected && (
         <div class="card-body">
-          <Fields label="The event" fields={selected.event} />
+          <Fields label="The event" fields={{ event: selected.event, context: selected.context }} />
         </div>
       )}
     </Card>

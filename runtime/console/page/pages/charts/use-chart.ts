@@ -4,7 +4,7 @@ import type { Entity } from '../../../../observe/model/events.ts'
 import { route } from '../../common/route.ts'
 import { useCall, useEvents } from '../../common/use-call.ts'
 import { currentSkip } from './entities.tsx'
-import { currentFilter, totalsOf } from './filter.tsx'
+import { currentFilter, sumOf, totalsOf } from './filter.tsx'
 import { type Held, membersOf, rowsOf } from './members.ts'
 import { isSameEntity } from './states.ts'
 
@@ -13,6 +13,7 @@ const TRANSITIONS_MAX = 200
 const AT_ONCE = { everyMs: 0 }
 /** These answers take a walk over all entities. A status arrives about once a second. */
 const EACH_SECOND = { everyMs: 800 }
+const MANY = { entities: 5_000, everyMs: 1_800 }
 
 const OWN_PARAMETERS = ['node', 'search', 'state', 'skip']
 const NUMBER_FIELDS = /^(partition|nodeId|brokerId|firstOffset|lastOffset)$/
@@ -43,15 +44,19 @@ export function useChart(chart: string) {
   const filter = currentFilter()
   const isReplica = chart === 'replica'
 
+  const total = useRef(0)
   const pace = isOnce.current ? AT_ONCE : EACH_SECOND
+  const paceOfAll = total.current > MANY.entities ? { everyMs: MANY.everyMs } : pace
   const listed = useCall(
     'chartStates',
     isReplica ? null : { chart, ...filter, skip: currentSkip() },
-    pace,
+    paceOfAll,
   )
-  const mapped = useCall('replicaMap', isReplica ? { search: filter.search } : null, EACH_SECOND)
+  const mapped = useCall('replicaMap', isReplica ? { search: filter.search } : null, paceOfAll)
   const chosen = useCall('chartStates', hasEntity ? { chart, entity } : null, EACH_SECOND)
   const [lists, maps] = [useLatest(listed.answer), useLatest(mapped.answer)]
+  const totals = totalsOf(maps ?? lists ?? [])
+  total.current = sumOf(totals)
   const listedRows = rowsOf(lists ?? [])
   isOnce.current ||= listedRows.some((row) => isSameEntity(row.entity, {}))
 
@@ -77,7 +82,7 @@ export function useChart(chart: string) {
   return {
     ...{ entity, hasEntity, lists, maps, members, focused, shown, showsAll, setShowsAll },
     isOnce: isOnce.current,
-    totals: totalsOf(maps ?? lists ?? []),
+    totals,
     error: listed.error ?? mapped.error ?? chosen.error ?? changes.error,
     stepping: {
       held,
