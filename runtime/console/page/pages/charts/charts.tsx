@@ -126,7 +126,9 @@ function Chart({ drawing }: { drawing: Drawing }) {
 }
 
 /** Tells whose state the large picture shows. */
-function subjectOf({ focused, shown, hasEntity, entity }: ReturnType<typeof useChart>): string {
+function subjectOf(chart: ReturnType<typeof useChart>): string {
+  const { focused, shown, hasEntity, entity, isLoading } = chart
+  if (isLoading) return 'Loading…'
   if (focused === undefined) {
     return hasEntity
       ? `The chart does not run for ${entityName(entity)}.`

@@ -1,5 +1,5 @@
 /** Joins the present states of some entities with their recorded changes. */
-import { changesState, type Entity } from '../../../../observe/model/events.ts'
+import { changesState, type Entity, type EventOf } from '../../../../observe/model/events.ts'
 import { keyOf, type StateList } from '../../../../observe/model/states.ts'
 import type { OfNode } from '../../../model/charts.ts'
 import { isSameEntity } from './states.ts'
@@ -20,19 +20,33 @@ const concerns = (a: Omit<Row, 'state'>) => (b: Omit<Row, 'state'>) =>
   a.node === b.node && isSameEntity(a.entity, b.entity)
 
 /** An entity that has ended stays a member as long as its changes are known. */
-export function membersOf(rows: Row[], changes: Change[], held: Held | undefined): Member[] {
+export function membersOf(rows: Row[], changes: Change[]): Member[] {
   const all = [...rows]
-  for (const { node, entity } of held?.events ?? changes)
+  for (const { node, entity } of changes)
     if (!all.some(concerns({ node, entity }))) all.push({ node, entity, state: '' })
   return all
-    .map((row) => (held ? asHeld(row, held) : { ...row, changes: changes.filter(concerns(row)) }))
+    .map((row) => ({ ...row, changes: changes.filter(concerns(row)) }))
     .sort((a, b) => a.node - b.node)
 }
 
-function asHeld(row: Row, { events, index }: Held): Member {
-  const before = events.slice(0, index + 1).filter(concerns(row))
-  const next = events.slice(index + 1).find(concerns(row))
-  const last = before.at(-1)
-  const state = last ? keyOf(last.to) : next ? keyOf(next.from) : row.state
-  return { ...row, state, changes: before.filter(changesState) }
+/** The members as they were after the held transition. A kill ends a chart without a transition. */
+export function membersAt(
+  rows: Row[],
+  { events, index }: Held,
+  marks: EventOf<'mark'>[],
+): Member[] {
+  const past = new Set(events.slice(0, index + 1))
+  const shownMs = events[index]?.timeMs ?? 0
+  return membersOf(rows, events).map((member) => {
+    const before = member.changes.filter((change) => past.has(change))
+    const [last, next] = [before.at(-1), member.changes[before.length]]
+    const hasEnded =
+      last?.status === 'stopped' ||
+      marks.some(
+        ({ what, node, seq, timeMs }) =>
+          what === 'kill' && node === last?.node && seq > last.seq && timeMs < shownMs,
+      )
+    const state = last ? keyOf(last.to) : next ? keyOf(next.from) : member.state
+    return { ...member, state: hasEnded ? '' : state, changes: before.filter(changesState) }
+  })
 }

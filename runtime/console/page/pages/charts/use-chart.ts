@@ -5,7 +5,7 @@ import { route } from '../../common/route.ts'
 import { useCall, useEvents } from '../../common/use-call.ts'
 import { currentSkip } from './entities.tsx'
 import { currentFilter, sumOf, totalsOf } from './filter.tsx'
-import { type Held, membersOf, rowsOf } from './members.ts'
+import { type Held, type Member, membersAt, membersOf, rowsOf } from './members.ts'
 import { isSameEntity } from './states.ts'
 
 const TRANSITIONS_MAX = 200
@@ -13,6 +13,7 @@ const TRANSITIONS_MAX = 200
 const AT_ONCE = { everyMs: 0 }
 /** These answers take a walk over all entities. A status arrives about once a second. */
 const EACH_SECOND = { everyMs: 800 }
+/** With many entities, every second status is enough. */
 const MANY = { entities: 5_000, everyMs: 1_800 }
 
 const OWN_PARAMETERS = ['node', 'search', 'state', 'skip']
@@ -35,6 +36,13 @@ function useLatest<T>(answer: T | undefined): T | undefined {
   latest.current = answer ?? latest.current
   return latest.current
 }
+
+/** Unless the address names a node, the large picture follows the leader. */
+const focusOf = (members: Member[], wanted: string | null): Member | undefined =>
+  members.find(({ node }) => String(node) === wanted) ??
+  members.find(({ state }) => /^(leader|active)\b/.test(state)) ??
+  members.find(({ state }) => state !== '') ??
+  members[0]
 
 export function useChart(chart: string) {
   const { query } = route.value
@@ -71,17 +79,18 @@ export function useChart(chart: string) {
   const held = holding?.subject === subject ? holding.held : undefined
   const shown = held?.events[held.index]
   const rows = hasEntity ? rowsOf(chosen.answer ?? []) : isOnce.current ? listedRows : []
-  const members =
-    hasEntity || isOnce.current || held ? membersOf(rows, changes.answer ?? [], held) : []
+  const marks = useEvents(held ? { kinds: ['mark'], limit: TRANSITIONS_MAX } : null)
+  const hasMembers = hasEntity ? chosen.answer !== undefined : isOnce.current
+  const members = held
+    ? membersAt(rows, held, marks.answer ?? [])
+    : membersOf(rows, (hasMembers && changes.answer) || [])
   const focused = shown
     ? members.find((each) => each.node === shown.node && isSameEntity(each.entity, shown.entity))
-    : (members.find(({ node }) => String(node) === query.get('node')) ??
-      members.find(({ state }) => /^(leader|active)\b/.test(state)) ??
-      members.find(({ state }) => state !== '') ??
-      members[0])
+    : focusOf(members, query.get('node'))
   return {
     ...{ entity, hasEntity, lists, maps, members, focused, shown, showsAll, setShowsAll },
     isOnce: isOnce.current,
+    isLoading: hasEntity && !hasMembers,
     totals,
     error: listed.error ?? mapped.error ?? chosen.error ?? changes.error,
     stepping: {
