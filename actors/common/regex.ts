@@ -51,3 +51,10 @@ function compile(source: string, invalid: (why: unknown) => never) {
     return invalid(error instanceof library.RE2JSSyntaxException ? error.getDescription() : error)
   }
 }
+
+/** RE2 cannot look ahead, as `/^(?!admin)/` does. So few choices are quick in JavaScript, too. */
+export function isSimple(source: string): boolean {
+  const signs = source.replace(/\\.|\(\?/g, '_')
+  const count = (sign: RegExp) => signs.match(sign)?.length ?? 0
+  return count(/\)[*+{]/g) === 0 && count(/[*+{]/g) <= 2 && count(/[|?]/g) <= 8
+}

@@ -2,7 +2,7 @@
  * JSON has no patterns, so a text between slashes stands for one. JavaScript may need years to match
  * `/^(\w+-?)+$/`, and all brokers would wait. RE2 needs linear time, so it does the matching.
  */
-import { compileRegex, type Regex } from '../../../actors/common/regex.ts'
+import { compileRegex, isSimple, type Regex } from '../../../actors/common/regex.ts'
 import { KafkaError } from '../../../transport/protocol/errors.ts'
 import { UserError } from '../../system/user-error.ts'
 
@@ -18,13 +18,6 @@ function matchedBy(regex: Regex, pattern: RegExp): RegExp {
     return fits ? 0 : -1
   }
   return Object.assign(pattern, { [Symbol.search]: search })
-}
-
-/** RE2 cannot look ahead, as `/^(?!admin)/` does. So few choices are quick in JavaScript, too. */
-function isSimple(source: string): boolean {
-  const signs = source.replace(/\\.|\(\?/g, '_')
-  const count = (sign: RegExp) => signs.match(sign)?.length ?? 0
-  return count(/\)[*+{]/g) === 0 && count(/[*+{]/g) <= 2 && count(/[|?]/g) <= 8
 }
 
 /** @throws UserError */

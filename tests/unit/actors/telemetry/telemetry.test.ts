@@ -1,6 +1,7 @@
 /** The rules of KIP-714 at one broker, under a clock that the test moves. */
 import assert from 'node:assert/strict'
 import { test } from 'uvu'
+import { clientPatternOf } from '../../../../actors/config/client-pattern.ts'
 import type { LayeredConfig } from '../../../../actors/config/config.ts'
 import { validateClientMetrics } from '../../../../actors/config/group-config.ts'
 import type { MetadataImage, MetadataListener } from '../../../../actors/metadata/image.ts'
@@ -69,7 +70,7 @@ test('a client gets the metrics of all matching subscriptions, and their shortes
     },
     debug: { metrics: '*', match: 'client_id=app-2,client_source_address=10\\.0\\.0\\.7' },
     java: { metrics: 'j', match: 'client_software_name=apache-kafka-java' },
-    ofKafka: { metrics: 'k', match: 'client_id=(?!x).*' },
+    ofKafka: { metrics: 'k', match: 'client_id=(?!x)(.+)+' },
   })
   const wanted = (clientId: string | null) => {
     const { metrics, intervalMs } = connect(clientId)
@@ -81,10 +82,14 @@ test('a client gets the metrics of all matching subscriptions, and their shortes
   assert.deepEqual(wanted(null), ['', 300_000])
 })
 
-test('a pattern that RE2 cannot compile is refused', () => {
+test('a pattern may look ahead as in Kafka, unless it could take too long', () => {
   const setting = (match: string) => () => validateClientMetrics(new Map([['match', match]]))
   assert.doesNotThrow(setting('client_id=(?i)app-.*'))
-  assert.throws(setting('client_id=(?!x).*'), /Illegal client matching pattern.*RE2/)
+  assert.doesNotThrow(setting('client_id=(?!x).*'))
+  const { regex } = clientPatternOf('client_id=(?!internal).*')!
+  assert.deepEqual(['app', 'internal-1'].map(regex.matches), [true, false])
+  assert.throws(setting('client_id=(?!x)(a+)+'), /Illegal client matching pattern.*RE2/)
+  assert.throws(setting('client_id=a)|(b'), /Illegal client matching pattern/)
 })
 
 test('a client may push at once, and then once in each interval', () => {
