@@ -4,6 +4,7 @@
  */
 import pc from 'picocolors'
 import { nodeConfigOf } from '../config/node-file.ts'
+import type { NodeParts } from '../observe/common/parts.ts'
 import { checkFormatted } from '../storage/format/check-formatted.ts'
 import { formatOnce } from '../storage/format/first-start.ts'
 import { type LogLevel, streamLogger } from '../system/logging.ts'
@@ -34,12 +35,17 @@ export async function node(file: string, options: NodeOptions): Promise<void> {
   for (const warning of config.warnings) log.warn({}, warning)
   checkFormatted(config)
   const { startNode } = await import('../node/node.ts')
-  const running = await startNode({
-    node: config,
-    link: 'nats',
-    log,
-    onTransition: await inspected(options),
+  const hasConsole = config.config.list('console.listeners').length > 0
+  const { openNodeConsole } = hasConsole ? await import('./node-console.ts') : {}
+  let observe: (parts: NodeParts) => void = () => {}
+  const consoleUrls = new Promise<string[]>((resolve) => {
+    observe = (parts) => resolve(openNodeConsole?.(parts, log) ?? [])
   })
+  const onTransition = await inspected(options)
+  const [running, urls] = await Promise.all([
+    startNode({ node: config, link: 'nats', log, onTransition, observe }),
+    consoleUrls,
+  ])
   const stopped = untilStopped({
     stop: () => running.stop(),
     failed: running.failed,
@@ -47,6 +53,7 @@ export async function node(file: string, options: NodeOptions): Promise<void> {
   })
   const ready = running.ready().then(() => {
     const where = running.listeners.map(({ name, host, port }) => `${name}://${host}:${port}`)
+    if (urls.length > 0) where.push(`console=${urls.join()}`)
     console.log(`ready  node=${running.nodeId} pid=${process.pid} ${where.join(' ')}`.trimEnd())
   })
   ready.catch(() => {

@@ -128,7 +128,7 @@ clusterCommand(program.command('start'), KAFKA_PORT)
   )
   .option(
     '--console <port>',
-    'serve the console and the metrics on this port, or on host:port; default: 9404, or a free port',
+    'serve the console and the metrics on this port, or on host:port; default: 9404, but a free port with --port',
   )
   .option('--no-console', 'serve no console and no metrics')
   .option(

@@ -23,10 +23,10 @@ function progressPrinter(json: boolean) {
 /** Strimzi's pods serve their metrics on this port, and applications rarely want it. */
 const CONSOLE_PORT = 9404
 
-/** A cluster on free ports runs beside others, so its console takes a free port too. */
+/** A cluster with ports of its own may run beside others, so its console takes a free port. */
 function consoleAt({ console: at, port, control }: ClusterArguments): string | false {
   const isControlPort = control?.split(':').at(-1) === String(CONSOLE_PORT)
-  return at ?? String(port === 0 || isControlPort ? 0 : CONSOLE_PORT)
+  return at ?? String(port !== undefined || isControlPort ? 0 : CONSOLE_PORT)
 }
 
 /** @throws UserError, or the error that ended a node */

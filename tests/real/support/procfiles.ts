@@ -36,10 +36,13 @@ export async function copyShape(
   const files = readdirSync(examples).filter((name) => name.endsWith('.properties'))
   const texts = new Map(files.map((name) => [name, readFileSync(join(examples, name), 'utf8')]))
   const runner = readFileSync(join(root, 'examples/run'), 'utf8')
-  const written = new Set([runner, ...texts.values()].join('\n').match(/\b(4222|1?90\d\d)\b/g))
+  const written = new Set(
+    [runner, ...texts.values()].join('\n').match(/\b(4222|940\d|1?90\d\d)\b/g),
+  )
   const free = await freePorts(written.size)
   const ports = new Map([...written].map((port, index) => [port, `${free[index]}`]))
-  const moved = (text: string) => text.replace(/\b(4222|1?90\d\d)\b/g, (port) => ports.get(port)!)
+  const moved = (text: string) =>
+    text.replace(/\b(4222|940\d|1?90\d\d)\b/g, (port) => ports.get(port)!)
   for (const [name, text] of texts) writeFileSync(join(examples, name), moved(text))
   writeFileSync(join(folder, 'examples/run'), moved(runner))
   cpSync(join(root, procfile), join(folder, 'Procfile'))

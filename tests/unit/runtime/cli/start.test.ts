@@ -1,6 +1,7 @@
 /** `samsa start`: each obstacle causes a one-line error, and Ctrl-C stops the cluster cleanly. */
 
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs'
+import { get } from 'node:http'
 import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
@@ -57,6 +58,52 @@ test('if a port is in use, the error names it and suggests another port', async 
   assert.match(line, `port ${port} is in use`)
   assert.match(line, 'choose another port')
   taken.close()
+})
+
+test('the ready line names the console, and a port that is taken does not stop the start', async () => {
+  const taken = createServer()
+  await new Promise<void>((resolve) => taken.listen(0, '127.0.0.1', resolve))
+  const { port } = taken.address() as { port: number }
+  const program = here(
+    '--brokers',
+    '1',
+    '--console',
+    `${port}`,
+    '--control',
+    '0',
+    '--allow-host',
+    'kafka',
+  )
+  const [, control, url] = /control=(\S+) {2}console=(\S+)$/.exec(
+    await program.line(/^ready/, 60_000),
+  )!
+  taken.close()
+  await eventually(
+    'a warning',
+    async () => program.errors.join(),
+    (text) => text.includes(`port ${port} is taken`),
+  )
+  const statusAt = (address: string, host: string) =>
+    new Promise((resolve) =>
+      get(address, { headers: { host } }, (answer) => resolve(answer.resume().statusCode)),
+    )
+  for (const address of [`${url}/ready`, `${control}/cluster`]) {
+    assert.equal(
+      [await statusAt(address, 'kafka:80'), await statusAt(address, 'other')],
+      [200, 403],
+    )
+  }
+  await program.stop()
+})
+
+test('--no-console opens no port, and its options are refused then', async () => {
+  assert.match(
+    await refused(here('--no-console', '--allow-host', 'kafka')),
+    '--allow-host has no effect',
+  )
+  const program = here('--brokers', '1', '--no-console')
+  assert.match(await program.line(/^ready/, 60_000), /^ready {2}bootstrap\.servers=\S+$/)
+  await ctrlC(program)
 })
 
 test('--kafka-version offers an older release, and refuses one that does not exist', async () => {
