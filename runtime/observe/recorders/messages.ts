@@ -6,6 +6,7 @@
 import type { Message } from '../../../actors/requests/messages.ts'
 import type { Request } from '../../../transport/protocol/api.ts'
 import type { Envelope } from '../../../transport/schemas/58-envelope.ts'
+import { apisByKey } from '../../../transport/schemas/all.ts'
 import { createBudget, type Rate } from '../common/budget.ts'
 import { shownFields } from '../common/fields.ts'
 import type { Observed, Recorder } from '../common/observed.ts'
@@ -29,11 +30,12 @@ function shelfOf(message: Message): string {
   return `${kind} messages${failure ? ', failed' : ''}`
 }
 
-/** The content of an Envelope is hidden, since it may hold secrets, but the key of its API is shown. */
+/** The content of an Envelope is hidden, since it may hold secrets, but the name of its API is shown. */
 function requestFields({ api, request }: Message) {
   const fields = shownFields(api.name, request)
   if (api.name !== 'Envelope') return fields
-  return { apiKey: (request as Request<typeof Envelope>).requestData.readInt16BE(0), ...fields }
+  const key = (request as Request<typeof Envelope>).requestData.readInt16BE(0)
+  return { api: apisByKey.get(key)?.name, ...fields }
 }
 
 export function recordMessage({ clock, history }: Observed, message: Message): void {

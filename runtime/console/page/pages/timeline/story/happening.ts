@@ -1,0 +1,50 @@
+/** Something that happened in the cluster, told in a sentence. */
+import type { StateValue } from '../../../../../observe/model/events.ts'
+import type { Tone } from '../../../components/parts.tsx'
+
+/** The kinds with their titles. If markers overlap, the first of these kinds is drawn. */
+export const kinds = {
+  fault: 'Faults',
+  restart: 'Starts and stops',
+  election: 'Elections',
+  fence: 'Fences',
+  leader: 'Leaders',
+  isr: 'ISR',
+  rebalance: 'Rebalances',
+  topic: 'Topics',
+}
+
+export type Kind = keyof typeof kinds
+
+export type Told = {
+  kind: Kind
+  tone: Tone
+  text: string
+  /** Continues the text after "because". */
+  why?: string | undefined
+  /** Repetitions and bursts with the same key become one happening. Absent: text and reason. */
+  burstKey?: string
+}
+
+export type Happening = Told & {
+  key: string
+  /** `WHOLE_CLUSTER` if it concerns no single node. */
+  node: number
+  timeMs: number
+  /** The number of like ones that followed closely. */
+  repeats: number
+}
+
+export const sentenceOf = ({ text, why }: Told): string =>
+  why === undefined ? `${text}.` : `${text}, because ${why}.`
+
+export const outerOf = (state: StateValue | null): string =>
+  typeof state === 'string' ? state : (Object.keys(state ?? {})[0] ?? '')
+
+/** The name of the delay if a timer of the chart has fired, otherwise the type of the event. */
+export const causeOf = ({ type }: { type: string }): string =>
+  type.match(/^xstate\.after\.(\w+)/)?.[1] ?? type
+
+/** @example '1, 2 and 3' */
+export const listed = (all: readonly (string | number)[]): string =>
+  all.length < 2 ? all.join('') : `${all.slice(0, -1).join(', ')} and ${all.at(-1)}`

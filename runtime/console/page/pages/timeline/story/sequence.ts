@@ -1,0 +1,170 @@
+/** Makes the rows of a sequence diagram from messages and transitions. */
+import { errorName } from '../../../../../../transport/protocol/errors.ts'
+import type { EventOf, Fields } from '../../../../../observe/model/events.ts'
+import { stateName } from '../../../common/format.ts'
+import type { Tone } from '../../../components/parts.tsx'
+import { outerOf } from './happening.ts'
+
+export type SequenceEvent = EventOf<'message' | 'transition' | 'mark'>
+type Message = EventOf<'message'>
+
+export type Row = {
+  key: string
+  shape: 'request' | 'answer' | 'failure' | 'state' | 'mark'
+  timeMs: number
+  /** The two are equal for what happens at one node. */
+  from: number
+  to: number
+  label: string
+  tone: Tone
+  /** The number of like rows that it stands for, too. */
+  repeats: number
+  event: SequenceEvent
+}
+
+export const SEQUENCE_CHARTS = [
+  ...['quorum', 'controller', 'brokerLifecycle', 'brokerRegistration', 'probe', 'replica'],
+  ...['group', 'consumerGroup', 'streamsGroup', 'shareGroup'],
+]
+
+const failures = new Map([
+  ['timeout', 'no answer'],
+  ['noResponders', 'no process listens'],
+  ['disconnected', 'the link is down'],
+  ['closed', 'the sender has ended'],
+])
+
+const tones = new Map<string, Tone>([
+  ...(['leader', 'active'] as const).map((state) => [state, 'leader'] as const),
+  ...(['prospective', 'candidate', 'suspected'] as const).map((state) => [state, 'pending'] as const),
+  ...(['dead', 'fenced', 'offline'] as const).map((state) => [state, 'bad'] as const),
+  ['follower', 'follower'],
+])
+
+/** The first value of a field with this name, at any depth, that is not 0. */
+function deep(fields: unknown, name: string): unknown {
+  if (typeof fields !== 'object' || fields === null) return undefined
+  const own = (fields as Fields)[name]
+  if (own !== undefined && own !== 0) return own
+  for (const inner of Object.values(fields)) {
+    const found = deep(inner, name)
+    if (found !== undefined) return found
+  }
+  return undefined
+}
+
+function requestLabel({ api, request }: Message): string {
+  if (api === 'Envelope') return `Envelope: ${request?.['api']}`
+  if (api.endsWith('QuorumEpoch')) return `${api} ${deep(request, 'leaderEpoch')}`
+  if (api !== 'Vote') return api
+  return deep(request, 'preVote') ? 'Pre-vote' : `Vote in epoch ${deep(request, 'replicaEpoch')}`
+}
+
+function answerOf({ api, answer, failure }: Message): Pick<Row, 'label' | 'tone'> {
+  if (failure) return { label: `${api}: ${failures.get(failure) ?? failure}`, tone: 'bad' }
+  const code = deep(answer, 'errorCode')
+  if (code !== undefined) return { label: errorName(Number(code)), tone: 'bad' }
+  if (api !== 'Vote') return { label: 'ok', tone: 'neutral' }
+  return deep(answer, 'voteGranted')
+    ? { label: 'granted', tone: 'good' }
+    : { label: 'refused', tone: 'bad' }
+}
+
+function stateLabel({ chart, entity, to, status }: EventOf<'transition'>): string {
+  const state = status === 'stopped' ? status : outerOf(to)
+  if (chart === 'quorum') return state
+  if (chart === 'probe') return `node ${entity['nodeId']} ${state}`
+  if (chart === 'brokerRegistration') return `broker ${entity['brokerId']} ${state}`
+  if (chart === 'brokerLifecycle') return `broker ${state}`
+  if (chart === 'replica') return `${entity['topic']}-${entity['partition']} ${state}`
+  return `${entity['groupId'] ?? chart} ${chart === 'group' ? stateName(to).replace('generation.', '').split('.')[0] : state}`
+}
+
+const isShown = ({ chart, from, to, status }: EventOf<'transition'>): boolean =>
+  chart === 'group' || outerOf(from) !== outerOf(to) || (chart === 'quorum' && status !== undefined)
+
+function rowsOfEvent(event: SequenceEvent): Row[] {
+  const { node, seq, timeMs } = event
+  const row = { key: `${node} ${seq}`, timeMs, from: node, to: node, repeats: 0, event }
+  if (event.kind === 'mark') return [{ ...row, shape: 'mark', label: event.text, tone: 'accent' }]
+  if (event.kind === 'transition') {
+    const tone = tones.get(outerOf(event.to)) ?? 'neutral'
+    return isShown(event) ? [{ ...row, shape: 'state', label: stateLabel(event), tone }] : []
+  }
+  const { to, durationMs, failure } = event
+  const end = { ...row, ...answerOf(event), key: `${row.key} end`, timeMs: timeMs + Math.round(durationMs) }
+  const request: Row = { ...row, to, shape: 'request', label: requestLabel(event), tone: 'neutral' }
+  if (!failure) return [request, { ...end, shape: 'answer', from: to }]
+  // A request that fails at once needs only one row.
+  return [...(durationMs < 5 ? [] : [request]), { ...end, shape: 'failure', to }]
+}
+
+/**
+ * Times are whole milliseconds, and much happens within one. So a row comes after the rows that must
+ * have come before it: those of its node, its request, and the transition that its request caused.
+ */
+function inCausalOrder(rows: Row[]): Row[] {
+  const before = new Map(rows.map((row) => [row, [] as Row[]]))
+  const ofNodes = rows.filter(({ shape }) => shape !== 'request')
+  ofNodes.sort((a, b) => a.event.node - b.event.node || a.event.seq - b.event.seq)
+  for (const [index, row] of ofNodes.entries()) {
+    const former = ofNodes[index - 1]
+    if (former?.event.node === row.event.node) before.get(row)?.push(former)
+  }
+  const ends = new Map(ofNodes.map((row) => [row.event, row]))
+  for (const request of rows) {
+    const { event, timeMs } = request
+    const end = ends.get(event)
+    if (request.shape !== 'request' || event.kind !== 'message' || end === undefined) continue
+    const sentBy = timeMs + Math.min(1, Math.floor(event.durationMs / 2))
+    const cause = ofNodes.findLast(
+      (row) => row.event.node === event.node && row.event.seq < event.seq && row.timeMs <= (row.shape === 'state' ? sentBy : timeMs - 1),
+    )
+    const effect = ofNodes.find(
+      (row) =>
+        row.event.kind === 'transition' &&
+        row.event.event.type === event.api &&
+        row.from === event.to &&
+        row.timeMs >= timeMs - 1 &&
+        row.timeMs <= end.timeMs + 1,
+    )
+    if (cause) before.get(request)?.push(cause)
+    if (effect) before.get(effect)?.push(request)
+    before.get(end)?.push(request, effect ?? request)
+  }
+  const ordered: Row[] = []
+  const place = (row: Row): void => {
+    const formers = before.get(row)
+    if (formers === undefined || !before.delete(row)) return
+    formers.forEach(place)
+    ordered.push(row)
+  }
+  rows.forEach(place)
+  return ordered
+}
+
+/** Thousands of replicas change at once, and a request to a dead node is repeated. */
+function withoutRepeats(rows: Row[]): Row[] {
+  const firsts = new Map<string, Row>()
+  return rows.filter((row) => {
+    const { event, from, to, shape, label } = row
+    const isReplica = event.kind === 'transition' && event.chart === 'replica'
+    if (!isReplica && shape !== 'failure') return true
+    const key = `${from} ${to} ${isReplica ? outerOf(event.to) : label}`
+    const first = firsts.get(key)
+    if (first) first.repeats++
+    else firsts.set(key, row)
+    return first === undefined
+  })
+}
+
+const ROWS_MAX = 250
+
+/** @returns the rows that are nearest to `atMs`, and the number of the others within reach */
+export function sequenceOf(events: readonly SequenceEvent[], atMs: number, reachMs: number) {
+  const distance = ({ timeMs }: Row) => Math.abs(timeMs - atMs)
+  const near = events.flatMap(rowsOfEvent).filter((row) => distance(row) <= reachMs)
+  const all = withoutRepeats(near.sort((a, b) => a.timeMs - b.timeMs))
+  const nearest = new Set(all.toSorted((a, b) => distance(a) - distance(b)).slice(0, ROWS_MAX))
+  return { rows: inCausalOrder(all.filter((row) => nearest.has(row))), leftOut: all.length - nearest.size }
+}

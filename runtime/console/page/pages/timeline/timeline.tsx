@@ -1,0 +1,23 @@
+/** The page Timeline: what happened in the cluster and why, and the metadata log. */
+import { href, route } from '../../common/route.ts'
+import { source, status } from '../../common/source.ts'
+import { Page, Tabs } from '../../components/parts.tsx'
+import { Events } from './events.tsx'
+import { MetadataLog } from './log.tsx'
+import './timeline.css'
+
+export function TimelinePage() {
+  const isLog = route.value.path[1] === 'log'
+  const tabs = [
+    { title: 'Events', href: href(['timeline']), isCurrent: !isLog },
+    { title: 'Metadata log', href: href(['timeline', 'log']), isCurrent: isLog },
+  ]
+  // The events that the page has kept belong to one cluster.
+  const key = `${source.value?.isLive} ${status.value?.clusterId}`
+  return (
+    <Page title="Timeline" about="Elections, fences, ISR changes and rebalances of all nodes, with their reasons.">
+      <Tabs label="Views of the timeline" tabs={tabs} />
+      {isLog ? <MetadataLog /> : <Events key={key} />}
+    </Page>
+  )
+}
