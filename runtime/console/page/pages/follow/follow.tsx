@@ -1,0 +1,15 @@
+/** The page Follow a record. */
+import { source } from '../../common/source.ts'
+import { Page } from '../../components/parts.tsx'
+import { LiveFollowing } from './live.tsx'
+import { TracedFollowing } from './traced.tsx'
+import './follow.css'
+
+export const FollowPage = () => (
+  <Page
+    title="Follow a record"
+    about="The way of one record from its producer through all replicas to its consumers, with measured times."
+  >
+    {source.value?.isLive ? <LiveFollowing /> : <TracedFollowing />}
+  </Page>
+)

@@ -1,0 +1,124 @@
+/** Chooses a partition of the live cluster, and follows a record of the page or of another producer. */
+import { useState } from 'preact/hooks'
+import type { RecordToFollow } from '../../../model/timeline.ts'
+import { href, route, setQuery } from '../../common/route.ts'
+import { useCall } from '../../common/use-call.ts'
+import { Button, Card, Empty, Field, Loaded, Notice, Problem } from '../../components/parts.tsx'
+import { useFollowing, type Wish } from './use-following.ts'
+import { Waterfall } from './waterfall.tsx'
+
+function Following({ wish, onCancel }: { wish: Wish; onCancel(): void }) {
+  const { topic, partition, send } = wish
+  const { offset, journey, isOver, error } = useFollowing(wish)
+  const waiting = send
+    ? 'The record is on its way to the leader.'
+    : `The console waits for the next record that a producer sends to ${topic}-${partition}.`
+  return (
+    <>
+      <Problem error={error} />
+      {offset !== undefined && journey ? (
+        <Waterfall {...{ journey, topic, partition, offset, isOver }} />
+      ) : (
+        !error && (
+          <Notice tone="pending">
+            <span class="follow-waiting row">
+              {waiting}
+              <Button isSmall onClick={onCancel}>
+                Cancel
+              </Button>
+            </span>
+          </Notice>
+        )
+      )}
+    </>
+  )
+}
+
+type FormProps = { topics: { topic: string; partitions: number }[]; onWish(wish: Wish): void }
+
+function Form({ topics, onWish }: FormProps) {
+  const { query } = route.value
+  const topic = query.get('topic') ?? topics[0]?.topic ?? ''
+  const known = topics.find((each) => each.topic === topic)
+  function submit(event: SubmitEvent & { currentTarget: HTMLFormElement }): void {
+    event.preventDefault()
+    const form = new FormData(event.currentTarget, event.submitter)
+    const [key = '', value = ''] = ['key', 'value'].map((name) => String(form.get(name)))
+    const acks = Number(form.get('acks')) as RecordToFollow['acks']
+    const send = form.has('wait') ? undefined : { key, value, acks }
+    const id = Math.random().toString(36).slice(2)
+    onWish({ id, topic, partition: Number(form.get('partition')), send })
+  }
+  return (
+    <form class="follow-form" onSubmit={submit}>
+      <Field label="Topic">
+        <select value={topic} onChange={({ currentTarget }) => setQuery({ topic: currentTarget.value, partition: 0 })}>
+          {(known ? topics : [{ topic }, ...topics]).map((each) => (
+            <option key={each.topic}>{each.topic}</option>
+          ))}
+        </select>
+      </Field>
+      <Field label="Partition">
+        <input
+          {...{ name: 'partition', required: true, min: 0, max: (known?.partitions ?? 1) - 1 }}
+          type="number"
+          value={query.get('partition') ?? 0}
+          onChange={({ currentTarget }) => setQuery({ partition: currentTarget.value })}
+        />
+      </Field>
+      <Field label="Key">
+        <input name="key" placeholder="None" />
+      </Field>
+      <Field label="Value">
+        <input name="value" defaultValue="Hello from the console" />
+      </Field>
+      <Field label="acks">
+        <select name="acks">
+          <option value="-1">all</option>
+          <option>1</option>
+          <option>0</option>
+        </select>
+      </Field>
+      <div class="row">
+        <Button kind="primary" type="submit">
+          Send and follow
+        </Button>
+        <span class="muted">or</span>
+        <Button type="submit" name="wait">
+          Wait for my producer's next record
+        </Button>
+      </div>
+    </form>
+  )
+}
+
+export function LiveFollowing() {
+  const asked = useCall('topicList', {}, { everyMs: 5_000 })
+  const [wish, setWish] = useState<Wish>()
+  return (
+    <>
+      <Card title="Record" hint="A record that you send stays in the topic.">
+        <Loaded asked={asked}>
+          {(all) => {
+            const topics = all.filter(({ isInternal }) => !isInternal)
+            return topics.length > 0 ? (
+              <Form topics={topics} onWish={setWish} />
+            ) : (
+              <p class="empty">
+                There is no topic yet. Create one on the page <a href={href(['topics'])}>Topics</a>.
+              </p>
+            )
+          }}
+        </Loaded>
+      </Card>
+      {wish ? (
+        <Following key={wish.id} wish={wish} onCancel={() => setWish(undefined)} />
+      ) : (
+        <Empty>
+          The leader appends a record, the followers fetch it, and the high watermark passes it. Then
+          consumers fetch it and commit. Follow a record to see these steps with their times.
+        </Empty>
+      )}
+    </>
+  )
+}
