@@ -7,11 +7,15 @@ import type { Following } from '../../observe/model/passages.ts'
 import { UserError } from '../../system/user-error.ts'
 import { type CallContext, type CallTable, CONSOLE_CLIENT_ID } from '../common/call.ts'
 import { pause } from '../common/pause.ts'
-import type { FollowedPartition, Journey, RecordToFollow } from '../model/timeline.ts'
+import {
+  type FollowedPartition,
+  type Journey,
+  PICK_MS,
+  type RecordToFollow,
+} from '../model/timeline.ts'
 
 /** Until the other nodes learn the offset, they keep every step of the partition, so ask often. */
 const ASK_EVERY_MS = 25
-const ASKS_FOR_EACH_CALL = 80
 const CLOCK_READINGS = 3
 
 /** @returns -1 if the partition has no leader */
@@ -26,7 +30,7 @@ async function leaderOf({ client }: CallContext, { topic, partition }: FollowedP
 async function awaitOffset(context: CallContext, following: Following, isOver = () => false) {
   const { observer } = context
   const leader = await leaderOf(context, following)
-  for (let asks = 0; asks < ASKS_FOR_EACH_CALL; asks++) {
+  for (let asks = 0; asks < PICK_MS / ASK_EVERY_MS; asks++) {
     const isLast = isOver()
     // If the leader has ended, the next call asks its successor.
     const answer = await observer.ask(leader, 'follow', following).catch(() => undefined)

@@ -1,12 +1,15 @@
 /** The calls of the pages Timeline and Follow a record. */
 import type { MetadataChange } from '../../observe/model/metadata-changes.ts'
 import type { LogPage, LogQuery } from '../../observe/model/metadata-log.ts'
-import type { Passage } from '../../observe/model/passages.ts'
+import type { Passage, PassageOf } from '../../observe/model/passages.ts'
 
 /** The page chooses the `id`. */
 export type FollowedPartition = { id: string; topic: string; partition: number }
 
 export type RecordToFollow = { key: string; value: string; acks: -1 | 0 | 1 }
+
+/** `pickRecord` waits for at least this long. */
+export const PICK_MS = 2_000
 
 export type Journey = {
   /** `at` is by the console's clock. */
@@ -25,5 +28,7 @@ export type TimelineCalls = {
     answer: { offset: number | null }
   }
   followRecord: { input: FollowedPartition & { offset: number }; answer: Journey }
+  /** Only a trace answers it: the batches that leaders have appended, the newest first. */
+  tracedBatches: { input: object; answer: PassageOf<'appended'>[] }
   unfollowRecord: { input: { id: string }; answer: object }
 }

@@ -3,10 +3,11 @@
  * messages are always recorded. Fetches and heartbeats that succeed are recorded only while somebody
  * watches. All are sampled if there are too many.
  */
+
+import { controllerTable } from '../../../actors/apis/tables/controller.ts'
 import type { Message } from '../../../actors/requests/messages.ts'
 import type { Request } from '../../../transport/protocol/api.ts'
 import type { Envelope } from '../../../transport/schemas/58-envelope.ts'
-import { apisByKey } from '../../../transport/schemas/all.ts'
 import { createBudget, type Rate } from '../common/budget.ts'
 import { shownFields } from '../common/fields.ts'
 import type { Observed, Recorder } from '../common/observed.ts'
@@ -35,10 +36,10 @@ function requestFields({ api, request }: Message) {
   const fields = shownFields(api.name, request)
   if (api.name !== 'Envelope') return fields
   const key = (request as Request<typeof Envelope>).requestData.readInt16BE(0)
-  return { api: apisByKey.get(key)?.name, ...fields }
+  return { api: controllerTable.get(key)?.api.name, ...fields }
 }
 
-export function recordMessage({ clock, history }: Observed, message: Message): void {
+function recordMessage({ clock, history }: Observed, message: Message): void {
   const { api, to, request, answer, failure, sentAt } = message
   const durationMs = clock.monotonic() - sentAt
   history.record(shelfOf(message), clock.now() - Math.round(durationMs), {

@@ -20,6 +20,8 @@ import {
 } from '../../../runtime/observe/model/trace.ts'
 import { type NodeObserver, observeNode } from '../../../runtime/observe/node.ts'
 import { statusOf } from '../../../runtime/observe/questions/status.ts'
+import { recordMetadata } from '../../../runtime/observe/recorders/metadata.ts'
+import { recordPassages } from '../../../runtime/observe/recorders/passages.ts'
 import type { Timer } from '../../../transport/timers.ts'
 import { Violation } from '../checkers/violation.ts'
 import type { SimCluster, SimNode } from './cluster.ts'
@@ -139,6 +141,7 @@ export function createFilm(seed: number, { scheduler, cluster, tell }: Ports): F
       )
       observers.set(nodeId, observer)
       observer.watch()
+      for (const record of [recordMetadata, recordPassages]) record(observer.observed)
       parts.transitions.listen(() => milestones++, isMilestone)
     },
     end(why) {

@@ -52,7 +52,10 @@ function Form({ topics, onWish }: FormProps) {
   return (
     <form class="follow-form" onSubmit={submit}>
       <Field label="Topic">
-        <select value={topic} onChange={({ currentTarget }) => setQuery({ topic: currentTarget.value, partition: 0 })}>
+        <select
+          value={topic}
+          onChange={({ currentTarget }) => setQuery({ topic: currentTarget.value, partition: 0 })}
+        >
           {(known ? topics : [{ topic }, ...topics]).map((each) => (
             <option key={each.topic}>{each.topic}</option>
           ))}
@@ -115,8 +118,8 @@ export function LiveFollowing() {
         <Following key={wish.id} wish={wish} onCancel={() => setWish(undefined)} />
       ) : (
         <Empty>
-          The leader appends a record, the followers fetch it, and the high watermark passes it. Then
-          consumers fetch it and commit. Follow a record to see these steps with their times.
+          The leader appends a record, the followers fetch it, and the high watermark passes it.
+          Then consumers fetch it and commit. Follow a record to see these steps with their times.
         </Empty>
       )}
     </>

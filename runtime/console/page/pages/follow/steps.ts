@@ -13,7 +13,7 @@ export type Stage = 'produce' | 'replicate' | 'commit' | 'answer' | 'deliver' | 
 
 export type Step = {
   stage: Stage
-  
+
   title: string
   sentence: string
   tone: Tone
@@ -55,7 +55,13 @@ function produceSteps({ appended, of }: Way): Step[] {
       sentence: arrived ? sent : `${sent} The broker tells the time when it answers.`,
     },
     {
-      ...{ stage: 'produce', tone: 'leader', title: `Leader ${node} appends`, at, after: arrived?.at },
+      ...{
+        stage: 'produce',
+        tone: 'leader',
+        title: `Leader ${node} appends`,
+        at,
+        after: arrived?.at,
+      },
       sentence: `It writes the record to its log at offset ${from}${batch}, in leader epoch ${leaderEpoch}.`,
     },
   ]
@@ -90,7 +96,8 @@ function followerSteps(way: Way, id: number): Step[] {
 function whyUncommitted(way: Way): string {
   const { topic, partition, node, minIsr } = way.appended
   const outOfSync = (way.cluster && newestMetadata(way.cluster)?.outOfSync) ?? []
-  const { isr } = outOfSync.find((each) => each.topic === topic && each.partition === partition) ?? way.appended
+  const { isr } =
+    outOfSync.find((each) => each.topic === topic && each.partition === partition) ?? way.appended
   const confirmed = way.of('confirmed').map(({ follower }) => follower)
   const missing = isr.filter((id) => id !== node && !confirmed.includes(id))
   if (isr.length < minIsr)
@@ -119,9 +126,14 @@ function answerSteps(way: Way): Step[] {
     return [{ ...step, tone: 'bad', after: at, sentence }]
   }
   const waits = 'With acks=all, it waits for the high watermark.'
-  const done = acks < 0 ? 'The leader acknowledges the committed record.' : 'With acks=1, the leader acknowledges the record without waiting for followers.'
+  const done =
+    acks < 0
+      ? 'The leader acknowledges the committed record.'
+      : 'With acks=1, the leader acknowledges the record without waiting for followers.'
   const after = acks < 0 ? way.of('committed')[0]?.at : at
-  return [{ ...step, tone: 'accent', after, sentence: answered ? done : (troubleOf(way, node) ?? waits) }]
+  return [
+    { ...step, tone: 'accent', after, sentence: answered ? done : (troubleOf(way, node) ?? waits) },
+  ]
 }
 
 const markerOf = ({ of, appended }: Way) =>
@@ -132,7 +144,9 @@ function transactionSteps(way: Way): Step[] {
   const marker = markerOf(way)
   const step = { stage: 'answer', title: 'The transaction ends', after: way.appended.at } as const
   if (marker === undefined)
-    return [{ ...step, tone: 'pending', sentence: 'It is open, so consumers with read_committed wait.' }]
+    return [
+      { ...step, tone: 'pending', sentence: 'It is open, so consumers with read_committed wait.' },
+    ]
   const sentence = marker.isCommit
     ? 'The leader appends its commit marker.'
     : 'The leader appends its abort marker, so consumers with read_committed skip the record.'
@@ -185,15 +199,25 @@ function processSteps({ of, behind, offset }: Way): Step[] {
       sentence: `Broker ${commit.node}, its coordinator, stores offset ${commit.to}${commit.isInTransaction ? ', which counts when its transaction commits' : ', so the group does not read the record again'}.`,
     })),
     ...of('acknowledged').map((ack) => ({
-      ...{ ...step, title: `Share group ${ack.groupId} acknowledges`, at: ack.at, after: gotAt(ack) },
+      ...{
+        ...step,
+        title: `Share group ${ack.groupId} acknowledges`,
+        at: ack.at,
+        after: gotAt(ack),
+      },
       sentence: `The member ${client(ack.clientId)} ${outcomes[acknowledgeType(ack, offset) ?? 0]}.`,
     })),
   ].sort((a, b) => a.at - b.at)
   for (const { groupId, to } of behind('offsetCommitted'))
-    steps.push({ ...step, title: `Group ${groupId} commits`, sentence: `It has committed offset ${to} so far.` })
+    steps.push({
+      ...step,
+      title: `Group ${groupId} commits`,
+      sentence: `It has committed offset ${to} so far.`,
+    })
   for (const [groupId, { at }] of new Map(of('acquired').map((each) => [each.groupId, each]))) {
     if (of('acknowledged').some((ack) => ack.groupId === groupId)) continue
-    const sentence = 'The record stays locked until the member acknowledges it, or the lock expires.'
+    const sentence =
+      'The record stays locked until the member acknowledges it, or the lock expires.'
     steps.push({ ...step, title: `Share group ${groupId} acknowledges`, after: at, sentence })
   }
   if (steps.length > 0) return steps
@@ -205,7 +229,11 @@ function processSteps({ of, behind, offset }: Way): Step[] {
 }
 
 /** @param passages the record is that of the first append among them */
-export function stepsOf(passages: readonly Passage[], offset: number, cluster?: ClusterStatus): Step[] {
+export function stepsOf(
+  passages: readonly Passage[],
+  offset: number,
+  cluster?: ClusterStatus,
+): Step[] {
   const sorted = passages.toSorted((a, b) => a.at - b.at)
   const [appended, ...others] = sorted.filter((each) => each.step === 'appended')
   if (appended === undefined) return []
@@ -213,10 +241,13 @@ export function stepsOf(passages: readonly Passage[], offset: number, cluster?: 
   const rival = others.find(({ leaderEpoch }) => leaderEpoch > appended.leaderEpoch)
   const isOurs = ({ step, node, at }: Passage) =>
     step === 'arrived' || step === 'answered' ? node === appended.node : at < (rival?.at ?? at + 1)
-  const select = (isCovered: boolean) => <Name extends Passage['step']>(name: Name) =>
-    sorted.filter(
-      (each): each is PassageOf<Name> => each.step === name && isOurs(each) && covers(each, offset) === isCovered,
-    )
+  const select =
+    (isCovered: boolean) =>
+    <Name extends Passage['step']>(name: Name) =>
+      sorted.filter(
+        (each): each is PassageOf<Name> =>
+          each.step === name && isOurs(each) && covers(each, offset) === isCovered,
+      )
   const way: Way = { offset, appended, cluster, of: select(true), behind: select(false) }
   const steps = [
     ...produceSteps(way),
@@ -226,7 +257,13 @@ export function stepsOf(passages: readonly Passage[], offset: number, cluster?: 
   ]
   if (rival === undefined) return steps
   const lost: Step = {
-    ...{ stage: 'replicate', tone: 'bad', title: 'The record is lost', at: rival.at, after: appended.at },
+    ...{
+      stage: 'replicate',
+      tone: 'bad',
+      title: 'The record is lost',
+      at: rival.at,
+      after: appended.at,
+    },
     sentence: `Broker ${rival.node} leads without it, and gives offset ${offset} to another record.`,
   }
   return [...steps.filter(({ at }) => at !== undefined), lost]

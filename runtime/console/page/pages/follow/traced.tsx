@@ -33,7 +33,9 @@ export function TracedFollowing() {
           {(rows) => (
             <Table
               {...{ label: 'Produce requests', columns, rows, visibleRows: 5 }}
-              keyOf={({ topic, partition, from, leaderEpoch }) => [topic, partition, from, leaderEpoch].join()}
+              keyOf={({ topic, partition, from, leaderEpoch }) =>
+                [topic, partition, from, leaderEpoch].join()
+              }
               selectedKey={[topic, record.partition, record.offset, id].join()}
               onSelect={({ topic, partition, from, leaderEpoch }) =>
                 setQuery({ topic, partition, offset: from, epoch: leaderEpoch })

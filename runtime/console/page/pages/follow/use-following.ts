@@ -1,7 +1,12 @@
 /** Lets the nodes follow a record for as long as the page shows it. */
 import { useEffect, useMemo, useState } from 'preact/hooks'
 import { FOLLOW_MS, notePassage, type Passage } from '../../../../observe/model/passages.ts'
-import { type FollowedPartition, type Journey, PICK_MS, type RecordToFollow } from '../../../model/timeline.ts'
+import {
+  type FollowedPartition,
+  type Journey,
+  PICK_MS,
+  type RecordToFollow,
+} from '../../../model/timeline.ts'
 import { call, now } from '../../common/source.ts'
 import { useCall } from '../../common/use-call.ts'
 
@@ -37,8 +42,13 @@ export function useFollowing(wish: Wish) {
   const { picked } = state
   const input = picked && { id, topic, partition, offset: picked.offset }
   // A node that has ended no longer tells its steps, so the page keeps them.
-  const kept = useMemo(() => ({ known: new Map<string, Passage>(), uncertaintyMs: 0, hasGaps: false, isOver: false }), [])
-  const { answer, error } = useCall('followRecord', input && !kept.isOver ? input : null, { everyMs: 0 })
+  const kept = useMemo(
+    () => ({ known: new Map<string, Passage>(), uncertaintyMs: 0, hasGaps: false, isOver: false }),
+    [],
+  )
+  const { answer, error } = useCall('followRecord', input && !kept.isOver ? input : null, {
+    everyMs: 0,
+  })
   const journey = useMemo((): Journey | undefined => {
     if (picked && answer) {
       const before = [...kept.known.values()]

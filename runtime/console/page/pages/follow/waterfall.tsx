@@ -6,7 +6,13 @@ import { status } from '../../common/source.ts'
 import { Card, Empty, Notice, Stats } from '../../components/parts.tsx'
 import { type Stage, type Step, stepsOf } from './steps.ts'
 
-type Props = { journey: Journey; topic: string; partition: number; offset: number; isOver?: boolean }
+type Props = {
+  journey: Journey
+  topic: string
+  partition: number
+  offset: number
+  isOver?: boolean
+}
 
 /** Replication takes less than a millisecond and a commit seconds, so the axis is logarithmic. */
 const UNIT_MS = 0.1
@@ -26,13 +32,22 @@ const milestones: [Stage, string][] = [
 function Summary({ steps, startAt }: { steps: Step[]; startAt: number }) {
   const stats = milestones.map(([stage, label]) => {
     const step = steps.find((each) => each.stage === stage)
-    if (step?.at === undefined) return { label, value: step ? 'waiting' : 'never', tone: 'neutral' as const }
+    if (step?.at === undefined)
+      return { label, value: step ? 'waiting' : 'never', tone: 'neutral' as const }
     return { label, value: step.tone === 'bad' ? 'failed' : exactly(step.at - startAt) }
   })
   return <Stats stats={stats} />
 }
 
-function Line({ step, startAt, percentOf }: { step: Step; startAt: number; percentOf(at: number): number }) {
+function Line({
+  step,
+  startAt,
+  percentOf,
+}: {
+  step: Step
+  startAt: number
+  percentOf(at: number): number
+}) {
   const { title, sentence, tone, at, after } = step
   const left = percentOf(Math.min(after ?? at ?? 0, at ?? Number.POSITIVE_INFINITY))
   const right = at === undefined ? 100 : percentOf(at)
@@ -71,10 +86,13 @@ export function Waterfall({ journey, topic, partition, offset, isOver }: Props) 
       <Summary steps={steps} startAt={startAt} />
       {hasGaps && (
         <Notice tone="pending">
-          The partition was so busy that a node dropped steps before it knew the record. Follow another one.
+          The partition was so busy that a node dropped steps before it knew the record. Follow
+          another one.
         </Notice>
       )}
-      {isOver && <Notice>The nodes follow a record for five minutes, and these have passed.</Notice>}
+      {isOver && (
+        <Notice>The nodes follow a record for five minutes, and these have passed.</Notice>
+      )}
       <Card
         title={`${topic}-${partition}, offset ${offset}`}
         hint={`The time axis is logarithmic.${uncertaintyMs > 0 ? ` The nodes' clocks are matched to ± ${exactly(uncertaintyMs)}.` : ''}`}

@@ -57,7 +57,11 @@ function KindFilter({ chosen, happenings }: { chosen: string[]; happenings: Happ
   )
 }
 
-type SentencesProps = { happenings: Happening[]; atMs: number | undefined; onSelect(atMs: number): void }
+type SentencesProps = {
+  happenings: Happening[]
+  atMs: number | undefined
+  onSelect(atMs: number): void
+}
 
 function Sentences({ happenings, atMs, onSelect }: SentencesProps) {
   const older = happenings.length - SENTENCES_MAX
@@ -71,7 +75,11 @@ function Sentences({ happenings, atMs, onSelect }: SentencesProps) {
           .reverse()
           .map(({ key, kind, tone, timeMs, text, why, repeats }) => (
             <li key={key}>
-              <button type="button" aria-current={Math.floor(timeMs) === atMs} onClick={() => onSelect(timeMs)}>
+              <button
+                type="button"
+                aria-current={Math.floor(timeMs) === atMs}
+                onClick={() => onSelect(timeMs)}
+              >
                 <time>{time(timeMs)}</time>
                 <span class={`timeline-sign tone-${tone}`}>
                   <Glyph kind={kind} />
@@ -126,24 +134,35 @@ export function Events() {
   const view = useView(story.happenings[0]?.timeMs)
   const moment = useRef<HTMLDivElement>(null)
   const chosen = route.value.query.get('only')?.split(',') ?? []
-  const inView = story.happenings.filter(({ timeMs }) => timeMs >= view.fromMs && timeMs <= view.toMs)
+  const inView = story.happenings.filter(
+    ({ timeMs }) => timeMs >= view.fromMs && timeMs <= view.toMs,
+  )
   const shown = inView.filter(({ kind }) => chosen.length === 0 || chosen.includes(kind))
   const linkedMs = linkedMoment()
-  const elected = story.happenings.findLast(({ kind, tone }) => kind === 'election' && tone === 'leader')
+  const elected = story.happenings.findLast(
+    ({ kind, tone }) => kind === 'election' && tone === 'leader',
+  )
   const atMs = linkedMs ?? (elected && Math.floor(elected.timeMs))
   const hasStory = story.happenings.length > 0
   useEffect(() => {
-    if (hasStory && linkedMs !== undefined && linkedMs < view.fromMs) view.center(linkedMs, AROUND_LINK_MS)
+    if (hasStory && linkedMs !== undefined && linkedMs < view.fromMs)
+      view.center(linkedMs, AROUND_LINK_MS)
   }, [linkedMs, hasStory])
   function select(timeMs: number): void {
     setQuery({ at: Math.floor(timeMs) })
     // On a narrow screen, the diagram stands below the list.
-    if ((moment.current?.getBoundingClientRect().top ?? 0) > innerHeight - 200) moment.current?.scrollIntoView()
+    if ((moment.current?.getBoundingClientRect().top ?? 0) > innerHeight - 200)
+      moment.current?.scrollIntoView()
   }
   return (
     <>
       <Problem error={story.error} />
-      <Card title="Nodes" hint={`over ${duration(view.toMs - view.fromMs)}`} actions={<ViewButtons view={view} />} isFlush>
+      <Card
+        title="Nodes"
+        hint={`over ${duration(view.toMs - view.fromMs)}`}
+        actions={<ViewButtons view={view} />}
+        isFlush
+      >
         <KindFilter chosen={chosen} happenings={inView} />
         <Lanes lanes={lanesOf(story, shown)} view={view} atMs={atMs} onSelect={select} />
         <Legend />
@@ -155,7 +174,9 @@ export function Events() {
         <div ref={moment}>
           {atMs === undefined ? (
             <Card title="Messages" isFlush>
-              <Empty>Choose an event, or a point on the time axis, to see the messages of that moment.</Empty>
+              <Empty>
+                Choose an event, or a point on the time axis, to see the messages of that moment.
+              </Empty>
             </Card>
           ) : (
             <Moment atMs={atMs} onZoom={(spanMs) => view.center(atMs, spanMs)} />

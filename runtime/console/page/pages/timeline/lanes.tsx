@@ -35,10 +35,16 @@ function burstsOf(happenings: Happening[], msPerPx: number): [Happening, ...Happ
 const order = Object.keys(kinds)
 const rankOf = ({ kind, tone }: Happening) => order.indexOf(kind) - (tone === 'leader' ? 0.5 : 0)
 
-function Marker({ burst, view, onSelect }: { burst: [Happening, ...Happening[]] } & Pick<Props, 'view' | 'onSelect'>) {
+function Marker({
+  burst,
+  view,
+  onSelect,
+}: { burst: [Happening, ...Happening[]] } & Pick<Props, 'view' | 'onSelect'>) {
   const [first] = burst
   const main = burst.reduce((best, each) => (rankOf(each) < rankOf(best) ? each : best))
-  const lines = burst.slice(0, TITLE_LINES).map((each) => `${time(each.timeMs)}  ${sentenceOf(each)}`)
+  const lines = burst
+    .slice(0, TITLE_LINES)
+    .map((each) => `${time(each.timeMs)}  ${sentenceOf(each)}`)
   if (burst.length > TITLE_LINES) lines.push(`and ${count(burst.length - TITLE_LINES)} more`)
   return (
     <button

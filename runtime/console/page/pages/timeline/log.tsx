@@ -23,10 +23,23 @@ const types = [
 ]
 
 /** The dialog shows these, but they would crowd the line. */
-const longFields = ['topicId', 'partitionId', 'incarnationId', 'directories', 'logDirs', 'features', 'version']
+const longFields = [
+  'topicId',
+  'partitionId',
+  'incarnationId',
+  'directories',
+  'logDirs',
+  'features',
+  'version',
+]
 
 /** In records of changes, these values mean "as before". */
-const unchanged = new Map([['leader', -2], ['leaderRecoveryState', -1], ['fenced', 0], ['inControlledShutdown', 0]])
+const unchanged = new Map([
+  ['leader', -2],
+  ['leaderRecoveryState', -1],
+  ['fenced', 0],
+  ['inControlledShutdown', 0],
+])
 
 function valueText(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map(valueText).join(', ')}]`
@@ -38,11 +51,15 @@ function Gist({ record: { topic, fields } }: { record: LogRecord }) {
   const { partitionId } = fields
   const told = Object.entries(fields).filter(
     ([name, value]) =>
-      !longFields.includes(name) && !['null', '[]', topic].includes(valueText(value)) && unchanged.get(name) !== value,
+      !longFields.includes(name) &&
+      !['null', '[]', topic].includes(valueText(value)) &&
+      unchanged.get(name) !== value,
   )
   return (
     <span class="timeline-gist">
-      {topic !== undefined && <b>{partitionId === undefined ? topic : `${topic}-${partitionId}`} </b>}
+      {topic !== undefined && (
+        <b>{partitionId === undefined ? topic : `${topic}-${partitionId}`} </b>
+      )}
       {told.map(([name, value]) => (
         <span key={name}>
           <span class="muted">{name}</span> {valueText(value)}{' '}
@@ -109,7 +126,11 @@ function Records({ page, isAtEnd }: { page: LogPage; isAtEnd: boolean }) {
           <Button isSmall disabled={isAtEnd} onClick={() => setQuery({ upTo: undefined })}>
             Newest
           </Button>
-          <Button isSmall disabled={searchedTo <= startOffset} onClick={() => setQuery({ upTo: searchedTo - 1 })}>
+          <Button
+            isSmall
+            disabled={searchedTo <= startOffset}
+            onClick={() => setQuery({ upTo: searchedTo - 1 })}
+          >
             Older
           </Button>
         </span>
@@ -118,7 +139,8 @@ function Records({ page, isAtEnd }: { page: LogPage; isAtEnd: boolean }) {
         <Dialog title={`${opened.type} at offset ${opened.offset}`} onClose={() => open(undefined)}>
           <div class="stack">
             <p>
-              The leader of epoch {opened.epoch} appended it at {time(opened.timeMs)}, in the batch that begins at offset {opened.batch}.{' '}
+              The leader of epoch {opened.epoch} appended it at {time(opened.timeMs)}, in the batch
+              that begins at offset {opened.batch}.{' '}
               <a href={href(['timeline'], { at: opened.timeMs })}>Show that moment</a>
             </p>
             <Fields label="Record" fields={{ topic: opened.topic, ...opened.fields }} />
@@ -134,18 +156,25 @@ export function MetadataLog() {
   const node = readerOfLog()
   const upTo = Number(query.get('upTo') || undefined)
   const before = Number.isSafeInteger(upTo + 1) && upTo >= 0 ? upTo + 1 : undefined
-  const filter = { before, type: query.get('type') || undefined, text: query.get('text') || undefined }
+  const filter = {
+    before,
+    type: query.get('type') || undefined,
+    text: query.get('text') || undefined,
+  }
   const input = node === undefined ? null : { node, ...filter, limit: PAGE_RECORDS }
   const asked = useCall('metadataLog', input, before === undefined ? { everyMs: 3_000 } : {})
   const { answer } = asked
-  const hint = answer && `${count(answer.highWatermark)} records are committed, as node ${node} knows`
+  const hint =
+    answer && `${count(answer.highWatermark)} records are committed, as node ${node} knows`
   return (
     <Card title="__cluster_metadata" hint={hint} isFlush>
       <Filters query={query} />
       {node === undefined ? (
         <Empty>No node runs from which the log could be read.</Empty>
       ) : (
-        <Loaded asked={asked}>{(page) => <Records page={page} isAtEnd={before === undefined} />}</Loaded>
+        <Loaded asked={asked}>
+          {(page) => <Records page={page} isAtEnd={before === undefined} />}
+        </Loaded>
       )}
     </Card>
   )

@@ -20,7 +20,14 @@ function useSequence(atMs: number, reachMs: number, showsFrequent: boolean) {
   const queries = [
     useEvents({ kinds: ['message', 'mark'], fromMs: earlier, toMs, limit: LIMIT }, repeat),
     useEvents(
-      { kinds: ['transition'], charts: SEQUENCE_CHARTS, isChange: true, fromMs, toMs, limit: LIMIT },
+      {
+        kinds: ['transition'],
+        charts: SEQUENCE_CHARTS,
+        isChange: true,
+        fromMs,
+        toMs,
+        limit: LIMIT,
+      },
       repeat,
     ),
   ]
@@ -28,22 +35,35 @@ function useSequence(atMs: number, reachMs: number, showsFrequent: boolean) {
   const sequence = useMemo(() => {
     if (answers.includes(undefined)) return undefined
     const isWanted = (event: SequenceEvent) =>
-      showsFrequent || event.kind !== 'message' || event.failure || !FREQUENT_MESSAGES.includes(event.api)
-    return sequenceOf(answers.flatMap((each): SequenceEvent[] => each ?? []).filter(isWanted), atMs, reachMs)
+      showsFrequent ||
+      event.kind !== 'message' ||
+      event.failure ||
+      !FREQUENT_MESSAGES.includes(event.api)
+    return sequenceOf(
+      answers.flatMap((each): SequenceEvent[] => each ?? []).filter(isWanted),
+      atMs,
+      reachMs,
+    )
   }, [...answers, showsFrequent])
   return { sequence, error: queries.find(({ error }) => error)?.error }
 }
 
 function Details({ event, onClose }: { event: SequenceEvent; onClose(): void }) {
   const at = `at ${time(event.timeMs)}`
-  if (event.kind === 'mark') return <Dialog title={at} onClose={onClose}>{event.text}</Dialog>
+  if (event.kind === 'mark')
+    return (
+      <Dialog title={at} onClose={onClose}>
+        {event.text}
+      </Dialog>
+    )
   if (event.kind === 'transition') {
     const { node, chart, entity, from, to, context } = event
     return (
       <Dialog title={`The chart ${chart} of node ${node}`} onClose={onClose}>
         <div class="stack">
           <p>
-            It goes from <code>{stateName(from) || 'its start'}</code> to <code>{stateName(to)}</code> {at}.{' '}
+            It goes from <code>{stateName(from) || 'its start'}</code> to{' '}
+            <code>{stateName(to)}</code> {at}.{' '}
             <a href={href(['charts', chart], { node, ...entity })}>Open the chart</a>
           </p>
           <Fields label="Event" fields={{ entity, event: event.event, context }} />
@@ -78,12 +98,21 @@ function Line({ row, nodes, atMs, onOpen }: LineProps) {
   const { shape, tone, label, repeats, timeMs } = row
   const [from, to] = [nodes.indexOf(row.from), nodes.indexOf(row.to)]
   const isArrow = from !== to
-  const columns = isArrow ? [Math.min(from, to) + 0.5, Math.abs(to - from)] : from < 0 ? [0, nodes.length] : [from, 1]
+  const columns = isArrow
+    ? [Math.min(from, to) + 0.5, Math.abs(to - from)]
+    : from < 0
+      ? [0, nodes.length]
+      : [from, 1]
   const [left, width] = columns.map((column) => `${(100 * column) / nodes.length}%`)
   const sinceMs = Math.round(timeMs - atMs)
   return (
     <li>
-      <button type="button" class={sinceMs === 0 ? 'is-now' : ''} data-since={sinceMs} onClick={onOpen}>
+      <button
+        type="button"
+        class={sinceMs === 0 ? 'is-now' : ''}
+        data-since={sinceMs}
+        onClick={onOpen}
+      >
         <span class="timeline-since">{`${sinceMs > 0 ? '+' : ''}${count(sinceMs)} ms`}</span>
         <span class="timeline-between">
           <span
@@ -123,7 +152,13 @@ function Diagram({ rows, atMs }: { rows: Row[]; atMs: number }) {
         </div>
         <ol aria-label="Sequence diagram">
           {rows.map((row) => (
-            <Line key={row.key} row={row} nodes={nodes} atMs={atMs} onOpen={() => open(row.event)} />
+            <Line
+              key={row.key}
+              row={row}
+              nodes={nodes}
+              atMs={atMs}
+              onOpen={() => open(row.event)}
+            />
           ))}
         </ol>
       </div>
@@ -169,7 +204,9 @@ export function Moment({ atMs, onZoom }: { atMs: number; onZoom(spanMs: number):
         </Empty>
       )}
       {sequence?.leftOut ? (
-        <p class="timeline-note">The diagram leaves out {counted(sequence.leftOut, 'row')} further away.</p>
+        <p class="timeline-note">
+          The diagram leaves out {counted(sequence.leftOut, 'row')} further away.
+        </p>
       ) : null}
     </Card>
   )

@@ -15,7 +15,10 @@ export function TimelinePage() {
   // The events that the page has kept belong to one cluster.
   const key = `${source.value?.isLive} ${status.value?.clusterId}`
   return (
-    <Page title="Timeline" about="Elections, fences, ISR changes and rebalances of all nodes, with their reasons.">
+    <Page
+      title="Timeline"
+      about="Elections, fences, ISR changes and rebalances of all nodes, with their reasons."
+    >
       <Tabs label="Views of the timeline" tabs={tabs} />
       {isLog ? <MetadataLog /> : <Events key={key} />}
     </Page>

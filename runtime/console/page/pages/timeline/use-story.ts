@@ -21,7 +21,9 @@ function useGrowing(query: EventQuery<'transition' | 'mark'>) {
     const cluster = status.peek()
     if (!isLive || answer === undefined || cluster === undefined) return
     // The nodes' clocks may differ.
-    const slowestMs = Math.min(...cluster.nodes.map((node) => node.status?.timeMs ?? cluster.timeMs))
+    const slowestMs = Math.min(
+      ...cluster.nodes.map((node) => node.status?.timeMs ?? cluster.timeMs),
+    )
     setFromMs((Math.floor(slowestMs / OVERLAP_MS) - 1) * OVERLAP_MS)
   }, [answer])
   const events = useMemo(() => {

@@ -16,7 +16,10 @@ function logOf(moment: Moment): LogRecord[] {
 }
 
 /** The simulated nodes' clocks drift, but the trace has the true time. */
-const timed = ({ passage, timeMs }: { passage: Passage; timeMs: number }): Passage => ({ ...passage, at: timeMs })
+const timed = ({ passage, timeMs }: { passage: Passage; timeMs: number }): Passage => ({
+  ...passage,
+  at: timeMs,
+})
 
 export const timelineAnswers: ReplayAnswers = {
   metadataChanges(moment) {
@@ -28,7 +31,9 @@ export const timelineAnswers: ReplayAnswers = {
     const log = logOf(moment)
     const highWatermark = (log.at(-1)?.offset ?? -1) + 1
     const { before = highWatermark, limit } = query
-    const found = log.filter((each) => each.offset < before && hasType(each, query) && hasText(each, query))
+    const found = log.filter(
+      (each) => each.offset < before && hasType(each, query) && hasText(each, query),
+    )
     const records = found.slice(-limit).reverse()
     const startOffset = log[0]?.offset ?? 0
     const searchedTo = found.length > limit ? (records.at(-1)?.offset ?? 0) : startOffset

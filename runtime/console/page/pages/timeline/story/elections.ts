@@ -77,7 +77,11 @@ export function tellElection(step: Step, reasons: Map<number, string>): Told | u
       return told('leader', `becomes the leader of the quorum in ${epoch}`, why)
     }
     case 'follower':
-      return told('follower', `follows leader ${context?.['leaderId']} in ${epoch}`, whyFollow(step))
+      return told(
+        'follower',
+        `follows leader ${context?.['leaderId']} in ${epoch}`,
+        whyFollow(step),
+      )
     case 'resigned':
       return told('neutral', `resigns as the leader of ${epoch}`, whyResign(step))
     default:

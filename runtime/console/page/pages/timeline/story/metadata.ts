@@ -66,8 +66,14 @@ function tellPartitions(change: MetadataChange): Told {
         why: why ?? 'it has caught up with the leader',
       }
     default: {
-      const subject = what === 'isr' ? `The ISR of ${partitions}` : `The assignment of ${partitions}`
-      return { kind: 'isr', tone: 'neutral', text: `${subject} changes${count === 1 ? ` to ${ids}` : ''}`, why }
+      const subject =
+        what === 'isr' ? `The ISR of ${partitions}` : `The assignment of ${partitions}`
+      return {
+        kind: 'isr',
+        tone: 'neutral',
+        text: `${subject} changes${count === 1 ? ` to ${ids}` : ''}`,
+        why,
+      }
     }
   }
 }

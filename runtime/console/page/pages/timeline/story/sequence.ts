@@ -36,7 +36,9 @@ const failures = new Map([
 
 const tones = new Map<string, Tone>([
   ...(['leader', 'active'] as const).map((state) => [state, 'leader'] as const),
-  ...(['prospective', 'candidate', 'suspected'] as const).map((state) => [state, 'pending'] as const),
+  ...(['prospective', 'candidate', 'suspected'] as const).map(
+    (state) => [state, 'pending'] as const,
+  ),
   ...(['dead', 'fenced', 'offline'] as const).map((state) => [state, 'bad'] as const),
   ['follower', 'follower'],
 ])
@@ -92,7 +94,12 @@ function rowsOfEvent(event: SequenceEvent): Row[] {
     return isShown(event) ? [{ ...row, shape: 'state', label: stateLabel(event), tone }] : []
   }
   const { to, durationMs, failure } = event
-  const end = { ...row, ...answerOf(event), key: `${row.key} end`, timeMs: timeMs + Math.round(durationMs) }
+  const end = {
+    ...row,
+    ...answerOf(event),
+    key: `${row.key} end`,
+    timeMs: timeMs + Math.round(durationMs),
+  }
   const request: Row = { ...row, to, shape: 'request', label: requestLabel(event), tone: 'neutral' }
   if (!failure) return [request, { ...end, shape: 'answer', from: to }]
   // A request that fails at once needs only one row.
@@ -118,7 +125,10 @@ function inCausalOrder(rows: Row[]): Row[] {
     if (request.shape !== 'request' || event.kind !== 'message' || end === undefined) continue
     const sentBy = timeMs + Math.min(1, Math.floor(event.durationMs / 2))
     const cause = ofNodes.findLast(
-      (row) => row.event.node === event.node && row.event.seq < event.seq && row.timeMs <= (row.shape === 'state' ? sentBy : timeMs - 1),
+      (row) =>
+        row.event.node === event.node &&
+        row.event.seq < event.seq &&
+        row.timeMs <= (row.shape === 'state' ? sentBy : timeMs - 1),
     )
     const effect = ofNodes.find(
       (row) =>
@@ -166,5 +176,8 @@ export function sequenceOf(events: readonly SequenceEvent[], atMs: number, reach
   const near = events.flatMap(rowsOfEvent).filter((row) => distance(row) <= reachMs)
   const all = withoutRepeats(near.sort((a, b) => a.timeMs - b.timeMs))
   const nearest = new Set(all.toSorted((a, b) => distance(a) - distance(b)).slice(0, ROWS_MAX))
-  return { rows: inCausalOrder(all.filter((row) => nearest.has(row))), leftOut: all.length - nearest.size }
+  return {
+    rows: inCausalOrder(all.filter((row) => nearest.has(row))),
+    leftOut: all.length - nearest.size,
+  }
 }
