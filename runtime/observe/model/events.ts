@@ -32,6 +32,8 @@ export type MessageEvent = {
   durationMs: number
   /** Why no answer came, such as `timeout`. */
   failure?: string
+  /** The name of the first error in the answer. */
+  error?: string
   request?: Fields
   answer?: Fields
 }

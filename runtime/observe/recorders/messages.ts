@@ -7,10 +7,12 @@
 import { controllerTable } from '../../../actors/apis/tables/controller.ts'
 import type { Message } from '../../../actors/requests/messages.ts'
 import type { Request } from '../../../transport/protocol/api.ts'
+import { errorName } from '../../../transport/protocol/errors.ts'
 import type { Envelope } from '../../../transport/schemas/58-envelope.ts'
 import { createBudget, type Rate } from '../common/budget.ts'
 import { shownFields } from '../common/fields.ts'
 import type { Observed, Recorder } from '../common/observed.ts'
+import { errorCodesOf } from '../counters/error-codes.ts'
 import { FREQUENT_MESSAGES } from '../model/events.ts'
 
 const electionApis: readonly string[] = ['Vote', 'BeginQuorumEpoch', 'EndQuorumEpoch']
@@ -39,15 +41,25 @@ function requestFields({ api, request }: Message) {
   return { api: controllerTable.get(key)?.api.name, ...fields }
 }
 
+function errorOf({ api, answer }: Message): string | undefined {
+  let first = 0
+  errorCodesOf(api, api.versions[1])(answer, (code) => {
+    first ||= code
+  })
+  return first === 0 ? undefined : errorName(first)
+}
+
 function recordMessage({ clock, history }: Observed, message: Message): void {
   const { api, to, request, answer, failure, sentAt } = message
   const durationMs = clock.monotonic() - sentAt
+  const error = errorOf(message)
   history.record(shelfOf(message), clock.now() - Math.round(durationMs), {
     kind: 'message',
     to,
     api: api.name,
     durationMs: Math.round(durationMs * 100) / 100,
     ...(failure && { failure }),
+    ...(error && { error }),
     request: requestFields(message),
     ...(answer && { answer: shownFields(api.name, answer, request) }),
   })

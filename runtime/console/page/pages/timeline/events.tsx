@@ -77,6 +77,7 @@ function Sentences({ happenings, atMs, onSelect }: SentencesProps) {
             <li key={key}>
               <button
                 type="button"
+                class="timeline-sentence"
                 aria-current={Math.floor(timeMs) === atMs}
                 onClick={() => onSelect(timeMs)}
               >

@@ -109,7 +109,7 @@ function Line({ row, nodes, atMs, onOpen }: LineProps) {
     <li>
       <button
         type="button"
-        class={sinceMs === 0 ? 'is-now' : ''}
+        class={`timeline-line ${sinceMs === 0 ? 'is-now' : ''}`}
         data-since={sinceMs}
         onClick={onOpen}
       >

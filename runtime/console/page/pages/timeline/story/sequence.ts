@@ -1,5 +1,4 @@
 /** Makes the rows of a sequence diagram from messages and transitions. */
-import { errorName } from '../../../../../../transport/protocol/errors.ts'
 import type { EventOf, Fields } from '../../../../../observe/model/events.ts'
 import { stateName } from '../../../common/format.ts'
 import type { Tone } from '../../../components/parts.tsx'
@@ -43,11 +42,11 @@ const tones = new Map<string, Tone>([
   ['follower', 'follower'],
 ])
 
-/** The first value of a field with this name, at any depth, that is not 0. */
+/** The first value of a field with this name, at any depth. */
 function deep(fields: unknown, name: string): unknown {
   if (typeof fields !== 'object' || fields === null) return undefined
   const own = (fields as Fields)[name]
-  if (own !== undefined && own !== 0) return own
+  if (own !== undefined) return own
   for (const inner of Object.values(fields)) {
     const found = deep(inner, name)
     if (found !== undefined) return found
@@ -62,10 +61,9 @@ function requestLabel({ api, request }: Message): string {
   return deep(request, 'preVote') ? 'Pre-vote' : `Vote in epoch ${deep(request, 'replicaEpoch')}`
 }
 
-function answerOf({ api, answer, failure }: Message): Pick<Row, 'label' | 'tone'> {
+function answerOf({ api, answer, failure, error }: Message): Pick<Row, 'label' | 'tone'> {
   if (failure) return { label: `${api}: ${failures.get(failure) ?? failure}`, tone: 'bad' }
-  const code = deep(answer, 'errorCode')
-  if (code !== undefined) return { label: errorName(Number(code)), tone: 'bad' }
+  if (error) return { label: error, tone: 'bad' }
   if (api !== 'Vote') return { label: 'ok', tone: 'neutral' }
   return deep(answer, 'voteGranted')
     ? { label: 'granted', tone: 'good' }
