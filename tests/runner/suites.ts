@@ -57,6 +57,8 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/unit/actors/connection/': { node24: 'again' },
   'tests/unit/actors/quorum/': { node24: 'again' },
   'tests/unit/runtime/cli/': { node24: 'again' },
+  'tests/unit/runtime/console/groups/': { run: 'all', seconds: 3 },
+  'tests/unit/runtime/console/groups/findings.test.ts': { run: 'short' },
   'tests/unit/runtime/config/': { node24: 'again' },
   'tests/unit/runtime/embedded/cluster/': { node24: 'again' },
   'tests/unit/runtime/node/': { node24: 'again' },

@@ -1,8 +1,8 @@
 /** Lists and describes groups through Kafka's protocol, with the user's rights. */
 import { present } from '../../../../actors/common/invariant.ts'
-import { maySee } from '../../../../actors/security/authorizer/rights.ts'
+import { maySee, type Requester } from '../../../../actors/security/authorizer/rights.ts'
 import { KafkaError } from '../../../../transport/protocol/errors.ts'
-import { describeGroup } from '../../../client/group-members.ts'
+import { describeGroup, type Member } from '../../../client/group-members.ts'
 import { groupsAt } from '../../../client/groups.ts'
 import { boundsOf, lagWithin, type Progress, progressOf } from '../../../client/lag.ts'
 import { keyOf } from '../../../observe/model/groups.ts'
@@ -83,8 +83,19 @@ async function detailsOf(
   return Promise.all(all.map((progress) => withoutMarkers(brokers, lagWithin(bounds, progress))))
 }
 
-const readProgress = async ({ client }: CallContext, { group, type }: GroupName) =>
-  progressOf(client, await describeGroup(client, group, type))
+/** DescribeGroups passes the bytes of classic members on, whichever topics they name. */
+function withoutHidden(member: Member, user: Requester): Member {
+  const isShown = (topic: string) => maySee(user, 'Topic:Describe', topic)
+  const assigned = member.assigned.filter(({ topic }) => isShown(topic))
+  return { ...member, assigned, subscribed: member.subscribed.filter(isShown) }
+}
+
+async function readProgress({ client, user }: CallContext, { group, type }: GroupName) {
+  const description = await describeGroup(client, group, type)
+  if (type !== 'classic') return progressOf(client, description)
+  const members = description.members.map((member) => withoutHidden(member, user))
+  return progressOf(client, { ...description, members })
+}
 
 export async function groupDetail(context: CallContext, name: GroupName): Promise<GroupDetail> {
   const [detail] = await detailsOf(context, [await readProgress(context, name)])

@@ -1,0 +1,52 @@
+/** Waits for the findings about a group. */
+import type { Cause, Diagnosis } from '../../../../../runtime/console/model/groups.ts'
+import type { Cluster } from '../../../../../runtime/index.ts'
+import { eventually } from '../../../../real/support/processes.ts'
+import { callConsole } from '../../../../support/console.ts'
+
+export const records = (count: number) =>
+  Array.from({ length: count }, (_, index) => ({ value: `${index}` }))
+
+export function examining(cluster: Cluster, group: string, headers = {}) {
+  const diagnosis = (): Promise<Diagnosis> =>
+    callConsole(cluster.consoleUrl, 'groupDiagnosis', { group }, headers)
+  function until(
+    what: string,
+    isGood: (found: Diagnosis) => boolean,
+    step?: () => Promise<unknown>,
+  ) {
+    return eventually(
+      what,
+      async () => {
+        await step?.()
+        return diagnosis()
+      },
+      isGood,
+      60_000,
+    )
+  }
+  return {
+    diagnosis,
+    /** Repeats `step` until the group has exactly these findings. @returns all their text */
+    async finds(causes: Cause[], step?: () => Promise<unknown>): Promise<string> {
+      const isGood = ({ findings }: Diagnosis) =>
+        `${findings.map(({ cause }) => cause)}` === `${causes}`
+      const { findings } = await until(`the findings ${causes}`, isGood, step)
+      return findings
+        .flatMap(({ level, title, evidence, advice, command = '' }) => [
+          `${level}: ${title}`,
+          ...evidence,
+          advice,
+          command,
+        ])
+        .join('\n')
+    },
+    /** Repeats `step` until the group has no finding, and this verdict. */
+    isHealthy: (verdict: Diagnosis['verdict'] = 'caughtUp', step?: () => Promise<unknown>) =>
+      until(
+        `the verdict ${verdict}`,
+        (found) => found.verdict === verdict && found.findings.length === 0,
+        step,
+      ),
+  }
+}
