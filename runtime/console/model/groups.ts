@@ -55,7 +55,12 @@ export function selectGroups(
 }
 
 /** `lag` is null if a leader does not answer, or if the group has no partitions. */
-export type GroupSummary = { group: string; members: number; topics: string[]; lag: number | null }
+export type GroupSummary = {
+  group: string
+  members: number | null
+  topics: string[]
+  lag: number | null
+}
 
 export type Assigned = { topic: string; partitions: number[] }
 
@@ -84,6 +89,8 @@ export type GroupDetail = GroupName & {
   epochs: { group: number; assignment: number } | null
   assignor: string
   members: GroupMember[]
+  /** Only in a replay, which cannot name the members of each kind of group. */
+  memberCount?: number | null
   partitions: PartitionProgress[]
 }
 

@@ -11,6 +11,7 @@ import { markerSkipper } from './unread.ts'
 import { clientKey, type Watch, watchOf } from './watch.ts'
 
 const LOCK_OWNERS_MAX = 10
+const REFUSAL_KEPT_MS = 120_000
 
 function shareFactsOf({ flight, settings, ports }: SharePartition): ShareFacts {
   const { recordLocksMax, isolationLevel } = settings()
@@ -93,6 +94,6 @@ export const groupReading: Answering<'groupReading'> = (observed, input) => {
       ...aged(fetcher),
       positions: [...fetcher.positions.values()].map(aged),
     })),
-    refusals: [...watch.refusals.values()].map(aged),
+    refusals: [...watch.refusals.values()].map(aged).filter(({ agoMs }) => agoMs < REFUSAL_KEPT_MS),
   }
 }

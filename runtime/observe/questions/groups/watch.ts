@@ -46,7 +46,7 @@ const joins = new Set([
   'StreamsGroupHeartbeat',
 ])
 /** Clients get over these by themselves, and denials are recorded with their reason. */
-const passing = /^NONE$|COORDINATOR|AUTHORIZATION|MEMBER_ID|MEMBER_EPOCH|^REBALANCE_IN_PROGRESS$/
+const passing = /COORDINATOR|AUTHORIZATION|MEMBER_ID|MEMBER_EPOCH|^REBALANCE_IN_PROGRESS$/
 
 export const clientKey = ({ clientId, host }: ClientName): string => `${host} ${clientId}`
 

@@ -2,13 +2,13 @@
 import { useRef, useState } from 'preact/hooks'
 import { type Diagnosis, type GroupDetail, totalLag } from '../../../model/groups.ts'
 import { count } from '../../common/format.ts'
+import { chartOfKind } from '../../common/group-history.ts'
 import { href } from '../../common/route.ts'
 import { source } from '../../common/source.ts'
 import { useCall } from '../../common/use-call.ts'
 import { Button, Empty, Loaded, Page, Stats } from '../../components/parts.tsx'
 import { Assignment } from './assignment.tsx'
 import { Findings } from './findings.tsx'
-import { chartOfKind } from './history.ts'
 import { aboutKind, NOTHING, orNothing, toneOf } from './labels.tsx'
 import { Members } from './members.tsx'
 import { Partitions, trendOf } from './partitions.tsx'
@@ -39,13 +39,13 @@ function Detail({
   diagnosis: Diagnosis
   isLive: boolean
 }) {
-  const { group, type, state, members, partitions } = detail
+  const { group, type, state, members, partitions, memberCount = members.length } = detail
   const { coordinator } = diagnosis
   const trend = useTrend(detail)
   const lag = totalLag(partitions)
   const stats = [
     { label: 'State', value: <span class="groups-state">{state}</span>, tone: toneOf(state) },
-    { label: 'Members', value: count(members.length) },
+    { label: 'Members', value: orNothing(memberCount) },
     ...(isLive
       ? [{ label: 'Lag', value: orNothing(lag), note: trendOf(lag, trend.rateOf()).text }]
       : []),

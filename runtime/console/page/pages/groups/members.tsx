@@ -54,7 +54,9 @@ export function Members({ detail, isLive }: { detail: GroupDetail; isLive: boole
         keyOf={({ memberId }) => memberId}
         visibleRows={8}
         empty={
-          isLive ? 'No consumer is in the group now.' : 'The trace names no member at this time.'
+          isLive
+            ? 'No consumer is in the group now.'
+            : 'A trace names only the members of consumer groups and streams groups.'
         }
       />
     </Card>

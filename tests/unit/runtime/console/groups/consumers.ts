@@ -123,6 +123,7 @@ export function consumerMember(seat: Seat, memberId: string, topics = [seat.topi
       groupId: seat.group,
       memberId,
       memberEpoch,
+      ...{ instanceId: null, rackId: null, serverAssignor: null, subscribedTopicNames: null },
       rebalanceTimeoutMs: -1,
       ...first,
       topicPartitions: confirms ? told : null,
@@ -174,5 +175,11 @@ export function joinStreams(seat: Seat, memberId: string) {
     processId: 'p',
     ...tasks,
   }
-  return send(seat, StreamsGroupHeartbeat, { ...body, topology: { epoch: 0, subtopologies } })
+  return send(seat, StreamsGroupHeartbeat, {
+    ...body,
+    instanceId: null,
+    rackId: null,
+    userEndpoint: null,
+    topology: { epoch: 0, subtopologies },
+  })
 }

@@ -232,7 +232,7 @@ test('a quota throttles a member', async () => {
   assert.match(text, /consumer_byte_rate throttles client “quota”.*paused it for.*100 B\/s/s)
   assert.match(text, /--delete-config consumer_byte_rate --entity-type clients --entity-name quota/)
   await setQuota(true)
-  await isHealthy('caughtUp', () => cluster.clock.advance('5 min').then(() => member.commit(1)))
+  await isHealthy('caughtUp', () => cluster.clock.advance('5m').then(() => member.commit(1)))
 })
 
 test('an injected fault holds a fetch', async () => {

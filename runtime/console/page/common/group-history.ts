@@ -1,8 +1,8 @@
 /** Reads the past of a group from the transitions of its chart. */
 
-import type { EventOf } from '../../../../observe/model/events.ts'
-import type { GroupKind } from '../../../../observe/model/groups.ts'
-import { stateName } from '../../common/format.ts'
+import type { EventOf } from '../../../observe/model/events.ts'
+import type { GroupKind } from '../../../observe/model/groups.ts'
+import { stateName } from './format.ts'
 
 export type Transition = EventOf<'transition'>
 

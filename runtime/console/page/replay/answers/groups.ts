@@ -1,0 +1,95 @@
+/** The groups of a trace, as far as the transitions of their charts tell. A trace has no offsets. */
+import {
+  type GroupDetail,
+  type GroupMember,
+  groupKinds,
+  selectGroups,
+} from '../../../model/groups.ts'
+import { stateName } from '../../common/format.ts'
+import { chartOfKind, epochIn, stateAfter, type Transition } from '../../common/group-history.ts'
+import { CallError } from '../../common/source.ts'
+import type { ReplayAnswers } from '../common/answering.ts'
+import type { Moment } from '../common/trace.ts'
+
+type Replayed = Pick<GroupDetail, 'group' | 'type' | 'state'> & {
+  coordinator: number
+  epoch: number | null
+  /** The states of the members that have a chart, by their ids. */
+  members: Map<string, string>
+  /** The events of a classic group count its members, but do not name them. */
+  counted: number | null
+}
+
+const kindOfChart = new Map(groupKinds.map((kind) => [chartOfKind[kind], kind]))
+
+function countIn({ event }: Transition): number | undefined {
+  const { members } = Object(event['roster'])
+  return typeof members === 'number' ? members : undefined
+}
+
+function noteMember({ members }: Replayed, { entity, to }: Transition): void {
+  const memberId = String(entity['memberId'])
+  if (to === 'removed') members.delete(memberId)
+  else members.set(memberId, stateName(to))
+}
+
+function groupsAt(moment: Moment): Map<string, Replayed> {
+  const groups = new Map<string, Replayed>()
+  for (const transition of moment.all('transition')) {
+    const { chart, entity, event, node } = transition
+    const group = String(entity['groupId'])
+    const known = groups.get(group)
+    if (chart === 'consumerMember' && known !== undefined) noteMember(known, transition)
+    const type = kindOfChart.get(chart)
+    // A former coordinator may let the group go after the next one has loaded it.
+    const isHandedOver = event.type === 'unloaded' || event.type === 'stopped'
+    if (type === undefined || isHandedOver || transition.status === 'stopped') continue
+    const state = stateAfter(transition)
+    const before = known?.type === type ? known : undefined
+    const isEmpty = state === 'Empty'
+    groups.set(group, {
+      ...{ group, type, state, coordinator: node },
+      epoch: epochIn(transition) ?? before?.epoch ?? null,
+      members: isEmpty ? new Map() : (before?.members ?? new Map()),
+      counted: isEmpty ? 0 : (countIn(transition) ?? before?.counted ?? null),
+    })
+    if (state === 'Dead') groups.delete(group)
+  }
+  return groups
+}
+
+const memberCountOf = ({ type, members, counted }: Replayed): number | null =>
+  type === 'consumer' || type === 'streams' ? members.size : counted
+
+const memberOf = ([memberId, state]: [string, string]): GroupMember => ({
+  ...{ memberId, state, clientId: '', host: '', instanceId: null, epoch: null },
+  ...{ subscribed: [], assigned: [], target: null },
+})
+
+export const groupAnswers: ReplayAnswers = {
+  groups: (moment, filter) => ({
+    ...selectGroups([...groupsAt(moment).values()], filter),
+    silent: [],
+  }),
+  groupSummaries: (moment) =>
+    [...groupsAt(moment).values()].map((one) => ({
+      group: one.group,
+      members: memberCountOf(one),
+      topics: [],
+      lag: null,
+    })),
+  group(moment, { group }) {
+    const found = groupsAt(moment).get(group)
+    if (found === undefined) throw new CallError('The group has ended.', 'GROUP_ID_NOT_FOUND')
+    const { type, state, members } = found
+    return {
+      ...{ group, type, state, epochs: null, assignor: '', partitions: [] },
+      members: [...members].map(memberOf),
+      memberCount: memberCountOf(found),
+    }
+  },
+  groupDiagnosis(moment, { group }) {
+    const { type = null, coordinator = null, epoch = null } = groupsAt(moment).get(group) ?? {}
+    return { type, coordinator, epoch, verdict: null, findings: [], omissions: [] }
+  },
+}

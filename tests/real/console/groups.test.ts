@@ -1,0 +1,95 @@
+/** The page Groups in Chromium, with a consumer of KafkaJS. */
+import assert from 'node:assert/strict'
+import { Kafka, logLevel, Partitioners } from 'kafkajs'
+import { test } from 'uvu'
+import { type Cluster, startCluster } from '../../../runtime/index.ts'
+import { assertAccessible, type Browser, openBrowser } from '../../support/browser.ts'
+import { skipUnless } from '../../support/peers.ts'
+
+const groupId = '<script>alert(1)</script>/a?b#c'
+const LONG_MS = 900_000
+
+let cluster: Cluster
+let browser: Browser
+
+test.before(async () => {
+  const topics = { orders: { partitions: 2 } }
+  ;[cluster, browser] = await Promise.all([
+    startCluster({ brokers: 1, console: true, topics }),
+    openBrowser(),
+  ])
+})
+test.after.each(() => browser.closePages())
+test.after(async () => {
+  await Promise.all([browser.close(), cluster.close()])
+})
+
+test('a user finds out why a consumer stands still, rewinds its group, and deletes it', async () => {
+  const kafka = new Kafka({
+    brokers: cluster.brokers,
+    clientId: '<b>billing</b>',
+    logLevel: logLevel.NOTHING,
+  })
+  const consumer = kafka.consumer({
+    groupId,
+    maxWaitTimeInMs: 200,
+    sessionTimeout: LONG_MS,
+    rebalanceTimeout: LONG_MS,
+  })
+  const producer = kafka.producer({
+    ...{ transactionalId: '<img src=x>', transactionTimeout: LONG_MS },
+    createPartitioner: Partitioners.DefaultPartitioner,
+  })
+  try {
+    await Promise.all([consumer.connect(), producer.connect()])
+    await consumer.subscribe({ topic: 'orders', fromBeginning: true })
+    await consumer.run({ eachMessage: async () => {} })
+    const transaction = await producer.transaction()
+    await transaction.send({ topic: 'orders', messages: [{ partition: 0, value: 'a' }] })
+    await cluster.clock.advance('6s')
+
+    const page = await browser.open(`${cluster.consoleUrl}/#/groups`)
+    await page.getByLabel('Filter').fill('<script>')
+    await page.getByRole('table', { name: 'Groups' }).getByText('orders').waitFor()
+    await assertAccessible(page)
+    await page.getByRole('link', { name: groupId }).press('Enter')
+    await page.getByRole('heading', { name: groupId }).waitFor()
+    const diagnosis = page.getByRole('region', { name: 'Diagnosis' })
+    await diagnosis.getByText('The group reads with read_committed').waitFor()
+    await diagnosis.getByText('The transaction of “<img src=x>” began').waitFor()
+    await page.getByRole('list', { name: 'Assignment' }).getByText('<b>billing</b>').waitFor()
+    await page
+      .getByRole('table', { name: 'Last rebalances' })
+      .getByText('A new member joined')
+      .first()
+      .waitFor()
+    await assertAccessible(page)
+
+    await transaction.commit()
+    await diagnosis.getByText('It is caught up').waitFor()
+
+    await page.getByRole('button', { name: 'Reset offsets…' }).press('Enter')
+    const dialog = page.getByRole('dialog')
+    await dialog.getByLabel('Partitions').fill('0')
+    await page.keyboard.press('Enter')
+    await dialog
+      .getByRole('table', { name: 'Preview' })
+      .getByText(/reads \d again/)
+      .waitFor()
+    await dialog.getByText('Stop its consumers first').waitFor()
+    const reset = dialog.getByRole('button', { name: 'Reset 1 partition' })
+    assert.ok(await reset.isDisabled())
+    await assertAccessible(page)
+    await consumer.disconnect()
+    await reset.click()
+    await diagnosis.getByText('Records wait in orders-0').waitFor()
+
+    await page.getByRole('button', { name: 'Delete…' }).press('Enter')
+    await dialog.getByRole('button', { name: 'Delete the group' }).click()
+    await page.getByText('There are no groups yet').waitFor()
+  } finally {
+    await Promise.all([consumer.disconnect(), producer.disconnect()])
+  }
+})
+
+if (skipUnless('chromium')) test.run()
