@@ -121,6 +121,7 @@ export type Cause =
   | 'pendingOffsets'
   | 'inFlightLimit'
   | 'lockedRecords'
+  | 'busy'
   | 'notFetching'
   | 'sameOffset'
   | 'notCommitting'

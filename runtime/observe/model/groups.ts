@@ -96,6 +96,8 @@ export type LeaderFacts = TopicPartition & {
   next: number
   /** For how long records have waited at `next`, as far as somebody has looked. */
   stillMs: number
+  /** When `next` has last risen; null if nobody has seen that. */
+  movedAgoMs: number | null
   /** The transaction that holds the last stable offset. */
   heldBy: number | null
   /** Null unless a share session reads the partition. */

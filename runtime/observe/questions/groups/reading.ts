@@ -40,12 +40,14 @@ function timeStanding(watch: Watch, phase: string, all: LeaderFacts[], nowMs: nu
   watch.standing = new Map()
   for (const facts of all) {
     const { next, lastStable, highWatermark } = facts
-    if (next >= highWatermark) continue
-    const look = `${next} ${next < lastStable}`
+    const look = next >= highWatermark ? 'read' : next < lastStable ? 'readable' : 'unstable'
     const known = before?.get(keyOf(facts))
-    const sinceMs = known?.look === look ? known.sinceMs : nowMs
-    watch.standing.set(keyOf(facts), { look, sinceMs })
+    const stands = look !== 'read' && known?.look === look && known.next === next
+    const sinceMs = stands ? known.sinceMs : nowMs
+    const movedAtMs = next > (known?.next ?? next) ? nowMs : known?.movedAtMs
+    watch.standing.set(keyOf(facts), { next, look, sinceMs, movedAtMs })
     facts.stillMs = nowMs - sinceMs
+    facts.movedAgoMs = movedAtMs === undefined ? null : nowMs - movedAtMs
   }
 }
 
@@ -77,6 +79,7 @@ export const groupReading: Answering<'groupReading'> = (observed, input) => {
         isr: [...row.context.isr],
         next: skipMarkers(log, from, lastStable),
         stillMs: 0,
+        movedAgoMs: null,
         heldBy: lastStable < highWatermark ? holderOf(log, lastStable) : null,
         share: share ? shareFactsOf(share) : null,
       },

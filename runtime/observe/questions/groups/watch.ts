@@ -29,7 +29,10 @@ export type Watch = {
   fetchers: Map<string, Fetcher>
   refusals: Map<string, Timed<RefusalFacts>>
   /** Since when each partition has looked the same. */
-  standing: Map<string, { look: string; sinceMs: number }>
+  standing: Map<
+    string,
+    { next: number; look: string; sinceMs: number; movedAtMs: number | undefined }
+  >
 }
 
 type Running = { watch: Watch; timer: Timer; stop(): void }

@@ -4,7 +4,7 @@
  */
 import type { Diagnosis, Finding, Verdict } from '../../../model/groups.ts'
 import { belowMinIsr, coordinatorTrouble, leaderTrouble } from './brokers.ts'
-import { type Facts, hasUnread, ledOf, type Rule, STILL_MS } from './facts.ts'
+import { type Facts, hasMoved, hasUnread, isFetched, ledOf, type Rule } from './facts.ts'
 import {
   awaitedMembers,
   commitsWithoutMembers,
@@ -38,7 +38,7 @@ function verdictOf(facts: Facts, [worst]: Finding[]): Verdict {
   const led = ledOf(facts)
   const unread = led.filter(hasUnread)
   if (unread.length === 0) return led.length < facts.partitions.length ? 'watching' : 'caughtUp'
-  const isRead = unread.some(({ fetch }) => (fetch?.includedAgoMs ?? STILL_MS) < STILL_MS)
+  const isRead = unread.some(isFetched) || led.some(hasMoved)
   return isRead || commitsWithoutMembers(facts) ? 'reading' : 'watching'
 }
 

@@ -59,6 +59,10 @@ export const hasUnread = ({ at }: Led): boolean => Math.max(at.next, at.logStart
 /** Twice the interval in which clients commit by default, and in which KafkaJS repeats a fetch. */
 export const STILL_MS = 10_000
 
+export const hasMoved = ({ at }: Led): boolean => (at.movedAgoMs ?? STILL_MS) < STILL_MS
+
+export const isFetched = ({ fetch }: Led): boolean => (fetch?.includedAgoMs ?? STILL_MS) < STILL_MS
+
 const NAMED_MAX = 4
 
 /** @example 'a, b and c', 'a, b, c, d and 7 more' */

@@ -94,11 +94,11 @@ function removalOf(member: MemberFacts): string {
   const inMs = (ms: number) => duration(Math.max(0, ms))
   const heard =
     session === null ? '' : `Its last heartbeat was ${duration(silenceOf(member))} ago. `
-  if (owes !== null && (session === null || owes.leftMs <= session.leftMs)) {
-    return `${heard}Its rebalance timeout removes it in ${inMs(owes.leftMs)}.`
-  }
-  const latest = owes === null ? '' : `, or in ${inMs(owes.leftMs)} if it only sends heartbeats`
-  return `${heard}It is removed in ${inMs(session?.leftMs ?? 0)}${latest}.`
+  const ends = [
+    ...(session === null ? [] : [`its session ends in ${inMs(session.leftMs)}`]),
+    ...(owes === null ? [] : [`its rebalance timeout passes in ${inMs(owes.leftMs)}`]),
+  ]
+  return `${heard}It is removed when ${ends.join(', or when ')}.`
 }
 
 export const awaitedMembers: Rule = ({ group }) => {

@@ -7,6 +7,8 @@ import {
   commandOf,
   eachOf,
   type Facts,
+  hasMoved,
+  isFetched,
   type Led,
   ledOf,
   listed,
@@ -118,23 +120,33 @@ const isStalled = (one: Led, pending: ReadonlySet<string>): boolean =>
   (one.at.next < one.at.lastStable || isReadCommitted(one) !== true) &&
   !(isOutOfRange(one) || isLocked(one) || isFull(one) || pending.has(keyOf(one)))
 
-type Stall = 'notFetching' | 'sameOffset' | 'notCommitting'
+type Stall = 'busy' | 'notFetching' | 'sameOffset' | 'notCommitting'
 
-function stallOf({ fetch, at }: Led): Stall {
-  if ((fetch?.includedAgoMs ?? STILL_MS) >= STILL_MS) return 'notFetching'
-  return fetch?.offset != null && fetch.offset <= at.next ? 'sameOffset' : 'notCommitting'
+/** @param busy the members whose offsets move in some partition */
+function stallOf(one: Led, busy: ReadonlySet<number>): Stall {
+  const offset = one.fetch?.offset ?? Number.POSITIVE_INFINITY
+  if (one.owners.some((index) => busy.has(index))) return 'busy'
+  if (!isFetched(one)) return 'notFetching'
+  return offset <= one.at.next ? 'sameOffset' : 'notCommitting'
 }
 
 const committedOf = ({ committed }: Led): string =>
   committed === null ? 'no offset is committed' : `the committed offset is ${count(committed)}`
 
 const stalls: Record<Stall, { does: string; evidence(one: Led): string; advice: string }> = {
+  busy: {
+    does: 'gets on in other partitions, but not in',
+    evidence: (one) =>
+      `In ${keyOf(one)}, ${committedOf(one)}, as it was ${duration(one.at.stillMs)} ago.`,
+    advice:
+      'A slow handler takes the partitions in turn. Handle more of them at once, or add members. If one never gets its turn, check whether it is paused or its handler fails.',
+  },
   notFetching: {
     does: 'sends heartbeats, but does not fetch',
     evidence: (one) =>
-      `Records have waited in ${keyOf(one)} for ${duration(one.at.stillMs)} or longer, and no fetch for it was answered in the last ${duration(STILL_MS)}.`,
+      `Records have waited in ${keyOf(one)} for ${duration(one.at.stillMs)} or longer, and broker ${one.leader} has answered no fetch for it in the last ${duration(STILL_MS)}.`,
     advice:
-      'Look for a handler that is slow or awaits something for ever, for a paused partition, or for a loop that no longer polls.',
+      'It may still work on a large batch. Otherwise look for a handler that never returns, a paused partition, or a broker that it cannot reach.',
   },
   sameOffset: {
     does: 'fetches, but gets no further in',
@@ -163,23 +175,30 @@ export const stalledMembers: Rule = (facts) => {
       one.owners.length > 0 &&
       !ownersOf(one).some((member) => isExcused(facts, member)),
   )
-  return [...grouped(stalled, stallOf)].flatMap(([cause, partitions]): Finding[] => {
-    // A share group has no commits: its leaders move the offset when records are acknowledged.
-    if (group.kind === 'share' && cause !== 'notFetching') return []
-    const { does, evidence, advice } = stalls[cause]
-    const members = [...new Set(partitions.flatMap(ownersOf))]
-    return [
-      {
-        cause,
-        level: 'stops',
-        title: `${members.length === 1 ? 'A member' : `Each of ${members.length} members`} ${does} ${partitionNames(partitions)}.`,
-        evidence: [
-          ...eachOf(partitions, evidence),
-          `This concerns ${listed(members.map(memberName))}.`,
-        ],
-        advice,
-        topic: partitions[0]?.topic,
-      },
-    ]
-  })
+  const busy = new Set(
+    ledOf(facts)
+      .filter(hasMoved)
+      .flatMap(({ owners }) => owners),
+  )
+  return [...grouped(stalled, (one) => stallOf(one, busy))].flatMap(
+    ([cause, partitions]): Finding[] => {
+      // A share group has no commits: its leaders move the offset when records are acknowledged.
+      if (group.kind === 'share' && cause !== 'notFetching') return []
+      const { does, evidence, advice } = stalls[cause]
+      const members = [...new Set(partitions.flatMap(ownersOf))]
+      return [
+        {
+          cause,
+          level: cause === 'busy' ? 'note' : 'stops',
+          title: `${members.length === 1 ? 'A member' : `Each of ${members.length} members`} ${does} ${partitionNames(partitions)}.`,
+          evidence: [
+            ...eachOf(partitions, evidence),
+            `This concerns ${listed(members.map(memberName))}.`,
+          ],
+          advice,
+          topic: partitions[0]?.topic,
+        },
+      ]
+    },
+  )
 }

@@ -32,7 +32,7 @@ const verdicts: Record<
     tone: 'good',
     mark: 'play',
     title: 'It is reading',
-    text: 'Records are left, and its consumers are fetching.',
+    text: 'Records are left, and its consumers are working on them.',
   },
   watching: {
     tone: 'neutral',
@@ -63,7 +63,12 @@ function Command({ command }: { command: string }) {
     )
   return (
     <div class="groups-command">
-      <code>{command}</code>
+      <code>
+        {/* A line must not break between the hyphens of a flag. */}
+        {command.split(/(?<= )/).map((word, index) => (
+          <span key={index}>{word}</span>
+        ))}
+      </code>
       {/* Browsers offer the clipboard only on loopback and with TLS. */}
       {isSecureContext && (
         <Button isSmall onClick={copy}>

@@ -75,11 +75,11 @@ function Links({ group, diagnosis }: { group: string; diagnosis: Diagnosis | und
             groupId: group,
           })}
         >
-          Its chart
+          Chart
         </a>
       )}
       <a class="button" href={href(['requests'], { group })}>
-        Its requests
+        Requests
       </a>
     </>
   )

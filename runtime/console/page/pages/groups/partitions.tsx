@@ -66,12 +66,11 @@ export function Partitions({ detail, trend }: { detail: GroupDetail; trend: Tren
       return <span class="muted">only markers or aborted records left</span>
     }
     const { text, tone = 'neutral' } = trendOf(lag, trend.rateOf(keyOf(one)))
-    return <span class={`groups-toned tone-${tone}`}>{text}</span>
+    return <span class={`groups-trend tone-${tone}`}>{text}</span>
   }
   const columns: Column<PartitionProgress>[] = [
     { title: 'Topic', cell: ({ topic }) => <TopicLink topic={topic} /> },
     { title: 'Partition', isNumber: true, cell: ({ partition }) => partition },
-    { title: 'Member', cell: (one) => ownerText(owners.get(keyOf(one))) },
     {
       title: type === 'share' ? 'Start offset' : 'Committed',
       isNumber: true,
@@ -80,6 +79,7 @@ export function Partitions({ detail, trend }: { detail: GroupDetail; trend: Tren
     { title: 'End', isNumber: true, cell: ({ end }) => orNothing(end) },
     { title: 'Lag', isNumber: true, cell: ({ lag }) => <LagBar lag={lag} longest={longest} /> },
     { title: 'Trend', cell: trendCell },
+    { title: 'Member', cell: (one) => ownerText(owners.get(keyOf(one))) },
   ]
   return (
     <Card

@@ -166,7 +166,7 @@ export function ResetDialog({ detail, onClose }: { detail: GroupDetail; onClose(
             />
           </div>
         )}
-        <p class="muted">A place before the first record or after the last one is moved there.</p>
+        <p class="muted">Offsets outside a partition are limited to its start or its end.</p>
         <div class="row">
           <Button type="submit">Preview</Button>
           <Button

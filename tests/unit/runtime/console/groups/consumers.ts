@@ -83,8 +83,8 @@ export async function fetchAt(
   return errorName(responses[0]?.partitions[0]?.errorCode ?? 0)
 }
 
-/** A member of a classic group. As the leader, it takes partition 0 and leaves the others out. */
-export function classicMember(seat: Seat) {
+/** A member of a classic group. As the leader, it takes these partitions and leaves the others out. */
+export function classicMember(seat: Seat, partitions = [0]) {
   const { client, group, topic } = seat
   const own = { memberId: '', generation: -1 }
   async function join(sessionTimeoutMs = LONG_MS) {
@@ -99,7 +99,7 @@ export function classicMember(seat: Seat) {
     }
     const { memberId, generationId, leader } = await send(seat, JoinGroup, body, 3)
     Object.assign(own, { memberId, generation: generationId })
-    const assignment = assignmentTo([{ topic, partitions: [0] }])
+    const assignment = assignmentTo([{ topic, partitions }])
     const assignments = leader === memberId ? [{ memberId, assignment }] : []
     await send(seat, SyncGroup, { groupId: group, memberId, generationId, assignments }, 3)
   }

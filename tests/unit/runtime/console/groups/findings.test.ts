@@ -105,6 +105,19 @@ test('a member that does not fetch, one that repeats a record, and one that does
   await isHealthy()
 })
 
+test('a slow member that takes its partitions in turn is reading', async () => {
+  await cluster.createTopic('slow', { partitions: 2 })
+  for (const partition of [0, 1]) await cluster.produce('slow', records(1_000), { partition })
+  const member = classicMember(seatAt(cluster, 'slow'), [0, 1])
+  await member.join()
+  const { finds, diagnosis } = examining(cluster, 'slow')
+  let offset = 0
+  const text = await finds(['busy'], () => passTime().then(() => member.commit(++offset)))
+  assert.match(text, /^note: A member gets on in other partitions, but not in slow-1/)
+  await member.commit(++offset)
+  assert.equal((await diagnosis()).verdict, 'reading')
+})
+
 test('an open transaction stops only read_committed, and its marker is no lag', async () => {
   const { seat, member, finds, isHealthy } = await reading('open', 0)
   const { transaction, close } = await transactionOf('checkout')
@@ -162,7 +175,7 @@ test('a member is silent until its session ends', async () => {
   await cluster.clock.advance(0.6 * LONG_MS)
   assert.match(
     await finds(['silentMember']),
-    /last heartbeat was \d+ min ago\. It is removed in \d+ min/,
+    /last heartbeat was \d+ min ago\. It is removed when its session ends in \d+ min/,
   )
   await member.commit(0)
   await isHealthy()
@@ -179,7 +192,7 @@ test('a member of a consumer group does not revoke a partition', async () => {
   await first!.until(1, false)
   assert.match(
     await finds(['revocation']),
-    /first .* still holds revoke-\d.* removed? (it )?in \d+ min/,
+    /first .* still holds revoke-\d.* rebalance timeout passes in \d+ min/,
   )
   const { members } = await call('group', { group: 'revoke', type: 'consumer' })
   const waiting = members.find(({ memberId }: { memberId: string }) => memberId === 'second')
