@@ -59,6 +59,7 @@ export type GroupSummary = {
   group: string
   members: number | null
   topics: string[]
+  partitions: number
   lag: number | null
 }
 
@@ -148,6 +149,8 @@ export type Diagnosis = {
   coordinator: number | null
   /** The generation of a classic group, or the group epoch. */
   epoch: number | null
+  /** How many were examined. */
+  partitions: number
   /** Null in a replay. */
   verdict: Verdict | null
   findings: Finding[]

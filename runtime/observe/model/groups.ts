@@ -181,7 +181,7 @@ export type GroupQuestions = {
   /** Null while the broker loads transactions. */
   transactionsOf: { input: { producerIds: number[] }; answer: TransactionFacts[] | null }
   /** Those of the partitions that have nothing left but transaction markers and aborted records. */
-  readToMarkers: { input: { partitions: Position[] }; answer: TopicPartition[] }
+  readToMarkers: { input: { partitions: Position[] }; answer: Position[] }
 }
 
 export const keyOf = ({ topic, partition }: TopicPartition): string => `${topic}-${partition}`

@@ -1,4 +1,5 @@
 /** Asks only the brokers that run, because a frozen one would keep the page waiting. */
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { ClusterObserver } from '../../../observe/cluster.ts'
 import type { AnswerTo, InputOf, Question } from '../../../observe/model/questions.ts'
 import { UserError } from '../../../system/user-error.ts'
@@ -15,15 +16,22 @@ export async function brokersOf(observer: ClusterObserver) {
     isRunning: (id: number) => ids.includes(id),
     /** Leaves out the brokers that do not answer. */
     async ask<Name extends Question>(name: Name, inputOf: (broker: number) => InputOf<Name>) {
-      const asking = ids.map(async (node): Promise<[number, AnswerTo<Name>][]> => {
-        try {
-          return [[node, await observer.ask(node, name, inputOf(node))]]
-        } catch (why) {
-          if (why instanceof UserError) return []
-          throw why
-        }
-      })
-      return new Map((await Promise.all(asking)).flat())
+      const answers = new Map<number, AnswerTo<Name>>()
+      const failures: unknown[] = []
+      const asking: Promise<unknown>[] = []
+      for (const node of ids) {
+        asking.push(
+          observer.ask(node, name, inputOf(node)).then(
+            (answer) => answers.set(node, answer),
+            (why) => failures.push(why),
+          ),
+        )
+        // The brokers may share this process, and each needs some milliseconds for a large group.
+        await nextTurn()
+      }
+      await Promise.all(asking)
+      for (const why of failures) if (!(why instanceof UserError)) throw why
+      return answers
     },
   }
 }

@@ -1,11 +1,12 @@
 /** Lists and describes groups through Kafka's protocol, with the user's rights. */
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import { present } from '../../../../actors/common/invariant.ts'
 import { maySee, type Requester } from '../../../../actors/security/authorizer/rights.ts'
 import { KafkaError } from '../../../../transport/protocol/errors.ts'
 import { describeGroup, type Member } from '../../../client/group-members.ts'
 import { groupsAt } from '../../../client/groups.ts'
 import { boundsOf, lagWithin, type Progress, progressOf } from '../../../client/lag.ts'
-import { keyOf } from '../../../observe/model/groups.ts'
+import { keyOf, type Position } from '../../../observe/model/groups.ts'
 import { type CallContext, CONSOLE_CLIENT_ID } from '../../common/call.ts'
 import {
   type GroupDetail,
@@ -22,6 +23,7 @@ import { type Brokers, brokersOf } from './brokers.ts'
 
 /** A larger lag is not searched for its first record. */
 const MARKERS_MAX = 1_000
+const SEARCHED_MAX = 2_000
 
 const unlessRefused = <T>(asking: Promise<T>): Promise<T | undefined> =>
   asking.catch((why: unknown) => {
@@ -60,17 +62,21 @@ export async function listedGroups(
 }
 
 /** As `until.lag` does, this counts no lag where only transaction markers and aborted records are left. */
-async function withoutMarkers(brokers: Brokers, detail: GroupDetail): Promise<GroupDetail> {
-  const partitions = detail.partitions
+async function discountMarkers(brokers: Brokers, details: GroupDetail[]): Promise<void> {
+  const placeOf = (one: Position) => `${keyOf(one)} ${one.committed}`
+  const small = details
+    .flatMap(({ partitions }) => partitions)
     .filter(({ lag }) => lag !== null && lag > 0 && lag <= MARKERS_MAX)
-    .map(({ topic, partition, committed }) => ({ topic, partition, committed }))
-  if (partitions.length === 0) return detail
+    .slice(0, SEARCHED_MAX)
+  if (small.length === 0) return
+  const partitions = small.map(({ topic, partition, committed }) => ({
+    topic,
+    partition,
+    committed,
+  }))
   const answers = await brokers.ask('readToMarkers', () => ({ partitions }))
-  const read = new Set([...answers.values()].flat().map(keyOf))
-  return {
-    ...detail,
-    partitions: detail.partitions.map((one) => (read.has(keyOf(one)) ? { ...one, lag: 0 } : one)),
-  }
+  const read = new Set([...answers.values()].flat().map(placeOf))
+  for (const one of small) if (read.has(placeOf(one))) one.lag = 0
 }
 
 async function detailsOf(
@@ -80,7 +86,13 @@ async function detailsOf(
   const brokers = await brokersOf(observer)
   const names = [...new Set(all.flatMap(({ topics }) => topics))]
   const bounds = await boundsOf(client, names, brokers.isRunning)
-  return Promise.all(all.map((progress) => withoutMarkers(brokers, lagWithin(bounds, progress))))
+  const details: GroupDetail[] = []
+  for (const progress of all) {
+    await nextTurn()
+    details.push(lagWithin(bounds, progress))
+  }
+  await discountMarkers(brokers, details)
+  return details
 }
 
 /** DescribeGroups passes the bytes of classic members on, whichever topics they name. */
@@ -115,6 +127,7 @@ export async function groupSummaries(
     group,
     members: members.length,
     topics: [...new Set(partitions.map(({ topic }) => topic))],
+    partitions: partitions.length,
     lag: totalLag(partitions),
   }))
 }

@@ -2,6 +2,7 @@
  * Gathers the facts about a group from the brokers, as far as the user may know them. It sends no
  * Kafka request, so it also works while the coordinator or a leader does not answer those.
  */
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import { maySee, type Requester } from '../../../../actors/security/authorizer/rights.ts'
 import {
   type ClientName,
@@ -194,6 +195,7 @@ export async function gatherFacts(
     brokers.ask('obstacles', () => ({})),
   ])
   const partitions = group === null ? [] : partitionsOf(group, readings)
+  await nextTurn()
   const producerIds = new Set([
     ...partitions.flatMap(({ at }) => at?.heldBy ?? []),
     ...(group?.pending ?? []).map(({ producerId }) => producerId),

@@ -51,6 +51,7 @@ export function diagnose(facts: Facts): Diagnosis {
     type: group?.kind ?? null,
     epoch: group?.epoch ?? null,
     coordinator: coordinator === null || coordinator.leader < 0 ? null : coordinator.leader,
+    partitions: facts.partitions.length,
     verdict: verdictOf(facts, findings),
     findings,
     omissions: [

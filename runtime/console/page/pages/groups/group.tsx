@@ -93,7 +93,7 @@ export function GroupPage({ group }: { group: string }) {
   const type = diagnosed.answer?.type
   const described = useCall('group', type ? { group, type } : null, repeat)
   const detail = described.answer
-  size.current = detail?.partitions.length ?? 0
+  size.current = diagnosed.answer?.partitions ?? 0
   const [dialog, setDialog] = useState<'reset' | 'delete'>()
   function close(): void {
     setDialog(undefined)

@@ -100,9 +100,11 @@ function Rows({ groups, filter }: { groups: ListedGroup[]; filter: GroupFilter }
   const names = groups.flatMap(({ group, type }) =>
     type === null || group === '' ? [] : { group, type },
   )
-  const asked = useCall('groupSummaries', names.length === 0 ? null : { groups: names }, {
-    everyMs: REFRESH_MS,
-  })
+  const size = useRef(0)
+  // Groups with many partitions cost more, so they are read less often.
+  const repeat = { everyMs: Math.max(REFRESH_MS, size.current) }
+  const asked = useCall('groupSummaries', names.length === 0 ? null : { groups: names }, repeat)
+  size.current = asked.answer?.reduce((sum, { partitions }) => sum + partitions, 0) ?? 0
   const summaries = new Map(asked.answer?.map((summary) => [summary.group, summary]))
   const longest = longestOf(asked.answer ?? [])
   const columns: Column<ListedGroup>[] = [

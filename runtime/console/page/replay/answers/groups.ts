@@ -76,6 +76,7 @@ export const groupAnswers: ReplayAnswers = {
       group: one.group,
       members: memberCountOf(one),
       topics: [],
+      partitions: 0,
       lag: null,
     })),
   group(moment, { group }) {
@@ -90,6 +91,6 @@ export const groupAnswers: ReplayAnswers = {
   },
   groupDiagnosis(moment, { group }) {
     const { type = null, coordinator = null, epoch = null } = groupsAt(moment).get(group) ?? {}
-    return { type, coordinator, epoch, verdict: null, findings: [], omissions: [] }
+    return { type, coordinator, epoch, partitions: 0, verdict: null, findings: [], omissions: [] }
   },
 }

@@ -55,7 +55,7 @@ test('a preview changes nothing, and a reset needs an empty group', async () => 
   await member.leave()
   await reset()
   assert.deepEqual(await call('groupSummaries', { groups: [name] }), [
-    { group: 'orders', members: 0, topics: ['orders'], lag: 12 },
+    { group: 'orders', members: 0, topics: ['orders'], partitions: 2, lag: 12 },
   ])
   await forget()
   assert.deepEqual((await call('group', name)).partitions, [])
