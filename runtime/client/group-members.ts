@@ -52,7 +52,7 @@ function checked(group: string, described: Described | undefined): void {
   check(described.errorCode, `group ${group}`, described.errorMessage)
 }
 
-const hostOf = (clientHost: string): string => clientHost.replace(/^\//, '')
+export const hostOf = (clientHost: string): string => clientHost.replace(/^\//, '')
 
 const epochsOf = (described: { groupEpoch: number; assignmentEpoch: number } | undefined) =>
   described ? { group: described.groupEpoch, assignment: described.assignmentEpoch } : null

@@ -27,7 +27,7 @@ export type MemberFacts = ClientName & {
 }
 
 export type GroupPartition = TopicPartition & {
-  /** Null without one, and in a share group. */
+  /** The start offset in a share group, which its coordinator does not know. Null without one. */
   committed: number | null
   /** -1 if there is none. */
   leader: number

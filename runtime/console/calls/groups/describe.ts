@@ -2,7 +2,6 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { present } from '../../../../actors/common/invariant.ts'
 import { maySee, type Requester } from '../../../../actors/security/authorizer/rights.ts'
-import { KafkaError } from '../../../../transport/protocol/errors.ts'
 import { describeGroup, type Member } from '../../../client/group-members.ts'
 import { groupsAt } from '../../../client/groups.ts'
 import { boundsOf, lagWithin, type Progress, progressOf } from '../../../client/lag.ts'
@@ -19,17 +18,11 @@ import {
   selectGroups,
   totalLag,
 } from '../../model/groups.ts'
-import { type Brokers, brokersOf } from './brokers.ts'
+import { type Brokers, brokersOf, unlessRefused } from './brokers.ts'
 
 /** A larger lag is not searched for its first record. */
 const MARKERS_MAX = 1_000
 const SEARCHED_MAX = 2_000
-
-const unlessRefused = <T>(asking: Promise<T>): Promise<T | undefined> =>
-  asking.catch((why: unknown) => {
-    if (why instanceof KafkaError) return undefined
-    throw why
-  })
 
 export async function listedGroups(
   { client, observer, user }: CallContext,

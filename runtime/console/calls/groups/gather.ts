@@ -1,9 +1,11 @@
 /**
- * Gathers the facts about a group from the brokers, as far as the user may know them. It sends no
- * Kafka request, so it also works while the coordinator or a leader does not answer those.
+ * Gathers the facts about a group from the brokers, as far as the user may know them. It asks them
+ * through the observer, so it also works while the coordinator or a leader is down.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { maySee, type Requester } from '../../../../actors/security/authorizer/rights.ts'
+import type { Client } from '../../../client/client.ts'
+import { shareProgress } from '../../../client/committed.ts'
 import {
   type ClientName,
   type FetchFacts,
@@ -17,7 +19,7 @@ import {
 } from '../../../observe/model/groups.ts'
 import { UserError } from '../../../system/user-error.ts'
 import { type CallContext, CONSOLE_CLIENT_ID } from '../../common/call.ts'
-import { type Brokers, brokersOf } from './brokers.ts'
+import { type Brokers, brokersOf, unlessRefused } from './brokers.ts'
 import type { Facts, PartitionFacts } from './diagnosis/facts.ts'
 
 /** The requests of a consumer that name no group. A producer may have the same client id. */
@@ -172,12 +174,29 @@ async function coordinatorOf(brokers: Brokers, group: string) {
   return { isServing: false, shortage: null, group: null, ...own, coordinator }
 }
 
+/**
+ * The coordinator of a share group does not have its start offsets, and a leader has them only while
+ * members fetch. The share coordinators are asked only if all brokers run, so that nothing waits.
+ */
+async function addStartOffsets(
+  client: Client,
+  brokers: Brokers,
+  groupId: string,
+  group: GroupFacts,
+): Promise<void> {
+  if (brokers.running.length < brokers.all.length) return
+  const progress = await unlessRefused(shareProgress(client, groupId))
+  for (const one of group.partitions)
+    one.committed = progress?.offsets.get(one.topic)?.get(one.partition) ?? null
+}
+
 export async function gatherFacts(
-  { observer, user }: CallContext,
+  { observer, user, client }: CallContext,
   groupId: string,
 ): Promise<Facts> {
   const brokers = await brokersOf(observer)
   const { group: whole, ...coordination } = await coordinatorOf(brokers, groupId)
+  if (whole?.kind === 'share') await addStartOffsets(client, brokers, groupId, whole)
   const { visible: group = null, hasHiddenTopics = false } = whole ? withoutHidden(whole, user) : {}
   // The watch of a group is shared by all users, so it gets the hidden partitions, too.
   const reading = {

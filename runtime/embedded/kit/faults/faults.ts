@@ -148,7 +148,7 @@ export function createFaults(ports: Ports) {
       api: handler.api.name,
       groups: groupsOf(fieldsOf(request)),
       topic: fault.match.topic,
-      effect: JSON.stringify({ ...fault.effect, answer: fault.effect.answer && '…' }),
+      effect: inWords(fault.effect),
       lasts: () => isHeld || (active.includes(fault) && !isUsedUp(fault)),
     })
     const { effect } = fault

@@ -21,6 +21,7 @@ import {
   taskList,
 } from '../../../../actors/coordinators/group/streams/tasks.ts'
 import { type Assigned, assignedIn, orNone, topicsIn } from '../../../client/consumer-protocol.ts'
+import { hostOf } from '../../../client/group-members.ts'
 import type { Debt, GroupFacts, MemberFacts, TopicPartition } from '../../model/groups.ts'
 
 export type Roster = Pick<
@@ -36,8 +37,6 @@ const noTopology = { topologyProblem: null, topologyTopics: [] }
 
 const firstOf = <Member>(members: Map<string, Member>): Member[] =>
   [...members.values()].slice(0, MEMBERS_MAX)
-
-export const hostOf = (clientAddress: string): string => clientAddress.replace(/^\//, '')
 
 const flat = (assigned: Assigned[]): TopicPartition[] =>
   assigned.flatMap(({ topic, partitions }) => partitions.map((partition) => ({ topic, partition })))

@@ -12,9 +12,9 @@ import {
   partsOf,
   resources,
 } from '../../../../actors/security/authorizer/rights.ts'
+import { hostOf } from '../../../client/group-members.ts'
 import type { Answering, Observed, Recorder } from '../../common/observed.ts'
 import type { DenialFacts, DenyRule, FaultFacts, ThrottleFacts } from '../../model/groups.ts'
-import { hostOf } from './members.ts'
 
 type Client = { principal: string; clientAddress: string; clientId: string }
 type Kept<Kind = Obstacle['kind']> = Extract<Obstacle, { kind: Kind }> & {

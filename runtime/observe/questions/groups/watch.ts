@@ -4,6 +4,7 @@ import type { Request } from '../../../../transport/protocol/api.ts'
 import { errorName } from '../../../../transport/protocol/errors.ts'
 import type { Fetch } from '../../../../transport/schemas/01-fetch.ts'
 import type { Timer } from '../../../../transport/timers.ts'
+import { hostOf } from '../../../client/group-members.ts'
 import type { Observed } from '../../common/observed.ts'
 import {
   type ClientName,
@@ -12,7 +13,6 @@ import {
   type RefusalFacts,
   type TopicPartition,
 } from '../../model/groups.ts'
-import { hostOf } from './members.ts'
 
 /** The time is kept instead of the age. */
 type Timed<Facts> = Omit<Facts, 'agoMs'> & { atMs: number }

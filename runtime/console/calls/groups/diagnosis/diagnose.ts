@@ -34,7 +34,7 @@ const FINDINGS_PER_RULE_MAX = 5
 function verdictOf(facts: Facts, [worst]: Finding[]): Verdict {
   if (worst !== undefined && worst.level !== 'note') return worst.level
   if (/Rebalance|Assigning/.test(facts.group?.state ?? '')) return 'delays'
-  if (facts.partitions.length === 0) return 'noPartitions'
+  if (facts.partitions.length === 0) return facts.hasHiddenTopics ? 'watching' : 'noPartitions'
   const led = ledOf(facts)
   const unread = led.filter(hasUnread)
   if (unread.length === 0) return led.length < facts.partitions.length ? 'watching' : 'caughtUp'

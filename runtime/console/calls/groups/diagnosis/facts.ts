@@ -51,8 +51,13 @@ export type Rule = (facts: Facts) => Finding[]
 
 export type Led = PartitionFacts & { at: LeaderFacts }
 
-export const ledOf = ({ partitions }: Facts): Led[] =>
-  partitions.filter((each): each is Led => each.at !== null)
+/** Leaves out the partitions of a share group whose start offset is not known. */
+export const ledOf = ({ partitions, group }: Facts): Led[] =>
+  partitions.filter(
+    (each): each is Led =>
+      each.at !== null &&
+      (group?.kind !== 'share' || each.at.share !== null || each.committed !== null),
+  )
 
 export const hasUnread = ({ at }: Led): boolean => Math.max(at.next, at.logStart) < at.highWatermark
 

@@ -8,8 +8,8 @@ import {
   eachOf,
   type Facts,
   hasUnread,
+  type Led,
   ledOf,
-  listed,
   memberName,
   partitionNames,
   type Rule,
@@ -188,39 +188,43 @@ export const idleMembers: Rule = (facts) => {
   ]
 }
 
-export const unassignedPartitions: Rule = (facts) => {
-  if (!isSettled(facts)) return []
-  const subscribed = new Set(facts.group?.members.flatMap(({ topics }) => topics))
-  const left = ledOf(facts).filter((one) => one.owners.length === 0 && hasUnread(one))
-  const [wanted, abandoned] = [true, false].map((isSubscribed) =>
-    left.filter(({ topic }) => subscribed.has(topic) === isSubscribed),
-  )
-  const forgotten = (wanted ?? []).filter(({ at }) => at.stillMs >= STILL_MS)
-  const topics = [...new Set(abandoned?.map(({ topic }) => topic))]
-  const findings: Finding[] = []
-  if (forgotten.length > 0) {
-    findings.push({
-      cause: 'unassigned',
-      level: 'stops',
-      title: `No member is assigned ${partitionNames(forgotten)}, although the group subscribes to the topic.`,
-      evidence: eachOf(
-        forgotten,
-        (one) => `Records have waited in ${keyOf(one)} for ${duration(one.at.stillMs)} or longer.`,
-      ),
-      advice:
-        'Subscribe all members to the same topics, since some assignors use only the leader’s subscription. If the partitions are new, restart a member to start a rebalance.',
-    })
-  }
-  if (topics.length > 0) {
-    findings.push({
-      cause: 'unassigned',
-      level: 'note',
-      title: `No member subscribes to ${listed(topics)} any more, so that lag stays.`,
-      evidence: [
-        `The group has offsets of ${partitionNames(abandoned ?? [])}, with unread records behind them.`,
-      ],
-      advice: 'Subscribe to the topic again, or delete its offsets.',
-    })
-  }
-  return findings
+const isSubscribed = ({ group }: Facts, topic: string): boolean =>
+  group?.members.some(({ topics }) => topics.includes(topic)) === true
+
+/** The partitions with unread records that no member has, by topic. */
+const unownedOf = (facts: Facts): [string, Led[]][] => {
+  const unowned = ledOf(facts).filter((one) => one.owners.length === 0 && hasUnread(one))
+  return isSettled(facts) ? [...grouped(unowned, ({ topic }) => topic)] : []
 }
+
+export const unassignedPartitions: Rule = (facts) =>
+  unownedOf(facts).flatMap(([topic, unowned]): Finding[] => {
+    const names = partitionNames(unowned)
+    if (!isSubscribed(facts, topic)) {
+      return [
+        {
+          cause: 'unassigned',
+          level: 'note',
+          title: `No member subscribes to ${topic} any more, so its lag stays.`,
+          evidence: [`The group has offsets of ${names}, with unread records behind them.`],
+          advice: 'Subscribe to the topic again, or delete its offsets.',
+        },
+      ]
+    }
+    const waiting = unowned.filter(({ at }) => at.stillMs >= STILL_MS)
+    if (waiting.length === 0) return []
+    return [
+      {
+        cause: 'unassigned',
+        level: 'stops',
+        title: `No member is assigned ${names}, although the group subscribes to the topic.`,
+        evidence: eachOf(
+          waiting,
+          (one) =>
+            `Records have waited in ${keyOf(one)} for ${duration(one.at.stillMs)} or longer.`,
+        ),
+        advice:
+          'Subscribe all members to the same topics, since some assignors use only the leader’s subscription. If the partitions are new, restart a member to start a rebalance.',
+      },
+    ]
+  })

@@ -140,6 +140,6 @@ export const injectedFaults: Rule = ({ faults }) =>
     cause: 'fault',
     level: 'stops',
     title: `An injected fault hits the ${fault.api} requests of ${metBy(fault)}.`,
-    evidence: [`It hit last ${duration(fault.agoMs)} ago, with the effect ${fault.effect}.`],
+    evidence: [`The fault ${fault.effect}. Its last hit was ${duration(fault.agoMs)} ago.`],
     advice: 'Remove the fault on the page Faults, or call cluster.clearFaults().',
   }))

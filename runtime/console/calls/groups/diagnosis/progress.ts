@@ -29,7 +29,8 @@ const isOutOfRange = (one: Led): boolean =>
 
 export const offsetsOutOfRange: Rule = (facts) => {
   const outside = ledOf(facts).filter(isOutOfRange)
-  if (outside.length === 0) return []
+  // The leaders of a share group move its offsets into the range themselves.
+  if (outside.length === 0 || facts.group?.kind === 'share') return []
   const isStuck = ({ at, committed }: Led) => at.stillMs >= STILL_MS || (committed ?? 0) > at.logEnd
   return [
     {
@@ -133,11 +134,14 @@ function stallOf(one: Led, busy: ReadonlySet<number>): Stall {
 const committedOf = ({ committed }: Led): string =>
   committed === null ? 'no offset is committed' : `the committed offset is ${count(committed)}`
 
+const positionOf = ({ fetch }: Led): string =>
+  typeof fetch?.offset === 'number' ? ` The member fetches from offset ${count(fetch.offset)}.` : ''
+
 const stalls: Record<Stall, { does: string; evidence(one: Led): string; advice: string }> = {
   busy: {
-    does: 'gets on in other partitions, but not in',
+    does: 'makes progress in other partitions, but not in',
     evidence: (one) =>
-      `In ${keyOf(one)}, ${committedOf(one)}, as it was ${duration(one.at.stillMs)} ago.`,
+      `Records have waited in ${keyOf(one)} for ${duration(one.at.stillMs)} or longer, and ${committedOf(one)}.`,
     advice:
       'A slow handler takes the partitions in turn. Handle more of them at once, or add members. If one never gets its turn, check whether it is paused or its handler fails.',
   },
@@ -158,7 +162,7 @@ const stalls: Record<Stall, { does: string; evidence(one: Led): string; advice: 
   notCommitting: {
     does: 'fetches, but does not commit',
     evidence: (one) =>
-      `${keyOf(one)} ends at ${count(one.at.highWatermark)}, and ${committedOf(one)}, as it was ${duration(one.at.stillMs)} ago.${one.fetch?.offset == null ? '' : ` The member fetches from offset ${count(one.fetch.offset)}.`}`,
+      `${keyOf(one)} ends at ${count(one.at.highWatermark)}, and for ${duration(one.at.stillMs)} or longer, ${committedOf(one)}.${positionOf(one)}`,
     advice:
       'Commit after handling, or turn automatic commits on. A new group starts at the end by default, and so skips older records: set fromBeginning or auto.offset.reset=earliest to read them.',
   },

@@ -1,8 +1,8 @@
 /** The answer to the question why a consumer stands still. */
-import { useState } from 'preact/hooks'
 import type { Diagnosis, Finding, Verdict } from '../../../model/groups.ts'
 import { href } from '../../common/route.ts'
-import { Badge, Button, type Tone } from '../../components/parts.tsx'
+import { Copyable } from '../../components/copy.tsx'
+import { Badge, type Tone } from '../../components/parts.tsx'
 
 const marks = {
   stop: 'M9 7.5v9M15 7.5v9',
@@ -54,31 +54,6 @@ const levels: Record<Finding['level'], { tone: Tone; label: string }> = {
   note: { tone: 'neutral', label: 'Note' },
 }
 
-function Command({ command }: { command: string }) {
-  const [copied, setCopied] = useState<string>()
-  const copy = () =>
-    navigator.clipboard.writeText(command).then(
-      () => setCopied(command),
-      () => {},
-    )
-  return (
-    <div class="groups-command">
-      <code>
-        {/* A line must not break between the hyphens of a flag. */}
-        {command.split(/(?<= )/).map((word, index) => (
-          <span key={index}>{word}</span>
-        ))}
-      </code>
-      {/* Browsers offer the clipboard only on loopback and with TLS. */}
-      {isSecureContext && (
-        <Button isSmall onClick={copy}>
-          {copied === command ? 'Copied' : 'Copy'}
-        </Button>
-      )}
-    </div>
-  )
-}
-
 const Found = ({ cause, level, title, evidence, advice, command, topic }: Finding) => (
   <li class="groups-finding">
     <Badge tone={levels[level].tone}>{levels[level].label}</Badge>
@@ -95,7 +70,7 @@ const Found = ({ cause, level, title, evidence, advice, command, topic }: Findin
         <dd>{advice}</dd>
         {command && (
           <dd>
-            <Command command={command} />
+            <Copyable label="the command" text={command} />
           </dd>
         )}
         {topic !== undefined && (

@@ -113,9 +113,7 @@ function Rows({ groups, filter }: { groups: ListedGroup[]; filter: GroupFilter }
       cell: ({ group }) =>
         group === '' ? '(empty id)' : <a href={href(['groups', group])}>{group}</a>,
     },
-    { title: 'Kind', cell: ({ type }) => type ?? NOTHING },
     { title: 'State', cell: ({ state }) => <State state={state} /> },
-    { title: 'Topics', cell: ({ group }) => summaries.get(group)?.topics.join(', ') || NOTHING },
     {
       title: 'Members',
       isNumber: true,
@@ -126,6 +124,8 @@ function Rows({ groups, filter }: { groups: ListedGroup[]; filter: GroupFilter }
       isNumber: true,
       cell: ({ group }) => <LagBar lag={summaries.get(group)?.lag} longest={longest} />,
     },
+    { title: 'Kind', cell: ({ type }) => type ?? NOTHING },
+    { title: 'Topics', cell: ({ group }) => summaries.get(group)?.topics.join(', ') || NOTHING },
   ]
   return (
     <>

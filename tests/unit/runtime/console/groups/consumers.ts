@@ -106,8 +106,8 @@ export function classicMember(seat: Seat, partitions = [0]) {
   return {
     own,
     join,
-    commit: (offset: number) =>
-      commitOffsets(client, { group, ...own }, new Map([[topic, new Map([[0, offset]])]])),
+    commit: (offset: number, partition = 0) =>
+      commitOffsets(client, { group, ...own }, new Map([[topic, new Map([[partition, offset]])]])),
     leave: () => send(seat, LeaveGroup, { groupId: group, memberId: own.memberId }, 2),
   }
 }

@@ -110,12 +110,15 @@ test('a slow member that takes its partitions in turn is reading', async () => {
   for (const partition of [0, 1]) await cluster.produce('slow', records(1_000), { partition })
   const member = classicMember(seatAt(cluster, 'slow'), [0, 1])
   await member.join()
-  const { finds, diagnosis } = examining(cluster, 'slow')
+  const { finds, until } = examining(cluster, 'slow')
   let offset = 0
   const text = await finds(['busy'], () => passTime().then(() => member.commit(++offset)))
-  assert.match(text, /^note: A member gets on in other partitions, but not in slow-1/)
-  await member.commit(++offset)
-  assert.equal((await diagnosis()).verdict, 'reading')
+  assert.match(text, /^note: A member makes progress in other partitions, but not in slow-1/)
+  await until(
+    'reading',
+    ({ verdict }) => verdict === 'reading',
+    () => member.commit(++offset),
+  )
 })
 
 test('an open transaction stops only read_committed, and its marker is no lag', async () => {
@@ -216,9 +219,14 @@ test('a subscribed topic does not exist', async () => {
 })
 
 test('the assignor has left a partition out', async () => {
-  const { finds } = await reading('half', 0, 2)
+  const { seat, member, finds, isHealthy } = await reading('half', 0, 2)
   await cluster.produce('half', records(1), { partition: 1 })
   assert.match(await finds(['unassigned'], passTime), /No member is assigned half-1/)
+  await member.leave()
+  const restarted = classicMember(seat, [0, 1])
+  await restarted.join()
+  await restarted.commit(1, 1)
+  await isHealthy()
 })
 
 test('the committed offset is out of range', async () => {
@@ -252,7 +260,7 @@ test('an injected fault holds a fetch', async () => {
   const { seat, finds, isHealthy } = await reading('fault', 0)
   const fault = cluster.fault({ api: 'Fetch', clientId: 'fault' }, { hold: true })
   const fetching = fetchAt(seat, 0)
-  assert.match(await finds(['fault']), /hits the Fetch requests of client “fault”.*hold/s)
+  assert.match(await finds(['fault']), /hits the Fetch requests of client “fault”/)
   fault.remove()
   await fetching
   await isHealthy()
@@ -290,6 +298,9 @@ test('the records of a share group are locked, and then fill the limit', async (
   assert.equal(await member.take({ maxWaitMs: 30_000 }), '100-100#1')
   await member.acknowledge([range(100, 100, ACCEPT)])
   await isHealthy()
+  await member.close()
+  await member.leave()
+  assert.doesNotMatch(await finds(['noMembers']), /Records wait/)
 })
 
 test('the topology of a streams group lacks its source topic', async () => {

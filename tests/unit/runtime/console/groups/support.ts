@@ -27,6 +27,7 @@ export function examining(cluster: Cluster, group: string, headers = {}) {
   }
   return {
     diagnosis,
+    until,
     /** Repeats `step` until the group has exactly these findings. @returns all their text */
     async finds(causes: Cause[], step?: () => Promise<unknown>): Promise<string> {
       const isGood = ({ findings }: Diagnosis) =>
