@@ -37,13 +37,16 @@ export async function node(file: string, options: NodeOptions): Promise<void> {
   const { startNode } = await import('../node/node.ts')
   const hasConsole = config.config.list('console.listeners').length > 0
   const { openNodeConsole } = hasConsole ? await import('./node-console.ts') : {}
+  const inspect = await inspected(options)
   let observe: (parts: NodeParts) => void = () => {}
   const consoleUrls = new Promise<string[]>((resolve) => {
-    observe = (parts) => resolve(openNodeConsole?.(parts, log) ?? [])
+    observe = (parts) => {
+      inspect?.(parts)
+      resolve(openNodeConsole?.(parts, log) ?? [])
+    }
   })
-  const onTransition = await inspected(options)
   const [running, urls] = await Promise.all([
-    startNode({ node: config, link: 'nats', log, onTransition, observe }),
+    startNode({ node: config, link: 'nats', log, observe }),
     consoleUrls,
   ])
   const stopped = untilStopped({

@@ -39,7 +39,7 @@ export async function start(
   const importing = import('../embedded/cluster/cluster.ts')
   // A wrong option is told before anything begins.
   const given = await clusterOptions({ ...options, console: consoleAt(options) }, defaultPort)
-  const onTransition = await inspected(options)
+  const observe = await inspected(options)
   const folder = options.ephemeral ? 'a temporary folder' : resolve(options.data)
   print(
     'starting',
@@ -47,7 +47,7 @@ export async function start(
     pc.dim(`starting ${described(options)} in ${printable(folder)}`),
   )
   const { startObservedCluster } = await importing
-  const starting = startObservedCluster(given, onTransition)
+  const starting = startObservedCluster(given, observe)
   let control: ControlServer | undefined
   let removeFiles = () => {}
   const ready = starting.then(async (cluster) => {

@@ -1,9 +1,5 @@
 /** Shared by all parts of a node: identity, time, disk, log directories, link and loggers. */
-import {
-  createTransitions,
-  type TransitionListener,
-  type Transitions,
-} from '../../actors/hosting/transitions.ts'
+import { createTransitions, type Transitions } from '../../actors/hosting/transitions.ts'
 import type { Logger } from '../../actors/ports/logger.ts'
 import { tapMessages } from '../../actors/requests/messages.ts'
 import type { Endpoint } from '../../transport/links/link.ts'
@@ -23,8 +19,6 @@ export type BaseOptions = {
   log: Logger
   /** If absent: the real world. */
   world?: World
-  /** Listens to the charts from their start on. Others can join later, by `RunningNode.transitions`. */
-  onTransition?: TransitionListener | undefined
   inspect?: Transitions['inspect']
 }
 
@@ -63,7 +57,6 @@ export async function openBase(options: BaseOptions) {
   const { link, messages } = tapMessages(plainLink, clock)
   lifecycle.onEnd(() => void link.close())
   const transitions = createTransitions({ node: node.nodeId, clock, log, inspect: options.inspect })
-  if (options.onTransition) transitions.listen(options.onTransition)
   return {
     ...{
       node,

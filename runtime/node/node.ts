@@ -9,7 +9,6 @@ import { controllerTable } from '../../actors/apis/tables/controller.ts'
 import type { Broker } from '../../actors/broker/broker.ts'
 import { createTap } from '../../actors/common/tap.ts'
 import type { Intercept } from '../../actors/connection/intercept.ts'
-import type { Transitions } from '../../actors/hosting/transitions.ts'
 import type { MetadataLoader } from '../../actors/metadata/loader.ts'
 import type { HandlerTable } from '../../actors/requests/dispatch.ts'
 import type { NodeParts } from '../observe/common/parts.ts'
@@ -34,7 +33,6 @@ export type { NodeParts }
 
 export type RunningNode = {
   readonly nodeId: number
-  readonly transitions: Pick<Transitions, 'listen'>
   /** The advertised addresses, with the ports that the operating system chose. */
   readonly listeners: { name: string; host: string; port: number }[]
   /** Where they listen. Behind a port mapping, that is not what they advertise. */
@@ -171,7 +169,6 @@ function serve(base: NodeBase, parts: Parts): RunningNode {
   const shutdown = shutdownOf(base, parts)
   return {
     nodeId,
-    transitions: base.transitions,
     listeners: listeners.map(({ name, advertised: { host, port } }) => ({ name, host, port })),
     bound: listeners.map(({ name, bound }) => ({ name, ...bound })),
     ready: async (brokers = 1) => {

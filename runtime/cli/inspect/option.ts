@@ -1,16 +1,19 @@
 /** The options `--inspect` and `--inspect-port`. Without them, the inspector is not even loaded. */
-import type { TransitionListener } from '../../../actors/hosting/transitions.ts'
+import type { NodeParts } from '../../observe/common/parts.ts'
 import { openBrowser } from '../common/browser.ts'
 
 export type InspectArguments = { inspect?: boolean; inspectPort?: number }
 
 const USUAL_PORT = 8080
 
-/** @throws UserError if the chosen port cannot be opened */
+/**
+ * @returns the `observe` hook for each node
+ * @throws UserError if the chosen port cannot be opened
+ */
 export async function inspected({
   inspect,
   inspectPort,
-}: InspectArguments): Promise<TransitionListener | undefined> {
+}: InspectArguments): Promise<((parts: NodeParts) => void) | undefined> {
   if (!inspect && inspectPort === undefined) return undefined
   const { openInspector } = await import('./inspector.ts')
   const port = inspectPort ?? USUAL_PORT
@@ -18,5 +21,5 @@ export async function inspected({
   const isMoved = port !== 0 && inspector.port !== port
   console.error(`inspector  ${inspector.url}${isMoved ? `  (port ${port} is taken)` : ''}`)
   if (process.stdout.isTTY) openBrowser(inspector.url)
-  return inspector.onTransition
+  return ({ transitions }) => void transitions.listen(inspector.onTransition)
 }

@@ -4,6 +4,7 @@
  * entity, because a browser that opens late has missed it.
  */
 import type { Source, Transition } from '../../../actors/hosting/transitions.ts'
+import { changesState } from '../../observe/model/events.ts'
 
 export type SamplerLimits = {
   /** A further entity takes the place of the one whose state has not changed for the longest time. */
@@ -40,7 +41,7 @@ export function createSampler(limits: SamplerLimits, nowMs: () => number) {
   return {
     /** @returns undefined if the transition is left out */
     sample(transition: Transition, source: Source): Shown | undefined {
-      const { node, chart, entity, from, to, status } = transition
+      const { node, chart, entity, status } = transition
       const entities = charts.get(chart) ?? new Map<string, Shown>()
       charts.set(chart, entities)
       const key = JSON.stringify([node, entity])
@@ -48,7 +49,7 @@ export function createSampler(limits: SamplerLimits, nowMs: () => number) {
       if (before === undefined && !makeRoom(entities)) return undefined
       const isNew = before === undefined
       const shown = { id: before?.id ?? `x:${nextId++}`, isNew, transition, source }
-      const hasChanged = status !== undefined || JSON.stringify(from) !== JSON.stringify(to)
+      const hasChanged = changesState(transition)
       if (hasChanged) entities.delete(key)
       if (status === undefined) entities.set(key, shown)
       return isNew || hasChanged || withinBudget() ? shown : undefined

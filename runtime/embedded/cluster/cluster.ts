@@ -3,12 +3,12 @@
  * listeners and real disks. `samsa start` runs it, and tests start it.
  */
 
-import type { TransitionListener } from '../../../actors/hosting/transitions.ts'
 import type { Link } from '../../../transport/links/link.ts'
 import { memoryNetwork } from '../../../transport/links/memory/memory.ts'
 import { dialTcp } from '../../client/dial.ts'
 import type { NodeConfig } from '../../config/types.ts'
 import type { RunningConsole } from '../../console/console.ts'
+import type { NodeOptions } from '../../node/node.ts'
 import { backgroundWorld, systemWorld } from '../../node/world.ts'
 import { formatNodes } from '../../storage/format/format.ts'
 import { backgroundClock, isFaked, systemClock } from '../../system/clock.ts'
@@ -59,24 +59,21 @@ export function startCluster(options: ClusterOptions = {}): Promise<Cluster> {
   return startObservedCluster(options, undefined)
 }
 
-/** @param onTransition listens to all nodes, also to those that restart or join later */
+/** @param observe gets the parts of each node before they start, also if it restarts or joins later */
 export async function startObservedCluster(
   options: ClusterOptions,
-  onTransition: TransitionListener | undefined,
+  observe: NodeOptions['observe'],
 ): Promise<Cluster> {
   checkOptions(options)
   if (isFaked) {
     throw new UserError('timers were faked before samsa was imported; import it first')
   }
-  return holdingProcess(start(options, onTransition)).catch((why: unknown) =>
+  return holdingProcess(start(options, observe)).catch((why: unknown) =>
     Promise.reject(explained(why)),
   )
 }
 
-async function start(
-  given: ClusterOptions,
-  onTransition: TransitionListener | undefined,
-): Promise<Cluster> {
+async function start(given: ClusterOptions, observe: NodeOptions['observe']): Promise<Cluster> {
   const secured =
     given.security === undefined
       ? undefined
@@ -146,7 +143,6 @@ async function start(
         linkTo,
         log,
         inspect,
-        onTransition,
         fail: (why) => void (kit.mayFail.has(config.nodeId) || fail(why)),
         offer,
         kit: kit.nodeKit(config.nodeId),
@@ -211,6 +207,7 @@ type Assembled = {
 
 async function clusterOf(assembled: Assembled, openConsole: OpenConsole | undefined) {
   const { clusterId, members, create, kit, topics, failed, temporary, secured } = assembled
+  if (observe !== undefined) kit.starts.listen(observe)
   let served: RunningConsole | undefined
   const nodes = members.map(({ node }) => node)
   const growth = brokersOf({ members, nodes, create, kit })

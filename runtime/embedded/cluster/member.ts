@@ -50,7 +50,6 @@ type MemberPorts = {
   linkTo(self: Link['self'], onHandlerError: (api: string, error: unknown) => void): Link
   log: Logger
   inspect: NodeOptions['inspect']
-  onTransition: NodeOptions['onTransition']
   fail(why: Error): void
   kit: NodeKit
   offer: NodeOptions['offer']
@@ -59,7 +58,7 @@ type MemberPorts = {
 /** The node may be stopped or killed at any time, also while it starts or stops. */
 export function hostMember(
   first: NodeConfig,
-  { linkTo, log, inspect, onTransition, fail, kit, offer }: MemberPorts,
+  { linkTo, log, inspect, fail, kit, offer }: MemberPorts,
 ): Member {
   let config = first
   let running: RunningNode | undefined
@@ -91,7 +90,6 @@ export function hostMember(
       observe: kit.observe,
       log: log.child({ node: id }),
       inspect,
-      onTransition,
       ...(offer === undefined ? {} : { offer }),
     })
     latest = started

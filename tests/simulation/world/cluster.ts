@@ -28,7 +28,6 @@ import type { SeededRandom } from './random.ts'
 import { createMachine, type Machine, type Scheduler } from './scheduler.ts'
 import { createSockets, type SimSockets } from './sockets.ts'
 import type { Trace } from './trace.ts'
-import { tracedCharts } from './traced-charts.ts'
 import { tracedDisk } from './traced-disk.ts'
 import { loggerOf } from './traced-log.ts'
 
@@ -323,7 +322,6 @@ export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimClus
         return link
       },
       log: loggerOf(trace, { node: node.id }),
-      ...(detail && { onTransition: tracedCharts(detail) }),
       world: {
         clock: killableClock(machine, life),
         disk: killableDisk(detail ? tracedDisk(disk, detail, node.id) : disk, life),

@@ -27,6 +27,7 @@ import { Violation } from '../checkers/violation.ts'
 import type { SimCluster, SimNode } from './cluster.ts'
 import { type Scheduler, wallStartMs } from './scheduler.ts'
 import type { TraceListener } from './trace.ts'
+import { tracedCharts } from './traced-charts.ts'
 
 export type Film = {
   /** Call it for each start of a node, before its parts start. */
@@ -142,6 +143,7 @@ export function createFilm(seed: number, { scheduler, cluster, tell }: Ports): F
       observers.set(nodeId, observer)
       observer.watch()
       for (const record of [recordMetadata, recordPassages]) record(observer.observed)
+      parts.transitions.listen(tracedCharts(tell))
       parts.transitions.listen(() => milestones++, isMilestone)
     },
     end(why) {

@@ -1,6 +1,7 @@
 /** The controls of a replay. They stay at the bottom of every page. */
 import { useMemo } from 'preact/hooks'
 import type { MarkEvent } from '../../../observe/model/events.ts'
+import { time } from '../common/format.ts'
 import { showLive } from '../common/live.ts'
 import { now } from '../common/source.ts'
 import { Button, type Tone } from '../components/parts.tsx'
@@ -147,7 +148,7 @@ export function ReplayBar({ canGoLive }: { canGoLive: boolean }) {
       <Slider shown={shown} />
       <p class="replay-time">
         <strong>{elapsed(shown, now.value)}</strong>
-        <span class="muted"> of {elapsed(shown, shown.endMs)}</span>
+        <span class="muted">{time(now.value)}</span>
       </p>
       <p class="replay-step muted" aria-live={isPlaying.value ? 'off' : 'polite'}>
         {latest && wordsOf(latest)}

@@ -98,9 +98,14 @@ const shownChart = computed(() => {
 /** The marks and the milestones. On the page of a chart, they are all changes of that chart. */
 export const steps = computed(() => {
   const chart = shownChart.value
+  let kill: Step | undefined
   return (trace.value?.events ?? []).filter((event): event is Step => {
+    if (event.kind === 'mark' && event.what === 'kill') kill = event
     if (event.kind !== 'transition') return event.kind === 'mark'
-    return changesState(event) && (chart ? event.chart === chart : isMilestone(event.chart, event))
+    // A kill stops all charts of its node, and its mark says that better.
+    const isOfKill = event.timeMs === kill?.timeMs && event.node === kill.node
+    if (isOfKill || event.status === 'stopped' || !changesState(event)) return false
+    return chart ? event.chart === chart : isMilestone(event.chart, event)
   })
 })
 

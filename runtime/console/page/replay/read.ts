@@ -133,7 +133,7 @@ async function read(
       if (line === undefined && mayBeCut) continue
       if (line === undefined) throw new Error(`line ${number} is damaged. ${HOW_TO}`)
       const event = eventOf(line, first.startMs + line.ms)
-      if (event !== undefined) store.add({ ...event, seq: number }, text.length)
+      if (event !== undefined) store.add({ seq: number, ...event }, text.length)
       if (line.what === 'status') store.add(line.status, text.length)
       if (line.what === 'end') last = line
     }

@@ -12,10 +12,10 @@ const shortName = (name: string): string => (name.includes(',') ? name.replace(/
 
 export function wordsOf(step: Step): string {
   if (step.kind === 'mark') return step.text
-  const { node, chart, entity, event, from, to, status } = step
-  const subject = [chart, ...Object.values(entity)].join(' ')
+  const { node, chart, entity, event, from, to } = step
+  const { incarnationId: _, ...named } = entity
+  const subject = [chart, ...Object.values(named)].join(' ')
   const [before, after] = [from, to].map((state) => shortName(stateName(state)))
   if (from === null) return `Node ${node}, ${subject}: begins in ${after}`
-  if (status === 'stopped') return `Node ${node}, ${subject}: stops in ${after}`
   return `Node ${node}, ${subject}: ${before} → ${after} on ${event.type}`
 }
