@@ -113,6 +113,7 @@ async function start(given: ClusterOptions, observe: NodeOptions['observe']): Pr
         .filter((member) => member.address() !== undefined && member.node.isRunning())
         .map(({ node }) => node.id),
   })
+  if (observe !== undefined) kit.starts.listen(observe)
   try {
     const configs = parts.map((part) => configOf(part, folder, options))
     // Without a log, the user would not learn that a configuration has no effect.
@@ -207,7 +208,6 @@ type Assembled = {
 
 async function clusterOf(assembled: Assembled, openConsole: OpenConsole | undefined) {
   const { clusterId, members, create, kit, topics, failed, temporary, secured } = assembled
-  if (observe !== undefined) kit.starts.listen(observe)
   let served: RunningConsole | undefined
   const nodes = members.map(({ node }) => node)
   const growth = brokersOf({ members, nodes, create, kit })

@@ -40,6 +40,11 @@ test('a trace has messages, client frames, timers, disk calls and the transition
   }
   for (const event of ['set', 'fired', 'cleared']) some('timer', 'event', event)
   for (const op of ['write', 'sync', 'datasync', 'datasync done', 'rename']) some('disk', 'op', op)
+  assert.equal([events[0]?.what, eventsOf('end').length], ['trace', 1])
+  assert.ok(eventsOf('status').length > 4, 'there is a status each second')
+  const kinds = new Set(eventsOf('observed').map(({ event }) => (event as { kind: string }).kind))
+  assert.ok(kinds.has('message') && kinds.has('request'))
+  assert.not.ok(kinds.has('transition'), 'a transition has only the line `chart`')
   const charts = new Set(eventsOf('chart').map(({ chart }) => chart))
   assert.equal([...charts].sort(), [
     'brokerLifecycle',

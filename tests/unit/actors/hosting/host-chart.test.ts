@@ -111,6 +111,24 @@ test('when the last listener has left, no record is made', () => {
   assert.equal([actor.getSnapshot().value, heard], ['open', []])
 })
 
+test('a filter decides before a record is made, and only for its own listener', () => {
+  const { doors, transitions, listen, steps } = node()
+  const changes: unknown[] = []
+  transitions.listen(
+    ({ to }) => changes.push(to),
+    (_, { from }) => from === 'closed',
+  )
+  let copies = 0
+  const actor = doors.create(FRONT).start()
+  actor.send({ type: 'open' })
+  const counted = { type: 'open' as const, toJSON: () => ({ type: 'open', copy: ++copies }) }
+  actor.send(counted)
+  assert.equal([changes, copies], [['open'], 0])
+  listen()
+  actor.send(counted)
+  assert.equal([changes, copies, steps()], [['open'], 1, ['open open open']])
+})
+
 test('a listener that throws is removed, and disturbs neither the chart nor other listeners', () => {
   const { doors, transitions, listen, steps, logged, halted } = node()
   transitions.listen(fail)

@@ -36,6 +36,31 @@ test('M2: loading a snapshot gives the same image as replaying its records, and 
   )
 })
 
+test('the census counts as a walk through all partitions does, after each batch', () => {
+  fc.assert(
+    fc.property(choices(60), (of) => {
+      const image = createImage()
+      for (const batch of history(of)) {
+        replay(image, [batch])
+        const all = [...image.topics()].flatMap((topic) =>
+          Array.from({ length: topic.partitionCount() }, (_, index) => topic.partition(index)!),
+        )
+        const led = all.filter(({ leader }) => leader >= 0)
+        const short = led.filter(
+          ({ isr, replicas, addingReplicas }) =>
+            isr.length < replicas.length - addingReplicas.length,
+        )
+        const { replicas, offline, underReplicated, outOfSync } = image.census()
+        assert.equal([offline, underReplicated], [all.length - led.length, short.length])
+        assert.is(outOfSync.length, Math.min(100, offline + underReplicated))
+        const ids = [...replicas].flatMap(([id, count]) => Array<number>(count).fill(id))
+        assert.equal(ids.sort(), all.flatMap((each) => each.replicas).sort())
+      }
+    }),
+    { numRuns: 30 },
+  )
+})
+
 test('M4: reverting uncommitted records leaves the committed image, including its indexes', () => {
   fc.assert(
     fc.property(choices(120), fc.nat(100), fc.nat(100), (of, at, behind) => {

@@ -1,0 +1,143 @@
+/**
+ * A controller observes the other nodes over a real NATS server, with the permissions that
+ * `samsa nats-config` writes. Broker 5 has no inbox for questions, as a node of an older release.
+ */
+import assert from 'node:assert/strict'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { nodeConfigOf } from '../../../runtime/config/node-file.ts'
+import { type NodeParts, type RunningNode, startNode } from '../../../runtime/node/node.ts'
+import type { ClusterObserver } from '../../../runtime/observe/cluster.ts'
+import { OBSERVE_INBOX } from '../../../runtime/observe/model/questions.ts'
+import type { ClusterStatus } from '../../../runtime/observe/model/status.ts'
+import { observeOverLink } from '../../../runtime/observe/over-link.ts'
+import { formatNodes } from '../../../runtime/storage/format/format.ts'
+import { silentLogger } from '../../../runtime/system/logging.ts'
+import { clusterId, writeNatsConfig } from '../../support/nats-config.ts'
+import { skipUnless } from '../../support/peers.ts'
+import { freePorts } from '../../support/ports.ts'
+import { eventually, last, type Program, start } from '../support/processes.ts'
+import { realSuite } from '../support/real-suite.ts'
+
+const test = realSuite('over the link')
+const [BROKER, RELEASED] = [4, 5]
+const parts = new Map<number, NodeParts>()
+const missed: number[] = []
+let isBrokerSilent = false
+let folder: string
+let nats: Program
+let nodes: RunningNode[] = []
+let here: NodeParts
+let observer: ClusterObserver
+
+function observe(own: NodeParts): void {
+  const { link, node } = own
+  const { serve } = link
+  parts.set(node.nodeId, own)
+  link.serve = (api, handler, isLent) => {
+    if (api !== OBSERVE_INBOX) return serve(api, handler, isLent)
+    if (node.nodeId === RELEASED) return
+    serve(api, (message, from) =>
+      isBrokerSilent && node.nodeId === BROKER ? new Promise(() => {}) : handler(message, from),
+    )
+  }
+}
+
+test.before(async () => {
+  folder = mkdtempSync(join(tmpdir(), 'samsa-observe-'))
+  const [port] = await freePorts(1)
+  const controller = { 'nats.servers': `127.0.0.1:${port}` }
+  const broker = { ...controller, 'process.roles': 'broker', listeners: 'PLAINTEXT://127.0.0.1:0' }
+  const written = writeNatsConfig(folder, [controller, controller, controller, broker, broker])
+  nats = last(start('nats-server', ['-c', written.files[0]!, '-a', '127.0.0.1']))
+  const configs = written.config.map((file) => nodeConfigOf(file))
+  formatNodes(configs, { clusterId }, Date.now())
+  nodes = await Promise.all(
+    configs.map((node) => startNode({ node, link: 'nats', log: silentLogger, observe })),
+  )
+  await Promise.all(nodes.map((node) => node.ready(2)))
+  here = [1, 2].map((id) => parts.get(id)!).find(({ controller }) => !controller?.isActive())!
+  here.link.onNobodyThere((id) => missed.push(id))
+  observer = observeOverLink(here)
+})
+test.after(async () => {
+  for (const node of nodes) node.kill()
+  await nats.stop()
+  rmSync(folder, { recursive: true })
+})
+
+const nodeOf = ({ nodes }: ClusterStatus, id: number) => nodes.find((node) => node.id === id)
+const shows = (what: string, holds: (status: ClusterStatus) => boolean) =>
+  eventually(what, observer.watch, holds)
+const allAnswer = ({ nodes }: ClusterStatus) =>
+  `${nodes.map(({ condition, status }) => condition === 'running' && status?.nodeId)}` ===
+  '1,2,3,4,'
+
+test('a controller sees all nodes, and an older one counts as running without a status', async () => {
+  const { nodes } = await shows('all nodes', allAnswer)
+  assert.deepEqual(
+    nodes.map(({ isBroker, isController }) => `${isBroker} ${isController}`),
+    ['false true', 'false true', 'false true', 'true false', 'true false'],
+  )
+  await assert.rejects(
+    observer.ask(RELEASED, 'status', {}),
+    /node 5 does not answer.*older release/,
+  )
+  assert.ok(!missed.includes(RELEASED), 'a missing inbox is no sign of death')
+})
+
+test('the events of all nodes that answer are merged', async () => {
+  await eventually(
+    'the starts of four nodes',
+    () => observer.events({ kinds: ['mark'], limit: 10 }),
+    (marks) => `${marks.map(({ node }) => node).sort()}` === '1,2,3,4',
+  )
+})
+
+test('a node refuses invalid questions, and keeps answering', async () => {
+  const refusalOf = async (text: string): Promise<string> => {
+    const options = { timeoutMs: 30_000, lane: 'bulk' } as const
+    const reply = await here.link.request(BROKER, OBSERVE_INBOX, [Buffer.from(text)], options)
+    return JSON.parse(Buffer.concat(reply).toString()).error
+  }
+  assert.match(await refusalOf('\x00\x01'), /JSON/)
+  assert.match(await refusalOf('null'), /is not an object/)
+  assert.match(await refusalOf('{"name":"constructor","input":{}}'), /no such question/)
+  assert.match(await refusalOf('{"name":"events","input":{"kinds":[],"limit":1e9}}'), /limit/)
+  assert.match(await refusalOf(`{"name":"group","input":{"group":"${'x'.repeat(5e6)}"}}`), /JSON/)
+  await shows('all nodes', allAnswer)
+})
+
+test('the status does not wait for a silent node, which then counts as unreachable', async () => {
+  isBrokerSilent = true
+  await shows('the silent node', (status) => nodeOf(status, BROKER)?.condition === 'unreachable')
+  isBrokerSilent = false
+  await shows('all nodes', allAnswer)
+})
+
+test('the page is told at once when the leader changes', async () => {
+  const { leaderId, epoch } = await eventually(
+    'another node leads',
+    async () => {
+      const known = here.quorum.leaderAndEpoch()
+      if (known.leaderId === here.node.nodeId) here.quorum.resign(known.epoch)
+      return known
+    },
+    (known) => known.leaderId > 0 && known.leaderId !== here.node.nodeId,
+  )
+  let changes = 0
+  observer.onChange(() => changes++)
+  nodes[leaderId - 1]!.kill()
+  await eventually('a change', async () => changes, Boolean)
+  await shows(
+    'the new leader',
+    (status) =>
+      nodeOf(status, leaderId)?.condition === 'unreachable' &&
+      status.nodes.some(
+        ({ status }) => status?.controller?.isActive && status.quorum.epoch > epoch,
+      ),
+  )
+})
+
+if (skipUnless('nats-server')) test.run()

@@ -1,0 +1,121 @@
+/** A history that fails is played as a film: from a file in a live console, and by `samsa replay`. */
+import assert from 'node:assert/strict'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import type { Page } from 'playwright-core'
+import { startCluster } from '../../../runtime/index.ts'
+import { playOnHarness, quietScript, type Scenario } from '../../simulation/world/harness.ts'
+import { assertAccessible, type Browser, openBrowser } from '../../support/browser.ts'
+import { skipUnless } from '../../support/peers.ts'
+import { samsaArgs } from '../../support/samsa.ts'
+import { start } from '../support/processes.ts'
+import { realSuite } from '../support/real-suite.ts'
+
+const test = realSuite('replay')
+const RULE = 'no <script>alert(1)</script> runs'
+let browser: Browser
+let folder: string
+let file: string
+const leaders: number[] = []
+
+const scenario: Scenario = {
+  lesson: 'The active controller dies, another one takes over, and then a rule breaks.',
+  script: quietScript(1),
+  async play(harness) {
+    await harness.within(5_000, 'a record is acknowledged', harness.send(['a']))
+    await harness.pass(1_500)
+    leaders.push(harness.node('controller').id)
+    harness.act({ do: 'kill', node: 'controller', forMs: 60_000 })
+    await harness.pass(3_000)
+    leaders.push(harness.node('controller').id)
+    harness.require(false, RULE)
+  },
+}
+
+test.before(async () => {
+  folder = mkdtempSync(join(tmpdir(), 'samsa-replay-'))
+  file = join(folder, 'seed.jsonl')
+  const lines: string[] = []
+  await playOnHarness(scenario, (event) => lines.push(`${JSON.stringify(event)}\n`))
+  writeFileSync(file, lines.join(''))
+  browser = await openBrowser()
+})
+test.after.each(() => browser.closePages())
+test.after(async () => {
+  await browser.close()
+  rmSync(folder, { recursive: true })
+})
+
+const barOf = (page: Page) => page.getByRole('region', { name: 'Replay controls' })
+const goTo = (page: Page, name: string) =>
+  page.getByRole('navigation', { name: 'Pages' }).getByRole('link', { name }).click()
+const showsLeader = (page: Page, id: number | undefined) =>
+  page.locator('.stat', { hasText: 'Active controller' }).getByText(`Node ${id}`).waitFor()
+
+test('samsa replay opens at the failure, and the pages follow the time in both directions', async () => {
+  const program = start(process.execPath, [...samsaArgs, 'replay', file])
+  const [, url = ''] = /console=(\S+)/.exec(await program.line(/^ready/, 60_000)) ?? []
+  const page = await browser.open(url)
+  const bar = barOf(page)
+  await page.getByRole('alert').getByText(`scenario: ${RULE}`).waitFor()
+  await assertAccessible(page)
+  assert.equal(await bar.getByRole('button', { name: 'Back to live' }).count(), 0)
+
+  const killed = `Node ${leaders[0]} is killed.`
+  await page.getByRole('table', { name: 'Faults and restarts' }).getByText(killed).click()
+  await goTo(page, 'Cluster')
+  await bar.getByText(killed).waitFor()
+  await bar.getByRole('button', { name: 'Previous state change' }).press('Enter')
+  await showsLeader(page, leaders[0])
+  await bar.getByRole('button', { name: 'Next state change' }).press('Enter')
+  await bar.getByText(killed).waitFor()
+
+  await bar.getByLabel('Speed').selectOption('20')
+  await bar.getByRole('slider').press('Space')
+  await showsLeader(page, leaders[1])
+  await bar.getByText('The history fails').waitFor()
+  await bar.getByRole('button', { name: 'Play' }).waitFor()
+  await bar.getByRole('slider').fill('1000')
+  await showsLeader(page, leaders[0])
+  await bar.getByRole('slider').press('ArrowRight')
+  await bar.getByText('1.100 s').waitFor()
+  assert.equal(await program.stop(), 0)
+})
+
+test('a live console refuses a wrong file, replays a dropped one, and goes back to live', async () => {
+  const cluster = await startCluster({ brokers: 1, console: true })
+  try {
+    const page = await browser.open(`${cluster.consoleUrl}/#/replay`)
+    const wrong = { name: '<b>.json', mimeType: 'application/json', buffer: Buffer.from('{}\n') }
+    await page.getByLabel('Choose a file').setInputFiles(wrong)
+    await page.getByText('<b>.json cannot be replayed: it is not the trace').waitFor()
+    await assertAccessible(page)
+
+    const text = JSON.stringify(readFileSync(file, 'utf8'))
+    const dataTransfer = await page.evaluateHandle(
+      `((all) => (all.items.add(new File([${text}], 'seed.jsonl')), all))(new DataTransfer())`,
+    )
+    await page.getByText('Drop the trace').dispatchEvent('drop', { dataTransfer })
+    await barOf(page).waitFor()
+    await goTo(page, 'Cluster')
+    await showsLeader(page, leaders[1])
+    await barOf(page).getByRole('button', { name: 'Back to live' }).click()
+    await page.getByText(cluster.clusterId).waitFor()
+    assert.equal(await barOf(page).count(), 0)
+  } finally {
+    await cluster.close()
+  }
+})
+
+test('samsa replay says what to do about a missing or wrong file', async () => {
+  writeFileSync(`${file}.txt`, '       0.000  world  trace version=1\n')
+  const advice = { [`${file}.txt`]: /without \.txt/, [`${file}s`]: /ENOENT.*npm run simulate/ }
+  for (const [path, expected] of Object.entries(advice)) {
+    const program = start(process.execPath, [...samsaArgs, 'replay', path])
+    assert.equal(await program.exited, 1)
+    assert.match(program.errors.join('\n'), expected)
+  }
+})
+
+if (skipUnless('chromium')) test.run()

@@ -1,0 +1,129 @@
+/** A node's status, and which of its transitions are recorded when. */
+import assert from 'node:assert/strict'
+import { test } from 'uvu'
+import { startObservedCluster } from '../../../../runtime/embedded/cluster/cluster.ts'
+import type { Cluster } from '../../../../runtime/index.ts'
+import { createBudget } from '../../../../runtime/observe/common/budget.ts'
+import { createHistory } from '../../../../runtime/observe/common/history.ts'
+import type { NodeParts } from '../../../../runtime/observe/common/parts.ts'
+import type { EventOf, EventQuery } from '../../../../runtime/observe/model/events.ts'
+import { outerStateOf } from '../../../../runtime/observe/model/milestones.ts'
+import type { NodeStatus } from '../../../../runtime/observe/model/status.ts'
+import { type NodeObserver, observeNode } from '../../../../runtime/observe/node.ts'
+import { eventually } from '../../../real/support/processes.ts'
+import { fakeClock } from '../../../support/clock.ts'
+
+const observers = new Map<number, NodeObserver>()
+const beforeStart: Promise<NodeStatus>[] = []
+/** The observers' timers run only when a test says so. */
+const timers = fakeClock()
+let cluster: Cluster
+
+function observe(parts: NodeParts): void {
+  const { nodeId } = parts.node
+  const clock = { ...parts.clock, setTimeout: timers.setTimeout, clearTimeout: timers.clearTimeout }
+  const observer = observeNode({ ...parts, clock }, createHistory(nodeId))
+  observers.set(nodeId, observer)
+  beforeStart.push(observer.ask('status', {}))
+}
+
+test.before(async () => {
+  const config = { 'broker.heartbeat.interval.ms': 50 }
+  cluster = await startObservedCluster({ config, topics: { orders: { partitions: 3 } } }, observe)
+})
+test.after(() => cluster.close())
+
+const statusOf = (id: number) => observers.get(id)!.ask('status', {})
+
+const transitionsOf = (id: number, query: Partial<EventQuery>) =>
+  observers.get(id)!.ask('events', { kinds: ['transition'], limit: 5_000, ...query }) as Promise<
+    EventOf<'transition'>[]
+  >
+
+const heartbeatsOf = async (id: number) =>
+  (await transitionsOf(id, { charts: ['brokerLifecycle'] })).filter(
+    ({ from, to }) => from !== null && [from, to].every((each) => outerStateOf(each) === 'running'),
+  ).length
+
+test('a node has a status before its quorum has started', async () => {
+  for (const { quorum, metadata } of await Promise.all(beforeStart)) {
+    assert.deepEqual([quorum.state, quorum.leaderId, metadata.offset], ['unattached', -1, -1])
+  }
+})
+
+test('only the leader of the quorum tells how far each replica is', async () => {
+  const all = await eventually(
+    'all voters have fetched',
+    () => Promise.all([1, 2, 3].map(statusOf)),
+    (statuses) => {
+      const replicas = statuses.flatMap(({ quorum }) => quorum.replicas)
+      return replicas.length === 3 && replicas.every(({ logEndOffset }) => logEndOffset > 0)
+    },
+  )
+  const { state, replicas } = all.find(({ quorum }) => quorum.replicas.length > 0)!.quorum
+  assert.equal(state, 'leader')
+  assert.deepEqual(replicas.map(({ id, isVoter }) => isVoter && id).sort(), [1, 2, 3])
+})
+
+test('heartbeats are recorded only while somebody watches, and that ends by itself', async () => {
+  assert.equal(await heartbeatsOf(1), 0)
+  observers.get(1)!.watch()
+  await eventually('a heartbeat', () => heartbeatsOf(1), Boolean)
+  await timers.advance(10_000)
+  const recorded = await heartbeatsOf(1)
+  await new Promise((resolve) => {
+    observers.get(1)!.observed.transitions.listen(resolve, (chart) => chart === 'brokerLifecycle')
+  })
+  assert.equal(await heartbeatsOf(1), recorded)
+})
+
+test('an election, a fence and a smaller ISR are recorded though nobody watches', async () => {
+  const hasLeader = ({ quorum }: NodeStatus) => quorum.leaderId > 0
+  const { leaderId: dead, epoch } = (await eventually('a leader', () => statusOf(1), hasLeader))
+    .quorum
+  cluster.node(dead).kill()
+  const alive = [1, 2, 3].filter((id) => id !== dead)
+  const found = (what: string, fits: (event: EventOf<'transition'>) => boolean) =>
+    eventually(
+      what,
+      async () => (await Promise.all(alive.map((id) => transitionsOf(id, {})))).flat(),
+      (events) => events.some(fits),
+    )
+  await found(
+    'the election',
+    ({ to, chart, context }) =>
+      chart === 'quorum' && outerStateOf(to) === 'leader' && Number(context?.['epoch']) > epoch,
+  )
+  await found('the fence', ({ to, entity }) => to === 'fenced' && entity['brokerId'] === dead)
+  await found(
+    'the smaller ISR',
+    ({ event, context }) => event.type === 'lead' && !String(context?.['isr']).includes(`${dead}`),
+  )
+  const { metadata } = await eventually(
+    'all partitions lack a replica',
+    () => statusOf(alive[0]!),
+    ({ metadata }) => metadata.underReplicated === 3,
+  )
+  const { replicas, leaders } = metadata.brokers.find(({ id }) => id === dead)!
+  assert.deepEqual([replicas, leaders, metadata.outOfSync.length], [3, 0, 3])
+})
+
+test('large events push out their own shelf, and not the rare events', () => {
+  const history = createHistory(1)
+  const mark = (text: string) => ({ kind: 'mark', what: 'fault', text }) as const
+  history.record('rare', 0, mark('rare'))
+  for (let count = 1; count <= 20; count++) history.record('large', count, mark('x'.repeat(1e6)))
+  const times = history.find({ kinds: ['mark'], limit: 100 }).map(({ timeMs }) => timeMs)
+  assert.deepEqual(times, [0, 15, 16, 17, 18, 19, 20])
+})
+
+test('a budget allows a burst and then a steady rate, for each sort of event', async () => {
+  const clock = fakeClock()
+  const allows = createBudget(clock, { burst: 5, perSecond: 2 })
+  const allowed = (sort: string) => Array.from({ length: 20 }).filter(() => allows(sort)).length
+  assert.deepEqual([allowed('a'), allowed('a'), allowed('b')], [5, 0, 5])
+  await clock.advance(1_000)
+  assert.equal(allowed('a'), 2)
+})
+
+test.run()
