@@ -29,7 +29,10 @@ function observe(parts: NodeParts): void {
 
 test.before(async () => {
   const config = { 'broker.heartbeat.interval.ms': 50 }
-  cluster = await startObservedCluster({ config, topics: { orders: { partitions: 3 } } }, observe)
+  cluster = await startObservedCluster(
+    { config, keepAlive: true, topics: { orders: { partitions: 3 } } },
+    observe,
+  )
 })
 test.after(() => cluster.close())
 
