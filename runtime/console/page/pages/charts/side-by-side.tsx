@@ -9,7 +9,7 @@ import { Badge, Card } from '../../components/parts.tsx'
 import type { Member } from './members.ts'
 import { ChartPicture } from './picture.tsx'
 import { lastName, nameOf, toneOf } from './states.ts'
-import { lastStory, stepsOf } from './trail.ts'
+import { type Change, lastStory, stepsOf } from './trail.ts'
 
 type Props = {
   drawing: Drawing
@@ -40,8 +40,9 @@ type MemberProps = { drawing: Drawing; member: Member; isFocused: boolean; isPas
 
 function MemberCard({ drawing, member, isFocused, isPast }: MemberProps) {
   const { node, state, changes } = member
-  const { condition = 'running' } =
-    (!isPast && status.value?.nodes.find(({ id }) => id === node)) || {}
+  const present = status.value?.nodes.find(({ id }) => id === node)
+  const condition = (!isPast && present?.condition) || 'running'
+  const voters = present?.status?.quorum.voters
   /** The innermost state that the compact picture shows. */
   const shown = (leaves: string[]) =>
     drawing.compact.boxes.findLast(
@@ -55,8 +56,6 @@ function MemberCard({ drawing, member, isFocused, isPast }: MemberProps) {
     .flatMap(({ from, to }) => [shown(from), shown(to)])
     .filter((path, index, all) => path !== all[index - 1])
     .map((path = '') => lastName(path))
-  const [first, last] = [story[0], story.at(-1)]
-  const { epoch, isr } = last?.context ?? {}
   return (
     <section
       class={`charts-member tone-${toneOf(state)} ${state === '' ? 'ended' : ''}`}
@@ -75,17 +74,31 @@ function MemberCard({ drawing, member, isFocused, isPast }: MemberProps) {
         label={`Node ${node} is ${state ? `in the state ${nameOf(state)}` : 'in no state'}`}
         {...{ state, trail }}
       />
-      {first && last && way.length > 1 && (
-        <footer>
-          <b>{way.join(' → ')}</b>
-          <span class="muted">
-            at {time(last.timeMs)}
-            {last.timeMs > first.timeMs && `, in ${duration(last.timeMs - first.timeMs)}`}
-            {epoch !== undefined && `, to epoch ${epoch}`}
-            {Array.isArray(isr) && `, with ISR ${isr.join(', ')}`}
-          </span>
-        </footer>
-      )}
+      <footer>
+        {drawing.id === 'quorum' && voters?.includes(node) === false && (
+          <span class="muted">an observer, without a vote</span>
+        )}
+        {way.length > 1 && (
+          <>
+            <b>{way.join(' → ')}</b>
+            <span class="muted">{circumstancesOf(story)}</span>
+          </>
+        )}
+      </footer>
     </section>
   )
+}
+
+/** @example 'at 14:03:27.120, in 21 ms, epoch 2' */
+function circumstancesOf(story: Change[]): string {
+  const { timeMs = 0, context: { epoch, isr } = {} } = story.at(-1) ?? {}
+  const tookMs = timeMs - (story[0]?.timeMs ?? 0)
+  return [
+    `at ${time(timeMs)}`,
+    tookMs > 0 && `in ${duration(tookMs)}`,
+    epoch !== undefined && `epoch ${epoch}`,
+    isr !== undefined && `ISR ${isr}`,
+  ]
+    .filter(Boolean)
+    .join(', ')
 }

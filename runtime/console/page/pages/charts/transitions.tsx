@@ -111,7 +111,7 @@ export function Transitions({ events, held, onHold, showsEntity, showsAll, onSho
         onSelect={(change) =>
           onHold(change === selected ? undefined : { events, index: events.indexOf(change) })
         }
-        empty="No transition is recorded yet. New ones appear here while this page is open."
+        empty="No transition is recorded so far. New ones appear here as they happen."
       />
       {selected && (
         <div class="card-body">
