@@ -140,22 +140,24 @@ export function hostReplicaCharts(ports: Ports): ReplicaCharts {
     },
     stop,
     remove(partition) {
-      const { actor, value } = partition
-      if (actor === undefined && ports.transitions?.hasListeners) {
-        const end = { event: { type: 'xstate.stop' }, status: 'stopped' } as const
-        ports.transitions.report(replica, {
-          entity: entityOf(partition),
-          from: value,
-          to: value,
-          ...end,
-        })
-      }
+      if (partition.actor === undefined) reportEnd(partition, ports.transitions)
       stop(partition)
     },
   }
 }
 
 const entityOf = ({ topic, partition }: Partition) => ({ topic, partition })
+
+function reportEnd(row: Partition, transitions: Transitions | undefined): void {
+  if (!transitions?.hasListeners) return
+  transitions.report(replica, {
+    entity: entityOf(row),
+    event: { type: 'xstate.stop' },
+    from: row.value,
+    to: row.value,
+    status: 'stopped',
+  })
+}
 
 function roleOf(snapshot: { hasTag(tag: 'leader' | 'follower' | 'offline'): boolean }): Role {
   if (snapshot.hasTag('leader')) return 'leader'

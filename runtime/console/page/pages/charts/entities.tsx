@@ -9,7 +9,7 @@ import { Badge, Button, Card } from '../../components/parts.tsx'
 import { Table } from '../../components/table.tsx'
 import { currentFilter, Filter, sumOf, totalsOf } from './filter.tsx'
 import { type Row, rowsOf } from './members.ts'
-import { nameOf, toneOf } from './states.ts'
+import { byName, nameOf, toneOf } from './states.ts'
 
 /** Tells how a chart gets its first entity. */
 const advice: Record<string, string> = {
@@ -38,8 +38,6 @@ const titleOf = (field: string): string =>
   field
     .replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`)
     .replace(/^./, (first) => first.toUpperCase())
-
-const byName = new Intl.Collator('en', { numeric: true })
 
 type Props = {
   chart: string

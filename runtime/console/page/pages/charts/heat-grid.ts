@@ -4,6 +4,7 @@
  */
 import { NO_REPLICA, placeOf, type ReplicaMap } from '../../../../observe/model/states.ts'
 import type { OfNode } from '../../../model/charts.ts'
+import { byName } from './states.ts'
 
 /** `states` has the key of the state at each node, or undefined. */
 export type Column = { topic: string; partition: number; states: (string | undefined)[] }
@@ -30,7 +31,6 @@ const WANTED_HEIGHT_PX = 480
 /** Browsers refuse a much higher canvas. */
 const HEIGHT_MAX_PX = 6_000
 
-const byName = new Intl.Collator('en', { numeric: true })
 const isInternal = (topic: string): number => Number(topic.startsWith('__'))
 
 /** @param state keeps only the partitions that have a replica in this state */

@@ -4,11 +4,11 @@ import type { Entity } from '../../../../observe/model/events.ts'
 import type { ReplicaMap } from '../../../../observe/model/states.ts'
 import type { OfNode } from '../../../model/charts.ts'
 import { counted } from '../../common/format.ts'
+import { useWidth } from '../../common/use-width.ts'
 import { Badge, Card, Empty, Notice } from '../../components/parts.tsx'
 import { currentFilter, Filter, sumOf, totalsOf } from './filter.tsx'
 import { columnAfter, columnAt, columnsOf, type Grid, gridOf, type Placed } from './heat-grid.ts'
 import { entityName, nameOf, toneOf } from './states.ts'
-import { useWidth } from './use-width.ts'
 
 type Props = {
   maps: OfNode<ReplicaMap>[] | undefined
@@ -17,7 +17,7 @@ type Props = {
 }
 
 export function HeatMap({ maps: all, selected, onSelect }: Props) {
-  const { ref, width } = useWidth<HTMLDivElement>()
+  const [ref, width] = useWidth<HTMLDivElement>()
   const { search, state } = currentFilter()
   // Most answers equal the last one, and then nothing is placed or painted again.
   const maps = useMemo(

@@ -43,3 +43,6 @@ export function entityName({
 
 export const isSameEntity = (a: Entity, b: Entity): boolean =>
   Object.keys({ ...a, ...b }).every((field) => a[field] === b[field])
+
+/** Puts `orders-2` before `orders-10`. */
+export const byName = new Intl.Collator('en', { numeric: true })

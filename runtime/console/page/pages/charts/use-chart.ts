@@ -72,7 +72,7 @@ export function useChart(chart: string) {
   // If the controller changes the ISR, the leader stays in its state.
   const [showsAll = isReplica && hasEntity, setShowsAll] = useState<boolean>()
   const wanted = { kinds: ['transition' as const], charts: [chart], entity, limit: TRANSITIONS_MAX }
-  const changes = useEvents({ ...wanted, isChange: true }, pace)
+  const changes = useEvents({ ...wanted, isChange: true }, hasEntity ? pace : paceOfAll)
   const everything = useEvents(showsAll ? wanted : null, pace)
 
   // The slider of a replay releases a held transition.

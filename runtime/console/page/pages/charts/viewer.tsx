@@ -2,12 +2,12 @@
 import type { ComponentChildren } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import type { Drawing } from '../../../model/drawing.ts'
+import { useWidth } from '../../common/use-width.ts'
 import { Button, Card } from '../../components/parts.tsx'
 import { Details } from './details.tsx'
 import { ChartPicture, MARGIN_PX, type Picked } from './picture.tsx'
 import { nameOf } from './states.ts'
 import type { Step } from './trail.ts'
-import { useWidth } from './use-width.ts'
 
 type Props = {
   drawing: Drawing
@@ -26,7 +26,7 @@ const FIT_HEIGHT_PX = 1_070
 const ZOOM = { min: 0.2, max: 2.5, step: 1.25 }
 
 export function Viewer({ drawing, hint, stepper, state, trail, countOf }: Props) {
-  const { ref, width } = useWidth<HTMLElement>()
+  const [ref, width] = useWidth<HTMLElement>()
   const [zoom, setZoom] = useState<number | 'fit'>()
   const [picked, setPicked] = useState<Picked>()
   const fitting = Math.min(
