@@ -3,6 +3,7 @@ import { useEffect, useRef, useState } from 'preact/hooks'
 import uPlot from 'uplot'
 import 'uplot/dist/uPlot.min.css'
 import { time } from '../common/format.ts'
+import { onThemeChange } from '../common/theme-change.ts'
 import { useWidth } from '../common/use-width.ts'
 import type { Tone } from './parts.tsx'
 import './plot.css'
@@ -74,17 +75,6 @@ function optionsOf(
         points: { show: false },
       })),
     ],
-  }
-}
-
-function onThemeChange(listener: () => void): () => void {
-  const preference = matchMedia('(prefers-color-scheme: dark)')
-  const choice = new MutationObserver(listener)
-  preference.addEventListener('change', listener)
-  choice.observe(document.documentElement, { attributeFilter: ['data-theme'] })
-  return () => {
-    preference.removeEventListener('change', listener)
-    choice.disconnect()
   }
 }
 

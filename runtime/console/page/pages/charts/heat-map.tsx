@@ -4,6 +4,7 @@ import type { Entity } from '../../../../observe/model/events.ts'
 import type { ReplicaMap } from '../../../../observe/model/states.ts'
 import type { OfNode } from '../../../model/charts.ts'
 import { counted } from '../../common/format.ts'
+import { onThemeChange } from '../../common/theme-change.ts'
 import { useWidth } from '../../common/use-width.ts'
 import { Badge, Card, Empty, Notice } from '../../components/parts.tsx'
 import { currentFilter, Filter, sumOf, totalsOf } from './filter.tsx'
@@ -63,7 +64,11 @@ function Cells({ grid, nodes, width, selected, onSelect }: CellsProps) {
   const [chosen, cursor = chosen] = [find(selected), find(pointed)]
   const entityOf = ({ topic, partition }: Placed) => ({ topic, partition })
   const under = ({ offsetX, offsetY }: MouseEvent) => columnAt(grid, nodes.length, offsetX, offsetY)
-  useEffect(() => whileThemed(() => paint(canvas.current, grid, nodes)), [grid])
+  useEffect(() => {
+    const paintNow = () => paint(canvas.current, grid, nodes)
+    paintNow()
+    return onThemeChange(paintNow)
+  }, [grid])
 
   function onKeyDown(event: KeyboardEvent): void {
     const next = columnAfter(grid, cursor, event.key)
@@ -133,19 +138,6 @@ const Readout = ({ column, nodes }: { column: Placed | undefined; nodes: number[
     )}
   </div>
 )
-
-/** A canvas does not follow the style sheet, so it is painted again when the theme changes. */
-function whileThemed(paintNow: () => void): () => void {
-  const system = matchMedia('(prefers-color-scheme: dark)')
-  const chosen = new MutationObserver(paintNow)
-  system.addEventListener('change', paintNow)
-  chosen.observe(document.documentElement, { attributeFilter: ['data-theme'] })
-  paintNow()
-  return () => {
-    system.removeEventListener('change', paintNow)
-    chosen.disconnect()
-  }
-}
 
 function paint(
   canvas: HTMLCanvasElement | null,
