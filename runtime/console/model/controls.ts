@@ -1,4 +1,4 @@
-/** A call of the test kit as data, and the two ways to show it: as a sentence, and as a line of a test. */
+/** A call of the test kit as data, and the line of a test that makes it. */
 
 export type Peer = number | 'clients'
 type Peers = readonly Peer[]
@@ -25,12 +25,12 @@ const LITERAL_DEPTH_MAX = 3
 const LITERAL_LENGTH_MAX = 400
 
 /** Writes a value as JavaScript does. Functions, bytes and very large values are left out. */
-function literal(value: unknown, depth = 0): string {
+export function literal(value: unknown, depth = 0): string {
   if (typeof value === 'function' || ArrayBuffer.isView(value) || depth > LITERAL_DEPTH_MAX) {
     return '…'
   }
   const inner = (each: unknown) => literal(each, depth + 1)
-  let text = String(typeof value === 'object' && !(value instanceof RegExp) ? null : value)
+  let text: string
   if (typeof value === 'string') {
     text = `'${JSON.stringify(value).slice(1, -1).replaceAll("'", "\\'")}'`
   } else if (Array.isArray(value)) text = `[${value.map(inner).join(', ')}]`
@@ -38,7 +38,7 @@ function literal(value: unknown, depth = 0): string {
     const given = Object.entries(value).filter(([, each]) => each !== undefined)
     const fields = given.map(([name, each]) => `${name}: ${inner(each)}`).join(', ')
     text = fields === '' ? '{}' : `{ ${fields} }`
-  }
+  } else text = String(value)
   return text.length > LITERAL_LENGTH_MAX ? `${text.slice(0, LITERAL_LENGTH_MAX)}…` : text
 }
 
@@ -101,68 +101,6 @@ export function peersText(peers: Peers): string {
   const ofNodes = nodes.length === 0 ? [] : [`node${nodes.length > 1 ? 's' : ''} ${listed(nodes)}`]
   return listed([...(peers.includes('clients') ? ['clients'] : []), ...ofNodes])
 }
-
-const bare = (options: Options): string => literal(options).replace(/^\{ ?| ?\}$|'/g, '')
-
-function faultText({ api, ...match }: Options, effect: Options): string {
-  const apis = api === undefined ? '' : `${listed([api].flat().map(String))} `
-  const chosen = bare(match)
-  return `${apis}requests${chosen && ` (${chosen})`} meet a fault: ${bare(effect)}`
-}
-
-const capital = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1)
-
-const nodeTexts: Record<NodeCall | 'removeBroker', string> = {
-  kill: 'is killed',
-  stop: 'is told to stop',
-  start: 'starts',
-  freeze: 'is frozen',
-  thaw: 'is thawed',
-  removeBroker: 'is removed from the cluster',
-}
-
-function textOf(control: Control): string {
-  switch (control.call) {
-    case 'disk.full':
-      return `the disk of node ${control.node} is full`
-    case 'disk.heal':
-      return `the disk of node ${control.node} works again`
-    case 'disk.fail':
-      return `each ${control.operation} fails on the disk of node ${control.node}`
-    case 'disk.slow':
-      return `each sync takes ${control.ms} ms longer on the disk of node ${control.node}`
-    case 'partition':
-      return `the network is split: ${control.groups.map(peersText).join(' | ')}`
-    case 'cut':
-      return `the network is cut between ${peersText(control.peers)}`
-    case 'delay':
-      return `messages between ${peersText(control.peers)} take ${control.delay.ms} ms longer`
-    case 'lose':
-      return `${Number((control.rate * 100).toFixed(2))} % of the messages between ${peersText(control.peers)} are lost`
-    case 'limit':
-      return `the connections between ${peersText(control.peers)} are limited (${bare(control.limit)})`
-    case 'fault':
-      return faultText(control.match, control.effect)
-    case 'moveLeader':
-      return `the leadership of ${control.topic}-${control.partition} is moved to node ${control.node}`
-    case 'moveCoordinator':
-      return `the coordinator of group ${control.group} is moved to node ${control.node}`
-    case 'advance':
-      return `the clock jumps ahead by ${control.by}${Number.isNaN(Number(control.by)) ? '' : ' ms'}`
-    case 'heal':
-      return 'the network is healed'
-    case 'clearFaults':
-      return 'all faults of requests are removed'
-    case 'addBroker':
-      return 'a broker is added'
-    case 'reset':
-      return 'the cluster is reset'
-    default:
-      return `node ${control.node} ${nodeTexts[control.call]}`
-  }
-}
-
-export const sentenceOf = (control: Control): string => `${capital(textOf(control))}.`
 
 /** Something that was done to the cluster, and has not ended yet. */
 export type InForce = {

@@ -57,7 +57,9 @@ function controlShape(): Shape<Control> {
   const call = oneOf('call', Object.keys(fields) as Control['call'][])
   return v.lazy((given) => {
     const named = isObject(given) ? given['call'] : undefined
-    return v.is(call, named) ? options({ call, ...fields[named] }) : v.looseObject({ call }, 'is missing')
+    return v.is(call, named)
+      ? options({ call, ...fields[named] })
+      : v.looseObject({ call }, 'is missing')
   }) as Shape<Control>
 }
 

@@ -1,15 +1,10 @@
 /** Turns the deeds of the kit into the marks of the timeline, and keeps those that are still in force. */
-import {
-  type Control,
-  codeOf,
-  IN_FORCE_MAX,
-  type InForce,
-  sentenceOf,
-} from '../../console/model/controls.ts'
+import { type Control, codeOf, IN_FORCE_MAX, type InForce } from '../../console/model/controls.ts'
 import type { LocalObserver } from '../../observe/cluster.ts'
 import { type MarkEvent, WHOLE_CLUSTER } from '../../observe/model/events.ts'
 import { UserError } from '../../system/user-error.ts'
 import type { Deed } from '../kit/common/deed.ts'
+import { sentenceOf } from './sentences.ts'
 
 type Lasting = Exclude<Deed, { call: 'release' | 'remove' }>
 type Entry = { deed: Lasting; shown: InForce; isReleased?: boolean }
@@ -70,13 +65,20 @@ export function followDeeds(mark: LocalObserver['mark'], isAlive: (node: number)
     if (entry === undefined || (call === 'release' && entry.isReleased)) return
     entry.isReleased = true
     if (call === 'remove') entries = entries.filter((each) => each !== entry)
-    mark(WHOLE_CLUSTER, 'heal', `This fault is ${call}d: ${entry.shown.text}`)
+    mark(
+      WHOLE_CLUSTER,
+      'heal',
+      `No longer ${call === 'remove' ? 'in force' : 'holding'}: ${entry.shown.text}`,
+    )
   }
 
   function noteOther(deed: Lasting): void {
     const { call } = deed
     const node = nodeOf(deed)
-    if ((call === 'kill' || call === 'stop') && !isAlive(node)) return
+    const isDown = () =>
+      !isAlive(node) &&
+      entries.some(({ deed: old }) => ofNode.includes(old.call) && nodeOf(old) === node)
+    if ((call === 'kill' || call === 'stop') && isDown()) return
     const before = entries.length
     entries = entries.filter(
       ({ deed: old }) => !(ends[call]?.includes(old.call) && nodeOf(old) === node),

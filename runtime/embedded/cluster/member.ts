@@ -91,6 +91,9 @@ export function hostMember(
       log: log.child({ node: id }),
       inspect,
       ...(offer === undefined ? {} : { offer }),
+    }).catch((why: Error) => {
+      kit.report({ call: 'failed', node: id, why })
+      throw why
     })
     latest = started
     if (endings !== endingsBefore) started.kill()

@@ -70,7 +70,7 @@ test('a cut link is drawn, and the page offers the bootstrap address', async () 
 
 test('the plots show the records that a client writes', async () => {
   const legend = page
-    .getByRole('figure', { name: 'Per second', exact: true })
+    .getByRole('figure', { name: 'Records and requests' })
     .getByText(/records [\d.]*[1-9]/)
   for (let tries = 0; tries < 300 && !(await legend.isVisible()); tries++) {
     await cluster.produce('orders', [{ value: 'a' }, { value: 'b' }])

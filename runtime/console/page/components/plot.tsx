@@ -20,8 +20,8 @@ type Props = {
   format(value: number): string
 }
 
-const HEIGHT = 138
-const SPAN_MIN_MS = 60_000
+const HEIGHT = 128
+const SPAN_MIN_MS = 30_000
 const TICKS_MS = [10, 15, 30, 60, 120, 300, 900, 3_600].map((seconds) => seconds * 1_000)
 
 /** A canvas knows neither variables nor `light-dark`, so an element resolves them. */
@@ -47,12 +47,13 @@ function optionsOf(
     cursor: { y: false, points: { show: false }, drag: { x: false, y: false } },
     scales: {
       x: { range: (_, first, last) => [Math.min(first, last - SPAN_MIN_MS), last] },
-      y: { range: (_, _lowest, highest) => [0, (highest || 1) * 1.15] },
+      y: { range: (_, _lowest, highest) => [0, Math.max(highest, 2) * 1.15] },
     },
     axes: [
       {
         ...axis,
-        size: 26,
+        size: 30,
+        gap: 9,
         space: 80,
         incrs: TICKS_MS,
         grid: { show: false },
@@ -60,7 +61,7 @@ function optionsOf(
       },
       {
         ...axis,
-        size: 62,
+        size: 58,
         space: 28,
         grid: { stroke: color('line'), width: 1 },
         values: (_, ticks) => ticks.map(format),

@@ -47,7 +47,7 @@ async function* play(stage: Stage) {
   const waited = seconds(stage.now() - frozenAt)
   await stage.until('the ISR to shrink', () => !isr().includes(slow))
   const why = stage.isFenced(slow)
-    ? `The controller had no heartbeat from it for ${timeout('broker.session.timeout.ms')} and fenced it. If it had sent heartbeats but not caught up, the leader would have asked for its removal after ${timeout('replica.lag.time.max.ms')}.`
+    ? `The controller fenced it when its last heartbeat was ${timeout('broker.session.timeout.ms')} ago. If it had sent heartbeats but not caught up, the leader would have asked for its removal after ${timeout('replica.lag.time.max.ms')}.`
     : `It had not caught up for ${timeout('replica.lag.time.max.ms')}, so the leader asked the controller to remove it.`
   yield step(
     `The write waited ${waited}, until node ${slow} left the ISR. ${why} The ISR is now ${listed(isr())}, which is enough for ${MIN_ISR}=2.`,
@@ -56,8 +56,9 @@ async function* play(stage: Stage) {
   )
   await demandThree(stage, leader)
   const configs = () => stage.node(leader)?.loader.image().configs({ type: 'topic', name: topic })
-  await stage.until('the leader to learn of the change', () => configs()?.get(MIN_ISR) === '3')
-  expectAnswer(await write('third'), 'NOT_ENOUGH_REPLICAS')
+  await stage.until('the leader to refuse a record', async () => {
+    return configs()?.get(MIN_ISR) === '3' && (await write('third')).error === 'NOT_ENOUGH_REPLICAS'
+  })
   const thaw: Control = { call: 'thaw', node: slow }
   yield step(
     `Node ${leader} refused the record with NOT_ENOUGH_REPLICAS and did not store it: the ISR has ${isr().length} members, and the topic demands 3. With ${MIN_ISR} as high as the number of replicas, one silent broker stops all writes with acks=all.`,
@@ -73,7 +74,7 @@ async function* play(stage: Stage) {
     // The leader may learn of the new ISR a moment later than the controller.
     return written?.error === 'NONE' && written.offset
   })
-  return `Node ${slow} fetched the record that it had missed. The leader proposed it for the ISR with AlterPartition, and the controller agreed. The ISR is ${listed(isr())} again, and the same write has now got offset ${offset}.`
+  return `Node ${slow} fetched what it had missed. The leader proposed it for the ISR with AlterPartition, and the controller agreed. The ISR is ${listed(isr())} again, and the same write has now got offset ${offset}.`
 }
 
 export const isr: Lesson = { needs: { voters: 1, brokers: 3 }, play }

@@ -45,7 +45,7 @@ async function* play(stage: Stage) {
     partition.replicas().find(({ node, isLeader }) => isLeader && node !== zombie),
   )
   yield step(
-    `The controller has fenced node ${zombie}, and made node ${leader} the leader in epoch ${leaderEpoch}. That news cannot reach node ${zombie}, so it still believes that it leads in epoch ${oldEpoch}. It is a zombie, and clients with old metadata still write to it.`,
+    `The controller has fenced node ${zombie}, and made node ${leader} the partition's leader in leader epoch ${leaderEpoch}. That news cannot reach node ${zombie}, so it still believes that it leads in epoch ${oldEpoch}. It is a zombie, and clients with old metadata still write to it.`,
     'Write to both leaders',
     `Node ${zombie} waits for followers that no longer fetch from it.`,
   )
@@ -64,7 +64,7 @@ async function* play(stage: Stage) {
   stage.perform({ call: 'heal' })
   await stage.until('the zombie to join the ISR', () => partition.replica(zombie)?.isInSync)
   const values = (await records(partition.client, topic)).map((record) => `“${record.text()}”`)
-  return `Node ${zombie} learned of epoch ${leaderEpoch} and became a follower. The leader told it that epoch ${oldEpoch} ends at offset ${kept.offset}, so it truncated its log there. A consumer reads ${listed(values)}. The record with acks=1 is lost, although it was acknowledged. With acks=all, the producer was told of the failure and could try again.`
+  return `Node ${zombie} learned of leader epoch ${leaderEpoch} and became a follower. The leader told it that epoch ${oldEpoch} ends at offset ${kept.offset}, so it truncated its log there. A consumer reads ${listed(values)}. The record with acks=1 is lost, although it was acknowledged. With acks=all, the producer was told of the failure and could try again.`
 }
 
 export const zombie: Lesson = { needs: { voters: 1, brokers: 3 }, play }

@@ -47,11 +47,11 @@ test('the calls of a test leave marks, unless they change nothing', async () => 
     cluster.fault({ api: 'Produce', clientId: /^shop/ }, { error: 'NOT_ENOUGH_REPLICAS' }).remove()
     await cluster.reset()
   })
-  const fault = 'Produce requests (clientId: /^shop/) meet a fault: error: NOT_ENOUGH_REPLICAS.'
+  const fault = 'A fault for Produce requests (clientId: /^shop/) answers NOT_ENOUGH_REPLICAS.'
   assert.deepEqual(marks, [
     '-1 fault: Messages between clients and nodes 1 and 2 take 1 ms longer.',
     `-1 fault: ${fault}`,
-    `-1 heal: This fault is removed: ${fault}`,
+    `-1 heal: No longer in force: ${fault}`,
     '-1 heal: The cluster is reset.',
     '-1 heal: The network is healed.',
     '2 fault: Each sync takes 1 ms longer on the disk of node 2.',

@@ -1,11 +1,16 @@
 /** The last few elections, fences and faults. */
-import type { EventOf, StateValue } from '../../../../observe/model/events.ts'
+import {
+  EVENTS_MAX,
+  type EventOf,
+  newest,
+  type StateValue,
+} from '../../../../observe/model/events.ts'
 import { stateName, time } from '../../common/format.ts'
 import { href } from '../../common/route.ts'
 import { useEvents } from '../../common/use-call.ts'
 import { Card, Empty, type Tone } from '../../components/parts.tsx'
 
-const SHOWN = 5
+const SHOWN = 6
 
 const outer = (value: StateValue | null) => stateName(value).split('.')[0]
 
@@ -29,16 +34,13 @@ function noteOf(event: EventOf<'mark' | 'transition'>): [string, Tone] | undefin
 }
 
 export function Changes() {
-  const { answer, error } = useEvents(
-    {
-      kinds: ['mark', 'transition'],
-      charts: ['quorum', 'brokerRegistration'],
-      isChange: true,
-      limit: 150,
-    },
+  // Marks have a call of their own, since a node without a leader changes its state all the time.
+  const marks = useEvents({ kinds: ['mark'], limit: SHOWN }, { everyMs: 0 })
+  const { answer = [], error } = useEvents(
+    { kinds: ['transition'], charts: ['quorum', 'brokerRegistration'], isChange: true, limit: 150 },
     { everyMs: 0 },
   )
-  const notes = (answer ?? []).flatMap((event) => {
+  const notes = newest([...(marks.answer ?? []), ...answer], EVENTS_MAX).flatMap((event) => {
     const note = noteOf(event)
     return note ? { event, text: note[0], tone: note[1] } : []
   })

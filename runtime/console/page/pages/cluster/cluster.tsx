@@ -1,5 +1,5 @@
 import { type ClusterStatus, newestMetadata } from '../../../../observe/model/status.ts'
-import { bytes, compact, count, counted, duration } from '../../common/format.ts'
+import { bytes, compact, count, duration } from '../../common/format.ts'
 import { source, status, statuses } from '../../common/source.ts'
 import { Copyable } from '../../components/copy.tsx'
 import { Card, Empty, Page, Stats } from '../../components/parts.tsx'
@@ -58,7 +58,8 @@ function Figures({ cluster }: { cluster: ClusterStatus }) {
               }
             : { value: 'None', tone: 'bad' }),
         },
-        { label: 'Partitions', value: count(partitions), note: `in ${counted(topics, 'topic')}` },
+        { label: 'Topics', value: count(topics) },
+        { label: 'Partitions', value: count(partitions) },
         {
           label: 'Under-replicated',
           value: count(underReplicated),
@@ -75,7 +76,7 @@ function Plots() {
   return (
     <div class="cluster-plots">
       <Plot
-        title="Per second"
+        title="Records and requests per second"
         timesMs={timesMs}
         format={compact}
         series={[

@@ -2,62 +2,84 @@
 import type { ClusterStatus } from '../../../../observe/model/status.ts'
 import { listed } from '../../../model/controls.ts'
 import { useWidth } from '../../common/use-width.ts'
-import { layoutOf, type Place } from './layout.ts'
+import { type Curve, curveOf, gaugeRadius, type Layout, layoutOf, type Place } from './layout.ts'
 import { type Link, leadersOf, linksOf, type NodeView, nodeViews } from './views.ts'
 import './picture.css'
 
 const LINE_HEIGHT = 17
-/** More links than this are drawn thin, and without arrows and notes. */
+/** More links of one kind than this are drawn thin, and without arrows and notes. */
 const DETAILED_LINKS_MAX = 12
 
-const gaugeRadius = (radius: number): number => radius + Math.max(3.5, radius / 6)
-
 function Line({
-  link,
-  from,
-  to,
-  isDetailed,
+  link: { kind, note },
+  curve,
+  isThin,
 }: {
   link: Link
-  from: Place
-  to: Place
-  isDetailed: boolean
+  curve: Curve
+  isThin: boolean
 }) {
-  const length = Math.hypot(to.x - from.x, to.y - from.y)
-  const start = gaugeRadius(from.radius) + 7
-  const end = length - gaugeRadius(to.radius) - 7
-  const degrees = (Math.atan2(to.y - from.y, to.x - from.x) * 180) / Math.PI
-  const middle = (start + end) / 2
-  const isUpsideDown = Math.abs(degrees) > 90
   return (
-    <g
-      class={`cluster-link is-${link.kind} ${isDetailed ? '' : 'is-thin'}`}
-      transform={`translate(${from.x} ${from.y}) rotate(${degrees})`}
-    >
-      <path d={`M${start} 0H${Math.max(start, end)}`} />
-      {isDetailed && link.kind === 'fetch' && <path d={`M${end - 7} -5l7 5-7 5`} />}
-      {isDetailed && link.kind === 'cut' && (
-        <g class="cluster-cross" transform={`translate(${middle}) rotate(${-degrees})`}>
+    <g class={`cluster-link is-${kind} ${isThin ? 'is-thin' : ''}`}>
+      <path d={curve.path} />
+      {!isThin && kind === 'fetch' && <path d="M-7 -5l7 5-7 5" transform={curve.atEnd} />}
+      {!isThin && kind === 'cut' && (
+        <g class="cluster-cross" transform={curve.atMiddle}>
           <circle r="10" />
           <path d="M-3.5 -3.5l7 7m0 -7l-7 7" />
         </g>
       )}
-      {isDetailed && link.note && (
-        <text y="-7" transform={`translate(${middle}) rotate(${isUpsideDown ? 180 : 0})`}>
-          {link.note}
+      {!isThin && note && (
+        <text y="-7" transform={`${curve.atMiddle} ${curve.upright}`}>
+          {note}
         </text>
       )}
     </g>
   )
 }
 
+function Lines({
+  cluster,
+  layout,
+  width,
+}: {
+  cluster: ClusterStatus
+  layout: Layout
+  width: number
+}) {
+  const links = linksOf(cluster)
+  const areMany = (kind: Link['kind']) =>
+    links.filter((link) => link.kind === kind).length > DETAILED_LINKS_MAX
+  const many = { fetch: areMany('fetch'), silent: areMany('silent'), cut: areMany('cut') }
+  const isBrokerOnly = (id: number) =>
+    cluster.nodes.some((node) => node.id === id && !node.isController)
+  return links.map((link) => {
+    const [from, to] = [layout.places.get(link.from), layout.places.get(link.to)]
+    if (!from || !to) return null
+    // The links of the voters decide who leads, so those of observers stay in the background.
+    const isThin = many[link.kind] || (link.kind === 'fetch' && isBrokerOnly(link.from))
+    return (
+      <Line
+        key={`${link.from} ${link.to}`}
+        link={link}
+        curve={curveOf(from, to, layout, width)}
+        isThin={isThin}
+      />
+    )
+  })
+}
+
 function Label({ node, place: { radius, side } }: { node: NodeView; place: Place }) {
   if (side === undefined) return null
   const { status, broker, role } = node
+  const isBeside = side === 'left' || side === 'right'
+  const noun = isBeside && broker?.isWell && broker.replicas > 0 ? ' partitions' : ''
   const lines = [
     { text: role, style: 'cluster-role' },
-    ...(status && node.isController ? [{ text: `epoch ${status.quorum.epoch}`, style: '' }] : []),
-    ...(broker ? [{ text: broker.text, style: broker.isWell ? '' : 'is-unwell' }] : []),
+    ...(status && node.isController
+      ? [{ text: `quorum epoch ${status.quorum.epoch}`, style: '' }]
+      : []),
+    ...(broker ? [{ text: broker.text + noun, style: broker.isWell ? '' : 'is-unwell' }] : []),
   ]
   const gap = gaugeRadius(radius) + 12
   const height = lines.length * LINE_HEIGHT
@@ -128,10 +150,10 @@ function Node({ node, place }: { node: NodeView; place: Place }) {
 
 const Legend = () => (
   <ul class="cluster-legend">
-    <li class="is-fetch">fetches metadata from</li>
+    <li class="is-fetch">fetches metadata</li>
     <li class="is-silent">silent</li>
     <li class="is-cut">cut</li>
-    <li class="is-ring">replicas that lead</li>
+    <li class="is-ring">share of its partitions that a broker leads</li>
   </ul>
 )
 
@@ -150,8 +172,8 @@ function Rivals({ cluster }: { cluster: ClusterStatus }) {
 export function Picture({ cluster }: { cluster: ClusterStatus }) {
   const [ref, width] = useWidth<HTMLDivElement>()
   const nodes = nodeViews(cluster)
-  const links = linksOf(cluster)
-  const { height, places, rowsFrom } = layoutOf(nodes, width)
+  const layout = layoutOf(nodes, width)
+  const { height, places, brokersFrom } = layout
   const lit = places.get(nodes.find(({ isLeader }) => isLeader)?.id ?? -1)
   return (
     <div class="cluster-picture">
@@ -168,26 +190,19 @@ export function Picture({ cluster }: { cluster: ClusterStatus }) {
               <stop offset="0.65" stop-opacity="0.1" />
               <stop offset="1" stop-opacity="0" />
             </radialGradient>
-            {rowsFrom !== undefined && (
+            {brokersFrom !== undefined && (
               <g class="cluster-tier">
                 <text x="16" y="24">
                   Controllers
                 </text>
-                <path d={`M16 ${rowsFrom}H${width - 16}`} />
-                <text x="16" y={rowsFrom + 20}>
+                <path d={`M16 ${brokersFrom}H${width - 16}`} />
+                <text x="16" y={brokersFrom + 20}>
                   Brokers
                 </text>
               </g>
             )}
             {lit && <circle cx={lit.x} cy={lit.y} r={lit.radius * 2.3} fill="url(#cluster-glow)" />}
-            {links.map((link) => {
-              const [from, to] = [places.get(link.from), places.get(link.to)]
-              const isDetailed = links.length <= DETAILED_LINKS_MAX
-              return (
-                from &&
-                to && <Line key={`${link.from} ${link.to}`} {...{ link, from, to, isDetailed }} />
-              )
-            })}
+            <Lines {...{ cluster, layout, width }} />
             {nodes.map((node) => {
               const place = places.get(node.id)
               return place && <Node key={node.id} node={node} place={place} />

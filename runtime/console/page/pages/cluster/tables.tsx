@@ -15,21 +15,19 @@ const known = (value: number | undefined, format = count) =>
 
 export function Quorum({ cluster }: { cluster: ClusterStatus }) {
   const leader = leadersOf(cluster)[0]?.status
-  const rows = nodeViews(cluster)
-    .sort((a, b) => Number(b.isVoter) - Number(a.isVoter))
-    .map((node) => {
-      // The leader still knows how far a dead node had come.
-      const seen = leader?.quorum.replicas.find(({ id }) => id === node.id)
-      const end = node.status?.quorum.logEndOffset ?? seen?.logEndOffset ?? -1
-      const lag = leader && end >= 0 ? Math.max(0, leader.quorum.logEndOffset - end) : -1
-      const hasFetched = leader && seen && seen.lastFetchMs >= 0 && node.id !== leader.nodeId
-      return {
-        ...node,
-        end,
-        lag,
-        fetchedMs: hasFetched ? Math.max(0, leader.timeMs - seen.lastFetchMs) : -1,
-      }
-    })
+  const rows = nodeViews(cluster).map((node) => {
+    // The leader still knows how far a dead node had come.
+    const seen = leader?.quorum.replicas.find(({ id }) => id === node.id)
+    const end = node.status?.quorum.logEndOffset ?? seen?.logEndOffset ?? -1
+    const lag = leader && end >= 0 ? Math.max(0, leader.quorum.logEndOffset - end) : -1
+    const hasFetched = leader && seen && seen.lastFetchMs >= 0 && node.id !== leader.nodeId
+    return {
+      ...node,
+      end,
+      lag,
+      fetchedMs: hasFetched ? Math.max(0, leader.timeMs - seen.lastFetchMs) : -1,
+    }
+  })
   return (
     <Card
       title="Metadata quorum"

@@ -81,32 +81,44 @@ function brokerOf(
   return { replicas, leaders, isWell: trouble === undefined, text: trouble ?? work }
 }
 
+/** The voters come first. */
 export function nodeViews(cluster: ClusterStatus): NodeView[] {
   const metadata = newestMetadata(cluster)
   const [leader] = leadersOf(cluster)
   const voters = (leader ?? cluster.nodes.find(({ status }) => status?.quorum.voters.length))
     ?.status?.quorum.voters
-  return cluster.nodes.map((node) => {
-    const isVoter = voters?.includes(node.id) ?? node.isController
-    const isLeader = node === leader && node.condition === 'running'
-    const [role, tone] = roleOf(node, isVoter, isLeader)
-    return { ...node, isVoter, isLeader, role, tone, broker: brokerOf(node, metadata) }
-  })
+  return cluster.nodes
+    .map((node) => {
+      const isVoter = voters?.includes(node.id) ?? node.isController
+      const isLeader = node === leader && node.condition === 'running'
+      const [role, tone] = roleOf(node, isVoter, isLeader)
+      return { ...node, isVoter, isLeader, role, tone, broker: brokerOf(node, metadata) }
+    })
+    .sort((a, b) => Number(b.isVoter) - Number(a.isVoter))
 }
 
-/** Each follower's fetch of the metadata log, and all cuts. */
-export function linksOf({ nodes, cuts }: ClusterStatus): Link[] {
-  const fetches = nodes.flatMap(({ id: from, condition, status }): Link[] => {
-    if (status?.quorum.state !== 'follower') return []
-    const to = status.quorum.leaderId
-    if (cuts.some((pair) => pair.includes(from) && pair.includes(to))) return []
-    const silentMs = status.peers.find(({ nodeId }) => nodeId === to)?.silentMs ?? 0
-    if (silentMs >= SILENT_FROM_MS)
-      return [{ from, to, kind: 'silent', note: `silent for ${duration(silentMs)}` }]
-    const isAlive =
-      condition === 'running' &&
-      nodes.some((node) => node.id === to && node.condition === 'running')
-    return [{ from, to, kind: isAlive ? 'fetch' : 'silent' }]
-  })
-  return [...cuts.map(([from, to]): Link => ({ from, to, kind: 'cut' })), ...fetches]
+/** The link over which a node fetches the metadata log, or would if it ran. */
+function fetchOf(node: ClusterNodeStatus, cluster: ClusterStatus): Link | undefined {
+  const isRunning = node.condition === 'running'
+  if (isRunning && node.status?.quorum.state !== 'follower') return undefined
+  const leader = isRunning
+    ? cluster.nodes.find(({ id }) => id === node.status?.quorum.leaderId)
+    : leadersOf(cluster).find(({ condition }) => condition === 'running')
+  if (leader === undefined || leader === node) return undefined
+  const [listener, speaker] = isRunning ? [node, leader] : [leader, node]
+  const silentMs = listener.status?.peers.find(({ nodeId }) => nodeId === speaker.id)?.silentMs ?? 0
+  const ends = { from: node.id, to: leader.id }
+  if (silentMs >= SILENT_FROM_MS)
+    return { ...ends, kind: 'silent', note: `silent for ${duration(silentMs)}` }
+  return { ...ends, kind: speaker.condition === 'running' ? 'fetch' : 'silent' }
+}
+
+/** A cut is drawn last, so that it stands out. */
+export function linksOf(cluster: ClusterStatus): Link[] {
+  const isCut = ({ from, to }: Link) =>
+    cluster.cuts.some((pair) => pair.includes(from) && pair.includes(to))
+  return [
+    ...cluster.nodes.flatMap((node) => fetchOf(node, cluster) ?? []).filter((link) => !isCut(link)),
+    ...cluster.cuts.map(([from, to]): Link => ({ from, to, kind: 'cut' })),
+  ]
 }
