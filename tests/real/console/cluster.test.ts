@@ -11,7 +11,12 @@ let page: Page
 
 test.before(async () => {
   const topics = { orders: { partitions: 3 } }
-  ;[cluster, browser] = await Promise.all([startCluster({ console: true, topics }), openBrowser()])
+  // A busy machine must not cause an election of its own.
+  const config = { 'controller.quorum.fetch.timeout.ms': 5_000 }
+  ;[cluster, browser] = await Promise.all([
+    startCluster({ console: true, topics, config }),
+    openBrowser(),
+  ])
   page = await browser.open(`${cluster.consoleUrl}/`, { reducedMotion: 'reduce' })
 })
 test.after(async () => {

@@ -110,4 +110,11 @@ test('the lesson on the zombie is played to its end', async () => {
   assert.match(text, /A consumer reads “first” and “acks=all at the new leader”\./)
 })
 
+test('without a test kit, the page explains why it has no buttons', async () => {
+  await page.route('**/api/kit', (route) => route.fulfill({ json: { isEmbedded: false } }))
+  await page.reload()
+  await page.getByText('has no test kit').waitFor()
+  assert.equal(await page.getByRole('main').getByRole('button').count(), 0)
+})
+
 if (skipUnless('chromium')) test.run()
