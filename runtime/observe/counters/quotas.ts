@@ -19,9 +19,11 @@ export type Account = {
   usedAt: number
 }
 
+type Ports = Pick<Observed, 'charged' | 'config' | 'clock'>
+
 export type QuotaCounters = (kind: Charged['kind']) => Account[]
 
-export function countQuotas({ charged, config, clock }: Observed): QuotaCounters {
+export function countQuotas({ charged, config, clock }: Ports): QuotaCounters {
   const window = windowOf(config)
   const byKind = { produce: new Map<string, Account>(), fetch: new Map<string, Account>() }
   let sweptAt = 0

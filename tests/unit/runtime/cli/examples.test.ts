@@ -11,7 +11,7 @@ const test = suite('examples')
 const root = fileURLToPath(new URL('../../../..', import.meta.url))
 
 const shapes = readdirSync(join(root, 'examples'), { withFileTypes: true })
-  .filter((entry) => entry.isDirectory())
+  .filter((entry) => entry.isDirectory() && entry.name !== 'prometheus')
   .map(({ name }) => name)
 const filesOf = (shape: string) =>
   readdirSync(join(root, 'examples', shape)).filter((name) => name.endsWith('.properties'))

@@ -1,0 +1,98 @@
+# Alerts for one Samsa cluster, whose nodes are the targets of the job `samsa`.
+groups:
+  - name: samsa-nodes
+    rules:
+      - alert: SamsaNodeDown
+        expr: up{job="samsa"} == 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} does not answer.'
+          description: The last line of its log says why it ended. Its partitions have fewer copies until it runs again.
+
+      - alert: SamsaLinkDown
+        expr: samsa_link_up{job="samsa"} == 0
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} is not connected to NATS.'
+          description: It cannot replicate or vote. Check the NATS servers and nats.servers.
+
+      - alert: SamsaLogDirectoryOffline
+        expr: kafka_log_logmanager_offlinelogdirectorycount{job="samsa"} > 0
+        labels: { severity: critical }
+        annotations:
+          summary: A log directory of {{ $labels.instance }} has failed.
+          description: Repair the disk or free space on it, and restart the node.
+
+      - alert: SamsaEventLoopStalls
+        expr: samsa_event_loop_delay_seconds{job="samsa", quantile="0.99"} > 0.25
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: Timers of {{ $labels.instance }} run {{ $value | humanizeDuration }} late.
+          description: A node has one thread, so clients and heartbeats wait as long. Reduce its load, or give it a core of its own.
+
+      - alert: SamsaFewFilesLeft
+        expr: process_open_fds{job="samsa"} / process_max_fds{job="samsa"} > 0.9
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} uses {{ $value | humanizePercentage }} of the files and sockets that it may open.'
+          description: Look for clients that leak connections, or raise the hard limit of open files.
+
+  - name: samsa-partitions
+    rules:
+      - alert: SamsaNoSingleActiveController
+        expr: (sum(kafka_controller_kafkacontroller_activecontrollercount{job="samsa"}) or vector(0)) != 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: The cluster has {{ $value }} active controllers.
+          description: Without one, no leader is elected and no topic changes. A majority of the voters must run and reach each other.
+
+      - alert: SamsaOfflinePartitions
+        # Each controller reports the whole cluster.
+        expr: max(kafka_controller_kafkacontroller_offlinepartitionscount{job="samsa"}) > 0
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $value }} partitions have no leader.'
+          description: Clients can neither write nor read them. Start a broker that was in their ISR.
+
+      - alert: SamsaUnderMinIsr
+        expr: sum(kafka_server_replicamanager_underminisrpartitioncount{job="samsa"}) > 0
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $value }} partitions have fewer in-sync replicas than min.insync.replicas.'
+          description: They refuse writes with acks=all, and consumers get no new records from them.
+
+      - alert: SamsaUnderReplicatedPartitions
+        expr: sum(kafka_server_replicamanager_underreplicatedpartitions{job="samsa"}) > 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $value }} partitions lack an in-sync replica.'
+          description: A broker is down, or it cannot keep up with the leaders.
+
+      - alert: SamsaUncleanLeaderElection
+        expr: max(increase(kafka_controller_controllerstats_uncleanleaderelections_total{job="samsa"}[15m])) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: A replica outside the ISR became a leader.
+          description: Acknowledged records may be lost. The console's Timeline shows the partition.
+
+  - name: samsa-groups
+    rules:
+      - alert: SamsaConsumerStandsStill
+        # `max by` follows a group to its next coordinator. The marker of a transaction is a lag of 1.
+        expr: |
+          max by (consumergroup, topic, partition) (kafka_consumergroup_lag{job="samsa"}) > 1
+          and
+          max by (consumergroup, topic, partition) (changes(kafka_consumergroup_current_offset{job="samsa"}[5m])) == 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: Group {{ $labels.consumergroup }} does not advance in {{ $labels.topic }}-{{ $labels.partition }}, with a lag of {{ $value }}.
+          description: The console's page Groups tells why.

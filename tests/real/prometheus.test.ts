@@ -1,0 +1,157 @@
+/** A real Prometheus scrapes a busy cluster, with the files in `examples/prometheus/`. */
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { Kafka, logLevel, Partitioners } from 'kafkajs'
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import { openClient } from '../../runtime/client/client.ts'
+import { type Cluster, startCluster } from '../../runtime/index.ts'
+import { skipUnless } from '../support/peers.ts'
+import { freePorts } from '../support/ports.ts'
+import { setQuotas } from '../unit/actors/quota/support.ts'
+import { eventually, last, type Program, root, run, start } from './support/processes.ts'
+
+const examples = join(root, 'examples/prometheus')
+const PASSWORD = 'a password'
+const WAIT_MS = 90_000
+
+let cluster: Cluster
+let prometheus: Program
+let folder: string
+let url: string
+const endings: (() => unknown)[] = []
+
+/** The example files with this cluster's address and login, and with short times. */
+function writeFiles(): void {
+  const read = (name: string) => readFileSync(join(examples, name), 'utf8')
+  const config = read('embedded.yml')
+    .replace('127.0.0.1:9404', new URL(String(cluster.consoleUrl)).host)
+    .replace('# basic_auth', 'basic_auth')
+    .replaceAll('15s', '2s')
+  writeFileSync(join(folder, 'prometheus.yml'), config)
+  writeFileSync(join(folder, 'alerts.yml'), read('alerts.yml').replace(/for: \w+/g, 'for: 0s'))
+  writeFileSync(join(folder, 'console-password'), PASSWORD)
+}
+
+async function keepBusy(): Promise<void> {
+  const admin = openClient({ bootstrapServers: cluster.brokers })
+  const rates = { producer_byte_rate: 1e9, consumer_byte_rate: 1e9 }
+  await setQuotas(admin, { 'client-id': 'shop' }, rates).finally(admin.close)
+  const kafka = new Kafka({
+    brokers: cluster.brokers,
+    clientId: 'shop',
+    logLevel: logLevel.NOTHING,
+  })
+  const producer = kafka.producer({ createPartitioner: Partitioners.DefaultPartitioner })
+  const consumer = kafka.consumer({ groupId: 'billing', maxWaitTimeInMs: 500 })
+  await Promise.all([producer.connect(), consumer.connect()])
+  await consumer.subscribe({ topic: 'orders', fromBeginning: true })
+  await consumer.run({ eachMessage: async () => {} })
+  const send = () => producer.send({ topic: 'orders', messages: [{ value: 'a book' }] })
+  const timer = setInterval(() => send().catch(() => {}), 200)
+  endings.push(() => clearInterval(timer), producer.disconnect, consumer.disconnect)
+}
+
+async function ask(path: string) {
+  const answer = JSON.parse(await (await fetch(`${url}/api/v1/${path}`)).text())
+  assert.is(answer.status, 'success')
+  return answer.data
+}
+
+type Found = { metric: Record<string, string>; value: [number, string] }
+
+const query = async (text: string): Promise<Found[]> =>
+  (await ask(`query?query=${encodeURIComponent(text)}`)).result
+
+const untilTrue = (text: string) =>
+  eventually(
+    text,
+    () => query(text),
+    (found) => found.length > 0,
+    WAIT_MS,
+  )
+
+/** Each row of the manual that begins with a prefix lists endings in its second cell. */
+function documentedNames(): string[] {
+  const rows = readFileSync(join(root, 'docs/metrics.md'), 'utf8').matchAll(
+    /^\| `(\w+_)` \|(.*?)\|/gm,
+  )
+  return [...rows].flatMap(([, prefix, cell = '']) =>
+    [...cell.matchAll(/`(\w+)`/g)].map(([, ending]) => `${prefix}${ending}`),
+  )
+}
+
+test.before(async () => {
+  cluster = await startCluster({
+    console: true,
+    config: { 'console.password': PASSWORD },
+    topics: { orders: { partitions: 3 } },
+  })
+  folder = mkdtempSync(join(tmpdir(), 'samsa-prometheus-'))
+  writeFiles()
+  const address = `127.0.0.1:${(await freePorts(1))[0]}`
+  url = `http://${address}`
+  prometheus = last(
+    start('prometheus', [
+      `--config.file=${join(folder, 'prometheus.yml')}`,
+      `--storage.tsdb.path=${join(folder, 'data')}`,
+      `--web.listen-address=${address}`,
+    ]),
+  )
+  await keepBusy()
+})
+
+test.after(async () => {
+  await Promise.allSettled([prometheus.stop(), ...endings.map((end) => end())])
+  await cluster.close()
+  rmSync(folder, { recursive: true })
+})
+
+test('promtool accepts the configurations and their rules', async () => {
+  const files = ['embedded.yml', 'nodes.yml'].map((name) => join(examples, name))
+  await run('promtool', ['check', 'config', ...files])
+})
+
+test("the queries of Strimzi's dashboards find the cluster", async () => {
+  const of = 'namespace="samsa",strimzi_io_cluster="samsa",kubernetes_pod_name=~"samsa-.*"'
+  await untilTrue(`count(kafka_server_replicamanager_leadercount{${of}}) == 3`)
+  await untilTrue(`sum(kafka_controller_kafkacontroller_activecontrollercount{${of}}) == 1`)
+  await untilTrue(`sum(kafka_topic_partitions{${of},topic="orders"}) == 3`)
+  await untilTrue(`count(kafka_consumergroup_lag{${of},consumergroup="billing"}) == 3`)
+  await untilTrue(`count(process_open_fds{container="kafka"}) == 3`)
+  await untilTrue('kafka_server_raftmetrics_high_watermark{strimzi_io_name="samsa-kafka"} > 0')
+  for (const name of ['bytesin', 'bytesout', 'messagesin'])
+    await untilTrue(`irate(kafka_server_brokertopicmetrics_${name}_total{topic="orders"}[5m]) > 0`)
+})
+
+test('a stopped broker fires the alerts, and they end when it is back', async () => {
+  cluster.node(3).kill()
+  await untilTrue('ALERTS{alertname="SamsaNodeDown",alertstate="firing",instance="node-3"}')
+  await untilTrue('ALERTS{alertname="SamsaUnderReplicatedPartitions",alertstate="firing"}')
+  await cluster.node(3).start()
+  await untilTrue('absent(ALERTS{alertname=~"SamsaNodeDown|SamsaUnderReplicatedPartitions"})')
+  await eventually(
+    'each rule was evaluated without an error',
+    (): Promise<{ groups: { rules: { health: string }[] }[] }> => ask('rules'),
+    ({ groups }) => groups.every(({ rules }) => rules.every(({ health }) => health === 'ok')),
+  )
+})
+
+test('Prometheus has data for each name of the manual, and for no other', async () => {
+  const ofTargets = documentedNames().filter((name) => name !== 'samsa_node_up')
+  const names = async (): Promise<string[]> =>
+    (await ask('label/__name__/values')).filter(
+      (name: string) => !/^(up$|scrape_|ALERTS)/.test(name),
+    )
+  const missing = async () => {
+    const found = await names()
+    return ofTargets.filter((name) => !found.includes(name))
+  }
+  await eventually('data for each name', missing, ({ length }) => length === 0, WAIT_MS)
+  assert.equal((await names()).sort(), ofTargets.sort())
+  const inRules = readFileSync(join(examples, 'alerts.yml'), 'utf8').matchAll(/(\w+)\{job=/g)
+  for (const [, name = ''] of inRules) assert.ok(name === 'up' || ofTargets.includes(name), name)
+})
+
+if (skipUnless('prometheus')) test.run()
