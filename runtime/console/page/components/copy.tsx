@@ -2,6 +2,12 @@ import { useRef, useState } from 'preact/hooks'
 import { Button } from './parts.tsx'
 import './copy.css'
 
+/** Browsers would break a line between the hyphens of a flag and its name. */
+const wholeFlags = (text: string) =>
+  text
+    .split(/(--[a-z-]+)/)
+    .map((part, index) => (index % 2 === 0 ? part : <span key={index}>{part}</span>))
+
 /** A line of code or an address, with a button that copies it. @param label names it for screen readers */
 export function Copyable({ label, text }: { label: string; text: string }) {
   const code = useRef<HTMLElement>(null)
@@ -17,7 +23,7 @@ export function Copyable({ label, text }: { label: string; text: string }) {
   }
   return (
     <div class="copyable">
-      <code ref={code}>{text}</code>
+      <code ref={code}>{wholeFlags(text)}</code>
       <Button
         isSmall
         aria-label={`Copy ${label}`}

@@ -9,6 +9,7 @@ import {
 } from '../../../model/groups.ts'
 import { count, counted } from '../../common/format.ts'
 import { href, route, setQuery } from '../../common/route.ts'
+import { source } from '../../common/source.ts'
 import { useCall } from '../../common/use-call.ts'
 import { Button, Card, Empty, Field, Notice, Page, Problem } from '../../components/parts.tsx'
 import { type Column, Table } from '../../components/table.tsx'
@@ -96,6 +97,8 @@ const NoGroups = ({ text, type, state }: GroupFilter) =>
     </p>
   )
 
+const isInTrace = ({ title }: Column<ListedGroup>): boolean => title !== 'Lag' && title !== 'Topics'
+
 function Rows({ groups, filter }: { groups: ListedGroup[]; filter: GroupFilter }) {
   const names = groups.flatMap(({ group, type }) =>
     type === null || group === '' ? [] : { group, type },
@@ -132,7 +135,7 @@ function Rows({ groups, filter }: { groups: ListedGroup[]; filter: GroupFilter }
       <Problem error={asked.error} />
       <Table
         label="Groups"
-        columns={columns}
+        columns={source.value?.isLive ? columns : columns.filter(isInTrace)}
         rows={groups}
         keyOf={({ group }) => group}
         visibleRows={GROUPS_PER_PAGE}
