@@ -53,8 +53,17 @@ export function observeLocalNodes({ clusterId, clock, nodes, cuts }: Ports): Loc
   const observers = new Map<number, NodeObserver>()
   const histories = new Map<number, History>()
   const changes = createTap<void>()
+  let lastMs = 0
+
+  /** `reset` undoes `clock.advance`. Events from that future would hide all newer ones. */
+  function followDate(): void {
+    const nowMs = clock.now()
+    if (nowMs < lastMs) for (const history of histories.values()) history.rewind(nowMs)
+    lastMs = nowMs
+  }
 
   function onEvent(event: Recorded): void {
+    followDate()
     const isElection =
       event.kind === 'transition' && event.chart === 'quorum' && changesState(event)
     if (isElection || event.kind === 'mark') changes.report()
@@ -97,11 +106,11 @@ export function observeLocalNodes({ clusterId, clock, nodes, cuts }: Ports): Loc
           answer: await observer.ask(name, input),
         })),
       ),
-    events: async (query) =>
-      newest(
-        [...histories.values()].flatMap((history) => history.find(query)),
-        query.limit,
-      ),
+    async events(query) {
+      followDate()
+      const found = [...histories.values()].flatMap((history) => history.find(query))
+      return newest(found, query.limit)
+    },
     onChange: changes.listen,
   }
 }

@@ -2,11 +2,11 @@
 import { type EventBody, type EventQuery, fits, newest, type Recorded } from '../model/events.ts'
 
 export type History = {
-  /**
-   * @param shelf frequent events have a shelf of their own, so that they do not push rare ones out
-   */
+  /** @param shelf frequent events have a shelf of their own, so that they do not push rare ones out */
   record(shelf: string, timeMs: number, body: EventBody): void
   find(query: EventQuery): Recorded[]
+  /** Gives this time to all later events, after the date has gone back. */
+  rewind(nowMs: number): void
 }
 
 type Shelf = { entries: { event: Recorded; bytes: number }[]; bytes: number }
@@ -56,6 +56,11 @@ export function createHistory(node: number, onEvent?: (event: Recorded) => void)
       }
       const events = newest(found, query.limit)
       return query.isBrief ? events.map(brief) : events
+    },
+    rewind(nowMs) {
+      for (const { entries } of shelves.values()) {
+        for (const { event } of entries) event.timeMs = Math.min(event.timeMs, nowMs)
+      }
     },
   }
 }

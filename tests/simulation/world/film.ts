@@ -88,6 +88,7 @@ const historyOf = (node: number, tell: TraceListener): History => ({
     tell('observed', { event: { node, timeMs, ...body } } satisfies ObservedLine)
   },
   find: () => [],
+  rewind() {},
 })
 
 export function createFilm(seed: number, { scheduler, cluster, tell }: Ports): Film {

@@ -25,7 +25,9 @@ const live: Source = {
 
 function receive(latest: ClusterStatus): void {
   const kept = statuses.value.filter(
-    ({ clusterId, timeMs }) => clusterId === latest.clusterId && timeMs > latest.timeMs - KEPT_MS,
+    ({ clusterId, timeMs }) =>
+      // The date of an embedded cluster goes back at a reset.
+      clusterId === latest.clusterId && timeMs > latest.timeMs - KEPT_MS && timeMs <= latest.timeMs,
   )
   batch(() => {
     statuses.value = [...kept, latest]

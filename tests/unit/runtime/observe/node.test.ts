@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'uvu'
 import { startObservedCluster } from '../../../../runtime/embedded/cluster/cluster.ts'
-import type { Cluster } from '../../../../runtime/index.ts'
+import { type Cluster, startCluster } from '../../../../runtime/index.ts'
 import { createBudget } from '../../../../runtime/observe/common/budget.ts'
 import { createHistory } from '../../../../runtime/observe/common/history.ts'
 import type { NodeParts } from '../../../../runtime/observe/common/parts.ts'
@@ -12,6 +12,7 @@ import type { NodeStatus } from '../../../../runtime/observe/model/status.ts'
 import { type NodeObserver, observeNode } from '../../../../runtime/observe/node.ts'
 import { eventually } from '../../../real/support/processes.ts'
 import { fakeClock } from '../../../support/clock.ts'
+import { callConsole, watchConsole } from '../../../support/console.ts'
 
 const observers = new Map<number, NodeObserver>()
 const beforeStart: Promise<NodeStatus>[] = []
@@ -109,6 +110,23 @@ test('an election, a fence and a smaller ISR are recorded though nobody watches'
   )
   const { replicas, leaders } = metadata.brokers.find(({ id }) => id === dead)!
   assert.deepEqual([replicas, leaders, metadata.outOfSync.length], [3, 0, 3])
+})
+
+test('a frozen node has a status, and no event stays in the future after a reset', async () => {
+  const own = await startCluster({ brokers: 1, console: true })
+  try {
+    await own.clock.advance(86_400_000)
+    own.node(1).freeze()
+    const { first, close } = await watchConsole(own.consoleUrl)
+    close()
+    assert.deepEqual([first.nodes[0].condition, first.nodes[0].status.nodeId], ['frozen', 1])
+    await own.reset()
+    const marks = await callConsole(own.consoleUrl, 'events', { kinds: ['mark'], limit: 100 })
+    assert.ok(marks.some(({ what }: EventOf<'mark'>) => what === 'freeze'))
+    assert.ok(marks.at(-1).timeMs < first.timeMs - 3_600_000)
+  } finally {
+    await own.close()
+  }
 })
 
 test('large events push out their own shelf, and not the rare events', () => {

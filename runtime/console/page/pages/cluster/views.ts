@@ -59,7 +59,7 @@ function roleOf(
   isLeader: boolean,
 ): [string, Tone] {
   if (condition === 'unreachable') return ['Unreachable', 'bad']
-  if (status === null) return ['Down', 'neutral']
+  if (status === null) return [condition === 'running' ? 'Older release' : 'Down', 'neutral']
   const { state } = status.quorum
   if (condition === 'frozen') return [state === 'leader' ? 'Frozen leader' : 'Frozen', 'neutral']
   if (isLeader) return [status.controller?.isActive ? 'Active controller' : 'Leader', 'leader']
