@@ -17,6 +17,7 @@ import {
   type LastLine,
   type ObservedLine,
   TRACE_VERSION,
+  type TraceMark,
 } from '../../../runtime/observe/model/trace.ts'
 import { type NodeObserver, observeNode } from '../../../runtime/observe/node.ts'
 import { statusOf } from '../../../runtime/observe/questions/status.ts'
@@ -91,6 +92,21 @@ const historyOf = (node: number, tell: TraceListener): History => ({
   rewind() {},
 })
 
+/** A pause ends without a line of its own, so this writes one. */
+function markThaws({ scheduler, cluster, tell }: Ports): void {
+  const frozen = new Set<number>()
+  scheduler.onStep(() => {
+    for (const node of cluster.nodes) {
+      const condition = conditionOf(node)
+      if (condition === 'frozen') frozen.add(node.id)
+      else if (frozen.delete(node.id) && condition === 'running') {
+        const mark: TraceMark = { node: node.id, what: 'thaw', text: `Node ${node.id} goes on.` }
+        tell('resumed', { node: node.id, mark })
+      }
+    }
+  })
+}
+
 export function createFilm(seed: number, { scheduler, cluster, tell }: Ports): Film {
   const clock = createBystanderClock(scheduler)
   const observers = new Map<number, NodeObserver>()
@@ -117,6 +133,7 @@ export function createFilm(seed: number, { scheduler, cluster, tell }: Ports): F
   }
 
   tell('trace', { version: TRACE_VERSION, seed, startMs: wallStartMs } satisfies FirstLine)
+  markThaws({ scheduler, cluster, tell })
   scheduler.onStep(() => {
     const isDue = scheduler.now() >= last.dueMs
     if (isDue) {

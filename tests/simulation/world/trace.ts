@@ -19,7 +19,8 @@
  *                failed: the system's error. A `datasync` has a second line, `datasync done`.
  *
  * `runtime/observe/model/trace.ts` describes the lines that the console replays: `trace`, `status`,
- * `chart`, `observed` and `end`, and the field `mark`. They are only for listeners, too.
+ * `chart`, `observed` and `end`, and the field `mark`. They are only for listeners, too, and so is
+ * `resumed`, which ends a pause.
  */
 import { createHash } from 'node:crypto'
 import type { TraceMark } from '../../../runtime/observe/model/trace.ts'

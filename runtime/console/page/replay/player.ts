@@ -91,8 +91,11 @@ source.subscribe((current) => {
 export type Step = EventOf<'transition' | 'mark'>
 
 const shownChart = computed(() => {
-  const [page, chart] = route.value.path
-  return page === 'charts' ? chart : undefined
+  const [page, chart = 'quorum'] = route.value.path
+  // An address names a chart by its id, or by its file, such as `broker-lifecycle`.
+  return page === 'charts'
+    ? chart.replace(/-./g, (dashed) => dashed.slice(1).toUpperCase())
+    : undefined
 })
 
 /** The marks and the milestones. On the page of a chart, they are all changes of that chart. */
