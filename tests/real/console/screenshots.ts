@@ -113,7 +113,7 @@ const cluster = await startCluster({ console: true, topics })
 const browser = await openBrowser()
 await runShop(cluster)
 // The plots begin when the page opens, so one page stays open through all views.
-const page = await browser.open(`${cluster.consoleUrl}/`)
+const page = await browser.open(`${cluster.consoleUrl}/`, { reducedMotion: 'reduce' })
 console.error('letting the cluster work for a minute')
 await pause(25_000)
 await failOver(cluster)
