@@ -29,8 +29,6 @@ export type NodeOptions = BaseOptions & {
   offer?: (table: HandlerTable<BrokerHost>) => HandlerTable<BrokerHost>
 }
 
-export type { NodeParts }
-
 export type RunningNode = {
   readonly nodeId: number
   /** The advertised addresses, with the ports that the operating system chose. */

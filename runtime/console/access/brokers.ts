@@ -8,9 +8,9 @@ import { ownCertificate, trustedBy } from '../../config/listener-security.ts'
 import { clientAuthOf, listOf, settingsOf } from '../../config/listener-settings.ts'
 import { type SecurityProtocol, saslMechanisms, securityProtocols } from '../../config/listeners.ts'
 import { HttpError } from '../../http/budget.ts'
+import { CONSOLE_CLIENT_ID } from '../../observe/common/console-client.ts'
 import type { NodeParts } from '../../observe/common/parts.ts'
 import { backgroundClock } from '../../system/clock.ts'
-import { CONSOLE_CLIENT_ID } from '../common/call.ts'
 
 export type BrokerPorts = {
   /** The node of this process that has the newest metadata. */

@@ -2,10 +2,11 @@
 import * as v from 'valibot'
 import { produce } from '../../client/produce.ts'
 import { oneOf, options, text, whole } from '../../config/shape.ts'
+import { CONSOLE_CLIENT_ID } from '../../observe/common/console-client.ts'
 import { followedFields, inputs } from '../../observe/inputs.ts'
 import type { Following } from '../../observe/model/passages.ts'
 import { UserError } from '../../system/user-error.ts'
-import { type CallContext, type CallTable, CONSOLE_CLIENT_ID } from '../common/call.ts'
+import type { CallContext, CallTable } from '../common/call.ts'
 import { pause } from '../common/pause.ts'
 import {
   type FollowedPartition,

@@ -31,5 +31,3 @@ export type Call<Name extends CallName> = {
 }
 
 export type CallTable = { [Name in CallName]?: Call<Name> }
-
-export { CONSOLE_CLIENT_ID } from '../../observe/common/console-client.ts'

@@ -67,7 +67,7 @@ export function brokersOf({ members, nodes, create, kit }: Ports) {
       )
     }
     if (isRunning()) await stop()
-    kit.deeds.report({ call: 'removeBroker', node: id })
+    kit.operations.report({ call: 'removeBroker', node: id })
     members.splice(at, 1)
     nodes.splice(at, 1)
     if (first.has(member)) removed.add(member)

@@ -8,7 +8,7 @@ import { type LocalObserver, observeLocalNodes } from '../../observe/cluster.ts'
 import type { NodeParts } from '../../observe/common/parts.ts'
 import type { Condition } from '../../observe/model/status.ts'
 import type { Kit } from '../kit/kit.ts'
-import { followDeeds } from './in-force.ts'
+import { followOperations } from './in-force.ts'
 import type { Member } from './member.ts'
 import type { Cluster } from './type.ts'
 
@@ -43,8 +43,8 @@ export function prepareConsole(
     if (!observer.local().some(({ observed }) => observed.node.nodeId === id)) return 'stopped'
     return kit.nodeKit(id).gate.isFrozen() ? 'frozen' : 'running'
   }
-  const inForce = followDeeds(observer.mark, (id) => conditionOf(id) !== 'stopped')
-  kit.deeds.listen(inForce.note)
+  const inForce = followOperations(observer.mark, (id) => conditionOf(id) !== 'stopped')
+  kit.operations.listen(inForce.note)
   kit.starts.listen(observer.add)
   const started = new Map<number, NodeParts>()
   kit.starts.listen((parts) => started.set(parts.node.nodeId, parts))

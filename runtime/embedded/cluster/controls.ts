@@ -101,7 +101,7 @@ export function controlsOf(kit: Kit): Controls {
         if (clock.steady.now() + ms > LAST_DATE_MS) {
           throw new UserError(`clock.advance: ${by} leads beyond the year 9999; give less`)
         }
-        kit.deeds.report({ call: 'advance', by })
+        kit.operations.report({ call: 'advance', by })
         await holdingProcess(clock.advance(ms))
       },
     },

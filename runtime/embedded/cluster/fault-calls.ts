@@ -124,7 +124,9 @@ export function faultCalls({ kit, forces, cluster, nodes }: Ports): CallTable {
     ...{ kit, nodes, endings: forces.endings },
     perform: (control) => perform(cluster, control),
   })
-  kit.deeds.listen((deed) => void (deed.call === 'disk.heal' && kit.mayFail.delete(deed.node)))
+  kit.operations.listen(
+    (operation) => void (operation.call === 'disk.heal' && kit.mayFail.delete(operation.node)),
+  )
 
   async function control(given: Control): Promise<void> {
     if (accumulating.includes(given.call) && forces.count() >= IN_FORCE_MAX) {

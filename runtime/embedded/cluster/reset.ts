@@ -39,7 +39,7 @@ export async function resetCluster(
   nodes: readonly ClusterNode[],
   { topics, security }: { topics: TopicsToCreate; security: SecurityState },
 ): Promise<void> {
-  kit.deeds.report({ call: 'reset' })
+  kit.operations.report({ call: 'reset' })
   kit.faults.clear()
   kit.network.heal()
   kit.clock.resetDate()

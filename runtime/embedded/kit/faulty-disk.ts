@@ -3,7 +3,7 @@ import { constants } from 'node:os'
 import type { Clock } from '../../../actors/ports/clock.ts'
 import { milliseconds, type OptionsOf } from '../../config/shape.ts'
 import type { Disk } from '../../system/disk/disk.ts'
-import type { Report } from './common/deed.ts'
+import type { Report } from './common/operation.ts'
 
 export const diskOperations = ['read', 'write', 'sync'] as const
 export type DiskOperation = (typeof diskOperations)[number]

@@ -10,13 +10,12 @@ import type { Logger } from '../../../actors/ports/logger.ts'
 import { asNode } from '../../../actors/requests/node-caller.ts'
 import type { MemoryNetwork } from '../../../transport/links/memory/memory.ts'
 import { type Client, openClient } from '../../client/client.ts'
-import { CONSOLE_CLIENT_ID } from '../../console/common/call.ts'
-import type { NodeParts } from '../../node/node.ts'
 import type { World } from '../../node/world.ts'
-import { KIT_CLIENT_PREFIX } from '../../observe/common/console-client.ts'
+import { CONSOLE_CLIENT_ID, KIT_CLIENT_PREFIX } from '../../observe/common/console-client.ts'
+import type { NodeParts } from '../../observe/common/parts.ts'
 import { backgroundClock } from '../../system/clock.ts'
 import { UserError } from '../../system/user-error.ts'
-import type { Deed, Report } from './common/deed.ts'
+import type { Operation, Report } from './common/operation.ts'
 import { createFaults, type Faults } from './faults/faults.ts'
 import { type DiskFaults, faultyDisk } from './faulty-disk.ts'
 import { awaitingCoordinators } from './first-coordinator.ts'
@@ -56,7 +55,7 @@ export type Kit = {
   /** Hears of each node that starts, after its parts are created and before they start. */
   readonly starts: Tap<NodeParts>
   /** Hears of everything that is done to the cluster, before it takes effect. */
-  readonly deeds: Tap<Deed>
+  readonly operations: Tap<Operation>
   /**
    * The nodes whose disk was broken by a button of the console. Their failure does not settle
    * `cluster.failed`, because that would end `samsa start` and the console with it.
@@ -93,8 +92,8 @@ export function createKit({ world, network, log, chance, ...cluster }: Ports): K
   const ownClientId = `${KIT_CLIENT_PREFIX}${world.random.uuid()}`
   const observed = new Map<number, NodeParts>()
   const starts = createTap<NodeParts>()
-  const deeds = createTap<Deed>()
-  const { report } = deeds
+  const operations = createTap<Operation>()
+  const { report } = operations
   const image = () =>
     [...observed.values()]
       .map(({ loader }) => loader.image())
@@ -224,7 +223,7 @@ export function createKit({ world, network, log, chance, ...cluster }: Ports): K
     network: networkFaults({ network, sockets, report }),
     clock,
     starts,
-    deeds,
+    operations,
     mayFail: new Set(),
     image,
     hasAuthorizer: () =>

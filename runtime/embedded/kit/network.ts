@@ -10,7 +10,7 @@ import {
   whole,
 } from '../../config/shape.ts'
 import { UserError } from '../../system/user-error.ts'
-import type { Report } from './common/deed.ts'
+import type { Report } from './common/operation.ts'
 import type { Limit } from './limited-write.ts'
 import type { ClientSockets } from './sockets.ts'
 

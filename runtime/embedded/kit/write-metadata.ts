@@ -2,7 +2,7 @@
 import type { Cluster } from '../../../actors/controller/cluster.ts'
 import { KafkaError } from '../../../transport/protocol/errors.ts'
 import type { MetadataRecord } from '../../../transport/records/metadata.ts'
-import type { NodeParts } from '../../node/node.ts'
+import type { NodeParts } from '../../observe/common/parts.ts'
 import { backgroundClock } from '../../system/clock.ts'
 import { withTimeout } from './common/timeout.ts'
 

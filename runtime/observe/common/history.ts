@@ -2,17 +2,17 @@
 import { type EventBody, type EventQuery, fits, newest, type Recorded } from '../model/events.ts'
 
 export type History = {
-  /** @param shelf frequent events have a shelf of their own, so that they do not push rare ones out */
-  record(shelf: string, timeMs: number, body: EventBody): void
+  /** @param buffer frequent events have a buffer of their own, so that they do not push rare ones out */
+  record(buffer: string, timeMs: number, body: EventBody): void
   find(query: EventQuery): Recorded[]
   /** Gives this time to all later events, after the date has gone back. */
   rewind(nowMs: number): void
 }
 
-type Shelf = { entries: { event: Recorded; bytes: number }[]; bytes: number }
+type EventBuffer = { entries: { event: Recorded; bytes: number }[]; bytes: number }
 
-const SHELF_EVENTS_MAX = 2_000
-/** Counted as JSON, for all shelves together. The largest shelf makes room. */
+const BUFFER_EVENTS_MAX = 2_000
+/** Counted as JSON, for all buffers together. The largest buffer makes room. */
 const BYTES_MAX = 6 * 1024 * 1024
 
 function brief(event: Recorded): Recorded {
@@ -23,42 +23,42 @@ function brief(event: Recorded): Recorded {
 
 /** @param onEvent gets each event at once */
 export function createHistory(node: number, onEvent?: (event: Recorded) => void): History {
-  const shelves = new Map<string, Shelf>()
+  const buffers = new Map<string, EventBuffer>()
   let bytes = 0
   let seq = 0
 
-  function dropOldest(shelf: Shelf): void {
-    const freed = shelf.entries.shift()?.bytes ?? 0
-    shelf.bytes -= freed
+  function dropOldest(buffer: EventBuffer): void {
+    const freed = buffer.entries.shift()?.bytes ?? 0
+    buffer.bytes -= freed
     bytes -= freed
   }
 
-  const largest = () => [...shelves.values()].reduce((a, b) => (b.bytes > a.bytes ? b : a))
+  const largest = () => [...buffers.values()].reduce((a, b) => (b.bytes > a.bytes ? b : a))
 
   return {
     record(name, timeMs, body) {
-      const shelf = shelves.get(name) ?? { entries: [], bytes: 0 }
-      shelves.set(name, shelf)
+      const buffer = buffers.get(name) ?? { entries: [], bytes: 0 }
+      buffers.set(name, buffer)
       // With the spread first, V8 gives each event a shape of its own, and `find` takes nine times as long.
       const event = { node, timeMs, seq: seq++, ...body }
       const size = JSON.stringify(event).length
-      shelf.entries.push({ event, bytes: size })
-      shelf.bytes += size
+      buffer.entries.push({ event, bytes: size })
+      buffer.bytes += size
       bytes += size
-      if (shelf.entries.length > SHELF_EVENTS_MAX) dropOldest(shelf)
+      if (buffer.entries.length > BUFFER_EVENTS_MAX) dropOldest(buffer)
       while (bytes > BYTES_MAX) dropOldest(largest())
       onEvent?.(event)
     },
     find(query) {
       const found: Recorded[] = []
-      for (const { entries } of shelves.values()) {
+      for (const { entries } of buffers.values()) {
         for (const { event } of entries) if (fits(event, query)) found.push(event)
       }
       const events = newest(found, query.limit)
       return query.isBrief ? events.map(brief) : events
     },
     rewind(nowMs) {
-      for (const { entries } of shelves.values()) {
+      for (const { entries } of buffers.values()) {
         for (const { event } of entries) event.timeMs = Math.min(event.timeMs, nowMs)
       }
     },

@@ -24,8 +24,8 @@ const FAILED: Rate = { burst: 5, perSecond: 1 }
 
 const isFrequent = ({ api }: Message): boolean => FREQUENT_MESSAGES.includes(api.name)
 
-/** Each kind has its own shelf, so that transactions or a dead node do not push an election out. */
-function shelfOf(message: Message): string {
+/** Each kind has its own buffer, so that transactions or a dead node do not push an election out. */
+function bufferOf(message: Message): string {
   const { api, failure } = message
   const isBetweenBrokers = !api.listeners.includes('controller')
   const ofRare = electionApis.includes(api.name) ? 'election' : isBetweenBrokers ? 'broker' : 'rare'
@@ -53,7 +53,7 @@ function recordMessage({ clock, history }: Observed, message: Message): void {
   const { api, to, request, answer, failure, sentAt } = message
   const durationMs = clock.monotonic() - sentAt
   const error = errorOf(message)
-  history.record(shelfOf(message), clock.now() - Math.round(durationMs), {
+  history.record(bufferOf(message), clock.now() - Math.round(durationMs), {
     kind: 'message',
     to,
     api: api.name,

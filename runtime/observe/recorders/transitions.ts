@@ -8,7 +8,7 @@ import type { Recorder } from '../common/observed.ts'
 import { changesState, type Fields, type TransitionEvent } from '../model/events.ts'
 import { isMilestone, outerStateOf } from '../model/milestones.ts'
 
-/** For each shelf. A broker that dies changes thousands of replicas, and the first ones tell the story. */
+/** For each buffer. A broker that dies changes thousands of replicas, and the first ones tell the story. */
 const MILESTONES: Rate = { burst: 500, perSecond: 50 }
 const ROUTINE: Rate = { burst: 100, perSecond: 25 }
 const TEXT_MAX = 200
@@ -19,12 +19,12 @@ const CONTEXT_FIELDS = [
 ]
 
 /** New partitions and followers are many, and must not push the changes at leaders out. */
-function shelfOfMilestone(chart: string, { from, to }: Pick<Report, 'from' | 'to'>): string {
+function bufferOfMilestone(chart: string, { from, to }: Pick<Report, 'from' | 'to'>): string {
   if (chart !== 'replica') return chart
   return from !== 'assigned' && outerStateOf(to) === 'leader' ? 'replica, leader' : chart
 }
 
-const shelfOfRoutine = (chart: string, step: Pick<Report, 'from' | 'to' | 'status'>): string =>
+const bufferOfRoutine = (chart: string, step: Pick<Report, 'from' | 'to' | 'status'>): string =>
   `${chart}, ${changesState(step) ? 'routine' : 'unchanged'}`
 
 function contextOf({ context }: Source): Fields | undefined {
@@ -45,19 +45,23 @@ export function transitionEvent(transition: Transition, source: Source): Transit
   }
 }
 
-function recorder(takesMilestones: boolean, rate: Rate, shelfOf: typeof shelfOfRoutine): Recorder {
+function recorder(
+  takesMilestones: boolean,
+  rate: Rate,
+  bufferOf: typeof bufferOfRoutine,
+): Recorder {
   return ({ transitions, history, clock }) => {
     const withinBudget = createBudget(clock, rate)
     return transitions.listen(
       (transition, source) => {
         const { chart, timeMs } = transition
-        history.record(shelfOf(chart, transition), timeMs, transitionEvent(transition, source))
+        history.record(bufferOf(chart, transition), timeMs, transitionEvent(transition, source))
       },
       (chart, report) =>
-        isMilestone(chart, report) === takesMilestones && withinBudget(shelfOf(chart, report)),
+        isMilestone(chart, report) === takesMilestones && withinBudget(bufferOf(chart, report)),
     )
   }
 }
 
-export const recordMilestones = recorder(true, MILESTONES, shelfOfMilestone)
-export const recordRoutine = recorder(false, ROUTINE, shelfOfRoutine)
+export const recordMilestones = recorder(true, MILESTONES, bufferOfMilestone)
+export const recordRoutine = recorder(false, ROUTINE, bufferOfRoutine)

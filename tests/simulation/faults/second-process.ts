@@ -5,12 +5,8 @@
  */
 import type { MetadataImage } from '../../../actors/metadata/image.ts'
 import { createKillSwitch, killableClock, killableDisk } from '../../../runtime/node/killable.ts'
-import {
-  type NodeOptions,
-  type NodeParts,
-  type RunningNode,
-  startNode,
-} from '../../../runtime/node/node.ts'
+import { type NodeOptions, type RunningNode, startNode } from '../../../runtime/node/node.ts'
+import type { NodeParts } from '../../../runtime/observe/common/parts.ts'
 import { UserError } from '../../../runtime/system/user-error.ts'
 import { must, Violation } from '../checkers/violation.ts'
 import type { Formatted, SimNode } from '../world/cluster.ts'

@@ -5,8 +5,9 @@ import { maySee, type Requester } from '../../../../actors/security/authorizer/r
 import { describeGroup, type Member } from '../../../client/group-members.ts'
 import { groupsAt } from '../../../client/groups.ts'
 import { boundsOf, lagWithin, type Progress, progressOf } from '../../../client/lag.ts'
+import { CONSOLE_CLIENT_ID } from '../../../observe/common/console-client.ts'
 import { keyOf, type Position } from '../../../observe/model/groups.ts'
-import { type CallContext, CONSOLE_CLIENT_ID } from '../../common/call.ts'
+import type { CallContext } from '../../common/call.ts'
 import {
   type GroupDetail,
   type GroupFilter,

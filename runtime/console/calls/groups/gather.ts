@@ -6,6 +6,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { maySee, type Requester } from '../../../../actors/security/authorizer/rights.ts'
 import type { Client } from '../../../client/client.ts'
 import { shareProgress } from '../../../client/committed.ts'
+import { CONSOLE_CLIENT_ID } from '../../../observe/common/console-client.ts'
 import {
   type ClientName,
   type FetchFacts,
@@ -18,7 +19,7 @@ import {
   type TopicPartition,
 } from '../../../observe/model/groups.ts'
 import { UserError } from '../../../system/user-error.ts'
-import { type CallContext, CONSOLE_CLIENT_ID } from '../../common/call.ts'
+import type { CallContext } from '../../common/call.ts'
 import { type Brokers, brokersOf, unlessRefused } from './brokers.ts'
 import type { Facts, PartitionFacts } from './diagnosis/facts.ts'
 

@@ -24,8 +24,8 @@ import {
   partitionFilterOf,
   transactionsOf,
 } from '../../../observe/common/subjects.ts'
-import type { Report } from '../common/deed.ts'
 import { occurrences } from '../common/occurrences.ts'
+import type { Report } from '../common/operation.ts'
 import { type TimeoutOptions, withTimeout } from '../common/timeout.ts'
 import { fitsClient, type Requests } from '../requests/requests.ts'
 import { fetchedPartitions, isFetch } from './fetched.ts'

@@ -42,19 +42,19 @@ function subjectOf(obstacle: Obstacle): string | undefined {
 }
 
 export const recordObstacles: Recorder = (observed) => {
-  const shelves = { denial: new Map(), throttle: new Map(), fault: new Map() }
-  kept.set(observed, shelves)
+  const buffers = { denial: new Map(), throttle: new Map(), fault: new Map() }
+  kept.set(observed, buffers)
   return observed.obstacles.listen((obstacle) => {
     const { principal, clientAddress, clientId } = obstacle.client
     const subject = subjectOf(obstacle)
     const key = `${principal} ${clientAddress} ${clientId} ${subject}`
     if (subject === undefined || clientId === undefined || key.length > KEY_LENGTH_MAX) return
-    const shelf = shelves[obstacle.kind]
+    const buffer = buffers[obstacle.kind]
     // The reported client may refer to its connection, so it is copied.
     const client = { principal, clientAddress, clientId: clientId ?? '' }
-    shelf.delete(key)
-    shelf.set(key, { ...obstacle, client, atMs: observed.clock.now() })
-    if (shelf.size > KEPT_MAX) shelf.delete(shelf.keys().next().value)
+    buffer.delete(key)
+    buffer.set(key, { ...obstacle, client, atMs: observed.clock.now() })
+    if (buffer.size > KEPT_MAX) buffer.delete(buffer.keys().next().value)
   })
 }
 
@@ -128,7 +128,7 @@ function faultOf(observed: Observed, fault: Kept<'fault'>): FaultFacts[] {
 }
 
 export const obstaclesOf: Answering<'obstacles'> = (observed) => {
-  const all = Object.values(kept.get(observed) ?? {}).flatMap((shelf) => [...shelf.values()])
+  const all = Object.values(kept.get(observed) ?? {}).flatMap((buffer) => [...buffer.values()])
   return {
     denials: all.flatMap((one) => (one.kind === 'denial' ? denialOf(observed, one) : [])),
     throttles: all.flatMap((one) => (one.kind === 'throttle' ? throttleOf(observed, one) : [])),

@@ -129,7 +129,7 @@ test('a frozen node has a status, and no event stays in the future after a reset
   }
 })
 
-test('large events push out their own shelf, and not the rare events', () => {
+test('large events push out their own buffer, and not the rare events', () => {
   const history = createHistory(1)
   const mark = (text: string) => ({ kind: 'mark', what: 'fault', text }) as const
   history.record('rare', 0, mark('rare'))

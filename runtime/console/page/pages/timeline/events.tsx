@@ -1,4 +1,4 @@
-/** The lanes, the same happenings as sentences, and the messages of the chosen moment. */
+/** The lanes, the same incidents as sentences, and the messages of the chosen moment. */
 import { useEffect, useRef } from 'preact/hooks'
 import { WHOLE_CLUSTER } from '../../../../observe/model/events.ts'
 import { count, counted, duration, time } from '../../common/format.ts'
@@ -9,7 +9,7 @@ import { Glyph } from './glyph.tsx'
 import { type Lane, Lanes } from './lanes.tsx'
 import { Moment } from './moment.tsx'
 import { fencesOf, rolesOf } from './story/bands.ts'
-import { type Happening, type Kind, kinds } from './story/happening.ts'
+import { type Incident, type Kind, kinds } from './story/incident.ts'
 import { useStory } from './use-story.ts'
 import { useView, type View } from './view.ts'
 
@@ -36,7 +36,7 @@ const ViewButtons = ({ view }: { view: View }) => (
   </>
 )
 
-function KindFilter({ chosen, happenings }: { chosen: string[]; happenings: Happening[] }) {
+function KindFilter({ chosen, incidents }: { chosen: string[]; incidents: Incident[] }) {
   const toggled = (kind: Kind) =>
     chosen.includes(kind) ? chosen.filter((each) => each !== kind) : [...chosen, kind]
   return (
@@ -50,7 +50,7 @@ function KindFilter({ chosen, happenings }: { chosen: string[]; happenings: Happ
         >
           <Glyph kind={kind} />
           {kinds[kind]}
-          <span class="muted">{count(happenings.filter((each) => each.kind === kind).length)}</span>
+          <span class="muted">{count(incidents.filter((each) => each.kind === kind).length)}</span>
         </Button>
       ))}
     </fieldset>
@@ -58,19 +58,19 @@ function KindFilter({ chosen, happenings }: { chosen: string[]; happenings: Happ
 }
 
 type SentencesProps = {
-  happenings: Happening[]
+  incidents: Incident[]
   atMs: number | undefined
   onSelect(atMs: number): void
 }
 
-function Sentences({ happenings, atMs, onSelect }: SentencesProps) {
-  const older = happenings.length - SENTENCES_MAX
-  if (happenings.length === 0)
+function Sentences({ incidents, atMs, onSelect }: SentencesProps) {
+  const older = incidents.length - SENTENCES_MAX
+  if (incidents.length === 0)
     return <Empty>Nothing of the chosen kinds happened in this period. Zoom out to see more.</Empty>
   return (
     <>
       <ol class="timeline-sentences" aria-label="Events">
-        {happenings
+        {incidents
           .slice(-SENTENCES_MAX)
           .reverse()
           .map(({ key, kind, tone, timeMs, text, why, repeats }) => (
@@ -101,13 +101,13 @@ function Sentences({ happenings, atMs, onSelect }: SentencesProps) {
   )
 }
 
-function lanesOf({ events, changes }: ReturnType<typeof useStory>, shown: Happening[]): Lane[] {
+function lanesOf({ events, changes }: ReturnType<typeof useStory>, shown: Incident[]): Lane[] {
   const ids = [...(status.value?.nodes ?? []).map(({ id }) => id), ...shown.map(({ node }) => node)]
   return [...new Set([WHOLE_CLUSTER, ...ids])]
     .sort((a, b) => a - b)
     .map((id) => ({
       title: id === WHOLE_CLUSTER ? 'Cluster' : `Node ${id}`,
-      happenings: shown.filter(({ node }) => node === id),
+      incidents: shown.filter(({ node }) => node === id),
       roles: rolesOf(id, events, statuses.value),
       fences: fencesOf(id, changes),
     }))
@@ -132,19 +132,19 @@ function linkedMoment(): number | undefined {
 
 export function Events() {
   const story = useStory()
-  const view = useView(story.happenings[0]?.timeMs)
+  const view = useView(story.incidents[0]?.timeMs)
   const moment = useRef<HTMLDivElement>(null)
   const chosen = route.value.query.get('only')?.split(',') ?? []
-  const inView = story.happenings.filter(
+  const inView = story.incidents.filter(
     ({ timeMs }) => timeMs >= view.fromMs && timeMs <= view.toMs,
   )
   const shown = inView.filter(({ kind }) => chosen.length === 0 || chosen.includes(kind))
   const linkedMs = linkedMoment()
-  const elected = story.happenings.findLast(
+  const elected = story.incidents.findLast(
     ({ kind, tone }) => kind === 'election' && tone === 'leader',
   )
   const atMs = linkedMs ?? (elected && Math.floor(elected.timeMs))
-  const hasStory = story.happenings.length > 0
+  const hasStory = story.incidents.length > 0
   useEffect(() => {
     if (hasStory && linkedMs !== undefined && linkedMs < view.fromMs)
       view.center(linkedMs, AROUND_LINK_MS)
@@ -164,13 +164,13 @@ export function Events() {
         actions={<ViewButtons view={view} />}
         isFlush
       >
-        <KindFilter chosen={chosen} happenings={inView} />
+        <KindFilter chosen={chosen} incidents={inView} />
         <Lanes lanes={lanesOf(story, shown)} view={view} atMs={atMs} onSelect={select} />
         <Legend />
       </Card>
       <div class="timeline-columns">
         <Card title="Events" hint="the newest first" isFlush>
-          <Sentences happenings={shown} atMs={atMs} onSelect={select} />
+          <Sentences incidents={shown} atMs={atMs} onSelect={select} />
         </Card>
         <div ref={moment}>
           {atMs === undefined ? (

@@ -1,5 +1,5 @@
-/** The sign of each kind of happening, on a grid of 12 by 12. */
-import type { Kind } from './story/happening.ts'
+/** The sign of each kind of incident, on a grid of 12 by 12. */
+import type { Kind } from './story/incident.ts'
 
 const paths: Record<Kind, string> = {
   fault: 'M6.8 1 2.5 6.8h3.2L5.2 11l4.3-5.8H6.3z',

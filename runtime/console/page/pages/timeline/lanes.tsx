@@ -1,13 +1,13 @@
-/** One lane for each node on one time axis: its roles as bands, and its happenings as markers. */
+/** One lane for each node on one time axis: its roles as bands, and its incidents as markers. */
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { count, time } from '../../common/format.ts'
 import { now } from '../../common/source.ts'
 import { Glyph } from './glyph.tsx'
 import type { Band } from './story/bands.ts'
-import { type Happening, kinds, sentenceOf } from './story/happening.ts'
+import { type Incident, kinds, sentenceOf } from './story/incident.ts'
 import { ticksOf, type View } from './view.ts'
 
-export type Lane = { title: string; happenings: Happening[]; roles: Band[]; fences: Band[] }
+export type Lane = { title: string; incidents: Incident[]; roles: Band[]; fences: Band[] }
 
 type Props = { lanes: Lane[]; view: View; atMs: number | undefined; onSelect(atMs: number): void }
 
@@ -20,26 +20,26 @@ const TITLE_LINES = 8
 const shareOf = ({ fromMs, toMs }: View, timeMs: number) => (timeMs - fromMs) / (toMs - fromMs)
 const percent = (share: number) => `${(share * 100).toFixed(3)}%`
 
-/** Happenings whose markers would overlap share one. */
-function burstsOf(happenings: Happening[], msPerPx: number): [Happening, ...Happening[]][] {
-  const bursts: [Happening, ...Happening[]][] = []
-  for (const happening of happenings) {
+/** Incidents whose markers would overlap share one. */
+function burstsOf(incidents: Incident[], msPerPx: number): [Incident, ...Incident[]][] {
+  const bursts: [Incident, ...Incident[]][] = []
+  for (const incident of incidents) {
     const last = bursts.at(-1)
     const widthPx = last?.length === 1 ? MARKER_PX : BURST_PX
-    if (last && happening.timeMs - last[0].timeMs < widthPx * msPerPx) last.push(happening)
-    else bursts.push([happening])
+    if (last && incident.timeMs - last[0].timeMs < widthPx * msPerPx) last.push(incident)
+    else bursts.push([incident])
   }
   return bursts
 }
 
 const order = Object.keys(kinds)
-const rankOf = ({ kind, tone }: Happening) => order.indexOf(kind) - (tone === 'leader' ? 0.5 : 0)
+const rankOf = ({ kind, tone }: Incident) => order.indexOf(kind) - (tone === 'leader' ? 0.5 : 0)
 
 function Marker({
   burst,
   view,
   onSelect,
-}: { burst: [Happening, ...Happening[]] } & Pick<Props, 'view' | 'onSelect'>) {
+}: { burst: [Incident, ...Incident[]] } & Pick<Props, 'view' | 'onSelect'>) {
   const [first] = burst
   const main = burst.reduce((best, each) => (rankOf(each) < rankOf(best) ? each : best))
   const lines = burst
@@ -163,10 +163,10 @@ export function Lanes({ lanes, view, atMs, onSelect }: Props) {
         {atMs !== undefined && (
           <span class="timeline-cursor" style={{ left: percent(shareOf(view, atMs)) }} />
         )}
-        {lanes.map(({ title, happenings, roles, fences }) => (
+        {lanes.map(({ title, incidents, roles, fences }) => (
           <figure key={title} class="timeline-track" aria-label={title}>
             <Bands bands={[...roles, ...fences]} view={view} widthPx={widthPx} />
-            {burstsOf(happenings, msPerPx).map((burst) => (
+            {burstsOf(incidents, msPerPx).map((burst) => (
               <Marker key={burst[0].key} burst={burst} view={view} onSelect={onSelect} />
             ))}
           </figure>

@@ -65,6 +65,6 @@ export function useStory() {
     () => [...main.events, ...replicas.events].sort(byTime),
     [main.events, replicas.events],
   )
-  const happenings = useMemo(() => storyOf(events, changes.current), [events, changes.current])
-  return { events, changes: changes.current, happenings, error: main.error }
+  const incidents = useMemo(() => storyOf(events, changes.current), [events, changes.current])
+  return { events, changes: changes.current, incidents, error: main.error }
 }

@@ -17,10 +17,10 @@ export type View = {
 }
 
 const SPAN_MS = { min: 20, atFirst: 15 * 60_000, max: 7 * 86_400_000 }
-/** The room around the first and the last happening, as a share of the width. */
+/** The room around the first and the last incident, as a share of the width. */
 const MARGIN = 0.03
 
-/** @param firstMs the time of the oldest happening */
+/** @param firstMs the time of the oldest incident */
 export function useView(firstMs: number | undefined): View {
   const [chosen, choose] = useState<{ spanMs?: number; toMs?: number }>({})
   const nowMs = now.value

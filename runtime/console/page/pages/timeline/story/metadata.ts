@@ -2,7 +2,7 @@
 import type { EventOf } from '../../../../../observe/model/events.ts'
 import type { BrokerChange, MetadataChange } from '../../../../../observe/model/metadata-changes.ts'
 import { counted } from '../../../common/format.ts'
-import { causeOf, listed, type Told } from './happening.ts'
+import { causeOf, listed, type Told } from './incident.ts'
 
 type Step = EventOf<'transition'>
 

@@ -1,7 +1,7 @@
 /** Tells the beginning and the end of the rebalances of all kinds of groups. */
 import type { EventOf } from '../../../../../observe/model/events.ts'
 import { stateName } from '../../../common/format.ts'
-import { causeOf, type Told } from './happening.ts'
+import { causeOf, type Told } from './incident.ts'
 
 type Step = EventOf<'transition'>
 

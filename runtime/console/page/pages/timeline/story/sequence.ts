@@ -2,7 +2,7 @@
 import type { EventOf, Fields } from '../../../../../observe/model/events.ts'
 import { stateName } from '../../../common/format.ts'
 import type { Tone } from '../../../components/parts.tsx'
-import { outerOf } from './happening.ts'
+import { outerOf } from './incident.ts'
 
 export type SequenceEvent = EventOf<'message' | 'transition' | 'mark'>
 type Message = EventOf<'message'>

@@ -1,8 +1,8 @@
-/** Makes one list of happenings from marks, transitions and the metadata log. */
+/** Makes one list of incidents from marks, transitions and the metadata log. */
 import { type EventOf, WHOLE_CLUSTER } from '../../../../../observe/model/events.ts'
 import type { MetadataChange } from '../../../../../observe/model/metadata-changes.ts'
 import { tellElection } from './elections.ts'
-import { type Happening, listed, sentenceOf, type Told } from './happening.ts'
+import { type Incident, listed, sentenceOf, type Told } from './incident.ts'
 import { tellChange } from './metadata.ts'
 import { GROUP_CHARTS, tellRebalance } from './rebalances.ts'
 
@@ -61,7 +61,7 @@ function tellStart({ node, from }: Step, marked: ReadonlySet<number>): Told | un
   return { kind: 'restart', tone: 'good', text: `Node ${node} starts` }
 }
 
-function tellEvents(events: readonly StoryEvent[]): Happening[] {
+function tellEvents(events: readonly StoryEvent[]): Incident[] {
   const reasons = new Map<number, string>()
   const starts = events.filter((event) => event.kind === 'mark' && event.what === 'start')
   const marked = new Set(starts.map(({ node }) => node))
@@ -82,16 +82,16 @@ function tellEvents(events: readonly StoryEvent[]): Happening[] {
 }
 
 /** A node that is cut off tries an election again and again, and a failed disk affects many replicas. */
-function withoutRepeats(happenings: readonly Happening[]): Happening[] {
-  const bursts = new Map<string, { first: Happening; lastMs: number }>()
-  return happenings.filter((happening) => {
-    const { node, timeMs, kind, burstKey } = happening
+function withoutRepeats(incidents: readonly Incident[]): Incident[] {
+  const bursts = new Map<string, { first: Incident; lastMs: number }>()
+  return incidents.filter((incident) => {
+    const { node, timeMs, kind, burstKey } = incident
     if (kind !== 'election' && burstKey === undefined) return true
-    const key = `${node} ${burstKey ?? sentenceOf(happening)}`
+    const key = `${node} ${burstKey ?? sentenceOf(incident)}`
     const burst = bursts.get(key)
     const isRepeat = burst !== undefined && timeMs - burst.lastMs < BURST_MS
     if (isRepeat) burst.first.repeats++
-    bursts.set(key, { first: isRepeat ? burst.first : happening, lastMs: timeMs })
+    bursts.set(key, { first: isRepeat ? burst.first : incident, lastMs: timeMs })
     return !isRepeat
   })
 }
@@ -100,11 +100,11 @@ function withoutRepeats(happenings: readonly Happening[]): Happening[] {
 export function storyOf(
   events: readonly StoryEvent[],
   changes: readonly MetadataChange[],
-): Happening[] {
+): Incident[] {
   const registrations = events.filter(
     (event): event is Step => event.kind === 'transition' && event.chart === 'brokerRegistration',
   )
-  const ofLog = changes.map((change): Happening => {
+  const ofLog = changes.map((change): Incident => {
     const { offset, what, broker, cause, timeMs } = change
     const node = broker >= 0 ? broker : (cause?.broker ?? WHOLE_CLUSTER)
     const key = `${offset} ${what} ${broker}`

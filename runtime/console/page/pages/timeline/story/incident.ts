@@ -22,11 +22,11 @@ export type Told = {
   text: string
   /** Continues the text after "because". */
   why?: string | undefined
-  /** Repetitions and bursts with the same key become one happening. Absent: text and reason. */
+  /** Repetitions and bursts with the same key become one incident. Absent: text and reason. */
   burstKey?: string
 }
 
-export type Happening = Told & {
+export type Incident = Told & {
   key: string
   /** `WHOLE_CLUSTER` if it concerns no single node. */
   node: number
