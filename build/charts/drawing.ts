@@ -1,4 +1,4 @@
-/** Turns each chart of `machines/` into the plain data from which the console draws it. */
+/** Turns each chart of the nodes into the plain data from which the console draws it. */
 import type { AnyStateNode } from 'xstate'
 import type { Drawing } from '../../runtime/console/model/drawing.ts'
 import { guardOf } from './arrows.ts'
@@ -22,7 +22,10 @@ const COMPACT_STATES_MAX = 10
 
 export async function drawCharts(layOut: LayOut): Promise<Drawing[]> {
   const drawings: Drawing[] = []
-  for (const chart of await allCharts()) drawings.push(await drawingOf(chart, layOut))
+  for (const chart of await allCharts()) {
+    // The page shows the actors of nodes, and a lesson belongs to no node.
+    if (chart.machine.id !== 'lesson') drawings.push(await drawingOf(chart, layOut))
+  }
   return drawings
 }
 

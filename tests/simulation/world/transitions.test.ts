@@ -1,4 +1,4 @@
-/** A cluster reports the transitions of every chart in `machines/`. */
+/** A cluster reports the transitions of every chart that its nodes host. */
 import { readdirSync, readFileSync } from 'node:fs'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -12,6 +12,8 @@ const chartIds = (): string[] =>
     .filter((name) => name.endsWith('.ts'))
     .map((name) => readFileSync(new URL(name, machines), 'utf8'))
     .flatMap((text) => /createMachine\(\{.*?\bid: '(.+?)'/s.exec(text)?.[1] ?? [])
+    // The test kit plays lessons, and a simulation has no kit.
+    .filter((id) => id !== 'lesson')
 
 test('every chart reports its changes of state, and names what it decides about', async () => {
   const workload = ['groups', 'consumers', 'streams', 'shares', 'transactions'] as const

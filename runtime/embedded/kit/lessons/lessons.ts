@@ -1,11 +1,10 @@
 /** Plays one lesson at a time on an embedded cluster. */
-import { createActor, toPromise } from 'xstate'
 import type { LessonName, LessonProgress } from '../../../console/model/faults.ts'
 import { backgroundClock } from '../../../system/clock.ts'
 import { UserError } from '../../../system/user-error.ts'
 import { election } from './election.ts'
+import { hostLesson } from './host.ts'
 import { isr } from './isr.ts'
-import { progress } from './progress.ts'
 import { createStage, type Lesson, type Stage, type StagePorts } from './stage.ts'
 import { zombie } from './zombie.ts'
 
@@ -13,18 +12,13 @@ const lessons: Record<LessonName, Lesson> = { election, isr, zombie }
 
 function host(lesson: Lesson, stage: Stage) {
   const steps = lesson.play(stage)
-  const fail = (why: Error) => actor.send({ type: 'failed', problem: why.message })
-  const actions = {
-    takeStep(): void {
-      steps.next().then(({ done, value }) => {
-        actor.send({ type: 'reached', step: done ? { text: value } : value })
-      }, fail)
-    },
-    interrupt: stage.leave,
-    restore: (): void => void stage.restore().then(() => actor.send({ type: 'restored' }), fail),
+  const takeStep = () => steps.next().then(({ done, value }) => (done ? { text: value } : value))
+  // Only a bug can end the chart, and no node is to blame for it.
+  const halt = (why: unknown): never => {
+    throw why
   }
-  const actor = createActor(progress.provide({ actions }), { clock: backgroundClock })
-  return actor.start()
+  const work = { takeStep, interrupt: stage.leave, restore: stage.restore }
+  return hostLesson({ clock: backgroundClock, halt }, work)
 }
 
 function checkCluster({ needs }: Lesson, { nodes, endings }: StagePorts): void {
@@ -49,15 +43,14 @@ function checkCluster({ needs }: Lesson, { nodes, endings }: StagePorts): void {
 }
 
 export function createLessons(ports: StagePorts) {
-  type Current = { run: number; name: LessonName; stage: Stage; actor: ReturnType<typeof host> }
+  type Current = { run: number; name: LessonName; stage: Stage } & ReturnType<typeof host>
   let current: Current | undefined
   const closed = new AbortController()
 
   async function end(): Promise<void> {
-    const actor = current?.actor
-    if (actor?.getSnapshot().status !== 'active') return
-    actor.send({ type: 'abandon' })
-    await toPromise(actor)
+    if (current?.actor.getSnapshot().status !== 'active') return
+    current.actor.send({ type: 'abandon' })
+    await current.ended
   }
 
   void ports.kit.closed.then(() => {
@@ -74,24 +67,24 @@ export function createLessons(ports: StagePorts) {
       checkCluster(lessons[name], ports)
       // The offset makes the name one that no earlier lesson has used.
       const stage = createStage(ports, `lesson-${name}-${ports.kit.image()?.offset}`, closed.signal)
-      current = { run: (current?.run ?? 0) + 1, name, stage, actor: host(lessons[name], stage) }
+      current = { run: (current?.run ?? 0) + 1, name, stage, ...host(lessons[name], stage) }
     },
     continue(step: number): void {
-      const snapshot = current?.actor.getSnapshot()
-      if (!snapshot?.matches('ready') || snapshot.context.steps.length !== step + 1) {
+      if (!current?.actor.getSnapshot().matches('ready') || current.steps.length !== step + 1) {
         throw new UserError('the lesson is not at this step; another page may have continued it')
       }
-      current?.actor.send({ type: 'continue' })
+      current.actor.send({ type: 'continue' })
     },
     progress(): LessonProgress | undefined {
       if (current === undefined) return undefined
-      const { run, name, stage, actor } = current
+      const { run, name, stage, actor, steps } = current
       const { value, context } = actor.getSnapshot()
       const state = typeof value === 'string' ? value : 'restoring'
       return {
         run,
         name,
         state,
+        steps: [...steps],
         ...context,
         topic: stage.topic,
         replicas: stage.partition.replicas(),

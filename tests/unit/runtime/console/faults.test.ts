@@ -1,9 +1,6 @@
 import assert from 'node:assert/strict'
 import { setTimeout as delay } from 'node:timers/promises'
 import { test } from 'uvu'
-import { createActor, SimulatedClock } from 'xstate'
-import { IDLE_MS, progress } from '../../../../runtime/embedded/kit/lessons/progress.ts'
-import { step } from '../../../../runtime/embedded/kit/lessons/stage.ts'
 import { type Cluster, startCluster } from '../../../../runtime/index.ts'
 import { callConsole, watchConsole } from '../../../support/console.ts'
 
@@ -152,17 +149,6 @@ test('a lesson that is abandoned in the middle of a step leaves the cluster whol
   await lessonIn('over')
   assert.deepEqual(await inForce(), [])
   await assert.rejects(cluster.until.topic(topic, { timeoutMs: 1 }), /there is no topic/)
-})
-
-test('a lesson restores the cluster if the user walks away', () => {
-  const clock = new SimulatedClock()
-  const done: string[] = []
-  const note = (name: string) => () => void done.push(name)
-  const actions = { takeStep() {}, interrupt: note('interrupt'), restore: note('restore') }
-  const lesson = createActor(progress.provide({ actions }), { clock }).start()
-  lesson.send({ type: 'reached', step: step('A step.', 'Go on', 'Waiting.') })
-  clock.increment(IDLE_MS)
-  assert.deepEqual(done, ['interrupt', 'restore'])
 })
 
 test('a lesson refuses a cluster that is damaged or too small', async () => {

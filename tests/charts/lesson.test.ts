@@ -1,0 +1,88 @@
+/** Walks the lesson chart at its host. The test ends each piece of work, and controls the clock. */
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import { lesson } from '../../machines/lesson.ts'
+import type { LessonStep } from '../../runtime/console/model/faults.ts'
+import { hostLesson } from '../../runtime/embedded/kit/lessons/host.ts'
+import { fakeClock } from '../support/clock.ts'
+import { listenToGuards } from './chart.ts'
+import { coverageOf } from './coverage.ts'
+import { type Adapter, walk } from './walk.ts'
+
+const next = { button: 'Go on', waiting: 'the next step', code: [] }
+const failed = { type: 'failed', problem: 'a node is missing' } as const
+const reached = [false, true].map((isLast) => ({ type: 'reached', isLast }) as const)
+const abandon = { type: 'abandon' } as const
+const offered = {
+  working: [...reached, failed, abandon],
+  ready: [{ type: 'continue' }, abandon],
+  interrupting: [...reached, failed, abandon],
+  undoing: [{ type: 'restored' }, failed, abandon],
+} as const
+type Offered = typeof offered
+
+async function open() {
+  const clock = fakeClock(10_000)
+  const lines: string[] = []
+  let halted: unknown
+  let work: { resolve(step: LessonStep): void; reject(why: Error): void } | undefined
+  const begin = (line: string) =>
+    new Promise<LessonStep>((resolve, reject) => {
+      lines.push(line)
+      work = { resolve, reject }
+    })
+  const halt = (why: unknown): void => {
+    halted = why
+  }
+  const { actor } = hostLesson(
+    { clock, halt },
+    {
+      takeStep: () => begin('takeStep'),
+      interrupt: () => void lines.push('interrupt'),
+      restore: async () => void (await begin('restore')),
+    },
+  )
+  return {
+    actor,
+    clock,
+    work: () => work!,
+    take: () => lines.splice(0),
+    settle: () => clock.advance(0),
+    tick: () => clock.step(),
+    halted: () => halted,
+    close: () => void actor.stop(),
+  }
+}
+
+const adapter: Adapter<Awaited<ReturnType<typeof open>>> = {
+  name: 'a lesson',
+  machine: lesson,
+  input: undefined,
+  open,
+  differs: () => null,
+  events: ({ value }) => [...offered[(value.restoring ?? value) as keyof Offered]],
+  cause({ actor, work }, event: Offered[keyof Offered][number]) {
+    if (event.type === 'continue' || event.type === 'abandon') actor.send(event)
+    else if (event.type === 'failed') work().reject(new Error(event.problem))
+    else work().resolve({ text: 'done', ...('isLast' in event && !event.isLast && { next }) })
+  },
+  effect: (_, { type }) => (type === 'unexpected' ? {} : { now: [type] }),
+}
+
+listenToGuards(lesson)
+
+test('a lesson takes every planned path of its chart', async () => {
+  const coverage = coverageOf('lesson', lesson)
+  await walk(lesson, adapter, coverage)
+  coverage.report()
+})
+
+test('a lesson restores the cluster if the user walks away', async () => {
+  const { clock, work, take } = await open()
+  work().resolve({ text: 'A step.', next })
+  await clock.advance(0)
+  await clock.advance(5 * 60_000)
+  assert.equal(take(), ['takeStep', 'interrupt', 'restore'])
+})
+
+test.run()
