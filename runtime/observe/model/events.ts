@@ -41,6 +41,9 @@ export type MessageEvent = {
 /** Nodes send these all the time. `Fetch.metadata` is the Fetch of the metadata log. */
 export const FREQUENT_MESSAGES: readonly string[] = ['Fetch', 'Fetch.metadata', 'BrokerHeartbeat']
 
+const isRoutineMessage = ({ api, failure, error }: MessageEvent): boolean =>
+  FREQUENT_MESSAGES.includes(api) && failure === undefined && error === undefined
+
 /** A request of a client to this node. `timeMs` is when it arrived. */
 export type RequestEvent = {
   kind: 'request'
@@ -161,6 +164,7 @@ export function fits(event: Recorded, query: EventQuery): boolean {
   if (node !== undefined && event.node !== node) return false
   if (query.seq !== undefined && event.seq !== query.seq) return false
   if (event.kind === 'request' && !fitsRequest(event, query)) return false
+  if (event.kind === 'message' && query.isRoutine === !isRoutineMessage(event)) return false
   if ('api' in event) return query.apis?.includes(event.api) ?? true
   if (event.kind !== 'transition') return true
   return (

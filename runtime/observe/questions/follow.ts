@@ -44,7 +44,11 @@ const endLater = (observed: Observed, id: string): Timer =>
 
 function begin(observed: Observed, { id, topic, partition }: Following): State {
   const state: State = {
-    ...{ next: undefined, offset: null, early: [], droppedTo: -1, known: new Map() },
+    next: undefined,
+    offset: null,
+    early: [],
+    droppedTo: -1,
+    known: new Map(),
     timer: endLater(observed, id),
     endListening: listenToPassages(observed, { topic, partition }, (passage) => {
       if (state.offset !== null) return notePassage(state.known, passage, state.offset)

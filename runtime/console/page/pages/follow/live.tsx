@@ -2,14 +2,20 @@
 import { useState } from 'preact/hooks'
 import type { RecordToFollow } from '../../../model/timeline.ts'
 import { href, route, setQuery } from '../../common/route.ts'
+import { status } from '../../common/source.ts'
 import { useCall } from '../../common/use-call.ts'
 import { Button, Card, Empty, Field, Loaded, Notice, Problem } from '../../components/parts.tsx'
+import { troubleOf } from './steps.ts'
 import { useFollowing, type Wish } from './use-following.ts'
 import { Waterfall } from './waterfall.tsx'
 
 function Following({ wish, onCancel }: { wish: Wish; onCancel(): void }) {
   const { topic, partition, send } = wish
   const { offset, journey, isOver, error } = useFollowing(wish)
+  const cluster = status.value
+  const troubles = cluster?.nodes.flatMap(
+    ({ id, isBroker }) => (isBroker && troubleOf(cluster, id)) || [],
+  )
   const waiting = send
     ? 'The record is on its way to the leader.'
     : `The console waits for the next record that a producer sends to ${topic}-${partition}.`
@@ -22,7 +28,7 @@ function Following({ wish, onCancel }: { wish: Wish; onCancel(): void }) {
         !error && (
           <Notice tone="pending">
             <span class="follow-waiting row">
-              {waiting}
+              {waiting} {troubles?.join(' ')}
               <Button isSmall onClick={onCancel}>
                 Cancel
               </Button>

@@ -39,7 +39,7 @@ const client = (clientId: string) => clientId || 'a client without an id'
 
 const conditions = { stopped: 'is down', frozen: 'is frozen', unreachable: 'does not answer' }
 
-function troubleOf({ cluster }: Way, id: number): string | undefined {
+export function troubleOf(cluster: ClusterStatus | undefined, id: number): string | undefined {
   const condition = cluster?.nodes.find((node) => node.id === id)?.condition ?? 'running'
   return condition === 'running' ? undefined : `Broker ${id} ${conditions[condition]}.`
 }
@@ -48,43 +48,46 @@ function produceSteps({ appended, of }: Way): Step[] {
   const { node, at, from, to, clientId, acks, leaderEpoch } = appended
   const [arrived] = of('arrived')
   const batch = to - from > 1 ? `, in a batch of ${counted(to - from, 'record')}` : ''
-  const sent = `The request of ${client(clientId)} reaches broker ${node}, with acks=${acks < 0 ? 'all' : acks}.`
+  const appends: Step = {
+    stage: 'produce',
+    tone: 'leader',
+    title: `Leader ${node} appends`,
+    sentence: `It writes the record of ${client(clientId)} at offset ${from}${batch}, in leader epoch ${leaderEpoch}.`,
+    at,
+    after: arrived?.at,
+  }
+  // The leader tells the time of the arrival only when it answers.
+  if (arrived === undefined) return [appends]
+  const sentence = `The request reaches broker ${node}, with acks=${acks < 0 ? 'all' : acks}.`
   return [
-    {
-      ...{ stage: 'produce', tone: 'accent', title: 'Produce arrives', at: arrived?.at },
-      sentence: arrived ? sent : `${sent} The broker tells the time when it answers.`,
-    },
-    {
-      ...{
-        stage: 'produce',
-        tone: 'leader',
-        title: `Leader ${node} appends`,
-        at,
-        after: arrived?.at,
-      },
-      sentence: `It writes the record to its log at offset ${from}${batch}, in leader epoch ${leaderEpoch}.`,
-    },
+    { stage: 'produce', tone: 'accent', title: 'Produce arrives', sentence, at: arrived.at },
+    appends,
   ]
 }
 
-function followerSteps(way: Way, id: number): Step[] {
-  const { appended, of, cluster } = way
+function followerSteps({ appended, of, cluster }: Way, id: number): Step[] {
   const received = of('received').find(({ node }) => node === id)
   const confirmed = of('confirmed').find(({ follower }) => follower === id)
   const isCut = cluster?.cuts.some((pair) => pair.includes(id) && pair.includes(appended.node))
   const trouble =
-    troubleOf(way, id) ??
-    troubleOf(way, appended.node) ??
+    troubleOf(cluster, id) ??
+    troubleOf(cluster, appended.node) ??
     (isCut ? `The network is cut between brokers ${id} and ${appended.node}.` : undefined)
   const step = { stage: 'replicate', tone: 'follower' } as const
   const receives: Step = {
-    ...{ ...step, title: `Follower ${id} receives`, at: received?.at, after: appended.at },
+    ...step,
+    title: `Follower ${id} receives`,
+    at: received?.at,
+    after: appended.at,
     sentence: received
       ? 'The answer to its Fetch carries the record, and it appends the same bytes.'
       : (trouble ?? 'Its Fetch has not been answered with the record yet.'),
   }
   const confirms: Step = {
-    ...{ ...step, title: `Follower ${id} confirms`, at: confirmed?.at, after: received?.at },
+    ...step,
+    title: `Follower ${id} confirms`,
+    at: confirmed?.at,
+    after: received?.at,
     sentence: confirmed
       ? `Its next Fetch asks for offset ${confirmed.to}, so the leader knows that it has the record.`
       : (received && trouble) || 'Its next Fetch will tell the leader that it has the record.',
@@ -102,7 +105,8 @@ function whyUncommitted(way: Way): string {
   const missing = isr.filter((id) => id !== node && !confirmed.includes(id))
   if (isr.length < minIsr)
     return `It stands still while the ISR (${ids(isr)}) is smaller than min.insync.replicas (${minIsr}).`
-  if (missing.length === 0) return troubleOf(way, node) ?? 'It waits for the disk of the leader.'
+  if (missing.length === 0)
+    return troubleOf(way.cluster, node) ?? 'It waits for the disk of the leader.'
   return `It waits until these replicas confirm the record or leave the ISR: ${ids(missing)}.`
 }
 
@@ -132,7 +136,12 @@ function answerSteps(way: Way): Step[] {
       : 'With acks=1, the leader acknowledges the record without waiting for followers.'
   const after = acks < 0 ? way.of('committed')[0]?.at : at
   return [
-    { ...step, tone: 'accent', after, sentence: answered ? done : (troubleOf(way, node) ?? waits) },
+    {
+      ...step,
+      tone: 'accent',
+      after,
+      sentence: answered ? done : (troubleOf(way.cluster, node) ?? waits),
+    },
   ]
 }
 
@@ -159,12 +168,16 @@ function deliverySteps(way: Way): Step[] {
   const step = { stage: 'deliver', tone: 'good', after: committedAt } as const
   const steps: Step[] = [
     ...of('delivered').map(({ clientId, node, at, isReadCommitted }) => ({
-      ...{ ...step, title: `Consumer ${client(clientId)} fetches`, at },
+      ...step,
+      title: `Consumer ${client(clientId)} fetches`,
+      at,
       ...(isReadCommitted && { after: markerOf(way)?.at ?? committedAt }),
       sentence: `Broker ${node} answers its Fetch with the record.`,
     })),
     ...of('acquired').map(({ clientId, groupId, deliveryCount, at }) => ({
-      ...{ ...step, title: `Share group ${groupId} acquires`, at },
+      ...step,
+      title: `Share group ${groupId} acquires`,
+      at,
       sentence: `The leader locks the record for ${client(clientId)}. This is delivery ${deliveryCount}.`,
     })),
   ].sort((a, b) => a.at - b.at)
@@ -195,16 +208,17 @@ function processSteps({ of, behind, offset }: Way): Step[] {
     deliveries.findLast(({ clientId, at }) => clientId === by.clientId && at <= by.at)?.at
   const steps: Step[] = [
     ...of('offsetCommitted').map((commit) => ({
-      ...{ ...step, title: `Group ${commit.groupId} commits`, at: commit.at, after: gotAt(commit) },
+      ...step,
+      title: `Group ${commit.groupId} commits`,
+      at: commit.at,
+      after: gotAt(commit),
       sentence: `Broker ${commit.node}, its coordinator, stores offset ${commit.to}${commit.isInTransaction ? ', which counts when its transaction commits' : ', so the group does not read the record again'}.`,
     })),
     ...of('acknowledged').map((ack) => ({
-      ...{
-        ...step,
-        title: `Share group ${ack.groupId} acknowledges`,
-        at: ack.at,
-        after: gotAt(ack),
-      },
+      ...step,
+      title: `Share group ${ack.groupId} acknowledges`,
+      at: ack.at,
+      after: gotAt(ack),
       sentence: `The member ${client(ack.clientId)} ${outcomes[acknowledgeType(ack, offset) ?? 0]}.`,
     })),
   ].sort((a, b) => a.at - b.at)
@@ -257,13 +271,11 @@ export function stepsOf(
   ]
   if (rival === undefined) return steps
   const lost: Step = {
-    ...{
-      stage: 'replicate',
-      tone: 'bad',
-      title: 'The record is lost',
-      at: rival.at,
-      after: appended.at,
-    },
+    stage: 'replicate',
+    tone: 'bad',
+    title: 'The record is lost',
+    at: rival.at,
+    after: appended.at,
     sentence: `Broker ${rival.node} leads without it, and gives offset ${offset} to another record.`,
   }
   return [...steps.filter(({ at }) => at !== undefined), lost]

@@ -23,10 +23,10 @@ const exactly = (ms: number) => (ms < 10 ? `${Math.max(0, ms).toFixed(2)} ms` : 
 const tickText = (ms: number) => (ms === 0 ? '0' : duration(ms))
 
 const milestones: [Stage, string][] = [
-  ['commit', 'Committed after'],
+  ['commit', 'Replicated after'],
   ['answer', 'Acknowledged after'],
   ['deliver', 'Delivered after'],
-  ['process', 'Processed after'],
+  ['process', 'Offset committed after'],
 ]
 
 function Summary({ steps, startAt }: { steps: Step[]; startAt: number }) {
@@ -77,7 +77,7 @@ export function Waterfall({ journey, topic, partition, offset, isOver }: Props) 
   const steps = stepsOf(passages, offset, status.value)
   if (steps.length === 0) return <Empty>No node has told of the append of this record.</Empty>
   const times = steps.flatMap(({ at }) => at ?? [])
-  const startAt = steps[0]?.at ?? steps[1]?.at ?? 0
+  const startAt = steps[0]?.at ?? 0
   const width = 1.08 * stretched(Math.max(2, ...times.map((at) => at - startAt)))
   const percentOf = (at: number) => (100 * stretched(at - startAt)) / width
   const ticks = TICKS_MS.filter((ms) => percentOf(startAt + ms) < 92)

@@ -9,7 +9,7 @@ import { Glyph } from './glyph.tsx'
 import { type Lane, Lanes } from './lanes.tsx'
 import { Moment } from './moment.tsx'
 import { fencesOf, rolesOf } from './story/bands.ts'
-import { type Incident, type Kind, kinds } from './story/incident.ts'
+import { type Incident, isWonElection, type Kind, kinds } from './story/incident.ts'
 import { useStory } from './use-story.ts'
 import { useView, type View } from './view.ts'
 
@@ -63,33 +63,51 @@ type SentencesProps = {
   onSelect(atMs: number): void
 }
 
+function repeatsOf({ repeats, burstKey }: Incident): string {
+  if (repeats === 0) return ''
+  // The nodes record only the beginning of a long burst.
+  return burstKey === undefined
+    ? ` This repeats ${counted(repeats, 'time')}.`
+    : ` It does the same for at least ${counted(repeats, 'more partition')}.`
+}
+
 function Sentences({ incidents, atMs, onSelect }: SentencesProps) {
+  const list = useRef<HTMLOListElement>(null)
   const older = incidents.length - SENTENCES_MAX
-  if (incidents.length === 0)
+  const isEmpty = incidents.length === 0
+  // A marker may select a sentence that is out of sight.
+  useEffect(() => {
+    const { current } = list
+    const chosen = current?.querySelector<HTMLElement>('[aria-current="true"]')
+    if (!current || !chosen || !route.peek().query.has('at')) return
+    const top = chosen.offsetTop - current.scrollTop
+    if (top < 0 || top > current.clientHeight - 40)
+      current.scrollTop += top - current.clientHeight / 2
+  }, [atMs, isEmpty])
+  if (isEmpty)
     return <Empty>Nothing of the chosen kinds happened in this period. Zoom out to see more.</Empty>
   return (
     <>
-      <ol class="timeline-sentences" aria-label="Events">
+      <ol ref={list} class="timeline-sentences" aria-label="Events">
         {incidents
           .slice(-SENTENCES_MAX)
           .reverse()
-          .map(({ key, kind, tone, timeMs, text, why, repeats }) => (
-            <li key={key}>
+          .map((each) => (
+            <li key={each.key}>
               <button
                 type="button"
                 class="timeline-sentence"
-                aria-current={Math.floor(timeMs) === atMs}
-                onClick={() => onSelect(timeMs)}
+                aria-current={Math.floor(each.timeMs) === atMs}
+                onClick={() => onSelect(each.timeMs)}
               >
-                <time>{time(timeMs)}</time>
-                <span class={`timeline-sign tone-${tone}`}>
-                  <Glyph kind={kind} />
+                <time>{time(each.timeMs)}</time>
+                <span class={`timeline-sign tone-${each.tone}`}>
+                  <Glyph kind={each.kind} />
                 </span>
                 <span>
-                  {text}
+                  {each.text}
                   <span class="muted">
-                    {why && `, because ${why}`}.
-                    {repeats > 0 && ` The like happens ${counted(repeats, 'more time')}.`}
+                    {each.why && `, because ${each.why}`}.{repeatsOf(each)}
                   </span>
                 </span>
               </button>
@@ -140,9 +158,7 @@ export function Events() {
   )
   const shown = inView.filter(({ kind }) => chosen.length === 0 || chosen.includes(kind))
   const linkedMs = linkedMoment()
-  const elected = story.incidents.findLast(
-    ({ kind, tone }) => kind === 'election' && tone === 'leader',
-  )
+  const elected = story.incidents.findLast(isWonElection)
   const atMs = linkedMs ?? (elected && Math.floor(elected.timeMs))
   const hasStory = story.incidents.length > 0
   useEffect(() => {

@@ -4,7 +4,7 @@ import { count, time } from '../../common/format.ts'
 import { now } from '../../common/source.ts'
 import { Glyph } from './glyph.tsx'
 import type { Band } from './story/bands.ts'
-import { type Incident, kinds, sentenceOf } from './story/incident.ts'
+import { type Incident, isWonElection, kinds, sentenceOf } from './story/incident.ts'
 import { ticksOf, type View } from './view.ts'
 
 export type Lane = { title: string; incidents: Incident[]; roles: Band[]; fences: Band[] }
@@ -13,7 +13,7 @@ type Props = { lanes: Lane[]; view: View; atMs: number | undefined; onSelect(atM
 
 const MARKER_PX = 26
 const BURST_PX = 46
-const TICK_PX = 110
+const TICK_PX = 85
 const DRAG_PX = 4
 const TITLE_LINES = 8
 
@@ -33,7 +33,7 @@ function burstsOf(incidents: Incident[], msPerPx: number): [Incident, ...Inciden
 }
 
 const order = Object.keys(kinds)
-const rankOf = ({ kind, tone }: Incident) => order.indexOf(kind) - (tone === 'leader' ? 0.5 : 0)
+const rankOf = (each: Incident) => (isWonElection(each) ? -1 : order.indexOf(each.kind))
 
 function Marker({
   burst,
@@ -85,9 +85,10 @@ function Bands({ bands, view, widthPx }: { bands: Band[]; view: View; widthPx: n
 
 function Axis({ view, widthPx }: { view: View; widthPx: number }) {
   const { stepMs, ticks } = ticksOf(view, Math.max(2, widthPx / TICK_PX))
+  const length = stepMs < 1_000 ? 12 : 8
   return ticks.map((tick) => (
     <span key={tick} class="timeline-tick" style={{ left: percent(shareOf(view, tick)) }}>
-      {time(tick).slice(0, stepMs < 1_000 ? 12 : 8)}
+      {(1 - shareOf(view, tick)) * widthPx > 7 * length && time(tick).slice(0, length)}
     </span>
   ))
 }

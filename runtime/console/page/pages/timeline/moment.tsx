@@ -1,6 +1,6 @@
 /** The messages and the changes of state around one moment, as a sequence diagram. */
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
-import { FREQUENT_MESSAGES, WHOLE_CLUSTER } from '../../../../observe/model/events.ts'
+import { WHOLE_CLUSTER } from '../../../../observe/model/events.ts'
 import { count, counted, duration, stateName, time } from '../../common/format.ts'
 import { href } from '../../common/route.ts'
 import { now, status } from '../../common/source.ts'
@@ -13,39 +13,31 @@ const REACHES_MS = [100, 500, 2_000, 10_000]
 const MESSAGE_MS = 3_000
 const LIMIT = 2_000
 
-function useSequence(atMs: number, reachMs: number, showsFrequent: boolean) {
+function useSequence(atMs: number, reachMs: number, showsRoutine: boolean) {
   const [fromMs, toMs] = [Math.max(0, atMs - reachMs), atMs + reachMs]
   const repeat = now.value < toMs + 2 * MESSAGE_MS ? { everyMs: 0 } : {}
-  const earlier = Math.max(0, fromMs - MESSAGE_MS)
-  const queries = [
-    useEvents({ kinds: ['message', 'mark'], fromMs: earlier, toMs, limit: LIMIT }, repeat),
-    useEvents(
-      {
-        kinds: ['transition'],
-        charts: SEQUENCE_CHARTS,
-        isChange: true,
-        fromMs,
-        toMs,
-        limit: LIMIT,
-      },
-      repeat,
-    ),
-  ]
-  const answers = queries.map(({ answer }) => answer)
-  const sequence = useMemo(() => {
-    if (answers.includes(undefined)) return undefined
-    const isWanted = (event: SequenceEvent) =>
-      showsFrequent ||
-      event.kind !== 'message' ||
-      event.failure ||
-      !FREQUENT_MESSAGES.includes(event.api)
-    return sequenceOf(
-      answers.flatMap((each): SequenceEvent[] => each ?? []).filter(isWanted),
-      atMs,
-      reachMs,
-    )
-  }, [...answers, showsFrequent])
-  return { sequence, error: queries.find(({ error }) => error)?.error }
+  const messages = useEvents(
+    {
+      kinds: ['message', 'mark'],
+      fromMs: Math.max(0, fromMs - MESSAGE_MS),
+      toMs,
+      limit: LIMIT,
+      ...(!showsRoutine && { isRoutine: false }),
+    },
+    repeat,
+  )
+  const changes = useEvents(
+    { kinds: ['transition'], charts: SEQUENCE_CHARTS, isChange: true, fromMs, toMs, limit: LIMIT },
+    repeat,
+  )
+  const sequence = useMemo(
+    () =>
+      messages.answer &&
+      changes.answer &&
+      sequenceOf([...messages.answer, ...changes.answer], atMs, reachMs),
+    [messages.answer, changes.answer],
+  )
+  return { sequence, error: messages.error ?? changes.error }
 }
 
 function Details({ event, onClose }: { event: SequenceEvent; onClose(): void }) {
@@ -169,8 +161,8 @@ function Diagram({ rows, atMs }: { rows: Row[]; atMs: number }) {
 
 export function Moment({ atMs, onZoom }: { atMs: number; onZoom(spanMs: number): void }) {
   const [reachMs, setReachMs] = useState(500)
-  const [showsFrequent, setShowsFrequent] = useState(false)
-  const { sequence, error } = useSequence(atMs, reachMs, showsFrequent)
+  const [showsRoutine, setShowsRoutine] = useState(false)
+  const { sequence, error } = useSequence(atMs, reachMs, showsRoutine)
   const zoom = (
     <Button isSmall onClick={() => onZoom(2 * reachMs)}>
       Zoom to this moment
@@ -187,8 +179,8 @@ export function Moment({ atMs, onZoom }: { atMs: number; onZoom(spanMs: number):
         <label class="timeline-end">
           <input
             type="checkbox"
-            checked={showsFrequent}
-            onChange={({ currentTarget }) => setShowsFrequent(currentTarget.checked)}
+            checked={showsRoutine}
+            onChange={({ currentTarget }) => setShowsRoutine(currentTarget.checked)}
           />{' '}
           Fetches and heartbeats
         </label>

@@ -49,12 +49,17 @@ export function readerOfLog(): number | undefined {
 
 export function useStory() {
   const main = useGrowing({
-    ...{ kinds: ['transition', 'mark'], charts: STORY_CHARTS },
-    ...{ isChange: true, limit: EVENTS_MAX },
+    kinds: ['transition', 'mark'],
+    charts: STORY_CHARTS,
+    isChange: true,
+    limit: EVENTS_MAX,
   })
   const replicas = useGrowing({
-    ...{ kinds: ['transition'], charts: ['replica'], causes: REPLICA_CAUSES },
-    ...{ isChange: true, limit: 1_000 },
+    kinds: ['transition'],
+    charts: ['replica'],
+    causes: REPLICA_CAUSES,
+    isChange: true,
+    limit: 1_000,
   })
   const node = readerOfLog()
   const log = useCall('metadataChanges', node === undefined ? null : { node }, { everyMs: 0 })

@@ -32,7 +32,9 @@ export function useView(firstMs: number | undefined): View {
     choose({ spanMs: span, ...(to < endOf(span) && { toMs: to }) })
   const isFollowing = chosen.toMs === undefined
   return {
-    ...{ fromMs: toMs - spanMs, toMs, isFollowing },
+    fromMs: toMs - spanMs,
+    toMs,
+    isFollowing,
     zoom(factor, share = isFollowing ? 1 : 0.5) {
       const span = Math.min(SPAN_MS.max, Math.max(SPAN_MS.min, spanMs * factor))
       show(span, isFollowing && share === 1 ? endOf(span) : toMs + (span - spanMs) * (1 - share))

@@ -63,7 +63,9 @@ export function tellElection(step: Step, reasons: Map<number, string>): Told | u
   if (state === outerOf(from) || (from === null && state === 'unattached')) return undefined
   const epoch = `epoch ${context?.['epoch']}`
   const told = (tone: Told['tone'], text: string, why?: string): Told => ({
-    ...{ kind: 'election', tone, why },
+    kind: 'election',
+    tone,
+    why,
     text: `Node ${node} ${text}`,
   })
   switch (state) {

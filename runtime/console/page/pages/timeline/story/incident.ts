@@ -35,6 +35,9 @@ export type Incident = Told & {
   repeats: number
 }
 
+export const isWonElection = ({ kind, tone }: Told): boolean =>
+  kind === 'election' && tone === 'leader'
+
 export const sentenceOf = ({ text, why }: Told): string =>
   why === undefined ? `${text}.` : `${text}, because ${why}.`
 

@@ -48,7 +48,9 @@ function tellPartitions(change: MetadataChange): Told {
   switch (what) {
     case 'leader':
       return {
-        ...{ kind: 'leader', tone: 'leader', text: `The lead of ${partitions} moves to ${ids}` },
+        kind: 'leader',
+        tone: 'leader',
+        text: `The lead of ${partitions} moves to ${ids}`,
         why: why ?? 'of a preferred or unclean election, or a reassignment',
       }
     case 'offline': {
@@ -57,12 +59,16 @@ function tellPartitions(change: MetadataChange): Told {
     }
     case 'isrShrunk':
       return {
-        ...{ kind: 'isr', tone: 'bad', text: `Broker ${broker} leaves the ISR of ${partitions}` },
+        kind: 'isr',
+        tone: 'bad',
+        text: `Broker ${broker} leaves the ISR of ${partitions}`,
         why: why ?? 'it has fallen behind, has lost its log, or is no longer a replica',
       }
     case 'isrExpanded':
       return {
-        ...{ kind: 'isr', tone: 'good', text: `Broker ${broker} joins the ISR of ${partitions}` },
+        kind: 'isr',
+        tone: 'good',
+        text: `Broker ${broker} joins the ISR of ${partitions}`,
         why: why ?? 'it has caught up with the leader',
       }
     default: {
@@ -82,7 +88,9 @@ function tellPartitions(change: MetadataChange): Told {
 export function tellChange(change: MetadataChange, registrations: readonly Step[]): Told {
   const { what, broker, count } = change
   const ofBroker = (tone: Told['tone'], text: string, why?: string): Told => ({
-    ...{ kind: 'fence', tone, why },
+    kind: 'fence',
+    tone,
+    why,
     text: `Broker ${broker} ${text}`,
   })
   switch (what) {

@@ -39,7 +39,9 @@ export function tellRebalance(step: Step): Told | undefined {
   // A coordinator that loads a group changes nothing.
   if (from === null || event.type === 'loaded' || phase === phaseOf(from)) return undefined
   const told = (tone: Told['tone'], text: string, why?: string): Told => ({
-    ...{ kind: 'rebalance', tone, why },
+    kind: 'rebalance',
+    tone,
+    why,
     text: `Group ${entity['groupId']} ${text}`,
   })
   if (phase === 'rebalancing') return told('pending', 'begins a rebalance', whyOf(step))

@@ -1,5 +1,5 @@
 /** Makes the rows of a sequence diagram from messages and transitions. */
-import type { EventOf, Fields } from '../../../../../observe/model/events.ts'
+import type { EventOf, Fields, StateValue } from '../../../../../observe/model/events.ts'
 import { stateName } from '../../../common/format.ts'
 import type { Tone } from '../../../components/parts.tsx'
 import { outerOf } from './incident.ts'
@@ -28,7 +28,7 @@ export const SEQUENCE_CHARTS = [
 
 const failures = new Map([
   ['timeout', 'no answer'],
-  ['noResponders', 'no process listens'],
+  ['noResponders', 'no listener'],
   ['disconnected', 'the link is down'],
   ['closed', 'the sender has ended'],
 ])
@@ -61,8 +61,10 @@ function requestLabel({ api, request }: Message): string {
   return deep(request, 'preVote') ? 'Pre-vote' : `Vote in epoch ${deep(request, 'replicaEpoch')}`
 }
 
-function answerOf({ api, answer, failure, error }: Message): Pick<Row, 'label' | 'tone'> {
-  if (failure) return { label: `${api}: ${failures.get(failure) ?? failure}`, tone: 'bad' }
+function answerOf(message: Message): Pick<Row, 'label' | 'tone'> {
+  const { api, answer, failure, error } = message
+  if (failure)
+    return { label: `${requestLabel(message)}: ${failures.get(failure) ?? failure}`, tone: 'bad' }
   if (error) return { label: error, tone: 'bad' }
   if (api !== 'Vote') return { label: 'ok', tone: 'neutral' }
   return deep(answer, 'voteGranted')
@@ -70,18 +72,27 @@ function answerOf({ api, answer, failure, error }: Message): Pick<Row, 'label' |
     : { label: 'refused', tone: 'bad' }
 }
 
+/** A classic group's two most important states lie inside `generation`. */
+const mainState = (state: StateValue | null): string =>
+  stateName(state)
+    .replace(/^generation\./, '')
+    .split('.')[0] ?? ''
+
 function stateLabel({ chart, entity, to, status }: EventOf<'transition'>): string {
-  const state = status === 'stopped' ? status : outerOf(to)
+  const state = status === 'stopped' ? status : mainState(to)
   if (chart === 'quorum') return state
   if (chart === 'probe') return `node ${entity['nodeId']} ${state}`
   if (chart === 'brokerRegistration') return `broker ${entity['brokerId']} ${state}`
   if (chart === 'brokerLifecycle') return `broker ${state}`
-  if (chart === 'replica') return `${entity['topic']}-${entity['partition']} ${state}`
-  return `${entity['groupId'] ?? chart} ${chart === 'group' ? stateName(to).replace('generation.', '').split('.')[0] : state}`
+  if (chart === 'replica') return `${state} of ${entity['topic']}-${entity['partition']}`
+  return chart === 'controller' ? `controller ${state}` : `${state}: ${entity['groupId']}`
 }
 
-const isShown = ({ chart, from, to, status }: EventOf<'transition'>): boolean =>
-  chart === 'group' || outerOf(from) !== outerOf(to) || (chart === 'quorum' && status !== undefined)
+/** Most charts begin and end without a change of the cluster, for example at a new controller. */
+function isShown({ chart, from, to, status }: EventOf<'transition'>): boolean {
+  if (from === null || status === 'stopped') return chart === 'quorum'
+  return mainState(from) !== mainState(to) && from !== 'unheard'
+}
 
 function rowsOfEvent(event: SequenceEvent): Row[] {
   const { node, seq, timeMs } = event
@@ -100,8 +111,8 @@ function rowsOfEvent(event: SequenceEvent): Row[] {
   }
   const request: Row = { ...row, to, shape: 'request', label: requestLabel(event), tone: 'neutral' }
   if (!failure) return [request, { ...end, shape: 'answer', from: to }]
-  // A request that fails at once needs only one row.
-  return [...(durationMs < 5 ? [] : [request]), { ...end, shape: 'failure', to }]
+  // Only a timeout comes long after its request.
+  return [...(failure === 'timeout' ? [request] : []), { ...end, shape: 'failure', to }]
 }
 
 /**

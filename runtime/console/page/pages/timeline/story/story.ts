@@ -33,7 +33,10 @@ const tellMark = ({ what, text }: EventOf<'mark'>): Told => ({
 function tellReplica({ node, entity, event }: Step): Told {
   const partition = `${entity['topic']}-${entity['partition']}`
   const told = (kind: Told['kind'], text: string, why: string): Told => ({
-    ...{ kind, why, tone: 'bad', burstKey: `${event.type} ${event['replicas']}` },
+    kind,
+    why,
+    tone: 'bad',
+    burstKey: `${event.type} ${event['replicas']}`,
     text: `Broker ${node} ${text}`,
   })
   if (event.type === 'goOffline')
@@ -50,7 +53,9 @@ function tellReplica({ node, entity, event }: Step): Told {
 function tellProbe({ node, entity, to }: Step): Told | undefined {
   if (to !== 'dead') return undefined
   return {
-    ...{ kind: 'restart', tone: 'bad', why: 'no process listened to its probes' },
+    kind: 'fence',
+    tone: 'neutral',
+    why: 'no process listened to its probes',
     text: `Node ${node} finds that node ${entity['nodeId']} has ended`,
   }
 }
