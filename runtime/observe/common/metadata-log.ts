@@ -23,10 +23,10 @@ const NAMES_MAX = 50_000
 const topicNames = new WeakMap<Observed, Map<string, string>>()
 
 /** The records of the batch at a position. */
-export function entriesOf(bytes: Buffer, at: number): Entry[] {
+export function* entriesOf(bytes: Buffer, at: number): Generator<Entry> {
   const [batch, epoch] = [baseOffset(bytes, at), partitionLeaderEpoch(bytes, at)]
   const control = isControl(bytes, at)
-  return Array.from(records(bytes, at), (record) => ({ record, batch, epoch, isControl: control }))
+  for (const record of records(bytes, at)) yield { record, batch, epoch, isControl: control }
 }
 
 function contentOf({ record: { key, value }, isControl }: Entry): LogRecord['fields'] {

@@ -48,7 +48,7 @@ type Known = { leader: number; isr: number[] }
 
 const CHANGES_MAX = 500
 const NAMES_MAX = 3
-const BURST_MS = 1_000
+const BURST_MS = 2_000
 const SAME_LEADER = -2
 
 function brokerChange({ type, fields }: LogRecord): BrokerChange | undefined {
@@ -114,14 +114,22 @@ export function createSummary(): Summary {
   /** The cause may be the last record of a batch, so its changes wait for its end. */
   let open = { batch: -1, changes: new Map<string, MetadataChange>() }
   let cause: MetadataChange['cause']
+  /** The newest change of each sort, and the time of the last one that was merged into it. */
+  const bursts = new Map<string, { first: MetadataChange; lastMs: number }>()
 
   function endBatch(batch: number): void {
     for (const change of open.changes.values()) {
-      if (cause && change.names.length > 0) change.cause = cause
-      const burst = changes.findLast((each) => sortOf(each) === sortOf(change))
-      const isBurst = burst && change.names.length > 0 && change.timeMs - burst.timeMs < BURST_MS
-      if (isBurst) merge(burst, change)
+      const [name] = change.names
+      if (cause && name !== undefined) change.cause = cause
+      const { first, lastMs = 0 } = bursts.get(sortOf(change)) ?? {}
+      const isBurst =
+        first &&
+        name !== undefined &&
+        !first.names.includes(name) &&
+        change.timeMs - lastMs < BURST_MS
+      if (isBurst) merge(first, change)
       else if (changes.push(change) > CHANGES_MAX) changes.shift()
+      bursts.set(sortOf(change), { first: isBurst ? first : change, lastMs: change.timeMs })
     }
     open = { batch, changes: new Map() }
     cause = undefined

@@ -5,7 +5,7 @@ import type { Answering, Observed } from '../common/observed.ts'
 import { createSummary, type Summary } from '../model/metadata-changes.ts'
 import { hasText, hasType, LOG_RECORDS_MAX, type LogRecord } from '../model/metadata-log.ts'
 
-const SLICE_RECORDS = 1_000
+const SLICE_RECORDS = 400
 const READ_BYTES = 64 * 1024
 /** A summary begins at most this far before the end. An idle cluster appends that in 14 hours. */
 const SUMMARY_RECORDS = 100_000
@@ -24,9 +24,10 @@ function entriesBetween({ quorum }: Observed, from: number, to: number): Entry[]
     for (const at of batches(bytes)) {
       next = nextOffset(bytes, at)
       if (baseOffset(bytes, at) >= to) break
-      entries.push(
-        ...entriesOf(bytes, at).filter(({ record: { offset } }) => offset >= from && offset < to),
-      )
+      for (const entry of entriesOf(bytes, at)) {
+        if (entry.record.offset >= to) break
+        if (entry.record.offset >= from) entries.push(entry)
+      }
     }
   }
   return entries

@@ -8,6 +8,7 @@ import { controllerTable } from '../../../actors/apis/tables/controller.ts'
 import type { Message } from '../../../actors/requests/messages.ts'
 import type { Request } from '../../../transport/protocol/api.ts'
 import { errorName } from '../../../transport/protocol/errors.ts'
+import { Vote } from '../../../transport/schemas/52-vote.ts'
 import type { Envelope } from '../../../transport/schemas/58-envelope.ts'
 import { createBudget, type Rate } from '../common/budget.ts'
 import { shownFields } from '../common/fields.ts'
@@ -24,9 +25,14 @@ const FAILED: Rate = { burst: 5, perSecond: 1 }
 
 const isFrequent = ({ api }: Message): boolean => FREQUENT_MESSAGES.includes(api.name)
 
+/** A node without a leader asks for pre-votes a hundred times a second. */
+const isPreVote = ({ api, request }: Message): boolean =>
+  api === Vote && (request as Request<typeof Vote>).topics[0]?.partitions[0]?.preVote === true
+
 /** Each kind has its own buffer, so that transactions or a dead node do not push an election out. */
 function bufferOf(message: Message): string {
   const { api, failure } = message
+  if (isPreVote(message)) return 'pre-votes'
   const isBetweenBrokers = !api.listeners.includes('controller')
   const ofRare = electionApis.includes(api.name) ? 'election' : isBetweenBrokers ? 'broker' : 'rare'
   const kind = isFrequent(message) ? 'frequent' : ofRare
@@ -51,13 +57,13 @@ function errorOf({ api, answer }: Message): string | undefined {
 
 function recordMessage({ clock, history }: Observed, message: Message): void {
   const { api, to, request, answer, failure, sentAt } = message
-  const durationMs = clock.monotonic() - sentAt
+  const durationMs = Math.round((clock.monotonic() - sentAt) * 100) / 100
   const error = errorOf(message)
-  history.record(bufferOf(message), clock.now() - Math.round(durationMs), {
+  history.record(bufferOf(message), clock.now() - durationMs, {
     kind: 'message',
     to,
     api: api.name,
-    durationMs: Math.round(durationMs * 100) / 100,
+    durationMs,
     ...(failure && { failure }),
     ...(error && { error }),
     request: requestFields(message),
@@ -69,7 +75,7 @@ function recorder(rate: Rate, takes: (message: Message) => boolean): Recorder {
   return (observed) => {
     const withinBudget = createBudget(observed.clock, rate)
     return observed.messages.listen((message) => {
-      if (takes(message) && withinBudget(`${message.api.name} ${message.to}`))
+      if (takes(message) && withinBudget(`${message.api.name} ${message.to} ${isPreVote(message)}`))
         recordMessage(observed, message)
     })
   }

@@ -154,7 +154,7 @@ test('a trace has a timeline, a metadata log and records to follow, which its ti
     await page.getByText('No record was produced up to this moment.').waitFor()
     await page.getByRole('list', { name: 'Steps' }).waitFor({ state: 'detached' })
   } finally {
-    await server.close()
+    server.close()
     rmSync(folder, { recursive: true })
   }
 })

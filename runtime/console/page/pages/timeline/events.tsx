@@ -67,7 +67,7 @@ function repeatsOf({ repeats, burstKey }: Incident): string {
   if (repeats === 0) return ''
   // The nodes record only the beginning of a long burst.
   return burstKey === undefined
-    ? ` This repeats ${counted(repeats, 'time')}.`
+    ? ` This repeats ${repeats === 1 ? 'once' : `${count(repeats)} times`}.`
     : ` It does the same for at least ${counted(repeats, 'more partition')}.`
 }
 

@@ -1,8 +1,9 @@
 /** The committed records of the metadata log, decoded, the newest first. */
 import { useState } from 'preact/hooks'
 import type { LogPage, LogRecord } from '../../../../observe/model/metadata-log.ts'
-import { count, time } from '../../common/format.ts'
+import { time } from '../../common/format.ts'
 import { href, route, setQuery } from '../../common/route.ts'
+import { source } from '../../common/source.ts'
 import { useCall } from '../../common/use-call.ts'
 import { Button, Card, Dialog, Empty, Field, Fields, Loaded } from '../../components/parts.tsx'
 import { type Column, Table } from '../../components/table.tsx'
@@ -163,10 +164,12 @@ export function MetadataLog() {
     text: query.get('text') || undefined,
   }
   const input = node === undefined ? null : { node, ...filter, limit: PAGE_RECORDS }
-  const asked = useCall('metadataLog', input, before === undefined ? { everyMs: 3_000 } : {})
+  // A search may read thousands of records, so it is not repeated.
+  const isSearch = Object.values(filter).some((value) => value !== undefined)
+  const asked = useCall('metadataLog', input, isSearch ? {} : { everyMs: 5_000 })
   const { answer } = asked
-  const hint =
-    answer && `${count(answer.highWatermark)} records are committed, as node ${node} knows`
+  const reader = source.value?.isLive ? `, as node ${node} knows` : ''
+  const hint = answer && `committed up to offset ${answer.highWatermark - 1}${reader}`
   return (
     <Card title="__cluster_metadata" hint={hint} isFlush>
       <Filters query={query} />

@@ -39,6 +39,8 @@ function useGrowing(query: EventQuery<'transition' | 'mark'>) {
 
 /** A node whose copy of the metadata log is the newest: the leader of the highest epoch, if it runs. */
 export function readerOfLog(): number | undefined {
+  // A trace has the log as a whole, also while no node runs.
+  if (source.value?.isLive === false) return 0
   const running = (status.value?.nodes ?? []).flatMap((node) =>
     node.condition === 'running' && node.status ? node.status : [],
   )

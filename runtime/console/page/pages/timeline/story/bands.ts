@@ -35,13 +35,13 @@ function pointsOfEvents(events: readonly StoryEvent[]): Point[] {
   })
 }
 
-/** Only the statuses tell of a node that does not answer, and of a role from before the oldest event. */
+/** The statuses fill the gaps of the events: a node that does not answer, its return, and its first role. */
 function pointsOfStatuses(node: number, statuses: readonly ClusterStatus[], beforeMs: number) {
-  let wasUnreachable = false
+  let wasAway = false
   return statuses.flatMap(({ timeMs, nodes }): Point | [] => {
     const { condition, status } = nodes.find(({ id }) => id === node) ?? {}
-    const isNews = wasUnreachable || timeMs < beforeMs
-    wasUnreachable = condition === 'unreachable'
+    const isNews = wasAway || timeMs < beforeMs
+    wasAway = condition === 'unreachable' || condition === 'frozen'
     if (condition === 'unreachable') return { timeMs, state: condition }
     if (!isNews || condition !== 'running' || !status) return []
     return { timeMs, state: status.quorum.state, epoch: status.quorum.epoch }

@@ -107,7 +107,7 @@ function rowsOfEvent(event: SequenceEvent): Row[] {
     ...row,
     ...answerOf(event),
     key: `${row.key} end`,
-    timeMs: timeMs + Math.round(durationMs),
+    timeMs: timeMs + durationMs,
   }
   const request: Row = { ...row, to, shape: 'request', label: requestLabel(event), tone: 'neutral' }
   if (!failure) return [request, { ...end, shape: 'answer', from: to }]
@@ -115,41 +115,51 @@ function rowsOfEvent(event: SequenceEvent): Row[] {
   return [...(failure === 'timeout' ? [request] : []), { ...end, shape: 'failure', to }]
 }
 
+/** The last row of the sender before a request. A transition is reported after the requests that it sends. */
+function causeOf(message: Message, ofNodes: readonly Row[]): Row | undefined {
+  const { node, seq, timeMs, durationMs } = message
+  return ofNodes.findLast(
+    (row) =>
+      row.event.node === node &&
+      row.event.seq < seq &&
+      row.timeMs <= timeMs + (row.shape === 'state' ? Math.min(1, durationMs / 2) : -1),
+  )
+}
+
+/** The transition of the receiver whose event is this request. */
+function effectOf(message: Message, ofNodes: readonly Row[]): Row | undefined {
+  const { api, to, timeMs, durationMs, request } = message
+  if (deep(request, 'preVote')) return undefined
+  return ofNodes.find(
+    ({ event }) =>
+      event.kind === 'transition' &&
+      event.event.type === api &&
+      event.node === to &&
+      event.timeMs >= timeMs - 1 &&
+      event.timeMs <= timeMs + durationMs + 1,
+  )
+}
+
 /**
- * Times are whole milliseconds, and much happens within one. So a row comes after the rows that must
- * have come before it: those of its node, its request, and the transition that its request caused.
+ * A node's clock tells whole milliseconds, and much happens within one. So a row comes after the rows that
+ * must have come before it: those of its node, its request, and the transition that its request caused.
  */
 function inCausalOrder(rows: Row[]): Row[] {
   const before = new Map(rows.map((row) => [row, [] as Row[]]))
+  const order = (first: Row | undefined, second: Row | undefined) =>
+    first && second && before.get(second)?.push(first)
   const ofNodes = rows.filter(({ shape }) => shape !== 'request')
   ofNodes.sort((a, b) => a.event.node - b.event.node || a.event.seq - b.event.seq)
-  for (const [index, row] of ofNodes.entries()) {
-    const former = ofNodes[index - 1]
-    if (former?.event.node === row.event.node) before.get(row)?.push(former)
-  }
+  for (const [index, row] of ofNodes.entries())
+    if (ofNodes[index - 1]?.event.node === row.event.node) order(ofNodes[index - 1], row)
   const ends = new Map(ofNodes.map((row) => [row.event, row]))
   for (const request of rows) {
-    const { event, timeMs } = request
-    const end = ends.get(event)
-    if (request.shape !== 'request' || event.kind !== 'message' || end === undefined) continue
-    const sentBy = timeMs + Math.min(1, Math.floor(event.durationMs / 2))
-    const cause = ofNodes.findLast(
-      (row) =>
-        row.event.node === event.node &&
-        row.event.seq < event.seq &&
-        row.timeMs <= (row.shape === 'state' ? sentBy : timeMs - 1),
-    )
-    const effect = ofNodes.find(
-      (row) =>
-        row.event.kind === 'transition' &&
-        row.event.event.type === event.api &&
-        row.from === event.to &&
-        row.timeMs >= timeMs - 1 &&
-        row.timeMs <= end.timeMs + 1,
-    )
-    if (cause) before.get(request)?.push(cause)
-    if (effect) before.get(effect)?.push(request)
-    before.get(end)?.push(request, effect ?? request)
+    const { event, shape } = request
+    if (shape !== 'request' || event.kind !== 'message') continue
+    const effect = effectOf(event, ofNodes)
+    order(causeOf(event, ofNodes), request)
+    order(request, effect)
+    order(effect ?? request, ends.get(event))
   }
   const ordered: Row[] = []
   const place = (row: Row): void => {
