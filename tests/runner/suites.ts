@@ -83,7 +83,6 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/unit/runtime/cli/start.test.ts': { seconds: 15 },
   'tests/unit/runtime/client/client-file.test.ts': { run: 'all' },
   'tests/unit/runtime/client/group.test.ts': { needs: 'waits', seconds: 10 },
-  'tests/unit/runtime/console/follow.test.ts': { run: 'all' },
   'tests/unit/runtime/embedded/cluster/advertised.test.ts': { run: 'all' },
   'tests/unit/runtime/embedded/cluster/failures.test.ts': { needs: 'waits', seconds: 15 },
   'tests/unit/runtime/embedded/cluster/idle-memory.test.ts': { run: 'all', seconds: 10 },

@@ -99,8 +99,16 @@ export const followCalls: CallTable = {
       await leaderOf(context, where)
       // All nodes must listen before one of them may choose the record.
       await context.observer.askAll('follow', where)
-      if (record) return { offset: await send(context, where, record) }
-      return { offset: await awaitOffset(context, { ...where, next: { but: CONSOLE_CLIENT_ID } }) }
+      try {
+        const next = { but: CONSOLE_CLIENT_ID }
+        const picking = record
+          ? send(context, where, record)
+          : awaitOffset(context, { ...where, next })
+        return { offset: await picking }
+      } catch (why) {
+        await context.observer.askAll('unfollow', { id: where.id })
+        throw why
+      }
     },
   },
   followRecord: {

@@ -20,7 +20,12 @@ let cluster: Cluster
 let browser: Browser
 
 test.before(async () => {
-  const config = { 'group.initial.rebalance.delay.ms': 0, 'offsets.topic.num.partitions': 1 }
+  // A busy machine must not cause an election of its own.
+  const config = {
+    'controller.quorum.fetch.timeout.ms': 6_000,
+    'group.initial.rebalance.delay.ms': 0,
+    'offsets.topic.num.partitions': 1,
+  }
   ;[cluster, browser] = await Promise.all([startCluster({ console: true, config }), openBrowser()])
   await cluster.createTopic('orders', { partitions: 30, replicationFactor: 3 })
 })
@@ -71,7 +76,7 @@ test('a page that opens after a kill tells the election and its reasons, and sho
 
   await sentence(page, 'becomes the leader of the quorum').getByRole('button').press('Enter')
   await button(page, '± 10 s').press('Enter')
-  await within(page, 'Sequence diagram', new RegExp(`to node ${killed}: Pre-vote: no`))
+  await within(page, 'Sequence diagram', new RegExp(`to node ${killed}: Vote in epoch \\d+: no`))
     .first()
     .waitFor()
   await within(page, 'Sequence diagram', /Node \d: candidate/)

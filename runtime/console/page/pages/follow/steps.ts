@@ -106,7 +106,7 @@ function whyUncommitted(way: Way): string {
   if (isr.length < minIsr)
     return `It stands still while the ISR (${ids(isr)}) is smaller than min.insync.replicas (${minIsr}).`
   if (missing.length === 0)
-    return troubleOf(way.cluster, node) ?? 'It waits for the disk of the leader.'
+    return troubleOf(way.cluster, node) ?? 'It has not passed the record yet.'
   return `It waits until these replicas confirm the record or leave the ISR: ${ids(missing)}.`
 }
 
