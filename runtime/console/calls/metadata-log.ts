@@ -6,8 +6,8 @@ import { UserError } from '../../system/user-error.ts'
 import type { CallTable } from '../common/call.ts'
 import { pause } from '../common/pause.ts'
 
-const SEARCH_SLICES = 50
-const SUMMARY_SLICES = 500
+const SEARCH_SLICES = 100
+const SUMMARY_SLICES = 1_000
 
 export const metadataLogCalls: CallTable = {
   metadataLog: {

@@ -5,7 +5,7 @@ import type { Answering, Observed } from '../common/observed.ts'
 import { createSummary, type Summary } from '../model/metadata-changes.ts'
 import { hasText, hasType, LOG_RECORDS_MAX, type LogRecord } from '../model/metadata-log.ts'
 
-const SLICE_RECORDS = 400
+const SLICE_RECORDS = 200
 const READ_BYTES = 64 * 1024
 /** A summary begins at most this far before the end. An idle cluster appends that in 14 hours. */
 const SUMMARY_RECORDS = 100_000
