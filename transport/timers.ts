@@ -9,3 +9,6 @@ export type Timers = {
 
 /** The clock for durations and timers. A `Clock` fits. */
 export type LinkClock = Timers & { monotonic(): number }
+
+export const sleep = (timers: Pick<Timers, 'setTimeout'>, ms: number): Promise<void> =>
+  new Promise((resolve) => void timers.setTimeout(resolve, ms))

@@ -5,26 +5,21 @@
  * - Partitions are listed while the transaction is open or waits for its markers.
  * - Ids whose transaction is over are listed, too, until nobody has used them for a week.
  */
+
 import { type ErrorName, errorCodes, KafkaError } from '../../transport/protocol/errors.ts'
 import { DescribeTransactions } from '../../transport/schemas/65-describe-transactions.ts'
 import { ListTransactions } from '../../transport/schemas/66-list-transactions.ts'
 import { compileRegex, type Regex } from '../common/regex.ts'
-import type { DescribedTransaction } from '../coordinators/transaction/types.ts'
+import {
+  type DescribedTransaction,
+  transactionStateNames,
+} from '../coordinators/transaction/types.ts'
 import { andThen, answerEach } from '../requests/budget.ts'
 import { handler } from '../requests/handler.ts'
 import { demand, maySee, type Requester } from '../security/authorizer/rights.ts'
 import type { BrokerHost } from './hosts/broker.ts'
 
-const states = new Set([
-  'Empty',
-  'Ongoing',
-  'PrepareCommit',
-  'PrepareAbort',
-  'CompleteCommit',
-  'CompleteAbort',
-  'Dead',
-  'PrepareEpochFence',
-])
+const states = new Set(transactionStateNames)
 
 const unknown = (transactionalId: string, error: ErrorName) => ({
   errorCode: errorCodes[error],

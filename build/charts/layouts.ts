@@ -14,7 +14,7 @@ export type Graph = {
   boxes: Size[]
   /** `from` and `to` are indexes of boxes. */
   arrows: { from: number; to: number; label: Size | undefined }[]
-  /** Of several layouts, the one wins that can be shown largest in this frame. */
+  /** The layout that can be shown largest in this frame is chosen. */
   frame: Size
   /** The distance between neighbouring arrows. */
   gap: number

@@ -2,6 +2,7 @@
  * Composes the picture of a chart for the console, from the innermost states outwards. As in the
  * diagrams of the manual, arrows connect only the children of one state, so none crosses a border.
  */
+
 import type { AnyStateNode, AnyTransitionDefinition } from 'xstate'
 import {
   type Box,
@@ -10,6 +11,7 @@ import {
   type Picture,
   type Point,
 } from '../../runtime/console/model/drawing.ts'
+import { shortened } from '../../runtime/console/model/words.ts'
 import { ANY_STATE, type Arrow, arrowsIn, crowdedStarts, START } from './arrows.ts'
 import { childrenOf } from './charts.ts'
 import { groupBy } from './diagram.ts'
@@ -130,17 +132,15 @@ async function stateOf(state: AnyStateNode, notes: string[], style: Style): Prom
 /** The events of an arrow. A transition without an event shows its guard. */
 function labelOf(alike: Arrow[]): string[] {
   const names = alike.map(({ event, guard }) =>
-    event === 'always' && guard ? `[${shortened(guard)}]` : event,
+    event === 'always' && guard ? `[${shortGuard(guard)}]` : event,
   )
   const lines = [...new Set(names)].filter(Boolean)
   if (lines.length <= LABEL_LINES_MAX) return lines
   return [...lines.slice(0, LABEL_LINES_MAX - 1), `and ${lines.length - LABEL_LINES_MAX + 1} more`]
 }
 
-function shortened(guard: string): string {
-  const text = guard.replace(/\(\w+=/, '(')
-  return text.length > LABEL_LETTERS_MAX ? `${text.slice(0, LABEL_LETTERS_MAX - 1)}…` : text
-}
+const shortGuard = (guard: string): string =>
+  shortened(guard.replace(/\(\w+=/, '('), LABEL_LETTERS_MAX)
 
 const widthOf = (lines: string[], letterPx: number): number =>
   Math.ceil(Math.max(0, ...lines.map(({ length }) => length)) * letterPx)

@@ -2,12 +2,14 @@
  * A small Kafka client for tests and for the daily commands. It connects when it is first used, to
  * each broker once, and does not keep the process alive while it has nothing to do.
  */
+
 import type { Clock } from '../../actors/ports/clock.ts'
 import type { Random } from '../../actors/ports/random.ts'
 import type { Api, Request, Response } from '../../transport/protocol/api.ts'
 import { KafkaError, refuse } from '../../transport/protocol/errors.ts'
 import { Metadata } from '../../transport/schemas/03-metadata.ts'
 import type { Address } from '../../transport/tcp/socket.ts'
+import { sleep } from '../../transport/timers.ts'
 import { systemClock } from '../system/clock.ts'
 import { systemRandom } from '../system/random.ts'
 import { UserError } from '../system/user-error.ts'
@@ -181,6 +183,6 @@ async function repeated<T>(
     } catch (why) {
       if (!mayRepeat(why) || clock.monotonic() + waitMs > deadline) throw why
     }
-    await new Promise<void>((resolve) => clock.setTimeout(resolve, waitMs))
+    await sleep(clock, waitMs)
   }
 }

@@ -1,4 +1,5 @@
 /** Reads a topic as a member of a group, and commits what has been read. */
+import { sleep } from '../../transport/timers.ts'
 import type { Client } from './client.ts'
 import { commitOffsets, offsetsToContinue } from './committed.ts'
 import { joinGroup, leaveGroup, type Member, mustJoinAgain, startHeartbeats } from './member.ts'
@@ -20,8 +21,7 @@ export type GroupReading = Omit<StreamOptions, 'partition'> & {
 }
 
 const RESERVE_MS = 200
-const pause = ({ clock }: Client): Promise<void> =>
-  new Promise((resolve) => clock.setTimeout(resolve, RESERVE_MS))
+const pause = ({ clock }: Client): Promise<void> => sleep(clock, RESERVE_MS)
 
 /**
  * Each partition continues where the group has stopped, or at `from` if it has read nothing. Such

@@ -1,8 +1,10 @@
 /** Reads the partitions of a topic from their leaders, all at the same time. */
+
 import type { Response } from '../../transport/protocol/api.ts'
 import { isRetriable, KafkaError } from '../../transport/protocol/errors.ts'
 import type { RecordEntry } from '../../transport/records/entry.ts'
 import { Fetch } from '../../transport/schemas/01-fetch.ts'
+import { sleep } from '../../transport/timers.ts'
 import type { Client } from './client.ts'
 import { failureOf } from './failures.ts'
 import { grouped } from './grouped.ts'
@@ -105,7 +107,7 @@ export async function* read(client: Client, reading: Reading): AsyncGenerator<Ch
     if (failure?.code === 'OFFSET_OUT_OF_RANGE') await returnIntoRange(client, reading)
     else if (failure !== undefined) {
       if (!isRetriable(failure.code)) throw failure
-      await new Promise<void>((resolve) => clock.setTimeout(resolve, RETRY_MS))
+      await sleep(clock, RETRY_MS)
       leaders = await leadersOf(client, reading.topic)
     }
   }

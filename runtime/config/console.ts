@@ -7,17 +7,24 @@ export type HttpAddress = { isTls: boolean; host: string; port: number }
 
 export const LOOPBACK = '127.0.0.1'
 
+/** Reads `port` or `host:port`. @returns undefined if the text is neither */
+export function hostAndPortOf(text: string): { host: string; port: number } | undefined {
+  const [, host = LOOPBACK, port] = /^(?:(.*):)?(\d{1,5})$/.exec(text) ?? []
+  if (port === undefined || Number(port) > 65_535) return undefined
+  return { host: host.replace(/^\[(.*)\]$/, '$1'), port: Number(port) }
+}
+
 /** @param setting names the option or the configuration, for the error */
 export function httpAddressOf(setting: string, given: string | number): HttpAddress {
-  const pattern = /^(?:(?:(https?):\/\/)?(\[[\da-f:.]+\]|[\w.-]*):)?(\d{1,5})\/?$/i
-  const [, scheme = '', host = LOOPBACK, port] = pattern.exec(String(given).trim()) ?? []
-  if (port === undefined || Number(port) > 65_535) {
+  const pattern = /^(?:(https?):\/\/(?=.*:))?((?:(?:\[[\da-f:.]+\]|[\w.-]*):)?\d+)\/?$/i
+  const [, scheme = '', rest = ''] = pattern.exec(String(given).trim()) ?? []
+  const address = hostAndPortOf(rest)
+  if (address === undefined) {
     misconfigured(
       `${setting}: '${given}' is not an address; write a port, or http://host:port, such as http://127.0.0.1:9404`,
     )
   }
-  const isTls = scheme.toLowerCase() === 'https'
-  return { isTls, host: host.replace(/^\[(.*)\]$/, '$1'), port: Number(port) }
+  return { isTls: scheme.toLowerCase() === 'https', ...address }
 }
 
 export const consoleAddressesOf = (config: Config): HttpAddress[] =>

@@ -54,3 +54,15 @@ export type TransactionCoordinator = {
   /** Ends as after kill -9. */
   abandon(): void
 }
+
+/** Kafka's names of the states. The position is the `transactionStatus` in the log. */
+export const transactionStateNames: readonly string[] = [
+  'Empty',
+  'Ongoing',
+  'PrepareCommit',
+  'PrepareAbort',
+  'CompleteCommit',
+  'CompleteAbort',
+  'Dead',
+  'PrepareEpochFence',
+]

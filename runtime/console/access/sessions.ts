@@ -2,6 +2,7 @@
  * The users of the console. A page logs in once and gets a token. Programs such as Prometheus send
  * their login with each request, and it is remembered in the same way.
  */
+import { sleep } from '../../../transport/timers.ts'
 import type { Client } from '../../client/client.ts'
 import { HttpError } from '../../http/budget.ts'
 import { backgroundClock as clock } from '../../system/clock.ts'
@@ -54,13 +55,11 @@ function sessionOf(ports: LoginPorts, login: Login | undefined): Kept {
         check = { at: now, done: accepted.then((is) => (is ? undefined : end())) }
       }
       // A broker that runs answers at once. One that hangs must not make a scrape time out.
-      await Promise.race([check.done, pause(Math.max(0, check.at + 1_000 - now))])
+      await Promise.race([check.done, sleep(clock, Math.max(0, check.at + 1_000 - now))])
       return !isOver
     },
   }
 }
-
-const pause = (ms: number) => new Promise<void>((resolve) => clock.setTimeout(resolve, ms))
 
 export type Sessions = ReturnType<typeof createSessions>
 
@@ -109,7 +108,7 @@ export function createSessions(ports: LoginPorts) {
     try {
       const login = await loginOf(ports, header)
       if (login !== undefined) return login
-      await pause(FAILURE_DELAY_MS)
+      await sleep(clock, FAILURE_DELAY_MS)
       throw new HttpError(401, 'The name, the password or the token is wrong.')
     } finally {
       attempts.splice(attempts.indexOf(address), 1)

@@ -58,7 +58,9 @@ async function send(context: CallContext, where: FollowedPartition, record: Reco
     // With acks=0, the request may still be on its way.
     client.clock.setTimeout(client.close, 1_000)
   })
-  producing.catch(() => {})
+  producing.catch(() => {
+    // The loop below awaits it, and reports the failure.
+  })
   for (;;) {
     const isLast = isAnswered
     const offset = await awaitOffset(context, following, () => isAnswered && acks !== 0)

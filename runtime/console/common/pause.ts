@@ -1,8 +1,9 @@
+import { sleep } from '../../../transport/timers.ts'
 import { UserError } from '../../system/user-error.ts'
 import type { CallContext } from './call.ts'
 
 /** Lets other work run. @throws UserError if the page no longer waits for the answer */
 export async function pause({ client, signal }: CallContext, ms: number): Promise<void> {
-  await new Promise<void>((resolve) => client.clock.setTimeout(resolve, ms))
+  await sleep(client.clock, ms)
   if (signal.aborted) throw new UserError('the page has given the call up')
 }

@@ -1,4 +1,5 @@
 /** A call of the test kit as data, and the line of a test that makes it. */
+import { listed } from './words.ts'
 
 export type Peer = number | 'clients'
 type Peers = readonly Peer[]
@@ -90,10 +91,6 @@ export function codeOf(control: Control): string {
       return `await cluster.${control.call}()`
   }
 }
-
-/** @example '1, 2 and 3' */
-export const listed = (items: readonly (string | number)[]): string =>
-  items.length < 2 ? items.join('') : `${items.slice(0, -1).join(', ')} and ${items.at(-1)}`
 
 /** @example 'clients and nodes 1 and 2' */
 export function peersText(peers: Peers): string {

@@ -1,16 +1,8 @@
 /** The topics of a trace, as its records of the metadata log describe them. */
+import { type PartitionFields, SAME_LEADER } from '../../observe/model/metadata-changes.ts'
 import type { LogRecord } from '../../observe/model/metadata-log.ts'
 import type { TopicDetail, TopicPartition } from './topics.ts'
 
-type PartitionFields = {
-  partitionId: number
-  leader?: number
-  replicas?: number[] | null
-  isr?: number[] | null
-}
-
-/** In a PartitionChangeRecord, this leader and lists that are null stand for no change. */
-const SAME_LEADER = -2
 const INTERNAL_TOPICS = ['__consumer_offsets', '__transaction_state', '__share_group_state']
 const unmeasured = { begin: null, stable: null, end: null, bytes: null }
 

@@ -1,11 +1,7 @@
 /** Tells in a sentence what a control does. */
-import {
-  type Control,
-  listed,
-  literal,
-  type NodeCall,
-  peersText,
-} from '../../console/model/controls.ts'
+
+import { type Control, literal, type NodeCall, peersText } from '../../console/model/controls.ts'
+import { listed } from '../../console/model/words.ts'
 import { inWords } from '../kit/faults/in-words.ts'
 import type { FaultEffect } from '../kit/faults/types.ts'
 

@@ -2,9 +2,11 @@
  * The test kit over HTTP, for tests that are not written in JavaScript. It can stop nodes and delete
  * data, so it listens on the loopback address unless another one is given, and refuses web pages.
  */
+
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { KafkaError } from '../../../transport/protocol/errors.ts'
+import { hostAndPortOf } from '../../config/console.ts'
 import { parseBody, readBody } from '../../http/body.ts'
 import { HttpError, limits, type Share, sharedBudget } from '../../http/budget.ts'
 import { checkHost } from '../../http/hosts.ts'
@@ -127,11 +129,10 @@ export async function serveControl(
   at: string,
   allowedHosts: readonly string[] = [],
 ): Promise<ControlServer> {
-  const [, given, port] = /^(?:(.+):)?(\d{1,5})$/.exec(at) ?? []
-  if (port === undefined || Number(port) > 65_535) {
-    throw new UserError(`--control ${at}: give a port, or host:port`)
-  }
-  const host = (given ?? '127.0.0.1').replace(/^\[(.*)\]$/, '$1')
+  const address = hostAndPortOf(at)
+  // An empty host would open the port on all interfaces.
+  if (!address?.host) throw new UserError(`--control ${at}: give a port, or host:port`)
+  const { host, port } = address
   const context: Context = { cluster, allowedHosts, faults: new Map(), faultsMade: 0 }
   const shareOf = sharedBudget()
   const server = createServer((request, response) => {
@@ -140,7 +141,7 @@ export async function serveControl(
   server.maxConnections = limits.connections
   // A client that sends again just when the server closes an idle connection would get an error.
   server.keepAliveTimeout = 0
-  await listening(server, Number(port), host)
+  await listening(server, port, host)
   const bound = server.address() as AddressInfo
   const shown = bound.family === 'IPv6' ? `[${bound.address}]` : bound.address
   return {

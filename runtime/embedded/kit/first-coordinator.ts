@@ -11,6 +11,7 @@ import type { Clock } from '../../../actors/ports/clock.ts'
 import { maySee } from '../../../actors/security/authorizer/rights.ts'
 import { KafkaError } from '../../../transport/protocol/errors.ts'
 import { FindCoordinator } from '../../../transport/schemas/10-find-coordinator.ts'
+import { sleep } from '../../../transport/timers.ts'
 import { fieldsOf, groupsOf, transactionsOf } from '../../observe/common/subjects.ts'
 
 /** If no broker can be the coordinator, the client learns so after this time. */
@@ -52,7 +53,7 @@ export function awaitingCoordinators(clock: Clock, brokers: () => readonly Coord
         await asked.handle(request) // creates the topic
         const deadline = clock.monotonic() + TIMEOUT_MS
         while (!areFound() && clock.monotonic() < deadline) {
-          await new Promise<void>((resolve) => void clock.setTimeout(resolve, LOOK_EVERY_MS))
+          await sleep(clock, LOOK_EVERY_MS)
         }
         return asked.handle(request)
       },

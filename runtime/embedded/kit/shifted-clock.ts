@@ -3,8 +3,9 @@
  * else that concerns data and clients follows the jump. Nodes keep real time among themselves, since
  * otherwise each jump would end their heartbeats and start elections.
  */
+
 import type { Clock } from '../../../actors/ports/clock.ts'
-import type { Timer } from '../../../transport/timers.ts'
+import { sleep, type Timer } from '../../../transport/timers.ts'
 
 /** `timer` is the real one, which each jump replaces. Callers know only the first. */
 type Pending = { dueMs: number; run: () => void; timer: Timer }
@@ -63,7 +64,7 @@ export function shiftedClock(clock: Clock): ShiftedClock {
     }
   }
 
-  const turn = () => new Promise<void>((resolve) => void clock.setTimeout(resolve, 0))
+  const turn = () => sleep(clock, 0)
 
   return {
     steady: { ...clock, now },

@@ -4,6 +4,7 @@ import * as v from 'valibot'
 import { TRANSACTION_TOPIC } from '../../../actors/coordinators/transaction/types.ts'
 import type { MetadataImage, PartitionState, TopicView } from '../../../actors/metadata/image.ts'
 import { KafkaError } from '../../../transport/protocol/errors.ts'
+import { sleep } from '../../../transport/timers.ts'
 import type { Client } from '../../client/client.ts'
 import { describeGroup } from '../../client/group-members.ts'
 import { groupLag } from '../../client/lag.ts'
@@ -96,7 +97,7 @@ export function createUntil({ client, image, running, whyUnavailable, closed }: 
         const found = await look()
         if (found !== undefined) return found
         if (isOver) return new Promise(() => {})
-        await new Promise<void>((resolve) => backgroundClock.setTimeout(resolve, LOOK_EVERY_MS))
+        await sleep(backgroundClock, LOOK_EVERY_MS)
       }
     }
     return withTimeout(looking(), why, { ...waitOptions, closed }).finally(() => {

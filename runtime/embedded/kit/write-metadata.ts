@@ -1,7 +1,9 @@
 /** Lets the active controller of an embedded cluster write records, without a request. */
+
 import type { Cluster } from '../../../actors/controller/cluster.ts'
 import { KafkaError } from '../../../transport/protocol/errors.ts'
 import type { MetadataRecord } from '../../../transport/records/metadata.ts'
+import { sleep } from '../../../transport/timers.ts'
 import type { NodeParts } from '../../observe/common/parts.ts'
 import { backgroundClock } from '../../system/clock.ts'
 import { withTimeout } from './common/timeout.ts'
@@ -20,7 +22,7 @@ type Ports = {
   closed: Promise<void>
 }
 
-const pause = () => new Promise<void>((resolve) => void backgroundClock.setTimeout(resolve, 2))
+const pause = () => sleep(backgroundClock, 2)
 
 export function metadataWriter({ nodes, running, closed }: Ports): WriteMetadata {
   /** @returns the offset that brokers must reach; undefined if no controller is active */

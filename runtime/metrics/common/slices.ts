@@ -1,4 +1,5 @@
 /** Divides the work of scrapes into slices, since the brokers share the event loop. */
+import { sleep } from '../../../transport/timers.ts'
 import { systemClock } from '../../system/clock.ts'
 
 const SLICE_MS = 3
@@ -10,7 +11,7 @@ export type InSlices = <Item>(items: Iterable<Item>, take: (item: Item) => void)
 export function createTurns(): () => Promise<void> {
   let last = Promise.resolve()
   return () => {
-    last = last.then(() => new Promise((resolve) => void systemClock.setTimeout(resolve, 0)))
+    last = last.then(() => sleep(systemClock, 0))
     return last
   }
 }

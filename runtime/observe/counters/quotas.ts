@@ -14,7 +14,7 @@ export type Account = {
   user: string
   clientId: string
   bytes: Rate
-  /** Of the requests that were throttled. */
+  /** Counts only the requests that were throttled. */
   throttleMs: Average
   usedAt: number
 }

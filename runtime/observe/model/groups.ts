@@ -60,7 +60,7 @@ export type GroupFacts = {
 }
 
 export type CoordinatorAnswer = {
-  /** Of the metadata image behind `coordinator`. */
+  /** The offset of the metadata image behind `coordinator`. */
   offset: number
   /** The group's partition of `__consumer_offsets`; null until that topic exists. */
   coordinator: { partition: number; leader: number; replicas: number[] } | null

@@ -7,7 +7,7 @@ import type { LogRecord } from './metadata-log.ts'
 export type BrokerChange = 'registered' | 'unfenced' | 'stopping' | 'fenced' | 'unregistered'
 
 export type MetadataChange = {
-  /** Of its first record. */
+  /** The offset of its first record. */
   offset: number
   timeMs: number
   what:
@@ -38,7 +38,7 @@ export type Summary = {
 }
 
 type Found = Pick<MetadataChange, 'what' | 'broker' | 'brokers'> & { name?: string }
-type PartitionFields = {
+export type PartitionFields = {
   partitionId: number
   leader: number
   isr: number[] | null
@@ -49,7 +49,8 @@ type Known = { leader: number; isr: number[] }
 const CHANGES_MAX = 500
 const NAMES_MAX = 3
 const BURST_MS = 2_000
-const SAME_LEADER = -2
+/** In a PartitionChangeRecord, this leader and lists that are null stand for no change. */
+export const SAME_LEADER = -2
 
 function brokerChange({ type, fields }: LogRecord): BrokerChange | undefined {
   if (type === 'RegisterBrokerRecord') return 'registered'

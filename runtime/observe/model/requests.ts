@@ -45,7 +45,7 @@ export type PushingClient = {
   clientId: string | null
   software: string | null
   node: number
-  /** Of the latest push, in ms since the epoch. */
+  /** The time of the latest push, in ms since the epoch. */
   timeMs: number
   intervalMs: number
   /** The client has said that this push is its last one. */

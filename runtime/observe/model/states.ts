@@ -36,7 +36,7 @@ export type ReplicaMap = {
 export type Collector<Answer> = { add(entity: Entity, state: StateValue): void; answer(): Answer }
 
 export const ROWS_MAX = 200
-/** Of the names and letters in an answer. A group id alone may have 32,767. */
+/** Limits the letters of the names in an answer. A group id alone may have 32,767. */
 const LETTERS_MAX = 200_000
 export const NO_REPLICA = '.'
 const FIRST_LETTER = 'A'.charCodeAt(0)

@@ -67,7 +67,7 @@ export type Traffic = {
   bytesOut: number
   requests: number
   failedRequests: number
-  /** Of the Produce requests of the last few seconds; null if there were none. */
+  /** The durations of the Produce requests of the last few seconds; null if there were none. */
   produceMs: { p50: number; p99: number } | null
 }
 

@@ -2,6 +2,8 @@
  * Decodes the records of Kafka's internal topics to JSON. Their keys begin with the type of the
  * record, and their values with its version.
  */
+
+import { transactionStateNames } from '../../../../actors/coordinators/transaction/types.ts'
 import { decodeRecord, type RecordType } from '../../../../transport/protocol/record.ts'
 import { decodeControlRecord } from '../../../../transport/records/control.ts'
 import type { RecordEntry } from '../../../../transport/records/entry.ts'
@@ -28,19 +30,7 @@ const typesByTopic = new Map<string, RecordType[]>([
 
 /** Kafka's names of the states that records store as numbers. */
 const stateNames = new Map([
-  [
-    'transactionStatus',
-    [
-      'Empty',
-      'Ongoing',
-      'PrepareCommit',
-      'PrepareAbort',
-      'CompleteCommit',
-      'CompleteAbort',
-      'Dead',
-      'PrepareEpochFence',
-    ],
-  ],
+  ['transactionStatus', transactionStateNames],
   ['deliveryState', ['Available', 'Acquired', 'Acknowledged', 'Archiving', 'Archived']],
 ])
 

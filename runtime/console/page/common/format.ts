@@ -48,3 +48,12 @@ export const stateName = (value: StateValue | null | undefined): string =>
     : Object.entries(value ?? {})
         .map(([outer, inner]) => [outer, stateName(inner)].filter(Boolean).join('.'))
         .join(', ')
+
+/** @example 'leader' for the state 'leader.committed' */
+export const outerOf = (state: StateValue | null): string =>
+  typeof state === 'string' ? state : (Object.keys(state ?? {})[0] ?? '')
+
+export const NOTHING = '–'
+
+export const orNothing = (value: number | null | undefined, format = count): string =>
+  typeof value === 'number' ? format(value) : NOTHING

@@ -56,7 +56,10 @@ async function follow(left: AbortSignal): Promise<void> {
     )
     if (left.aborted) return
     outage.value = why
-    if (why === undefined && session.value?.seesStatus) await readStream(left).catch(() => {})
+    if (why === undefined && session.value?.seesStatus)
+      await readStream(left).catch(() => {
+        // The next round finds out why the stream has broken.
+      })
     // Pages that need no status still ask again when the time moves.
     else if (why === undefined) now.value = Date.now()
     await new Promise((resolve) => setTimeout(resolve, RETRY_MS))

@@ -38,3 +38,6 @@ export function setQuery(changes: Query): void {
   history.replaceState(null, '', href(path, { ...Object.fromEntries(query), ...changes }))
   route.value = current()
 }
+
+/** A parameter of the page's address, or '' if it is absent. */
+export const parameter = (name: string): string => route.value.query.get(name) ?? ''

@@ -17,7 +17,10 @@ export async function request(path: string, init: RequestInit = {}): Promise<Res
     throw new CallError('Samsa does not answer.')
   })
   if (response.ok) return response
-  if (response.status === 401 && path !== 'session') readSession().catch(() => {})
+  if (response.status === 401 && path !== 'session')
+    readSession().catch(() => {
+      // The caller gets the refusal below in any case.
+    })
   const fallback = { message: `The server has answered with status ${response.status}.` }
   const { message, code }: Refusal = await response.json().catch(() => fallback)
   throw new CallError(message, code)
@@ -45,7 +48,9 @@ export async function logIn(login: { name: string; password: string } | { token:
 
 /** Loads the page anew, so that nothing of this user stays in it. */
 export async function logOut(): Promise<void> {
-  await request('session', { method: 'DELETE' }).catch(() => {})
+  await request('session', { method: 'DELETE' }).catch(() => {
+    // The page forgets the session even if the server is away.
+  })
   localStorage.removeItem(KEY)
   location.reload()
 }

@@ -27,6 +27,8 @@ export class CallError extends Error {
 
 export const source = signal<Source | undefined>(undefined)
 
+export const isLive = (): boolean => source.value?.isLive === true
+
 /** The statuses of the last five minutes up to `now`, the oldest first. */
 export const statuses = signal<readonly ClusterStatus[]>([])
 

@@ -1,10 +1,11 @@
 /** The controls of a replay. They stay at the bottom of every page. */
+
 import { useMemo } from 'preact/hooks'
-import type { MarkEvent } from '../../../observe/model/events.ts'
 import { time } from '../common/format.ts'
 import { showLive } from '../common/live.ts'
 import { now } from '../common/source.ts'
 import { Button, type Tone } from '../components/parts.tsx'
+import { markTones } from '../components/tones.ts'
 import { momentOf, type Trace } from './common/trace.ts'
 import {
   isPlaying,
@@ -32,15 +33,8 @@ const KEY_MOVES_MS = new Map([
   ['PageUp', 5_000],
 ])
 
-export const markTones: Record<MarkEvent['what'], Tone> = {
-  start: 'good',
-  heal: 'good',
-  thaw: 'good',
-  stop: 'neutral',
-  kill: 'bad',
-  freeze: 'follower',
-  fault: 'pending',
-}
+/** A simulation has many faults, so only kills are red. */
+export const traceTones: typeof markTones = { ...markTones, freeze: 'follower', fault: 'pending' }
 
 const glyphs = {
   play: 'M5 3v10l8-5z',
@@ -76,7 +70,7 @@ function ticksOf(shown: Trace) {
   for (const { what, timeMs, text } of momentOf(shown, endMs).all('mark')) {
     const place = Math.round(((timeMs - startMs) / (endMs - startMs || 1)) * PLACES)
     const left = `${(place * 100) / PLACES}%`
-    ticks.set(`${what} ${place}`, { left, tone: markTones[what], text, isLong: what !== 'fault' })
+    ticks.set(`${what} ${place}`, { left, tone: traceTones[what], text, isLong: what !== 'fault' })
   }
   return [...ticks].map(([key, { left, tone, text, isLong }]) => (
     <i key={key} class={`tone-${tone} ${isLong ? 'long' : ''}`} style={{ left }} title={text} />

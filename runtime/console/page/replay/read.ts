@@ -28,7 +28,9 @@ async function* linesOf(bytes: ReadableStream<Uint8Array>, lengthMax: number) {
     }
     yield { lines: [rest], mayBeCut: true }
   } finally {
-    void reader.cancel().catch(() => {})
+    void reader.cancel().catch(() => {
+      // A broken stream has thrown its error already.
+    })
   }
 }
 

@@ -13,6 +13,7 @@ import type { Clock } from '../../../../actors/ports/clock.ts'
 import type { Logger } from '../../../../actors/ports/logger.ts'
 import type { Answer } from '../../../../actors/requests/handler.ts'
 import type { Api } from '../../../../transport/protocol/api.ts'
+import { sleep } from '../../../../transport/timers.ts'
 import { completed } from '../../../client/message.ts'
 import type { Faulted } from '../../../observe/common/parts.ts'
 import {
@@ -101,7 +102,7 @@ export function createFaults(ports: Ports) {
   }
 
   async function waitFor({ effect: { hold, delayMs = 0 }, released }: Active): Promise<void> {
-    if (delayMs > 0) await new Promise<void>((resolve) => clock.setTimeout(resolve, delayMs))
+    if (delayMs > 0) await sleep(clock, delayMs)
     if (hold) await released
   }
 

@@ -1,5 +1,7 @@
 /** The lesson on elections: the quorum replaces its leader, and cannot do so without a majority. */
-import { type Control, listed, peersText } from '../../../console/model/controls.ts'
+
+import { type Control, peersText } from '../../../console/model/controls.ts'
+import { listed } from '../../../console/model/words.ts'
 import { type Lesson, type Stage, seconds, step } from './stage.ts'
 
 const all = (call: 'kill' | 'start', ids: number[]) => ids.map((node): Control => ({ call, node }))

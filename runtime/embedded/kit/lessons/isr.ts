@@ -1,7 +1,9 @@
 /** The lesson on the ISR: a silent follower holds up writes until it is removed, and later joins again. */
+
 import { IncrementalAlterConfigs } from '../../../../transport/schemas/44-incremental-alter-configs.ts'
 import { check } from '../../../client/failures.ts'
-import { type Control, listed } from '../../../console/model/controls.ts'
+import type { Control } from '../../../console/model/controls.ts'
+import { listed } from '../../../console/model/words.ts'
 import { expectAnswer, type Lesson, type Stage, seconds, step } from './stage.ts'
 
 const MIN_ISR = 'min.insync.replicas'

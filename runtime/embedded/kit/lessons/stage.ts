@@ -1,7 +1,9 @@
 /** Everything that a lesson can do to the cluster, and see of it. */
+
 import { errorName } from '../../../../transport/protocol/errors.ts'
 import { encodeBatch } from '../../../../transport/records/records.ts'
 import { Produce } from '../../../../transport/schemas/00-produce.ts'
+import { sleep } from '../../../../transport/timers.ts'
 import { type Control, codeOf } from '../../../console/model/controls.ts'
 import type { LessonReplica, LessonStep } from '../../../console/model/faults.ts'
 import type { NodeParts } from '../../../observe/common/parts.ts'
@@ -63,7 +65,7 @@ async function waitFor<T>(
     if (clock.monotonic() > deadline) {
       throw new UserError(`the lesson waited ${seconds(PATIENCE_MS)} for ${what}, in vain`)
     }
-    await new Promise<void>((resolve) => clock.setTimeout(resolve, LOOK_EVERY_MS))
+    await sleep(clock, LOOK_EVERY_MS)
   }
 }
 

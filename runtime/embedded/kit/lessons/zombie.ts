@@ -1,6 +1,8 @@
 /** The lesson on leader epochs: a leader that is cut off goes on accepting records, and loses them. */
+
 import { records } from '../../../client/records.ts'
-import { type Control, listed } from '../../../console/model/controls.ts'
+import type { Control } from '../../../console/model/controls.ts'
+import { listed } from '../../../console/model/words.ts'
 import { expectAnswer, type Lesson, type Stage, seconds, step } from './stage.ts'
 
 /** The `timeout.ms` of the Produce request that the zombie cannot complete. */

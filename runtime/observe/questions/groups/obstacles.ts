@@ -22,7 +22,7 @@ type Kept<Kind = Obstacle['kind']> = Extract<Obstacle, { kind: Kind }> & {
   atMs: number
 }
 
-/** Of each kind, so that many throttles do not push a denial out. */
+/** Each kind has this limit, so that many throttles do not push a denial out. */
 const KEPT_MAX = 200
 const DENIAL_KEPT_MS = 15 * 60_000
 /** A throttled client reads for a moment between two pauses. */

@@ -3,13 +3,13 @@ import { grouped } from '../../../../client/grouped.ts'
 import { keyOf } from '../../../../observe/model/groups.ts'
 import type { Finding } from '../../../model/groups.ts'
 import { count } from '../../../page/common/format.ts'
-import { eachOf, type Facts, ledOf, listed, partitionNames, type Rule } from './facts.ts'
+import { eachOf, type Facts, ledOf, partitionNames, type Rule, someOf } from './facts.ts'
 
 const conditionOf = ({ conditions }: Facts, broker: number) =>
   conditions.get(broker) ?? 'unreachable'
 
 const conditionsOf = (facts: Facts, brokers: readonly number[]): string =>
-  listed(brokers.map((id) => `broker ${id} is ${conditionOf(facts, id)}`))
+  someOf(brokers.map((id) => `broker ${id} is ${conditionOf(facts, id)}`))
 
 const revive = (facts: Facts, broker: number): string =>
   `${conditionOf(facts, broker) === 'frozen' ? 'Thaw' : 'Start'} broker ${broker}. Otherwise an in-sync replica takes over once the controller has fenced it, if there is one.`

@@ -1,4 +1,5 @@
 /** The facts from which a diagnosis is made, and the words that its findings share. */
+
 import type {
   CoordinatorAnswer,
   FetchFacts,
@@ -14,6 +15,7 @@ import type {
 import { keyOf } from '../../../../observe/model/groups.ts'
 import type { Condition } from '../../../../observe/model/status.ts'
 import type { Finding } from '../../../model/groups.ts'
+import { listed } from '../../../model/words.ts'
 
 export type PartitionFacts = GroupPartition & {
   /** Null if no running broker leads it. */
@@ -71,14 +73,13 @@ export const isFetched = ({ fetch }: Led): boolean => (fetch?.includedAgoMs ?? S
 const NAMED_MAX = 4
 
 /** @example 'a, b and c', 'a, b, c, d and 7 more' */
-export function listed(names: readonly (string | number)[]): string {
+export function someOf(names: readonly (string | number)[]): string {
   const more = names.length - NAMED_MAX
-  const all = more > 1 ? [...names.slice(0, NAMED_MAX), `${more} more`] : names
-  return all.length < 2 ? all.join('') : `${all.slice(0, -1).join(', ')} and ${all.at(-1)}`
+  return listed(more > 1 ? [...names.slice(0, NAMED_MAX), `${more} more`] : names)
 }
 
 export const partitionNames = (partitions: readonly TopicPartition[]): string =>
-  listed(partitions.map(keyOf))
+  someOf(partitions.map(keyOf))
 
 /** One sentence for each of the first few. */
 export function eachOf<T>(all: readonly T[], sentence: (one: T) => string): string[] {

@@ -6,7 +6,7 @@ import {
 } from '../../../../observe/model/groups.ts'
 import type { Finding } from '../../../model/groups.ts'
 import { bytes, duration } from '../../../page/common/format.ts'
-import { commandOf, type Facts, listed, type Rule } from './facts.ts'
+import { commandOf, type Facts, type Rule, someOf } from './facts.ts'
 
 const metBy = ({ clientId, host }: { clientId: string; host: string }): string =>
   `client “${clientId}” on ${host}`
@@ -112,7 +112,7 @@ function limitOf(facts: Facts, { quota, limit }: ThrottleFacts) {
     ...(entityName === null ? ['--entity-default'] : ['--entity-name', entityName]),
   ])
   return {
-    evidence: [`The quota is ${value} on each broker, and is set for ${listed(owners)}.`],
+    evidence: [`The quota is ${value} on each broker, and is set for ${someOf(owners)}.`],
     advice,
     command: commandOf(facts, 'kafka-configs', ['--alter', '--delete-config', quota, ...entity]),
   }

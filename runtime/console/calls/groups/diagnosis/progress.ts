@@ -11,11 +11,11 @@ import {
   isFetched,
   type Led,
   ledOf,
-  listed,
   memberName,
   partitionNames,
   type Rule,
   STILL_MS,
+  someOf,
 } from './facts.ts'
 import { isSilent } from './membership.ts'
 import { isReadCommitted } from './transactions.ts'
@@ -58,7 +58,7 @@ const isFull = ({ at: { share, next, highWatermark } }: Led): boolean =>
 const isLocked = ({ at }: Led): boolean => (at.share?.locks.length ?? 0) > 0
 
 const locksOf = ({ at }: Led): string =>
-  listed(
+  someOf(
     (at.share?.locks ?? []).map(
       ({ memberId, records, leftMs }) =>
         `member ${memberId} has locked ${counted(records, 'record')} for another ${duration(Math.max(0, leftMs))}`,
@@ -197,7 +197,7 @@ export const stalledMembers: Rule = (facts) => {
           title: `${members.length === 1 ? 'A member' : `Each of ${members.length} members`} ${does} ${partitionNames(partitions)}.`,
           evidence: [
             ...eachOf(partitions, evidence),
-            `This concerns ${listed(members.map(memberName))}.`,
+            `This concerns ${someOf(members.map(memberName))}.`,
           ],
           advice,
           topic: partitions[0]?.topic,

@@ -4,7 +4,7 @@ import type { StateList } from '../../../../observe/model/states.ts'
 import type { OfNode } from '../../../model/charts.ts'
 import { count } from '../../common/format.ts'
 import { route, setQuery } from '../../common/route.ts'
-import { source } from '../../common/source.ts'
+import { isLive } from '../../common/source.ts'
 import { Badge, Button, Card } from '../../components/parts.tsx'
 import { Table } from '../../components/table.tsx'
 import { currentFilter, Filter, sumOf, totalsOf } from './filter.tsx'
@@ -69,7 +69,7 @@ export function Entities({ chart, lists, selected, onSelect }: Props) {
   )
   const empty = isFiltered
     ? 'No entity fits the filter.'
-    : `This chart has no entities now. ${(source.value?.isLive && advice[chart]) || ''}`
+    : `This chart has no entities now. ${(isLive() && advice[chart]) || ''}`
   return (
     <Card
       title="Entities"

@@ -2,8 +2,10 @@
  * The geometry of the heat map. Each partition is a column with one cell for each node. The columns
  * wrap into bands, like the words of a text, with a gap after each topic.
  */
+
 import { NO_REPLICA, placeOf, type ReplicaMap } from '../../../../observe/model/states.ts'
 import type { OfNode } from '../../../model/charts.ts'
+import { shortened } from '../../../model/words.ts'
 import { byName } from './states.ts'
 
 /** `states` has the key of the state at each node, or undefined. */
@@ -71,7 +73,7 @@ function gridWith(cell: number, columns: Column[], nodes: number, width: number)
   let [x, y, labelEnd] = [left, top, 0]
   for (const [index, column] of columns.entries()) {
     const isFirst = column.topic !== columns[index - 1]?.topic
-    const text = hasLabels ? shortened(column.topic) : ''
+    const text = hasLabels ? shortened(column.topic, LABEL_LETTERS_MAX) : ''
     const labelPx = text.length * LETTER_PX
     if (isFirst && index > 0) x = Math.max(x, labelEnd) + (hasLabels ? cell : 2)
     if (index > 0 && x + Math.max(cell, isFirst ? labelPx : 0) > width)
@@ -87,9 +89,6 @@ function gridWith(cell: number, columns: Column[], nodes: number, width: number)
   }
   return grid
 }
-
-const shortened = (topic: string): string =>
-  topic.length > LABEL_LETTERS_MAX ? `${topic.slice(0, LABEL_LETTERS_MAX - 1)}…` : topic
 
 export const columnAt = (
   { columns, cell }: Grid,

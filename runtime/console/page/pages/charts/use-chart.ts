@@ -2,7 +2,7 @@
 import { useRef, useState } from 'preact/hooks'
 import type { Entity } from '../../../../observe/model/events.ts'
 import { route } from '../../common/route.ts'
-import { now, source } from '../../common/source.ts'
+import { isLive, now } from '../../common/source.ts'
 import { useCall, useEvents } from '../../common/use-call.ts'
 import { currentSkip } from './entities.tsx'
 import { currentFilter, sumOf, totalsOf } from './filter.tsx'
@@ -76,7 +76,7 @@ export function useChart(chart: string) {
   const everything = useEvents(showsAll ? wanted : null, pace)
 
   // The slider of a replay releases a held transition.
-  const subject = JSON.stringify([entity, showsAll, source.value?.isLive || now.value])
+  const subject = JSON.stringify([entity, showsAll, isLive() || now.value])
   const [holding, setHolding] = useState<{ subject: string; held: Held | undefined }>()
   const held = holding?.subject === subject ? holding.held : undefined
   const shown = held?.events[held.index]

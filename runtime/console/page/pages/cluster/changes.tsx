@@ -1,25 +1,18 @@
 /** The last few elections, fences and faults. */
-import {
-  EVENTS_MAX,
-  type EventOf,
-  newest,
-  type StateValue,
-} from '../../../../observe/model/events.ts'
-import { stateName, time } from '../../common/format.ts'
+
+import { EVENTS_MAX, type EventOf, newest } from '../../../../observe/model/events.ts'
+import { outerOf, time } from '../../common/format.ts'
 import { href } from '../../common/route.ts'
 import { useEvents } from '../../common/use-call.ts'
 import { Card, Empty, type Tone } from '../../components/parts.tsx'
+import { markTones } from '../../components/tones.ts'
 
 const SHOWN = 6
 
-const outer = (value: StateValue | null) => stateName(value).split('.')[0]
-
 function noteOf(event: EventOf<'mark' | 'transition'>): [string, Tone] | undefined {
-  if (event.kind === 'mark') {
-    return [event.text, ['start', 'thaw', 'heal'].includes(event.what) ? 'good' : 'bad']
-  }
+  if (event.kind === 'mark') return [event.text, markTones[event.what]]
   const { chart, node, entity, context } = event
-  const [from, to] = [outer(event.from), outer(event.to)]
+  const [from, to] = [outerOf(event.from), outerOf(event.to)]
   if (from === to) return undefined
   if (chart === 'quorum') {
     if (to === 'leader')

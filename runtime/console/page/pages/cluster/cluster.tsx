@@ -1,6 +1,6 @@
 import { type ClusterStatus, newestMetadata } from '../../../../observe/model/status.ts'
 import { bytes, compact, count, duration } from '../../common/format.ts'
-import { source, status, statuses } from '../../common/source.ts'
+import { isLive, status, statuses } from '../../common/source.ts'
 import { Copyable } from '../../components/copy.tsx'
 import { Card, Empty, Page, Stats } from '../../components/parts.tsx'
 import { Plot } from '../../components/plot.tsx'
@@ -19,7 +19,7 @@ function Bootstrap({ cluster }: { cluster: ClusterStatus }) {
     .flatMap((node) => (node.isBroker && node.status?.listeners[0]) || [])
     .slice(0, BOOTSTRAP_SERVERS_MAX)
     .map(({ host, port }) => `${host.includes(':') ? `[${host}]` : host}:${port}`)
-  if (servers.length === 0 || !source.value?.isLive) return null
+  if (servers.length === 0 || !isLive()) return null
   return (
     <div class="cluster-bootstrap">
       <small class="muted">bootstrap.servers</small>

@@ -2,14 +2,14 @@
 import type { ClusterStatus } from '../../../../observe/model/status.ts'
 import { type Control, codeOf, type NodeCall } from '../../../model/controls.ts'
 import { duration } from '../../common/format.ts'
-import { call, source } from '../../common/source.ts'
+import { call, isLive } from '../../common/source.ts'
 import { useAction, useCall } from '../../common/use-call.ts'
 import { Badge, Button, Problem } from '../../components/parts.tsx'
 import { type NodeView, nodeViews } from './views.ts'
 import './cluster.css'
 
 /** Its answer tells whether there is a test kit. It fails for a user who may not use it. */
-export const useKit = () => useCall('kit', source.value?.isLive ? {} : null)
+export const useKit = () => useCall('kit', isLive() ? {} : null)
 
 export const useControl = () => useAction((control: Control) => call('control', control))
 

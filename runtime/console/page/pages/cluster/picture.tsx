@@ -1,6 +1,7 @@
 /** The picture of nodes, roles and links. */
+
 import type { ClusterStatus } from '../../../../observe/model/status.ts'
-import { listed } from '../../../model/controls.ts'
+import { listed } from '../../../model/words.ts'
 import { useWidth } from '../../common/use-width.ts'
 import { type Curve, curveOf, gaugeRadius, type Layout, layoutOf, type Place } from './layout.ts'
 import { type Link, leadersOf, linksOf, type NodeView, nodeViews } from './views.ts'

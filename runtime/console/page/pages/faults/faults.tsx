@@ -3,7 +3,7 @@ import type { ClusterStatus } from '../../../../observe/model/status.ts'
 import type { CallAnswer } from '../../../model/calls.ts'
 import { type Control, codeOf } from '../../../model/controls.ts'
 import { href, route } from '../../common/route.ts'
-import { call, source, status } from '../../common/source.ts'
+import { call, isLive, status } from '../../common/source.ts'
 import { useAction } from '../../common/use-call.ts'
 import { Copyable } from '../../components/copy.tsx'
 import {
@@ -145,7 +145,7 @@ export function FaultsPage() {
       about="Break the cluster, watch it recover, and copy the line that does the same in a test."
       actions={kit.answer?.isEmbedded && <Reset />}
     >
-      {source.value?.isLive ? <Loaded asked={kit}>{content}</Loaded> : <InReplay />}
+      {isLive() ? <Loaded asked={kit}>{content}</Loaded> : <InReplay />}
     </Page>
   )
 }

@@ -1,5 +1,5 @@
 /** The page Follow a record. */
-import { source } from '../../common/source.ts'
+import { isLive } from '../../common/source.ts'
 import { Page } from '../../components/parts.tsx'
 import { LiveFollowing } from './live.tsx'
 import { TracedFollowing } from './traced.tsx'
@@ -10,6 +10,6 @@ export const FollowPage = () => (
     title="Follow a record"
     about="The way of one record from its producer through all replicas to its consumers, with measured times."
   >
-    {source.value?.isLive ? <LiveFollowing /> : <TracedFollowing />}
+    {isLive() ? <LiveFollowing /> : <TracedFollowing />}
   </Page>
 )

@@ -36,7 +36,9 @@ export function useFollowing(wish: Wish) {
     )
     return () => {
       left.abort()
-      call('unfollowRecord', { id }).catch(() => {})
+      call('unfollowRecord', { id }).catch(() => {
+        // The nodes stop following by themselves after a while.
+      })
     }
   }, [])
   const { picked } = state

@@ -1,15 +1,17 @@
 /** One group. Its diagnosis is a call of its own, which also answers while the coordinator does not. */
+
 import { useRef, useState } from 'preact/hooks'
 import { type Diagnosis, type GroupDetail, totalLag } from '../../../model/groups.ts'
-import { count } from '../../common/format.ts'
+import { count, NOTHING, orNothing } from '../../common/format.ts'
 import { chartOfKind } from '../../common/group-history.ts'
 import { href } from '../../common/route.ts'
 import { source } from '../../common/source.ts'
 import { useCall } from '../../common/use-call.ts'
 import { Button, Empty, Loaded, Page, Stats } from '../../components/parts.tsx'
+import { groupTone } from '../../components/tones.ts'
 import { Assignment } from './assignment.tsx'
 import { Findings } from './findings.tsx'
-import { aboutKind, NOTHING, orNothing, toneOf } from './labels.tsx'
+import { aboutKind } from './labels.tsx'
 import { Members } from './members.tsx'
 import { Partitions, trendOf } from './partitions.tsx'
 import { Rebalances } from './rebalances.tsx'
@@ -44,7 +46,7 @@ function Detail({
   const trend = useTrend(detail)
   const lag = totalLag(partitions)
   const stats = [
-    { label: 'State', value: <span class="groups-state">{state}</span>, tone: toneOf(state) },
+    { label: 'State', value: <span class="groups-state">{state}</span>, tone: groupTone(state) },
     { label: 'Members', value: orNothing(memberCount) },
     ...(isLive
       ? [{ label: 'Lag', value: orNothing(lag), note: trendOf(lag, trend.rateOf()).text }]

@@ -1,11 +1,10 @@
 /** Names, states and lags as both views of the page show them. */
-import type { GroupKind } from '../../../../observe/model/groups.ts'
-import { REFUSED } from '../../../model/groups.ts'
-import { count } from '../../common/format.ts'
-import { href } from '../../common/route.ts'
-import { Badge, type Tone } from '../../components/parts.tsx'
 
-export const NOTHING = '–'
+import type { GroupKind } from '../../../../observe/model/groups.ts'
+import { orNothing } from '../../common/format.ts'
+import { href } from '../../common/route.ts'
+import { Badge } from '../../components/parts.tsx'
+import { groupTone } from '../../components/tones.ts'
 
 export const aboutKind: Record<GroupKind, string> = {
   classic: 'A classic group: one of its members computes the assignment.',
@@ -14,16 +13,9 @@ export const aboutKind: Record<GroupKind, string> = {
   streams: 'A streams group: the coordinator assigns the tasks of a topology.',
 }
 
-export function toneOf(state: string): Tone {
-  if (state === 'Stable') return 'good'
-  if (state === REFUSED || state === 'NotReady') return 'bad'
-  return state === 'Empty' || state === 'Dead' ? 'neutral' : 'pending'
-}
-
-export const State = ({ state }: { state: string }) => <Badge tone={toneOf(state)}>{state}</Badge>
-
-export const orNothing = (value: number | null | undefined): string =>
-  typeof value === 'number' ? count(value) : NOTHING
+export const State = ({ state }: { state: string }) => (
+  <Badge tone={groupTone(state)}>{state}</Badge>
+)
 
 export const TopicLink = ({ topic }: { topic: string }) => (
   <a href={href(['topics', topic])}>{topic}</a>

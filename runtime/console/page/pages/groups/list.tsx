@@ -7,13 +7,13 @@ import {
   type GroupList as Listed,
   type ListedGroup,
 } from '../../../model/groups.ts'
-import { count, counted } from '../../common/format.ts'
+import { count, counted, NOTHING, orNothing } from '../../common/format.ts'
 import { href, route, setQuery } from '../../common/route.ts'
-import { source } from '../../common/source.ts'
+import { isLive } from '../../common/source.ts'
 import { useCall } from '../../common/use-call.ts'
 import { Button, Card, Empty, Field, Notice, Page, Problem } from '../../components/parts.tsx'
 import { type Column, Table } from '../../components/table.tsx'
-import { LagBar, longestOf, NOTHING, orNothing, State } from './labels.tsx'
+import { LagBar, longestOf, State } from './labels.tsx'
 
 const REFRESH_MS = 3_000
 
@@ -135,7 +135,7 @@ function Rows({ groups, filter }: { groups: ListedGroup[]; filter: GroupFilter }
       <Problem error={asked.error} />
       <Table
         label="Groups"
-        columns={source.value?.isLive ? columns : columns.filter(isInTrace)}
+        columns={isLive() ? columns : columns.filter(isInTrace)}
         rows={groups}
         keyOf={({ group }) => group}
         visibleRows={GROUPS_PER_PAGE}

@@ -1,9 +1,10 @@
 /** The members of a group. */
+
 import type { GroupDetail, GroupMember } from '../../../model/groups.ts'
+import { NOTHING, orNothing } from '../../common/format.ts'
 import { href } from '../../common/route.ts'
 import { Card } from '../../components/parts.tsx'
 import { type Column, Table } from '../../components/table.tsx'
-import { NOTHING, orNothing } from './labels.tsx'
 
 const memberColumn: Column<GroupMember> = {
   title: 'Member id',

@@ -1,10 +1,10 @@
 /** The committed offset, the end and the lag of each partition. */
 import { keyOf } from '../../../../observe/model/groups.ts'
 import type { GroupDetail, GroupMember, PartitionProgress } from '../../../model/groups.ts'
-import { compact, counted, duration } from '../../common/format.ts'
+import { compact, counted, duration, NOTHING, orNothing } from '../../common/format.ts'
 import { Card } from '../../components/parts.tsx'
 import { type Column, Table } from '../../components/table.tsx'
-import { LagBar, longestOf, NOTHING, orNothing, shortId, TopicLink } from './labels.tsx'
+import { LagBar, longestOf, shortId, TopicLink } from './labels.tsx'
 import type { Trend } from './trend.ts'
 
 const RATE_MIN = 0.05

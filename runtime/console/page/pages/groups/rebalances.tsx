@@ -1,13 +1,13 @@
 /** The last rebalances of a group. */
 import type { GroupName } from '../../../model/groups.ts'
-import { duration, time } from '../../common/format.ts'
+import { duration, orNothing, time } from '../../common/format.ts'
 import { chartOfKind, type Rebalance, rebalancesIn } from '../../common/group-history.ts'
 import { href } from '../../common/route.ts'
 import { now } from '../../common/source.ts'
 import { useEvents } from '../../common/use-call.ts'
 import { Card } from '../../components/parts.tsx'
 import { type Column, Table } from '../../components/table.tsx'
-import { orNothing, State } from './labels.tsx'
+import { State } from './labels.tsx'
 
 export function Rebalances({ group, type }: GroupName) {
   const { answer } = useEvents(

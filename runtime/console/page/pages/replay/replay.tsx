@@ -7,7 +7,7 @@ import { now } from '../../common/source.ts'
 import { Icon } from '../../components/icon.tsx'
 import { Badge, Button, Card, Notice, Page, Problem, Stats } from '../../components/parts.tsx'
 import { type Column, Table } from '../../components/table.tsx'
-import { markTones } from '../../replay/bar.tsx'
+import { traceTones } from '../../replay/bar.tsx'
 import { countUntil, momentOf, type Trace } from '../../replay/common/trace.ts'
 import { openFile, opening } from '../../replay/open.ts'
 import { type Step, steps, stepsPassed, stopAt, trace } from '../../replay/player.ts'
@@ -83,7 +83,7 @@ const columnsOf = (shown: Trace, title: string): Column<Step>[] => [
     title,
     cell: (step) => (
       <span class="replay-words" title={wordsOf(step)}>
-        {step.kind === 'mark' && <Badge tone={markTones[step.what]}>{step.what}</Badge>}
+        {step.kind === 'mark' && <Badge tone={traceTones[step.what]}>{step.what}</Badge>}
         {wordsOf(step)}
       </span>
     ),

@@ -1,6 +1,6 @@
 /** The filters of the list. They are kept in the page's address. */
 import type { EventQuery } from '../../../../observe/model/events.ts'
-import { route, setQuery } from '../../common/route.ts'
+import { parameter, setQuery } from '../../common/route.ts'
 import { status } from '../../common/source.ts'
 import { Button, Field } from '../../components/parts.tsx'
 import type { Request } from './common.tsx'
@@ -9,7 +9,7 @@ import { useSums } from './summary.tsx'
 const names = ['clientId', 'api', 'topic', 'group', 'node', 'errors'] as const
 type Name = (typeof names)[number] | 'routine'
 
-const given = (name: Name): string => route.value.query.get(name) ?? ''
+const given: (name: Name) => string = parameter
 
 export const isFiltered = (): boolean => names.some(given)
 

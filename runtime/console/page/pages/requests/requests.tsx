@@ -1,6 +1,6 @@
 /** The page Requests: what the user's own clients asked, and what they report about themselves. */
 import { href, route } from '../../common/route.ts'
-import { source } from '../../common/source.ts'
+import { isLive } from '../../common/source.ts'
 import { Page, Tabs } from '../../components/parts.tsx'
 import { RequestList } from './list.tsx'
 import { ClientMetrics } from './metrics.tsx'
@@ -12,7 +12,7 @@ const summary = { title: 'Summary', path: ['summary'], View: Summary }
 const metrics = { title: 'Client metrics', path: ['metrics'], View: ClientMetrics }
 
 export function RequestsPage() {
-  const views = source.value?.isLive ? [list, summary, metrics] : [list, summary]
+  const views = isLive() ? [list, summary, metrics] : [list, summary]
   const current = views.find(({ path }) => path[0] === route.value.path[1]) ?? list
   const tabs = views.map((view) => ({
     title: view.title,

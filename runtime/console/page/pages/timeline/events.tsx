@@ -3,7 +3,7 @@ import { useEffect, useRef } from 'preact/hooks'
 import { WHOLE_CLUSTER } from '../../../../observe/model/events.ts'
 import { count, counted, duration, time } from '../../common/format.ts'
 import { route, setQuery } from '../../common/route.ts'
-import { source, status, statuses } from '../../common/source.ts'
+import { isLive, status, statuses } from '../../common/source.ts'
 import { Button, Card, Empty, Problem } from '../../components/parts.tsx'
 import { Glyph } from './glyph.tsx'
 import { type Lane, Lanes } from './lanes.tsx'
@@ -31,7 +31,7 @@ const ViewButtons = ({ view }: { view: View }) => (
       +
     </Button>
     <Button isSmall aria-pressed={view.isFollowing} onClick={view.reset}>
-      {source.value?.isLive ? 'Follow live' : 'Follow the replay'}
+      {isLive() ? 'Follow live' : 'Follow the replay'}
     </Button>
   </>
 )

@@ -1,7 +1,9 @@
 /** One lane for each node on one time axis: its roles as bands, and its incidents as markers. */
-import { useEffect, useRef, useState } from 'preact/hooks'
+
+import { useRef } from 'preact/hooks'
 import { count, time } from '../../common/format.ts'
 import { now } from '../../common/source.ts'
+import { useWidth } from '../../common/use-width.ts'
 import { Glyph } from './glyph.tsx'
 import type { Band } from './story/bands.ts'
 import { type Incident, isWonElection, kinds, sentenceOf } from './story/incident.ts'
@@ -137,13 +139,8 @@ function useGestures(view: View, onSelect: Props['onSelect']) {
 }
 
 export function Lanes({ lanes, view, atMs, onSelect }: Props) {
-  const tracks = useRef<HTMLElement>(null)
-  const [widthPx, setWidthPx] = useState(800)
-  useEffect(() => {
-    const observer = new ResizeObserver(([seen]) => setWidthPx(seen?.contentRect.width || 800))
-    if (tracks.current) observer.observe(tracks.current)
-    return () => observer.disconnect()
-  }, [])
+  const [tracks, measuredPx] = useWidth<HTMLElement>()
+  const widthPx = measuredPx || 800
   const msPerPx = (view.toMs - view.fromMs) / widthPx
   return (
     <div class="timeline-lanes">

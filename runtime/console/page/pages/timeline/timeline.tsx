@@ -1,6 +1,6 @@
 /** The page Timeline: what happened in the cluster and why, and the metadata log. */
 import { href, route } from '../../common/route.ts'
-import { source, status } from '../../common/source.ts'
+import { isLive, status } from '../../common/source.ts'
 import { Page, Tabs } from '../../components/parts.tsx'
 import { Events } from './events.tsx'
 import { MetadataLog } from './log.tsx'
@@ -13,7 +13,7 @@ export function TimelinePage() {
     { title: 'Metadata log', href: href(['timeline', 'log']), isCurrent: isLog },
   ]
   // The events that the page has kept belong to one cluster.
-  const key = `${source.value?.isLive} ${status.value?.clusterId}`
+  const key = `${isLive()} ${status.value?.clusterId}`
   return (
     <Page
       title="Timeline"

@@ -3,7 +3,7 @@ import type { Remainder, Search } from '../../../model/records.ts'
 import { bytes, counted } from '../../common/format.ts'
 import { call } from '../../common/source.ts'
 import { Dialog, Field } from '../../components/parts.tsx'
-import { download } from './bits.tsx'
+import { download } from './common.tsx'
 import { type Job, JobForm } from './job.tsx'
 
 const RECORDS_AT_ONCE = 1_000

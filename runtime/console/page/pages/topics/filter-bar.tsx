@@ -6,10 +6,10 @@ import {
   type Operator,
   operatorsOf,
 } from '../../../model/records.ts'
-import { setQuery } from '../../common/route.ts'
+import { parameter, setQuery } from '../../common/route.ts'
 import { Button, Notice } from '../../components/parts.tsx'
 import { filtersInAddress, setFilters } from './address.ts'
-import { Choice, parameter, Switch } from './bits.tsx'
+import { Choice, Switch } from './common.tsx'
 import { dateTime } from './content.ts'
 
 const fields: [FilterField, string][] = [

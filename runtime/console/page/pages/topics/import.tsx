@@ -5,7 +5,7 @@ import type { RecordText } from '../../../model/records.ts'
 import { bytes, count, counted } from '../../common/format.ts'
 import { call } from '../../common/source.ts'
 import { Dialog, Field } from '../../components/parts.tsx'
-import { Check } from './bits.tsx'
+import { Check } from './common.tsx'
 import { type Job, JobForm } from './job.tsx'
 
 const FILE_BYTES_MAX = 200_000_000

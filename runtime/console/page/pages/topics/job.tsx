@@ -3,7 +3,7 @@ import type { ComponentChildren } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { useAction } from '../../common/use-call.ts'
 import { Button, Notice } from '../../components/parts.tsx'
-import { type Fields, Form } from './bits.tsx'
+import { type Fields, Form } from './common.tsx'
 
 type Step = { text: string; done: number; total: number }
 

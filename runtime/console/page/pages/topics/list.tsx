@@ -1,20 +1,13 @@
 /** All topics. Names come first; sizes and lag follow by calls of their own, which may fail. */
+
 import { useState } from 'preact/hooks'
 import type { Reader, TopicFigures, TopicSummary } from '../../../model/topics.ts'
-import { bytes, count, counted } from '../../common/format.ts'
-import { href, setQuery } from '../../common/route.ts'
+import { bytes, count, counted, orNothing } from '../../common/format.ts'
+import { href, parameter, setQuery } from '../../common/route.ts'
+import { isLive } from '../../common/source.ts'
 import { Badge, Button, Card, Loaded, Page, Stats } from '../../components/parts.tsx'
 import { type Column, Table } from '../../components/table.tsx'
-import {
-  Choice,
-  figure,
-  Health,
-  isLive,
-  NameFilter,
-  parameter,
-  passesNameFilter,
-  Switch,
-} from './bits.tsx'
+import { Choice, Health, NameFilter, passesNameFilter, Switch } from './common.tsx'
 import { CreateTopic } from './dialogs.tsx'
 import { usePacedCall } from './use-paced-call.ts'
 
@@ -47,9 +40,9 @@ const placement: Column<Row>[] = [
 ]
 
 const contents: Column<Row>[] = [
-  { title: 'Records', isNumber: true, cell: (row) => figure(row.figures?.records) },
-  { title: 'Size', isNumber: true, cell: (row) => figure(row.figures?.bytes, bytes) },
-  { title: 'Lag', isNumber: true, cell: (row) => figure(row.slowest?.lag) },
+  { title: 'Records', isNumber: true, cell: (row) => orNothing(row.figures?.records) },
+  { title: 'Size', isNumber: true, cell: (row) => orNothing(row.figures?.bytes, bytes) },
+  { title: 'Lag', isNumber: true, cell: (row) => orNothing(row.slowest?.lag) },
   {
     title: 'Slowest group',
     cell: ({ slowest }) => slowest && <a href={href(['groups', slowest.group])}>{slowest.group}</a>,
@@ -68,11 +61,11 @@ function Totals({ rows }: { rows: Row[] }) {
   const size = sum(rows, (row) => row.figures?.bytes)
   const stats = [
     { label: 'Topics', value: count(rows.length) },
-    { label: 'Partitions', value: figure(sum(rows, (row) => row.partitions)) },
-    { label: 'Under-replicated', value: figure(lacking), tone: lacking ? 'pending' : undefined },
-    { label: 'Offline', value: figure(offline), tone: offline ? 'bad' : undefined },
-    { label: 'Records', value: figure(records) },
-    { label: 'Size', value: figure(size, bytes) },
+    { label: 'Partitions', value: orNothing(sum(rows, (row) => row.partitions)) },
+    { label: 'Under-replicated', value: orNothing(lacking), tone: lacking ? 'pending' : undefined },
+    { label: 'Offline', value: orNothing(offline), tone: offline ? 'bad' : undefined },
+    { label: 'Records', value: orNothing(records) },
+    { label: 'Size', value: orNothing(size, bytes) },
   ] as const
   return <Stats stats={stats.slice(0, isLive() ? undefined : 4)} />
 }

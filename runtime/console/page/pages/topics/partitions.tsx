@@ -1,12 +1,13 @@
 /** The partitions of a topic, with their replicas and offsets. */
+
 import { useState } from 'preact/hooks'
 import { recordsIn, type TopicDetail, type TopicPartition } from '../../../model/topics.ts'
-import { bytes, count } from '../../common/format.ts'
+import { bytes, count, orNothing } from '../../common/format.ts'
 import { href } from '../../common/route.ts'
+import { isLive } from '../../common/source.ts'
 import { Badge, Button, Card } from '../../components/parts.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { recordsHref } from './address.ts'
-import { figure, isLive } from './bits.tsx'
 import { AddPartitions } from './dialogs.tsx'
 
 function Replicas({ topic, row }: { topic: string; row: TopicPartition }) {
@@ -33,7 +34,7 @@ function Replicas({ topic, row }: { topic: string; row: TopicPartition }) {
 }
 
 const offsets: Column<TopicPartition>[] = [
-  { title: 'First offset', isNumber: true, cell: ({ begin }) => figure(begin) },
+  { title: 'First offset', isNumber: true, cell: ({ begin }) => orNothing(begin) },
   {
     title: 'End offset',
     isNumber: true,
@@ -42,12 +43,12 @@ const offsets: Column<TopicPartition>[] = [
         {stable !== null && end !== null && stable < end && (
           <Badge tone="pending">open transaction from {count(stable)}</Badge>
         )}{' '}
-        {figure(end)}
+        {orNothing(end)}
       </>
     ),
   },
-  { title: 'Records', isNumber: true, cell: (row) => figure(recordsIn(row)) },
-  { title: 'Size', isNumber: true, cell: (row) => figure(row.bytes, bytes) },
+  { title: 'Records', isNumber: true, cell: (row) => orNothing(recordsIn(row)) },
+  { title: 'Size', isNumber: true, cell: (row) => orNothing(row.bytes, bytes) },
 ]
 
 const columnsOf = (topic: string): Column<TopicPartition>[] => [

@@ -1,12 +1,11 @@
 /** The groups that read a topic. */
+
 import { count } from '../../common/format.ts'
 import { href } from '../../common/route.ts'
-import { Badge, Card, Loaded, type Tone } from '../../components/parts.tsx'
+import { Badge, Card, Loaded } from '../../components/parts.tsx'
 import { Table } from '../../components/table.tsx'
+import { groupTone } from '../../components/tones.ts'
 import { usePacedCall } from './use-paced-call.ts'
-
-const toneOf = (state: string): Tone =>
-  state === 'Stable' ? 'good' : state === 'Empty' ? 'neutral' : 'pending'
 
 export function Readers({ topic }: { topic: string }) {
   const asked = usePacedCall('topicReaders', { topic }, ({ groups }) => 4 * groups)
@@ -26,7 +25,10 @@ export function Readers({ topic }: { topic: string }) {
                 cell: ({ group }) => <a href={href(['groups', group])}>{group}</a>,
               },
               { title: 'Type', cell: ({ type }) => type },
-              { title: 'State', cell: ({ state }) => <Badge tone={toneOf(state)}>{state}</Badge> },
+              {
+                title: 'State',
+                cell: ({ state }) => <Badge tone={groupTone(state)}>{state}</Badge>,
+              },
               { title: 'Lag', isNumber: true, cell: ({ lag }) => count(lag) },
             ]}
           />

@@ -6,7 +6,7 @@ import { call } from '../../common/source.ts'
 import { useAction, useCall } from '../../common/use-call.ts'
 import { Button, Dialog, Field, Notice } from '../../components/parts.tsx'
 import { keyOf } from './address.ts'
-import { Choice, type Fields, Form } from './bits.tsx'
+import { Choice, type Fields, Form } from './common.tsx'
 import { base64Of, type Draft, draftOf } from './content.ts'
 
 type Header = { name: string; value: Draft }

@@ -1,10 +1,12 @@
 /** One topic: its figures, and the tabs with its records, partitions, configuration and groups. */
+
 import { useState } from 'preact/hooks'
 import { recordsIn, summaryOf, type TopicDetail, totalOf } from '../../../model/topics.ts'
 import { bytes, counted } from '../../common/format.ts'
 import { href } from '../../common/route.ts'
+import { isLive } from '../../common/source.ts'
 import { Button, Loaded, Notice, Page, Problem, Tabs } from '../../components/parts.tsx'
-import { Health, isLive } from './bits.tsx'
+import { Health } from './common.tsx'
 import { Configs } from './configs.tsx'
 import { DeleteTopic } from './dialogs.tsx'
 import { ImportRecords } from './import.tsx'

@@ -4,7 +4,7 @@ import { useMemo, useState } from 'preact/hooks'
 import { indented, isJson } from '../../../model/json-text.ts'
 import { bytes as size } from '../../common/format.ts'
 import { Button } from '../../components/parts.tsx'
-import { download } from './bits.tsx'
+import { download } from './common.tsx'
 import { fromBase64, hexDump, textIn } from './content.ts'
 
 /** More is shown on demand, and without colours. */

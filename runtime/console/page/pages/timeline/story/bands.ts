@@ -1,7 +1,8 @@
 /** The periods in which a node had a role in the quorum, was down, or was fenced. */
+
 import type { MetadataChange } from '../../../../../observe/model/metadata-changes.ts'
 import type { ClusterStatus } from '../../../../../observe/model/status.ts'
-import { outerOf } from './incident.ts'
+import { outerOf } from '../../../common/format.ts'
 import type { StoryEvent } from './story.ts'
 
 export type Band = { fromMs: number; toMs: number; state: string; epoch?: unknown }

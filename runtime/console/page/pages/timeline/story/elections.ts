@@ -1,7 +1,7 @@
 /** Tells the changes of the chart `quorum`, each with the event that caused it. */
 import type { EventOf } from '../../../../../observe/model/events.ts'
-import { stateName } from '../../../common/format.ts'
-import { causeOf, outerOf, type Told } from './incident.ts'
+import { outerOf, stateName } from '../../../common/format.ts'
+import { causeOf, type Told } from './incident.ts'
 
 type Step = EventOf<'transition'>
 

@@ -1,5 +1,4 @@
 /** Something that happened in the cluster, told in a sentence. */
-import type { StateValue } from '../../../../../observe/model/events.ts'
 import type { Tone } from '../../../components/parts.tsx'
 
 /** The kinds with their titles. If markers overlap, the first of these kinds is drawn. */
@@ -41,13 +40,6 @@ export const isWonElection = ({ kind, tone }: Told): boolean =>
 export const sentenceOf = ({ text, why }: Told): string =>
   why === undefined ? `${text}.` : `${text}, because ${why}.`
 
-export const outerOf = (state: StateValue | null): string =>
-  typeof state === 'string' ? state : (Object.keys(state ?? {})[0] ?? '')
-
 /** The name of the delay if a timer of the chart has fired, otherwise the type of the event. */
 export const causeOf = ({ type }: { type: string }): string =>
   type.match(/^xstate\.after\.(\w+)/)?.[1] ?? type
-
-/** @example '1, 2 and 3' */
-export const listed = (all: readonly (string | number)[]): string =>
-  all.length < 2 ? all.join('') : `${all.slice(0, -1).join(', ')} and ${all.at(-1)}`

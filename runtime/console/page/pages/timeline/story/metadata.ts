@@ -1,8 +1,10 @@
 /** Tells the changes of brokers, partitions and topics that the metadata log holds. */
+
 import type { EventOf } from '../../../../../observe/model/events.ts'
 import type { BrokerChange, MetadataChange } from '../../../../../observe/model/metadata-changes.ts'
+import { listed } from '../../../../model/words.ts'
 import { counted } from '../../../common/format.ts'
-import { causeOf, listed, type Told } from './incident.ts'
+import { causeOf, type Told } from './incident.ts'
 
 type Step = EventOf<'transition'>
 

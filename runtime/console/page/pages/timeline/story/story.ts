@@ -1,8 +1,11 @@
 /** Makes one list of incidents from marks, transitions and the metadata log. */
+
 import { type EventOf, WHOLE_CLUSTER } from '../../../../../observe/model/events.ts'
 import type { MetadataChange } from '../../../../../observe/model/metadata-changes.ts'
+import { listed } from '../../../../model/words.ts'
+import { markTones } from '../../../components/tones.ts'
 import { tellElection } from './elections.ts'
-import { type Incident, listed, sentenceOf, type Told } from './incident.ts'
+import { type Incident, sentenceOf, type Told } from './incident.ts'
 import { tellChange } from './metadata.ts'
 import { GROUP_CHARTS, tellRebalance } from './rebalances.ts'
 
@@ -13,16 +16,6 @@ export const STORY_CHARTS = ['quorum', 'probe', 'brokerRegistration', ...GROUP_C
 export const REPLICA_CAUSES = ['diverged', 'goOffline', 'fellBehind']
 
 const BURST_MS = 5_000
-
-const markTones = {
-  start: 'good',
-  stop: 'neutral',
-  kill: 'bad',
-  freeze: 'bad',
-  thaw: 'good',
-  fault: 'bad',
-  heal: 'good',
-} as const
 
 const tellMark = ({ what, text }: EventOf<'mark'>): Told => ({
   kind: what === 'start' || what === 'stop' || what === 'kill' ? 'restart' : 'fault',

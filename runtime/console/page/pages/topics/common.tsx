@@ -2,16 +2,8 @@
 import type { ComponentChildren } from 'preact'
 import type { TopicSummary } from '../../../model/topics.ts'
 import { count } from '../../common/format.ts'
-import { route, setQuery } from '../../common/route.ts'
-import { source } from '../../common/source.ts'
+import { parameter, setQuery } from '../../common/route.ts'
 import { Badge, Button, Problem } from '../../components/parts.tsx'
-
-export const isLive = (): boolean => source.value?.isLive === true
-
-export const parameter = (name: string): string => route.value.query.get(name) ?? ''
-
-export const figure = (value: number | null | undefined, format = count): string =>
-  value === null || value === undefined ? '–' : format(value)
 
 export function Health({ summary: { offline, underReplicated } }: { summary: TopicSummary }) {
   if (offline > 0) return <Badge tone="bad">{count(offline)} offline</Badge>
