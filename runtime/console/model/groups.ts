@@ -126,6 +126,8 @@ export type Cause =
   | 'notFetching'
   | 'sameOffset'
   | 'notCommitting'
+  | 'notAdvancing'
+  | 'atEnd'
 
 export type Finding = {
   cause: Cause

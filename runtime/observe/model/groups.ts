@@ -98,6 +98,8 @@ export type LeaderFacts = TopicPartition & {
   stillMs: number
   /** When `next` has last risen; null if nobody has seen that. */
   movedAgoMs: number | null
+  /** Records have arrived while somebody looked. */
+  hasGrown: boolean
   /** The transaction that holds the last stable offset. */
   heldBy: number | null
   /** Null unless a share session reads the partition. */
@@ -110,7 +112,8 @@ export type FetchFacts = ClientName & {
   isReadCommitted: boolean
   /** It has a fetch session, so its requests do not name all partitions that it reads. */
   hasSession: boolean
-  positions: (TopicPartition & { offset: number; agoMs: number })[]
+  /** `deliveries`: how many fetches in a row have got records from that offset. */
+  positions: (TopicPartition & { offset: number; deliveries: number; agoMs: number })[]
 }
 
 /** An ACL, with the names that `kafka-acls` takes. */
@@ -159,6 +162,8 @@ export type ReadingAnswer = {
   partitions: LeaderFacts[]
   fetches: FetchFacts[]
   refusals: RefusalFacts[]
+  /** A member of another group has the client id and the host of a member of this one. */
+  sharesClientId: boolean
 }
 
 export type TransactionFacts = {

@@ -119,7 +119,8 @@ function fetchOf(
       const position = positions.get(keyOf(partition))
       const isInSession = hasSession && (position !== undefined || node === partition.leader)
       const includedAgoMs = isInSession ? agoMs : (position?.agoMs ?? null)
-      return { agoMs, isReadCommitted, includedAgoMs, offset: position?.offset ?? null }
+      const { offset = null, deliveries = 0 } = position ?? {}
+      return { agoMs, isReadCommitted, includedAgoMs, offset, deliveries }
     })
   const never = Number.MAX_SAFE_INTEGER
   return seen.sort((a, b) => (a.includedAgoMs ?? never) - (b.includedAgoMs ?? never))[0] ?? null
@@ -230,6 +231,7 @@ export async function gatherFacts(
       [...readings.values()].flatMap((each) => each.refusals),
       (one) => `${one.host} ${one.clientId}`,
     ),
+    sharesClientId: [...readings.values()].some((each) => each.sharesClientId),
     conditions: new Map(brokers.all.map(({ id, condition }) => [id, condition])),
     bootstrapServer: address === undefined ? 'HOST:PORT' : `${address.host}:${address.port}`,
     mayDescribeQuotas: maySee(user, 'Cluster:DescribeConfigs'),

@@ -12,6 +12,7 @@ import { clientKey, type Watch, watchOf } from './watch.ts'
 
 const LOCK_OWNERS_MAX = 10
 const REFUSAL_KEPT_MS = 120_000
+const SHARING_KEPT_MS = 30_000
 
 function shareFactsOf({ flight, settings, ports }: SharePartition): ShareFacts {
   const { recordLocksMax, isolationLevel } = settings()
@@ -40,12 +41,17 @@ function timeStanding(watch: Watch, phase: string, all: LeaderFacts[], nowMs: nu
   watch.standing = new Map()
   for (const facts of all) {
     const { next, lastStable, highWatermark } = facts
-    const look = next >= highWatermark ? 'read' : next < lastStable ? 'readable' : 'unstable'
     const known = before?.get(keyOf(facts))
+    const firstEnd = known?.firstEnd ?? highWatermark
+    facts.hasGrown = highWatermark > firstEnd
+    // A group that has started at the end has nothing to commit until a record arrives.
+    const isFirst = facts.hasGrown && watch.partitions.get(keyOf(facts)) === null
+    const readable = isFirst ? 'first' : 'readable'
+    const look = next >= highWatermark ? 'read' : next < lastStable ? readable : 'unstable'
     const stands = look !== 'read' && known?.look === look && known.next === next
     const sinceMs = stands ? known.sinceMs : nowMs
     const movedAtMs = next > (known?.next ?? next) ? nowMs : known?.movedAtMs
-    watch.standing.set(keyOf(facts), { next, look, sinceMs, movedAtMs })
+    watch.standing.set(keyOf(facts), { next, look, sinceMs, movedAtMs, firstEnd })
     facts.stillMs = nowMs - sinceMs
     facts.movedAgoMs = movedAtMs === undefined ? null : nowMs - movedAtMs
   }
@@ -56,7 +62,7 @@ export const groupReading: Answering<'groupReading'> = (observed, input) => {
   const nowMs = observed.clock.now()
   const watch = watchOf(observed, input.group)
   watch.clients = new Set(input.clients.map(clientKey))
-  watch.partitions = new Set(input.partitions.map(keyOf))
+  watch.partitions = new Map(input.partitions.map((one) => [keyOf(one), one.committed]))
   for (const key of watch.fetchers.keys()) if (!watch.clients.has(key)) watch.fetchers.delete(key)
 
   const skipMarkers = markerSkipper()
@@ -80,6 +86,7 @@ export const groupReading: Answering<'groupReading'> = (observed, input) => {
         next: skipMarkers(log, from, lastStable),
         stillMs: 0,
         movedAgoMs: null,
+        hasGrown: false,
         heldBy: lastStable < highWatermark ? holderOf(log, lastStable) : null,
         share: share ? shareFactsOf(share) : null,
       },
@@ -95,8 +102,9 @@ export const groupReading: Answering<'groupReading'> = (observed, input) => {
     partitions,
     fetches: [...watch.fetchers.values()].map((fetcher) => ({
       ...aged(fetcher),
-      positions: [...fetcher.positions.values()].map(aged),
+      positions: Array.from(fetcher.positions.values(), ({ connectionId: _, ...at }) => aged(at)),
     })),
     refusals: [...watch.refusals.values()].map(aged).filter(({ agoMs }) => agoMs < REFUSAL_KEPT_MS),
+    sharesClientId: nowMs - watch.sharedAtMs < SHARING_KEPT_MS,
   }
 }

@@ -1,38 +1,41 @@
 /** Notes the fetches and the failed joins of a group's clients, while somebody looks at the group. */
 import type { Served } from '../../../../actors/connection/served.ts'
-import type { Request } from '../../../../transport/protocol/api.ts'
+import type { Request, Response } from '../../../../transport/protocol/api.ts'
 import { errorName } from '../../../../transport/protocol/errors.ts'
 import type { Fetch } from '../../../../transport/schemas/01-fetch.ts'
 import type { Timer } from '../../../../transport/timers.ts'
 import { hostOf } from '../../../client/group-members.ts'
 import type { Observed } from '../../common/observed.ts'
-import {
-  type ClientName,
-  type FetchFacts,
-  keyOf,
-  type RefusalFacts,
-  type TopicPartition,
-} from '../../model/groups.ts'
+import { type ClientName, type FetchFacts, keyOf, type RefusalFacts } from '../../model/groups.ts'
 
 /** The time is kept instead of the age. */
 type Timed<Facts> = Omit<Facts, 'agoMs'> & { atMs: number }
 
-type Fetcher = Timed<Omit<FetchFacts, 'positions'>> & {
-  positions: Map<string, TopicPartition & { offset: number; atMs: number }>
+type Position = Timed<FetchFacts['positions'][number]> & { connectionId: string }
+
+type Fetcher = Timed<Omit<FetchFacts, 'positions'>> & { positions: Map<string, Position> }
+
+type Standing = {
+  next: number
+  look: string
+  sinceMs: number
+  movedAtMs: number | undefined
+  /** The high watermark at the first look. */
+  firstEnd: number
 }
 
 export type Watch = {
   phase: string
-  /** The members' clients and the group's partitions, by their keys. Others are not noted. */
+  /** The keys of the members' clients. Others are not noted. */
   clients: Set<string>
-  partitions: Set<string>
+  /** The committed offsets of the group's partitions, by their keys. */
+  partitions: Map<string, number | null>
+  /** When one of the clients last sent a heartbeat for another group. */
+  sharedAtMs: number
   fetchers: Map<string, Fetcher>
   refusals: Map<string, Timed<RefusalFacts>>
   /** Since when each partition has looked the same. */
-  standing: Map<
-    string,
-    { next: number; look: string; sinceMs: number; movedAtMs: number | undefined }
-  >
+  standing: Map<string, Standing>
 }
 
 type Running = { watch: Watch; timer: Timer; stop(): void }
@@ -41,6 +44,10 @@ const WATCH_MS = 15_000
 const WATCHES_MAX = 16
 const REFUSALS_MAX = 20
 const READ_COMMITTED = 1
+/** An idle KafkaJS consumer repeats its fetch after 5 s. */
+const POSITION_KEPT_MS = 6_000
+
+const heartbeats = new Set(['Heartbeat', 'ConsumerGroupHeartbeat'])
 
 const joins = new Set([
   'JoinGroup',
@@ -68,6 +75,20 @@ function fetcherOf({ clients, fetchers }: Watch, served: Served, atMs: number) {
   return fetcher
 }
 
+/**
+ * KafkaJS and librdkafka give all consumers the same client id by default. If several connections
+ * fetch a partition, the one that is nearest to the committed offset counts.
+ */
+function notePosition({ positions }: Fetcher, seen: Position, committed: number): void {
+  const known = positions.get(keyOf(seen))
+  if (known?.connectionId === seen.connectionId) {
+    if (known.offset === seen.offset) seen.deliveries += known.deliveries
+  } else if (known !== undefined && seen.atMs - known.atMs < POSITION_KEPT_MS) {
+    if (Math.abs(known.offset - committed) <= Math.abs(seen.offset - committed)) return
+  }
+  positions.set(keyOf(seen), seen)
+}
+
 function noteFetch({ loader, clock }: Observed, watch: Watch, served: Served): void {
   const atMs = clock.now()
   const fetcher = fetcherOf(watch, served, atMs)
@@ -75,11 +96,23 @@ function noteFetch({ loader, clock }: Observed, watch: Watch, served: Served): v
   const { topics, isolationLevel, sessionEpoch } = served.request as Request<typeof Fetch>
   fetcher.isReadCommitted = isolationLevel === READ_COMMITTED
   fetcher.hasSession = sessionEpoch > 0
-  for (const { topic: name, topicId, partitions } of topics) {
-    const topic = name || (loader.image().topicById(topicId)?.name ?? '')
-    for (const { partition, fetchOffset: offset } of partitions) {
+  const nameOf = ({ topic, topicId }: { topic: string; topicId: string }) =>
+    topic || (loader.image().topicById(topicId)?.name ?? '')
+  const delivered = new Set<string>()
+  for (const each of (served.answer as Response<typeof Fetch> | null)?.responses ?? []) {
+    for (const { partitionIndex: partition, records } of each.partitions)
+      if (records?.length) delivered.add(keyOf({ topic: nameOf(each), partition }))
+  }
+  const { connectionId } = served.caller
+  for (const each of topics) {
+    const topic = nameOf(each)
+    for (const { partition, fetchOffset: offset } of each.partitions) {
       const key = keyOf({ topic, partition })
-      if (watch.partitions.has(key)) fetcher.positions.set(key, { topic, partition, offset, atMs })
+      const committed = watch.partitions.get(key)
+      if (committed === undefined) continue
+      const deliveries = Number(delivered.has(key))
+      const seen = { topic, partition, offset, deliveries, atMs, connectionId }
+      notePosition(fetcher, seen, committed ?? 0)
     }
   }
 }
@@ -98,7 +131,8 @@ function begin(observed: Observed, group: string): Omit<Running, 'timer'> {
   const watch: Watch = {
     phase: '',
     clients: new Set(),
-    partitions: new Set(),
+    partitions: new Map(),
+    sharedAtMs: Number.NEGATIVE_INFINITY,
     fetchers: new Map(),
     refusals: new Map(),
     standing: new Map(),
@@ -107,8 +141,10 @@ function begin(observed: Observed, group: string): Omit<Running, 'timer'> {
     const { name } = served.api
     const { groupId }: { groupId?: unknown } = served.request
     if (name === 'Fetch') noteFetch(observed, watch, served)
-    else if (groupId !== group) return
-    else if (name === 'ShareFetch') fetcherOf(watch, served, observed.clock.now())
+    else if (groupId !== group) {
+      if (heartbeats.has(name) && watch.clients.has(clientKey(clientOf(served))))
+        watch.sharedAtMs = observed.clock.now()
+    } else if (name === 'ShareFetch') fetcherOf(watch, served, observed.clock.now())
     else if (joins.has(name)) noteJoin(watch, served, observed.clock.now())
   })
   return { watch, stop }

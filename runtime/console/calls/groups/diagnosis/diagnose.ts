@@ -17,7 +17,7 @@ import {
   unassignedPartitions,
 } from './membership.ts'
 import { injectedFaults, missingRights, quotas, refusedJoins } from './obstacles.ts'
-import { offsetsOutOfRange, shareLocks, stalledMembers } from './progress.ts'
+import { isAtEnd, offsetsOutOfRange, shareLocks, stalledMembers } from './progress.ts'
 import { openTransactions, pendingOffsets } from './transactions.ts'
 
 /** Causes come before their consequences. */
@@ -36,7 +36,7 @@ function verdictOf(facts: Facts, [worst]: Finding[]): Verdict {
   if (/Rebalance|Assigning/.test(facts.group?.state ?? '')) return 'delays'
   if (facts.partitions.length === 0) return facts.hasHiddenTopics ? 'watching' : 'noPartitions'
   const led = ledOf(facts)
-  const unread = led.filter(hasUnread)
+  const unread = led.filter((one) => hasUnread(one) && !isAtEnd(one))
   if (unread.length === 0) return led.length < facts.partitions.length ? 'watching' : 'caughtUp'
   const isRead = unread.some(isFetched) || led.some(hasMoved)
   return isRead || commitsWithoutMembers(facts) ? 'reading' : 'watching'

@@ -29,6 +29,8 @@ type Reading = {
   includedAgoMs: number | null
   /** The offset from which the owner has fetched last. */
   offset: number | null
+  /** How many fetches in a row have got records from that offset. */
+  deliveries: number
 }
 
 export type Facts = ObstacleFacts &
@@ -44,6 +46,8 @@ export type Facts = ObstacleFacts &
     /** Each broker has told its transactions, so a missing one has no coordinator. */
     areTransactionsComplete: boolean
     refusals: RefusalFacts[]
+    /** The fetches may be those of another group. */
+    sharesClientId: boolean
     /** The user may not describe some topics of the group, so they are left out. */
     hasHiddenTopics: boolean
     mayDescribeQuotas: boolean

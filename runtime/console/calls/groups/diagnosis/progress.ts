@@ -8,6 +8,7 @@ import {
   eachOf,
   type Facts,
   hasMoved,
+  hasUnread,
   isFetched,
   type Led,
   ledOf,
@@ -20,6 +21,8 @@ import {
 import { isSilent } from './membership.ts'
 import { isReadCommitted } from './transactions.ts'
 
+const hasWaited = (one: Led): boolean => hasUnread(one) && one.at.stillMs >= STILL_MS
+
 const isOutside = ({ at }: Led, offset: number | null | undefined): boolean =>
   typeof offset === 'number' && (offset < at.logStart || offset > at.logEnd)
 
@@ -31,7 +34,7 @@ export const offsetsOutOfRange: Rule = (facts) => {
   const outside = ledOf(facts).filter(isOutOfRange)
   // The leaders of a share group move its offsets into the range themselves.
   if (outside.length === 0 || facts.group?.kind === 'share') return []
-  const isStuck = ({ at, committed }: Led) => at.stillMs >= STILL_MS || (committed ?? 0) > at.logEnd
+  const isStuck = (one: Led) => hasWaited(one) || (one.committed ?? 0) > one.at.logEnd
   return [
     {
       cause: 'outOfRange',
@@ -116,19 +119,48 @@ const isExcused = (facts: Facts, member: MemberFacts): boolean =>
   isSilent(member) ||
   [...facts.denials, ...facts.throttles, ...facts.faults].some((met) => isSameClient(met, member))
 
+const offsetOf = ({ fetch }: Led): number => fetch?.offset ?? Number.POSITIVE_INFINITY
+
+const DELIVERIES_MIN = 3
+
+/** KafkaJS rejoins after a few failures of its handler, so its group never stands for long. */
+const isRepeated = (one: Led): boolean =>
+  (one.fetch?.deliveries ?? 0) >= DELIVERIES_MIN && offsetOf(one) >= one.at.next && isFetched(one)
+
+/** KafkaJS and librdkafka commit nothing in a partition until they have handled a record of it. */
+export const isAtEnd = (one: Led): boolean =>
+  one.committed === null &&
+  one.at.share === null &&
+  !one.at.hasGrown &&
+  hasWaited(one) &&
+  isFetched(one) &&
+  offsetOf(one) >= one.at.highWatermark
+
+/** Twice the interval in which Kafka Connect commits by default. That of Kafka Streams is 30 s. */
+const RARE_COMMITS_MS = 120_000
+
+const commitsRarely = ({ group }: Facts): boolean =>
+  group?.kind === 'streams' ||
+  (group?.members ?? []).some(({ clientId }) =>
+    /-StreamThread-|^connector-consumer-/.test(clientId),
+  )
+
 const isStalled = (one: Led, pending: ReadonlySet<string>): boolean =>
-  one.at.stillMs >= STILL_MS &&
+  (hasWaited(one) || isRepeated(one)) &&
   (one.at.next < one.at.lastStable || isReadCommitted(one) !== true) &&
   !(isOutOfRange(one) || isLocked(one) || isFull(one) || pending.has(keyOf(one)))
 
-type Stall = 'busy' | 'notFetching' | 'sameOffset' | 'notCommitting'
+type Stall = 'atEnd' | 'busy' | 'notFetching' | 'sameOffset' | 'notCommitting' | 'notAdvancing'
 
 /** @param busy the members whose offsets move in some partition */
-function stallOf(one: Led, busy: ReadonlySet<number>): Stall {
-  const offset = one.fetch?.offset ?? Number.POSITIVE_INFINITY
+function stallOf(facts: Facts, one: Led, busy: ReadonlySet<number>): Stall | undefined {
+  if (isRepeated(one)) return 'sameOffset'
+  if (isAtEnd(one)) return 'atEnd'
   if (one.owners.some((index) => busy.has(index))) return 'busy'
   if (!isFetched(one)) return 'notFetching'
-  return offset <= one.at.next ? 'sameOffset' : 'notCommitting'
+  if (commitsRarely(facts) && one.at.stillMs < RARE_COMMITS_MS) return undefined
+  if (facts.sharesClientId) return 'notAdvancing'
+  return offsetOf(one) <= one.at.next ? 'sameOffset' : 'notCommitting'
 }
 
 const committedOf = ({ committed }: Led): string =>
@@ -137,11 +169,20 @@ const committedOf = ({ committed }: Led): string =>
 const positionOf = ({ fetch }: Led): string =>
   typeof fetch?.offset === 'number' ? ` The member fetches from offset ${count(fetch.offset)}.` : ''
 
+const waitOf = (one: Led): string =>
+  `Records have waited in ${keyOf(one)} for ${duration(one.at.stillMs)} or longer, and ${committedOf(one)}.`
+
 const stalls: Record<Stall, { does: string; evidence(one: Led): string; advice: string }> = {
+  atEnd: {
+    does: 'has committed nothing, and waits at the end of',
+    evidence: ({ at }) =>
+      `${keyOf(at)} has older records from offset ${count(at.next)} to ${count(at.highWatermark - 1)}, and no new one has arrived.`,
+    advice:
+      'A new group starts at the end by default, and so skips older records. To read them, set fromBeginning or auto.offset.reset=earliest. If the member has read them, it has not committed that.',
+  },
   busy: {
     does: 'makes progress in other partitions, but not in',
-    evidence: (one) =>
-      `Records have waited in ${keyOf(one)} for ${duration(one.at.stillMs)} or longer, and ${committedOf(one)}.`,
+    evidence: waitOf,
     advice:
       'A slow handler takes the partitions in turn. Handle more of them at once, or add members. If one never gets its turn, check whether it is paused or its handler fails.',
   },
@@ -155,16 +196,22 @@ const stalls: Record<Stall, { does: string; evidence(one: Led): string; advice: 
   sameOffset: {
     does: 'fetches, but gets no further in',
     evidence: (one) =>
-      `It fetches ${keyOf(one)} from offset ${count(one.fetch?.offset ?? 0)}, where the group has stood for ${duration(one.at.stillMs)} or longer.`,
+      `It fetches ${keyOf(one)} from offset ${count(offsetOf(one))}, ${isRepeated(one) ? `and has got the same records ${counted(one.fetch?.deliveries ?? 0, 'time')} in a row` : `where the group has stood for ${duration(one.at.stillMs)} or longer`}.`,
     advice:
-      'Look at the record at that offset. If the handler throws on it, the consumer reads it again and again. Handle the error, or shift the offset by 1.',
+      'Look at the record at that offset. If the handler throws on it, the consumer reads it again and again. Handle the error, or stop the consumer and shift the offset by 1.',
   },
   notCommitting: {
     does: 'fetches, but does not commit',
     evidence: (one) =>
       `${keyOf(one)} ends at ${count(one.at.highWatermark)}, and for ${duration(one.at.stillMs)} or longer, ${committedOf(one)}.${positionOf(one)}`,
     advice:
-      'Commit after handling, or turn automatic commits on. A new group starts at the end by default, and so skips older records: set fromBeginning or auto.offset.reset=earliest to read them.',
+      'Look for a handler that never returns, since librdkafka goes on fetching meanwhile. Otherwise commit after handling, or turn automatic commits on. A commit interval above 10 s looks the same.',
+  },
+  notAdvancing: {
+    does: 'gets no further in',
+    evidence: waitOf,
+    advice:
+      'Look for a handler that never returns, a paused partition, or missing commits. A member of another group has the same client id and host, so their fetches look alike. Give each consumer its own client id to learn more.',
   },
 }
 
@@ -184,8 +231,9 @@ export const stalledMembers: Rule = (facts) => {
       .filter(hasMoved)
       .flatMap(({ owners }) => owners),
   )
-  return [...grouped(stalled, (one) => stallOf(one, busy))].flatMap(
+  return [...grouped(stalled, (one) => stallOf(facts, one, busy))].flatMap(
     ([cause, partitions]): Finding[] => {
+      if (cause === undefined) return []
       // A share group has no commits: its leaders move the offset when records are acknowledged.
       if (group.kind === 'share' && cause !== 'notFetching') return []
       const { does, evidence, advice } = stalls[cause]
@@ -193,7 +241,7 @@ export const stalledMembers: Rule = (facts) => {
       return [
         {
           cause,
-          level: cause === 'busy' ? 'note' : 'stops',
+          level: cause === 'busy' || cause === 'atEnd' ? 'note' : 'stops',
           title: `${members.length === 1 ? 'A member' : `Each of ${members.length} members`} ${does} ${partitionNames(partitions)}.`,
           evidence: [
             ...eachOf(partitions, evidence),

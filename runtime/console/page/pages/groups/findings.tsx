@@ -26,7 +26,7 @@ const verdicts: Record<
     tone: 'good',
     mark: 'done',
     title: 'It is caught up',
-    text: 'The group has read all records of its partitions.',
+    text: 'The group has reached the end of its partitions.',
   },
   reading: {
     tone: 'good',

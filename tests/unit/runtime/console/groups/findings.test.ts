@@ -4,6 +4,7 @@ import { Kafka, logLevel, Partitioners } from 'kafkajs'
 import { test } from 'uvu'
 import { ACCEPT } from '../../../../../actors/share-partition/acknowledge.ts'
 import { type Cluster, startCluster } from '../../../../../runtime/index.ts'
+import { Heartbeat } from '../../../../../transport/schemas/12-heartbeat.ts'
 import { AlterClientQuotas } from '../../../../../transport/schemas/49-alter-client-quotas.ts'
 import { eventually } from '../../../../real/support/processes.ts'
 import { callConsole } from '../../../../support/console.ts'
@@ -103,6 +104,63 @@ test('a member that does not fetch, one that repeats a record, and one that does
   )
   await member.commit(5)
   await isHealthy()
+})
+
+test('a member that gets the same records again is found at once', async () => {
+  const { seat, member, finds, isHealthy } = await reading('throws', 5)
+  const text = await finds(['sameOffset'], () => fetchAt(seat, 2))
+  assert.match(text, /from offset 2, and has got the same records \d+ times in a row/)
+  await member.commit(5)
+  await isHealthy()
+})
+
+test('a new group that starts behind older records is caught up', async () => {
+  await cluster.createTopic('latest')
+  await cluster.produce('latest', records(5))
+  const seat = seatAt(cluster, 'latest')
+  await classicMember(seat).join()
+  const { diagnosis, finds } = examining(cluster, 'latest')
+  const waitAt = (offset: number) => () => passTime().then(() => fetchAt(seat, offset))
+  assert.match(await finds(['atEnd'], waitAt(5)), /^note: .*offset 0 to 4.*fromBeginning/s)
+  assert.equal((await diagnosis()).verdict, 'caughtUp')
+  await cluster.produce('latest', records(1))
+  assert.deepEqual((await diagnosis()).findings, [], 'it gets time to commit the new record')
+  await finds(['notCommitting'], waitAt(6))
+})
+
+test('Kafka Streams gets more time to commit', async () => {
+  await cluster.createTopic('rare')
+  await cluster.produce('rare', records(5))
+  const seat = seatAt(cluster, 'rare', { clientId: 'rare-StreamThread-1-consumer' })
+  const member = classicMember(seat)
+  await member.join()
+  await member.commit(0)
+  const { diagnosis, finds } = examining(cluster, 'rare')
+  const work = () => passTime().then(() => fetchAt(seat, 5))
+  for (let round = 0; round < 3; round++) {
+    await work()
+    assert.deepEqual((await diagnosis()).findings, [])
+  }
+  await finds(['notCommitting'], work)
+})
+
+test('the fetches of another group with the same client id prove nothing', async () => {
+  const { seat, finds } = await reading('twin', 5)
+  const other = seatAt(cluster, 'twin')
+  async function readInOtherGroup() {
+    await passTime()
+    await other.client.request(Heartbeat, { groupId: 'other', memberId: 'a', generationId: 1 })
+    await fetchAt(other, 5)
+  }
+  assert.match(await finds(['notAdvancing'], readInOtherGroup), /its own client id/)
+  await finds(['sameOffset'], () => fetchAt(seat, 0).then(() => fetchAt(other, 5)))
+})
+
+test('a member whose unread records were deleted has nothing to commit', async () => {
+  const { seat, isHealthy } = await reading('deleted', 5)
+  await cluster.deleteRecords('deleted', 0, 5)
+  for (let round = 0; round < 2; round++)
+    await isHealthy('caughtUp', () => passTime().then(() => fetchAt(seat, 5)))
 })
 
 test('a slow member that takes its partitions in turn is reading', async () => {
