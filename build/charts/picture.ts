@@ -17,7 +17,7 @@ import { childrenOf } from './charts.ts'
 import { groupBy } from './diagram.ts'
 import type { LayOut, Size } from './layouts.ts'
 
-export type Style = {
+type Style = {
   layOut: LayOut
   /** An arrow names its transitions by their indexes in this list. */
   transitions: AnyTransitionDefinition[]

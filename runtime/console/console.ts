@@ -10,7 +10,7 @@ import type { LoginPorts } from './access/logins.ts'
 import { type RoutePorts, routesOf } from './routes.ts'
 import { type HttpPorts, listenHttp } from './server/http.ts'
 
-export type ConsolePorts = RoutePorts &
+type ConsolePorts = RoutePorts &
   Pick<HttpPorts, 'addresses' | 'hostAdvice'> & {
     /** The node of this process that has the newest metadata. It may have ended. */
     node(): NodeParts

@@ -61,13 +61,39 @@ function sessionOf(ports: LoginPorts, login: Login | undefined): Kept {
   }
 }
 
+/** Wrong logins wait, and few may wait at once. That limits how fast a password can be guessed. */
+function createLoginChecks(ports: LoginPorts) {
+  /** The addresses of the logins that are being checked. */
+  const attempts: string[] = []
+
+  function checkRoom(address: string): void {
+    const own = attempts.filter((each) => each === address).length
+    if (own < ATTEMPTS_MAX.ofAddress && attempts.length < ATTEMPTS_MAX.inAll) return
+    throw new HttpError(429, 'Too many logins are being checked. Try again in a moment.')
+  }
+
+  async function verified(header: string, address: string): Promise<Login> {
+    checkRoom(address)
+    attempts.push(address)
+    try {
+      const login = await loginOf(ports, header)
+      if (login !== undefined) return login
+      await sleep(clock, FAILURE_DELAY_MS)
+      throw new HttpError(401, 'The name, the password or the token is wrong.')
+    } finally {
+      attempts.splice(attempts.indexOf(address), 1)
+    }
+  }
+
+  return { checkRoom, verified }
+}
+
 export type Sessions = ReturnType<typeof createSessions>
 
 export function createSessions(ports: LoginPorts) {
   /** By the hash of the header, in the order of their last use. */
   const kept = new Map<string, Kept>()
-  /** The addresses of the logins that are being checked. */
-  const attempts: string[] = []
+  const { checkRoom, verified } = createLoginChecks(ports)
   const anonymous = sessionOf(ports, undefined)
   const keyOf = (header: string): string => digestOf(header).toString('base64')
 
@@ -93,26 +119,6 @@ export function createSessions(ports: LoginPorts) {
     if (await session.isValid()) return session
     if (kept.get(key) === session) end(key)
     return undefined
-  }
-
-  /** Wrong logins wait, and few may wait at once. That limits how fast a password can be guessed. */
-  function checkRoom(address: string): void {
-    const own = attempts.filter((each) => each === address).length
-    if (own < ATTEMPTS_MAX.ofAddress && attempts.length < ATTEMPTS_MAX.inAll) return
-    throw new HttpError(429, 'Too many logins are being checked. Try again in a moment.')
-  }
-
-  async function verified(header: string, address: string): Promise<Login> {
-    checkRoom(address)
-    attempts.push(address)
-    try {
-      const login = await loginOf(ports, header)
-      if (login !== undefined) return login
-      await sleep(clock, FAILURE_DELAY_MS)
-      throw new HttpError(401, 'The name, the password or the token is wrong.')
-    } finally {
-      attempts.splice(attempts.indexOf(address), 1)
-    }
   }
 
   return {

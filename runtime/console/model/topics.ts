@@ -45,7 +45,7 @@ export type Readers = {
   isComplete: boolean
 }
 
-export type NewTopicInput = {
+type NewTopicInput = {
   topic: string
   partitions?: number | undefined
   replicationFactor?: number | undefined

@@ -22,7 +22,7 @@ type Position = { topic: string; partition: number; leader: number; end: number 
 
 export type Committed = { offset: number; at: Position }
 
-export type ScrapedGroup = {
+type ScrapedGroup = {
   labels: string
   members: number
   /** By topic and partition. */

@@ -24,7 +24,7 @@ export type TransitionEvent = {
 }
 
 /** A request of this node to another one. `timeMs` is when it was sent. */
-export type MessageEvent = {
+type MessageEvent = {
   kind: 'message'
   to: number
   api: string
@@ -81,8 +81,8 @@ export type MarkEvent = {
 }
 
 /** Only a trace has these two kinds. A running node is asked for them instead. */
-export type MetadataEvent = { kind: 'metadata'; record: LogRecord }
-export type PassageEvent = { kind: 'passage'; passage: Passage }
+type MetadataEvent = { kind: 'metadata'; record: LogRecord }
+type PassageEvent = { kind: 'passage'; passage: Passage }
 
 export type EventBody =
   | TransitionEvent

@@ -11,7 +11,7 @@ export const TRACE_VERSION = 1
 export type FirstLine = { version: number; seed: number; startMs: number }
 
 /** Written once a second, and whenever a role, a leader, an ISR or a link has changed. */
-export type StatusLine = { status: ClusterStatus }
+type StatusLine = { status: ClusterStatus }
 
 /** Each transition. `on` is the type of its event, and `fields` has the rest of the event. */
 export type ChartLine = Omit<TransitionEvent, 'kind' | 'event'> & {

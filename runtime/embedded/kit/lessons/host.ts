@@ -4,7 +4,7 @@ import { type ChartPorts, hostChart } from '../../../../actors/hosting/host-char
 import { lesson } from '../../../../machines/lesson.ts'
 import type { LessonStep } from '../../../console/model/faults.ts'
 
-export type LessonWork = {
+type LessonWork = {
   takeStep(): Promise<LessonStep>
   interrupt(): void
   restore(): Promise<void>

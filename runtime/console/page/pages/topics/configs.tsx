@@ -6,7 +6,7 @@ import { call } from '../../common/source.ts'
 import { useAction, useCall } from '../../common/use-call.ts'
 import { Badge, Button, Card, Dialog, Field, Loaded, Problem } from '../../components/parts.tsx'
 import { Table } from '../../components/table.tsx'
-import { type Fields, Form, NameFilter, passesNameFilter } from './common.tsx'
+import { type Fields, Form, NameFilter, passesNameFilter } from './common/parts.tsx'
 
 const isOwn = ({ source }: TopicConfig) => source === 'DYNAMIC_TOPIC_CONFIG'
 const isDefault = ({ source }: TopicConfig) => source === 'DEFAULT_CONFIG'

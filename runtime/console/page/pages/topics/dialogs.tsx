@@ -4,7 +4,7 @@ import { href } from '../../common/route.ts'
 import { call } from '../../common/source.ts'
 import { useAction } from '../../common/use-call.ts'
 import { Dialog, Field } from '../../components/parts.tsx'
-import { type Fields, Form } from './common.tsx'
+import { type Fields, Form } from './common/parts.tsx'
 
 function configsIn(text: string) {
   const lines = text.split('\n').filter((line) => line.trim() !== '')

@@ -7,9 +7,9 @@ import { href, parameter, setQuery } from '../../common/route.ts'
 import { isLive } from '../../common/source.ts'
 import { Badge, Button, Card, Loaded, Page, Stats } from '../../components/parts.tsx'
 import { type Column, Table } from '../../components/table.tsx'
-import { Choice, Health, NameFilter, passesNameFilter, Switch } from './common.tsx'
+import { Choice, Health, NameFilter, passesNameFilter, Switch } from './common/parts.tsx'
+import { usePacedCall } from './common/use-paced-call.ts'
 import { CreateTopic } from './dialogs.tsx'
-import { usePacedCall } from './use-paced-call.ts'
 
 type Row = TopicSummary & { figures: TopicFigures | undefined; slowest: Reader | undefined }
 

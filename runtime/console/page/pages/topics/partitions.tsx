@@ -7,7 +7,7 @@ import { href } from '../../common/route.ts'
 import { isLive } from '../../common/source.ts'
 import { Badge, Button, Card } from '../../components/parts.tsx'
 import { type Column, Table } from '../../components/table.tsx'
-import { recordsHref } from './address.ts'
+import { recordsHref } from './common/address.ts'
 import { AddPartitions } from './dialogs.tsx'
 
 function Replicas({ topic, row }: { topic: string; row: TopicPartition }) {

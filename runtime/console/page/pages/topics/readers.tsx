@@ -5,7 +5,7 @@ import { href } from '../../common/route.ts'
 import { Badge, Card, Loaded } from '../../components/parts.tsx'
 import { Table } from '../../components/table.tsx'
 import { groupTone } from '../../components/tones.ts'
-import { usePacedCall } from './use-paced-call.ts'
+import { usePacedCall } from './common/use-paced-call.ts'
 
 export function Readers({ topic }: { topic: string }) {
   const asked = usePacedCall('topicReaders', { topic }, ({ groups }) => 4 * groups)

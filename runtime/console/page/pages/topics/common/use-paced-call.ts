@@ -1,7 +1,7 @@
 /** Repeats a call less often where it costs more, so that an open page takes the same share of a core. */
 import { useEffect, useState } from 'preact/hooks'
-import type { CallAnswer, CallInput, CallName } from '../../../model/calls.ts'
-import { useCall } from '../../common/use-call.ts'
+import type { CallAnswer, CallInput, CallName } from '../../../../model/calls.ts'
+import { useCall } from '../../../common/use-call.ts'
 
 const STEP_MS = 2_000
 /** The brokers spend about a hundredth of this on one partition or group. */

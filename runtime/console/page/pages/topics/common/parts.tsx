@@ -1,9 +1,9 @@
 /** The small parts that the views of topics share. */
 import type { ComponentChildren } from 'preact'
-import type { TopicSummary } from '../../../model/topics.ts'
-import { count } from '../../common/format.ts'
-import { parameter, setQuery } from '../../common/route.ts'
-import { Badge, Button, Problem } from '../../components/parts.tsx'
+import type { TopicSummary } from '../../../../model/topics.ts'
+import { count } from '../../../common/format.ts'
+import { parameter, setQuery } from '../../../common/route.ts'
+import { Badge, Button, Problem } from '../../../components/parts.tsx'
 
 export function Health({ summary: { offline, underReplicated } }: { summary: TopicSummary }) {
   if (offline > 0) return <Badge tone="bad">{count(offline)} offline</Badge>

@@ -1,6 +1,6 @@
 /** A search is stored in the address, so that a bookmark saves it and a link shares it. */
-import { type Filter, operatorsOf, type Place, type Search } from '../../../model/records.ts'
-import { href, parameter, setQuery } from '../../common/route.ts'
+import { type Filter, operatorsOf, type Place, type Search } from '../../../../model/records.ts'
+import { href, parameter, setQuery } from '../../../common/route.ts'
 
 /** Each filter is `[field, operator, value]`, with the name of a header or a path as a fourth part. */
 const written = (filters: readonly Filter[]): string | undefined =>

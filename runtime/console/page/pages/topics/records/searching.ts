@@ -9,8 +9,8 @@ import {
   type Search,
   type SearchInput,
   type Slice,
-} from '../../../model/records.ts'
-import { call } from '../../common/source.ts'
+} from '../../../../model/records.ts'
+import { call } from '../../../common/source.ts'
 
 const PAGE = 100
 /** A search stops after this much work, until the user continues it. */
@@ -32,7 +32,7 @@ export type Results = {
   warnings: string[]
 }
 
-export type Phase = 'searching' | 'resting' | 'spent' | 'cancelled'
+type Phase = 'searching' | 'resting' | 'spent' | 'cancelled'
 
 const none: Results = {
   records: [],

@@ -1,11 +1,11 @@
 /** Writes the records of a file. The whole file is checked before its first record is written. */
 import { useState } from 'preact/hooks'
-import { recordTextsIn } from '../../../model/record-file.ts'
-import type { RecordText } from '../../../model/records.ts'
-import { bytes, count, counted } from '../../common/format.ts'
-import { call } from '../../common/source.ts'
-import { Dialog, Field } from '../../components/parts.tsx'
-import { Check } from './common.tsx'
+import { recordTextsIn } from '../../../../model/record-file.ts'
+import type { RecordText } from '../../../../model/records.ts'
+import { bytes, count, counted } from '../../../common/format.ts'
+import { call } from '../../../common/source.ts'
+import { Dialog, Field } from '../../../components/parts.tsx'
+import { Check } from '../common/parts.tsx'
 import { type Job, JobForm } from './job.tsx'
 
 const FILE_BYTES_MAX = 200_000_000

@@ -1,11 +1,11 @@
 /** Shows a key or value as JSON, text or hex. */
 import type { ComponentChildren } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
-import { indented, isJson } from '../../../model/json-text.ts'
-import { bytes as size } from '../../common/format.ts'
-import { Button } from '../../components/parts.tsx'
-import { download } from './common.tsx'
-import { fromBase64, hexDump, textIn } from './content.ts'
+import { indented, isJson } from '../../../../model/json-text.ts'
+import { bytes as size } from '../../../common/format.ts'
+import { Button } from '../../../components/parts.tsx'
+import { fromBase64, hexDump, textIn } from '../common/content.ts'
+import { download } from '../common/parts.tsx'
 
 /** More is shown on demand, and without colours. */
 const SHOWN_BYTES = 20_000

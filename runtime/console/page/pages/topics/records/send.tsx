@@ -1,13 +1,13 @@
 /** The form that produces a record, or sends one again. Bytes that the user does not edit stay exact. */
 import { useState } from 'preact/hooks'
-import type { Place, WholeRecord } from '../../../model/records.ts'
-import { href } from '../../common/route.ts'
-import { call } from '../../common/source.ts'
-import { useAction, useCall } from '../../common/use-call.ts'
-import { Button, Dialog, Field, Notice } from '../../components/parts.tsx'
-import { keyOf } from './address.ts'
-import { Choice, type Fields, Form } from './common.tsx'
-import { base64Of, type Draft, draftOf } from './content.ts'
+import type { Place, WholeRecord } from '../../../../model/records.ts'
+import { href } from '../../../common/route.ts'
+import { call } from '../../../common/source.ts'
+import { useAction, useCall } from '../../../common/use-call.ts'
+import { Button, Dialog, Field, Notice } from '../../../components/parts.tsx'
+import { keyOf } from '../common/address.ts'
+import { base64Of, type Draft, draftOf } from '../common/content.ts'
+import { Choice, type Fields, Form } from '../common/parts.tsx'
 
 type Header = { name: string; value: Draft }
 type RecordDraft = { key: Draft; value: Draft; headers: Header[] }

@@ -5,12 +5,12 @@ import {
   type FilterField,
   type Operator,
   operatorsOf,
-} from '../../../model/records.ts'
-import { parameter, setQuery } from '../../common/route.ts'
-import { Button, Notice } from '../../components/parts.tsx'
-import { filtersInAddress, setFilters } from './address.ts'
-import { Choice, Switch } from './common.tsx'
-import { dateTime } from './content.ts'
+} from '../../../../model/records.ts'
+import { parameter, setQuery } from '../../../common/route.ts'
+import { Button, Notice } from '../../../components/parts.tsx'
+import { filtersInAddress, setFilters } from '../common/address.ts'
+import { dateTime } from '../common/content.ts'
+import { Choice, Switch } from '../common/parts.tsx'
 
 const fields: [FilterField, string][] = [
   ['value', 'Value'],

@@ -1,6 +1,6 @@
 /** Converts between the bytes of a key, value or header and the texts that show them. */
-import { hasControlCharacter } from '../../../model/records.ts'
-import { time } from '../../common/format.ts'
+import { hasControlCharacter } from '../../../../model/records.ts'
+import { time } from '../../../common/format.ts'
 
 const dates = new Intl.DateTimeFormat('en-CA', { dateStyle: 'short' })
 
@@ -17,10 +17,10 @@ export function fromBase64(base64: string): Uint8Array<ArrayBuffer> {
   return bytes
 }
 
-export const toBase64 = (bytes: Uint8Array): string =>
+const toBase64 = (bytes: Uint8Array): string =>
   btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(''))
 
-export const toHex = (bytes: Uint8Array): string =>
+const toHex = (bytes: Uint8Array): string =>
   Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join(' ')
 
 /** @returns undefined for binary data */
