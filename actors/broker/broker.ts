@@ -186,7 +186,7 @@ export function hostBroker(ports: BrokerPorts): Broker {
     succession: createSuccession({ link, clock, image }),
     ...featuresOf(ports.features, image, ports.kraftVersion),
   }
-  const served = createTap<ServedToBroker>()
+  const served = createTap<ServedToBroker>(log)
   serveBrokers(link, host, halt, served)
 
   let isCaughtUp = false

@@ -1,7 +1,9 @@
+import type { Logger } from '../ports/logger.ts'
+
 /** A place where listeners can watch a hot path. While nobody listens, it costs one comparison. */
 export type Tap<T> = {
   /**
-   * @param listener runs inside the node's work, so it must not throw or call into the node
+   * @param listener runs inside the node's work, so it must not call into the node
    * @returns ends the listening
    */
   listen(listener: (seen: T) => void): () => void
@@ -10,7 +12,9 @@ export type Tap<T> = {
   report(seen: T): void
 }
 
-export function createTap<T>(): Tap<T> {
+/** @param log gets the first error of a listener, which then cannot harm the node. If absent, `report` throws it. */
+export function createTap<T>(log?: Pick<Logger, 'error'>): Tap<T> {
+  let hasFailed = false
   let listeners: readonly ((seen: T) => void)[] = []
   const tap = {
     hasListeners: false,
@@ -23,7 +27,15 @@ export function createTap<T>(): Tap<T> {
       }
     },
     report(seen: T) {
-      for (const listener of listeners) listener(seen)
+      for (const listener of listeners) {
+        try {
+          listener(seen)
+        } catch (err) {
+          if (log === undefined) throw err
+          if (!hasFailed) log.error({ err }, 'the console or the metrics have missed an event')
+          hasFailed = true
+        }
+      }
     },
   }
   return tap

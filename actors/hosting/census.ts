@@ -15,7 +15,7 @@ type Running = Pick<AnyActorRef, 'getSnapshot' | 'subscribe'> & {
 }
 
 export type Census = {
-  /** Counts an actor until it ends. */
+  /** Counts an actor until it ends, unless the rows of its chart are offered. */
   add(actor: Running): void
   /**
    * Replaces the actors of a chart whose entities can be rows without an actor.
@@ -39,6 +39,7 @@ export function createCensus(): Census {
 
   return {
     add(actor) {
+      if (offers.has(actor.logic.id)) return
       const remove = () => void actors.delete(actor)
       actors.add(actor)
       actor.subscribe({ complete: remove, error: remove })

@@ -124,7 +124,7 @@ export function hostQuorum(options: QuorumOptions): HostedQuorum {
 
   const sleep = (ms: number) => new Promise<void>((done) => void clock.setTimeout(done, ms))
   const voterSets = createVoterSets(options.staticVoters ?? [])
-  const steps = createTap<LogStep>()
+  const steps = createTap<LogStep>(logger)
   const log: MetadataLog = createMetadataLog({
     log: options.log,
     store,

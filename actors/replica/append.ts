@@ -4,10 +4,12 @@
  * Source: Kafka's ReplicaManager.appendRecords and DelayedProduce. All batches of a request are
  *         appended before followers are woken, so that their next answer carries them all.
  */
+
 import { type ErrorName, KafkaError } from '../../transport/protocol/errors.ts'
 import { baseSequence, producerEpoch, producerId } from '../../transport/records/batch.ts'
 import { createTap, type Tap } from '../common/tap.ts'
 import type { Clock } from '../ports/clock.ts'
+import type { Logger } from '../ports/logger.ts'
 import {
   type Log,
   RecordValidationError,
@@ -43,7 +45,7 @@ export type Appended = {
   error: ErrorName
 }
 
-type Ports = { clock: Clock; leading: Leading; progress: Tap<Progress> }
+type Ports = { clock: Clock; log: Logger; leading: Leading; progress: Tap<Progress> }
 
 const refused = (error: ErrorName, message: string | null = null): AppendResult => ({
   error,
@@ -95,8 +97,8 @@ function postpone({ partition, records, guard }: Appending, why: KafkaError): Ap
   return refused(why.code, why.message)
 }
 
-export function createAppends({ clock, leading, progress }: Ports) {
-  const appended = createTap<Appended>()
+export function createAppends({ clock, log: logger, leading, progress }: Ports) {
+  const appended = createTap<Appended>(logger)
 
   function write(appending: Appending, options: AppendOptions): Written {
     const written = tryToWrite(appending, options)

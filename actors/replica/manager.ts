@@ -126,7 +126,7 @@ export function createReplicas(ports: ReplicaPorts): Replicas {
     transitions: ports.transitions,
   })
   const { send } = charts
-  const progress = createTap<Progress>()
+  const progress = createTap<Progress>(ports.log)
   const leading = createLeading({ ...ports, lagMsMax, send, progress })
   const settings = fetcherSettings(config)
   const following = createFollowing({ ...ports, find, send, settings, progress })
@@ -154,7 +154,7 @@ export function createReplicas(ports: ReplicaPorts): Replicas {
     followerFetched: (partition, entry) => leading.followerFetched(partition, entry),
     chooseReplica: chooseReplica({ nodeId, config, image }),
   })
-  const appends = createAppends({ clock, leading, progress })
+  const appends = createAppends({ clock, log: ports.log, leading, progress })
   const upkeep = createUpkeep({
     ...ports,
     clock: ports.dataClock,

@@ -1,4 +1,5 @@
 /** The tap on the requests that a node sends to others. */
+
 import {
   type Link,
   LinkError,
@@ -8,6 +9,7 @@ import {
 import type { Api, Request, Response } from '../../transport/protocol/api.ts'
 import { createTap, type Tap } from '../common/tap.ts'
 import type { Clock } from '../ports/clock.ts'
+import type { Logger } from '../ports/logger.ts'
 
 /**
  * A request in Kafka's protocol, at the moment when its answer or failure arrives. The memory of
@@ -34,8 +36,9 @@ const bytesOf = (chunks: readonly Buffer[]): number =>
 export function tapMessages(
   link: Link,
   clock: Pick<Clock, 'monotonic'>,
+  log: Logger,
 ): { link: Link; messages: Tap<Message> } {
-  const messages = createTap<Message>()
+  const messages = createTap<Message>(log)
   const watchCall: WatchCall = (api, to, request, sent) => {
     if (!messages.hasListeners) return undefined
     const sentAt = clock.monotonic()

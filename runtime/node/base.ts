@@ -54,7 +54,7 @@ export async function openBase(options: BaseOptions) {
     clock,
     lifecycle.halt,
   )
-  const { link, messages } = tapMessages(plainLink, clock)
+  const { link, messages } = tapMessages(plainLink, clock, log)
   lifecycle.onEnd(() => void link.close())
   const transitions = createTransitions({ node: node.nodeId, clock, log, inspect: options.inspect })
   return {

@@ -50,7 +50,7 @@ export async function openMetadata(base: NodeBase) {
     broker: loader.image().configs({ type: 'broker', name: String(nodeId) }),
   }))
   loader.listen(endIfUnsupported(node.roles.broker, halt))
-  const commits = createTap<CommittedBatch>()
+  const commits = createTap<CommittedBatch>(base.log)
   quorum.listen({
     ...loader,
     handleCommit(batch) {

@@ -87,7 +87,7 @@ async function startParts(base: NodeBase, options: NodeOptions): Promise<Running
   const { quorum, loader, config } = metadata
   const controller = node.roles.controller ? openController(base, metadata) : undefined
   const broker = node.roles.broker ? await openBroker(base, metadata, () => listeners) : undefined
-  const obstacles: NodeParts['obstacles'] = createTap()
+  const obstacles: NodeParts['obstacles'] = createTap(base.log)
   const authorizer = broker && brokerAuthorizer(base, loader, obstacles)
   const parts: NodeParts = {
     ...{ node, config, clock, link, quorum, loader, broker },
@@ -99,10 +99,10 @@ async function startParts(base: NodeBase, options: NodeOptions): Promise<Running
     authorizer: authorizer ?? controller?.host.authorizer,
     listeners: () => listeners,
     transitions: base.transitions,
-    served: createTap(),
+    served: createTap(base.log),
     obstacles,
-    faulted: intercept && createTap(),
-    charged: createTap(),
+    faulted: intercept && createTap(base.log),
+    charged: createTap(base.log),
     messages: base.messages,
     commits: metadata.commits,
   }

@@ -92,7 +92,7 @@ export function createKit({ world, network, log, chance, ...cluster }: Ports): K
   const ownClientId = `${KIT_CLIENT_PREFIX}${world.random.uuid()}`
   const observed = new Map<number, NodeParts>()
   const starts = createTap<NodeParts>()
-  const operations = createTap<Operation>()
+  const operations = createTap<Operation>(log)
   const { report } = operations
   const image = () =>
     [...observed.values()]

@@ -1,4 +1,5 @@
 /** A node's status, and which of its transitions are recorded when. */
+
 import assert from 'node:assert/strict'
 import { test } from 'uvu'
 import { startObservedCluster } from '../../../../runtime/embedded/cluster/cluster.ts'
@@ -13,6 +14,7 @@ import { type NodeObserver, observeNode } from '../../../../runtime/observe/node
 import { eventually } from '../../../real/support/processes.ts'
 import { fakeClock } from '../../../support/clock.ts'
 import { callConsole, watchConsole } from '../../../support/console.ts'
+import { type LogLine, loggedTo } from '../../../support/logger.ts'
 
 const observers = new Map<number, NodeObserver>()
 const beforeStart: Promise<NodeStatus>[] = []
@@ -145,6 +147,25 @@ test('a budget allows a burst and then a steady rate, for each sort of event', a
   assert.deepEqual([allowed('a'), allowed('a'), allowed('b')], [5, 0, 5])
   await clock.advance(1_000)
   assert.equal(allowed('a'), 2)
+})
+
+test('a listener that throws is logged once, and the node works on', async () => {
+  const lines: LogLine[] = []
+  const fail = () => assert.fail('a broken listener')
+  const other = await startObservedCluster({ brokers: 2, log: loggedTo(lines) }, (parts) => {
+    const { served, messages, commits, quorum, broker } = parts
+    const { progress, appended } = broker!.host.replicas
+    for (const tap of [served, messages, commits, quorum.steps, broker!.served, progress, appended])
+      tap.listen(fail)
+  })
+  try {
+    await other.produce('orders', [{ value: 'a book' }])
+    assert.equal((await other.records('orders')).length, 1)
+    const logged = lines.filter(({ message }) => /missed an event/.test(message)).length
+    assert.ok(logged > 0 && logged <= 14, `${logged} lines`)
+  } finally {
+    await other.close()
+  }
 })
 
 test.run()
