@@ -1,5 +1,3 @@
-import type { Logger } from '../ports/logger.ts'
-
 /** A place where listeners can watch a hot path. While nobody listens, it costs one comparison. */
 export type Tap<T> = {
   /**
@@ -12,8 +10,10 @@ export type Tap<T> = {
   report(seen: T): void
 }
 
+type ErrorLog = { error(fields: object, message: string): void }
+
 /** @param log gets the first error of a listener, which then cannot harm the node. If absent, `report` throws it. */
-export function createTap<T>(log?: Pick<Logger, 'error'>): Tap<T> {
+export function createTap<T>(log?: ErrorLog): Tap<T> {
   let hasFailed = false
   let listeners: readonly ((seen: T) => void)[] = []
   const tap = {

@@ -57,6 +57,7 @@ export function routesOf(ports: RoutePorts, logins: LoginPorts) {
     if (request.method === 'POST') {
       return sendJson(response, { token: await sessions.logIn(header, addressOf(exchange)) })
     }
+    checkMethod(exchange, 'GET')
     const session = await sessionOf(exchange)
     const needsLogin = lacksLogin(exchange, session)
     const user = needsLogin ? undefined : userOf(exchange, session)

@@ -8,7 +8,7 @@ import { performance } from 'node:perf_hooks'
 import timers from 'node:timers'
 import { runInNewContext } from 'node:vm'
 import type { Clock } from '../../actors/ports/clock.ts'
-import type { Timer } from '../../transport/timers.ts'
+import { sleep, type Timer } from '../../transport/timers.ts'
 
 /** The longest delay that Node supports. Longer ones would fire at once. */
 const LONGEST_MS = 2_147_483_647
@@ -57,3 +57,6 @@ export const backgroundClock: Clock = {
     return timer as unknown as Timer
   },
 }
+
+/** Lets the event loop run. Unlike `node:timers/promises`, it also works while a test fakes timers. */
+export const nextTurn = (): Promise<void> => sleep(systemClock, 0)

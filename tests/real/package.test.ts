@@ -52,6 +52,7 @@ test('the installed command starts a cluster, and Ctrl-C ends it', async () => {
   const cluster = start(samsa, args, { cwd: project.folder })
   const ready = JSON.parse(await cluster.line(/"event":"ready"/)) as Record<string, string>
   assert.match(ready['bootstrap.servers']!, /^127\.0\.0\.1:\d+,127\.0\.0\.1:\d+,127\.0\.0\.1:\d+$/)
+  assert.match(await (await fetch(ready['console']!)).text(), /console\.js/)
   cluster.child.kill('SIGINT')
   assert.is(await cluster.exited, 0)
   assert.is(cluster.lines.at(-1), '{"event":"stopped"}')
@@ -291,6 +292,29 @@ test('signed tokens are verified from CommonJS, from ES modules and in Jest', as
   await project.node('token.cjs')
   await run(node24, ['token.mjs'], { cwd: project.folder })
   await project.npx('jest', '--runTestsByPath', 'token.test.js')
+})
+
+const usesConsole = `
+  async function useConsole() {
+    const cluster = await startCluster({ brokers: 1, console: true, topics: { orders: {} } })
+    const post = { method: 'POST', headers: { 'content-type': 'application/json' } }
+    for (const [path, init] of [['/console.js'], ['/metrics'], ['/api/topicList', post]]) {
+      const response = await fetch(cluster.consoleUrl + path, init)
+      const text = await response.text()
+      if (!response.ok) throw new Error(path + ': ' + text)
+    }
+    await cluster.close()
+  }
+`
+
+test('the console and the metrics are served from ES modules and in Jest', async () => {
+  project.write('console.mjs', `import { startCluster } from 'samsa'${usesConsole}useConsole()`)
+  project.write(
+    'console.test.js',
+    `const { startCluster } = require('samsa')${usesConsole}test('the console', useConsole, 60000)`,
+  )
+  await project.node('console.mjs')
+  await project.npx('jest', '--runTestsByPath', 'console.test.js')
 })
 
 test('ts-jest needs no settings either', async () => {

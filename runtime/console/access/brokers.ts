@@ -1,9 +1,11 @@
 /** How the console reaches the brokers, and whether they ask clients who they are. */
+
 import { connect } from 'node:tls'
 import { type Client, type ClientOptions, openClient } from '../../client/client.ts'
 import { type Dial, dialBy, dialNobody, dialTcp, reachable } from '../../client/dial.ts'
 import type { Credentials } from '../../client/sasl.ts'
 import { dialTls } from '../../client/tls-dial.ts'
+import { mechanismsOf as mechanismSettingsOf } from '../../config/listener-sasl.ts'
 import { ownCertificate, trustedBy } from '../../config/listener-security.ts'
 import { clientAuthOf, listOf, settingsOf } from '../../config/listener-settings.ts'
 import { type SecurityProtocol, saslMechanisms, securityProtocols } from '../../config/listeners.ts'
@@ -23,23 +25,26 @@ export type BrokerPorts = {
 
 type Listener = { name: string; protocol: SecurityProtocol }
 
+export const BY_TOKEN = 'OAUTHBEARER'
+
+const ownListeners = ({ node: { listeners } }: NodeParts, role: 'broker' | 'controller') =>
+  listeners[role].map(
+    ({ name }): Listener => ({ name, protocol: listeners.protocols.get(name) ?? 'PLAINTEXT' }),
+  )
+
 /** The broker listeners of this node, and of all brokers that have registered. */
-function listenersOf({ node, loader }: NodeParts): Listener[] {
-  const own = node.listeners.broker.map(({ name }) => ({
-    name,
-    protocol: node.listeners.protocols.get(name) ?? 'PLAINTEXT',
-  }))
-  const registered = [...loader.image().brokers().values()].flatMap(({ endpoints }) =>
+function listenersOf(parts: NodeParts): Listener[] {
+  const registered = [...parts.loader.image().brokers().values()].flatMap(({ endpoints }) =>
     endpoints.map(({ name, securityProtocol }) => ({
       name,
       protocol: securityProtocols[securityProtocol] ?? 'SASL_SSL',
     })),
   )
-  return [...own, ...registered]
+  return [...ownListeners(parts, 'broker'), ...registered]
 }
 
-const isOwn = ({ node }: NodeParts, { name }: Listener): boolean =>
-  node.listeners.broker.some((each) => each.name === name)
+const isOwn = ({ node: { listeners } }: NodeParts, { name }: Listener): boolean =>
+  [...listeners.broker, ...listeners.controller].some((each) => each.name === name)
 
 const hasSasl = ({ protocol }: Listener): boolean => protocol.startsWith('SASL')
 
@@ -51,9 +56,8 @@ const authenticatesAt = (parts: NodeParts, listener: Listener): boolean =>
       clientAuthOf(settingsOf(parts.config, listener.name), 'SSL') !== 'none'))
 
 export const authenticates = (parts: NodeParts): boolean =>
-  listenersOf(parts).some((listener) => authenticatesAt(parts, listener)) ||
-  parts.node.listeners.controller.some(({ name }) =>
-    parts.node.listeners.protocols.get(name)?.startsWith('SASL'),
+  [...listenersOf(parts), ...ownListeners(parts, 'controller')].some((listener) =>
+    authenticatesAt(parts, listener),
   )
 
 /** Users log in at a listener with SASL. All others need one without it. */
@@ -68,15 +72,25 @@ function listenerFor(parts: NodeParts, withSasl: boolean): Listener | undefined 
 export function mechanismsOf(parts: NodeParts): readonly string[] {
   const listener = listenerFor(parts, true)
   if (listener === undefined) return []
-  if (!isOwn(parts, listener)) return saslMechanisms
-  return listOf(settingsOf(parts.config, listener.name).of('sasl.enabled.mechanisms'))
+  if (isOwn(parts, listener))
+    return listOf(settingsOf(parts.config, listener.name).of('sasl.enabled.mechanisms'))
+  return saslMechanisms.filter((name) => name !== BY_TOKEN || subjectClaimOf(parts) !== undefined)
 }
 
-/** The claim of an OAuth token that names the user. */
-export const subjectClaimOf = (parts: NodeParts): string =>
-  settingsOf(parts.config, listenerFor(parts, true)?.name ?? '')
-    .within('OAUTHBEARER')
-    .of('sasl.oauthbearer.sub.claim.name').value ?? 'sub'
+/**
+ * The claim of an OAuth token that names the user. For another node's listener, this node's
+ * configuration must name it, since a wrong guess would give the user the rights of another one.
+ */
+export function subjectClaimOf(parts: NodeParts): string | undefined {
+  const listener = listenerFor(parts, true)
+  if (listener === undefined) return undefined
+  const settings = settingsOf(parts.config, listener.name)
+  if (isOwn(parts, listener))
+    return mechanismSettingsOf(settings).find((each) => 'bearer' in each)?.bearer.subjectClaim
+  const { name, value } = settings.within(BY_TOKEN).of('sasl.oauthbearer.sub.claim.name')
+  const isSet = parts.config.layers(name).some(({ source }) => source !== 'default')
+  return (isSet && value) || undefined
+}
 
 /** Trusts what the node trusts, as Kafka's brokers do when they connect to each other. */
 function tlsOf({ config }: NodeParts, { name }: Listener, showsCertificate: boolean) {

@@ -6,6 +6,7 @@ import { HttpError } from '../../http/budget.ts'
 import type { LoginKind } from '../model/session.ts'
 import {
   type BrokerPorts,
+  BY_TOKEN,
   clientOf,
   type Identity,
   mechanismsOf,
@@ -18,8 +19,6 @@ export type Login = Identity & {
 }
 
 export type LoginPorts = BrokerPorts & { password(): string | undefined }
-
-const BY_TOKEN = 'OAUTHBEARER'
 
 export const digestOf = (text: string): Buffer => createHash('sha256').update(text).digest()
 
@@ -48,9 +47,10 @@ export async function isAccepted(ports: BrokerPorts, credentials: Credentials): 
 }
 
 /** Call it only for a token that a broker has accepted. */
-function subjectOf(token: string, claim: string): string {
+function subjectOf(token: string, claim: string | undefined): string {
   const [, payload = ''] = token.split('.')
-  return String(JSON.parse(Buffer.from(payload, 'base64url').toString())[claim])
+  const named: unknown = claim && JSON.parse(Buffer.from(payload, 'base64url').toString())[claim]
+  return typeof named === 'string' ? named.trim() : ''
 }
 
 /** `Basic` has a name and a password. `Bearer` has an OAuth token. Both may have `console.password`. */
@@ -77,7 +77,7 @@ export async function loginOf(ports: LoginPorts, header: string): Promise<Login 
     const credentials = { mechanism, username: username ?? 'of the token', password: secret }
     if (!(await isAccepted(ports, credentials))) continue
     const name = username ?? subjectOf(secret, subjectClaimOf(ports.node()))
-    return { credentials, principal: `User:${name}` }
+    if (name !== '') return { credentials, principal: `User:${name}` }
   }
   return undefined
 }

@@ -31,6 +31,8 @@ export type HttpPorts = {
 export type Listening = { urls: string[]; isExposed: boolean; close(): void }
 
 const CONNECTIONS_MAX = 256
+/** This bounds the pipelined requests that wait for their turn. */
+const REQUESTS_PER_CONNECTION_MAX = 100
 const MESSAGE_MAX = 10_000
 
 const headers = new Map([
@@ -58,6 +60,7 @@ export function checkMethod({ request, response, path }: Exchange, method: 'GET'
 
 function statusOf(why: unknown): number {
   if (why instanceof HttpError) return why.status
+  if (why instanceof KafkaError && why.code === 'NOT_CONTROLLER') return 503
   if (why instanceof KafkaError) return why.code.endsWith('AUTHORIZATION_FAILED') ? 403 : 400
   return why instanceof UserError ? 400 : 500
 }
@@ -113,6 +116,8 @@ export async function listenHttp(
   }
 
   async function guarded(request: IncomingMessage, response: ServerResponse, isExposed: boolean) {
+    // A pipelined answer gets no 'close' before it has the socket, so its work would never be ended.
+    if (response.socket === null) await once(response, 'socket')
     for (const [name, value] of headers) response.setHeader(name, value)
     checkHost(request, allowedHosts.filter(Boolean), hostAdvice)
     checkOrigin(request)
@@ -127,6 +132,7 @@ export async function listenHttp(
         : createServer()
       servers.push(server.unref().on('connection', (socket) => socket.unref()))
       server.maxConnections = CONNECTIONS_MAX
+      server.maxRequestsPerSocket = REQUESTS_PER_CONNECTION_MAX
       const bound = await bind(server, address, warn)
       const isExposed = !isLoopback(bound.address)
       server.on('error', ({ message }) =>

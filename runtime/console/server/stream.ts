@@ -49,6 +49,7 @@ export function statusStream(observer: ClusterObserver, warn: (text: string) => 
   return (response: ServerResponse, isAllowed: () => Promise<boolean>): void => {
     if (response.destroyed) return
     response.writeHead(200, { 'content-type': 'text/event-stream' })
+    if (response.req.method === 'HEAD') return void response.end()
     if (pages.size === 0) stopListening = observer.onChange(() => sendIn(AFTER_CHANGE_MS))
     pages.set(response, isAllowed)
     response.once('close', () => {

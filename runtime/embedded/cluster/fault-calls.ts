@@ -129,7 +129,7 @@ export function faultCalls({ kit, forces, cluster, nodes }: Ports): CallTable {
   )
 
   async function control(given: Control): Promise<void> {
-    if (accumulating.includes(given.call) && forces.count() >= IN_FORCE_MAX) {
+    if (accumulating.includes(given.call) && forces.count(accumulating) >= IN_FORCE_MAX) {
       throw new UserError(`${IN_FORCE_MAX} faults are in force already; end some of them first`)
     }
     if (given.call === 'reset') await lessons.end()

@@ -103,7 +103,8 @@ export function followOperations(mark: LocalObserver['mark'], isAlive: (node: nu
       operation.call === 'release' || operation.call === 'remove'
         ? noteEnd(operation)
         : noteOther(operation),
-    count: () => entries.length,
+    count: (calls: readonly string[] = lasting): number =>
+      entries.filter(({ operation }) => calls.includes(operation.call)).length,
     endings: (): Control[] => entries.flatMap(({ shown }) => shown.endedBy ?? []),
     /** The newest ones, the oldest of them first. */
     list: (): InForce[] => entries.slice(-IN_FORCE_MAX).map(withHits),

@@ -1,13 +1,10 @@
 /** Answers that are one long list. They become bytes piece by piece, while the brokers go on. */
 
-import { sleep } from '../../../transport/timers.ts'
 import { HttpError, limits, type Share } from '../../http/budget.ts'
-import { systemClock } from '../../system/clock.ts'
+import { nextTurn } from '../../system/clock.ts'
 
 const ITEMS_PER_TURN = 2_000
 const CHARACTERS_PER_CHUNK = 1024 * 1024
-
-export const nextTurn = (): Promise<void> => sleep(systemClock, 0)
 
 /** The items in slices, with a turn of the event loop after each. */
 export async function* slicesOf<T>(items: readonly T[]): AsyncGenerator<readonly T[]> {

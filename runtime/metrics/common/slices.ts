@@ -1,6 +1,5 @@
 /** Divides the work of scrapes into slices, since the brokers share the event loop. */
-import { sleep } from '../../../transport/timers.ts'
-import { systemClock } from '../../system/clock.ts'
+import { nextTurn, systemClock } from '../../system/clock.ts'
 
 const SLICE_MS = 3
 
@@ -11,7 +10,7 @@ export type InSlices = <Item>(items: Iterable<Item>, take: (item: Item) => void)
 export function createTurns(): () => Promise<void> {
   let last = Promise.resolve()
   return () => {
-    last = last.then(() => sleep(systemClock, 0))
+    last = last.then(nextTurn)
     return last
   }
 }

@@ -5,5 +5,4 @@ export const CONSOLE_CLIENT_ID = 'samsa-console'
 export const KIT_CLIENT_PREFIX = 'samsa-test-kit-'
 
 export const isOwnClient = (clientId: string | null): boolean =>
-  clientId !== null &&
-  (clientId.startsWith(CONSOLE_CLIENT_ID) || clientId.startsWith(KIT_CLIENT_PREFIX))
+  clientId === CONSOLE_CLIENT_ID || clientId?.startsWith(KIT_CLIENT_PREFIX) === true

@@ -1,5 +1,5 @@
 /** Reads the present states of a chart's entities from the node's census. */
-import { setImmediate } from 'node:timers/promises'
+import { nextTurn } from '../../system/clock.ts'
 import type { Answering, Observed } from '../common/observed.ts'
 import { type Collector, collectReplicas, collectStates } from '../model/states.ts'
 
@@ -14,7 +14,7 @@ async function collect<Answer>(
   for (const { entity, state } of transitions.census.of(chart)) {
     collector.add(entity, state)
     // The timers of the node's own clock do not fire while it is frozen.
-    if (++seen % SLICE_ENTITIES === 0) await setImmediate()
+    if (++seen % SLICE_ENTITIES === 0) await nextTurn()
   }
   return collector.answer()
 }

@@ -1,8 +1,9 @@
 /** Asks only the brokers that run, because a frozen one would keep the page waiting. */
-import { setImmediate as nextTurn } from 'node:timers/promises'
+
 import { KafkaError } from '../../../../transport/protocol/errors.ts'
 import type { ClusterObserver } from '../../../observe/cluster.ts'
 import type { AnswerTo, InputOf, Question } from '../../../observe/model/questions.ts'
+import { nextTurn } from '../../../system/clock.ts'
 import { UserError } from '../../../system/user-error.ts'
 
 export const unlessRefused = <T>(asking: Promise<T>): Promise<T | undefined> =>

@@ -1,5 +1,5 @@
 /** Lists and describes groups through Kafka's protocol, with the user's rights. */
-import { setImmediate as nextTurn } from 'node:timers/promises'
+
 import { present } from '../../../../actors/common/invariant.ts'
 import { maySee, type Requester } from '../../../../actors/security/authorizer/rights.ts'
 import { describeGroup, type Member } from '../../../client/group-members.ts'
@@ -7,6 +7,7 @@ import { groupsAt } from '../../../client/groups.ts'
 import { boundsOf, lagWithin, type Progress, progressOf } from '../../../client/lag.ts'
 import { CONSOLE_CLIENT_ID } from '../../../observe/common/console-client.ts'
 import { keyOf, type Position } from '../../../observe/model/groups.ts'
+import { nextTurn } from '../../../system/clock.ts'
 import type { CallContext } from '../../common/call.ts'
 import {
   type GroupDetail,

@@ -2,13 +2,15 @@
  * Gathers the facts about a group from the brokers, as far as the user may know them. It asks them
  * through the observer, so it also works while the coordinator or a leader is down.
  */
-import { setImmediate as nextTurn } from 'node:timers/promises'
+
 import { maySee, type Requester } from '../../../../actors/security/authorizer/rights.ts'
 import type { Client } from '../../../client/client.ts'
 import { shareProgress } from '../../../client/committed.ts'
 import { CONSOLE_CLIENT_ID } from '../../../observe/common/console-client.ts'
+import { HIDDEN } from '../../../observe/common/fields.ts'
 import {
   type ClientName,
+  type DenialFacts,
   type FetchFacts,
   type GroupFacts,
   type GroupPartition,
@@ -18,6 +20,7 @@ import {
   type ReadingAnswer,
   type TopicPartition,
 } from '../../../observe/model/groups.ts'
+import { nextTurn } from '../../../system/clock.ts'
 import { UserError } from '../../../system/user-error.ts'
 import type { CallContext } from '../../common/call.ts'
 import { type Brokers, brokersOf, unlessRefused } from './brokers.ts'
@@ -59,6 +62,13 @@ function newestOf<T extends ClientName & { agoMs: number }>(
   return [...new Map(oldestFirst.map((one) => [subjectOf(one), one])).values()].reverse()
 }
 
+/** Kafka shows the names of other users only to those who may describe the cluster's ACLs. */
+function withoutAcls(denial: DenialFacts, user: Requester): DenialFacts {
+  if (maySee(user, 'Cluster:Describe')) return denial
+  const principal = denial.principal === user.principal ? denial.principal : `User:${HIDDEN}`
+  return { ...denial, principal, rule: null }
+}
+
 function obstaclesOf(
   all: ObstacleFacts[],
   groupId: string,
@@ -84,7 +94,7 @@ function obstaclesOf(
         ? one.name === groupId
         : reads(one, one.name) || mayHaveRead(one.principal, one.name),
     )
-    .map((one) => (maySee(user, 'Cluster:Describe') ? one : { ...one, rule: null }))
+    .map((one) => withoutAcls(one, user))
   const throttles = all.flatMap((each) => each.throttles).filter((one) => reads(one, null))
   const faults = all
     .flatMap((each) => each.faults)

@@ -1,5 +1,5 @@
 /** Long work shares the event loop with the brokers, so it pauses often. */
-import { setImmediate } from 'node:timers/promises'
+import { nextTurn } from '../../../system/clock.ts'
 import type { CallContext } from '../../common/call.ts'
 
 const TURN_MS = 4
@@ -19,7 +19,7 @@ export function paceOf({ client: { clock }, signal }: CallContext): Pace {
     elapsedMs: () => clock.monotonic() - startedAt,
     isPauseDue: () => clock.monotonic() - resumedAt > TURN_MS,
     async pause() {
-      await setImmediate()
+      await nextTurn()
       signal.throwIfAborted()
       resumedAt = clock.monotonic()
     },

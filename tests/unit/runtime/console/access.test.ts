@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { request } from 'node:http'
-import { type AddressInfo, createServer } from 'node:net'
+import { createRequire, syncBuiltinESMExports } from 'node:module'
+import { type AddressInfo, connect, createServer } from 'node:net'
 import { test } from 'uvu'
 import { type Cluster, type ClusterOptions, startCluster } from '../../../../runtime/index.ts'
+import { SCRAPES_MAX } from '../../../../runtime/metrics/endpoints.ts'
 import { callConsole, watchConsole } from '../../../support/console.ts'
 
 const clusters: Cluster[] = []
@@ -73,6 +75,32 @@ test('a call must be a POST of JSON with the fields that it knows', async () => 
     status: 400,
     message: /limt.*limit/,
   })
+})
+
+test('a HEAD of the stream ends, and requests that are pipelined behind one hold nothing', async () => {
+  const cluster = await started({})
+  assert.equal((await ask(cluster, '/stream', {}, 'HEAD')).status, 200)
+  const get = (path: string) => `GET ${path} HTTP/1.1\r\nHost: localhost\r\n\r\n`
+  const socket = connect(Number(new URL(String(cluster.consoleUrl)).port), '127.0.0.1')
+  socket.write(get('/stream') + get('/metrics').repeat(SCRAPES_MAX))
+  await once(socket, 'data')
+  socket.destroy()
+  assert.equal((await ask(cluster, '/metrics')).status, 200)
+})
+
+test('calls are answered while a test fakes timers', async () => {
+  const { consoleUrl } = await started({})
+  const groups = () => callConsole(consoleUrl, 'groups', { text: '', type: '', state: '', page: 0 })
+  const promises = createRequire(import.meta.url)('node:timers/promises')
+  const { setImmediate } = promises
+  promises.setImmediate = () => Promise.reject(new Error('this timer is faked'))
+  syncBuiltinESMExports()
+  try {
+    assert.deepEqual((await groups()).groups, [])
+  } finally {
+    promises.setImmediate = setImmediate
+    syncBuiltinESMExports()
+  }
 })
 
 test('a port that is taken is replaced by a free one, with a warning', async () => {
@@ -187,6 +215,38 @@ test('an OAuth token logs its user in, unless it has expired', async () => {
     'POST',
   )
   assert.equal(expired.status, 401)
+})
+
+test('a token names the same user at the console as at the broker', async () => {
+  const validator =
+    'org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required unsecuredValidatorPrincipalClaimName="email";'
+  const cluster = await started({
+    config: {
+      listeners: 'PLAINTEXT://127.0.0.1:0,TOKENS://127.0.0.1:0',
+      'listener.security.protocol.map': 'PLAINTEXT:PLAINTEXT,TOKENS:SASL_PLAINTEXT',
+      'sasl.enabled.mechanisms': 'OAUTHBEARER',
+      'listener.name.tokens.oauthbearer.sasl.jaas.config': validator,
+    },
+  })
+  const parts = [{ alg: 'none' }, { sub: 'admin', email: ' eve ', exp: 4_000_000_000 }]
+  const token = parts.map((part) => Buffer.from(JSON.stringify(part)).toString('base64url'))
+  const { user } = await sessionOf(cluster, { authorization: `Bearer ${token.join('.')}.` })
+  assert.equal(user, 'User:eve')
+})
+
+test('the password reads a long metadata log, although it is no login at the brokers', async () => {
+  const password = 'open sesame'
+  const cluster = await started({
+    security: 'SASL_PLAINTEXT',
+    acls: [],
+    config: { 'console.password': password },
+  })
+  const names = Array.from({ length: 1_100 }, (_, at) => `topic-${at}`)
+  await cluster.setAcls(names.map((topic) => ({ allow: 'Read', topic })))
+  const query = { node: 1, type: 'RegisterBrokerRecord', limit: 1 }
+  const found = await callConsole(cluster.consoleUrl, 'metadataLog', query, basic('', password))
+  assert.ok(found.highWatermark > names.length)
+  assert.equal(found.records.length, 1)
 })
 
 test('a cluster that asks for certificates has a password, also on loopback', async () => {

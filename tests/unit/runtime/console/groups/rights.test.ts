@@ -7,6 +7,9 @@ import { callConsole } from '../../../../support/console.ts'
 import { classicMember, closeClients, fetchAt, seatAt } from './consumers.ts'
 import { examining, records } from './support.ts'
 
+const PLAIN_MODULE = 'org.apache.kafka.common.security.plain.PlainLoginModule'
+const users = ['admin', 'client', 'eve'].map((name) => `user_${name}="${name}-secret"`)
+
 let cluster: Cluster
 const sessions = { admin: {}, client: {} }
 
@@ -24,6 +27,9 @@ test.before(async () => {
     saslMechanism: 'PLAIN',
     acls: [],
     topics,
+    config: {
+      'listener.name.sasl_plaintext.plain.sasl.jaas.config': `${PLAIN_MODULE} required ${users.join(' ')};`,
+    },
   })
   for (const user of ['admin', 'client'] as const) {
     const authorization = `Basic ${btoa(`${user}:${user}-secret`)}`
@@ -78,6 +84,17 @@ test('a client is refused before it joins, then for its topic, and then by a rul
   )
   await cluster.setAcls([allowed])
   await isHealthy()
+})
+
+test('a user who may only describe a group does not learn the names of refused users', async () => {
+  await cluster.setAcls([{ user: 'client', allow: 'Describe', group: 'shared' }])
+  await assert.rejects(classicMember(seatOf('eve', 'shared')).join())
+  const findingsOf = async (session: object) =>
+    JSON.stringify(await examining(cluster, 'shared', session).diagnosis())
+  assert.match(await findingsOf(sessions.admin), /User:eve lacks/)
+  const findings = await findingsOf(sessions.client)
+  assert.match(findings, /User:\[hidden\] lacks/)
+  assert.doesNotMatch(findings, /User:eve/)
 })
 
 test('a user learns nothing about groups, topics and transactional ids without the right Describe', async () => {
