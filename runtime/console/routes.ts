@@ -31,12 +31,10 @@ export type RoutePorts = {
 
 const addressOf = ({ request }: Exchange): string => request.socket.remoteAddress ?? ''
 
-export function routesOf(ports: RoutePorts, logins: LoginPorts) {
-  const { observer, endpointAt, moreCalls } = ports
+/** Finds the user of a request, and serves logins. */
+function accessOf(logins: LoginPorts) {
   const { node } = logins
   const sessions = createSessions(logins)
-  const stream = statusStream(observer, ports.warn)
-  let calling: Promise<ReturnType<typeof serveCalls>> | undefined
 
   const sessionOf = (exchange: Exchange): Promise<Session> =>
     sessions.of(exchange.request.headers.authorization, addressOf(exchange))
@@ -69,6 +67,16 @@ export function routesOf(ports: RoutePorts, logins: LoginPorts) {
       seesStatus,
     } satisfies SessionInfo)
   }
+
+  return { sessionOf, userOf, serveSession, close: sessions.close }
+}
+
+export function routesOf(ports: RoutePorts, logins: LoginPorts) {
+  const { observer, endpointAt, moreCalls } = ports
+  const { node } = logins
+  const { sessionOf, userOf, serveSession, close } = accessOf(logins)
+  const stream = statusStream(observer, ports.warn)
+  let calling: Promise<ReturnType<typeof serveCalls>> | undefined
 
   async function serveStream(exchange: Exchange): Promise<void> {
     checkMethod(exchange, 'GET')
@@ -112,5 +120,5 @@ export function routesOf(ports: RoutePorts, logins: LoginPorts) {
     return endpoint === undefined ? serveAsset(exchange) : serveEndpoint(exchange, endpoint)
   }
 
-  return { serve, close: sessions.close }
+  return { serve, close }
 }
