@@ -64,7 +64,7 @@ export function prepareConsole(
       async moreCalls() {
         const { faultCalls } = await import('./fault-calls.ts')
         const nodes = () => observer.local().map(({ observed }) => observed)
-        return faultCalls({ kit, cluster, forces: inForce, nodes })
+        return faultCalls({ kit, cluster, inForce, nodes })
       },
       endpointAt: metricsEndpoints({ observer, embedded }),
       hostAdvice: (name) => `add ${name} to console.allowed.hosts (--allow-host ${name})`,

@@ -31,7 +31,7 @@ import { createLessons } from '../kit/lessons/lessons.ts'
 import { limitFields } from '../kit/limited-write.ts'
 import { delayFields, peerGroups, peerList } from '../kit/network.ts'
 import { duration } from './checked.ts'
-import type { Forces } from './in-force.ts'
+import type { OperationsInForce } from './in-force.ts'
 import type { Cluster } from './type.ts'
 
 function controlShape(): Shape<Control> {
@@ -106,7 +106,7 @@ function perform(cluster: Cluster, control: Control): unknown {
 
 type Ports = {
   kit: Kit
-  forces: Forces
+  inForce: OperationsInForce
   cluster: Cluster
   nodes(): NodeParts[]
 }
@@ -119,9 +119,9 @@ const nothing = () => options({})
 /** A call that answers with nothing when its work is done. */
 const done = async (work: unknown) => Promise.resolve(work).then(() => ({}))
 
-export function faultCalls({ kit, forces, cluster, nodes }: Ports): CallTable {
+export function faultCalls({ kit, inForce, cluster, nodes }: Ports): CallTable {
   const lessons = createLessons({
-    ...{ kit, nodes, endings: forces.endings },
+    ...{ kit, nodes, endings: inForce.endings },
     perform: (control) => perform(cluster, control),
   })
   kit.operations.listen(
@@ -129,7 +129,7 @@ export function faultCalls({ kit, forces, cluster, nodes }: Ports): CallTable {
   )
 
   async function control(given: Control): Promise<void> {
-    if (accumulating.includes(given.call) && forces.count(accumulating) >= IN_FORCE_MAX) {
+    if (accumulating.includes(given.call) && inForce.count(accumulating) >= IN_FORCE_MAX) {
       throw new UserError(`${IN_FORCE_MAX} faults are in force already; end some of them first`)
     }
     if (given.call === 'reset') await lessons.end()
@@ -144,12 +144,12 @@ export function faultCalls({ kit, forces, cluster, nodes }: Ports): CallTable {
     inForce: {
       needs,
       input: nothing,
-      run: () => ({ shown: forces.list(), count: forces.count() }),
+      run: () => ({ shown: inForce.list(), count: inForce.count() }),
     },
     endFault: {
       needs,
       input: () => options({ id: whole(), by: oneOf('way', ['release', 'remove']) }),
-      run: (_, { id, by }) => done(forces.fault(id)[by]()),
+      run: (_, { id, by }) => done(inForce.fault(id)[by]()),
     },
     lesson: { needs, input: nothing, run: () => ({ progress: lessons.progress() }) },
     beginLesson: {

@@ -55,7 +55,7 @@ function withHits({ operation, shown, isReleased }: Entry): InForce {
   return { ...shown, requests: { hits, isUsedUp, isHolding } }
 }
 
-export type Forces = ReturnType<typeof followOperations>
+export type OperationsInForce = ReturnType<typeof followOperations>
 
 export function followOperations(mark: LocalObserver['mark'], isAlive: (node: number) => boolean) {
   let entries: Entry[] = []
