@@ -44,8 +44,8 @@ const WATCH_MS = 15_000
 const WATCHES_MAX = 16
 const REFUSALS_MAX = 20
 const READ_COMMITTED = 1
-/** An idle KafkaJS consumer repeats its fetch after 5 s. */
-const POSITION_KEPT_MS = 6_000
+/** KafkaJS may take nearly as long to fetch again after its handler has failed. */
+const POSITION_KEPT_MS = 10_000
 
 const heartbeats = new Set(['Heartbeat', 'ConsumerGroupHeartbeat'])
 
@@ -84,7 +84,7 @@ function notePosition({ positions }: Fetcher, seen: Position, committed: number)
   if (known?.connectionId === seen.connectionId) {
     if (known.offset === seen.offset) seen.deliveries += known.deliveries
   } else if (known !== undefined && seen.atMs - known.atMs < POSITION_KEPT_MS) {
-    if (Math.abs(known.offset - committed) <= Math.abs(seen.offset - committed)) return
+    if (Math.abs(known.offset - committed) < Math.abs(seen.offset - committed)) return
   }
   positions.set(keyOf(seen), seen)
 }

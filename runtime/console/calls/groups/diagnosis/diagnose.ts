@@ -17,7 +17,7 @@ import {
   unassignedPartitions,
 } from './membership.ts'
 import { injectedFaults, missingRights, quotas, refusedJoins } from './obstacles.ts'
-import { isAtEnd, offsetsOutOfRange, shareLocks, stalledMembers } from './progress.ts'
+import { isAtEnd, offsetOf, offsetsOutOfRange, shareLocks, stalledMembers } from './progress.ts'
 import { openTransactions, pendingOffsets } from './transactions.ts'
 
 /** Causes come before their consequences. */
@@ -38,7 +38,8 @@ function verdictOf(facts: Facts, [worst]: Finding[]): Verdict {
   const led = ledOf(facts)
   const unread = led.filter((one) => hasUnread(one) && !isAtEnd(one))
   if (unread.length === 0) return led.length < facts.partitions.length ? 'watching' : 'caughtUp'
-  const isRead = unread.some(isFetched) || led.some(hasMoved)
+  const isRead =
+    unread.some((one) => isFetched(one) && offsetOf(one) > one.at.next) || led.some(hasMoved)
   return isRead || commitsWithoutMembers(facts) ? 'reading' : 'watching'
 }
 

@@ -119,7 +119,7 @@ const isExcused = (facts: Facts, member: MemberFacts): boolean =>
   isSilent(member) ||
   [...facts.denials, ...facts.throttles, ...facts.faults].some((met) => isSameClient(met, member))
 
-const offsetOf = ({ fetch }: Led): number => fetch?.offset ?? Number.POSITIVE_INFINITY
+export const offsetOf = ({ fetch }: Led): number => fetch?.offset ?? Number.POSITIVE_INFINITY
 
 const DELIVERIES_MIN = 3
 
@@ -159,7 +159,7 @@ function stallOf(facts: Facts, one: Led, busy: ReadonlySet<number>): Stall | und
   if (one.owners.some((index) => busy.has(index))) return 'busy'
   if (!isFetched(one)) return 'notFetching'
   if (commitsRarely(facts) && one.at.stillMs < RARE_COMMITS_MS) return undefined
-  if (facts.sharesClientId) return 'notAdvancing'
+  if (facts.sharesClientId && offsetOf(one) !== one.at.next) return 'notAdvancing'
   return offsetOf(one) <= one.at.next ? 'sameOffset' : 'notCommitting'
 }
 
