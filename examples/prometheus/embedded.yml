@@ -33,3 +33,13 @@ scrape_configs:
       # The address of the console.
       - target_label: __address__
         replacement: 127.0.0.1:9404
+    # These series move from node to node with a leader. Rates and alerts need each in one piece.
+    metric_relabel_configs:
+      - source_labels: [__name__]
+        regex: kafka_(brokers|broker_info|topic_.+|consumergroup_.+)
+        target_label: instance
+        replacement: samsa-kafka-exporter
+      - source_labels: [__name__]
+        regex: kafka_(brokers|broker_info|topic_.+|consumergroup_.+)
+        target_label: kubernetes_pod_name
+        replacement: samsa-kafka-exporter

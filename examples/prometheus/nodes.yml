@@ -25,3 +25,13 @@ scrape_configs:
       - { target_label: strimzi_io_cluster, replacement: samsa }
       - { target_label: strimzi_io_name, replacement: samsa-kafka }
       - { target_label: container, replacement: kafka }
+    # These series move from node to node with a leader. Rates and alerts need each in one piece.
+    metric_relabel_configs:
+      - source_labels: [__name__]
+        regex: kafka_(brokers|broker_info|topic_.+|consumergroup_.+)
+        target_label: instance
+        replacement: samsa-kafka-exporter
+      - source_labels: [__name__]
+        regex: kafka_(brokers|broker_info|topic_.+|consumergroup_.+)
+        target_label: kubernetes_pod_name
+        replacement: samsa-kafka-exporter

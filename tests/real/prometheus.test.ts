@@ -119,6 +119,8 @@ test("the queries of Strimzi's dashboards find the cluster", async () => {
   await untilTrue(`sum(kafka_controller_kafkacontroller_activecontrollercount{${of}}) == 1`)
   await untilTrue(`sum(kafka_topic_partitions{${of},topic="orders"}) == 3`)
   await untilTrue(`count(kafka_consumergroup_lag{${of},consumergroup="billing"}) == 3`)
+  const ofAllLeaders = 'instance="samsa-kafka-exporter",topic="orders"'
+  await untilTrue(`count(kafka_topic_partition_current_offset{${ofAllLeaders}}) == 3`)
   await untilTrue(`count(process_open_fds{container="kafka"}) == 3`)
   await untilTrue('kafka_server_raftmetrics_high_watermark{strimzi_io_name="samsa-kafka"} > 0')
   for (const name of ['bytesin', 'bytesout', 'messagesin'])
