@@ -47,7 +47,7 @@ export const noMembers: Rule = (facts) => {
         ...(unread.length > 0 ? [`Records wait in ${partitionNames(unread)}.`] : []),
       ],
       advice:
-        'Start a consumer with this group id. If one should be running, its log tells why it has left.',
+        'Start a consumer with this group id. If one should be running, its log tells why it has left: KafkaJS leaves when its handler keeps throwing, and other clients when one takes longer than max.poll.interval.ms.',
     },
   ]
 }

@@ -68,13 +68,18 @@ const locksOf = ({ at }: Led): string =>
     ),
   ) || 'no record is locked'
 
+/** The default of group.share.max.partition.max.record.locks. Brokers refuse a higher limit. */
+const LOCKS_MAX = 4_000
+
 export const shareLocks: Rule = (facts) => {
   const standing = ledOf(facts).filter(({ at }) => at.stillMs >= STILL_MS)
   const full = standing.filter(isFull)
   const locked = standing.filter((one) => isLocked(one) && !isFull(one))
   const findings: Finding[] = []
   if (full.length > 0) {
-    const config = `share.partition.max.record.locks=${2 * (full[0]?.at.share?.inFlightMax ?? 0)}`
+    const limit = full[0]?.at.share?.inFlightMax ?? 0
+    const config = `share.partition.max.record.locks=${Math.min(2 * limit, LOCKS_MAX)}`
+    const words = ['--alter', '--group', facts.groupId, '--add-config', config]
     findings.push({
       cause: 'inFlightLimit',
       level: 'stops',
@@ -85,14 +90,8 @@ export const shareLocks: Rule = (facts) => {
           `In ${keyOf(one)}, ${count(one.at.share?.inFlight ?? 0)} offsets are in flight and the limit is ${count(one.at.share?.inFlightMax ?? 0)}: ${locksOf(one)}.`,
       ),
       advice:
-        'Acknowledge the oldest records, since the limit counts from the first unfinished one. Or raise the limit.',
-      command: commandOf(facts, 'kafka-configs', [
-        '--alter',
-        '--group',
-        facts.groupId,
-        '--add-config',
-        config,
-      ]),
+        'Acknowledge the oldest records, since the limit counts from the first unfinished one. Or raise the limit, up to group.share.max.partition.max.record.locks.',
+      ...(limit < LOCKS_MAX && { command: commandOf(facts, 'kafka-configs', words) }),
     })
   }
   if (locked.length > 0) {
@@ -215,6 +214,10 @@ const stalls: Record<Stall, { does: string; evidence(one: Led): string; advice: 
   },
 }
 
+/** The client of Kafka 4.4 does this with Kafka's brokers, too. */
+const AFTER_MARKER =
+  'After an answer with only a transaction marker, Java’s share consumer waits out its poll, so poll with a short timeout.'
+
 export const stalledMembers: Rule = (facts) => {
   const { group, shortage } = facts
   if (group === null || shortage !== null) return []
@@ -247,7 +250,7 @@ export const stalledMembers: Rule = (facts) => {
             ...eachOf(partitions, evidence),
             `This concerns ${someOf(members.map(memberName))}.`,
           ],
-          advice,
+          advice: group.kind === 'share' ? `${advice} ${AFTER_MARKER}` : advice,
           topic: partitions[0]?.topic,
         },
       ]

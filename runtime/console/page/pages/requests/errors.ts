@@ -27,7 +27,7 @@ const sentences: Record<string, string> = {
   INVALID_TOPIC_EXCEPTION: 'The name of the topic is not allowed, or the topic is an internal one.',
   NOT_ENOUGH_REPLICAS: 'Fewer replicas are in sync than min.insync.replicas. Nothing was written.',
   NOT_ENOUGH_REPLICAS_AFTER_APPEND:
-    'The leader wrote the batch, but then too few replicas were in sync. A retry may write it twice.',
+    'The leader wrote the batch, but then too few replicas were in sync. Without idempotence, a retry writes it twice.',
   INVALID_REQUIRED_ACKS: 'The setting acks must be 0, 1 or -1.',
   ILLEGAL_GENERATION: 'The group has rebalanced without this member, which must join again.',
   INCONSISTENT_GROUP_PROTOCOL: 'This member shares no protocol or assignor with the others.',
@@ -51,11 +51,12 @@ const sentences: Record<string, string> = {
   GROUP_SUBSCRIBED_TO_TOPIC: 'The group still reads this topic, so its offsets cannot be deleted.',
   UNSTABLE_OFFSET_COMMIT:
     'An open transaction has committed offsets. The client waits for its end.',
-  TOPIC_AUTHORIZATION_FAILED: 'No ACL gives the principal the needed right on the topic.',
-  GROUP_AUTHORIZATION_FAILED: 'No ACL gives the principal the needed right on the group.',
-  CLUSTER_AUTHORIZATION_FAILED: 'No ACL gives the principal the needed right on the cluster.',
+  TOPIC_AUTHORIZATION_FAILED: 'No ACL allows the principal this on the topic, or an ACL denies it.',
+  GROUP_AUTHORIZATION_FAILED: 'No ACL allows the principal this on the group, or an ACL denies it.',
+  CLUSTER_AUTHORIZATION_FAILED:
+    'No ACL allows the principal this on the cluster, or an ACL denies it.',
   TRANSACTIONAL_ID_AUTHORIZATION_FAILED:
-    'No ACL gives the principal the needed right on the transactional id.',
+    'No ACL allows the principal this on the transactional id, or an ACL denies it.',
   SECURITY_DISABLED: 'The cluster has no authorizer, so it has no ACLs.',
   UNSUPPORTED_SASL_MECHANISM:
     'The listener does not offer this mechanism. The answer lists its own.',

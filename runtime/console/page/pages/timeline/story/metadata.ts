@@ -53,7 +53,7 @@ function tellPartitions(change: MetadataChange): Told {
         kind: 'leader',
         tone: 'leader',
         text: `The lead of ${partitions} moves to ${ids}`,
-        why: why ?? 'of a preferred or unclean election, or a reassignment',
+        why: why ?? 'of a preferred or unclean election, a reassignment, or a failed log directory',
       }
     case 'offline': {
       const text = `No broker leads ${partitions}`
