@@ -26,6 +26,8 @@ export type Call<Name extends CallName> = {
   input(): Shape<CallInput<Name>>
   /** Absent: enough for options, but not for records. */
   budget?: BodyBudget
+  /** It holds megabytes of records while it runs, so only a few may run at once. */
+  holdsRecords?: true
   /** @throws UserError or KafkaError, whose message the page shows */
   run(context: CallContext, input: CallInput<Name>): CallAnswer<Name> | Promise<CallAnswer<Name>>
 }

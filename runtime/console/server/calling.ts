@@ -10,9 +10,20 @@ import { checkMethod, type Exchange, sendJson } from './http.ts'
 
 type Caller = Pick<CallContext, 'observer' | 'user'> & { client(): CallContext['client'] }
 
+const HOLDING_MAX = 32
+
 export function serveCalls(moreCalls: CallTable) {
   const table = { ...calls, ...moreCalls }
   const shareOf = sharedBudget()
+  let holding = 0
+
+  async function counted<T>(work: () => Promise<T>): Promise<T> {
+    if (holding >= HOLDING_MAX)
+      throw new HttpError(503, `${HOLDING_MAX} searches are under way. Try again in a moment.`)
+    holding++
+    return work().finally(() => holding--)
+  }
+
   return async (exchange: Exchange, { observer, user, client }: Caller): Promise<void> => {
     const { request, response, path } = exchange
     const name = path.slice('/api/'.length)
@@ -39,7 +50,8 @@ export function serveCalls(moreCalls: CallTable) {
       const answer = await share.inTurn(raw, async () => {
         const input: unknown = parseBody(raw)
         check(call.input(), input)
-        return call.run(context, input)
+        const run = async () => call.run(context, input)
+        return call.holdsRecords ? counted(run) : run()
       })
       sendJson(response, answer)
     } finally {

@@ -53,6 +53,8 @@ test('a controller serves its console over TLS, and lets the broker check its us
         (await ask(`${url}/metrics`, 'any:for-prometheus')).text,
         /raftmetrics_current_leader 1/,
       )
+      // The controller does not know which claim of a token would name the user.
+      assert.deepEqual(JSON.parse((await ask(`${url}/session`)).text).logins, ['user', 'password'])
       const list = await ask(`${url}/api/topicList`, 'alice:alice-secret', {})
       assert.equal(list.status, 200, list.text)
       const byPassword = await ask(`${url}/api/topicList`, 'any:for-prometheus', {})

@@ -68,12 +68,14 @@ async function readRecord(context: CallContext, place: Place & { topic: string }
 export const recordCalls: CallTable = {
   searchRecords: {
     needs: [],
+    holdsRecords: true,
     input: search,
     budget: searchBody,
     run: (context, input) => searchSlice(context, input, views.listed),
   },
   exportRecords: {
     needs: [],
+    holdsRecords: true,
     input: search,
     budget: searchBody,
     // A marker would come back as an ordinary record when the file is imported.
@@ -84,6 +86,7 @@ export const recordCalls: CallTable = {
   },
   readRecord: {
     needs: [],
+    holdsRecords: true,
     input: () => options({ topic: name('topic'), partition: whole(), offset: offset() }),
     run: readRecord,
   },

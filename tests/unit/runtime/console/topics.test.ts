@@ -297,4 +297,14 @@ test('a replay builds the partitions from the records that any node has replayed
   assert.equal(after(5), undefined)
 })
 
+test('only a few searches run at once', async () => {
+  await cluster.produce('crowded', [{ value: 'a book' }])
+  cluster.node(1).freeze()
+  const searches = Array.from({ length: 48 }, () => search('crowded'))
+  const refusals = searches.map((each) => assert.rejects(each, { status: 503 }))
+  await Promise.any(refusals).finally(cluster.node(1).thaw)
+  await Promise.allSettled(searches)
+  assert.equal((await search('crowded')).length, 1)
+})
+
 test.run()
