@@ -6,7 +6,6 @@ import { oneOf, options, text, whole } from '../../config/shape.ts'
 import { CONSOLE_CLIENT_ID } from '../../observe/common/console-client.ts'
 import { followedFields, inputs } from '../../observe/inputs.ts'
 import type { Following } from '../../observe/model/passages.ts'
-import { systemClock } from '../../system/clock.ts'
 import { UserError } from '../../system/user-error.ts'
 import type { CallContext, CallTable } from '../common/call.ts'
 import { pause } from '../common/pause.ts'
@@ -74,12 +73,12 @@ async function send(context: CallContext, where: FollowedPartition, record: Reco
 }
 
 /** Moves a node's times to the console's clock, by the reading with the shortest round trip. */
-async function journeyAt({ observer }: CallContext, node: number, following: Following) {
+async function journeyAt({ observer, clock }: CallContext, node: number, following: Following) {
   let best: Journey | undefined
   for (let readings = 0; readings < CLOCK_READINGS && best?.uncertaintyMs !== 0; readings++) {
-    const before = systemClock.monotonic()
+    const before = clock.monotonic()
     const { passages, hasGaps, at } = await observer.ask(node, 'follow', following)
-    const after = systemClock.monotonic()
+    const after = clock.monotonic()
     // Monotonic clocks begin with their processes, so two of them do not agree by chance.
     const isSameClock = before <= at && at <= after
     const uncertaintyMs = isSameClock ? 0 : (after - before) / 2

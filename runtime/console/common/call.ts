@@ -1,4 +1,5 @@
 /** The declaration of a call, and what it may use. */
+import type { Clock } from '../../../actors/ports/clock.ts'
 import type { Requester, Right } from '../../../actors/security/authorizer/rights.ts'
 import type { Client } from '../../client/client.ts'
 import type { Shape } from '../../config/shape.ts'
@@ -11,6 +12,8 @@ export type CallContext = {
   observer: ClusterObserver
   /** Is logged in as the user, so the brokers check the user's rights. Fork it for requests that wait. */
   client: Client
+  /** For pauses and durations. A call that only observes must not need the client's. */
+  clock: Clock
   /** For `may` and `demand` of `rights.ts`. */
   user: Requester
   /** Aborts when the page no longer waits for the answer. */

@@ -1,8 +1,10 @@
 /** Carries out one call of the page. It is loaded with the first call, together with all calls. */
+
 import { demand } from '../../../actors/security/authorizer/rights.ts'
 import { check } from '../../config/shape.ts'
 import { parseBody, readBody } from '../../http/body.ts'
 import { HttpError, sharedBudget, smallBody } from '../../http/budget.ts'
+import { backgroundClock } from '../../system/clock.ts'
 import { calls } from '../calls/table.ts'
 import type { Call, CallContext, CallTable } from '../common/call.ts'
 import type { CallName } from '../model/calls.ts'
@@ -39,7 +41,7 @@ export function serveCalls(moreCalls: CallTable) {
     const left = new AbortController()
     response.once('close', () => left.abort())
     const context: CallContext = {
-      ...{ observer, user, signal: left.signal },
+      ...{ observer, user, clock: backgroundClock, signal: left.signal },
       // Calls that only observe must work while no broker can be reached.
       get client() {
         return client()

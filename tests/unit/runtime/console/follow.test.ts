@@ -148,7 +148,7 @@ test("the times of another process are moved to the console's clock, by the fast
   }
   const context = {
     observer,
-    client: { clock: { monotonic: () => nowMs } },
+    clock: { monotonic: () => nowMs },
   } as unknown as CallContext
   const journey = await followCalls.followRecord?.run(context, {
     id: 'one',
