@@ -18,7 +18,7 @@ import { statusStream } from './server/stream.ts'
 export type Endpoint = {
   /** It tells nothing about the data, so it needs no login. Others need Describe on the cluster. */
   isPublic: boolean
-  serve(response: ServerResponse): void | Promise<void>
+  serve(response: ServerResponse, user?: Requester): void | Promise<void>
 }
 
 export type RoutePorts = {
@@ -102,13 +102,13 @@ export function routesOf(ports: RoutePorts, logins: LoginPorts) {
 
   async function serveEndpoint(exchange: Exchange, endpoint: Endpoint): Promise<void> {
     checkMethod(exchange, 'GET')
-    if (!endpoint.isPublic) {
-      const { response } = exchange
-      response.setHeader('www-authenticate', 'Basic realm="Samsa", charset="UTF-8"')
-      demand(userOf(exchange, await sessionOf(exchange)), 'Cluster:Describe')
-      response.removeHeader('www-authenticate')
-    }
-    await endpoint.serve(exchange.response)
+    const { response } = exchange
+    if (endpoint.isPublic) return endpoint.serve(response)
+    response.setHeader('www-authenticate', 'Basic realm="Samsa", charset="UTF-8"')
+    const user = userOf(exchange, await sessionOf(exchange))
+    response.removeHeader('www-authenticate')
+    demand(user, 'Cluster:Describe')
+    await endpoint.serve(response, user)
   }
 
   function serve(exchange: Exchange): Promise<void> {

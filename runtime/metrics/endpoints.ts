@@ -1,5 +1,6 @@
 /** `/metrics`, `/health` and `/ready` of the nodes in this process. */
 import type { ServerResponse } from 'node:http'
+import type { Requester } from '../../actors/security/authorizer/rights.ts'
 import type { ClusterObserver } from '../observe/cluster.ts'
 import type { Observed } from '../observe/common/observed.ts'
 import type { createScrapes, Target } from './scrape.ts'
@@ -12,7 +13,7 @@ type Ports = {
   embedded?: { ids(): number[]; isFrozen(id: number): boolean }
 }
 
-type Serve = (response: ServerResponse) => void | Promise<void>
+type Serve = (response: ServerResponse, user?: Requester) => void | Promise<void>
 
 const ROUTE = /^(?:\/nodes\/(\d{1,10}))?\/(metrics|health|ready)$/
 
@@ -64,7 +65,7 @@ export function metricsEndpoints({ observer, embedded }: Ports) {
     }
   }
 
-  function serve(response: ServerResponse, what: string, id: number | undefined) {
+  function serve(response: ServerResponse, what: string, id: number | undefined, user?: Requester) {
     const ids = embedded?.ids()
     if (id !== undefined && !ids?.includes(id)) {
       const advice = ids ? `Its nodes are ${ids.join(', ')}.` : `Ask for /${what}.`
@@ -79,7 +80,7 @@ export function metricsEndpoints({ observer, embedded }: Ports) {
         503,
         id === undefined ? 'No node runs.' : `Node ${id} does not run.`,
       )
-    if (what === 'metrics') return serveMetrics(response, target)
+    if (what === 'metrics') return serveMetrics(response, { ...target, user })
     return what === 'ready' ? serveReady(response, target) : sendLine(response, 200, 'ok')
   }
 
@@ -88,7 +89,8 @@ export function metricsEndpoints({ observer, embedded }: Ports) {
     if (what === undefined) return undefined
     return {
       isPublic: what !== 'metrics',
-      serve: (response) => serve(response, what, id === undefined ? undefined : Number(id)),
+      serve: (response, user) =>
+        serve(response, what, id === undefined ? undefined : Number(id), user),
     }
   }
 }

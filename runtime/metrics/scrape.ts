@@ -1,5 +1,6 @@
 /** Answers a scrape in Prometheus's text format 0.0.4. This module is loaded with the first scrape. */
 import type { ServerResponse } from 'node:http'
+import type { Requester } from '../../actors/security/authorizer/rights.ts'
 import type { Observed } from '../observe/common/observed.ts'
 import { backgroundClock } from '../system/clock.ts'
 import { type Family, labels, type Reading, type Samples } from './common/family.ts'
@@ -37,6 +38,8 @@ export type Target = {
   nodes: Observed[]
   /** The ids of all nodes, if the target is a whole cluster. Its series then have the label `node`. */
   ids?: readonly number[]
+  /** Absent: everything may be shown. */
+  user?: Requester | undefined
 }
 
 type Labelled = readonly [labels: string, Reading]
@@ -104,7 +107,9 @@ export function createScrapes(hasNodes: () => boolean) {
       if (response.destroyed || target.nodes.some((node) => node.isOver())) throw new Abandoned()
     })
     const process = await readProcess()
-    const nodes = await Promise.all(target.nodes.map((node) => scrapeNode(node, process, inSlices)))
+    const nodes = await Promise.all(
+      target.nodes.map((node) => scrapeNode(node, process, inSlices, target.user)),
+    )
     response.writeHead(200, { 'content-type': 'text/plain; version=0.0.4; charset=utf-8' })
     await inSlices(upLines(target), add)
     for (const family of processFamilies)

@@ -38,13 +38,20 @@ export type ScrapedGroups = {
   omitted: number
 }
 
-function entryOf<Key, Value>(map: Map<Key, Value>, key: Key, create: () => NoInfer<Value>): Value {
+export function entryOf<Key, Value>(
+  map: Map<Key, Value>,
+  key: Key,
+  create: () => NoInfer<Value>,
+): Value {
   const value = map.get(key) ?? create()
   map.set(key, value)
   return value
 }
 
-export async function scrapeGroups(host: BrokerHost, wantsOffsets: boolean, inSlices: InSlices) {
+/** Selects the groups and topics whose offsets are reported. */
+type Wanted = { seesGroup(id: string): boolean; seesTopic(name: string): boolean }
+
+export async function scrapeGroups(host: BrokerHost, wanted: Wanted, inSlices: InSlices) {
   const groups: ScrapedGroups = { counts: new Map(), details: new Map(), omitted: 0 }
   const positions = new Map<string, Position>()
   let offsetCount = 0
@@ -60,7 +67,7 @@ export async function scrapeGroups(host: BrokerHost, wantsOffsets: boolean, inSl
       yield
       const known = host.image().topicByName(topic)
       const state = known && isOfTopic(value, known.id) ? known.partition(partition) : undefined
-      if (state === undefined || value.offset < 0) continue
+      if (state === undefined || value.offset < 0 || !wanted.seesTopic(topic)) continue
       const position = () => ({ topic, partition, leader: state.leader, end: undefined })
       const at = entryOf(positions, `${topic} ${partition}`, position)
       entryOf(group.offsets, topic, () => new Map()).set(partition, { offset: value.offset, at })
@@ -74,7 +81,7 @@ export async function scrapeGroups(host: BrokerHost, wantsOffsets: boolean, inSl
       const states = entryOf(groups.counts, group.type, () => new Map())
       states.set(group.state, (states.get(group.state) ?? 0) + 1)
       // A share group has no committed offsets, and kafka_exporter does not know it.
-      if (!wantsOffsets || group.type === 'share') continue
+      if (group.type === 'share' || !wanted.seesGroup(group.groupId)) continue
       const isFull = groups.details.size >= groupLimits.groups || offsetCount >= groupLimits.offsets
       if (isFull) groups.omitted++
       else yield* collect(group)

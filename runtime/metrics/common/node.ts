@@ -1,10 +1,11 @@
 /** The view of one node during one scrape. The node keeps working between the slices of a scrape. */
 import type { PartitionState } from '../../../actors/metadata/image.ts'
 import type { Partition } from '../../../actors/replica/partition.ts'
+import { maySee, type Requester, type Right } from '../../../actors/security/authorizer/rights.ts'
 import type { Observed } from '../../observe/common/observed.ts'
 import { type Counters, countersOf } from '../../observe/counters/counters.ts'
 import { isInContact } from './contact.ts'
-import { type ScrapedGroups, scrapeGroups } from './groups.ts'
+import { entryOf, type ScrapedGroups, scrapeGroups } from './groups.ts'
 import type { ScrapedProcess } from './process.ts'
 import type { InSlices } from './slices.ts'
 
@@ -13,6 +14,8 @@ export type ScrapedNode = Observed & {
   process: ScrapedProcess
   /** Whether the node reports its share of kafka_exporter's series. */
   isExporter: boolean
+  /** As in Kafka, the offsets and replicas of a topic need Describe on it. */
+  seesTopic(name: string): boolean
   /** A copy of the list, so that a topic that is created again cannot appear twice. */
   replicas: Partition[]
   /** Undefined at a node that is no broker. */
@@ -23,13 +26,29 @@ export async function scrapeNode(
   observed: Observed,
   process: ScrapedProcess,
   inSlices: InSlices,
+  user: Requester | undefined,
 ): Promise<ScrapedNode> {
   const host = observed.broker?.host
   const isExporter =
     observed.config.bool('console.metrics.exporter.enable') && isInContact(observed)
-  const groups = host && (await scrapeGroups(host, isExporter, inSlices))
+  const sees = (right: Right) => {
+    if (user?.authorizer === undefined) return () => true
+    const known = new Map<string, boolean>()
+    return (name: string) => entryOf(known, name, () => maySee(user, right, name))
+  }
+  const [seesTopic, seesGroup] = [sees('Topic:Describe'), sees('Group:Describe')]
+  const wanted = { seesTopic, seesGroup: (id: string) => isExporter && seesGroup(id) }
+  const groups = host && (await scrapeGroups(host, wanted, inSlices))
   const replicas = [...(host?.replicas.rows() ?? [])]
-  return { ...observed, counters: countersOf(observed), process, isExporter, replicas, groups }
+  return {
+    ...observed,
+    counters: countersOf(observed),
+    process,
+    isExporter,
+    seesTopic,
+    replicas,
+    groups,
+  }
 }
 
 /** All partitions of the cluster. Each step reads the current image, whose rows are used again. */

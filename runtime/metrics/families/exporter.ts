@@ -29,7 +29,7 @@ const ofPartition = (
     samplesOf(
       partitionsOf(node),
       ([topic, { partition }]) => partitionLabels(topic, partition),
-      ([, state]) => read(state),
+      ([topic, state]) => (node.seesTopic(topic) ? read(state) : undefined),
     ),
   )
 
@@ -65,12 +65,16 @@ export const exporterFamilies = [
       return [labels({ id, address: first ? `${host}:${first.port}` : '' }), 1] as const
     }),
   ),
-  ofCluster('kafka_topic_partitions', 'The partitions of a topic.', (image, { loader }) =>
-    samplesOf(
-      [...image.topics()],
-      ({ name }) => `topic="${name}"`,
-      ({ id }) => loader.image().topicById(id)?.partitionCount(),
-    ),
+  ofCluster(
+    'kafka_topic_partitions',
+    'The partitions of a topic.',
+    (image, { loader, seesTopic }) =>
+      samplesOf(
+        [...image.topics()],
+        ({ name }) => `topic="${name}"`,
+        ({ id, name }) =>
+          seesTopic(name) ? loader.image().topicById(id)?.partitionCount() : undefined,
+      ),
   ),
   ofPartition('leader', 'The id of the leader; -1 if there is none.', ({ leader }) => leader),
   ofPartition('replicas', 'The number of replicas.', ({ replicas }) => replicas.length),

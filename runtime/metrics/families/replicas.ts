@@ -26,13 +26,14 @@ const counted = (name: string, help: string, counts: (row: Partition) => boolean
   )
 
 export const replicaSamples = (
-  { replicas }: ScrapedNode,
+  { replicas, seesTopic }: ScrapedNode,
   read: (row: Partition) => number | boolean | undefined,
 ) =>
   samplesOf(
     replicas,
     (row) => partitionLabels(row.topic, row.partition),
-    (row) => (row.removed || row.role === 'offline' ? undefined : read(row)),
+    (row) =>
+      row.removed || row.role === 'offline' || !seesTopic(row.topic) ? undefined : read(row),
   )
 
 const ofReplica = (name: string, help: string, read: Parameters<typeof replicaSamples>[1]) =>

@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import { request } from 'node:http'
 import { createRequire, syncBuiltinESMExports } from 'node:module'
 import { type AddressInfo, connect, createServer } from 'node:net'
+import { Kafka, logLevel } from 'kafkajs'
 import { test } from 'uvu'
 import { type Cluster, type ClusterOptions, startCluster } from '../../../../runtime/index.ts'
 import { SCRAPES_MAX } from '../../../../runtime/metrics/endpoints.ts'
@@ -201,6 +202,43 @@ test('where the cluster authenticates, users log in and have their own rights', 
   assert.equal((await events(cluster, admin)).length, 1, 'a session outlives the brokers')
   const { status, text } = await ask(cluster, '/session', basic('admin', 'admin-secret'), 'POST')
   assert.equal(status, 503, text)
+})
+
+test('the metrics have the offsets only of topics and groups that the user may describe', async () => {
+  const acls = [
+    { allow: 'Describe', cluster: true },
+    { allow: 'Describe', topic: 'orders', group: 'billing' },
+  ] as const
+  const cluster = await started({
+    security: 'SASL_PLAINTEXT',
+    acls,
+    topics: { orders: {}, salaries: {} },
+  })
+  const admin = new Kafka({
+    ...cluster.access('admin').kafkajs,
+    logLevel: logLevel.NOTHING,
+  }).admin()
+  for (const [groupId, topic] of [
+    ['billing', 'orders'],
+    ['billing', 'salaries'],
+    ['payroll', 'orders'],
+  ] as const) {
+    await admin.setOffsets({ groupId, topic, partitions: [{ partition: 0, offset: '0' }] })
+  }
+  await admin.disconnect()
+  async function offsetsShownTo(user: string) {
+    const { text } = await ask(cluster, '/metrics', basic(user, `${user}-secret`))
+    return text
+      .split('\n')
+      .filter((line) => /^\w+(offset|lag)\{/.test(line))
+      .join('\n')
+  }
+  const all = await offsetsShownTo('admin')
+  for (const name of ['orders', 'salaries', 'billing', 'payroll'])
+    assert.ok(all.includes(name), name)
+  const own = await offsetsShownTo('client')
+  assert.match(own, /consumergroup="billing",topic="orders"/)
+  assert.doesNotMatch(own, /salaries|payroll/)
 })
 
 test('an OAuth token logs its user in, unless it has expired', async () => {

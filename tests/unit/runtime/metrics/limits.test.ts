@@ -100,7 +100,11 @@ test('groups beyond the limit are counted, and a silent leader does not fail the
   }
   // The scrape's own timer does not keep the process alive.
   const alive = setInterval(() => {}, 1_000)
-  const groups = await scrapeGroups(host as unknown as BrokerHost, true, slicesOf(createTurns()))
+  const groups = await scrapeGroups(
+    host as unknown as BrokerHost,
+    { seesGroup: () => true, seesTopic: () => true },
+    slicesOf(createTurns()),
+  )
   clearInterval(alive)
   assert.is(groups.omitted, 2)
   assert.is(groups.counts.get('consumer')?.get('Empty'), all.length)
