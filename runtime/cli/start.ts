@@ -75,6 +75,15 @@ export async function start(
         files,
         `clients  kcat -F ${files.kcat}  --command-config ${files.java}\nadmin  --command-config ${files.admin}`,
       )
+      if (consoleUrl !== undefined && options.security.startsWith('SASL')) {
+        const { passwords } = await import('../embedded/kit/security/access.ts')
+        const login = { user: 'admin', password: passwords.admin }
+        print(
+          'login',
+          login,
+          `login  at the console as ${login.user}, with the password ${login.password}`,
+        )
+      }
       const { tokenEndpoint } = cluster.access().oauth ?? {}
       if (tokenEndpoint !== undefined) {
         const allowed = `-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls=${tokenEndpoint}`

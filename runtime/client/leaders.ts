@@ -28,6 +28,12 @@ export async function leadersOf(client: Client, topic: string, create = false): 
       const found = topics[0]
       const errorCode = found?.errorCode ?? unknown
       if (errorCode === unknown && isMissing()) return undefined
+      if (errorCode === errorCodes.INVALID_TOPIC_EXCEPTION) {
+        refuse(
+          'INVALID_TOPIC_EXCEPTION',
+          `'${topic}' is not a valid topic name; use up to 249 ASCII letters, digits, '.', '_' and '-'`,
+        )
+      }
       check(errorCode, `topic ${topic}`)
       return new Map(found?.partitions.map((one) => [one.partitionIndex, one.leaderId]))
     },

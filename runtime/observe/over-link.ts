@@ -115,7 +115,20 @@ function createPeers(parts: NodeParts, onLateChange: () => void) {
     })
   }
 
-  return { lastOf, refresh }
+  /**
+   * A leader that was killed is replaced long before the question to it times out. Its last status would
+   * show a second leader until then.
+   *
+   * @param epoch the quorum's, as this node knows it
+   */
+  function presentOf(id: number, epoch: number): Outcome {
+    const last = lastOf(id) ?? UNREACHABLE
+    const quorum = last.status?.quorum
+    const isReplaced = quorum?.state === 'leader' && quorum.epoch < epoch
+    return isReplaced && asking.has(id) ? UNREACHABLE : last
+  }
+
+  return { lastOf, presentOf, refresh }
 }
 
 /** Each node follows the quorum, so it learns of a new leader and of a fenced broker at once. */
@@ -159,9 +172,10 @@ export function observeOverLink(parts: NodeParts): ClusterObserver {
     observer.watch()
     const members = membersOf(parts)
     await Promise.all(members.filter(({ id }) => id !== own.nodeId).map(peers.refresh))
-    const here: Outcome = { condition: 'running', status: await observer.ask('status', {}) }
+    const here = { condition: 'running', status: await observer.ask('status', {}) } as const
     const nodes = members.flatMap(({ id, isExpected, ...known }): ClusterNodeStatus[] => {
-      const { condition, status } = id === own.nodeId ? here : (peers.lastOf(id) ?? UNREACHABLE)
+      const { condition, status } =
+        id === own.nodeId ? here : peers.presentOf(id, here.status.quorum.epoch)
       // A controller stays registered after it has left the quorum for good.
       if (!isExpected && condition === 'unreachable') return []
       const isBroker = status ? status.broker !== null : known.isBroker

@@ -57,7 +57,10 @@ export function recordTextsIn(bytes: Uint8Array): RecordText[] {
       }
     } else if (text === (isInArray ? ']' : '[')) isInArray = !isInArray
     else if (text !== ',') {
-      refuse(at, `${text.slice(0, 60)} is no record such as {"key":"a","value":"1"}`)
+      refuse(
+        at,
+        `a record must be a JSON object, such as {"key":"a","value":"1"}, but this begins with “${text.slice(0, 60)}”`,
+      )
     }
   }
   if (depth > 0) refuse(start, 'this record does not end; a quote or a bracket is missing')

@@ -110,9 +110,10 @@ export type ClusterStatus = {
   cuts: [number, number][]
 }
 
-/** The newest image of all nodes. */
+/** The newest image of all nodes. A node that has just started has none, rather than an empty cluster. */
 export const newestMetadata = ({ nodes }: ClusterStatus): MetadataStatus | undefined =>
   nodes
     .flatMap(({ status }) => status?.metadata ?? [])
+    .filter(({ offset }) => offset >= 0)
     .sort((a, b) => b.offset - a.offset)
     .at(0)

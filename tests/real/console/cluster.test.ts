@@ -84,4 +84,10 @@ test('the plots show the records that a client writes', async () => {
   assert.ok(await legend.isVisible())
 })
 
+test('without a running node, the figures are unknown rather than 0', async () => {
+  await Promise.all([1, 2, 3].map((id) => cluster.node(id).kill()))
+  await page.locator('.stat', { hasText: 'Offline' }).getByText('–').waitFor()
+  await picture('Node 1: down, no metadata')
+})
+
 if (skipUnless('chromium')) test.run()

@@ -66,7 +66,7 @@ test('a user finds out why a consumer stands still, rewinds its group, and delet
     await assertAccessible(page)
 
     await transaction.commit()
-    await diagnosis.getByText('It is caught up').waitFor()
+    await diagnosis.getByText('This group has caught up').waitFor()
 
     await page.getByRole('button', { name: 'Reset offsets…' }).press('Enter')
     const dialog = page.getByRole('dialog')

@@ -131,6 +131,11 @@ test('the page is told at once when the leader changes', async () => {
   observer.onChange(() => changes++)
   nodes[leaderId - 1]!.kill()
   await eventually('a change', async () => changes, Boolean)
+  const after = await shows(
+    'the next epoch',
+    (status) => (nodeOf(status, here.node.nodeId)?.status?.quorum.epoch ?? 0) > epoch,
+  )
+  assert.equal(nodeOf(after, leaderId)?.condition, 'unreachable', 'the dead node leads no more')
   await shows(
     'the new leader',
     (status) =>

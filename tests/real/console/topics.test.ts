@@ -107,7 +107,7 @@ test('a topic is created, filled from a file, paged, exported, configured and de
     await page.getByLabel('File').setInputFiles({ name: 'a.json', mimeType: 'text/plain', buffer })
     await press(page, 'Check and import')
   }
-  await press(page, 'Import')
+  await press(page, 'Import…')
   await importLines([...lines, '{"key":"no value"}'])
   await page.getByText('Nothing was written: line 1101: value is missing').waitFor()
   assert.equal((await cluster.records('imported')).length, 0)
@@ -149,7 +149,7 @@ test('a topic is created, filled from a file, paged, exported, configured and de
   await page.getByRole('link', { name: 'Broker 1 leads' }).waitFor()
   await assertAccessible(page)
 
-  await press(page, 'Delete')
+  await press(page, 'Delete…')
   await fill(page, 'Type the name of the topic', 'imported')
   await page.keyboard.press('Enter')
   await page.getByRole('link', { name: 'orders' }).waitFor()

@@ -10,10 +10,11 @@ import { MOVES_MAX, type PlannedMove, type ResetPlan } from '../../model/groups.
 function placeOf({ mode, value }: ResetPlan): Reset['to'] {
   if (mode === 'earliest' || mode === 'latest') return mode
   if (mode === 'shift') return { shift: value }
-  if (value < 0) throw new UserError(`${value} is no ${mode}; give 0 or more`)
+  if (value < 0) throw new UserError(`${value} is not a valid ${mode}; give 0 or more`)
   if (mode === 'offset') return value
   const date = new Date(value)
-  if (Number.isNaN(date.getTime())) throw new UserError(`${value} is no time; give an earlier one`)
+  if (Number.isNaN(date.getTime()))
+    throw new UserError(`${value} is not a valid time; give an earlier one`)
   return date
 }
 

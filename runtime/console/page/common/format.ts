@@ -53,6 +53,15 @@ export const stateName = (value: StateValue | null | undefined): string =>
 export const outerOf = (state: StateValue | null): string =>
   typeof state === 'string' ? state : (Object.keys(state ?? {})[0] ?? '')
 
+/** Any other first word may be a name, such as `orders` or `retention.ms`, and keeps its case. */
+const FIRST_WORDS = /^(a|an|the|this|there|no|topic|group|node|broker|line|you|choose|give) /
+
+/** The server words its errors for the command line. @example 'topic t does not exist' gives 'Topic t does not exist.' */
+export const sentence = (message: string): string =>
+  message
+    .replace(FIRST_WORDS, (word) => word.charAt(0).toUpperCase() + word.slice(1))
+    .replace(/[^.?!]$/, '$&.')
+
 export const NOTHING = '–'
 
 export const orNothing = (value: number | null | undefined, format = count): string =>

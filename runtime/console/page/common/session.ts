@@ -5,6 +5,7 @@ import { SESSION_SCHEME, type SessionInfo } from '../../model/session.ts'
 import { CallError } from './source.ts'
 
 const KEY = 'session'
+export const NO_ANSWER = 'Samsa does not answer.'
 
 /** Undefined until the server has answered. */
 export const session = signal<SessionInfo | undefined>(undefined)
@@ -14,7 +15,7 @@ export async function request(path: string, init: RequestInit = {}): Promise<Res
   const token = localStorage.getItem(KEY)
   const headers = { ...(token && { authorization: `${SESSION_SCHEME} ${token}` }), ...init.headers }
   const response = await fetch(path, { ...init, headers }).catch(() => {
-    throw new CallError('Samsa does not answer.')
+    throw new CallError(NO_ANSWER)
   })
   if (response.ok) return response
   if (response.status === 401 && path !== 'session')

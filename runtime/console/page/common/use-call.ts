@@ -2,6 +2,8 @@
 import { useEffect, useRef, useState } from 'preact/hooks'
 import type { EventKind, EventOf, EventQuery } from '../../../observe/model/events.ts'
 import type { CallAnswer, CallInput, CallName } from '../../model/calls.ts'
+import { outage } from './live.ts'
+import { NO_ANSWER } from './session.ts'
 import { call, now, source } from './source.ts'
 
 /** While a call is repeated, the last answer stays. */
@@ -29,6 +31,8 @@ export function useCall<Name extends CallName>(
     const left = new AbortController()
     let state: 'idle' | 'asking' | 'outdated' = 'idle'
     let askedAt = 0
+    // The time moves again when the connection is back, and then even a single call is repeated.
+    let wasLost = false
     ask.current = async () => {
       // One call at a time, so that a slow cluster does not get more and more of them.
       if (state !== 'idle') {
@@ -42,6 +46,7 @@ export function useCall<Name extends CallName>(
         (error: Error) => ({ error }),
       )
       if (left.signal.aborted) return
+      wasLost = 'error' in outcome && outcome.error.message === NO_ANSWER
       setResult((last) => ({
         key,
         answer: last?.key === key ? last.answer : undefined,
@@ -53,7 +58,7 @@ export function useCall<Name extends CallName>(
     }
     ask.current()
     const unsubscribe = now.subscribe((timeMs) => {
-      const dueMs = from?.isLive ? everyMs : 0
+      const dueMs = from?.isLive && !wasLost ? everyMs : 0
       if (dueMs !== undefined && timeMs !== askedAt && Math.abs(timeMs - askedAt) >= dueMs)
         ask.current()
     })
@@ -64,7 +69,9 @@ export function useCall<Name extends CallName>(
   }, [key, from, everyMs])
 
   const current = result?.key === key ? result : undefined
-  return { answer: current?.answer, error: current?.error, again: () => ask.current() }
+  // The shell reports a lost connection once, for the whole page.
+  const error = current?.error?.message === outage.value ? undefined : current?.error
+  return { answer: current?.answer, error, again: () => ask.current() }
 }
 
 export const useEvents = <Kind extends EventKind>(

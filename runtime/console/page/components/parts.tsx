@@ -1,6 +1,7 @@
 /** The small parts from which all pages are made. */
 import type { ComponentChildren, ComponentProps } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
+import { sentence } from '../common/format.ts'
 import type { Asked } from '../common/use-call.ts'
 import './parts.css'
 
@@ -101,7 +102,7 @@ export const Notice = ({ tone = 'neutral', children }: Children & { tone?: Tone 
 )
 
 export const Problem = ({ error }: { error: Error | undefined }) =>
-  error ? <Notice tone="bad">{error.message}</Notice> : null
+  error ? <Notice tone="bad">{sentence(error.message)}</Notice> : null
 
 /** Stands where there is nothing to show. It should tell how something gets there. */
 export const Empty = ({ children }: Children) => <div class="empty">{children}</div>

@@ -219,6 +219,7 @@ test('with --security, it writes what kcat and Kafka’s tools need to log in', 
   const program = here('--brokers', '1', '--security', 'sasl_ssl')
   const line = await program.line(/^clients/, 60_000)
   const [, kcat = '', java = ''] = /kcat -F (\S+) {2}--command-config (\S+)/.exec(line) ?? []
+  await program.line(/^login .* admin, with the password admin-secret$/, 60_000)
   const asked = ['topics', '--command-config', java, '--json']
   assert.match(readFileSync(kcat, 'utf8'), /^sasl\.mechanisms=PLAIN$/m)
   const listed = start(process.execPath, [

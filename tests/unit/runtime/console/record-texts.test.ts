@@ -53,7 +53,7 @@ test('a damaged file is refused with its line', () => {
   const read = (text: string, encoding?: 'latin1') => () =>
     recordTextsIn(Buffer.from(text, encoding))
   assert.throws(read(`${second}\n${first}`, 'latin1'), /line 2: it is not UTF-8/)
-  assert.throws(read(`${first}\n\nkey,value\n`), /line 3: key is no record/)
+  assert.throws(read(`${first}\n\nkey,value\n`), /line 3: a record must be a JSON object.*“key”/)
   assert.throws(read(`${first}\n{"value":"a}\n${second}`), /line 2: this record does not end/)
   assert.throws(read(`[${first},\n${second}`), /line 2: the array does not end/)
   assert.throws(read(' \n'), /no records/)

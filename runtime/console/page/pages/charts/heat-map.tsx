@@ -32,8 +32,7 @@ export function HeatMap({ maps: all, selected, onSelect }: Props) {
   const totals = totalsOf(maps)
   const isCut =
     grid.columns.length < columns.length || maps.some(({ answer }) => answer.omitted > 0)
-  const empty =
-    search || state ? 'No replica fits the filter.' : 'There are no replicas yet. Create a topic.'
+  const empty = search || state ? 'No replica fits the filter.' : 'No running broker has a replica.'
   const topics = new Set(columns.map(({ topic }) => topic)).size
   const hint = state ? counted(columns.length, 'partition') : counted(sumOf(totals), 'replica')
   return (

@@ -1,5 +1,5 @@
 import { type ClusterStatus, newestMetadata } from '../../../../observe/model/status.ts'
-import { bytes, compact, count, duration } from '../../common/format.ts'
+import { bytes, compact, duration, orNothing } from '../../common/format.ts'
 import { isLive, status, statuses } from '../../common/source.ts'
 import { Copyable } from '../../components/copy.tsx'
 import { Card, Empty, Page, Stats } from '../../components/parts.tsx'
@@ -31,14 +31,8 @@ function Bootstrap({ cluster }: { cluster: ClusterStatus }) {
 function Figures({ cluster }: { cluster: ClusterStatus }) {
   const nodes = nodeViews(cluster)
   const leader = nodes.find(({ isLeader }) => isLeader)
-  const {
-    topics = 0,
-    partitions = 0,
-    underReplicated = 0,
-    offline = 0,
-  } = newestMetadata(cluster) ?? {}
+  const { topics, partitions, underReplicated, offline } = newestMetadata(cluster) ?? {}
   const running = nodes.filter(({ condition }) => condition === 'running').length
-  const badIf = (isBad: boolean) => (isBad ? 'bad' : undefined)
   return (
     <Stats
       stats={[
@@ -46,7 +40,7 @@ function Figures({ cluster }: { cluster: ClusterStatus }) {
           label: 'Nodes running',
           value: running,
           note: `of ${nodes.length}`,
-          tone: badIf(running < nodes.length),
+          tone: running < nodes.length ? 'bad' : undefined,
         },
         {
           label: 'Active controller',
@@ -58,14 +52,14 @@ function Figures({ cluster }: { cluster: ClusterStatus }) {
               }
             : { value: 'None', tone: 'bad' }),
         },
-        { label: 'Topics', value: count(topics) },
-        { label: 'Partitions', value: count(partitions) },
+        { label: 'Topics', value: orNothing(topics), note: topics ? 'with internal ones' : '' },
+        { label: 'Partitions', value: orNothing(partitions) },
         {
           label: 'Under-replicated',
-          value: count(underReplicated),
-          tone: badIf(underReplicated > 0),
+          value: orNothing(underReplicated),
+          tone: underReplicated ? 'pending' : undefined,
         },
-        { label: 'Offline', value: count(offline), tone: badIf(offline > 0) },
+        { label: 'Offline', value: orNothing(offline), tone: offline ? 'bad' : undefined },
       ]}
     />
   )
@@ -125,7 +119,15 @@ export function ClusterPage() {
     >
       <Figures cluster={cluster} />
       <div class="cluster-top">
-        <Card title="Roles and links" hint={<span class="mono">{cluster.clusterId}</span>} isFlush>
+        <Card
+          title="Roles and links"
+          hint={
+            <>
+              cluster id <span class="mono">{cluster.clusterId}</span>
+            </>
+          }
+          isFlush
+        >
           <Picture cluster={cluster} />
         </Card>
         <div class="cluster-side">

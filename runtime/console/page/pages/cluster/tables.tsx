@@ -94,7 +94,7 @@ export function OutOfSync({ cluster }: { cluster: ClusterStatus }) {
         empty={
           metadata
             ? 'Every partition has a leader, and all its replicas are in sync.'
-            : 'No node runs.'
+            : 'No running node has the metadata.'
         }
         visibleRows={8}
         columns={[

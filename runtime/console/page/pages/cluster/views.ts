@@ -77,7 +77,7 @@ function brokerOf(
   const { replicas = 0, leaders = 0, isFenced = true } = known ?? {}
   const phase = brokerPhases.get(node.status?.broker?.state ?? '')
   const work = replicas === 0 ? 'no replicas' : `leads ${count(leaders)} of ${count(replicas)}`
-  const trouble = phase ?? (isFenced ? 'fenced' : undefined)
+  const trouble = phase ?? (metadata ? (isFenced ? 'fenced' : undefined) : 'no metadata')
   return { replicas, leaders, isWell: trouble === undefined, text: trouble ?? work }
 }
 

@@ -25,32 +25,32 @@ const verdicts: Record<
   caughtUp: {
     tone: 'good',
     mark: 'done',
-    title: 'It is caught up',
+    title: 'This group has caught up',
     text: 'The group has reached the end of its partitions.',
   },
   reading: {
     tone: 'good',
     mark: 'play',
-    title: 'It is reading',
+    title: 'This group is reading',
     text: 'Records are left, and its consumers are working on them.',
   },
   watching: {
     tone: 'neutral',
     mark: 'wait',
-    title: 'Watching its requests',
+    title: 'The console is watching this group',
     text: 'No obstacle is known yet. A member that does not fetch or commit is reported after 10 s.',
   },
   noPartitions: {
     tone: 'neutral',
     mark: 'done',
-    title: 'It reads no partitions',
+    title: 'This group reads no partitions',
     text: 'Its members subscribe to no topic, or use the group for something else.',
   },
 }
 
 const levels: Record<Finding['level'], { tone: Tone; label: string }> = {
-  stops: { tone: 'bad', label: 'Stops it' },
-  delays: { tone: 'pending', label: 'Delays it' },
+  stops: { tone: 'bad', label: 'Blocker' },
+  delays: { tone: 'pending', label: 'Delay' },
   note: { tone: 'neutral', label: 'Note' },
 }
 

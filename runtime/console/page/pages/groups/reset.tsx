@@ -33,9 +33,11 @@ function planOf(
 ): ResetPlan {
   const strange = wordsIn(partitions).find((word) => !/^\d{1,9}$/.test(word))
   if (strange !== undefined)
-    throw new Error(`“${strange}” is no partition. Write numbers, such as 0, 2.`)
+    throw new Error(
+      `“${strange}” is not a partition. Write numbers with commas between them, such as 0, 2.`,
+    )
   const number = mode === 'time' ? Date.parse(value) : Number(value)
-  if (!Number.isSafeInteger(number)) throw new Error(`“${value}” is no valid ${mode}.`)
+  if (!Number.isSafeInteger(number)) throw new Error(`“${value}” is not a valid ${mode}.`)
   return {
     group,
     type,

@@ -138,7 +138,7 @@ const Legend = () => (
         <i class={`timeline-band is-${state}`} /> {state}
       </span>
     ))}
-    <span class="timeline-end">Drag to pan. Ctrl and the wheel zoom.</span>
+    <span class="timeline-end">Drag to pan. Hold Ctrl and scroll to zoom.</span>
   </p>
 )
 

@@ -17,8 +17,8 @@ function meaningOf({ name, value }: TopicConfig): string {
   const format = name.endsWith('.ms') ? duration : name.endsWith('.bytes') ? bytes : undefined
   const number = Number(value)
   if (format === undefined) return ''
-  if (number === -1 || number > Number.MAX_SAFE_INTEGER) return 'no limit'
-  return number >= 1_000 ? format(number) : ''
+  if (number === -1 || number > Number.MAX_SAFE_INTEGER) return '(no limit)'
+  return number >= 1_000 ? `(${format(number)})` : ''
 }
 
 function Source({ config }: { config: TopicConfig }) {

@@ -2,7 +2,7 @@
 
 import { useState } from 'preact/hooks'
 import type { Reader, TopicFigures, TopicSummary } from '../../../model/topics.ts'
-import { bytes, count, counted, orNothing } from '../../common/format.ts'
+import { bytes, count, counted, NOTHING, orNothing } from '../../common/format.ts'
 import { href, parameter, setQuery } from '../../common/route.ts'
 import { isLive } from '../../common/source.ts'
 import { Badge, Button, Card, Loaded, Page, Stats } from '../../components/parts.tsx'
@@ -54,7 +54,7 @@ const sum = (rows: Row[], of: (row: Row) => number | null | undefined): number |
     ? null
     : rows.reduce((total, row) => total + (of(row) ?? 0), 0)
 
-function Totals({ rows }: { rows: Row[] }) {
+function Totals({ rows, isKnown }: { rows: Row[]; isKnown: boolean }) {
   const lacking = sum(rows, (row) => row.underReplicated)
   const offline = sum(rows, (row) => row.offline)
   const records = sum(rows, (row) => row.figures?.records)
@@ -67,7 +67,8 @@ function Totals({ rows }: { rows: Row[] }) {
     { label: 'Records', value: orNothing(records) },
     { label: 'Size', value: orNothing(size, bytes) },
   ] as const
-  return <Stats stats={stats.slice(0, isLive() ? undefined : 4)} />
+  const shown = stats.slice(0, isLive() ? undefined : 4)
+  return <Stats stats={isKnown ? shown : shown.map(({ label }) => ({ label, value: NOTHING }))} />
 }
 
 const Controls = () => (
@@ -124,7 +125,7 @@ export function TopicList() {
       }
       actions={isLive() && create}
     >
-      <Totals rows={all} />
+      <Totals rows={all} isKnown={list.answer !== undefined} />
       <Card
         title={
           rows.length < all.length

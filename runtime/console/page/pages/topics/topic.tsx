@@ -54,11 +54,11 @@ export function TopicPage({ topic, tab }: { topic: string; tab: string | undefin
   const actions = isLive() && detail?.isInternal === false && (
     <>
       <Button kind="danger" onClick={() => setDialog('delete')}>
-        Delete
+        Delete…
       </Button>
-      <Button onClick={() => setDialog('import')}>Import</Button>
+      <Button onClick={() => setDialog('import')}>Import…</Button>
       <Button kind="primary" onClick={() => setDialog('send')}>
-        Produce
+        Produce…
       </Button>
     </>
   )

@@ -42,7 +42,7 @@ test('a preview changes nothing, and a reset needs an empty group', async () => 
   assert.deepEqual(await targets({ mode: 'shift', value: 2 }), [6, 2])
   assert.deepEqual(await targets({ mode: 'shift', value: -9, topics: ['orders'] }), [0, 0])
   await assert.rejects(targets({ mode: 'offset', value: -1 }), /give 0 or more/)
-  await assert.rejects(targets({ mode: 'time', value: 9e15 }), /is no time/)
+  await assert.rejects(targets({ mode: 'time', value: 9e15 }), /is not a valid time/)
   await assert.rejects(targets({ mode: 'latest', partitions: [5] }), /has partitions 0 to 1, not 5/)
 
   const reset = () =>

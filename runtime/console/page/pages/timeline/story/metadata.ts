@@ -52,7 +52,7 @@ function tellPartitions(change: MetadataChange): Told {
       return {
         kind: 'leader',
         tone: 'leader',
-        text: `The lead of ${partitions} moves to ${ids}`,
+        text: `Leadership of ${partitions} moves to ${ids}`,
         why: why ?? 'of a preferred or unclean election, a reassignment, or a failed log directory',
       }
     case 'offline': {

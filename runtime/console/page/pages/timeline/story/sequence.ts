@@ -80,7 +80,7 @@ const mainState = (state: StateValue | null): string =>
 function stateLabel({ chart, entity, to, status }: EventOf<'transition'>): string {
   const state = status === 'stopped' ? status : mainState(to)
   if (chart === 'quorum') return state
-  if (chart === 'probe') return `node ${entity['nodeId']} ${state}`
+  if (chart === 'probe') return `probe of node ${entity['nodeId']}: ${state}`
   if (chart === 'brokerRegistration') return `broker ${entity['brokerId']} ${state}`
   if (chart === 'brokerLifecycle') return `broker ${state}`
   if (chart === 'replica') return `${state} of ${entity['topic']}-${entity['partition']}`
