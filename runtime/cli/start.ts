@@ -75,7 +75,7 @@ export async function start(
         files,
         `clients  kcat -F ${files.kcat}  --command-config ${files.java}\nadmin  --command-config ${files.admin}`,
       )
-      if (consoleUrl !== undefined && options.security.startsWith('SASL')) {
+      if (consoleUrl !== undefined && /^sasl/i.test(options.security)) {
         const { passwords } = await import('../embedded/kit/security/access.ts')
         const login = { user: 'admin', password: passwords.admin }
         print(

@@ -5,7 +5,8 @@ import { listed } from '../../console/model/words.ts'
 import { inWords } from '../kit/faults/in-words.ts'
 import type { FaultEffect } from '../kit/faults/types.ts'
 
-const bare = (options: object): string => literal(options).replace(/^\{ ?| ?\}$|'/g, '')
+/** Without braces and quotes. An apostrophe within a name stays. */
+const bare = (options: object): string => literal(options).replace(/^\{ ?| ?\}$|\\(['\\])|'/g, '$1')
 
 function faultText({ api, ...match }: Record<string, unknown>, effect: FaultEffect): string {
   const apis = api === undefined ? '' : `${listed([api].flat().map(String))} `

@@ -24,12 +24,15 @@ export type Form = {
   submit: string
   about: string
   read(values: Values): Control
+  /** Tells why these values would do nothing. */
+  mistakeIn?(values: Values): string | undefined
   children: ComponentChildren
 }
 
-export function ControlForm({ submit, about, read, children }: Form) {
+export function ControlForm({ submit, about, read, mistakeIn, children }: Form) {
   const form = useRef<HTMLFormElement>(null)
   const [code, setCode] = useState('')
+  const [mistake, setMistake] = useState<string>()
   const { run, isBusy, error } = useControl()
   const showCode = () => void (form.current && setCode(codeOf(read(valuesOf(form.current)))))
   useLayoutEffect(showCode)
@@ -40,7 +43,10 @@ export function ControlForm({ submit, about, read, children }: Form) {
       onInput={showCode}
       onSubmit={(event) => {
         event.preventDefault()
-        if (!isBusy) run(read(valuesOf(event.currentTarget)))
+        const values = valuesOf(event.currentTarget)
+        const found = mistakeIn?.(values)
+        setMistake(found)
+        if (!isBusy && found === undefined) run(read(values))
       }}
     >
       <p class="muted">{about}</p>
@@ -51,7 +57,7 @@ export function ControlForm({ submit, about, read, children }: Form) {
         </Button>
         <Copyable label={`the code for “${submit}”`} text={code} />
       </div>
-      <Problem error={error} />
+      <Problem error={mistake ? new Error(mistake) : error} />
     </form>
   )
 }

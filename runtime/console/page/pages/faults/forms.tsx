@@ -44,7 +44,12 @@ function networkForms({ nodes, brokers }: Ids) {
       submit: 'Split the network',
       about:
         'One side cannot reach the other. Clients reach all nodes, unless you put them on this side.',
-      children: <PeersField label="One side" peers={all} initial={nodes.slice(0, 1)} />,
+      children: <PeersField label="One side" peers={all} initial={two.slice(0, 1)} />,
+      mistakeIn({ peers }) {
+        if (peers().length === 0) return 'Choose the nodes or the clients of one side.'
+        const isAll = nodes.every((id) => peers().includes(id))
+        return isAll ? 'Leave at least one node for the other side.' : undefined
+      },
       read: ({ peers }) => {
         const others = nodes.filter((id) => !peers().includes(id))
         return { call: 'partition', groups: [peers(), others].filter((group) => group.length > 0) }

@@ -26,7 +26,7 @@ const verdicts: Record<
     tone: 'good',
     mark: 'done',
     title: 'This group has caught up',
-    text: 'The group has reached the end of its partitions.',
+    text: 'It has reached the end of its partitions.',
   },
   reading: {
     tone: 'good',

@@ -105,7 +105,7 @@ function Filters({ query }: { query: URLSearchParams }) {
 }
 
 function whereItEnds({ searchedTo, startOffset }: LogPage): string {
-  if (searchedTo > startOffset) return `The search has come down to offset ${searchedTo}.`
+  if (searchedTo > startOffset) return `The log was read back to offset ${searchedTo}.`
   return startOffset === 0
     ? 'This is the beginning of the log.'
     : `The log begins at offset ${startOffset}. A snapshot has replaced the records before it.`
@@ -168,7 +168,7 @@ export function MetadataLog() {
   const isSearch = Object.values(filter).some((value) => value !== undefined)
   const asked = useCall('metadataLog', input, isSearch ? {} : { everyMs: 5_000 })
   const { answer } = asked
-  const reader = source.value?.isLive ? `, as node ${node} knows` : ''
+  const reader = source.value?.isLive ? `, read from node ${node}` : ''
   const hint = answer && `committed up to offset ${answer.highWatermark - 1}${reader}`
   return (
     <Card title="__cluster_metadata" hint={hint} isFlush>
