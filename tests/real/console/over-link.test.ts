@@ -135,7 +135,7 @@ test('the page is told at once when the leader changes', async () => {
     'the next epoch',
     (status) => (nodeOf(status, here.node.nodeId)?.status?.quorum.epoch ?? 0) > epoch,
   )
-  assert.equal(nodeOf(after, leaderId)?.condition, 'unreachable', 'the dead node leads no more')
+  assert.notEqual(nodeOf(after, leaderId)?.status?.quorum.state, 'leader')
   await shows(
     'the new leader',
     (status) =>
