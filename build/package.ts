@@ -21,6 +21,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { type BuildOptions, build, type Metafile, type Plugin } from 'esbuild'
 import { dailyCodecs, startCodecs } from './codecs.ts'
+import { buildConsoleApart } from './console/apart.ts'
 import { buildPage } from './console/page.ts'
 import { describeSources, noteBuilt } from './sources.js'
 import { copyTypes } from './types.ts'
@@ -113,7 +114,7 @@ function writeLicenses(inputs: Metafile['inputs']): void {
     return `${name} ${version} (${license})\n\n${text.trim()}\n`
   })
   const heading =
-    'runtime/library.cjs, runtime/cli/daily.cjs and console/ contain these packages:\n'
+    'runtime/library.cjs, runtime/console.cjs, runtime/cli/daily.cjs and console/ contain these packages:\n'
   writeFileSync(join(dist, 'licenses.txt'), [heading, ...texts].join(`\n${'-'.repeat(72)}\n\n`))
 }
 
@@ -144,13 +145,15 @@ function writeTypes(): void {
 
 const sources = describeSources(root)
 if (existsSync(dist)) rmSync(dist, { recursive: true })
+const LIBRARY = { in: 'runtime/package/library.ts', out: 'runtime/library' }
+const consoleApart = await buildConsoleApart(cached, LIBRARY)
 const [page, library, daily] = await Promise.all([
   buildPage(join(dist, 'console')),
   build({
     ...cached,
-    entryPoints: { 'runtime/library': 'runtime/package/library.ts' },
+    entryPoints: [LIBRARY],
     external: ['nats'],
-    plugins: [documentationApart, lazyCharts, startCodecs],
+    plugins: [documentationApart, consoleApart.plugin, lazyCharts, startCodecs],
   }),
   build({
     ...cached,
@@ -181,7 +184,12 @@ const [page, library, daily] = await Promise.all([
     chunkNames: 'chunks/[name]-[hash]',
   }),
 ])
-writeLicenses({ ...page.inputs, ...library.metafile.inputs, ...daily.metafile.inputs })
+writeLicenses({
+  ...page.inputs,
+  ...consoleApart.inputs,
+  ...library.metafile.inputs,
+  ...daily.metafile.inputs,
+})
 writeEntries(['UserError', 'startCluster', 'streamLogger'])
 writeTypes()
 chmodSync(join(dist, 'runtime/cli/samsa.js'), 0o755)

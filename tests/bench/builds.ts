@@ -3,7 +3,9 @@
  * side and get short loads in turn, so that a machine whose speed drifts treats them alike. Run
  * `npm run build` in both folders first.
  *
- *   npx tsx tests/bench/builds.ts <folder of the other build> [embedded | processes] [starts]
+ *   npx tsx tests/bench/builds.ts <folder of the other build> [embedded | console | processes] [starts]
+ *
+ * With `console`, this build is embedded and has its console on, as `samsa start` has, but no page is open.
  */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -60,12 +62,13 @@ async function compare(ours: Cluster, theirs: Cluster) {
 
 await Promise.all([buildLoad(), form === 'processes' && buildNatsServer()])
 const systemOf = form === 'processes' ? processesOf : embeddedOf
+const ownSystem = form === 'console' ? embeddedOf(root, { console: true }) : systemOf(root)
 // V8 optimizes each process a little differently, so one start is not enough.
 for (let start = 1; start <= Number(starts); start++) {
   console.error(`start ${start} of ${starts}`)
   const folder = mkdtempSync(join(tmpdir(), 'samsa-builds-'))
   const config = { 'log.segment.delete.delay.ms': '0' }
-  const ours = await systemOf(root).create(join(folder, 'ours'), config)
+  const ours = await ownSystem.create(join(folder, 'ours'), config)
   const theirs = await systemOf(resolve(other)).create(join(folder, 'theirs'), config)
   await compare(ours, theirs).finally(async () => {
     await Promise.all([ours.close(), theirs.close()])

@@ -17,14 +17,18 @@ type HostAnswer = { id: number; error?: string }
 
 const host = join(root, 'tests/bench/systems/embedded-host.js')
 
-/** @param build the folder that contains `dist` */
-export const embeddedOf = (build: string): System => ({
+/**
+ * @param build the folder that contains `dist`
+ * @param options further options of `startCluster`
+ */
+export const embeddedOf = (build: string, options: object = {}): System => ({
   name: 'Samsa',
   form: 'embedded',
   async create(folder, extra = {}): Promise<Cluster> {
     mkdirSync(folder, { recursive: true })
     const first = await freePortRun()
     const given = JSON.stringify({
+      ...options,
       brokers: 3,
       ports: first,
       ...(usesTls(extra) && { security: 'SSL' }),
