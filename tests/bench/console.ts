@@ -34,7 +34,8 @@ console.error('creating 10,000 replicas')
 for (let topic = 0; topic < 11; topic++)
   await load(bootstrap, 'create', { t: `idle-${topic}`, p: 300 })
 await load(bootstrap, 'create', { t: 'busy', p: 34 })
-const flags = '-t busy -rate 5000 -producers 4 -consumers 4 -groups 2 -seconds 3600'
+// With many more requests, the load's own CPU time varies by more than a page takes.
+const flags = '-t busy -rate 5000 -linger 50 -producers 2 -consumers 4 -groups 2 -seconds 3600'
 const clients = start(loadGenerator, ['mixed', '-b', bootstrap, ...flags.split(' ')])
 const browser = await openBrowser()
 
@@ -77,20 +78,21 @@ try {
     )
   }
 
-  let before = await usage()
+  const before = await usage()
+  const open = new Map<string, number>()
   for (const page of pages) {
+    console.error(page)
     await browser.open(`${url}/#/${page}`)
     await pause(3_000)
-    const open = await usage()
+    open.set(page, await usage())
     await browser.closePages()
-    // Nodes record for ten more seconds after the last page has gone.
-    await pause(10_500)
-    const after = await usage()
-    const closed = (before + after) / 2
-    console.log(
-      `${page}: ${(open - closed).toFixed(1)} % of a core more than ${closed.toFixed(1)} % without a page`,
-    )
-    before = after
+  }
+  // Nodes record for ten more seconds after the last page has gone.
+  await pause(11_000)
+  const after = await usage()
+  console.log(`no page: ${before.toFixed(1)} % of a core before, ${after.toFixed(1)} % after`)
+  for (const [page, used] of open) {
+    console.log(`${page}: ${(used - (before + after) / 2).toFixed(1)} % more`)
   }
 } finally {
   clients.child.kill()

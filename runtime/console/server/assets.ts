@@ -1,6 +1,5 @@
 /** The files of the page. A package has them in `dist/console/`; a checkout builds them when they are stale. */
 
-import { execFile } from 'node:child_process'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { dirname, extname, join } from 'node:path'
@@ -22,6 +21,7 @@ async function folderOfPage(): Promise<string> {
   const builder = join(root, 'build/console/current.js')
   const runsSources = import.meta.url.endsWith('.ts') && existsSync(builder)
   if (!runsSources) return join(root, 'dist/console')
+  const { execFile } = await import('node:child_process')
   const { stdout } = await promisify(execFile)(process.execPath, [builder], { cwd: root })
   return stdout.trim()
 }
