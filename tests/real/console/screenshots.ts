@@ -81,7 +81,11 @@ const views: Record<string, View> = {
     isInDocs: true,
   },
   groups: { address: 'groups' },
-  group: { address: 'groups/billing', isInDocs: true },
+  group: {
+    address: 'groups/billing',
+    prepare: (page) => page.getByText('Why this consumer stands still').waitFor(),
+    isInDocs: true,
+  },
   requests: { address: 'requests' },
   faults: { address: 'faults' },
   replay: { address: 'replay' },
