@@ -2,11 +2,7 @@
  * Writes and reads the records in `__transaction_state`. The finalized transaction.version decides
  * their format: version 0 of the value at level 0, version 1 above.
  */
-import {
-  NONE,
-  type Transaction,
-  type TransactionState,
-} from '../../../machines/transaction-rules.ts'
+import { NONE, type Transaction } from '../../../machines/transaction-rules.ts'
 import { refuse } from '../../../transport/protocol/errors.ts'
 import { decodeRecord, encodeRecord } from '../../../transport/protocol/record.ts'
 import {
@@ -16,16 +12,8 @@ import {
 import type { KeyValue } from '../base/log.ts'
 import { prefixOf, withPrefix } from '../base/prefix.ts'
 import { noPartitions, type Partitions, partitionsOf } from './partitions.ts'
+import { storedStates } from './types.ts'
 
-/** The position is the number in the log. */
-const states: readonly TransactionState[] = [
-  'Empty',
-  'Ongoing',
-  'PrepareCommit',
-  'PrepareAbort',
-  'CompleteCommit',
-  'CompleteAbort',
-]
 const KEY_TYPE = 0
 const [, LATEST_VALUE] = TransactionLogValue.versions
 
@@ -46,7 +34,7 @@ export function transactionRecord(
     producerEpoch: of.producerEpoch,
     nextProducerEpoch: NONE,
     transactionTimeoutMs: of.timeoutMs,
-    transactionStatus: states.indexOf(of.state),
+    transactionStatus: storedStates.indexOf(of.state),
     transactionPartitions:
       of.state === 'Empty'
         ? null
@@ -76,7 +64,7 @@ export function readTransactionRecord(
   const version = prefixOf(value)
   if (version > LATEST_VALUE) return undefined
   const read = decodeRecord(TransactionLogValue, version, value, 2)
-  const state = states[read.transactionStatus]
+  const state = storedStates[read.transactionStatus]
   if (state === undefined) {
     refuse('INVALID_RECORD', `${transactionalId} has the unknown state ${read.transactionStatus}`)
   }

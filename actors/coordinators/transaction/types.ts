@@ -1,5 +1,9 @@
 /** The interface of a broker's transaction coordinator, as the handlers use it. */
-import type { Producer, Transaction } from '../../../machines/transaction-rules.ts'
+import type {
+  Producer,
+  Transaction,
+  TransactionState,
+} from '../../../machines/transaction-rules.ts'
 import type { ErrorName } from '../../../transport/protocol/errors.ts'
 import type { MetadataListener } from '../../metadata/image.ts'
 import type { TopicPartition } from '../../ports/partition-log.ts'
@@ -55,14 +59,19 @@ export type TransactionCoordinator = {
   abandon(): void
 }
 
-/** Kafka's names of the states. The position is the `transactionStatus` in the log. */
-export const transactionStateNames: readonly string[] = [
+/** The position is the `transactionStatus` in the log. */
+export const storedStates: readonly TransactionState[] = [
   'Empty',
   'Ongoing',
   'PrepareCommit',
   'PrepareAbort',
   'CompleteCommit',
   'CompleteAbort',
+]
+
+/** Kafka's names of all states, in the same order. Samsa never stores the last two. */
+export const transactionStateNames: readonly string[] = [
+  ...storedStates,
   'Dead',
   'PrepareEpochFence',
 ]
