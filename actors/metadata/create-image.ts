@@ -10,6 +10,7 @@ import type { ConfigResource } from '../config/types.ts'
 import { applyRecord } from './apply.ts'
 import type { Changes } from './delta.ts'
 import type { MetadataImage, PartitionRef } from './image.ts'
+import type { Wanted } from './partition-table.ts'
 import { configKey, createState, type ImageState, metricName, resourceOf } from './state.ts'
 
 export type MutableImage = MetadataImage & {
@@ -39,6 +40,8 @@ export type MutableImage = MetadataImage & {
   partitionsLedBy(brokerId: number): PartitionRef[]
   partitionsWithoutLeader(): PartitionRef[]
   partitionsNotPreferred(): Iterable<PartitionRef>
+  /** A lazy search, during which the image may change. It yields undefined where it can pause. */
+  partitionsWhere(wanted: Wanted): Iterable<PartitionRef | undefined>
   partitionsInReassignment(): PartitionRef[]
   /** Topics whose names collide with this one in metric names. */
   topicsLike(name: string): readonly string[]
@@ -104,6 +107,9 @@ export function createImage(): MutableImage {
     partitionsWithoutLeader: () => refs(state.partitions.ledBy(-1)),
     *partitionsNotPreferred() {
       for (const row of state.partitions.notPreferred()) yield refOf(row)
+    },
+    *partitionsWhere(wanted) {
+      for (const row of state.partitions.where(wanted)) yield row === undefined ? row : refOf(row)
     },
     partitionsInReassignment: () => refs(state.partitions.reassigning()),
     leaderships: (brokerId) => state.partitions.leaderships(brokerId),

@@ -12,6 +12,11 @@ import { createPool, type Pool } from './pool.ts'
 const NONE = -1
 const OUT_OF_SYNC_MAX = 100
 
+/** A search pauses after this many rows, which take a few microseconds. */
+const SEARCH_STEP_ROWS = 256
+
+export type Wanted = (leader: number, isr: number[], replicas: number[]) => boolean
+
 export type PartitionTable = {
   /** @returns the row number, which is valid until the row is removed */
   add(topicSlot: number, state: PartitionState): number
@@ -26,6 +31,11 @@ export type PartitionTable = {
   leaderships(brokerId: number): number
   /** Rows that are not led by their first replica. This reads all rows. */
   notPreferred(): Iterable<number>
+  /**
+   * Searches the columns in the order of the rows. Rows may change between two steps. Now and then
+   * it yields undefined, so that the caller can pause a long search.
+   */
+  where(wanted: Wanted): Iterable<number | undefined>
   /** Rows with a reassignment under way. */
   reassigning(): ReadonlySet<number>
   size(): number
@@ -257,6 +267,15 @@ export function createPartitionTable(): PartitionTable {
       for (let row = 0; row < used; row++) {
         if (columns.topicSlot[row] === NONE) continue
         if (columns.leader[row] !== brokerLists.at(cell(columns.replicas, row))[0]) yield row
+      }
+    },
+    *where(wanted) {
+      for (let row = 0; row < used; row++) {
+        if (row % SEARCH_STEP_ROWS === SEARCH_STEP_ROWS - 1) yield undefined
+        if (columns.topicSlot[row] === NONE) continue
+        const isr = brokerLists.at(cell(columns.isr, row))
+        const replicas = brokerLists.at(cell(columns.replicas, row))
+        if (wanted(cell(columns.leader, row), isr, replicas)) yield row
       }
     },
     reassigning: () => moving,
