@@ -217,7 +217,7 @@ async function once(workload: OnCluster, cluster: Cluster, topic: string, plan: 
 }
 
 /** Write dirty pages of one run back, since they would slow the next one. */
-const writeBack = () => void spawnSync('sync')
+export const writeBack = () => void spawnSync('sync')
 
 /** More than any run writes to files in memory. */
 const touchedBytes = 3 * 2 ** 30
@@ -231,7 +231,7 @@ function touchMemory(scale: number): void {
   spawnSync(process.execPath, ['-e', `Buffer.alloc(${bytes}, 1)`])
 }
 
-async function inFolder<T>(work: (folder: string) => Promise<T>): Promise<T> {
+export async function inFolder<T>(work: (folder: string) => Promise<T>): Promise<T> {
   const folder = mkdtempSync(join(tmpdir(), 'samsa-bench-'))
   const remove = () => rmSync(folder, { recursive: true, force: true })
   process.on('exit', remove)
@@ -243,7 +243,7 @@ async function inFolder<T>(work: (folder: string) => Promise<T>): Promise<T> {
   }
 }
 
-const words = (measures: Measures): string =>
+export const words = (measures: Measures): string =>
   Object.entries(measures)
     .map(([name, value]) => `${name} ${Number(value.toPrecision(3))}`)
     .join(', ')

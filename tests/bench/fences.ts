@@ -89,9 +89,9 @@ function watchCluster(cluster: Cluster) {
       ends(nodeIds)
       return cluster.killAll()
     },
-    stopAll() {
+    stopAll(timeoutMs) {
       ends(nodeIds)
-      return cluster.stopAll()
+      return cluster.stopAll(timeoutMs)
     },
     close() {
       ends(nodeIds)

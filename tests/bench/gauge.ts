@@ -1,5 +1,6 @@
 /** CPU and memory of processes, from Linux's /proc. */
 import { readFileSync, writeFileSync } from 'node:fs'
+import { setTimeout as sleep } from 'node:timers/promises'
 
 /** USER_HZ, the unit of times in /proc. It is 100 on every Linux that runs Node. */
 const ticksPerSecond = 100
@@ -14,6 +15,13 @@ export const cpuSeconds = (pids: readonly number[]): number =>
     const fields = read(`/proc/${pid}/stat`).split(') ')[1]?.split(' ') ?? []
     return (Number(fields[11] ?? 0) + Number(fields[12] ?? 0)) / ticksPerSecond
   })
+
+/** How many cores these processes use, on average over the next seconds. */
+export async function coresBusy(pids: readonly number[], seconds: number): Promise<number> {
+  const before = cpuSeconds(pids)
+  await sleep(seconds * 1_000)
+  return (cpuSeconds(pids) - before) / seconds
+}
 
 /** Resident memory in MB. */
 export const residentMb = (pids: readonly number[]): number => statusMb(pids, 'VmRSS')

@@ -3,7 +3,7 @@
  * server as recent as the Kafka that it is compared with. A distribution's NATS server may be years
  * old and need half as much CPU again.
  */
-import { existsSync, statSync } from 'node:fs'
+import { existsSync, readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { root, run } from '../real/support/processes.ts'
 
@@ -20,9 +20,7 @@ export const buildNatsServer = (): Promise<void> =>
   build(natsServer, 'github.com/nats-io/nats-server/v2')
 
 async function build(program: string, of: string): Promise<void> {
-  const files = ['main.go', 'share.go', 'transact.go', 'go.mod', 'go.sum'].map(
-    (name) => statSync(join(source, name)).mtimeMs,
-  )
+  const files = readdirSync(source).map((name) => statSync(join(source, name)).mtimeMs)
   if (existsSync(program) && statSync(program).mtimeMs > Math.max(...files)) return
   await run('go', ['build', '-o', program, of], { cwd: source, timeoutMs: 600_000 })
 }

@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process'
 import { existsSync, mkdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { Command, InvalidArgumentError } from 'commander'
+import { Command, InvalidArgumentError, Option } from 'commander'
 import pc from 'picocolors'
 import { isBuildCurrent } from '../../build/sources.js'
 import { root } from '../real/support/processes.ts'
@@ -12,6 +12,8 @@ import { sumOf, watched } from './fences.ts'
 import { buildLoad, buildNatsServer } from './go-programs.ts'
 import { describeMachine } from './machine.ts'
 import { keptFigures, partsIn, writePages, writeReport } from './report.ts'
+import { sizedWorkloads } from './scale/catalogue.ts'
+import { measureSizes } from './scale/sizes.ts'
 import { kafka } from './systems/kafka.ts'
 import { samsaEmbedded } from './systems/samsa-embedded.ts'
 import { samsaProcesses } from './systems/samsa-processes.ts'
@@ -37,12 +39,20 @@ type Options = {
   report?: string | true
   keptKafka?: true
   pages?: true
+  sizes?: number[]
+  only?: 'samsa' | 'kafka'
+  limit: number
 }
 
 const positive = (text: string): number => {
   const value = Number(text)
   if (!(value > 0)) throw new InvalidArgumentError('a number above 0 is wanted')
   return value
+}
+
+function sizes(text: string, before: number[] = []): number[] {
+  if (!/^\d+$/.test(text)) throw new InvalidArgumentError('a whole number is wanted, such as 10000')
+  return [...before, Number(text)]
 }
 
 const program = new Command('npm run bench --')
@@ -56,7 +66,7 @@ const program = new Command('npm run bench --')
   .option('--both', 'both forms, compared with the same runs of Kafka')
   .option(
     '--workload <name...>',
-    `these only, in this order: ${workloads.map(({ name }) => name).join(', ')}`,
+    `these only, in this order: ${[...workloads, ...sizedWorkloads].map(({ name }) => name).join(', ')}`,
   )
   .option('--heat <heat>', 'cold, warm or both (default: both; with --quick warm)')
   .option('--pairs <n>', 'alternating pairs of each workload', positive, 5)
@@ -77,6 +87,19 @@ const program = new Command('npm run bench --')
     '--kept-kafka',
     'reuse Kafka’s figures from the report instead of running it; fair for memory, not for times',
   )
+  .option('--sizes <partitions...>', 'the sizes of scale or scale-controllers', sizes)
+  .addOption(
+    new Option(
+      '--only <system>',
+      'scale: measure one system; --report keeps the results of the other',
+    ).choices(['samsa', 'kafka']),
+  )
+  .option(
+    '--limit <seconds>',
+    'scale: a size that takes longer is recorded as failed',
+    positive,
+    300,
+  )
   .addHelpText(
     'after',
     `
@@ -86,7 +109,8 @@ are built once): tests/support/peers/install.sh brings what is missing.
   npm run bench -- --embedded --quick
   npm run bench -- --workload produce-100 kill-leader --heat warm
   npm run bench -- --both --report
-  npm run bench -- --embedded --workload mixed-memory --hour --pairs 1`,
+  npm run bench -- --embedded --workload mixed-memory --hour --pairs 1
+  npm run bench -- --workload scale --only samsa --sizes 0 10000`,
   )
 
 const options = program.parse().opts<Options>()
@@ -121,9 +145,8 @@ function need(command: string, args: string[], what: string): void {
   }
 }
 
-async function prepare(): Promise<void> {
+function prepareKafka(): void {
   need('java', ['-version'], 'Java 17')
-  need('go', ['version'], 'Go')
   if (!existsSync(join(kafkaLibs, `kafka_2.13-${kafkaVersion}.jar`))) {
     need('mvn', ['--version'], 'Maven')
     say(`fetching the jars of Apache Kafka ${kafkaVersion}`)
@@ -131,6 +154,11 @@ async function prepare(): Promise<void> {
       stdio: ['ignore', 'ignore', 'inherit'],
     })
   }
+}
+
+async function prepare(needs: { kafka: boolean; nats: boolean }): Promise<void> {
+  need('go', ['version'], 'Go')
+  if (needs.kafka) prepareKafka()
   say('building Samsa and what Go builds')
   if (!isBuildCurrent(root)) {
     execFileSync('npm', ['run', 'build', '--silent'], {
@@ -140,7 +168,7 @@ async function prepare(): Promise<void> {
   }
   mkdirSync(join(root, '.cache/bench'), { recursive: true })
   await buildLoad()
-  if (forms.includes(samsaProcesses)) await buildNatsServer()
+  if (needs.nats) await buildNatsServer()
 }
 
 // End all started processes and delete the folders.
@@ -149,7 +177,6 @@ for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => pr
 const forms = options.both
   ? [samsaEmbedded, samsaProcesses]
   : [options.embedded ? samsaEmbedded : samsaProcesses]
-const picked = chosen()
 const folder = options.report === true ? keptReport : options.report
 if (options.shared && folder !== undefined) {
   refuse('--shared lets workloads run on nodes that were just restarted: omit it or --report')
@@ -165,7 +192,32 @@ if (options.pages) {
   say(`written: ${join(stored, 'README.md')}`)
   process.exit(0)
 }
-await prepare()
+
+const sized = sizedWorkloads.find(({ name }) => options.workload?.includes(name))
+if (sized !== undefined) {
+  if (options.workload?.length !== 1) refuse(`${sized.name} runs alone: omit the other workloads`)
+  const systems = sized.systems.filter(
+    (name) => (options.only ?? name.toLowerCase()) === name.toLowerCase(),
+  )
+  if (systems.length === 0) refuse(`${sized.name} measures only Samsa: omit --only`)
+  await prepare({ kafka: systems.includes('Kafka'), nats: sized.needsNats })
+  const { sizes = sized.sizes, limit, scale, json } = options
+  await measureSizes(sized, {
+    systems,
+    sizes,
+    limit,
+    scale,
+    folder,
+    isJson: json === true,
+    told: say,
+  })
+  process.exit(0)
+}
+if (options.sizes ?? options.only)
+  refuse('--sizes and --only belong to --workload scale: omit them')
+
+const picked = chosen()
+await prepare({ kafka: true, nats: forms.includes(samsaProcesses) })
 const ours = forms.map(watched)
 const theirs = watched(kafka)
 const plan = {

@@ -67,14 +67,21 @@ export const aimOf = ({ figure, aim }: Row): string =>
 /** No lines between rows. */
 const noLines = { mid: '', 'left-mid': '', 'mid-mid': '', 'right-mid': '' }
 
-export function terminalTable(rows: readonly Row[]): string {
-  const table = new Table({ head, style: { head: ['bold'], border: ['grey'] }, chars: noLines })
-  for (const row of rows) {
-    const colour = row.isMet === undefined ? pc.reset : row.isMet ? pc.green : pc.yellow
-    table.push(cells(row).map((cell, index) => (index >= ratioColumn ? colour(cell) : cell)))
-  }
+export function plainTable(titles: string[], lines: readonly string[][]): string {
+  const style = { head: ['bold'], border: ['grey'] }
+  const table = new Table({ head: titles, style, chars: noLines })
+  table.push(...lines)
   return table.toString()
 }
+
+export const terminalTable = (rows: readonly Row[]): string =>
+  plainTable(
+    head,
+    rows.map((row) => {
+      const colour = row.isMet === undefined ? pc.reset : row.isMet ? pc.green : pc.yellow
+      return cells(row).map((cell, index) => (index >= ratioColumn ? colour(cell) : cell))
+    }),
+  )
 
 export type BothFences = Record<'ours' | 'theirs', Fences>
 

@@ -13,6 +13,10 @@
 //	load first    -t TOPIC                             until one record is written to it; it is made if need be
 //	load healthy -t TOPIC                              until every replica is in sync
 //	load leader   -t TOPIC                             of partition 0; and the active controller
+//	load spread   -t PREFIX -n PARTITIONS -p EACH      creates that many partitions, in topics of EACH
+//	load scatter  -t PREFIX -n PARTITIONS -p EACH [-kept K]   one record to every hundredth of them
+//	load another  -t PREFIX -n TOPICS                  the time to create one small topic
+//	load overview -t PREFIX -n TOPICS                  the time for Metadata of all topics, after each new one
 //
 // Times are milliseconds, CPU is seconds of this process, by getrusage.
 package main
@@ -53,6 +57,7 @@ var (
 	consumers = flag.Int("consumers", 1, "clients that read")
 	groups    = flag.Int("groups", 4, "groups of the consumers")
 	seconds   = flag.Int("seconds", 10, "how long")
+	kept      = flag.Int("kept", 0, "records that a partition must have already")
 )
 
 type answer map[string]any
@@ -68,6 +73,7 @@ func main() {
 	commands := map[string]func(context.Context) answer{
 		"produce": produce, "transact": transact, "consume": consume, "share": share, "echo": echo, "mixed": mixed,
 		"gap": gap, "topics": topics, "create": create, "delete": remove, "first": first, "healthy": healthy, "leader": leader,
+		"spread": spread, "scatter": scatter, "another": another, "overview": overview,
 	}
 	run, known := commands[command]
 	if !known {

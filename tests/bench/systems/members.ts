@@ -38,9 +38,10 @@ const stopTimeoutMs = 30_000
 export async function endMember(
   { child, exited }: Member,
   signal: 'SIGKILL' | 'SIGTERM',
+  timeoutMs = stopTimeoutMs,
 ): Promise<void> {
   child.kill(signal)
-  const timer = setTimeout(() => child.kill('SIGKILL'), stopTimeoutMs)
+  const timer = setTimeout(() => child.kill('SIGKILL'), timeoutMs)
   await exited
   clearTimeout(timer)
 }
@@ -51,11 +52,11 @@ export function createMembers(command: string, argsOf: (id: number) => string[],
   const start = (id: number) =>
     void members.set(id, startMember(command, argsOf(id), `${folder}/${id}.log`))
 
-  async function end(id: number, signal: 'SIGKILL' | 'SIGTERM'): Promise<void> {
+  async function end(id: number, signal: 'SIGKILL' | 'SIGTERM', timeoutMs?: number) {
     const member = members.get(id)
     if (member === undefined) return
-    members.delete(id)
-    await endMember(member, signal)
+    await endMember(member, signal, timeoutMs)
+    if (members.get(id) === member) members.delete(id)
   }
 
   return {
@@ -64,7 +65,8 @@ export function createMembers(command: string, argsOf: (id: number) => string[],
     kill: (id: number) => end(id, 'SIGKILL'),
     stop: (id: number) => end(id, 'SIGTERM'),
     killAll: async () => void (await Promise.all(nodeIds.map((id) => end(id, 'SIGKILL')))),
-    stopAll: async () => void (await Promise.all(nodeIds.map((id) => end(id, 'SIGTERM')))),
+    stopAll: async (timeoutMs?: number) =>
+      void (await Promise.all(nodeIds.map((id) => end(id, 'SIGTERM', timeoutMs)))),
     pids: () => [...members.values()].map(({ child }) => child.pid!),
   }
 }

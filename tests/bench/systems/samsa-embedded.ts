@@ -12,14 +12,18 @@ import { type Cluster, properties, type System } from './system.ts'
 import { bootstrapOf, usesTls } from './tls.ts'
 
 /** The requests to `embedded-host.js` and its answers. */
-type HostRequest = { id: number; what: 'kill' | 'stop' | 'start'; node: number }
-type HostAnswer = { id: number; error?: string }
+type HostRequest = {
+  id: number
+  what: 'kill' | 'stop' | 'start' | 'close' | 'stall'
+  node?: number
+}
+type HostAnswer = { id: number; error?: string; stallMs?: number }
 
 const host = join(root, 'tests/bench/systems/embedded-host.js')
 
 /**
  * @param build the folder that contains `dist`
- * @param options further options of `startCluster`
+ * @param options further options of `startCluster`, or `watchesStalls` of the host
  */
 export const embeddedOf = (build: string, options: object = {}): System => ({
   name: 'Samsa',
@@ -43,19 +47,19 @@ export const embeddedOf = (build: string, options: object = {}): System => ({
       )
     let member = begin()
     let asked = 0
-    const tell = (what: HostRequest['what'], node: number) =>
-      new Promise<void>((resolve, reject) => {
+    const tell = (request: Omit<HostRequest, 'id'>) =>
+      new Promise<HostAnswer>((resolve, reject) => {
         const { child } = member
         const id = ++asked
+        const ended = () => reject(new Error(`the host of ${folder} ended`))
         const hear = (answer: HostAnswer) => {
           if (answer.id !== id) return
-          child.off('message', hear)
-          if (answer.error === undefined) resolve()
+          child.off('message', hear).off('exit', ended)
+          if (answer.error === undefined) resolve(answer)
           else reject(new Error(answer.error))
         }
-        child.on('message', hear)
-        child.once('exit', () => reject(new Error(`the host of ${folder} ended`)))
-        child.send({ id, what, node } satisfies HostRequest)
+        child.on('message', hear).once('exit', ended)
+        child.send({ id, ...request } satisfies HostRequest)
       })
     const killAll = () => endMember(member, 'SIGKILL')
     return {
@@ -67,11 +71,15 @@ export const embeddedOf = (build: string, options: object = {}): System => ({
       async start() {
         member = begin()
       },
-      kill: (node) => tell('kill', node),
+      kill: async (node) => void (await tell({ what: 'kill', node })),
       killAll,
-      stopAll: () => endMember(member, 'SIGTERM'),
-      stop: (node) => tell('stop', node),
-      restart: (node) => tell('start', node),
+      stopAll: (timeoutMs) => endMember(member, 'SIGTERM', timeoutMs),
+      stop: async (node) => void (await tell({ what: 'stop', node })),
+      restart: async (node) => void (await tell({ what: 'start', node })),
+      host: {
+        longestStallMs: async () => (await tell({ what: 'stall' })).stallMs ?? 0,
+        stopNodes: async () => void (await tell({ what: 'close' })),
+      },
       close: killAll,
     }
   },

@@ -43,8 +43,8 @@ export const processesOf = (build: string): System => ({
         await members.killAll()
         await endNats()
       },
-      async stopAll() {
-        await members.stopAll()
+      async stopAll(timeoutMs) {
+        await members.stopAll(timeoutMs)
         await endNats()
       },
       stop: members.stop,

@@ -30,9 +30,16 @@ export type Cluster = {
   /** Controlled shutdown of one node. */
   stop(node: number): Promise<void>
   restart(node: number): Promise<void>
-  /** Controlled shutdown of all nodes at once. */
-  stopAll(): Promise<void>
+  /** Controlled shutdown of all nodes at once. Those that take longer than the timeout are killed. */
+  stopAll(timeoutMs?: number): Promise<void>
   close(): Promise<void>
+  /** The process of an embedded cluster. */
+  host?: {
+    /** The longest stall of the event loop since the previous call, or since the start. */
+    longestStallMs(): Promise<number>
+    /** Stops all nodes, but not the process. */
+    stopNodes(): Promise<void>
+  }
 }
 
 /** The same for both. Everything else has its default, which is Kafka's. */

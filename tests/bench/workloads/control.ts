@@ -6,17 +6,10 @@
  */
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { cpuSeconds, residentMb } from '../gauge.ts'
+import { coresBusy, residentMb } from '../gauge.ts'
 import { load } from '../load.ts'
 import type { Cluster } from '../systems/system.ts'
 import type { Measures, OnCluster, OnSystem, Workload } from './workload.ts'
-
-/** How many cores the servers use, on average over the next seconds. */
-async function coresBusy(cluster: Cluster, seconds: number): Promise<number> {
-  const before = cpuSeconds(cluster.pids())
-  await sleep(seconds * 1_000)
-  return (cpuSeconds(cluster.pids()) - before) / seconds
-}
 
 /**
  * Waits until the servers have finished background work. Both systems answer once a topic is
@@ -24,7 +17,7 @@ async function coresBusy(cluster: Cluster, seconds: number): Promise<number> {
  */
 async function settled(cluster: Cluster): Promise<void> {
   for (let second = 0; second < 20; second++) {
-    if ((await coresBusy(cluster, 1)) < 0.3) return
+    if ((await coresBusy(cluster.pids(), 1)) < 0.3) return
   }
 }
 
@@ -203,7 +196,7 @@ const atRest: OnSystem = {
     withCluster(given, async (cluster, beganAt) => {
       await untilWritten(cluster, beganAt)
       await sleep(10_000 * given.scale)
-      const cores = await coresBusy(cluster, Math.max(2, 30 * given.scale))
+      const cores = await coresBusy(cluster.pids(), Math.max(2, 30 * given.scale))
       return {
         memory: residentMb(cluster.pids()),
         load: cores * 100,

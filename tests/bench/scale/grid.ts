@@ -1,0 +1,25 @@
+/** The results of a workload as the cells of a table, with a column for each system and size. */
+import { short } from '../table.ts'
+import { aimOf, type SizedResult, type SizedWorkload } from './sized.ts'
+
+export const nameOf = ({ system, partitions }: Pick<SizedResult, 'system' | 'partitions'>) =>
+  `${system}, ${partitions === 0 ? 'empty' : partitions.toLocaleString('en')}`
+
+export function gridOf({ figures }: SizedWorkload, results: readonly SizedResult[]) {
+  const lines = Object.entries(figures).map(([name, figure]) => [
+    figure.unit === '' ? figure.title : `${figure.title}, ${figure.unit}`,
+    ...results.map((result) => {
+      const value = result.measures[name]
+      if (value === undefined) return '–'
+      const aim = aimOf(results, result, name, figure)
+      if (aim === undefined) return short(value)
+      return `${short(value)} (≤ ${short(aim)} ${value <= aim ? '✓' : '✗'})`
+    }),
+  ])
+  return { head: ['', ...results.map(nameOf)], lines }
+}
+
+export const failuresOf = (results: readonly SizedResult[]): string[] =>
+  results.flatMap((result) =>
+    result.failure === undefined ? [] : `${nameOf(result)} failed while ${result.failure}.`,
+  )

@@ -1,0 +1,81 @@
+/** Runs the steps of one size within a time limit, and says why one of them failed. */
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { words } from '../compare.ts'
+import type { Measures } from '../workloads/workload.ts'
+
+export type Steps = {
+  measures: Measures
+  /**
+   * @param name without it, the work belongs to the previous step
+   * @param pids the step fails as soon as one of these processes ends
+   * @returns the seconds that the work took
+   * @throws StepFailure
+   */
+  timed(
+    name: string | undefined,
+    pids: readonly number[],
+    work: () => Promise<unknown>,
+  ): Promise<number>
+  /** A figure that is noted several times keeps its highest value. */
+  note(measures: Measures): void
+}
+
+export class StepFailure extends Error {}
+
+type Given = { folder: string; limit: number; told(line: string): void }
+
+export function createSteps({ folder, limit, told }: Given): Steps {
+  const deadline = performance.now() + limit * 1_000
+  const measures: Measures = {}
+  let current = ''
+
+  function troubleWith(pids: readonly number[]): string | undefined {
+    if (pids.some((pid) => !existsSync(`/proc/${pid}`))) return 'a node ended'
+    return performance.now() > deadline ? `the limit of ${limit} s for this size passed` : undefined
+  }
+
+  return {
+    measures,
+    async timed(name = current, pids, work) {
+      if (name !== current) told(name)
+      current = name
+      const beganAt = performance.now()
+      let watch: NodeJS.Timeout | undefined
+      try {
+        await new Promise((resolve, reject) => {
+          watch = setInterval(() => {
+            const trouble = troubleWith(pids)
+            if (trouble !== undefined) reject(new Error(trouble))
+          }, 200)
+          work().then(resolve, reject)
+        })
+        return (performance.now() - beganAt) / 1e3
+      } catch (why) {
+        const causes = [lastLineOf((why as Error).message), ...shortagesIn(folder)]
+        throw new StepFailure(`${name}: ${causes.join('; ')}`)
+      } finally {
+        clearInterval(watch)
+      }
+    },
+    note(more) {
+      for (const [name, value] of Object.entries(more))
+        measures[name] = Math.max(value, measures[name] ?? 0)
+      told(`  ${words(more)}`)
+    },
+  }
+}
+
+const lastLineOf = (text: string): string => text.trim().split('\n').at(-1) ?? ''
+
+/** The complaints of a JVM and of Node.js when they run out of something. */
+const SHORTAGE =
+  /Too many open files|OutOfMemoryError: [\w ]+|Map failed|No space left on device|heap out of memory|(?<=^UserError: ).+/gm
+
+function shortagesIn(folder: string): string[] {
+  const logs = readdirSync(folder).filter((name) => name.endsWith('.log'))
+  const found = logs.flatMap(
+    (name) => readFileSync(join(folder, name), 'utf8').match(SHORTAGE) ?? [],
+  )
+  return [...new Set(found)].map((text) => `its log says "${text}"`)
+}
