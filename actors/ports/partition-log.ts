@@ -139,6 +139,8 @@ export type Log = TopicPartition & {
   readonly topicId: string
   /** The uuid of the log directory that contains the log. */
   readonly directoryId: string
+  /** False until the log stores something: its first records, or a log start above 0. */
+  hasFolder(): boolean
   startOffset(): number
   /** The offset after the last record. */
   endOffset(): number
@@ -316,9 +318,12 @@ export type LogStore = {
   logs(): Iterable<Log>
   get(of: TopicPartition): Log | undefined
   /**
-   * Creates the folder of a partition in `directoryId`, or in the directory with the fewest logs.
+   * Adds an empty log to `directoryId`, or to the directory with the fewest logs. The disk is not
+   * touched before the first append.
    */
   create(of: TopicPartition, topicId: string, config: LogConfig, directoryId?: string): Log
+  /** The log that `create` would return, but the store does not keep it. It is only for reading. */
+  blank(of: TopicPartition, topicId: string, config: LogConfig, directoryId?: string): Log
   /**
    * Removes a log at once. Its files are renamed now, and deleted later without blocking the event
    * loop.

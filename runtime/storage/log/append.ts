@@ -31,6 +31,7 @@ import {
   checkSizes,
 } from '../validation/validation.ts'
 import { flushInBackground } from './flush.ts'
+import { makeFolder } from './folder.ts'
 import { assignEpoch, latestEpoch } from './leader-epochs.ts'
 import { roll, shouldRoll } from './roll.ts'
 import { activeSegment, checkEpochs, checkOrder, type LogState, mayHaveGaps } from './state.ts'
@@ -166,6 +167,7 @@ function store(log: LogState, records: Buffer, nowMs: number, isKept: boolean) {
     first,
     endOffset: log.endOffset,
   })
+  if (!log.hasFolder) makeFolder(log)
   if (shouldRoll(log, records.length, next - 1, latestTime, nowMs)) roll(log, nowMs, first)
   const segment = activeSegment(log)
   appendToSegment(segment, files, records, log.config.indexIntervalBytes)

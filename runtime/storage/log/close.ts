@@ -8,6 +8,7 @@ import { producerSnapshotOffsets } from './reload-producers.ts'
 import { activeSegment, type LogState } from './state.ts'
 
 export async function closeLogCleanly(log: LogState): Promise<void> {
+  if (!log.hasFolder) return
   const segment = activeSegment(log)
   abortCleaning(log)
   await flush(log)

@@ -49,7 +49,7 @@ async function syncAll(log: LogState): Promise<number> {
   if (log.unsyncedSnapshots.size > 0) await syncSnapshots(log)
   // A recovery does not read batches below the recovery point again, so their epochs must be in the
   // file.
-  if (log.epochs.changed) await syncEpochs(log)
+  if (log.epochs.changed && log.hasFolder) await syncEpochs(log)
   for (const segment of segments) await syncSegment(log, segment)
   if (log.isGone) return log.recoveryPoint
   // If nothing is left to sync, nothing can fail here. But data whose sync failed before is not
@@ -87,6 +87,7 @@ async function syncNames(log: LogState) {
     if (!log.isGone) await log.directory.disk.datasyncDirectory(log.path)
   })
   await log.directory.syncNames()
+  log.isFolderNew = false
   // If files were removed meanwhile, the next flush syncs their names.
   if (!log.namesChanged) log.dropsUnsynced = false
 }

@@ -59,6 +59,8 @@ export function roll(log: LogState, nowMs: number, next = log.endOffset) {
     baseOffset,
     before: full.baseOffset,
   })
+  // If a power cut kept only the second segment, the log would seem to start there.
+  if (log.isFolderNew && log.segments.length === 1) directory.disk.syncDirectory(path)
   closeIndexes(full, shared.files)
   // The next start drops all segments below the log start. Then only this snapshot knows their
   // producers, so it must be durable now.

@@ -76,6 +76,10 @@ export type LogState = TopicPartition & {
   readonly topicId: string
   /** The path of the log's folder. */
   path: string
+  /** Without a folder, the log is empty, and the files of its segment do not exist. */
+  hasFolder: boolean
+  /** A power cut may still remove the folder, or its first segment. */
+  isFolderNew: boolean
   config: LogConfig
   /** Never empty. New batches go to the last one. */
   segments: Segment[]
@@ -126,7 +130,10 @@ export type LogState = TopicPartition & {
   /**
    * The checkpoints of the directory, which a truncation or a cleaning writes before it continues.
    */
-  readonly checkpoints: Omit<CheckpointFiles, 'highWatermarks'>
+  readonly checkpoints: Omit<CheckpointFiles, 'highWatermarks'> & {
+    /** Removes an earlier log of this name from the checkpoints. */
+    forget(partition: string): void
+  }
   /** The log was removed or its store closed. Its files must not be touched any more. */
   isGone: boolean
 }

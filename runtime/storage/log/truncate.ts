@@ -7,6 +7,7 @@ import { revertFrom } from '../producers/state.ts'
 import { createSegment, type Segment, truncateSegment } from '../segment/segment.ts'
 import { abortCleaning } from './cleaning.ts'
 import { dropSegments } from './drop-segments.ts'
+import { makeFolder } from './folder.ts'
 import { truncateEpochsFromEnd } from './leader-epochs.ts'
 import { dropProducerSnapshots, loadProducers } from './reload-producers.ts'
 import { setAside, usedBytes } from './set-aside.ts'
@@ -106,12 +107,14 @@ function offsetAt(log: LogState, segment: Segment, position: number): number {
 }
 
 export function truncateFullyAndStartAt(log: LogState, offset: number) {
-  restartAt(log, offset, offset)
+  if (log.hasFolder || offset > 0) restartAt(log, offset, offset)
+  else truncateEpochsFromEnd(log.epochs, 0)
 }
 
 /** Empties the log. Its next batch begins at `endOffset`. */
 function restartAt(log: LogState, endOffset: number, startOffset: number) {
   const { directory, path, shared } = log
+  if (!log.hasFolder) makeFolder(log)
   beforeEndMoves(log, Math.min(endOffset, log.endOffset))
   abortCleaning(log)
   // Include segments that are being removed: the new segment may have the name of one of them.

@@ -95,7 +95,7 @@ export async function openQuorumStore(options: QuorumStoreOptions): Promise<Open
     path,
     topicId: METADATA_TOPIC_ID,
     config: { ...metadataLogConfig, ...options.config },
-    checkpoints: { recoveryPoints: promise, logStarts, cleanerOffsets: notKept },
+    checkpoints: { recoveryPoints: promise, logStarts, cleanerOffsets: notKept, forget() {} },
   }
   const startOffset = readOffset(disk, path, LOG_STARTS)
   const asLeft = {

@@ -91,11 +91,22 @@ export function createSegment(
   nowMs: number,
   suffix = '',
 ): Segment {
-  const none = { offsetBytes: undefined, timeBytes: undefined, abortedBytes: undefined }
-  const left = { sizeBytes: 0, modifiedMs: nowMs, ...none }
-  const segment = openSegment(disk, directory, baseOffset, left, suffix)
+  const segment = emptySegment(disk, directory, baseOffset, nowMs, suffix)
   files.make(segment.log)
   return segment
+}
+
+/** Describes a segment whose files do not exist yet. */
+export function emptySegment(
+  disk: Disk,
+  directory: string,
+  baseOffset: number,
+  nowMs: number,
+  suffix = '',
+): Segment {
+  const none = { offsetBytes: undefined, timeBytes: undefined, abortedBytes: undefined }
+  const left = { sizeBytes: 0, modifiedMs: nowMs, ...none }
+  return openSegment(disk, directory, baseOffset, left, suffix)
 }
 
 export type SegmentAsLeft = {

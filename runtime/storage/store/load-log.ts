@@ -13,7 +13,6 @@ import { CLEANED, finishSwaps, SWAP } from '../cleaner/swap.ts'
 import { readEpochs } from '../files/checkpoints.ts'
 import { DELETED_SUFFIX } from '../files/deletions.ts'
 import { entryCount } from '../files/entry-file.ts'
-import { writePartitionMetadata } from '../files/partition-metadata.ts'
 import type { Pause } from '../files/pause.ts'
 import { keepUnreadable, MalformedFileError, TEMPORARY } from '../files/small-files.ts'
 import { dropSegments } from '../log/drop-segments.ts'
@@ -55,6 +54,7 @@ import {
   clearIndexes,
   closeIndexes,
   createSegment,
+  emptySegment,
   indexBatch,
   LOG_SUFFIX,
   OFFSET_INDEX_SUFFIX,
@@ -88,14 +88,11 @@ export type LogAsLeft = {
   isDense?: boolean
 }
 
-/** Creates the folder of a partition with an empty log that begins at 0. */
+/** An empty log that begins at 0, and has no folder yet. */
 export function createLog(origin: LogOrigin): LogState {
-  const { directory, path, topicId } = origin
-  directory.disk.mkdir(path)
-  writePartitionMetadata(directory.disk, path, topicId)
   const log = blankLog(origin)
-  log.segments.push(newSegment(log, 0))
-  log.namesChanged = true
+  log.hasFolder = false
+  log.segments.push(emptySegment(log.directory.disk, log.path, 0, log.shared.clock.now()))
   log.rollJitterMs = jitterOf(log)
   return log
 }
@@ -158,6 +155,7 @@ async function verifyFrom(
   const epochsKnown = findFiles(log, left)
   log.recoveryPoint = Math.max(from, firstSegment(log).baseOffset)
   log.namesChanged = true
+  log.isFolderNew = left.recoveryPoint === 0
   const firstUnflushed = firstUnflushedSegment(log)
   for (const segment of log.segments.slice(0, firstUnflushed)) trust(log, segment)
   const before = log.segments[firstUnflushed - 1]
@@ -215,6 +213,8 @@ function blankLog(origin: LogOrigin): LogState {
     shared,
     directory,
     path,
+    hasFolder: true,
+    isFolderNew: false,
     config,
     checkpoints,
     segments: [],

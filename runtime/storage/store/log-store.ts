@@ -15,6 +15,7 @@ import { type LogState, recoveryPointToCheckpoint } from '../log/state.ts'
 import type { Directories } from './directories.ts'
 import { createLog } from './load-log.ts'
 import { loadLogs } from './load-logs.ts'
+import { logOf } from './log.ts'
 import { settleCopies } from './log-copies.ts'
 import { closeShared, createShared } from './shared.ts'
 import { checkpointFiles, readCheckpoints } from './store-checkpoints.ts'
@@ -99,13 +100,16 @@ export async function openLogStore(options: LogStoreOptions): Promise<LogStore> 
       const place = chooseDirectory(places, directoryId, isCordoned)
       const identity = { topic, partition, topicId, config }
       forgetOffline(logs, identity)
-      place.forget(partitionName(identity))
       return keep(logs, place, createLog(originOf(logs, place, identity)))
+    },
+    blank({ topic, partition }, topicId, config, directoryId) {
+      const place = chooseDirectory(places, directoryId, isCordoned)
+      return logOf(createLog(originOf(logs, place, { topic, partition, topicId, config })))
     },
     settleCopies: (directoryOf) => settleCopies(logs, directoryOf),
     remove(of) {
       const taken = take(logs, of, 'delete')
-      if (taken === undefined) return
+      if (taken?.path === undefined) return
       const { directory, config } = taken.state
       shared.deletions.later(directory.disk, [taken.path], config.fileDeleteDelayMs)
     },
@@ -150,7 +154,8 @@ function emptyStore(options: LogStoreOptions): StoredLogs {
   const places = directories.logs.map((directory): DirectoryLogs => {
     const logs = new Set<LogState>()
     const left = readCheckpoints(directory, logger)
-    const { files, forget } = checkpointFiles(directory, left, () => [...logs], highWatermarks)
+    const stored = () => [...logs].filter(({ hasFolder }) => hasFolder)
+    const { files, forget } = checkpointFiles(directory, left, stored, highWatermarks)
     return { directory, left, checkpoints: files, forget, logs }
   })
   return { shared, random, logger, places, byName: new Map(), copies: new Map(), highWatermarks }

@@ -34,6 +34,9 @@ function usableState({ state }: Held): LogState {
 }
 
 const methods: Omit<Log, 'topic' | 'partition' | 'topicId' | 'directoryId'> & ThisType<Held> = {
+  hasFolder() {
+    return this.state.hasFolder
+  },
   startOffset() {
     return this.state.startOffset
   },

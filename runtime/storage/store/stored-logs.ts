@@ -57,7 +57,7 @@ export type LogIdentity = TopicPartition & { topicId: string; config: LogConfig 
 
 export const originOf = (
   { shared }: StoredLogs,
-  { directory, checkpoints }: DirectoryLogs,
+  { directory, checkpoints, forget }: DirectoryLogs,
   { topic, partition, topicId, config }: LogIdentity,
 ): LogOrigin => ({
   topic,
@@ -67,7 +67,7 @@ export const originOf = (
   directory,
   path: joinPath(directory.path, partitionName({ topic, partition })),
   config,
-  checkpoints,
+  checkpoints: { ...checkpoints, forget },
 })
 
 export function keep(logs: StoredLogs, place: DirectoryLogs, state: LogState): Log {
@@ -90,9 +90,10 @@ export function take(logs: StoredLogs, of: TopicPartition, why: Aside) {
   return { state: found.state, path: putAside(logs, found, why) }
 }
 
-/** @returns the new path of the folder */
+/** @returns the new path of the folder, if there is one */
 export function putAside({ shared, random }: StoredLogs, { place, state }: StoredLog, why: Aside) {
   leave(place, state)
+  if (!state.hasFolder) return undefined
   for (const segment of [...state.leaving.flat(), ...state.segments]) {
     closeSegment(segment, shared.files)
   }

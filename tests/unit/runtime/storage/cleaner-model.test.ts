@@ -11,7 +11,7 @@ import type { Compression } from '../../../../transport/records/compression.ts'
 import { encodeBatch } from '../../../../transport/records/records.ts'
 import { lastByKey, type Row, rowsOf } from './compacted.ts'
 import { faultyDisk } from './faulty-disk.ts'
-import { logConfig, of, topicId, withStorage } from './support.ts'
+import { logConfig, logIn, of, topicId, withStorage } from './support.ts'
 
 const HOUR = 3_600_000
 const config: Partial<LogConfig> = {
@@ -202,7 +202,7 @@ test('random steps', async () => {
           }
           let log = (await start()).create(of, topicId, { ...logConfig, ...config })
           const reopen = async () => {
-            const found = (await start()).get(of)!
+            const found = logIn(await start())
             assert.is(found.damage(), undefined, 'no damage')
             found.reconfigure({ ...logConfig, ...config })
             if (model.start > found.startOffset()) found.advanceStartOffset(model.start)

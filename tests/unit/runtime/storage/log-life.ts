@@ -8,7 +8,7 @@ import type { SeededRandom } from '../../../simulation/world/random.ts'
 import { limits, type Pairs, put, rowsOf } from './compacted.ts'
 import { type Found, type Moment, momentOf, whyNot } from './log-past.ts'
 import { type SimulatedStorage, simulatedStorage } from './simulated-storage.ts'
-import { checkEpochs, logConfig, of, topicId } from './support.ts'
+import { checkEpochs, logConfig, logIn, of, topicId } from './support.ts'
 
 /** Segments of a few batches, whose files are deleted soon after they were removed. */
 const small = { ...logConfig, segmentBytes: 700, indexIntervalBytes: 150, fileDeleteDelayMs: 1 }
@@ -192,7 +192,7 @@ async function flush(life: LogLife) {
 
 async function startAgain(life: LogLife) {
   life.store = await life.storage.start()
-  life.log = life.store.get(of)!
+  life.log = logIn(life.store)
   life.log.reconfigure(life.config)
   // After a restart, a node can only lead in a new epoch.
   life.leaderEpoch++

@@ -3,7 +3,16 @@ import fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Log } from '../../../../actors/ports/partition-log.ts'
-import { append, batchOf, checkEpochs, logConfig, of, topicId, withStorage } from './support.ts'
+import {
+  append,
+  batchOf,
+  checkEpochs,
+  logConfig,
+  logIn,
+  of,
+  topicId,
+  withStorage,
+} from './support.ts'
 
 const config = { segmentBytes: 3000, indexIntervalBytes: 150, retentionBytes: 6000 }
 const cached = { tailBytesMax: 5000, openFilesMax: 4 }
@@ -112,7 +121,7 @@ test('random steps', async () => {
           } else {
             if (step.kind === 'stop') await stop()
             else crash()
-            const again = (await start(config)).get(of)!
+            const again = logIn(await start(config), config)
             assert.is(again.damage(), undefined)
             // Only the checkpoint has a log start inside a segment, and a crash may come before it
             // is written.

@@ -4,6 +4,7 @@ import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'no
 import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
+import type { Log } from '../../../../actors/ports/partition-log.ts'
 import { writeMetaProperties } from '../../../../runtime/storage/files/meta-properties.ts'
 import { openDirectories } from '../../../../runtime/storage/store/directories.ts'
 import { nodeDisk } from '../../../../runtime/system/disk/node-disk.ts'
@@ -204,7 +205,7 @@ test('many logs are removed, or set aside, with two syncs, both off the event lo
   const scenario = (go: 'remove' | 'setAside') => async (bench: Bench) => {
     const store = await bench.start()
     const all = Array.from({ length: 50 }, (_, partition) => ({ topic: 'wide', partition }))
-    for (const each of all) store.create(each, topicId, logConfig)
+    for (const each of all) append(store.create(each, topicId, logConfig), batchOf(['a']))
     onLoop = 0
     inPool = 0
     for (const each of all) store[go](each)
@@ -253,6 +254,30 @@ test('the next run deletes the files that a stop left', async () => {
   })
 })
 
+test('a log has no folder, file or checkpoint entry until its first append', async () => {
+  await withStorage(async ({ folder, start, stop }) => {
+    const store = await start()
+    const [used, unused, removed] = [0, 1, 2].map((partition) =>
+      store.create({ topic: 'orders', partition }, topicId, logConfig),
+    ) as [Log, Log, Log]
+    const folders = () => readdirSync(folder).filter((name) => name.startsWith('orders'))
+    for (const log of [used, unused]) log.assignEpoch(3, 0)
+    assert.throws(() => append(unused, batchOf(['cut off']).subarray(0, 70), 3))
+    await unused.flush()
+    store.remove(removed)
+    assert.is(store.blank(removed, topicId, logConfig).read(0, 100, 0, true).length, 0)
+    assert.is(store.get(removed), undefined)
+    assert.equal(folders(), [])
+
+    append(used, batchOf(['a']), 3)
+    assert.equal([used.hasFolder(), unused.hasFolder(), unused.latestEpoch()], [true, false, 3])
+    await stop()
+    assert.equal(folders(), ['orders-0'])
+    const points = readFileSync(join(folder, 'recovery-point-offset-checkpoint'), 'utf8')
+    assert.is(points, '0\n1\norders 0 1\n')
+  })
+})
+
 test('new logs are spread over the directories, unless a directory is given', async () => {
   await withStorage(
     async ({ start, stop }) => {
@@ -263,6 +288,7 @@ test('new logs are spread over the directories, unless a directory is given', as
       assert.equal([at(0), at(1)], [first?.id, second?.id])
       assert.is(at(2, second?.id), second?.id)
       assert.is(at(3), first?.id)
+      for (const log of store.logs()) append(log, batchOf(['a']))
       await stop()
       assert.is([...(await start()).logs()].length, 4)
     },

@@ -12,7 +12,7 @@ import type { Log } from '../../../../actors/ports/partition-log.ts'
 import { nodeDisk } from '../../../../runtime/system/disk/node-disk.ts'
 import { withFaults } from '../../../support/disk.ts'
 import { forgetfulDisk } from './forgetful-disk.ts'
-import { append, batchOf, logConfig, of, readAll, topicId, withStorage } from './support.ts'
+import { append, batchOf, logConfig, logIn, of, readAll, topicId, withStorage } from './support.ts'
 
 const from = (baseSequence: number, producerEpoch = 0, count = 2, producerId = 9) =>
   batchOf(
@@ -383,7 +383,7 @@ test('producer state equals a replay of the log, whatever truncations and restar
             if (step.kind === 'stop') await stop()
             else crash()
             store = await start(small)
-            log = store.get(of)!
+            log = logIn(store, small)
           }
         }
         const replica = store.create({ topic: 'copy', partition: 0 }, topicId, logConfig)

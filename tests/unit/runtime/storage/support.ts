@@ -150,6 +150,10 @@ export async function withStorage(
   }
 }
 
+/** The log after a start. Without records it had no folder, so it is created again. */
+export const logIn = (store: LogStore, config: Partial<LogConfig> = {}): Log =>
+  store.get(of) ?? store.create(of, topicId, { ...logConfig, ...config })
+
 /** Waits for work in the background. */
 export async function until(what: string, isSo: () => boolean): Promise<void> {
   for (let tries = 0; !isSo(); tries++) {

@@ -11,7 +11,7 @@ import type { LogState } from '../../../../runtime/storage/log/state.ts'
 import { seededRandom } from '../../../simulation/world/random.ts'
 import { limits } from './compacted.ts'
 import { simulatedStorage } from './simulated-storage.ts'
-import { batchOf, logConfig, of, readAll, topicId, withStorage } from './support.ts'
+import { batchOf, logConfig, logIn, of, readAll, topicId, withStorage } from './support.ts'
 import { append, type Batch, batchesIn, compare, nowMs, writer } from './transaction-model.ts'
 
 const small = { segmentBytes: 900, indexIntervalBytes: 100 }
@@ -23,7 +23,7 @@ for (let seed = 1; seed <= 12; seed++) {
       let batches: Batch[] = []
       const write = writer()
       const reopen = async () => {
-        log = (await start(small)).get(of)!
+        log = logIn(await start(small), small)
       }
       for (let step = 0; step < 150; step++) {
         const producerId = 1 + chance.below(4)
@@ -81,7 +81,7 @@ test('after power cuts, the index names exactly the aborted transactions whose r
       } else {
         if (chance.chance(0.7)) await storage.cutPower()
         else await storage.kill()
-        log = (await storage.start()).get(of)!
+        log = logIn(await storage.start(), small)
         write.restart()
       }
       compare(log, batchesIn(log), chance, `seed ${seed}, step ${step}, ${dice}`)

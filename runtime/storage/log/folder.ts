@@ -1,0 +1,18 @@
+/** Creates the folder of a log when the log first has something to store. */
+import { partitionName } from '../files/checkpoints.ts'
+import { writePartitionMetadata } from '../files/partition-metadata.ts'
+import { activeSegment, type LogState } from './state.ts'
+
+/** Does not sync: the first flush makes the names durable before any record counts as durable. */
+export function makeFolder(log: LogState) {
+  const { directory, path, shared } = log
+  log.checkpoints.forget(partitionName(log))
+  directory.disk.mkdir(path)
+  writePartitionMetadata(directory.disk, path, log.topicId)
+  const segment = activeSegment(log)
+  shared.files.make(segment.log)
+  segment.createdMs = shared.clock.now()
+  log.hasFolder = true
+  log.isFolderNew = true
+  log.namesChanged = true
+}
