@@ -108,6 +108,9 @@ async function ofPartition(host: BrokerHost, key: SharePartitionKey) {
   return { ...known, lag: offset - startOffset - deliveryCompleteCount }
 }
 
+/** If the request to a leader is lost, the client still gets the other partitions in time. */
+const LEADER_TIMEOUT_MS = 5_000
+
 /** Asks the partition's leader for its high watermark. */
 async function latestOffset(host: BrokerHost, { topicId, partition }: SharePartitionKey) {
   const unanswered = { errorCode: errorCodes.LEADER_NOT_AVAILABLE, offset: UNKNOWN }
@@ -118,7 +121,7 @@ async function latestOffset(host: BrokerHost, { topicId, partition }: ShareParti
   const topics = [{ name: topic.name, partitions }]
   try {
     const request = { replicaId: -1, isolationLevel: 0, topics, timeoutMs: 0 }
-    const answer = await host.askBroker(leader, ListOffsets, request)
+    const answer = await host.askBroker(leader, ListOffsets, request, LEADER_TIMEOUT_MS)
     return answer.topics[0]?.partitions[0] ?? unanswered
   } catch (why) {
     if (why instanceof LinkError) return unanswered

@@ -39,11 +39,11 @@ export function createAskBroker({ link, handlers, host, timeoutMs }: Ports) {
 
   const askWithin =
     (timeoutMs: () => number): AskBroker =>
-    async (to, api, request) => {
+    async (to, api, request, timeoutMsMax = Number.POSITIVE_INFINITY) => {
       const [, version] = api.versions
       const self = host()
       if (to !== link.self.nodeId) {
-        const options = { timeoutMs: timeoutMs(), lane: 'control' } as const
+        const options = { timeoutMs: Math.min(timeoutMs(), timeoutMsMax), lane: 'control' } as const
         const answer = call(link, api, version, to, request, options)
         return askOther(to, self.image().brokers().get(to)?.incarnationId, answer)
       }

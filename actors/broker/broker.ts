@@ -162,7 +162,7 @@ export function hostBroker(ports: BrokerPorts): Broker {
   const transactions = createTransactionCoordinator({
     ...{ nodeId, config, log, replicas, producerIds, image, halt },
     clock: ports.dataClock ?? clock,
-    writeMarkers: (leader, request) => brokers.ask(leader, WriteTxnMarkers, request),
+    writeMarkers: (leader, request, ms) => brokers.ask(leader, WriteTxnMarkers, request, ms),
     transitions,
   })
   const shares = createShares({

@@ -4,9 +4,15 @@
  */
 import type { Api, Request, Response } from '../../transport/protocol/api.ts'
 
-/** Rejects with a LinkError if there is no answer. */
+/**
+ * Rejects with a LinkError if there is no answer.
+ *
+ * @param timeoutMsMax shortens `request.timeout.ms`. A link may lose a message and report nothing, so
+ * a request that is safe to repeat should not wait that long.
+ */
 export type AskBroker = <A extends Api>(
   to: number,
   api: A,
   request: Request<A>,
+  timeoutMsMax?: number,
 ) => Promise<Response<A>>

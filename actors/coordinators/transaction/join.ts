@@ -32,6 +32,12 @@ export type Joiner = {
   image(): MetadataImage
 }
 
+/**
+ * The producer's connection waits for the answer, so give up a lost request before the producer does.
+ * Its retry is answered at once if the partitions were added meanwhile.
+ */
+const TIMEOUT_MS = 4_000
+
 const coordinatorOf = ({ transactions, image }: Joiner, transactionalId: string): number => {
   const topic = image().topicByName(TRANSACTION_TOPIC)
   return topic?.partition(transactions.partitionFor(transactionalId))?.leader ?? -1
@@ -58,6 +64,7 @@ async function ask(host: Joiner, join: Join): Promise<ErrorName[]> {
         v3AndBelowProducerEpoch: 0,
         v3AndBelowTopics: [],
       },
+      TIMEOUT_MS,
     )
     const results = resultsByTransaction.flatMap(({ topicResults }) => topicResults)
     return partitions.map(({ topic, partition }) => {

@@ -22,7 +22,11 @@ export type MarkerPorts = {
   log: Logger
   image(): MetadataImage
   /** Asks a broker, perhaps this one. Rejects if there is no answer. */
-  write(leader: number, request: MarkersRequest): Promise<Response<typeof WriteTxnMarkers>>
+  write(
+    leader: number,
+    request: MarkersRequest,
+    timeoutMsMax: number,
+  ): Promise<Response<typeof WriteTxnMarkers>>
 }
 
 export type Outcome = {
@@ -45,6 +49,11 @@ export type MarkerJob = {
 }
 
 const RETRY_MS = 20
+/**
+ * Consumers with read_committed wait for a marker, so repeat a lost one soon. The time doubles after
+ * each timeout, because the leader may only be waiting for slow followers.
+ */
+const FIRST_TIMEOUT_MS = 2_000
 
 /** The partition was fenced by a newer producer or coordinator, which ends the transaction itself. */
 const final: ReadonlySet<ErrorName> = new Set([
@@ -52,7 +61,7 @@ const final: ReadonlySet<ErrorName> = new Set([
   'TRANSACTION_COORDINATOR_FENCED',
 ])
 
-type Sending = { job: MarkerJob; left: Set<TopicPartition> }
+type Sending = { job: MarkerJob; left: Set<TopicPartition>; timeoutMs: number }
 type Part = { sending: Sending; partitions: TopicPartition[] }
 
 export function createMarkers({ clock, log, image, write }: MarkerPorts) {
@@ -104,8 +113,9 @@ export function createMarkers({ clock, log, image, write }: MarkerPorts) {
   async function send(leader: number, parts: Part[]): Promise<void> {
     const current = parts.filter(({ sending }) => sending.job.isCurrent())
     if (current.length === 0) return
+    const timeoutMs = current.reduce((most, { sending }) => Math.max(most, sending.timeoutMs), 0)
     try {
-      const { markers } = await write(leader, { markers: current.map(markerOf) })
+      const { markers } = await write(leader, { markers: current.map(markerOf) }, timeoutMs)
       for (const [at, part] of current.entries()) {
         const topics = markers[at]?.topics ?? []
         const errors = new Map(
@@ -119,7 +129,11 @@ export function createMarkers({ clock, log, image, write }: MarkerPorts) {
       }
     } catch (why) {
       if (!(why instanceof LinkError) && !(why instanceof KafkaError)) throw why
-      for (const { sending, partitions } of current) again(sending, partitions)
+      const isLate = why instanceof LinkError && why.failure === 'timeout'
+      for (const { sending, partitions } of current) {
+        if (isLate) sending.timeoutMs = 2 * timeoutMs
+        again(sending, partitions)
+      }
     }
   }
 
@@ -144,7 +158,7 @@ export function createMarkers({ clock, log, image, write }: MarkerPorts) {
 
   return {
     send(job: MarkerJob): void {
-      const sending = { job, left: new Set(each(job.partitions)) }
+      const sending = { job, left: new Set(each(job.partitions)), timeoutMs: FIRST_TIMEOUT_MS }
       route(sending, [...sending.left])
     },
   }

@@ -36,6 +36,18 @@ export const transactionMutants: Mutant[] = [
     'first-batch-not-verified',
   ),
   {
+    name: 'a lost marker is sent again only after the request timeout',
+    rules: ['L4'],
+    patches: [
+      instead(
+        'actors/coordinators/transaction/markers.ts',
+        'createMarkers',
+        '(ports) => original({ ...ports, write: (leader, request) => ports.write(leader, request) })',
+      ),
+    ],
+    run: { scenario: 'lost-between-brokers' },
+  },
+  {
     name: 'a partition without a leader gets no marker',
     rules: ['T6', 'T1', 'T2', 'T8', 'L3', 'L4'],
     patches: [
