@@ -11,35 +11,48 @@
  *   number of partitions and a replication factor only if they are set in its own configuration.
  * - A topic that the client may not describe is left out of the list of all topics. By name, it is
  *   refused whether it exists or not.
+ * - A long answer is built in slices, from the encoded topics of earlier answers where they have not
+ *   changed. It shows the brokers as they were at its beginning.
  * - The top-level error of v13 (REBOOTSTRAP_REQUIRED, KIP-1102) is never sent.
  */
 
 import type { Request, Response } from '../../transport/protocol/api.ts'
 import { type ErrorName, errorCodes, errorName, refuse } from '../../transport/protocol/errors.ts'
+import { longList } from '../../transport/protocol/long-list.ts'
 import { ZERO_UUID } from '../../transport/protocol/schema.ts'
-import { Metadata } from '../../transport/schemas/03-metadata.ts'
+import { Metadata, metadataPartition, metadataTopic } from '../../transport/schemas/03-metadata.ts'
 import { CreateTopics } from '../../transport/schemas/19-create-topics.ts'
 import { invariant } from '../common/invariant.ts'
 import type { LayeredConfig } from '../config/config.ts'
 import type { NodeConfigName } from '../config/names.ts'
 import { createOffsetsTopic } from '../coordinators/group/offsets-topic.ts'
 import { OFFSETS_TOPIC } from '../coordinators/group/types.ts'
-import type { BrokerState, TopicView } from '../metadata/image.ts'
+import type { BrokerState, MetadataImage, TopicView } from '../metadata/image.ts'
 import { isInternal, isValidTopicName } from '../metadata/topic-names.ts'
+import type { Budget, Later } from '../requests/budget.ts'
 import { type Caller, handler } from '../requests/handler.ts'
 import { authorizedOperations, may, mayCreateTopic, maySee } from '../security/authorizer/rights.ts'
 import { clusterOperations, NOT_ASKED } from './common/authorized-operations.ts'
 import { endpointOf } from './common/locate-partition.ts'
+import { indexes, longAnswer, PLAIN_ENTRIES_MAX } from './common/long-answer.ts'
 import { isReachable, offlineReplicas, usableLeader } from './common/topic-metadata.ts'
 import type { BrokerHost } from './hosts/broker.ts'
+import type { TopicsOfListener } from './hosts/encoded-topics.ts'
 
 type MetadataRequest = Request<typeof Metadata>
 type MetadataResponse = Response<typeof Metadata>
 type RequestedTopics = NonNullable<MetadataRequest['topics']>
 type TopicAnswer = MetadataResponse['topics'][number]
+type PartitionAnswer = TopicAnswer['partitions'][number]
+type Brokers = ReadonlyMap<number, BrokerState>
+/** A topic to describe, or the error for a name or id. */
+type Found = TopicView | TopicAnswer
 
 const TOPIC_IDS_SINCE = 12
 const LISTENER_ERRORS_SINCE = 6
+
+const topicList = longList(Metadata.response, 'topics', metadataTopic)
+const partitionList = longList(Metadata.response, 'topics.partitions', metadataPartition)
 
 export const metadata = handler<typeof Metadata, BrokerHost>(
   Metadata,
@@ -52,7 +65,7 @@ export const metadata = handler<typeof Metadata, BrokerHost>(
     },
   },
   (request, caller, host) => {
-    const settled = host.succession(leadersOf(request, host))
+    const settled = host.succession(leadersOf(request, host.image()))
     return settled === undefined
       ? answer(request, caller, host)
       : settled.then(() => answer(request, caller, host))
@@ -70,10 +83,84 @@ export const metadata = handler<typeof Metadata, BrokerHost>(
   }),
 )
 
-function answer(request: MetadataRequest, caller: Caller, host: BrokerHost): MetadataResponse {
+const isTopic = (found: Found): found is TopicView => 'id' in found
+
+const asksForAll = ({ topics }: MetadataRequest, { apiVersion }: Caller): boolean =>
+  topics === null || (apiVersion === 0 && topics.length === 0)
+
+const operationsOn = (name: string, request: MetadataRequest, caller: Caller): number =>
+  request.includeTopicAuthorizedOperations ? authorizedOperations(caller, 'Topic', name) : NOT_ASKED
+
+function answer(
+  request: MetadataRequest,
+  caller: Caller,
+  host: BrokerHost,
+): Later<MetadataResponse> {
   const image = host.image()
+  const isAll = asksForAll(request, caller)
+  const found = isAll ? [...image.topics()] : named(request, caller, host)
+  const entries = isAll
+    ? image.partitionCount()
+    : found.reduce((sum, one) => sum + (isTopic(one) ? one.partitionCount() : 0), 0)
+  if (entries > PLAIN_ENTRIES_MAX && caller.budget !== undefined) {
+    const known = host.encodedTopics.of(caller.listenerName, caller.apiVersion)
+    return longTopics(found, { request, caller, host, known }, caller.budget).then((topics) =>
+      withBrokers(topics, known.brokers, request, caller, host),
+    )
+  }
+  const topics = found.flatMap((one) => {
+    if (!isTopic(one)) return one
+    if (isAll && !maySee(caller, 'Topic:Describe', one.name)) return []
+    return topicAnswer(one, caller, image.brokers(), operationsOn(one.name, request, caller))
+  })
+  return withBrokers(topics, image.brokers(), request, caller, host)
+}
+
+type Asked = { request: MetadataRequest; caller: Caller; host: BrokerHost; known: TopicsOfListener }
+
+function longTopics(found: Found[], asked: Asked, budget: Budget): Promise<TopicAnswer[]> {
+  const { request, caller, host, known } = asked
+  const isAll = asksForAll(request, caller)
+  const listEach = longAnswer(budget)
+  const encodeTopics = topicList(caller.apiVersion)
+  const encodePartitions = partitionList(caller.apiVersion)
+
+  /** A topic may be deleted between two slices. */
+  const gone = ({ name, id }: TopicView) =>
+    isAll ? undefined : noTopic(name, id, 'UNKNOWN_TOPIC_OR_PARTITION', NOT_ASKED)
+
+  async function encode(topic: TopicView, operations: number) {
+    const current = () => host.image().topicById(topic.id)
+    const count = current()?.partitionCount()
+    if (count === undefined) return gone(topic)
+    const keep = known.begin(topic.id, operations)
+    const partitions = await listEach(encodePartitions, indexes(count), (index) => {
+      const now = current()
+      return now && partitionAnswer(now, index, caller, known.brokers)
+    })
+    if (current() === undefined) return gone(topic)
+    const encoded = encodeTopics([withPartitions(topic, partitions, operations)])
+    keep(encoded)
+    return encoded
+  }
+
+  return listEach(encodeTopics, found, (one) => {
+    if (!isTopic(one)) return one
+    if (isAll && !maySee(caller, 'Topic:Describe', one.name)) return undefined
+    const operations = operationsOn(one.name, request, caller)
+    return known.get(one.id, operations) ?? encode(one, operations)
+  })
+}
+
+function withBrokers(
+  topics: TopicAnswer[],
+  registered: Brokers,
+  request: MetadataRequest,
+  caller: Caller,
+  host: BrokerHost,
+): MetadataResponse {
   const { listenerName, apiVersion } = caller
-  const brokers = [...image.brokers().values()]
+  const brokers = [...registered.values()]
     .filter((broker) => isReachable(broker, listenerName))
     .sort((a, b) => a.id - b.id)
   return {
@@ -85,7 +172,7 @@ function answer(request: MetadataRequest, caller: Caller, host: BrokerHost): Met
     }),
     clusterId: host.clusterId,
     controllerId: controllerFor(brokers, host),
-    topics: topicsOf(request, caller, host),
+    topics,
     clusterAuthorizedOperations:
       apiVersion >= 8 && request.includeClusterAuthorizedOperations
         ? clusterOperations(caller)
@@ -100,39 +187,27 @@ function controllerFor(brokers: BrokerState[], { nodeId, activeControllerId }: B
   return others.includes(nodeId) ? nodeId : (others[0] ?? ids[0] ?? -1)
 }
 
-/** The leaders of all requested partitions. */
-function* leadersOf({ topics }: MetadataRequest, host: BrokerHost): Generator<number> {
-  const image = host.image()
-  if (topics === null || topics.length === 0) {
-    yield* image.brokers().keys()
-    return
-  }
+/** The leaders of the requested partitions. For many partitions, all brokers stand in. */
+function leadersOf({ topics }: MetadataRequest, image: MetadataImage): Iterable<number> {
+  if (topics === null || topics.length === 0) return image.brokers().keys()
+  const leaders: number[] = []
   for (const { name, topicId } of requested(topics)) {
     const topic = topicId === ZERO_UUID ? image.topicByName(name ?? '') : image.topicById(topicId)
     const count = topic?.partitionCount() ?? 0
-    for (let index = 0; index < count; index++) yield topic?.partition(index)?.leader ?? -1
+    if (leaders.length + count > PLAIN_ENTRIES_MAX) return image.brokers().keys()
+    for (let index = 0; index < count; index++) leaders.push(topic?.partition(index)?.leader ?? -1)
   }
+  return leaders
 }
 
-function topicsOf(
-  { topics, allowAutoTopicCreation, includeTopicAuthorizedOperations }: MetadataRequest,
-  caller: Caller,
-  host: BrokerHost,
-): TopicAnswer[] {
+/** Looks up the topics that the request names, and begins to create the missing ones. */
+function named(request: MetadataRequest, caller: Caller, host: BrokerHost): Found[] {
+  const { topics, allowAutoTopicCreation } = request
   const image = host.image()
   const { apiVersion } = caller
-  const operationsOn = (name: string) =>
-    includeTopicAuthorizedOperations ? authorizedOperations(caller, 'Topic', name) : NOT_ASKED
-  const described = (topic: TopicView) => topicAnswer(topic, caller, host, operationsOn(topic.name))
-  const asksForAll = topics === null || (apiVersion === 0 && topics.length === 0)
-  if (asksForAll) {
-    return [...image.topics()]
-      .filter(({ name }) => maySee(caller, 'Topic:Describe', name))
-      .map(described)
-  }
   const createsMissing = allowAutoTopicCreation && host.config.bool('auto.create.topics.enable')
   const missing: string[] = []
-  const answers = requested(topics).map(({ name, topicId }) => {
+  const answers = requested(topics ?? []).map(({ name, topicId }): Found => {
     if (apiVersion < TOPIC_IDS_SINCE && (name === null || topicId !== ZERO_UUID)) {
       return refuse(
         'INVALID_REQUEST',
@@ -142,14 +217,14 @@ function topicsOf(
     if (topicId !== ZERO_UUID) {
       const topic = image.topicById(topicId)
       if (topic === undefined) return noTopic(null, topicId, 'UNKNOWN_TOPIC_ID', NOT_ASKED)
-      return may(caller, 'Topic:Describe', topic.name) ? described(topic) : forbidden(null, topicId)
+      return may(caller, 'Topic:Describe', topic.name) ? topic : forbidden(null, topicId)
     }
     const topicName = name ?? ''
     if (!may(caller, 'Topic:Describe', topicName)) return forbidden(topicName, ZERO_UUID)
     const topic = image.topicByName(topicName)
-    if (topic !== undefined) return described(topic)
+    if (topic !== undefined) return topic
     if (createsMissing && !mayCreateTopic(caller, topicName)) return forbidden(topicName, ZERO_UUID)
-    const operations = operationsOn(topicName)
+    const operations = operationsOn(topicName, request, caller)
     if (!isValidTopicName(topicName)) {
       return noTopic(topicName, ZERO_UUID, 'INVALID_TOPIC_EXCEPTION', operations)
     }
@@ -175,43 +250,57 @@ function requested(topics: RequestedTopics): RequestedTopics {
 
 function topicAnswer(
   topic: TopicView,
-  { listenerName, apiVersion }: Caller,
-  host: BrokerHost,
+  caller: Caller,
+  brokers: Brokers,
   operations: number,
 ): TopicAnswer {
-  const image = host.image()
-  const isThere = (id: number) => isReachable(image.brokers().get(id), listenerName)
+  const partitions = Array.from({ length: topic.partitionCount() }, (_, index) =>
+    partitionAnswer(topic, index, caller, brokers),
+  )
+  return withPartitions(topic, partitions, operations)
+}
+
+const withPartitions = (
+  { name, id }: TopicView,
+  partitions: PartitionAnswer[],
+  topicAuthorizedOperations: number,
+): TopicAnswer => ({
+  errorCode: errorCodes.NONE,
+  name,
+  topicId: id,
+  isInternal: isInternal(name),
+  partitions,
+  topicAuthorizedOperations,
+})
+
+function partitionAnswer(
+  topic: TopicView,
+  partitionIndex: number,
+  { listenerName, apiVersion }: Caller,
+  brokers: Brokers,
+): PartitionAnswer {
+  const state = topic.partition(partitionIndex)
+  invariant(state !== undefined, 'M8: partitions of a topic are dense', { partitionIndex })
+  const leader = usableLeader(state, brokers, listenerName)
+  let { error } = leader
+  if (error === 'LISTENER_NOT_FOUND' && apiVersion < LISTENER_ERRORS_SINCE) {
+    error = 'LEADER_NOT_AVAILABLE'
+  }
+  // Clients of v0 see live replicas only, and an error if some are missing.
+  const live = (ids: number[]) =>
+    apiVersion === 0 ? ids.filter((id) => isReachable(brokers.get(id), listenerName)) : ids
+  const replicaNodes = live(state.replicas)
+  const isrNodes = live(state.isr)
+  const hides = replicaNodes.length < state.replicas.length || isrNodes.length < state.isr.length
+  if (error === 'NONE' && hides) error = 'REPLICA_NOT_AVAILABLE'
   return {
-    errorCode: errorCodes.NONE,
-    name: topic.name,
-    topicId: topic.id,
-    isInternal: isInternal(topic.name),
-    partitions: Array.from({ length: topic.partitionCount() }, (_, partitionIndex) => {
-      const state = topic.partition(partitionIndex)
-      invariant(state !== undefined, 'M8: partitions of a topic are dense', { partitionIndex })
-      const leader = usableLeader(state, image, listenerName)
-      let { error } = leader
-      if (error === 'LISTENER_NOT_FOUND' && apiVersion < LISTENER_ERRORS_SINCE) {
-        error = 'LEADER_NOT_AVAILABLE'
-      }
-      // Clients of v0 see live replicas only, and an error if some are missing.
-      const live = (ids: number[]) => (apiVersion === 0 ? ids.filter(isThere) : ids)
-      const replicaNodes = live(state.replicas)
-      const isrNodes = live(state.isr)
-      const hides =
-        replicaNodes.length < state.replicas.length || isrNodes.length < state.isr.length
-      if (error === 'NONE' && hides) error = 'REPLICA_NOT_AVAILABLE'
-      return {
-        errorCode: errorCodes[error],
-        partitionIndex,
-        leaderId: leader.leaderId,
-        leaderEpoch: state.leaderEpoch,
-        replicaNodes,
-        isrNodes,
-        offlineReplicas: offlineReplicas(state, image, listenerName),
-      }
-    }),
-    topicAuthorizedOperations: operations,
+    errorCode: errorCodes[error],
+    partitionIndex,
+    leaderId: leader.leaderId,
+    leaderEpoch: state.leaderEpoch,
+    replicaNodes,
+    isrNodes,
+    offlineReplicas: offlineReplicas(state, brokers, listenerName),
   }
 }
 

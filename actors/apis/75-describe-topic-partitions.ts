@@ -38,8 +38,14 @@ export const describeTopicPartitions = handler<typeof DescribeTopicPartitions, B
     checkCursor(request)
     const topics: TopicAnswer[] = []
     let left = limit
-    for (const name of namesOf(request, image.topics())) {
-      if (request.topics.length === 0 && !maySee(caller, 'Topic:Describe', name)) continue
+    const from = cursor?.topicName ?? ''
+    const isSeen = (name: string) => maySee(caller, 'Topic:Describe', name)
+    // Each topic has a partition, except the cursor's own. One more name makes the next cursor.
+    const names =
+      request.topics.length > 0
+        ? [...new Set(request.topics.map(({ name }) => name))].filter((name) => name >= from).sort()
+        : firstNames(image.topics(), from, limit + 2, isSeen)
+    for (const name of names) {
       if (!may(caller, 'Topic:Describe', name)) {
         topics.push(refused(name, 'TOPIC_AUTHORIZATION_FAILED'))
         continue
@@ -57,10 +63,10 @@ export const describeTopicPartitions = handler<typeof DescribeTopicPartitions, B
         continue
       }
       if (left === 0) return page(topics, { topicName: name, partitionIndex: 0 })
-      const from = cursor?.topicName === name ? cursor.partitionIndex : 0
-      const upTo = Math.min(topic.partitionCount(), from + left)
+      const first = cursor?.topicName === name ? cursor.partitionIndex : 0
+      const upTo = Math.min(topic.partitionCount(), first + left)
       const partitions: PartitionAnswer[] = []
-      for (let index = from; index < upTo; index++) partitions.push(partitionAnswer(topic, index))
+      for (let index = first; index < upTo; index++) partitions.push(partitionAnswer(topic, index))
       topics.push({
         errorCode: errorCodes.NONE,
         name,
@@ -83,13 +89,13 @@ export const describeTopicPartitions = handler<typeof DescribeTopicPartitions, B
         // Kafka never sets an error here. If there is no leader, its id is -1.
         errorCode: errorCodes.NONE,
         partitionIndex,
-        leaderId: usableLeader(state, image, listenerName).leaderId,
+        leaderId: usableLeader(state, image.brokers(), listenerName).leaderId,
         leaderEpoch: state.leaderEpoch,
         replicaNodes: state.replicas,
         isrNodes: state.isr,
         eligibleLeaderReplicas: state.elr,
         lastKnownElr: state.lastKnownElr,
-        offlineReplicas: offlineReplicas(state, image, listenerName),
+        offlineReplicas: offlineReplicas(state, image.brokers(), listenerName),
       }
     }
   },
@@ -114,11 +120,22 @@ function checkCursor({ cursor, topics }: DescribeRequest): void {
   }
 }
 
-/** The names from the cursor on, sorted and without repetitions. */
-function namesOf({ topics, cursor }: DescribeRequest, all: Iterable<TopicView>): string[] {
-  const names = topics.length > 0 ? topics.map(({ name }) => name) : Array.from(all, (t) => t.name)
-  const from = cursor?.topicName ?? ''
-  return [...new Set(names)].filter((name) => name >= from).sort()
+/** The first names from `from` on, sorted. Sorting all names for each page would take much longer. */
+function firstNames(
+  topics: Iterable<TopicView>,
+  from: string,
+  count: number,
+  isSeen: (name: string) => boolean,
+): string[] {
+  let names: string[] = []
+  let last: string | undefined
+  for (const { name } of topics) {
+    if (name < from || (last !== undefined && name > last) || !isSeen(name)) continue
+    if (names.push(name) < 2 * count) continue
+    names = names.sort().slice(0, count)
+    last = names.at(-1)
+  }
+  return names.sort().slice(0, count)
 }
 
 const page = (topics: TopicAnswer[], nextCursor: Answer['nextCursor']): Answer => ({

@@ -10,6 +10,7 @@ import type { Link } from '../../transport/links/link.ts'
 import { WriteTxnMarkers } from '../../transport/schemas/27-write-txn-markers.ts'
 import { featuresOf } from '../apis/18-api-versions.ts'
 import type { BrokerHost } from '../apis/hosts/broker.ts'
+import { createEncodedTopics } from '../apis/hosts/encoded-topics.ts'
 import { betweenBrokers, type ServedToBroker, serveBrokers } from '../apis/tables/broker.ts'
 import { createTap, type Tap } from '../common/tap.ts'
 import type { LayeredConfig } from '../config/config.ts'
@@ -180,6 +181,7 @@ export function hostBroker(ports: BrokerPorts): Broker {
     transactions,
     shareState,
     shares,
+    encodedTopics: createEncodedTopics(image),
     telemetry: createTelemetry({ clock, random, config }),
     askBroker: brokers.ask,
     activeControllerId: () => ports.leader.current().leaderId,
@@ -214,6 +216,7 @@ export function hostBroker(ports: BrokerPorts): Broker {
     host,
     served,
     onMetadata(now, delta) {
+      host.encodedTopics.onMetadata(delta)
       if (end === 'ended') return
       if (!isCaughtUp) {
         // While the log is replayed from its beginning, an image shows a past state, in which later

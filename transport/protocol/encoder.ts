@@ -6,8 +6,10 @@
  * field that does not exist in the version must hold its default value, unless it is ignorable.
  */
 
+import { Encoded, entriesIn } from './encoded.ts'
 import { precompiled } from './precompiled.ts'
 import {
+  type ArrayNode,
   absentOf,
   type FixedType,
   fixedSize,
@@ -31,8 +33,20 @@ import * as out from './writer.ts'
  */
 export type Encoder = (message: unknown, head?: Buffer, bytesMax?: number) => Buffer[]
 
+type Write = (value: unknown, at: number) => number
+
+/** Writes the entries of a long array, without their count. */
+function entries(from: number, list: readonly unknown[], write: Write): number {
+  let at = from
+  for (const entry of list) {
+    if (entry instanceof Encoded) for (const chunk of entry.chunks) at = out.raw(at, chunk)
+    else at = write(entry, at)
+  }
+  return at
+}
+
 /** A plain object, because V8 finds its members faster than those of a module. */
-const writes = { ...out }
+const writes = { ...out, entries, entriesIn }
 
 type Compilation = {
   version: number
@@ -49,11 +63,21 @@ export function encoderSource({ name, struct, version, flexible }: Layout): stri
   return `'use strict'\nconst s = w.writer\n${made.functions.join('\n')}\nreturn ${root}`
 }
 
-export function compileEncoder(layout: Layout): Encoder {
+function compileWrite(layout: Layout): Write {
   const link =
     precompiled[`encode ${layout.name} v${layout.version}`] ??
     new Function('w', encoderSource(layout))
-  const write = link(writes) as (message: unknown, at: number) => number
+  return link(writes) as Write
+}
+
+/** @param layout that of one entry */
+export function compileEntriesEncoder(layout: Layout): (list: readonly unknown[]) => Buffer[] {
+  const write = compileWrite(layout)
+  return (list) => out.shut(entries(out.open(), list, write))
+}
+
+export function compileEncoder(layout: Layout): Encoder {
+  const write = compileWrite(layout)
   return (message, head, bytesMax) => {
     const at = out.open(bytesMax)
     return out.shut(write(message, head === undefined ? at : out.raw(at, head)))
@@ -184,7 +208,7 @@ function presentLines(of: Node, access: string, path: string, made: Compilation)
     case 'records':
       return [`p = w.${flexible ? 'compactBytes' : 'bytes'}(p, ${access})`]
     case 'array':
-      return arrayLines(of.of, access, path, made)
+      return arrayLines(of, access, path, made)
     case 'struct':
       return [`p = ${structFunction(of, JSON.parse(path), made)}(${access}, p)`]
     default:
@@ -192,16 +216,19 @@ function presentLines(of: Node, access: string, path: string, made: Compilation)
   }
 }
 
-function arrayLines(of: Node, access: string, path: string, made: Compilation): string[] {
+function arrayLines(list: ArrayNode, access: string, path: string, made: Compilation): string[] {
+  const { of, isLong } = list
   const lines = [
     '{',
-    `const a = ${access}, n = a.length`,
+    `const a = ${access}, n = ${isLong ? 'w.entriesIn(a)' : 'a.length'}`,
     `p = ${made.flexible ? 'w.uvarint(p, n + 1)' : 'w.count(p, n)'}`,
   ]
   if (isFixed(of.type)) {
     const size = fixedSize(of.type)
     const write = fixedWrites[of.type]('p', 'a[i]', path)
     lines.push(...room(`n * ${size}`), `for (let i = 0; i < n; i++, p += ${size}) ${write}`)
+  } else if (isLong && of.type === 'struct') {
+    lines.push(`p = w.entries(p, a, ${structFunction(of, JSON.parse(path), made)})`)
   } else {
     lines.push('for (let i = 0; i < n; i++) {', ...valueLines(of, 'a[i]', path, made), '}')
   }

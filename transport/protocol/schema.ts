@@ -43,7 +43,11 @@ type Common = {
   readonly ignorable: boolean
 }
 export type Primitive = Common & { readonly type: PrimitiveType }
-export type ArrayNode = Common & { readonly type: 'array'; readonly of: Node }
+export type ArrayNode = Common & {
+  readonly type: 'array'
+  readonly of: Node
+  readonly isLong?: true
+}
 export type StructNode = Common & { readonly type: 'struct'; readonly fields: Struct }
 /** A field in the form that the compilers use. */
 export type Node = Primitive | ArrayNode | StructNode
@@ -107,6 +111,10 @@ export const records = primitive<Buffer>('records')
 
 export const array = <S extends Schema>(of: S): Field<Value<S>[]> =>
   field(() => ({ ...plain, type: 'array', of: nodeOf(of) }))
+
+/** An array whose entries may be encoded in advance (`long-list.ts`). It is the same on the wire. */
+export const longArray = <S extends Struct>(of: S): Field<Value<S>[]> =>
+  field(() => ({ ...plain, type: 'array', of: nodeOf(of), isLong: true }))
 
 /** Allows null, from the given version on. */
 export const nullable = <S extends Schema>(of: S, from = 0): Field<Value<S> | null> =>

@@ -6,10 +6,20 @@ import {
   int16,
   int32,
   int64,
+  longArray,
   nullable,
   since,
   string,
 } from '../protocol/schema.ts'
+
+export const logDirPartition = {
+  partitionIndex: int32,
+  partitionSize: int64,
+  offsetLag: int64,
+  isFutureKey: boolean,
+}
+
+export const logDirTopic = { name: string, partitions: longArray(logDirPartition) }
 
 /**
  * Shows the log directories of a broker and the sizes of the replicas in them (KIP-113, KIP-827).
@@ -25,15 +35,7 @@ export const DescribeLogDirs = api(
     results: array({
       errorCode: int16,
       logDir: string,
-      topics: array({
-        name: string,
-        partitions: array({
-          partitionIndex: int32,
-          partitionSize: int64,
-          offsetLag: int64,
-          isFutureKey: boolean,
-        }),
-      }),
+      topics: longArray(logDirTopic),
       totalBytes: ignorable(since(4, int64, -1)),
       usableBytes: ignorable(since(4, int64, -1)),
       isCordoned: ignorable(since(5, boolean)),

@@ -1,8 +1,10 @@
 /** Shared by Metadata and DescribeTopicPartitions: reachable leaders and offline replicas. */
 import type { ErrorName } from '../../../transport/protocol/errors.ts'
 import { isOnlineDirectory } from '../../metadata/directory-ids.ts'
-import type { BrokerState, MetadataImage, PartitionState } from '../../metadata/image.ts'
+import type { BrokerState, PartitionState } from '../../metadata/image.ts'
 import { endpointOf, isAlive } from './locate-partition.ts'
+
+type Brokers = ReadonlyMap<number, BrokerState>
 
 /** The broker is alive, and clients of this listener can reach it. */
 export const isReachable = (broker: BrokerState | undefined, listenerName: string): boolean =>
@@ -11,11 +13,11 @@ export const isReachable = (broker: BrokerState | undefined, listenerName: strin
 /** Replicas whose broker is not reachable, or whose log directory is offline. */
 export function offlineReplicas(
   { replicas, directories }: PartitionState,
-  image: MetadataImage,
+  brokers: Brokers,
   listenerName: string,
 ): number[] {
   return replicas.filter((id, place) => {
-    const broker = image.brokers().get(id)
+    const broker = brokers.get(id)
     if (broker === undefined || !isReachable(broker, listenerName)) return true
     const directory = directories[place]
     if (directory === undefined || broker.logDirs.length === 0) return false
@@ -26,10 +28,10 @@ export function offlineReplicas(
 /** The leader, if clients of this listener can reach it; otherwise -1 and an error. */
 export function usableLeader(
   { leader }: PartitionState,
-  image: MetadataImage,
+  brokers: Brokers,
   listenerName: string,
 ): { leaderId: number; error: ErrorName } {
-  const broker = image.brokers().get(leader)
+  const broker = brokers.get(leader)
   if (isReachable(broker, listenerName)) return { leaderId: leader, error: 'NONE' }
   return { leaderId: -1, error: isAlive(broker) ? 'LISTENER_NOT_FOUND' : 'LEADER_NOT_AVAILABLE' }
 }

@@ -15,6 +15,7 @@ import type { AskBroker } from '../../requests/ask-broker.ts'
 import type { ControllerChannel } from '../../requests/controller-channel.ts'
 import type { Shares } from '../../share-partition/manager.ts'
 import type { Telemetry } from '../../telemetry/telemetry.ts'
+import type { EncodedTopics } from './encoded-topics.ts'
 
 /**
  * Waits for the successors of leaders whose process has ended (`actors/broker/succession.ts`).
@@ -33,6 +34,7 @@ export type BrokerHost = Features & {
   /** If absent, the node has no loggers whose levels can change. */
   readonly logLevels?: LogLevels
   image(): MetadataImage
+  readonly encodedTopics: EncodedTopics
   /** -1 before the registration. */
   brokerEpoch(): number
   /** The active controller as this node knows it; -1 if unknown. */

@@ -8,6 +8,7 @@ import {
   groupDefinitions,
   topicDefinitions,
 } from '../../../actors/config/definitions.ts'
+import { Encoded, entriesIn } from '../../../transport/protocol/encoded.ts'
 import type { Fields } from '../model/events.ts'
 
 export const HIDDEN = '[hidden]'
@@ -64,10 +65,10 @@ function copyText(text: string, left: Copying): string {
 function copyList(list: readonly unknown[], left: Copying, depth: number): unknown[] {
   const copies: unknown[] = []
   for (const each of list) {
-    if (copies.length >= limits.listLength || left.values <= 0) break
+    if (copies.length >= limits.listLength || left.values <= 0 || each instanceof Encoded) break
     copies.push(copy(each, left, depth + 1))
   }
-  if (copies.length < list.length) copies.push(`… ${list.length - copies.length} more`)
+  if (copies.length < list.length) copies.push(`… ${entriesIn(list) - copies.length} more`)
   return copies
 }
 

@@ -1,7 +1,7 @@
 /** Counts requests by api, as Kafka's RequestMetrics. Only offered apis and versions get here. */
 import type { Api } from '../../../transport/protocol/api.ts'
+import { errorCodesOf, type FindErrorCodes } from '../../../transport/protocol/error-codes.ts'
 import { type Durations, noDurations } from './durations.ts'
-import { errorCodesOf, type FindErrorCodes } from './error-codes.ts'
 
 export type ApiCounts = {
   readonly api: Api
@@ -13,7 +13,7 @@ export type ApiCounts = {
   readonly errors: Map<number, number>
   errorSum: number
   readonly durations: Durations
-  readonly noteErrorCode: (code: number) => void
+  readonly noteErrorCode: (code: number, times: number) => void
 }
 
 export function newApiCounts(api: Api): ApiCounts {
@@ -24,10 +24,12 @@ export function newApiCounts(api: Api): ApiCounts {
     errors: new Map(),
     errorSum: 0,
     durations: noDurations(),
-    noteErrorCode(code) {
-      if (code === 0) return void counts.nones++
-      counts.errors.set(code, (counts.errors.get(code) ?? 0) + 1)
-      counts.errorSum++
+    noteErrorCode(code, times) {
+      if (code === 0) counts.nones += times
+      else {
+        counts.errors.set(code, (counts.errors.get(code) ?? 0) + times)
+        counts.errorSum += times
+      }
     },
   }
   return counts

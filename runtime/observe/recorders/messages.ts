@@ -7,13 +7,13 @@
 import { controllerTable } from '../../../actors/apis/tables/controller.ts'
 import type { Message } from '../../../actors/requests/messages.ts'
 import type { Request } from '../../../transport/protocol/api.ts'
+import { errorCodesOf } from '../../../transport/protocol/error-codes.ts'
 import { errorName } from '../../../transport/protocol/errors.ts'
 import { Vote } from '../../../transport/schemas/52-vote.ts'
 import type { Envelope } from '../../../transport/schemas/58-envelope.ts'
 import { createBudget, type Rate } from '../common/budget.ts'
 import { shownFields } from '../common/fields.ts'
 import type { Observed, Recorder } from '../common/observed.ts'
-import { errorCodesOf } from '../counters/error-codes.ts'
 import { FREQUENT_MESSAGES } from '../model/events.ts'
 
 const electionApis: readonly string[] = ['Vote', 'BeginQuorumEpoch', 'EndQuorumEpoch']

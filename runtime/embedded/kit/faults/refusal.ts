@@ -5,7 +5,12 @@
 
 import type { Intercepted } from '../../../../actors/connection/intercept.ts'
 import type { Answer } from '../../../../actors/requests/handler.ts'
-import type { Api, Request } from '../../../../transport/protocol/api.ts'
+import {
+  type Api,
+  decodeResponse,
+  encodeResponse,
+  type Request,
+} from '../../../../transport/protocol/api.ts'
 import type { ErrorName } from '../../../../transport/protocol/errors.ts'
 import type { Fetch } from '../../../../transport/schemas/01-fetch.ts'
 import { Metadata } from '../../../../transport/schemas/03-metadata.ts'
@@ -68,9 +73,13 @@ export function refusals(nameOf: NameOf, fetched: FetchedPartitions) {
   async function refuseMetadata(asked: Intercepted, refusal: Refusal): Promise<Answer<Api>> {
     const { request, caller, handler, handle } = asked
     const { error, wanted = () => true } = refusal
-    const answer = await handle(request)
+    const given = await handle(request)
+    if (given === undefined) return given
+    // The topics of a long answer are encoded already.
+    const bytes = Buffer.concat(encodeResponse(handler.api, caller.apiVersion, 0, given))
+    const answer = decodeResponse(handler.api, caller.apiVersion, bytes)
     const meant = narrowed(answer as Fields, wanted, nameOf)
-    if (answer === undefined || meant === undefined) return answer
+    if (meant === undefined) return answer
     const topics = (meant['topics'] as Fields[]).map(({ name, topicId }) => ({ name, topicId }))
     const refused = handler.refuse({ ...request, topics } as Request<Api>, error, MESSAGE, caller)
     const rest = narrowed(answer as Fields, allBut(wanted), nameOf) ?? { ...answer, topics: [] }
