@@ -144,8 +144,7 @@ const appliers: { [T in MetadataRecord['type']]: Applier<RecordOf<T>> } = {
       elr: record.eligibleLeaderReplicas ?? [],
       lastKnownElr: record.lastKnownElr ?? [],
     }
-    check(next, record)
-    addPartition(state, topic, next)
+    addPartition(state, topic, next, () => check(next, record))
     changes?.partition(topic.id, index)
   },
   PartitionChangeRecord(state, record, changes) {
@@ -153,8 +152,7 @@ const appliers: { [T in MetadataRecord['type']]: Applier<RecordOf<T>> } = {
     const before = topic.partition(record.partitionId)
     if (before === undefined) throw new ApplyError('there is no such partition', record)
     const next = changedPartition(before, record)
-    check(next, record)
-    writePartition(state, topic, next)
+    writePartition(state, topic, before, next, () => check(next, record))
     changes?.partition(topic.id, next.partition)
   },
   ClearElrRecord(state, record, changes) {
@@ -162,7 +160,7 @@ const appliers: { [T in MetadataRecord['type']]: Applier<RecordOf<T>> } = {
       for (let index = 0; index < topic.partitionCount(); index++) {
         const before = topic.partition(index)
         if (before === undefined || before.elr.length + before.lastKnownElr.length === 0) continue
-        writePartition(state, topic, { ...before, elr: [], lastKnownElr: [] })
+        writePartition(state, topic, before, { ...before, elr: [], lastKnownElr: [] })
         changes?.partition(topic.id, index)
       }
     }
@@ -309,7 +307,7 @@ export function changedPartition(
   }
 }
 
-/** Checks P9 and M8, as far as one record shows them. */
+/** Checks P9 and M8, as far as one record shows them. The epochs play no part in it. */
 function check(next: PartitionState, record: MetadataRecord): void {
   const { replicas, directories, isr, leader } = next
   const wrong = (claim: string): never => {

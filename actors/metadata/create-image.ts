@@ -5,11 +5,11 @@
  * the controller loses its leadership first (M4).
  */
 import type { MetadataRecord } from '../../transport/records/metadata.ts'
-import { invariant } from '../common/invariant.ts'
+import { invariant, present } from '../common/invariant.ts'
 import type { ConfigResource } from '../config/types.ts'
 import { applyRecord } from './apply.ts'
 import type { Changes } from './delta.ts'
-import type { MetadataImage, PartitionRef } from './image.ts'
+import type { MetadataImage, PartitionGroup, PartitionRef } from './image.ts'
 import type { Wanted } from './partition-table.ts'
 import { configKey, createState, type ImageState, metricName, resourceOf } from './state.ts'
 
@@ -54,11 +54,13 @@ export function createImage(): MutableImage {
   const state = createState()
   const journal = createJournal(state)
   const refOf = (row: number): PartitionRef => {
-    const topic = state.slots[state.partitions.topicSlot(row)]
-    invariant(topic !== undefined, 'M8: a partition belongs to a topic', { row })
+    const slot = state.partitions.topicSlot(row)
+    const topic = present(state.slots[slot], 'M8: a partition belongs to a topic')
     return { topicId: topic.id, topicName: topic.name, partition: state.partitions.read(row) }
   }
-  const refs = (rows: Iterable<number>): PartitionRef[] => Array.from(rows, refOf)
+  function* walk(group: PartitionGroup): Generator<PartitionRef> {
+    for (const row of state.partitions.walk(group)) yield refOf(row)
+  }
   return {
     state,
     get offset() {
@@ -102,21 +104,21 @@ export function createImage(): MutableImage {
     rollback: journal.rollback,
     revertJournal: journal.revert,
     onRevert: (back) => state.undo?.(back),
-    partitionsWithIsrMember: (brokerId) => refs(state.partitions.withIsrMember(brokerId)),
-    partitionsLedBy: (brokerId) => refs(state.partitions.ledBy(brokerId)),
-    partitionsWithoutLeader: () => refs(state.partitions.ledBy(-1)),
-    *partitionsNotPreferred() {
-      for (const row of state.partitions.notPreferred()) yield refOf(row)
-    },
+    partitionsWithIsrMember: (brokerId) => [...walk({ by: 'isr', brokerId })],
+    partitionsLedBy: (brokerId) => [...walk({ by: 'leader', brokerId })],
+    partitionsWithoutLeader: () => [...walk({ by: 'leader', brokerId: -1 })],
+    partitionsNotPreferred: () => walk('notPreferred'),
     *partitionsWhere(wanted) {
       for (const row of state.partitions.where(wanted)) yield row === undefined ? row : refOf(row)
     },
-    partitionsInReassignment: () => refs(state.partitions.reassigning()),
-    leaderships: (brokerId) => state.partitions.leaderships(brokerId),
+    partitionsInReassignment: () => [...walk('reassigning')],
+    walkPartitions: walk,
+    countPartitions: state.partitions.count,
+    leaderships: (brokerId) => state.partitions.count({ by: 'leader', brokerId }),
     partitionCount: () => state.partitions.size(),
     census() {
       const census = state.partitions.census()
-      return { ...census, outOfSync: refs(census.outOfSync) }
+      return { ...census, outOfSync: census.outOfSync.map(refOf) }
     },
     topicsLike(name) {
       const alike = metricName(name)

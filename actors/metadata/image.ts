@@ -30,6 +30,21 @@ export type PartitionState = {
   lastKnownElr: number[]
 }
 
+/** The fields that many partitions have in common. */
+export type Shareable = Omit<PartitionState, 'partition' | 'leaderEpoch' | 'partitionEpoch'>
+
+/** The groups of partitions that the image can count and walk without a look at the others. */
+export type PartitionGroup =
+  /** The broker leads them, is in their ISR, or has a replica. Leader -1: they have no leader. */
+  | { by: 'leader' | 'isr' | 'replica'; brokerId: number }
+  /** Their first replica does not lead them. */
+  | 'notPreferred'
+  | 'reassigning'
+  /** They are offline or under-replicated. */
+  | 'outOfSync'
+  /** They are recovering after an unclean election. */
+  | 'recovering'
+
 export type BrokerEndpoint = {
   name: string
   host: string
@@ -60,7 +75,7 @@ export type ControllerState = {
   features: { name: string; min: number; max: number }[]
 }
 
-/** A topic as readers see it. Inside, partitions are stored in columns. */
+/** A topic as readers see it. Inside, partitions are rows of a table. */
 export type TopicView = {
   readonly name: string
   readonly id: string
@@ -97,6 +112,12 @@ export type MetadataImage = {
   topicCount(): number
   partitionCount(): number
   leaderships(brokerId: number): number
+  countPartitions(group: PartitionGroup): number
+  /**
+   * The walk may go on after changes, and in later turns of the event loop. It yields each partition
+   * that belongs to the group when the walk reaches it, and may miss those created meanwhile.
+   */
+  walkPartitions(group: PartitionGroup): Iterable<PartitionRef>
   census(): Census
   acls(): Acls
   quotas(): QuotaTables

@@ -3,7 +3,7 @@
  * that was loaded from a snapshot yields the same bytes again (M2).
  *
  * A snapshot is written in slices while the image goes on changing. The snapshot must show the
- * state at its beginning, so the records of a topic are set aside before the topic's first change.
+ * state at its beginning, so a topic that is not written yet is copied before its first change.
  */
 
 import { createHash } from 'node:crypto'
@@ -14,7 +14,7 @@ import type { MutableImage } from './create-image.ts'
 import { credentialRecords } from './credentials.ts'
 import type { BrokerState, ControllerState, PartitionState } from './image.ts'
 import { quotaRecords } from './quotas.ts'
-import { type ImageState, resourceOf, type TopicRow } from './state.ts'
+import { copyPartitions, type ImageState, resourceOf, type TopicRow } from './state.ts'
 
 const RECORDS_PER_SLICE = 1_000
 
@@ -24,18 +24,18 @@ const RECORDS_PER_SLICE = 1_000
  */
 export function toRecords(image: MutableImage): IterableIterator<MetadataRecord[]> {
   const { state } = image
-  const topics = [...state.topicsById.values()]
   const before = [...featureRecords(state), ...brokerRecords(state), ...controllerRecords(state)]
+  const configs = configRecords(state)
   const behind = [
-    ...configRecords(state),
     ...quotaRecords(state.quotas),
     ...otherRecords(state),
     ...credentialRecords(state.credentials),
   ]
-  const aside = setAside(state, topics)
+  const aside = setAside(state)
   function* all(): Generator<MetadataRecord> {
     yield* before
-    for (const topic of topics) yield* aside.take(topic)
+    for (let slot = 0; slot < aside.slots; slot++) yield* aside.take(slot)
+    yield* configs
     yield* behind
   }
   return slices(all(), aside.end)
@@ -69,25 +69,27 @@ function slices(
   }
 }
 
-function setAside(state: ImageState, topics: readonly TopicRow[]) {
-  const unwritten = new Set(topics)
-  const kept = new Map<TopicRow, MetadataRecord[]>()
-  const keep = (topic: TopicRow): void => {
-    if (unwritten.delete(topic)) kept.set(topic, [...topicRecords(topic)])
+/** Hands out the topics as they are now, slot by slot in rising order. */
+function setAside(state: ImageState) {
+  const slots = state.slots.length
+  const kept = new Map<number, Iterable<MetadataRecord>>()
+  let taken = 0
+  const recordsIn = (slot: number): Iterable<MetadataRecord> => {
+    const topic = state.slots[slot]
+    return topic === undefined ? [] : topicRecords(topic, copyPartitions(state, topic))
+  }
+  const keep = (slot: number): void => {
+    if (slot >= taken && slot < slots && !kept.has(slot)) kept.set(slot, recordsIn(slot))
   }
   state.beforeChange = keep
   return {
-    *take(topic: TopicRow): Generator<MetadataRecord> {
+    slots,
+    take(slot: number): Iterable<MetadataRecord> {
       invariant(state.beforeChange === keep, 'one snapshot is written at a time')
-      const records = kept.get(topic)
-      kept.delete(topic)
-      if (records !== undefined) {
-        yield* records
-        return
-      }
-      // Take the topic as a whole, because it could change between two slices.
-      unwritten.delete(topic)
-      yield* [...topicRecords(topic)]
+      const records = kept.get(slot) ?? recordsIn(slot)
+      kept.delete(slot)
+      taken = slot + 1
+      return records
     },
     end(): void {
       if (state.beforeChange === keep) state.beforeChange = undefined
@@ -106,7 +108,7 @@ export function imageHash(image: MutableImage): string {
   add(brokerRecords(state))
   add(controllerRecords(state))
   const topics = [...state.topicsById.values()].sort((a, b) => (a.id < b.id ? -1 : 1))
-  for (const topic of topics) add(topicRecords(topic))
+  for (const topic of topics) add(topicRecords(topic, copyPartitions(state, topic)))
   add(sorted(configRecords(state)))
   add(sorted(credentialRecords(state.credentials)))
   add(sorted(quotaRecords(state.quotas)))
@@ -165,12 +167,12 @@ const supportedRange = ({ name, min, max }: { name: string; min: number; max: nu
   maxSupportedVersion: max,
 })
 
-function* topicRecords(topic: TopicRow): Generator<MetadataRecord> {
-  yield { type: 'TopicRecord', name: topic.name, topicId: topic.id }
-  for (let index = 0; index < topic.partitionCount(); index++) {
-    const partition = topic.partition(index)
-    if (partition !== undefined) yield partitionRecord(topic.id, partition)
-  }
+function* topicRecords(
+  { name, id }: TopicRow,
+  partitions: Iterable<PartitionState>,
+): Generator<MetadataRecord> {
+  yield { type: 'TopicRecord', name, topicId: id }
+  for (const partition of partitions) yield partitionRecord(id, partition)
 }
 
 export const partitionRecord = (
@@ -195,12 +197,19 @@ export const partitionRecord = (
 
 const resourceCodes = new Map([...resourceTypes].map(([code, type]) => [type, code]))
 
-function* configRecords({ configs }: ImageState): Generator<MetadataRecord> {
-  for (const [key, values] of configs) {
+/** The records of the configurations as they are now. They are made on demand. */
+const configRecords = ({ configs }: ImageState): Iterable<MetadataRecord> =>
+  configRecordsOf([...configs.keys()], [...configs.values()])
+
+function* configRecordsOf(
+  keys: readonly string[],
+  values: readonly ReadonlyMap<string, string>[],
+): Generator<MetadataRecord> {
+  for (const [index, key] of keys.entries()) {
     const { type, name: resourceName } = resourceOf(key)
     const resourceType = resourceCodes.get(type)
     invariant(resourceType !== undefined, 'each type of resource has a code', { type })
-    for (const [name, value] of values) {
+    for (const [name, value] of values[index] ?? []) {
       yield { type: 'ConfigRecord', resourceType, resourceName, name, value }
     }
   }

@@ -17,7 +17,7 @@ import { entityKey, type QuotaRow, type QuotaTables, tableOf } from './quotas.ts
 export type TopicRow = TopicView & {
   readonly slot: number
   /** Partition index → row in the partition table; -1 if there is none. */
-  readonly rows: number[]
+  rows: number[]
 }
 
 export type ImageState = {
@@ -42,8 +42,8 @@ export type ImageState = {
   nextProducerId: number
   /** Receives the way back for each change while the journal is open. */
   undo: ((back: () => void) => void) | undefined
-  /** Called before the first change to a topic that existed when a snapshot began. */
-  beforeChange: ((topic: TopicRow) => void) | undefined
+  /** While a snapshot is written: called before a slot gets a topic, or its topic changes. */
+  beforeChange: ((slot: number) => void) | undefined
 }
 
 export function createState(): ImageState {
@@ -103,17 +103,22 @@ export function setNextProducerId(state: ImageState, next: number): void {
 
 export function addTopic(state: ImageState, name: string, id: string): void {
   const slot = state.freeSlots.pop() ?? state.slots.length
+  state.beforeChange?.(slot)
   const topic = topicRow(state.partitions, name, id, slot)
   insertTopic(state, topic)
   state.undo?.(() => deleteTopic(state, topic))
 }
 
+/** The partitions of a topic as they are now. They can be read once. */
+export const copyPartitions = (state: ImageState, { rows }: TopicRow): Iterable<PartitionState> =>
+  state.partitions.copy(rows.filter((row) => row >= 0))
+
 export function removeTopic(state: ImageState, topic: TopicRow): void {
-  state.beforeChange?.(topic)
-  const { partitions } = state
-  const held = topic.rows.filter((row) => row >= 0).map((row) => partitions.read(row))
-  for (const row of topic.rows) if (row >= 0) partitions.remove(row)
-  topic.rows.length = 0
+  state.beforeChange?.(topic.slot)
+  const held = state.undo === undefined ? [] : copyPartitions(state, topic)
+  // The last free row is used first, so the next topic gets these rows in rising order.
+  for (const row of topic.rows.toReversed()) if (row >= 0) state.partitions.remove(row)
+  topic.rows = []
   deleteTopic(state, topic)
   state.undo?.(() => {
     // Changes are undone in reverse order, so the list of free slots is as the deletion left it.
@@ -123,26 +128,35 @@ export function removeTopic(state: ImageState, topic: TopicRow): void {
   })
 }
 
-export function addPartition(state: ImageState, topic: TopicRow, partition: PartitionState): void {
-  state.beforeChange?.(topic)
-  insertPartition(state, topic, partition)
+/** @param check called before anything changes, unless another partition is in the same state */
+export function addPartition(
+  state: ImageState,
+  topic: TopicRow,
+  next: PartitionState,
+  check: () => void,
+): void {
+  state.beforeChange?.(topic.slot)
+  insertPartition(state, topic, next, check)
+  const { partition } = next
   state.undo?.(() => {
-    state.partitions.remove(rowOf(topic, partition.partition))
-    topic.rows[partition.partition] = -1
+    state.partitions.remove(rowOf(topic, partition))
+    topic.rows[partition] = -1
     while (topic.rows.at(-1) === -1) topic.rows.pop()
   })
 }
 
-export function writePartition(state: ImageState, topic: TopicRow, next: PartitionState): void {
-  state.beforeChange?.(topic)
-  const row = rowOf(topic, next.partition)
-  const before = state.undo === undefined ? undefined : state.partitions.read(row)
-  state.partitions.write(row, next)
-  if (before !== undefined) {
-    // Undoing a deletion assigns new rows. Look the row up in the topic, which knows the current
-    // one.
-    state.undo?.(() => state.partitions.write(rowOf(topic, before.partition), before))
-  }
+/** @param check as for `addPartition` */
+export function writePartition(
+  state: ImageState,
+  topic: TopicRow,
+  before: PartitionState,
+  next: PartitionState,
+  check?: () => void,
+): void {
+  state.beforeChange?.(topic.slot)
+  state.partitions.write(rowOf(topic, next.partition), next, check)
+  // Undoing a deletion assigns new rows. Look the row up in the topic, which knows the current one.
+  state.undo?.(() => state.partitions.write(rowOf(topic, before.partition), before))
 }
 
 function rowOf({ rows }: TopicRow, partition: number): number {
@@ -151,10 +165,18 @@ function rowOf({ rows }: TopicRow, partition: number): number {
   return row
 }
 
-function insertPartition(state: ImageState, topic: TopicRow, partition: PartitionState): void {
+function insertPartition(
+  state: ImageState,
+  topic: TopicRow,
+  next: PartitionState,
+  check?: () => void,
+): void {
+  const row = state.partitions.add(topic.slot, next, check)
+  // An empty array would grow by 16 places, and many topics have only one partition.
+  if (topic.rows.length === 0) topic.rows = [-1]
   const { rows } = topic
-  while (rows.length < partition.partition) rows.push(-1)
-  rows[partition.partition] = state.partitions.add(topic.slot, partition)
+  while (rows.length < next.partition) rows.push(-1)
+  rows[next.partition] = row
 }
 
 function insertTopic(state: ImageState, topic: TopicRow): void {

@@ -7,9 +7,11 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { ApplyError } from '../../../../actors/metadata/apply.ts'
 import { createImage, type MutableImage } from '../../../../actors/metadata/create-image.ts'
+import type { PartitionGroup, PartitionRef } from '../../../../actors/metadata/image.ts'
 import { imageHash, toRecords } from '../../../../actors/metadata/snapshot.ts'
 import type { MetadataRecord } from '../../../../transport/records/metadata.ts'
 import { choices, history } from './histories.ts'
+import { leaderChange, topicRecords, wideTopicId } from './wide-topics.ts'
 
 function replay(image: MutableImage, batches: readonly MetadataRecord[][]): void {
   for (const batch of batches) {
@@ -139,14 +141,24 @@ test('the indexes equal a search through all partitions', () => {
         scan((p) => p.addingReplicas.length + p.removingReplicas.length > 0),
       )
       assert.is(image.partitionCount(), all.length)
+      const groups: [PartitionGroup, Parameters<typeof scan>[0]][] = [
+        [{ by: 'replica', brokerId: 2 }, (p) => p.replicas.includes(2)],
+        ['notPreferred', (p) => p.leader !== p.replicas[0]],
+        ['recovering', (p) => p.leaderRecoveryState === 1],
+      ]
+      for (const [group, holds] of groups) {
+        assert.equal(named([...image.walkPartitions(group)]), scan(holds))
+        assert.is(image.countPartitions(group), scan(holds).length)
+      }
     }),
     { numRuns: 150 },
   )
 })
 
+const named = (refs: PartitionRef[]) =>
+  refs.map(({ topicName, partition }) => `${topicName}-${partition.partition}`).sort()
+
 function indexes(image: MutableImage) {
-  const named = (refs: { topicName: string; partition: { partition: number } }[]) =>
-    refs.map(({ topicName, partition }) => `${topicName}-${partition.partition}`).sort()
   return {
     isr: [0, 1, 2, 3, 4, 5].map((id) => named(image.partitionsWithIsrMember(id))),
     led: [-1, 1, 2, 3, 4, 5].map((id) => named(image.partitionsLedBy(id))),
@@ -180,6 +192,30 @@ test('equal lists of replicas share one array', () => {
   const lists = Array.from({ length: 4 }, (_, i) => topic.partition(i)!.replicas)
   assert.is(topic.partition(0)!.replicas, topic.partition(0)!.isr)
   assert.ok(Object.isFrozen(lists[0]))
+})
+
+test('a walk goes on after changes, and yields the partitions that belong to the group by then', () => {
+  const image = createImage()
+  replay(image, [topicRecords(0, 3_000), topicRecords(1, 3_000), topicRecords(2, 3_000)])
+  const seen: string[] = []
+  for (const ref of image.walkPartitions({ by: 'leader', brokerId: 1 })) {
+    if (seen.push(...named([ref])) > 1) continue
+    const others = Array.from({ length: 2_999 }, (_, index) => leaderChange(0, index + 1, 2))
+    replay(image, [others, [{ type: 'RemoveTopicRecord', topicId: wideTopicId(1) }]])
+    replay(image, [[leaderChange(2, 2_999, 1)]])
+  }
+  assert.equal(seen.slice(0, 3), ['wide-0-0', 'wide-2-0', 'wide-2-3'])
+  assert.equal([seen.length, seen.at(-1)], [1_002, 'wide-2-2999'])
+})
+
+test('a change that breaks a rule is a fault each time, and leaves the partition as it was', () => {
+  const image = createImage()
+  replay(image, [topicRecords(0, 3)])
+  const before = imageHash(image)
+  for (const partition of [0, 0, 1]) {
+    assert.throws(() => image.apply(leaderChange(0, partition, 9)), /the leader is in the ISR/)
+  }
+  assert.is(imageHash(image), before)
 })
 
 test.run()

@@ -206,6 +206,8 @@ function imageOf({ topics, logs, brokers }: World): MetadataImage {
     partitionCount: () => 0,
     leaderships: () => 0,
     census: () => ({ replicas: new Map(), offline: 0, underReplicated: 0, outOfSync: [] }),
+    countPartitions: () => 0,
+    walkPartitions: () => [],
     configs: () => nothing,
     configResources: () => [],
     nextProducerId: () => 0,

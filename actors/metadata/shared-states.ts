@@ -1,0 +1,153 @@
+/**
+ * Stores equal states of partitions once. Apart from their epochs, a million partitions have few
+ * different states, so each row of the table keeps only the id of its state.
+ */
+import type { PartitionState, Shareable } from './image.ts'
+import type { Tally } from './tallies.ts'
+
+/** Its lists are frozen, because many partitions share them. */
+export type SharedState = Readonly<Shareable> & {
+  /** It may be given to another state when no row has this one any more. */
+  readonly id: number
+  readonly hash: number
+  /** The groups that a partition in this state belongs to. */
+  readonly tallies: readonly Tally[]
+  rows: number
+  /** The next state with the same hash. */
+  next: SharedState | undefined
+}
+
+export type SharedStates = {
+  /**
+   * Finds or adds the state. It is kept until it was released as often as it was taken.
+   *
+   * @param check called before a state is added; it may throw
+   */
+  take(state: Shareable, check?: () => void): SharedState
+  release(shared: SharedState): void
+  at(id: number): SharedState
+}
+
+export function createSharedStates(talliesOf: (state: Shareable) => Tally[]): SharedStates {
+  const byHash = new Map<number, SharedState>()
+  const byId: SharedState[] = []
+  const freeIds: number[] = []
+
+  function add(state: Shareable, hash: number): SharedState {
+    const replicas = frozen(state.replicas)
+    const shared: SharedState = {
+      replicas,
+      directories: frozen(state.directories),
+      isr: areEqual(state.isr, replicas) ? replicas : frozen(state.isr),
+      removingReplicas: frozen(state.removingReplicas),
+      addingReplicas: frozen(state.addingReplicas),
+      leader: state.leader,
+      leaderRecoveryState: state.leaderRecoveryState,
+      elr: frozen(state.elr),
+      lastKnownElr: frozen(state.lastKnownElr),
+      id: freeIds.pop() ?? byId.length,
+      hash,
+      tallies: talliesOf(state),
+      rows: 0,
+      next: byHash.get(hash),
+    }
+    byHash.set(hash, shared)
+    byId[shared.id] = shared
+    return shared
+  }
+
+  return {
+    take(state, check) {
+      const hash = hashOf(state)
+      let shared = byHash.get(hash)
+      while (shared !== undefined && !isSame(shared, state)) shared = shared.next
+      if (shared === undefined) {
+        check?.()
+        shared = add(state, hash)
+      }
+      shared.rows++
+      return shared
+    },
+    release(shared) {
+      if (--shared.rows > 0) return
+      freeIds.push(shared.id)
+      let before = byHash.get(shared.hash)
+      if (before !== shared) {
+        while (before !== undefined && before.next !== shared) before = before.next
+        if (before !== undefined) before.next = shared.next
+      } else if (shared.next === undefined) byHash.delete(shared.hash)
+      else byHash.set(shared.hash, shared.next)
+    },
+    // Not checked: every read of a partition comes here, with an id that `take` returned.
+    at: (id) => byId[id]!,
+  }
+}
+
+/** The state of one partition, as readers get it. */
+export const partitionState = (
+  shared: Shareable,
+  partition: number,
+  leaderEpoch: number,
+  partitionEpoch: number,
+): PartitionState => ({
+  partition,
+  replicas: shared.replicas,
+  directories: shared.directories,
+  isr: shared.isr,
+  removingReplicas: shared.removingReplicas,
+  addingReplicas: shared.addingReplicas,
+  leader: shared.leader,
+  leaderEpoch,
+  partitionEpoch,
+  leaderRecoveryState: shared.leaderRecoveryState,
+  elr: shared.elr,
+  lastKnownElr: shared.lastKnownElr,
+})
+
+const NO_ITEMS = Object.freeze([])
+
+/** A frozen list comes from another state, and the two share it. */
+function frozen<T>(list: readonly T[]): T[] {
+  if (list.length === 0) return NO_ITEMS as readonly T[] as T[]
+  return (Object.isFrozen(list) ? list : Object.freeze([...list])) as T[]
+}
+
+const mix = (hash: number, value: number): number =>
+  Math.imul(hash ^ (hash >>> 15), 0x2c1b3c6d) + value
+
+function mixAll(from: number, ids: readonly number[]): number {
+  let hash = mix(from, ids.length)
+  for (let index = 0; index < ids.length; index++) hash = mix(hash, ids[index]!)
+  return hash
+}
+
+/** Fits a small integer of V8. Directory ids are random, so two of their characters are enough. */
+function hashOf(state: Shareable): number {
+  let hash = mixAll(mixAll(state.leader, state.replicas), state.isr)
+  hash = mixAll(mixAll(hash, state.addingReplicas), state.removingReplicas)
+  hash = mixAll(mixAll(hash, state.elr), state.lastKnownElr)
+  const { directories } = state
+  for (let index = 0; index < directories.length; index++) {
+    const id = directories[index]!
+    hash = mix(hash, (id.charCodeAt(0) << 8) | id.charCodeAt(20))
+  }
+  return hash & 0x3fff_ffff
+}
+
+function areEqual<T>(some: readonly T[], others: readonly T[]): boolean {
+  if (some === others) return true
+  if (some.length !== others.length) return false
+  for (let index = 0; index < some.length; index++) if (some[index] !== others[index]) return false
+  return true
+}
+
+const isSame = (a: Shareable, b: Shareable): boolean =>
+  a.leader === b.leader &&
+  a.leaderRecoveryState === b.leaderRecoveryState &&
+  areEqual(a.replicas, b.replicas) &&
+  areEqual(a.isr, b.isr) &&
+  areEqual(a.directories, b.directories) &&
+  areEqual(a.addingReplicas, b.addingReplicas) &&
+  areEqual(a.removingReplicas, b.removingReplicas) &&
+  areEqual(a.elr, b.elr) &&
+  areEqual(a.lastKnownElr, b.lastKnownElr)
