@@ -131,7 +131,7 @@ export const produce = handler<typeof Produce, BrokerHost>(
       if (caller.apiVersion >= TOPIC_IDS_SINCE && topic.topicId === ZERO_UUID) {
         return { row: undefined, error: 'UNKNOWN_TOPIC_ID' }
       }
-      return locate(host, topic, index)
+      return locate(host, topic, index, 'find')
     }
 
     function check(topic: string, records: Buffer | null): AppendResult | Buffer {

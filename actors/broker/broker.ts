@@ -30,6 +30,7 @@ import { allDirectoriesFailed, type LogStore } from '../ports/partition-log.ts'
 import type { Random } from '../ports/random.ts'
 import { createReplicas } from '../replica/manager.ts'
 import type { ReplicaManager } from '../replica/types.ts'
+import { UNUSED_REPLICAS } from '../replica/unused.ts'
 import { writeDeadLetters } from '../share-partition/dead-letters.ts'
 import { createShares } from '../share-partition/manager.ts'
 import { createTelemetry } from '../telemetry/telemetry.ts'
@@ -112,7 +113,7 @@ export function hostBroker(ports: BrokerPorts): Broker {
     controller,
     image,
     endpoints: ports.endpoints,
-    features: ports.features,
+    features: [...ports.features, UNUSED_REPLICAS],
     directories: () => store.directories(),
     previousBrokerEpoch: () => store.previousBrokerEpoch(),
     halt,

@@ -2,7 +2,7 @@
  * The definitions of all configurations, by Kafka's names: their types, defaults and bounds, and
  * the broker configurations that topics and groups inherit from.
  *
- * Source: Kafka 4.4.0, as tables in `tables/`. Samsa adds `NATS_TABLE` and `CONSOLE_TABLE`.
+ * Source: Kafka 4.4.0, as tables in `tables/`. `samsaDefinitions` are Samsa's own.
  */
 
 import { invariant } from '../common/invariant.ts'
@@ -10,6 +10,7 @@ import type { NodeConfigName } from './names.ts'
 import { BROKER_TABLE } from './tables/broker.ts'
 import { CONSOLE_TABLE } from './tables/console.ts'
 import { NATS_TABLE } from './tables/nats.ts'
+import { REPLICAS_TABLE } from './tables/replicas.ts'
 import {
   CLIENT_METRICS_TABLE,
   GROUP_TABLE,
@@ -77,7 +78,7 @@ function resourceDefinitions(table: string): Definitions {
 /** Kafka's configurations of a node. */
 export const brokerDefinitions = nodeDefinitions(BROKER_TABLE, SECURITY_TABLE)
 /** Samsa's own configurations, in the same file. */
-export const samsaDefinitions = nodeDefinitions(NATS_TABLE, CONSOLE_TABLE)
+export const samsaDefinitions = nodeDefinitions(NATS_TABLE, CONSOLE_TABLE, REPLICAS_TABLE)
 export const authorizerDefinitions = nodeDefinitions(AUTHORIZER_TABLE)
 export const topicDefinitions = resourceDefinitions(TOPIC_TABLE)
 export const groupDefinitions = resourceDefinitions(GROUP_TABLE)

@@ -141,6 +141,8 @@ export type Log = TopicPartition & {
   readonly directoryId: string
   /** False until the log stores something: its first records, or a log start above 0. */
   hasFolder(): boolean
+  /** The log has no folder, and awaits no batch of a producer (T10). Nothing is lost if it is dropped. */
+  isUnused(): boolean
   startOffset(): number
   /** The offset after the last record. */
   endOffset(): number

@@ -1,6 +1,6 @@
 /**
- * Asks the controller for ISR changes. One AlterPartition carries all current proposals, and the
- * broker sends one at a time. Each proposal is a compare-and-set on leader epoch and partition
+ * Asks the controller for ISR changes. One AlterPartition carries the current proposals of the
+ * charts, and they send one at a time. Each proposal is a compare-and-set on leader epoch and partition
  * epoch (P11).
  *
  * Source: KIP-497, KIP-903 (members with their broker epochs). The replica's chart decides what a
@@ -10,10 +10,12 @@ import type { AlterPartitionOutcome } from '../../machines/replica.ts'
 import type { Response } from '../../transport/protocol/api.ts'
 import { type ErrorName, errorName } from '../../transport/protocol/errors.ts'
 import { AlterPartition } from '../../transport/schemas/56-alter-partition.ts'
+import { present } from '../common/invariant.ts'
 import type { Logger } from '../ports/logger.ts'
 import type { ControllerChannel } from '../requests/controller-channel.ts'
 import type { SendToReplica } from './charts.ts'
 import type { Partition } from './partition.ts'
+import { byTopic, createPartitionMap, type TopicIdPartition, take } from './partition-map.ts'
 
 type Ports = {
   nodeId: number
@@ -25,26 +27,30 @@ type Ports = {
   halt(why: unknown): void
 }
 
-type Proposal = {
-  partition: Partition
+export type IsrProposal = TopicIdPartition & {
   leaderEpoch: number
   partitionEpoch: number
   isr: { brokerId: number; brokerEpoch: number }[]
   kind: keyof IsrChanges
 }
 
+type Proposal = IsrProposal & { row: Partition }
+
 /** The proposals of this broker that the controller has committed. */
 export type IsrChanges = { shrinks: number; expands: number }
 
-type PartitionResult = {
+type PartitionResult = Response<typeof AlterPartition>['topics'][number]['partitions'][number]
+
+type Answer = {
+  outcome: AlterPartitionOutcome
   error: ErrorName
   isr: number[]
   partitionEpoch: number
-  leaderEpoch: number
 }
 
 const VERSION = 3
-const PARTITIONS_MAX = 10_000
+/** The charts of these partitions get their answers in one turn. */
+const PARTITIONS_MAX = 500
 
 /** The outcome of a proposal for each error code, as in Kafka. */
 export function outcomeOf(error: ErrorName): AlterPartitionOutcome {
@@ -66,6 +72,8 @@ export function outcomeOf(error: ErrorName): AlterPartitionOutcome {
   }
 }
 
+export type AlterPartitions = ReturnType<typeof createAlterPartitions>
+
 export function createAlterPartitions(ports: Ports) {
   const { nodeId, brokerEpoch, controller, log, send, timeoutMs, halt } = ports
   /** Proposals that are not sent yet. A newer proposal of a partition replaces the older one. */
@@ -74,70 +82,55 @@ export function createAlterPartitions(ports: Ports) {
   let asking = false
   let stopped = false
 
-  function proposalOf(partition: Partition): Proposal {
-    const { leaderEpoch, partitionEpoch, proposedIsr } = partition.context
+  function proposalOf(row: Partition): Proposal {
+    const { topicId, partition, leaderEpoch, partitionEpoch, proposedIsr } = row.context
     const known = (id: number): number => {
       if (id === nodeId) return brokerEpoch()
-      const joining = partition.joining.find((each) => each.id === id)
-      return joining?.brokerEpoch ?? partition.followers.find((f) => f.id === id)?.brokerEpoch ?? -1
+      const joining = row.joining.find((each) => each.id === id)
+      return joining?.brokerEpoch ?? row.followers.find((f) => f.id === id)?.brokerEpoch ?? -1
     }
     const isr = proposedIsr.map((id) => ({ brokerId: id, brokerEpoch: known(id) }))
-    const kind = isr.length < partition.context.isr.length ? 'shrinks' : 'expands'
-    return { partition, leaderEpoch, partitionEpoch, isr, kind }
+    const kind = isr.length < row.context.isr.length ? 'shrinks' : 'expands'
+    return { row, topicId, partition, leaderEpoch, partitionEpoch, isr, kind }
   }
 
-  function report(proposal: Proposal, result: PartitionResult) {
-    const { partition, leaderEpoch, partitionEpoch } = proposal
-    const outcome =
-      result.error === 'NONE' && result.leaderEpoch !== leaderEpoch
-        ? 'superseded'
-        : outcomeOf(result.error)
-    if (outcome === 'committed') committed[proposal.kind]++
-    else {
-      const { topic, partition: index } = partition
-      log.info(
-        { topic, partition: index, error: result.error, outcome },
-        'the controller did not commit the ISR change',
-      )
+  function report({ row, leaderEpoch, partitionEpoch }: Proposal, answer: Answer) {
+    const { outcome, error, isr } = answer
+    if (outcome !== 'committed') {
+      const fields = { topic: row.topic, partition: row.partition, error, outcome }
+      log.info(fields, 'the controller did not commit the ISR change')
     }
-    send(partition, {
+    const askedIn = { leaderEpoch, partitionEpoch }
+    send(row, {
       type: 'AlterPartition',
-      askedIn: { leaderEpoch, partitionEpoch },
+      askedIn,
       outcome,
-      isr: result.isr,
-      partitionEpoch: result.partitionEpoch,
+      isr,
+      partitionEpoch: answer.partitionEpoch,
     })
   }
 
-  async function ask(proposals: Proposal[]): Promise<void> {
-    const unknown = (error: ErrorName): PartitionResult => ({
-      error,
-      isr: [],
-      partitionEpoch: -1,
-      leaderEpoch: -1,
-    })
-    let results: Map<string, PartitionResult> | undefined
-    let error: ErrorName = 'NETWORK_EXCEPTION'
+  /** @returns an answer for each proposal, in their order */
+  async function ask(proposals: readonly IsrProposal[]): Promise<Answer[]> {
+    const results = createPartitionMap<PartitionResult>()
+    let missing: ErrorName = 'NETWORK_EXCEPTION'
     try {
-      const answer = await controller.call(
-        AlterPartition,
-        VERSION,
-        { brokerId: nodeId, brokerEpoch: brokerEpoch(), topics: topicsOf(proposals) },
-        timeoutMs(),
-      )
-      error = errorName(answer.errorCode)
-      if (error === 'NONE') results = resultsOf(answer)
+      const topics = byTopic(proposals, requestedChange)
+      const request = { brokerId: nodeId, brokerEpoch: brokerEpoch(), topics }
+      const answer = await controller.call(AlterPartition, VERSION, request, timeoutMs())
+      missing = answer.errorCode === 0 ? 'UNKNOWN_SERVER_ERROR' : errorName(answer.errorCode)
+      for (const { topicId, partitions } of answer.errorCode === 0 ? answer.topics : []) {
+        for (const each of partitions)
+          results.set({ topicId, partition: each.partitionIndex }, each)
+      }
     } catch (cause) {
       log.info({ err: cause }, 'the controller did not answer AlterPartition')
     }
-    if (stopped) return
-    for (const proposal of proposals) {
-      const { topicId, partition: index } = proposal.partition
-      report(
-        proposal,
-        results?.get(`${topicId} ${index}`) ?? unknown(results ? 'UNKNOWN_SERVER_ERROR' : error),
-      )
-    }
+    return proposals.map((proposal) => {
+      const answer = answerTo(proposal, results.get(proposal), missing)
+      if (answer.outcome === 'committed') committed[proposal.kind]++
+      return answer
+    })
   }
 
   async function askAll(): Promise<void> {
@@ -145,19 +138,21 @@ export function createAlterPartitions(ports: Ports) {
     // Collect all proposals of this turn in one request.
     await null
     while (wanted.size > 0 && !stopped) {
-      const proposals = [...wanted.values()].slice(0, PARTITIONS_MAX)
-      for (const { partition } of proposals) wanted.delete(partition)
-      const due = proposals.filter(isStillWanted)
-      if (due.length > 0) await ask(due)
+      const proposals = take(wanted, PARTITIONS_MAX).filter(isStillWanted)
+      const answers = proposals.length > 0 ? await ask(proposals) : []
+      for (const [index, proposal] of proposals.entries()) {
+        if (!stopped) report(proposal, present(answers[index], 'each proposal has an answer'))
+      }
     }
     asking = false
   }
 
   return {
     committed,
+    ask,
     /** Sends the proposal that is in the partition's context now. */
-    propose(partition: Partition): void {
-      wanted.set(partition, proposalOf(partition))
+    propose(row: Partition): void {
+      wanted.set(row, proposalOf(row))
       if (!asking) askAll().catch(halt)
     },
     stop(): void {
@@ -168,41 +163,30 @@ export function createAlterPartitions(ports: Ports) {
 }
 
 /** While a proposal waited, the leadership may have ended, or a newer image arrived. */
-const isStillWanted = ({ partition, leaderEpoch, partitionEpoch }: Proposal): boolean =>
-  partition.role === 'leader' &&
-  !partition.removed &&
-  partition.context.leaderEpoch === leaderEpoch &&
-  partition.context.partitionEpoch === partitionEpoch
+const isStillWanted = ({ row, leaderEpoch, partitionEpoch }: Proposal): boolean =>
+  row.role === 'leader' &&
+  !row.removed &&
+  row.context.leaderEpoch === leaderEpoch &&
+  row.context.partitionEpoch === partitionEpoch
 
-function topicsOf(proposals: Proposal[]) {
-  const topics = new Map<string, Proposal[]>()
-  for (const proposal of proposals) {
-    const { topicId } = proposal.partition
-    const of = topics.get(topicId)
-    if (of) of.push(proposal)
-    else topics.set(topicId, [proposal])
-  }
-  return [...topics].map(([topicId, of]) => ({
-    topicId,
-    partitions: of.map(({ partition, leaderEpoch, partitionEpoch, isr }) => ({
-      partitionIndex: partition.partition,
-      leaderEpoch,
-      newIsr: [],
-      newIsrWithEpochs: isr,
-      // This broker needs no recovery beyond truncation, so its first change reports "recovered".
-      leaderRecoveryState: 0,
-      partitionEpoch,
-    })),
-  }))
-}
+const requestedChange = ({ partition, leaderEpoch, partitionEpoch, isr }: IsrProposal) => ({
+  partitionIndex: partition,
+  leaderEpoch,
+  newIsr: [],
+  newIsrWithEpochs: isr,
+  // This broker needs no recovery beyond truncation, so its first change reports "recovered".
+  leaderRecoveryState: 0,
+  partitionEpoch,
+})
 
-function resultsOf({ topics }: Response<typeof AlterPartition>): Map<string, PartitionResult> {
-  const results = new Map<string, PartitionResult>()
-  for (const { topicId, partitions } of topics) {
-    for (const { partitionIndex, errorCode, isr, partitionEpoch, leaderEpoch } of partitions) {
-      const error = errorName(errorCode)
-      results.set(`${topicId} ${partitionIndex}`, { error, isr, partitionEpoch, leaderEpoch })
-    }
-  }
-  return results
+/** @param missing the error if the controller has not answered for this partition */
+function answerTo(
+  asked: IsrProposal,
+  result: PartitionResult | undefined,
+  missing: ErrorName,
+): Answer {
+  const error = result === undefined ? missing : errorName(result.errorCode)
+  const isOvertaken = error === 'NONE' && result?.leaderEpoch !== asked.leaderEpoch
+  const outcome = isOvertaken ? 'superseded' : outcomeOf(error)
+  return { outcome, error, isr: result?.isr ?? [], partitionEpoch: result?.partitionEpoch ?? -1 }
 }

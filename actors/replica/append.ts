@@ -133,6 +133,7 @@ export function createAppends({ clock, log: logger, leading, progress }: Ports) 
         transactionVersion: options.transactionVersion,
         guard: guard ?? options.guard,
       })
+      if (from === 0) leading.afterFirstAppend(partition)
       if (progress.hasListeners)
         progress.report({
           step: 'appended',

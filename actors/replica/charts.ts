@@ -5,6 +5,7 @@
 
 import {
   maximalIsr,
+  type PartitionAssignment,
   type ReplicaContext,
   type ReplicaEvent,
   replica,
@@ -144,6 +145,24 @@ export function hostReplicaCharts(ports: Ports): ReplicaCharts {
       stop(partition)
     },
   }
+}
+
+/** The states in which the chart rests after it has taken a role. */
+const resting = {
+  leader: { leader: { committed: 'settled' } },
+  follower: { follower: 'fetching' },
+  leaderless: { follower: 'leaderless' },
+} as const
+
+/** Gives a new row the state in which its chart would rest, had the replica always had a row. */
+export function restoreRole(row: Partition, now: PartitionAssignment, nodeId: number): void {
+  const { leader, leaderEpoch, partitionEpoch, isr } = now
+  const { topicId, partition } = row
+  row.context = { topicId, partition, leader, leaderEpoch, partitionEpoch, isr, proposedIsr: isr }
+  row.maximalIsr = isr
+  const role = leader === nodeId ? 'leader' : 'follower'
+  row.role = row.log === undefined ? 'offline' : role
+  row.value = row.log === undefined ? 'offline' : resting[leader < 0 ? 'leaderless' : role]
 }
 
 const entityOf = ({ topic, partition }: Partition) => ({ topic, partition })

@@ -20,7 +20,8 @@ export function createDeletions({ clock, image }: Ports) {
     const brokers = image().brokers()
     const starts = followers
       .filter(({ id }) => brokers.get(id)?.fenced === false)
-      .map(({ logStartOffset }) => logStartOffset)
+      // No log starts below 0, so a follower of an unused partition need not have fetched.
+      .map(({ logStartOffset }) => Math.max(0, logStartOffset))
     return Math.min(log?.startOffset() ?? -1, ...starts)
   }
 

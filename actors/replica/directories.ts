@@ -10,7 +10,7 @@ import type { Timer } from '../../transport/timers.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Logger } from '../ports/logger.ts'
 import type { ControllerChannel } from '../requests/controller-channel.ts'
-import type { Partition } from './partition.ts'
+import { byTopic, createPartitionMap, type TopicIdPartition } from './partition-map.ts'
 
 type Ports = {
   nodeId: number
@@ -21,6 +21,8 @@ type Ports = {
   halt(why: unknown): void
 }
 
+type Assignment = TopicIdPartition & { directoryId: string }
+
 /** Kafka's limit for one request. */
 const REPLICAS_MAX = 2_250
 const TIMEOUT_MS = 5_000
@@ -30,14 +32,14 @@ export type DirectoryAssignments = ReturnType<typeof createDirectoryAssignments>
 
 export function createDirectoryAssignments(ports: Ports) {
   const { nodeId, clock, log, brokerEpoch, controller, halt } = ports
-  const wanted = new Map<Partition, string>()
+  const wanted = createPartitionMap<string>()
   let waiting: (() => void)[] = []
   let isAsking = false
   let isStopped = false
   let retry: Timer | undefined
 
   /** @returns whether the controller has accepted the report, or never will */
-  async function ask(assignments: [Partition, string][]): Promise<boolean> {
+  async function ask(assignments: Assignment[]): Promise<boolean> {
     try {
       const answer = await controller.call(
         AssignReplicasToDirs,
@@ -60,15 +62,25 @@ export function createDirectoryAssignments(ports: Ports) {
     return false
   }
 
+  function firstWanted(): Assignment[] {
+    const first: Assignment[] = []
+    for (const [topicId, partitions] of wanted.topics) {
+      for (const [partition, directoryId] of partitions) {
+        if (first.push({ topicId, partition, directoryId }) === REPLICAS_MAX) return first
+      }
+    }
+    return first
+  }
+
   async function askAll(): Promise<void> {
     isAsking = true
     // Collect all reports of this turn in one request.
     await null
-    while (wanted.size > 0 && !isStopped) {
-      const assignments = [...wanted].slice(0, REPLICAS_MAX)
+    while (wanted.topics.size > 0 && !isStopped) {
+      const assignments = firstWanted()
       if (await ask(assignments)) {
-        for (const [partition, id] of assignments) {
-          if (wanted.get(partition) === id) wanted.delete(partition)
+        for (const each of assignments) {
+          if (wanted.get(each) === each.directoryId) wanted.delete(each)
         }
       } else await pause()
     }
@@ -85,14 +97,13 @@ export function createDirectoryAssignments(ports: Ports) {
     })
 
   return {
-    report(partition: Partition, directoryId: string): void {
+    report(partition: TopicIdPartition, directoryId: string): void {
       if (isStopped) return
       wanted.set(partition, directoryId)
       if (!isAsking) askAll().catch(halt)
     },
-    forget(partition: Partition): void {
-      wanted.delete(partition)
-    },
+    forget: wanted.delete,
+    topicDeleted: wanted.deleteTopic,
     /** Calls back once all reports so far are committed, or at once if there are none. */
     whenTold(then: () => void): void {
       if (isAsking) waiting.push(then)
@@ -107,18 +118,13 @@ export function createDirectoryAssignments(ports: Ports) {
   }
 }
 
-function byDirectory(assignments: [Partition, string][]) {
-  const directories = new Map<string, Map<string, number[]>>()
-  for (const [{ topicId, partition }, id] of assignments) {
-    const topics = directories.get(id) ?? new Map<string, number[]>()
-    directories.set(id, topics)
-    topics.set(topicId, [...(topics.get(topicId) ?? []), partition])
-  }
-  return Array.from(directories, ([id, topics]) => ({
+function byDirectory(assignments: Assignment[]) {
+  const ids = new Set(assignments.map(({ directoryId }) => directoryId))
+  return Array.from(ids, (id) => ({
     id,
-    topics: Array.from(topics, ([topicId, partitions]) => ({
-      topicId,
-      partitions: partitions.map((partitionIndex) => ({ partitionIndex })),
-    })),
+    topics: byTopic(
+      assignments.filter(({ directoryId }) => directoryId === id),
+      ({ partition }) => ({ partitionIndex: partition }),
+    ),
   }))
 }

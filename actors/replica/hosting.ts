@@ -1,120 +1,83 @@
 /**
- * Creates, changes and ends the replicas of this broker, as the metadata image says. Many changes
- * are applied in slices, between which the event loop runs.
+ * Keeps the replicas of this broker in line with the metadata image. Many changes are applied in
+ * slices, between which the event loop runs. Each step reads the image as it is then, because a
+ * request may have loaded the replica from a later image meanwhile.
  */
-import type { Config } from '../config/config.ts'
-import { LOST_DIRECTORY } from '../metadata/directory-ids.ts'
+import { isOnlineDirectory } from '../metadata/directory-ids.ts'
 import type { MetadataDelta, MetadataImage } from '../metadata/image.ts'
-import { tracksDirectories } from '../metadata/metadata-version.ts'
-import type { Clock } from '../ports/clock.ts'
-import type { Logger } from '../ports/logger.ts'
-import type { LogStore } from '../ports/partition-log.ts'
-import { type Assigned, localChanges, orOffline, type Removed } from './assignments.ts'
-import type { ReplicaCharts } from './charts.ts'
-import type { DirectoryAssignments } from './directories.ts'
-import type { Followers } from './follower.ts'
-import type { Leading } from './leader.ts'
+import { assignedTo, orOffline } from './assignments.ts'
+import { createLoading, type LoadingPorts } from './loading.ts'
 import { createLocalLogs } from './local-logs.ts'
-import { newPartition, type Partition } from './partition.ts'
+import type { Partition } from './partition.ts'
+import type { TopicIdPartition } from './partition-map.ts'
 import { inSlices } from './slices.ts'
-import type { ReplicaTable } from './table.ts'
 import { topicSettings } from './topic-settings.ts'
-import { wakeAllFetches } from './wake-fetches.ts'
 
-type Ports = {
-  nodeId: number
-  clock: Clock
-  log: Logger
-  config: Config
-  image(): MetadataImage
-  store: LogStore
-  table: ReplicaTable
-  charts: ReplicaCharts
-  leading: Leading
-  following: Followers
-  directoryAssignments: DirectoryAssignments
-  halt(why: unknown): void
-}
+type Ports = Omit<LoadingPorts, 'logs' | 'settingsOf'>
+
+/** A replica without a row takes less time than a look at the clock and a `yield`. */
+const UNUSED_PER_STEP = 64
+
+export type Hosting = ReturnType<typeof createHosting>
 
 export function createHosting(ports: Ports) {
-  const { nodeId, log, image, store, table, charts, leading, following, directoryAssignments } =
-    ports
+  const { nodeId, log, image, store, table, leading, fetchStarts, unusedIsrs } = ports
   const settingsOf = topicSettings(ports.config, image)
   const logs = createLocalLogs({ nodeId, store, log, settingsOf })
+  const loading = createLoading({ ...ports, logs, settingsOf })
   const steps = inSlices(ports.clock, ports.halt)
-  let isFirstImage = true
-  let stopped = false
+  /** Before the first image has settled the logs, a replica without a row may have records. */
+  let state: 'starting' | 'running' | 'stopped' = 'starting'
 
-  function reportDirectory(row: Partition, directoryId: string) {
-    if (tracksDirectories(image(), nodeId)) directoryAssignments.report(row, directoryId)
-  }
-
-  function createReplica(assigned: Assigned): Partition {
-    const { topic, topicId, partition, directoryId } = assigned
-    const of = { topic, partition }
-    const opened = orOffline(() => logs.open(assigned))
-    const row = newPartition(of, topicId, opened?.log, store.checkpointedHighWatermark(of))
-    row.isWithheld = opened?.isWithheld ?? false
-    table.add(row)
-    if (row.log === undefined) charts.send(row, { type: 'goOffline' })
-    if (opened?.isDamaged && directoryId !== LOST_DIRECTORY) reportDirectory(row, LOST_DIRECTORY)
-    return row
-  }
-
-  function apply(assigned: Assigned) {
-    const { state, topicId, partition } = assigned
-    // A later image has removed the replica before this step ran.
-    if (!image().topicById(topicId)?.partition(partition)?.replicas.includes(nodeId)) return
-    // An unclean election has chosen another leader, so this replica may start with an empty log
-    // and follow.
-    if (table.find(assigned)?.isWithheld && !state.isr.includes(nodeId)) endReplica(assigned)
-    const known = table.find(assigned)
-    const row = known ?? createReplica(assigned)
-    const isSame = known !== undefined && sameReplicas(known.replicas, state.replicas)
-    row.replicas = state.replicas
-    const { log: own } = row
-    if (own !== undefined && own.directoryId !== assigned.directoryId) {
-      reportDirectory(row, own.directoryId)
-    }
-    if (own?.isSuspect() && known !== undefined && state.isr.includes(nodeId)) own.trust()
-    leading.setMinIsr(row, settingsOf(row.topic).minIsr)
-    if (!isSame && row.role === 'leader') leading.reassigned(row)
-    const { leader, leaderEpoch, partitionEpoch, isr } = state
-    const type = leader === nodeId ? 'lead' : 'follow'
-    const before = row.context.leaderEpoch
-    charts.send(row, { type, leader, leaderEpoch, partitionEpoch, isr })
-    if (row.context.leaderEpoch !== before && row.role !== 'offline') {
-      log.info({ topic: row.topic, partition: row.partition, leader, leaderEpoch, isr }, row.role)
+  function* applyLogs(): Generator<void> {
+    for (const { topic, topicId, partition } of [...store.logs()]) {
+      const of = { topic, topicId, partition }
+      loading.apply(of, true)
+      if (table.find(of) === undefined) loading.remove(of)
+      yield
     }
   }
 
-  /** Ends the replica, but keeps its log. */
-  function endReplica(of: Removed) {
-    const row = table.find(of)
-    if (row === undefined) return
-    following.stop(row)
-    leading.endLeading(row)
-    charts.remove(row)
-    table.delete(of)
-    wakeAllFetches(row)
-    directoryAssignments.forget(row)
-    row.log = undefined
+  function* removeTopic(topicId: string): Generator<void> {
+    unusedIsrs.topicDeleted(topicId)
+    ports.directoryAssignments.topicDeleted(topicId)
+    for (const row of table.rowsOf(topicId)) yield loading.remove(row)
   }
 
-  function remove(of: Removed) {
-    endReplica(of)
-    // There can be a log without a replica: if it was withheld, or if the topic was deleted before
-    // the replica was created.
-    if (store.get(of)?.topicId === of.topicId) orOffline(() => store.remove(of))
+  function* applyPartitions(topicId: string, partitions: Iterable<number>): Generator<void> {
+    let count = 0
+    for (const partition of partitions) {
+      const of = { topicId, partition }
+      loading.apply(of, false)
+      if (++count % UNUSED_PER_STEP === 0 || table.find(of) !== undefined) yield
+    }
+    yield
   }
 
-  function reconfigure({ fromSnapshot, changedConfigs }: MetadataDelta) {
-    const all = fromSnapshot || changedConfigs.some(({ type }) => type === 'broker')
-    const ofTopics = changedConfigs.filter(({ type }) => type === 'topic')
-    const topics = new Set(ofTopics.map(({ name }) => name))
-    if (!all && topics.size === 0) return
+  function* applyDelta(delta: MetadataDelta, all: readonly string[] | undefined): Generator<void> {
+    for (const topicId of delta.deletedTopics.keys()) yield* removeTopic(topicId)
+    if (all === undefined) {
+      for (const [id, partitions] of delta.changedPartitions) yield* applyPartitions(id, partitions)
+      return
+    }
     for (const row of table.rows()) {
-      if (!all && !topics.has(row.topic)) continue
+      if (image().topicById(row.topicId) === undefined) yield loading.remove(row)
+    }
+    for (const id of all) {
+      yield* applyPartitions(id, range(image().topicById(id)?.partitionCount() ?? 0))
+    }
+  }
+
+  function rowsToReconfigure({ fromSnapshot, changedConfigs }: MetadataDelta): Iterable<Partition> {
+    if (fromSnapshot || changedConfigs.some(({ type }) => type === 'broker')) return table.rows()
+    return changedConfigs.flatMap(({ type, name }) => {
+      const topic = type === 'topic' ? image().topicByName(name) : undefined
+      return topic === undefined ? [] : [...table.rowsOf(topic.id)]
+    })
+  }
+
+  function reconfigure(delta: MetadataDelta) {
+    for (const row of rowsToReconfigure(delta)) {
       const settings = settingsOf(row.topic)
       orOffline(() => row.log?.reconfigure(settings.log))
       leading.setMinIsr(row, settings.minIsr)
@@ -125,41 +88,72 @@ export function createHosting(ports: Ports) {
    * A broker that was unfenced or has registered again may join the ISR. One that has gone no
    * longer delays the others.
    */
-  function reviewAfterBrokerChanges(delta: MetadataDelta) {
-    if (delta.changedBrokers.size === 0) return
+  function* reviewAfterBrokerChanges({ changedBrokers }: MetadataDelta): Generator<void> {
+    if (changedBrokers.size === 0) return
+    const mayJoin = (id: number) => id !== nodeId && image().brokers().get(id)?.fenced === false
+    if ([...changedBrokers].some(mayJoin)) unusedIsrs.reviewAll()
     for (const row of table.rows()) {
-      if (row.role !== 'leader' || row.context.isr.length > row.followers.length) continue
+      if (row.role !== 'leader') continue
+      fetchStarts.review(row)
+      if (row.context.isr.length > row.followers.length) continue
       leading.reviewJoiners(row)
       leading.advance(row)
       for (const look of row.startWaiters) look()
+      yield
     }
+  }
+
+  function* applyImage(delta: MetadataDelta, all: readonly string[] | undefined, done: () => void) {
+    if (state === 'starting') {
+      // Do this in one step, because the image changes. A replica that a later image removes is not
+      // a stray.
+      logs.settle(image())
+      state = 'running'
+      yield* applyLogs()
+    }
+    yield* applyDelta(delta, all)
+    reconfigure(delta)
+    yield* reviewAfterBrokerChanges(delta)
+    done()
+  }
+
+  /** Whether this broker has a working replica of the partition, without records, in this epoch. */
+  function isUnusedIn(of: TopicIdPartition, leaderEpoch: number): boolean {
+    const assigned = assignedTo(nodeId, image(), of)
+    if (state !== 'running' || assigned?.state.leaderEpoch !== leaderEpoch) return false
+    const row = table.find(of)
+    if (row !== undefined) return row.log?.isUnused() === true
+    const isOnline = isOnlineDirectory(assigned.directoryId, logs.onlineDirectories())
+    return isOnline && store.get(assigned) === undefined
   }
 
   return {
     /** Calls `done` when the replicas match the image. */
     onMetadata(now: MetadataImage, delta: MetadataDelta, done: () => void): void {
-      if (stopped) return
-      const everything = isFirstImage || delta.fromSnapshot
-      // Do this in one step, because the image changes. A replica that a later image removes is not
-      // a stray.
-      if (isFirstImage) steps.add(() => logs.settle(now))
-      isFirstImage = false
-      const { assigned, removed } = localChanges(nodeId, now, delta, everything, table.rows())
-      for (const replica of removed) steps.add(() => remove(replica))
-      for (const each of assigned) steps.add(() => apply(each))
-      steps.add(() => {
-        reconfigure(delta)
-        reviewAfterBrokerChanges(delta)
-        done()
-      })
+      if (state === 'stopped') return
+      // List the topics now. A later one must wait until an old one of its name is removed.
+      const isWhole = state === 'starting' || delta.fromSnapshot
+      const all = isWhole ? Array.from(now.topics(), ({ id }) => id) : undefined
+      steps.add(applyImage(delta, all, done))
       steps.run()
     },
+    /** Loads the replica if it is unused and has no row. */
+    find(of: TopicIdPartition): Partition | undefined {
+      const row = table.find(of) ?? (state === 'running' ? loading.load(of) : undefined)
+      if (row !== undefined) row.wasNeeded = true
+      return row
+    },
+    peek: (of: TopicIdPartition): Partition | undefined =>
+      table.find(of) ?? (state === 'running' ? loading.describe(of) : undefined),
+    isUnusedIn,
     stop(): void {
-      stopped = true
+      state = 'stopped'
       steps.stop()
+      loading.stop()
     },
   }
 }
 
-const sameReplicas = (a: readonly number[], b: readonly number[]): boolean =>
-  a.length === b.length && a.every((id, i) => id === b[i])
+function* range(count: number): Generator<number> {
+  for (let index = 0; index < count; index++) yield index
+}

@@ -25,6 +25,8 @@ import {
 } from './isr.ts'
 import { type FetchEntry, leaderLog, type Partition, takeWaiters } from './partition.ts'
 import type { Progress } from './progress.ts'
+import { type FetchStarts, isFetchedBy } from './start-fetching.ts'
+import { unloadsReplicas } from './unused.ts'
 import { wakeAllFetches } from './wake-fetches.ts'
 
 type Ports = {
@@ -37,12 +39,13 @@ type Ports = {
   send: SendToReplica
   halt(why: unknown): void
   progress: Tap<Progress>
+  fetchStarts: FetchStarts
 }
 
 export type Leading = ReturnType<typeof createLeading>
 
 export function createLeading(ports: Ports) {
-  const { nodeId, clock, log, image, lagMsMax, send, progress } = ports
+  const { nodeId, clock, log, image, lagMsMax, send, progress, fetchStarts } = ports
   const advance = createAdvance(ports)
 
   /** The follower is active: it has fetched recently, or has a session with this partition. */
@@ -53,6 +56,9 @@ export function createLeading(ports: Ports) {
     for (const entry of partition.replicaFetches) if (entry.session === session) return true
     return false
   }
+
+  /** The follower may have no row, which is no lag while the partition has no records. */
+  const mayRest = (id: number) => unloadsReplicas(image().brokers().get(id))
 
   /** Proposes replicas that have caught up. */
   function reviewJoiners(partition: Partition): void {
@@ -115,11 +121,23 @@ export function createLeading(ports: Ports) {
       )
       partition.joining = []
       advance(partition)
+      fetchStarts.review(partition)
     },
 
     /** Call this before an append at `end`: followers at the end were in sync until now. */
     beforeAppend(partition: Partition, end: number): void {
       for (const follower of partition.followers) noteAppend(follower, end)
+    },
+
+    /** The lag of members that did not have to fetch begins with the first records. */
+    afterFirstAppend(partition: Partition): void {
+      const now = clock.monotonic()
+      for (const follower of partition.followers) {
+        const { id } = follower
+        const hasRested = mayRest(id) && !isFetchedBy(partition, id, now)
+        if (hasRested && partition.maximalIsr.includes(id)) follower.lastCaughtUpMs = now
+      }
+      fetchStarts.now(partition)
     },
 
     /** Handles a follower's fetch whose position is in this log. */
@@ -159,7 +177,9 @@ export function createLeading(ports: Ports) {
       if (own === undefined || partition.followers.length === 0) return
       const { context } = partition
       if (context.proposedIsr === context.isr) {
-        const late = laggards(isrView(partition, own), clock.monotonic(), lagMsMax())
+        const late = laggards(isrView(partition, own), clock.monotonic(), lagMsMax()).filter(
+          (id) => own.endOffset() > 0 || !mayRest(id),
+        )
         if (late.length > 0) send(partition, { type: 'fellBehind', replicas: late })
       }
       reviewJoiners(partition)

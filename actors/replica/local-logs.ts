@@ -31,7 +31,20 @@ export type Opened = {
   isDamaged: boolean
 }
 
+export type LocalLogs = ReturnType<typeof createLocalLogs>
+
 export function createLocalLogs({ nodeId, store, log, settingsOf }: Ports) {
+  /** Each replica asks for these, and they change only when a directory fails. */
+  let online: string[] | undefined
+  store.onDirectoryFailure(() => {
+    online = undefined
+  })
+
+  function onlineDirectories(): readonly string[] {
+    online ??= store.directories().flatMap((each) => (each.online ? [each.id] : []))
+    return online
+  }
+
   /** Sets the log of a deleted topic aside if it has the same name. */
   function findOwn({ topic, partition, topicId }: Assigned): Log | undefined {
     const found = store.get({ topic, partition })
@@ -48,14 +61,27 @@ export function createLocalLogs({ nodeId, store, log, settingsOf }: Ports) {
    * nothing. A copy in another directory is outdated, because the replica has moved since.
    */
   function isAway({ directoryId, state }: Assigned, own: Log | undefined): boolean {
-    const online = store.directories().filter((each) => each.online)
-    const ids = online.map(({ id }) => id)
-    if (isOnlineDirectory(directoryId, ids)) return false
+    if (isOnlineDirectory(directoryId, onlineDirectories())) return false
     const isGivenUp = own !== undefined && directoryId === LOST_DIRECTORY
     return !isGivenUp && (state.replicas.length > 1 || store.hasOfflineDirectory())
   }
 
   return {
+    onlineDirectories,
+
+    /**
+     * Chooses a directory for a replica without a log, if the controller expects it in none that
+     * works. The last in-sync replica keeps its directory, since that may come back with records.
+     */
+    newDirectoryOf(assigned: Assigned): string | undefined {
+      if (onlineDirectories().includes(assigned.directoryId)) return undefined
+      if (assigned.state.isr.includes(nodeId) && isAway(assigned, undefined)) return undefined
+      const working = store.directories().filter((each) => each.online)
+      const open = working.filter(({ cordoned }) => !cordoned)
+      const usable = open.length > 0 ? open : working
+      return usable[assigned.partition % usable.length]?.id
+    },
+
     /** @throws StorageError if the log directory fails */
     open(assigned: Assigned): Opened {
       const { topic, partition, topicId, directoryId, state } = assigned

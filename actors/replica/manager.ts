@@ -32,10 +32,14 @@ import { createFollowing } from './follower.ts'
 import { createHosting } from './hosting.ts'
 import { createLeading } from './leader.ts'
 import { type FetchEntry, type Partition, viewOf, waitForCommit } from './partition.ts'
+import type { TopicIdPartition } from './partition-map.ts'
 import type { Progress } from './progress.ts'
 import { chooseReplica } from './replica-selector.ts'
+import { serveLeaders } from './serve-leaders.ts'
+import { createFetchStarts } from './start-fetching.ts'
 import { createReplicaTable } from './table.ts'
 import type { AppendOptions, AppendResult, ReplicaManager } from './types.ts'
+import { createUnusedIsrs } from './unused-isrs.ts'
 import { createUpkeep } from './upkeep.ts'
 import { wakeAllFetches } from './wake-fetches.ts'
 
@@ -60,8 +64,13 @@ export type ReplicaPorts = {
 
 /** The interface for the broker's own handlers, which need more than others. */
 export type Replicas = ReplicaManager & {
-  find(of: { topicId: string; partition: number }): Partition | undefined
+  /** These two load the replica if it is unused and has no row. */
+  find(of: TopicIdPartition): Partition | undefined
   findByName(of: TopicPartition): Partition | undefined
+  /** These two load nothing. The row of an unused replica may be a copy that is valid for this turn. */
+  peek(of: TopicIdPartition): Partition | undefined
+  peekByName(of: TopicPartition): Partition | undefined
+  /** The replicas that are loaded, which all with records are. */
   rows(): Iterable<Partition>
   appendAll(
     all: readonly Appending[],
@@ -104,12 +113,15 @@ const CONTROLLER_TIMEOUT_MS = 5_000
 export function createReplicas(ports: ReplicaPorts): Replicas {
   const { nodeId, clock, random, config, store, image, halt } = ports
   let stopped = false
-  const table = createReplicaTable(image)
-  const { find, findByName, rows } = table
+  const table = createReplicaTable()
+  const { rows } = table
+  const find = (of: TopicIdPartition) => hosting.find(of)
+  const peek = (of: TopicIdPartition) => hosting.peek(of)
+  const findByName = byName(image, find)
   const lagMsMax = () => config.int('replica.lag.time.max.ms')
   const charts = hostReplicaCharts({
     clock,
-    find,
+    find: table.find,
     rows,
     halt,
     effects: {
@@ -127,14 +139,16 @@ export function createReplicas(ports: ReplicaPorts): Replicas {
   })
   const { send } = charts
   const progress = createTap<Progress>(ports.log)
-  const leading = createLeading({ ...ports, lagMsMax, send, progress })
+  const fetchStarts = createFetchStarts(ports)
+  const leading = createLeading({ ...ports, lagMsMax, send, progress, fetchStarts })
   const settings = fetcherSettings(config)
-  const following = createFollowing({ ...ports, find, send, settings, progress })
+  const following = createFollowing({ ...ports, find: table.find, send, settings, progress })
   const alterPartitions = createAlterPartitions({
     ...ports,
     send,
     timeoutMs: () => CONTROLLER_TIMEOUT_MS,
   })
+  const unusedIsrs = createUnusedIsrs({ ...ports, table, alterPartitions })
   const directoryAssignments = createDirectoryAssignments({
     ...ports,
     // The epoch in the image, which can be there before the answer to the registration.
@@ -171,8 +185,11 @@ export function createReplicas(ports: ReplicaPorts): Replicas {
     charts,
     leading,
     following,
+    fetchStarts,
+    unusedIsrs,
     directoryAssignments,
   })
+  serveLeaders({ ...ports, hosting })
 
   /** The chart is still handling an event, so send the next one afterwards. */
   function reviewSoon(partition: Partition) {
@@ -201,6 +218,8 @@ export function createReplicas(ports: ReplicaPorts): Replicas {
     hosting.stop()
     upkeep.stop()
     alterPartitions.stop()
+    fetchStarts.stop()
+    unusedIsrs.stop()
     directoryAssignments.stop()
     following.stopAll()
   }
@@ -208,6 +227,8 @@ export function createReplicas(ports: ReplicaPorts): Replicas {
   return {
     find,
     findByName,
+    peek,
+    peekByName: byName(image, peek),
     rows,
     get: (of) => {
       const row = findByName(of)
@@ -255,6 +276,13 @@ export function createReplicas(ports: ReplicaPorts): Replicas {
     space: (directoryId) => store.space(directoryId),
   }
 }
+
+const byName =
+  (image: () => MetadataImage, find: (of: TopicIdPartition) => Partition | undefined) =>
+  ({ topic, partition }: TopicPartition): Partition | undefined => {
+    const known = image().topicByName(topic)
+    return known && find({ topicId: known.id, partition })
+  }
 
 /** Read these once: they do not change while the broker runs, and each write needs all of them. */
 function fetcherSettings(config: Config): FetcherSettings {

@@ -112,7 +112,9 @@ export type Partition = TopicPartition & {
   consumerFetches: Set<FetchEntry>
   /** The share groups that read here. They are woken by the same changes as consumers. */
   sharePartitions: Set<{ wake(): void }> | undefined
-  /** The topic was deleted, or replaced by one with the same name. */
+  /** A request has needed the row lately, so it stays loaded even if the replica is unused. */
+  wasNeeded: boolean
+  /** The row has ended: its topic was deleted, or the replica was moved away or unloaded. */
   removed: boolean
 }
 
@@ -162,6 +164,7 @@ export function newPartition(
     replicaFetches: noFetches,
     consumerFetches: noFetches,
     sharePartitions: undefined,
+    wasNeeded: false,
     removed: false,
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Runs tasks in order, in slices between which the event loop runs. Creating a thousand replicas
- * takes a second, and heartbeats must not wait for that.
+ * Runs tasks in order, in slices between which the event loop runs. An image may change a million
+ * replicas, and heartbeats must not wait for that.
  */
 import type { Timer } from '../../transport/timers.ts'
 import type { Clock } from '../ports/clock.ts'
@@ -10,47 +10,50 @@ import type { Clock } from '../ports/clock.ts'
  * again. A client's request may need several such turns.
  */
 const SLICE_MS = 0.5
+/** If other work takes long turns, the slices grow with them. Otherwise the tasks would pile up. */
+const SHARE_OF_PAUSE = 1 / 4
+const SLICE_MS_MAX = 5
 
 /** @param halt called with exceptions of later turns; the caller gets those of the first turn */
 export function inSlices(clock: Clock, halt: (why: unknown) => void) {
-  let steps: (() => void)[] = []
-  let next = 0
+  const tasks: Iterator<void>[] = []
   let turn: Timer | undefined
 
-  function run(): void {
+  function run(sliceMs: number): void {
     turn = undefined
     const began = clock.monotonic()
-    for (let step = steps[next]; step !== undefined; step = steps[next]) {
-      next++
-      step()
-      if (next < steps.length && clock.monotonic() - began >= SLICE_MS) {
-        turn = clock.setTimeout(runLater, 0)
-        return
-      }
+    for (let task = tasks[0]; task !== undefined; task = tasks[0]) {
+      if (task.next().done) tasks.shift()
+      if (clock.monotonic() - began >= sliceMs) break
     }
-    steps = []
-    next = 0
+    if (tasks.length > 0) runLater()
   }
 
   function runLater(): void {
-    try {
-      run()
-    } catch (error) {
-      halt(error)
-    }
+    const pausedAt = clock.monotonic()
+    turn ??= clock.setTimeout(() => {
+      const earnedMs = (clock.monotonic() - pausedAt) * SHARE_OF_PAUSE
+      try {
+        run(Math.min(SLICE_MS + earnedMs, SLICE_MS_MAX))
+      } catch (error) {
+        halt(error)
+      }
+    }, 0)
   }
 
   return {
-    add: (step: () => void): void => void steps.push(step),
+    /** A slice can end wherever the task yields. */
+    add: (task: Iterator<void>): void => void tasks.push(task),
     /**
      * Runs what fits into this turn, and the rest in later turns. New tasks come after all others.
      */
     run(): void {
-      if (turn === undefined) run()
+      if (turn === undefined) run(SLICE_MS)
     },
+    runLater,
     stop(): void {
       if (turn !== undefined) clock.clearTimeout(turn)
-      steps = []
+      tasks.length = 0
     },
   }
 }

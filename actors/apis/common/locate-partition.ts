@@ -8,7 +8,7 @@ import type { BrokerEndpoint, BrokerState, MetadataImage } from '../../metadata/
 import type { Replicas } from '../../replica/manager.ts'
 import type { Partition } from '../../replica/partition.ts'
 
-type Host = { image(): MetadataImage; readonly replicas: Pick<Replicas, 'find'> }
+type Host = { image(): MetadataImage; readonly replicas: Pick<Replicas, 'find' | 'peek'> }
 
 export type Located = { row: Partition; error: 'NONE' } | { row: undefined; error: ErrorName }
 
@@ -23,13 +23,19 @@ export function topicOf({ image }: Host, { name, topicId }: TopicRef) {
 export const nameOf = (host: Host, of: TopicRef): string | undefined =>
   of.topicId === ZERO_UUID ? of.name : topicOf(host, of)?.name
 
-export function locate(host: Host, of: TopicRef, partition: number): Located {
+/** @param how `find` loads an unused replica, which only an append needs */
+export function locate(
+  host: Host,
+  of: TopicRef,
+  partition: number,
+  how: 'peek' | 'find' = 'peek',
+): Located {
   const byId = of.topicId !== ZERO_UUID
   const topic = topicOf(host, of)
   if (topic === undefined) {
     return { row: undefined, error: byId ? 'UNKNOWN_TOPIC_ID' : 'UNKNOWN_TOPIC_OR_PARTITION' }
   }
-  const row = host.replicas.find({ topicId: topic.id, partition })
+  const row = host.replicas[how]({ topicId: topic.id, partition })
   if (row !== undefined) return { row, error: 'NONE' }
   const exists = topic.partition(partition) !== undefined
   return {

@@ -37,6 +37,9 @@ const methods: Omit<Log, 'topic' | 'partition' | 'topicId' | 'directoryId'> & Th
   hasFolder() {
     return this.state.hasFolder
   },
+  isUnused() {
+    return !this.state.hasFolder && this.state.verifications === undefined
+  },
   startOffset() {
     return this.state.startOffset
   },

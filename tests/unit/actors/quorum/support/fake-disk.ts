@@ -94,6 +94,8 @@ export function fakeDisk(clock: FakeClock, directoryId: string): FakeDisk {
     partition: 0,
     topicId: 'AAAAAAAAAAAAAAAAAAAAAQ',
     directoryId,
+    hasFolder: () => true,
+    isUnused: () => false,
     startOffset: () => start,
     endOffset: end,
     recoveryPoint: () => durableEnd,

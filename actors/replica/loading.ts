@@ -1,0 +1,207 @@
+/**
+ * Creates, changes and ends the row of one replica, as the metadata image says. An unused replica
+ * may have no row. It gets one when a request needs it.
+ */
+import type { Config } from '../config/config.ts'
+import { isOnlineDirectory, LOST_DIRECTORY } from '../metadata/directory-ids.ts'
+import type { MetadataImage } from '../metadata/image.ts'
+import { tracksDirectories } from '../metadata/metadata-version.ts'
+import type { Clock } from '../ports/clock.ts'
+import type { Logger } from '../ports/logger.ts'
+import type { LogStore } from '../ports/partition-log.ts'
+import { type Assigned, assignedTo, orOffline } from './assignments.ts'
+import { type ReplicaCharts, restoreRole } from './charts.ts'
+import type { DirectoryAssignments } from './directories.ts'
+import type { Followers } from './follower.ts'
+import type { Leading } from './leader.ts'
+import type { LocalLogs } from './local-logs.ts'
+import { newPartition, type Partition } from './partition.ts'
+import type { TopicIdPartition } from './partition-map.ts'
+import type { FetchStarts } from './start-fetching.ts'
+import type { ReplicaTable } from './table.ts'
+import type { TopicSettings } from './topic-settings.ts'
+import { createUnloading } from './unloading.ts'
+import type { UnusedIsrs } from './unused-isrs.ts'
+import { wakeAllFetches } from './wake-fetches.ts'
+
+export type LoadingPorts = {
+  nodeId: number
+  clock: Clock
+  log: Logger
+  config: Config
+  image(): MetadataImage
+  store: LogStore
+  logs: LocalLogs
+  settingsOf(topic: string): TopicSettings
+  table: ReplicaTable
+  charts: ReplicaCharts
+  leading: Leading
+  following: Followers
+  fetchStarts: FetchStarts
+  unusedIsrs: UnusedIsrs
+  directoryAssignments: DirectoryAssignments
+  halt(why: unknown): void
+}
+
+export function createLoading(ports: LoadingPorts) {
+  const { nodeId, log, image, store, logs, settingsOf, table, charts, leading, following } = ports
+  const { fetchStarts, unusedIsrs, directoryAssignments } = ports
+  const loadedMax = ports.config.int('replica.unused.loaded.max')
+  const unloading = createUnloading({ ...ports, loadedMax, unload })
+
+  function reportDirectory(of: TopicIdPartition, directoryId: string) {
+    if (tracksDirectories(image(), nodeId)) directoryAssignments.report(of, directoryId)
+  }
+
+  function createRow(assigned: Assigned): Partition {
+    const { topic, topicId, partition, directoryId } = assigned
+    const of = { topic, partition }
+    const opened = orOffline(() => logs.open(assigned))
+    const row = newPartition(of, topicId, opened?.log, store.checkpointedHighWatermark(of))
+    row.isWithheld = opened?.isWithheld ?? false
+    table.add(row)
+    unloading.loaded(row)
+    if (row.log === undefined) charts.send(row, { type: 'goOffline' })
+    if (opened?.isDamaged && directoryId !== LOST_DIRECTORY) reportDirectory(row, LOST_DIRECTORY)
+    return row
+  }
+
+  function configure(row: Partition, { state, directoryId }: Assigned) {
+    const isSame = sameReplicas(row.replicas, state.replicas)
+    row.replicas = state.replicas
+    if (row.log !== undefined && row.log.directoryId !== directoryId) {
+      reportDirectory(row, row.log.directoryId)
+    }
+    leading.setMinIsr(row, settingsOf(row.topic).minIsr)
+    if (!isSame && row.role === 'leader') leading.reassigned(row)
+  }
+
+  /** Lets the chart decide what the new state of the partition means. */
+  function update(row: Partition, assigned: Assigned) {
+    configure(row, assigned)
+    const { leader, leaderEpoch, partitionEpoch, isr } = assigned.state
+    const type = leader === nodeId ? 'lead' : 'follow'
+    const before = row.context.leaderEpoch
+    charts.send(row, { type, leader, leaderEpoch, partitionEpoch, isr })
+    if (row.context.leaderEpoch !== before && row.role !== 'offline') {
+      log.info({ topic: row.topic, partition: row.partition, leader, leaderEpoch, isr }, row.role)
+    }
+    fetchStarts.review(row)
+  }
+
+  /** The replica has had its role all along, so its chart makes no transition. */
+  function resume(row: Partition, assigned: Assigned) {
+    configure(row, assigned)
+    restoreRole(row, assigned.state, nodeId)
+    if (row.role === 'leader') leading.beginLeading(row)
+    else if (row.context.leader >= 0) following.start(row)
+    fetchStarts.review(row)
+  }
+
+  function takeOverProposal(row: Partition) {
+    const joining = unusedIsrs.handOver(row, row.context.partitionEpoch)
+    if (joining.length === 0 || row.role !== 'leader') return
+    row.joining = joining
+    charts.send(row, { type: 'caughtUp', replicas: joining.map(({ id }) => id) })
+  }
+
+  /** Ends the row, but keeps its log. */
+  function endRow(row: Partition, endChart: (row: Partition) => void) {
+    following.stop(row)
+    leading.endLeading(row)
+    endChart(row)
+    table.delete(row)
+    unloading.forget(row)
+    wakeAllFetches(row)
+    row.log = undefined
+  }
+
+  function unload(row: Partition) {
+    endRow(row, charts.stop)
+    store.remove(row)
+    unusedIsrs.changed(row, assignedTo(nodeId, image(), row)?.state)
+  }
+
+  function remove(of: TopicIdPartition & { topic: string }) {
+    const row = table.find(of)
+    if (row !== undefined) endRow(row, charts.remove)
+    // There can be a log without a replica: if it was withheld, or if the topic was deleted before
+    // the replica was created.
+    if (store.get(of)?.topicId === of.topicId) orOffline(() => store.remove(of))
+  }
+
+  function applyToRow(known: Partition | undefined, assigned: Assigned) {
+    const isInSync = assigned.state.isr.includes(nodeId)
+    if (known === undefined || (known.isWithheld && !isInSync)) {
+      // An unclean election has chosen another leader, so a withheld replica may start with an
+      // empty log and follow.
+      if (known !== undefined) endRow(known, charts.remove)
+      directoryAssignments.forget(assigned)
+      const row = createRow(assigned)
+      update(row, assigned)
+      return takeOverProposal(row)
+    }
+    if (known.log?.isSuspect() && isInSync) known.log.trust()
+    update(known, assigned)
+  }
+
+  /** A replica without a row needs only a working directory and a whole ISR. */
+  function applyToUnused(assigned: Assigned) {
+    const directoryId = logs.newDirectoryOf(assigned)
+    if (directoryId !== undefined) reportDirectory(assigned, directoryId)
+    unusedIsrs.changed(assigned, assigned.state)
+  }
+
+  return {
+    remove,
+    stop: unloading.stop,
+
+    /**
+     * Brings a replica into line with the current image.
+     *
+     * @param hasLog the store has a log of the replica, although it may have no row yet
+     */
+    apply(of: TopicIdPartition, hasLog: boolean): void {
+      const assigned = assignedTo(nodeId, image(), of)
+      const known = table.find(of)
+      if (assigned === undefined) {
+        directoryAssignments.forget(of)
+        unusedIsrs.changed(of, undefined)
+        if (known !== undefined) remove(known)
+      } else if (known || hasLog || unloading.wants(assigned.topic, assigned.state.leader)) {
+        applyToRow(known, assigned)
+      } else applyToUnused(assigned)
+    },
+
+    /** Loads an unused replica. @returns undefined if this broker has no such replica */
+    load(of: TopicIdPartition): Partition | undefined {
+      const assigned = assignedTo(nodeId, image(), of)
+      // A log with this name waits for its row, or belongs to a deleted topic and waits for its end.
+      if (assigned === undefined || store.get(assigned) !== undefined) return undefined
+      const row = createRow(assigned)
+      if (row.log === undefined) update(row, assigned)
+      else resume(row, assigned)
+      takeOverProposal(row)
+      return row
+    },
+
+    /** A row that describes an unused replica as it is now. It is not loaded, and does not change. */
+    describe(of: TopicIdPartition): Partition | undefined {
+      const assigned = assignedTo(nodeId, image(), of)
+      if (assigned === undefined || store.get(assigned) !== undefined) return undefined
+      const { topic, topicId, state, directoryId } = assigned
+      const settings = settingsOf(topic)
+      const isOnline = isOnlineDirectory(directoryId, logs.onlineDirectories())
+      const blank = isOnline ? store.blank(assigned, topicId, settings.log, directoryId) : undefined
+      const row = newPartition(assigned, topicId, blank, 0)
+      row.replicas = state.replicas
+      leading.setMinIsr(row, settings.minIsr)
+      restoreRole(row, state, nodeId)
+      if (row.role === 'leader') blank?.assignEpoch(state.leaderEpoch, 0)
+      return row
+    },
+  }
+}
+
+const sameReplicas = (a: readonly number[], b: readonly number[]): boolean =>
+  a.length === b.length && a.every((id, i) => id === b[i])

@@ -1,0 +1,143 @@
+/** Replicas without records behave alike, whether their broker has loaded them or not. */
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { listOffsets } from '../../../../actors/apis/02-list-offsets.ts'
+import { offsetForLeaderEpoch } from '../../../../actors/apis/23-offset-for-leader-epoch.ts'
+import { describeProducers } from '../../../../actors/apis/61-describe-producers.ts'
+import { brokerRecord } from '../../../../actors/metadata/snapshot.ts'
+import { ListOffsets } from '../../../../transport/schemas/02-list-offsets.ts'
+import { OffsetForLeaderEpoch } from '../../../../transport/schemas/23-offset-for-leader-epoch.ts'
+import { DescribeProducers } from '../../../../transport/schemas/61-describe-producers.ts'
+import { change } from './changes.ts'
+import { fetchedPartition, fetchFrom } from './clients.ts'
+import { deleteBefore, endsAt, of, produced, rowAt, soFar } from './orders.ts'
+import { batchOf, type Rig, withBrokers } from './rig.ts'
+
+const test = suite('unused replicas')
+
+const keeping = (count: number) => ({ 'replica.unused.loaded.max': String(count) })
+const loaded = (rig: Rig) =>
+  [...rig.nodes.values()].map(({ broker }) => [...broker.host.replicas.rows()].length)
+const replicas = (partitions: number) => Array.from({ length: partitions }, () => [1, 2, 3])
+
+/** The answers of a broker to all requests that only look at the partition. */
+async function answersOf(rig: Rig, id: number) {
+  const answers: unknown[] = [await deleteBefore(rig, id, -1), await deleteBefore(rig, id, 1)]
+  for (const currentLeaderEpoch of [-1, 0, 1, 2]) {
+    for (const timestamp of [-1, -2, -3, 5]) {
+      const partitions = [{ partitionIndex: 0, currentLeaderEpoch, timestamp }]
+      const topics = [{ name: 'orders', partitions }]
+      const request = { replicaId: -1, isolationLevel: 1, topics, timeoutMs: 0 }
+      answers.push(await rig.ask(id, listOffsets, ListOffsets, 9, request))
+    }
+    const partitions = [{ partition: 0, currentLeaderEpoch, leaderEpoch: 1 }]
+    const request = { replicaId: -1, topics: [{ topic: 'orders', partitions }] }
+    answers.push(await rig.ask(id, offsetForLeaderEpoch, OffsetForLeaderEpoch, 4, request))
+  }
+  const topics = [{ name: 'orders', partitionIndexes: [0] }]
+  return [...answers, await rig.ask(id, describeProducers, DescribeProducers, 0, { topics })]
+}
+
+test('requests that only look get the same answers, and load nothing', async () => {
+  const seen: unknown[] = []
+  for (const count of [1, 0]) {
+    const scenario = async (rig: Rig) => {
+      rig.apply(change(rig.createTopic('orders'), 0, { leader: 2 }))
+      await rig.clock.advance(600)
+      seen.push([await answersOf(rig, 1), await answersOf(rig, 2)])
+      assert.equal(loaded(rig), [count, count])
+    }
+    await withBrokers([1, 2], scenario, keeping(count))
+  }
+  assert.equal(seen[1], seen[0])
+})
+
+test('a replica that a request loads is in the state that its chart would have', async () => {
+  const seen: unknown[] = []
+  for (const [count, leader] of [1, 0].flatMap((n) => [2, -1].map((id) => [n, id] as const))) {
+    const scenario = async (rig: Rig) => {
+      rig.apply(change(rig.createTopic('orders'), 0, { leader }))
+      await rig.clock.advance(600)
+      const rows = [1, 2].map((id) => rowAt(rig, id))
+      seen.push(
+        rows.map(({ value, role, context, maximalIsr, minIsr, highWatermark, epochStart }) => ({
+          ...{ value, role, context, maximalIsr, minIsr, highWatermark, epochStart },
+        })),
+      )
+    }
+    await withBrokers([1, 2], scenario, keeping(count))
+  }
+  assert.equal(seen.slice(2), seen.slice(0, 2))
+})
+
+test('a waiting consumer keeps the leader loaded, and gets the first record', async () => {
+  const scenario = async (rig: Rig) => {
+    rig.createTopic('orders', { replicas: replicas(2) })
+    await rig.clock.advance(600)
+    await fetchFrom(rig, 1, 'orders', 0, { partition: 1 })
+    const reading = fetchFrom(rig, 1, 'orders', 0, { maxWaitMs: 120_000 })
+    assert.equal(loaded(rig), [2, 0, 0])
+    await rig.clock.advance(60_000)
+    assert.equal(loaded(rig), [1, 0, 0])
+    assert.is(await soFar(reading), undefined)
+    assert.is((await produced(rig, 1, batchOf(['a']), 5)).error, 'NONE')
+    assert.is((await fetchedPartition(reading)).highWatermark, 1)
+    assert.equal(endsAt(rig, [1, 2, 3]), [1, 1, 1])
+  }
+  await withBrokers([1, 2, 3], scenario, keeping(0))
+})
+
+test('a replica with records leaves its place to another unused one', async () => {
+  const scenario = async (rig: Rig) => {
+    rig.createTopic('orders', { replicas: replicas(5) })
+    await rig.clock.advance(600)
+    assert.equal(loaded(rig), [2, 2, 2])
+    await produced(rig, 1, batchOf(['a']))
+    rig.createTopic('later', { replicas: replicas(5) })
+    await rig.clock.advance(20_000)
+    assert.equal(loaded(rig), [3, 3, 3])
+  }
+  await withBrokers([1, 2, 3], scenario, keeping(2))
+})
+
+test('a follower fetches all partitions of a leader that would not tell it when to start', async () => {
+  const scenario = async (rig: Rig) => {
+    rig.apply(brokerRecord({ ...rig.node(1).image().brokers().get(1)!, features: [] }))
+    rig.createTopic('orders', { replicas: replicas(4) })
+    await rig.clock.advance(20_000)
+    assert.equal(loaded(rig), [4, 4, 4])
+    assert.is(rowAt(rig, 1).replicaFetches.size, 2)
+  }
+  await withBrokers([1, 2, 3], scenario, keeping(0))
+})
+
+test('a broker with a new disk reports its directory and rejoins all ISRs, unloaded', async () => {
+  const scenario = async (rig: Rig) => {
+    const topicId = rig.createTopic('orders', { replicas: replicas(2_500) })
+    rig.node(3).kill()
+    rig.node(3).replaceDisk()
+    rig.apply(...replicas(2_500).map((_, index) => change(topicId, index, { isr: [1, 2] })))
+    rig.fence(3, 1)
+    await rig.start(3)
+    await rig.clock.advance(3_000)
+    assert.is(rig.node(1).image().census().underReplicated, 0)
+    assert.is(rig.assignments.length, 2_500)
+    assert.is(rig.alterations.length, 2)
+    assert.equal(loaded(rig), [0, 0, 0])
+  }
+  await withBrokers([1, 2, 3], scenario, keeping(0))
+})
+
+test('a follower that does not answer joins no ISR', async () => {
+  const scenario = async (rig: Rig) => {
+    const topicId = rig.createTopic('orders')
+    rig.node(3).kill()
+    rig.apply(change(topicId, 0, { isr: [1] }))
+    await rig.clock.advance(10_000)
+    assert.equal(rig.partition('orders').isr, [1, 2])
+    assert.is(rig.node(1).store.get(of), undefined)
+  }
+  await withBrokers([1, 2, 3], scenario, keeping(0))
+})
+
+test.run()
