@@ -13,6 +13,7 @@ import {
   type Produce,
   type ProducerSpec,
   RECREATED,
+  SPARSE,
   type Workload,
 } from '../world/script.ts'
 import type { World } from '../world/world.ts'
@@ -107,8 +108,8 @@ export function createClients(world: World, workload: Workload): Clients {
   const transactions = createTransactions(transactors, LEDGER, world)
   const shareGroup = workload.shareGroup && createShareGroup(workload.shareGroup, world)
   let remover: ReturnType<typeof startGroupRemover> | undefined
-  /** The partitions of the growing topic that the consumer reads. */
-  const grown = new Set([0])
+  /** The partitions of the growing and the sparse topic that the consumer reads. */
+  const followed = new Set([`${GROWING}-0`])
   for (const topic of topics) {
     guarded(async () => {
       if (await createTopic(creator, { ...topic, replicationFactor: -1 }, topicsMs)) created++
@@ -189,10 +190,10 @@ export function createClients(world: World, workload: Workload): Clients {
 
   /** Undefined if the topic or partition does not exist at present. */
   function target(topic: string, partition: number): SendTo | undefined {
-    if (topic === GROWING && !grown.has(partition)) {
+    if ((topic === GROWING || topic === SPARSE) && !followed.has(`${topic}-${partition}`)) {
       if (cluster.newestImage()?.topicByName(topic)?.partition(partition) === undefined)
         return undefined
-      grown.add(partition)
+      followed.add(`${topic}-${partition}`)
       consumer.read({ topic, partition, topicId: idOf(topic) })
     }
     if (!topic.startsWith(RECREATED)) return { topic, partition, keyOf: keyed.get(topic) }
@@ -208,7 +209,7 @@ export function createClients(world: World, workload: Workload): Clients {
     begin() {
       if (workload.removesGroups)
         remover = startGroupRemover(world, { hasShares: shareGroup !== undefined })
-      for (const partition of partitions)
+      for (const partition of partitions.filter(({ topic }) => topic !== SPARSE))
         consumer.read({ ...partition, topicId: idOf(partition.topic) })
       const ledger = partitions.filter(({ topic }) => topic === LEDGER)
       transactions.begin(ledger.map((of) => ({ ...of, topicId: idOf(LEDGER) })))

@@ -35,6 +35,7 @@ import {
   drawParts,
   drawRecreated,
   drawSends,
+  drawSparse,
   drawTopicLifetimes,
   GROWER,
   type Parts,
@@ -132,6 +133,11 @@ export function drawScript(options: DrawOptions): Script {
     groups.push(...consumerGroups)
     Object.assign(shape.config, consumerTimes)
   }
+  const unused = random.fork('unused')
+  const unloads = options.mix === undefined && unused.chance(0.4)
+  if (unloads) shape.config['replica.unused.loaded.max'] ??= String(unused.pick([0, 0, 4]))
+  const sparse = unloads ? [drawSparse(faultyMs, unused)] : []
+  const allTopics = [...topics, ...sparse.map(({ topic }) => topic)]
   const { meanMs, ...network } = mix
   const faults = random.fork('faults')
   const actions: Timed<Action>[] = [
@@ -149,7 +155,7 @@ export function drawScript(options: DrawOptions): Script {
       drawTopicLifetimes({ topic, faultyMs, random: random.fork(topic.name) }),
     ),
     ...(parts.has('admin')
-      ? drawAdmin({ topics, shape, faultyMs, random: random.fork('admin') })
+      ? drawAdmin({ topics: allTopics, shape, faultyMs, random: random.fork('admin') })
       : []),
     ...(parts.has('retention')
       ? drawDeletions({
@@ -163,6 +169,7 @@ export function drawScript(options: DrawOptions): Script {
         })
       : []),
     ...(ledger?.actions ?? []),
+    ...sparse.flatMap(({ actions: sends }) => sends),
     ...drawMembers({ groups, faultyMs, random: random.fork('groups') }),
     ...drawMembers({ groups: hasShares ? [workers] : [], faultyMs, random: random.fork('shares') }),
     ...(grows ? drawGrowth(faultyMs, random.fork('growth')) : []),
@@ -188,7 +195,7 @@ export function drawScript(options: DrawOptions): Script {
     seed,
     shape,
     workload: {
-      topics,
+      topics: allTopics,
       producers,
       groups,
       ...(ledger && { transactors: ledger.transactors }),

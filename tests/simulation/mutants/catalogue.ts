@@ -18,6 +18,7 @@ import { replicaMutants } from './replicas.ts'
 import { shareMutants } from './share-groups.ts'
 import { streamsMutants } from './streams.ts'
 import { transactionMutants } from './transactions.ts'
+import { unusedMutants } from './unused.ts'
 
 export const mutants: readonly Mutant[] = [
   ...quorumMutants,
@@ -37,4 +38,5 @@ export const mutants: readonly Mutant[] = [
   ...diskMutants,
   ...outcomeMutants,
   ...transactionMutants,
+  ...unusedMutants,
 ]

@@ -159,6 +159,9 @@ export const RECREATED = 'again-'
 /** This topic begins with one partition, and gets more while a share group reads it. */
 export const GROWING = 'growing'
 
+/** Each partition of this topic is read only after its first record, so it stays unused for long. */
+export const SPARSE = 'sparse'
+
 /** The topic of transactional producers. Others write to it, too. */
 export const LEDGER = 'ledger'
 

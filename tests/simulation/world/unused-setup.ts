@@ -1,0 +1,29 @@
+/** A cluster for scenarios in which brokers load no replica before a request needs it. */
+import type { SimNode } from './cluster.ts'
+import { type Harness, quietScript } from './harness.ts'
+import { type Script, SPARSE } from './script.ts'
+
+/** The topic `sparse` has three partitions on the brokers 1, 2 and 3. Broker 1 leads them. */
+export function unusedScript(seed: number, config: Record<string, string> = {}): Script {
+  const script = quietScript(seed, {
+    controllers: 1,
+    config: { 'replica.unused.loaded.max': '0', 'min.insync.replicas': '1', ...config },
+  })
+  const replicas = Array.from({ length: 3 }, () => [1, 2, 3])
+  script.workload.topics.push({ name: SPARSE, partitions: 3, configs: {}, replicas })
+  return script
+}
+
+/** The partitions of `sparse` that this broker has loaded. */
+export const loadedAt = ({ parts }: SimNode): number[] =>
+  [...(parts?.broker?.host.replicas.rows() ?? [])]
+    .filter(({ topic }) => topic === SPARSE)
+    .map(({ partition }) => partition)
+
+export const untilIsr = (harness: Harness, partition: number, size: number): Promise<void> =>
+  harness.until(
+    'scenario',
+    `the ISR of partition ${partition} has ${size} members`,
+    20_000,
+    () => harness.partition(SPARSE, partition).isr.length === size,
+  )
