@@ -7,6 +7,8 @@ import type { Answer, Caller, Handler } from '../requests/handler.ts'
 
 export type Intercepted = {
   request: Request<Api>
+  /** The bytes of the request. They are valid only until it is answered. */
+  frame: Buffer
   caller: Caller
   /** Its `refuse` makes an answer that contains an error. */
   handler: Pick<Handler<never>, 'api' | 'refuse'>

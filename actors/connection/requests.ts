@@ -269,6 +269,7 @@ export function serveRequests<Host>(service: Service<Host>): Requests {
           ? handler.answer(request, caller, host, log)
           : intercept({
               request,
+              frame,
               caller,
               handler,
               handle: (wanted) => handler.answer(wanted, caller, host, log),

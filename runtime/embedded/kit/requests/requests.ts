@@ -2,8 +2,14 @@
 
 import { types } from 'node:util'
 import * as v from 'valibot'
+import { present } from '../../../../actors/common/invariant.ts'
 import type { Intercepted } from '../../../../actors/connection/intercept.ts'
-import type { Request } from '../../../../transport/protocol/api.ts'
+import {
+  type Api,
+  decodeRequest,
+  peekRequestHeader,
+  type Request,
+} from '../../../../transport/protocol/api.ts'
 import { Produce } from '../../../../transport/schemas/00-produce.ts'
 import { Fetch } from '../../../../transport/schemas/01-fetch.ts'
 import {
@@ -25,6 +31,7 @@ import {
   topicsOf,
 } from '../../../observe/common/subjects.ts'
 import { type ApiName, apiNames } from '../common/api-name.ts'
+import { createFrames, FRAME_BYTES_MAX } from './frames.ts'
 
 export type ClientRequest = {
   readonly api: ApiName
@@ -78,7 +85,9 @@ type Kept = {
 const limits = { requests: 10_000, values: 1_000_000 } as const
 const ofBlock = { requests: 200, values: 20_000 } as const
 
-const emptyBlock = () => ({ requests: [] as Kept[], values: 0 })
+/** A text in `requests` is the connection of the next one of the `frames`. */
+const emptyBlock = () => ({ requests: [] as (Kept | string)[], frames: createFrames(), values: 0 })
+type Block = ReturnType<typeof emptyBlock>
 
 /** Configurations whose values must not show up in the output of a test. */
 const ofSecret = /\.(password|passphrase|secret|key|jaas\.config)$/
@@ -100,18 +109,18 @@ function copied(value: unknown, counted: { values: number }): unknown {
 const VALUES_PER_ENTRY = 8
 
 /** Nearly all requests are Produce and Fetch, and the general copy would slow them down. */
-function fieldsToKeep({ request, handler }: Intercepted, counted: { values: number }): Fields {
+function fieldsToKeep(api: Api, request: Request<Api>, counted: { values: number }): Fields {
   const count = (entries: unknown[]) => {
     counted.values += VALUES_PER_ENTRY * (1 + entries.length)
   }
-  if (handler.api === Fetch) {
+  if (api === Fetch) {
     // A Fetch contains no bytes, so it needs no copy.
     const { topics, forgottenTopicsData } = request as Request<typeof Fetch>
     for (const { partitions } of topics) count(partitions)
     for (const { partitions } of forgottenTopicsData) count(partitions)
     return fieldsOf(request)
   }
-  if (handler.api !== Produce) return copied(request, counted) as Fields
+  if (api !== Produce) return copied(request, counted) as Fields
   const { transactionalId, acks, timeoutMs, topicData } = request as Request<typeof Produce>
   const topics = topicData.map(({ name, topicId, partitionData }) => {
     count(partitionData)
@@ -122,6 +131,19 @@ function fieldsToKeep({ request, handler }: Intercepted, counted: { values: numb
     return { name, topicId, partitionData: sizes }
   })
   return { transactionalId, acks, timeoutMs, topicData: topics }
+}
+
+function requestsOf({ requests, frames }: Block): Kept[] {
+  const stored = [...frames].reverse()
+  return requests.map((each) => {
+    if (typeof each !== 'string') return each
+    const { frame, node, atMs } = present(stored.pop(), 'a block has the frames of its requests')
+    const header = peekRequestHeader(frame)
+    const api = header.apiKey === Fetch.key ? Fetch : Produce
+    const fields = fieldsToKeep(api, decodeRequest(api, header, frame), { values: 0 })
+    const { apiVersion: version, clientId } = header
+    return { api: api.name, version, clientId, node, atMs, connection: each, fields, size: 0 }
+  })
 }
 
 /** `test` would continue behind the last match if the pattern has the flag g. */
@@ -137,22 +159,25 @@ export function recordRequests(now: () => number, nameOf: NameOf) {
   let count = 0
   let values = 0
 
-  function keep(request: Kept): void {
+  function keep(request: Kept | string): void {
+    const size = typeof request === 'string' ? 0 : request.size
     if (
       latest.requests.length >= ofBlock.requests ||
-      latest.values + request.size > ofBlock.values
+      latest.values + size > ofBlock.values ||
+      !latest.frames.hasRoom()
     ) {
       latest = emptyBlock()
       blocks.push(latest)
     }
     latest.requests.push(request)
-    latest.values += request.size
-    values += request.size
+    latest.values += size
+    values += size
     count++
     while (count > limits.requests + ofBlock.requests || values > limits.values) {
       const dropped = blocks.shift() ?? latest
       count -= dropped.requests.length
       values -= dropped.values
+      dropped.frames.drop()
     }
   }
 
@@ -168,19 +193,25 @@ export function recordRequests(now: () => number, nameOf: NameOf) {
   const keptOf = (asked: Intercepted, node: number): Kept => {
     const { caller, handler } = asked
     const counted = { values: 0 }
-    const fields = fieldsToKeep(asked, counted)
+    const fields = fieldsToKeep(handler.api, asked.request, counted)
     const { apiVersion: version, clientId, connectionId: connection } = caller
     const { name: api } = handler.api
     return { api, version, clientId, node, atMs: now(), connection, fields, size: counted.values }
   }
 
   return {
-    note: (asked: Intercepted, node: number): void => keep(keptOf(asked, node)),
+    note(asked: Intercepted, node: number): void {
+      const { handler, caller, frame } = asked
+      const isFrequent = handler.api === Fetch || handler.api === Produce
+      const isKeptAsFrame = isFrequent && frame.length <= FRAME_BYTES_MAX
+      keep(isKeptAsFrame ? caller.connectionId : keptOf(asked, node))
+      if (isKeptAsFrame) latest.frames.add(frame, node, now())
+    },
     /** A request as tests see it. */
     describe: (asked: Intercepted, node: number): ClientRequest => shown(keptOf(asked, node)),
     find({ api, topic, group, clientId, node }: RequestFilter = {}): ClientRequest[] {
       return blocks
-        .flatMap(({ requests }) => requests)
+        .flatMap(requestsOf)
         .slice(-limits.requests)
         .filter(
           (each) =>

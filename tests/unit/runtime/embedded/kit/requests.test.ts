@@ -5,6 +5,9 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Intercepted } from '../../../../../actors/connection/intercept.ts'
 import { recordRequests } from '../../../../../runtime/embedded/kit/requests/requests.ts'
+import { encodeRequest } from '../../../../../transport/protocol/api.ts'
+import { ZERO_UUID } from '../../../../../transport/protocol/schema.ts'
+import { Produce } from '../../../../../transport/schemas/00-produce.ts'
 
 const test = suite('recorded requests')
 setFlagsFromString('--expose-gc')
@@ -46,6 +49,35 @@ test('the latest 10,000 requests are kept in order, also after one that is too l
     requests.find().map(({ node }) => node),
     Array.from({ length: 10_000 }, (_, at) => 602 + at),
   )
+})
+
+test('small Produce requests keep their order among others, although their frames are reused', () => {
+  let nowMs = 0
+  const requests = recordRequests(
+    () => nowMs,
+    () => undefined,
+  )
+  const produce = (index: number) => {
+    const partitionData = [{ index, records: Buffer.alloc(500) }]
+    const topicData = [{ name: 'orders', topicId: ZERO_UUID, partitionData }]
+    const request = { transactionalId: null, acks: -1, timeoutMs: 100, topicData }
+    const header = { correlationId: 1, clientId: 'shop' }
+    const frame = Buffer.concat(encodeRequest(Produce, 9, header, request))
+    const caller = { connectionId: `connection ${index}` }
+    requests.note({ frame, caller, handler: { api: Produce } } as unknown as Intercepted, index)
+    frame.fill(0)
+  }
+  for (nowMs = 1; nowMs <= 11_000; nowMs++) {
+    if (nowMs % 7 === 0) requests.note(asked(1), nowMs)
+    else produce(nowMs)
+  }
+  const found = requests.find()
+  assert.is(found.length, 10_000)
+  assert.ok(found.every(({ node, at }, index) => node === 1_001 + index && at.getTime() === node))
+  const { api, version, clientId, connection, fields } = found[9_999]!
+  assert.equal([api, version, clientId, connection], ['Produce', 9, 'shop', 'connection 11000'])
+  const partitionData = [{ index: 11_000, records: { bytes: 500 } }]
+  assert.equal(fields['topicData'], [{ name: 'orders', topicId: ZERO_UUID, partitionData }])
 })
 
 test('a pattern with the flag g matches each request, not every second one', () => {
