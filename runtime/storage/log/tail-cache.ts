@@ -4,15 +4,21 @@
  * entries go first.
  *
  * The Buffers are shared with answers that are being sent. So nobody writes to them before all
- * users have given them back (S12). They are not copied either: a slice keeps the whole network
- * frame in memory that it was cut from. So the first slice of a frame counts with the size of the
- * frame, and later ones count nothing.
+ * users have given them back (S12). A slice keeps the whole network frame in memory that it was cut
+ * from. So the first slice of a frame counts with the size of the frame, and later ones count
+ * nothing. Only the records of small frames are copied, into memory that they share.
  */
 import { invariant, present } from '../../../actors/common/invariant.ts'
 import { giveBack, hold } from '../../../transport/message-memory.ts'
 
 /** The memory that an entry takes besides its bytes. */
 const ENTRY_BYTES = 256
+/**
+ * Each frame costs V8 and malloc 500 bytes besides its own. If the cache kept small frames, only a
+ * full garbage collection would free these.
+ */
+const COPIED_BYTES_MAX = 1024
+const SHARED_BYTES = 16 * 1024
 
 export type TailEntry = {
   nextOffset: number
@@ -56,6 +62,20 @@ export function createTailCache(bytesMax: number): TailCache {
   /** The newest entry that counts with the memory of its frame, as long as it is in the cache. */
   let charged: TailEntry | undefined
 
+  let shared = gone
+  let sharedEnd = 0
+
+  function copied(bytes: Buffer): Buffer {
+    if (sharedEnd + bytes.length > shared.length) {
+      const size = Math.min(SHARED_BYTES, Math.floor(bytesMax / 16))
+      shared = Buffer.allocUnsafeSlow(Math.max(size, bytes.length))
+      sharedEnd = 0
+    }
+    shared.set(bytes, sharedEnd)
+    sharedEnd += bytes.length
+    return shared.subarray(sharedEnd - bytes.length, sharedEnd)
+  }
+
   function evict() {
     while (bytesHeld > bytesMax) {
       const entry = present(queue[head++], 'the tail cache counts only the entries that it holds')
@@ -72,7 +92,8 @@ export function createTailCache(bytesMax: number): TailCache {
   }
 
   return {
-    push(tail, baseOffset, nextOffset, bytes) {
+    push(tail, baseOffset, nextOffset, given) {
+      const bytes = given.buffer.byteLength > COPIED_BYTES_MAX ? given : copied(given)
       const isCharged = charged?.bytes.buffer === bytes.buffer
       const sizeBytes = ENTRY_BYTES + (isCharged ? 0 : bytes.buffer.byteLength)
       const last = tail.entries.at(-1)

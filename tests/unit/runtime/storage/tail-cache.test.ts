@@ -23,6 +23,16 @@ test('a slice of a frame is kept without a copy', () => {
   assert.is(tail.entries[findInTail(tail, 0)]!.bytes, slice)
 })
 
+test('the records of small frames share their memory, and the frames are not kept', () => {
+  const cache = createTailCache(1e6)
+  const tail = emptyTail()
+  const frames = Array.from({ length: 100 }, (_, offset) => Buffer.alloc(100, offset))
+  for (const [offset, bytes] of frames.entries()) cache.push(tail, offset, offset + 1, bytes)
+  const kept = tail.entries.map(({ bytes }) => bytes)
+  assert.equal(kept, frames)
+  assert.is(new Set(kept.map(({ buffer }) => buffer)).size, 1)
+})
+
 test('all slices of a frame together count with the size of the frame', () => {
   const cache = createTailCache(26_000)
   const tails = Array.from({ length: 20 }, emptyTail)
