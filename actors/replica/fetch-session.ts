@@ -34,7 +34,7 @@ type Ports = { clock: Clock; random: Random; slots(): number; evictionMs(): numb
 export type FetchSessions = ReturnType<typeof createFetchSessions>
 
 export function createFetchSessions({ clock, random, slots, evictionMs }: Ports) {
-  /** Ordered by their last use, the oldest first. */
+  /** Ordered by the second of their last use, the oldest first. */
   const cache = new Map<number, FetchSession>()
   /** For each replica, the session that last reported its progress. */
   const reporters = new Map<number, FetchSession>()
@@ -132,9 +132,12 @@ export function createFetchSessions({ clock, random, slots, evictionMs }: Ports)
         for (const entry of partitions.values()) session.dirty.add(entry)
       }
     }
+    // Each move leaves garbage in V8's old generation, so a session moves at most once a second.
+    if (secondOf(nowMs) !== secondOf(session.lastFetchMs)) {
+      cache.delete(session.id)
+      cache.set(session.id, session)
+    }
     session.lastFetchMs = nowMs
-    cache.delete(session.id)
-    cache.set(session.id, session)
     for (const requested of request.partitions) updatePartition(session, requested)
     for (const { topic, topicId, partitions } of request.forgotten) {
       for (const partition of partitions) forget(session, topicId, topic, partition)
@@ -192,6 +195,8 @@ export function createFetchSessions({ clock, random, slots, evictionMs }: Ports)
     },
   }
 }
+
+const secondOf = (ms: number): number => Math.floor(ms / 1000)
 
 const nothingSent = { sentHighWatermark: -2, sentLogStartOffset: -2 }
 

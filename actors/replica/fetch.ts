@@ -141,6 +141,9 @@ export function createFetches(ports: Ports) {
       isEmpty: true,
     }
     const entries = [...session.dirty]
+    // Deleting from a long-lived Set leaves garbage in V8's old generation, so start a new one.
+    session.dirty = new Set()
+    const answered: FetchEntry[] = []
     for (const entry of entries) {
       const position = currentPosition(entry, options)
       const refusal = errors.get(entry)
@@ -150,14 +153,12 @@ export function createFetches(ports: Ports) {
       // A follower that must truncate ignores the high watermark, so it gets it again afterwards.
       entry.sentHighWatermark = fetched.diverging === undefined ? fetched.highWatermark : -1
       entry.sentLogStartOffset = fetched.logStartOffset
-      if (mustRespond(fetched)) {
-        // Next time, the entry comes after the others. It stays in the set until a fetch finds no
-        // data, because a client that fetches the same offset again does not name the partition
-        // again.
-        session.dirty.delete(entry)
-        session.dirty.add(entry)
-      } else if (!fetched.hasMore) session.dirty.delete(entry)
+      if (mustRespond(fetched)) answered.push(entry)
+      else if (fetched.hasMore) session.dirty.add(entry)
     }
+    // Next time, these entries come after the others. They stay in the set until a fetch finds no
+    // data, because a client that fetches the same offset again does not name the partition again.
+    for (const entry of answered) session.dirty.add(entry)
     if (options.withholds?.(partitions.reduce((sum, { records }) => sum + records.length, 0))) {
       return { sessionId: sessions.takeBack(session, entries, isFull), partitions: [] }
     }

@@ -64,7 +64,7 @@ export type FetchSession = {
   readonly usesTopicIds: boolean
   readonly entries: Map<string, Map<number, FetchEntry>>
   /** Entries whose partitions may have changed, the longest waiting first. */
-  readonly dirty: Set<FetchEntry>
+  dirty: Set<FetchEntry>
   parked: ParkedFetch | undefined
   lastFetchMs: number
   size: number

@@ -11,8 +11,8 @@ export type Departure = {
 }
 
 export function createDeparture(): Departure & { over(): void } {
-  /** undefined for most connections, on which nothing ever waits. */
-  let waiting: Set<() => void> | undefined
+  /** It is short. A Set would keep finished requests in memory until a full garbage collection. */
+  let waiting: (() => void)[] = []
   let isOver = false
   return {
     whenOver(then) {
@@ -20,15 +20,17 @@ export function createDeparture(): Departure & { over(): void } {
         then()
         return () => {}
       }
-      waiting ??= new Set()
-      waiting.add(then)
-      return () => void waiting?.delete(then)
+      waiting.push(then)
+      return () => {
+        const at = waiting.indexOf(then)
+        if (at >= 0) waiting.splice(at, 1)
+      }
     },
     over() {
       isOver = true
       const callbacks = waiting
-      waiting = undefined
-      for (const then of callbacks ?? []) then()
+      waiting = []
+      for (const then of callbacks) then()
     },
   }
 }

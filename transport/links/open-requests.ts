@@ -23,6 +23,12 @@ type Open = {
  */
 const PER_REQUEST_BYTES = 512
 
+/**
+ * A Map that has reached V8's old generation allocates its tables there. Its former tables then keep
+ * answered requests in memory until a full garbage collection. A copy is young again.
+ */
+const RENEW_EVERY = 256
+
 export type AskOptions = Pick<RequestOptions, 'answeredBy' | 'mayLackInbox'>
 
 export type OpenRequests = ReturnType<typeof openRequests>
@@ -37,14 +43,12 @@ export function openRequests(
   inFlightBytesMax: number,
   nobodyThere: (to: number) => void,
 ) {
-  const open = new Map<number, Open>()
+  let open = new Map<number, Open>()
   const inFlight = new Map<number, number>()
   let lastId = 0
 
   const countBytes = (to: number, change: number): void => {
-    const now = (inFlight.get(to) ?? 0) + change
-    if (now === 0) inFlight.delete(to)
-    else inFlight.set(to, now)
+    inFlight.set(to, (inFlight.get(to) ?? 0) + change)
   }
 
   const take = (id: number): Open | undefined => {
@@ -90,6 +94,7 @@ export function openRequests(
       do lastId = (lastId + 1) >>> 0
       while (open.has(lastId))
       const id = lastId
+      if (id % RENEW_EVERY === 0) open = new Map(open)
       return new Promise((resolve, reject) => {
         const timer = deadline(id, to, timeoutMs)
         const askedAt = clock.monotonic()
