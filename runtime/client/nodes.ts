@@ -68,10 +68,15 @@ async function quorumOf(client: Client): Promise<Quorum> {
 
 export async function describeCluster(client: Client): Promise<ClusterDescription> {
   const [metadata, quorum] = await Promise.all([client.metadata(), quorumOf(client)])
-  const partitions = metadata.topics.flatMap((topic) => topic.partitions)
   const brokers = new Map(metadata.brokers.map((broker) => [broker.nodeId, broker]))
-  const assigned = new Set(partitions.flatMap(({ replicaNodes }) => replicaNodes))
-  const ids = [...new Set([...brokers.keys(), ...quorum.keys(), ...assigned])]
+  const [leads, replicas] = [new Map<number, number>(), new Map<number, number>()]
+  for (const { partitions } of metadata.topics) {
+    for (const { leaderId, replicaNodes } of partitions) {
+      leads.set(leaderId, (leads.get(leaderId) ?? 0) + 1)
+      for (const node of replicaNodes) replicas.set(node, (replicas.get(node) ?? 0) + 1)
+    }
+  }
+  const ids = [...new Set([...brokers.keys(), ...quorum.keys(), ...replicas.keys()])]
   const nodes = ids
     .sort((a, b) => a - b)
     .map((node) => {
@@ -81,11 +86,11 @@ export async function describeCluster(client: Client): Promise<ClusterDescriptio
         node,
         address: broker === undefined ? null : `${broker.host}:${broker.port}`,
         rack: broker?.rack ?? null,
-        isBroker: broker !== undefined || assigned.has(node),
+        isBroker: broker !== undefined || replicas.has(node),
         quorum: own?.part ?? null,
         metadataLag: own?.lag ?? null,
-        leads: partitions.filter(({ leaderId }) => leaderId === node).length,
-        replicas: partitions.filter(({ replicaNodes }) => replicaNodes.includes(node)).length,
+        leads: leads.get(node) ?? 0,
+        replicas: replicas.get(node) ?? 0,
       }
     })
   return { clusterId: metadata.clusterId, nodes }

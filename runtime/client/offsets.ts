@@ -1,9 +1,10 @@
 /** Finds the first and the last offsets of partitions, and those of a point in time. */
 import { KafkaError } from '../../transport/protocol/errors.ts'
 import { ListOffsets } from '../../transport/schemas/02-list-offsets.ts'
-import type { Client, ClusterMetadata } from './client.ts'
+import type { Client } from './client.ts'
 import { failureOf } from './failures.ts'
 import { grouped } from './grouped.ts'
+import type { TopicPart } from './portions.ts'
 
 export type Isolation = 'read_uncommitted' | 'read_committed'
 export const isolationLevels = { read_uncommitted: 0, read_committed: 1 } as const
@@ -24,7 +25,7 @@ export type ListedOffsets = {
 
 type PartitionAtLeader = { topic: string; partition: number; leader: number }
 
-const wantedIn = (topics: ClusterMetadata['topics']): PartitionAtLeader[] =>
+const wantedIn = (topics: readonly TopicPart[]): PartitionAtLeader[] =>
   topics.flatMap(({ name, partitions }) =>
     partitions.map(({ partitionIndex, leaderId }) => ({
       topic: name ?? '',
@@ -52,16 +53,19 @@ function requestOf(wanted: PartitionAtLeader[], at: OffsetAt, isolation: Isolati
   }
 }
 
-/** Asks all leaders once. Partitions whose leader does not answer are missing. */
+/** A broker decodes a request for so many partitions within a few milliseconds. */
+const PARTITIONS_AT_ONCE = 5_000
+
+/** Asks for each partition once. Partitions whose leader does not answer are missing. */
 export async function listOffsets(
   client: Client,
-  topics: ClusterMetadata['topics'],
+  topics: readonly TopicPart[],
   { at, isolation = 'read_uncommitted' }: { at: OffsetAt; isolation?: Isolation },
 ): Promise<ListedOffsets> {
   const offsets: ByPartition = new Map()
   let failure: KafkaError | undefined
   const byLeader = grouped(wantedIn(topics), ({ leader }) => leader)
-  const asking = [...byLeader].map(async ([node, wanted]) => {
+  async function ask(node: number, wanted: PartitionAtLeader[]): Promise<void> {
     const answer = await client.request(ListOffsets, requestOf(wanted, at, isolation), { node })
     for (const { name, partitions } of answer.topics) {
       for (const { partitionIndex, errorCode, offset } of partitions) {
@@ -69,6 +73,10 @@ export async function listOffsets(
         else failure = failureOf(errorCode, `${name}-${partitionIndex}`)
       }
     }
+  }
+  const asking = [...byLeader].map(async ([node, wanted]) => {
+    for (let from = 0; from < wanted.length; from += PARTITIONS_AT_ONCE)
+      await ask(node, wanted.slice(from, from + PARTITIONS_AT_ONCE))
   })
   for (const result of await Promise.allSettled(asking)) {
     if (result.status === 'fulfilled') continue

@@ -102,9 +102,10 @@ export async function createTopics(
     checkController(created.topics.map(({ errorCode }) => errorCode))
     return created
   })
+  const byName = new Map(topics.map((topic) => [topic.name, topic]))
   return answer.topics.map((created) => {
     const { name: topic, errorCode, errorMessage } = created
-    const asked = topics.find(({ name }) => name === topic)
+    const asked = byName.get(topic)
     const chosen = (reported: number, given = DEFAULT) => (reported < 0 ? given : reported)
     return {
       topic,

@@ -5,7 +5,7 @@ import { UserError } from '../../system/user-error.ts'
 /** Fewer letters say little about what was meant. */
 const SHORTEST = 3
 
-const isPattern = (name: string): boolean => name.includes('*')
+export const isPattern = (name: string): boolean => name.includes('*')
 
 const matcher = (pattern: string): RegExp =>
   new RegExp(`^${pattern.split('*').map(escaped).join('.*')}$`, 's')
@@ -32,10 +32,11 @@ export type Kind = {
  * @throws UserError if a name or a pattern matches none
  */
 export function chosen(asked: readonly string[], all: readonly string[], kind: Kind): string[] {
+  const existing = new Set(all)
   const found = asked.flatMap((name) => {
-    const matching = isPattern(name)
-      ? all.filter((each) => matcher(name).test(each) && !isHidden(each, name, kind))
-      : all.filter((each) => each === name)
+    if (!isPattern(name)) return existing.has(name) ? name : missing(name, all, kind)
+    const pattern = matcher(name)
+    const matching = all.filter((each) => pattern.test(each) && !isHidden(each, name, kind))
     return matching.length > 0 ? matching : missing(name, all, kind)
   })
   return [...new Set(found)]

@@ -11,7 +11,7 @@ import {
 } from '../../client/topics.ts'
 import { printable } from '../../system/printable.ts'
 import { pairsOf } from '../common/pairs.ts'
-import { chosen } from './names.ts'
+import { chosen, isPattern } from './names.ts'
 import { counted, lines, table } from './table.ts'
 import { type CommonOptions, show, withClient } from './with-client.ts'
 
@@ -19,6 +19,11 @@ const topicKind = { what: 'topic', verbs: ['create', 'alter', 'delete'] }
 
 /** `delete "*"` must not take the offsets of all groups with it. */
 async function namedTopics(client: Client, names: string[], internal = false): Promise<string[]> {
+  // The list of all topics may be long. Only patterns and the hint for a wrong name need it.
+  if (!names.some(isPattern)) {
+    const named = await client.metadata(names)
+    if (named.topics.every(({ errorCode }) => errorCode === 0)) return [...new Set(names)]
+  }
   const { topics } = await client.metadata()
   const namesOf = (some: typeof topics) => some.flatMap(({ name }) => name ?? [])
   const hidden = internal ? [] : namesOf(topics.filter(({ isInternal }) => isInternal))

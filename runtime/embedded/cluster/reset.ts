@@ -69,6 +69,7 @@ async function renew(kit: Kit, topics: TopicsToCreate): Promise<void> {
     await deleteTopics(
       kit.client(),
       Array.from(image.topics(), ({ name }) => name),
+      (name) => image.topicByName(name)?.partitionCount() ?? 1,
     )
     await resetConfigs(kit, image)
   }

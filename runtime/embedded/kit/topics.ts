@@ -26,7 +26,7 @@ import {
   tolerating,
   whole,
 } from '../../config/shape.ts'
-import { partitionsOf, type Until } from './until.ts'
+import type { Until } from './until.ts'
 
 /** Kafka's configurations. A list becomes a text with commas. */
 export function configuration(): Shape<Record<string, string | number | boolean>> {
@@ -82,6 +82,8 @@ export type TopicsToCreate = Readonly<Record<string, TopicOptions>>
 
 const DEFAULT = -1
 const PREFERRED = 0
+/** The controller refuses requests for more than 10,000 records, and decides each in one turn. */
+const RECORDS_AT_ONCE = 2_500
 
 type Result = { errorCode: number; errorMessage?: string | null; name?: string | null }
 
@@ -114,43 +116,70 @@ export const withReplicas = (topics: TopicsToCreate, image: MetadataImage): Topi
   Object.fromEntries(
     Object.entries(topics).map(([name, { records = [], config = {} }]) => {
       const found = image.topicByName(name)
-      const replicas = found && partitionsOf(found).map((partition) => partition.replicas)
+      const replicasAt = (_: unknown, index: number) => found?.partition(index)?.replicas ?? []
+      const replicas = found && Array.from({ length: found.partitionCount() }, replicasAt)
       return [name, { records, config, ...(replicas && { replicas }) }]
     }),
   )
 
-/** Creates all of them at once, and resolves when they contain their records. */
+/** Divides a list into requests. An item that is larger than a request goes alone. */
+function* inRequests<T>(items: readonly T[], recordsOf: (item: T) => number): Generator<T[]> {
+  let request: T[] = []
+  let records = 0
+  for (const item of items) {
+    if (request.length > 0 && records + recordsOf(item) > RECORDS_AT_ONCE) {
+      yield request
+      request = []
+      records = 0
+    }
+    request.push(item)
+    records += recordsOf(item)
+  }
+  if (request.length > 0) yield request
+}
+
+const recordsToCreate = ([, { partitions = 1, replicas, config = {} }]: [string, TopicOptions]) =>
+  1 + Math.max(1, replicas?.length ?? partitions) + Object.keys(config).length
+
+/** Resolves when all of them exist and contain their records. */
 export async function createTopics(
   client: Client,
   topics: TopicsToCreate,
   until: Until,
 ): Promise<void> {
-  const all = Object.entries(topics)
-  if (all.length === 0) return
-  const body = {
-    topics: all.map(([name, { config = {}, ...options }]) => ({
-      name,
-      ...placement(options),
-      configs: Object.entries(config).map(([key, value]) => ({ name: key, value: String(value) })),
-    })),
-    timeoutMs: client.requestTimeoutMs,
+  for (const some of inRequests(Object.entries(topics), recordsToCreate)) {
+    const body = {
+      topics: some.map(([name, { config = {}, ...options }]) => ({
+        name,
+        ...placement(options),
+        configs: Object.entries(config).map(([key, value]) => ({
+          name: key,
+          value: String(value),
+        })),
+      })),
+      timeoutMs: client.requestTimeoutMs,
+    }
+    const created = await client.request(CreateTopics, body)
+    check(created.topics)
+    await Promise.all(
+      some.map(async ([name, { records = [] }]) => {
+        await until.topic(name)
+        await produce(client, name, records)
+      }),
+    )
   }
-  const created = await client.request(CreateTopics, body)
-  check(created.topics)
-  await Promise.all(
-    all.map(async ([name, { records = [] }]) => {
-      await until.topic(name)
-      await produce(client, name, records)
-    }),
-  )
 }
 
-export async function deleteTopics(client: Client, names: readonly string[]): Promise<void> {
-  if (names.length === 0) return
-  const topics = names.map((name) => ({ name }))
-  const timeoutMs = client.requestTimeoutMs
-  const { responses } = await client.request(DeleteTopics, { topics, timeoutMs })
-  check(responses)
+/** @param partitionsOf a deletion is one record, but every node removes the topic's partitions in one turn */
+export async function deleteTopics(
+  client: Client,
+  names: readonly string[],
+  partitionsOf: (name: string) => number = () => 1,
+): Promise<void> {
+  for (const some of inRequests(names, partitionsOf)) {
+    const body = { topics: some.map((name) => ({ name })), timeoutMs: client.requestTimeoutMs }
+    check((await client.request(DeleteTopics, body)).responses)
+  }
 }
 
 /** Deletes the records of a partition before this offset, as `kafka-delete-records` does. */

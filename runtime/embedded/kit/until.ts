@@ -9,7 +9,7 @@ import type { Client } from '../../client/client.ts'
 import { describeGroup } from '../../client/group-members.ts'
 import { groupLag } from '../../client/lag.ts'
 import { type OptionsOf, whole } from '../../config/shape.ts'
-import { backgroundClock } from '../../system/clock.ts'
+import { backgroundClock, nextTurn } from '../../system/clock.ts'
 import { type TimeoutOptions, timeoutFields, withTimeout } from './common/timeout.ts'
 import { coordinatorOf } from './group-coordinator.ts'
 import { whyLagging } from './lag.ts'
@@ -81,8 +81,16 @@ type Ports = {
 const LOOK_EVERY_MS = 5
 const UNKNOWN = 'in an unknown state'
 
-export const partitionsOf = (topic: TopicView): PartitionState[] =>
-  Array.from({ length: topic.partitionCount() }, (_, at) => topic.partition(at) ?? []).flat()
+/** They take a few milliseconds. */
+const PARTITIONS_PER_TURN = 20_000
+
+function findPartition(topic: TopicView, test: (state: PartitionState) => boolean) {
+  for (let index = 0; index < topic.partitionCount(); index++) {
+    const state = topic.partition(index)
+    if (state !== undefined && test(state)) return state
+  }
+  return undefined
+}
 
 export function createUntil({ client, image, running, whyUnavailable, closed }: Ports): Until {
   /** @param look returns undefined while it is too early; asking may fail meanwhile */
@@ -109,14 +117,21 @@ export function createUntil({ client, image, running, whyUnavailable, closed }: 
   const leaderOf = (topic: string, partition: number) =>
     topicNamed(topic)?.partition(partition)?.leader ?? -1
 
-  function lagging(topic: string | undefined): string[] {
-    const all = topic === undefined ? [...(image()?.topics() ?? [])] : [topicNamed(topic)]
-    return all.flatMap((each) => {
-      if (each === undefined) return [`there is no topic ${topic}`]
-      return partitionsOf(each)
-        .filter(({ isr, replicas }) => isr.length < replicas.length)
-        .map(({ partition, isr }) => `${each.name}-${partition} has only ${isr.join(', ')} in sync`)
-    })
+  /** @returns the first topic that is missing or not in sync, and the reason */
+  async function firstLagging(names: string[]): Promise<{ name: string; why: string } | undefined> {
+    let seen = 0
+    for (const name of names) {
+      const topic = topicNamed(name)
+      if (topic === undefined) return { name, why: `there is no topic ${name}` }
+      const found = findPartition(topic, ({ isr, replicas }) => isr.length < replicas.length)
+      if (found !== undefined)
+        return { name, why: `${name}-${found.partition} has only ${found.isr.join(', ')} in sync` }
+      seen += topic.partitionCount()
+      if (seen < PARTITIONS_PER_TURN) continue
+      seen = 0
+      await nextTurn()
+    }
+    return undefined
   }
 
   const coordinator = (group: string) => coordinatorOf(group, image(), whyUnavailable)
@@ -134,17 +149,22 @@ export function createUntil({ client, image, running, whyUnavailable, closed }: 
       wait(
         () => {
           const found = topicNamed(name)
-          return found && partitionsOf(found).every(({ leader }) => leader >= 0) ? null : undefined
+          return found && !findPartition(found, ({ leader }) => leader < 0) ? null : undefined
         },
         () => `there is no topic ${name} with a leader for each partition`,
         waitOptions,
       ).then(() => {}),
-    inSync: (topic, waitOptions) =>
-      wait(
-        () => (lagging(topic).length === 0 ? null : undefined),
-        () => lagging(topic).join('; '),
-        waitOptions,
-      ).then(() => {}),
+    async inSync(topic, waitOptions) {
+      let last: Awaited<ReturnType<typeof firstLagging>>
+      const names = () => Array.from(image()?.topics() ?? [], ({ name }) => name)
+      const look = async () => {
+        // The other topics are read again only when the one that lagged has caught up.
+        const again = last && topicNamed(last.name) && (await firstLagging([last.name]))
+        last = again ?? (await firstLagging(topic === undefined ? names() : [topic]))
+        return last === undefined ? null : undefined
+      }
+      await wait(look, () => last?.why ?? 'the replicas are in an unknown state', waitOptions)
+    },
     async leader(topic, partition, wanted = {}) {
       const { is, not, ...waitOptions } = wanted
       return wait(

@@ -5,27 +5,22 @@ import type { Client, ClusterMetadata } from '../../../client/client.ts'
 import { check } from '../../../client/failures.ts'
 import { leadersOf } from '../../../client/leaders.ts'
 import { type ByPartition, listOffsets, setIn } from '../../../client/offsets.ts'
+import { inPortions, type TopicPart, topicPages } from '../../../client/portions.ts'
 import type { CallContext } from '../../common/call.ts'
-import { recordsIn, type TopicDetail, type TopicFigures, totalOf } from '../../model/topics.ts'
+import {
+  recordsIn,
+  summaryOf,
+  type TopicDetail,
+  type TopicFigures,
+  type TopicPartition,
+  type TopicSummary,
+  totalOf,
+} from '../../model/topics.ts'
 
 export type Topic = ClusterMetadata['topics'][number]
 
 /** A broker answers for so many partitions within a few milliseconds. */
-const PARTITIONS_AT_ONCE = 400
-
-export function* inPortions(topics: readonly Topic[]): Generator<Topic[], void> {
-  let portion: Topic[] = []
-  let partitions = 0
-  for (const topic of topics) {
-    portion.push(topic)
-    partitions += topic.partitions.length
-    if (partitions < PARTITIONS_AT_ONCE) continue
-    yield portion
-    portion = []
-    partitions = 0
-  }
-  if (portion.length > 0) yield portion
-}
+export const PARTITIONS_AT_ONCE = 400
 
 /** For `catch`, where a page is still useful without the answer. */
 export function withoutAnswer(why: unknown): undefined {
@@ -45,14 +40,14 @@ export async function topicNamed(client: Client, name: string): Promise<Topic> {
   return topic
 }
 
-export const placementOf = ({ leaderId, replicaNodes, isrNodes }: Topic['partitions'][number]) => ({
+const placementOf = ({ leaderId, replicaNodes, isrNodes }: TopicPart['partitions'][number]) => ({
   leader: leaderId < 0 ? null : leaderId,
   replicas: replicaNodes,
   isr: isrNodes,
 })
 
 /** The sizes at the leaders. They are missing if the user may not describe the cluster. */
-async function sizesOf(client: Client, topics: readonly Topic[]): Promise<ByPartition> {
+async function sizesOf(client: Client, topics: readonly TopicPart[]): Promise<ByPartition> {
   const sizes: ByPartition = new Map()
   const leaders = new Set(topics.flatMap(({ partitions }) => partitions.map((one) => one.leaderId)))
   leaders.delete(-1)
@@ -73,50 +68,92 @@ async function sizesOf(client: Client, topics: readonly Topic[]): Promise<ByPart
   return sizes
 }
 
-const figureIn = (figures: ByPartition, { name }: Topic, partition: number): number | null =>
+const figureIn = (figures: ByPartition, { name }: TopicPart, partition: number): number | null =>
   figures.get(name ?? '')?.get(partition) ?? null
 
-async function measure(client: Client, topics: Topic[]) {
-  const [begins, ends, sizes] = await Promise.all([
+async function measure(client: Client, topics: TopicPart[], sizes: ByPartition) {
+  const [begins, ends] = await Promise.all([
     listOffsets(client, topics, { at: 'earliest' }),
     listOffsets(client, topics, { at: 'latest' }),
-    sizesOf(client, topics),
   ])
-  return (topic: Topic, partition: number) => ({
+  return (topic: TopicPart, partition: number) => ({
     begin: figureIn(begins.offsets, topic, partition),
     end: figureIn(ends.offsets, topic, partition),
     bytes: figureIn(sizes, topic, partition),
   })
 }
 
-export async function figuresOfAll({ client, signal }: CallContext): Promise<TopicFigures[]> {
-  const figures: TopicFigures[] = []
-  for (const topics of inPortions((await client.metadata()).topics)) {
+/** It asks page by page, since decoding all topics at once would hold up the brokers of this process. */
+export async function summariesOfAll({ client, signal }: CallContext): Promise<TopicSummary[]> {
+  const summaries = new Map<string, TopicSummary>()
+  for await (const topics of topicPages(client)) {
     signal.throwIfAborted()
-    const measured = await measure(client, topics)
-    for (const topic of topics) {
-      const parts = topic.partitions.map(({ partitionIndex }) => measured(topic, partitionIndex))
-      figures.push({
-        topic: topic.name ?? '',
-        records: totalOf(parts.map(recordsIn)),
-        bytes: totalOf(parts.map(({ bytes }) => bytes)),
-      })
+    for (const { name, isInternal, partitions } of topics) {
+      const part = summaryOf(name ?? '', isInternal, partitions.map(placementOf))
+      const sum = summaries.get(part.topic)
+      if (sum === undefined) summaries.set(part.topic, part)
+      else {
+        sum.partitions += part.partitions
+        sum.underReplicated += part.underReplicated
+        sum.offline += part.offline
+      }
     }
   }
-  return figures
+  return [...summaries.values()]
+}
+
+async function figuresOf(client: Client, topics: TopicPart[]): Promise<TopicFigures[]> {
+  const sizes = await sizesOf(client, topics)
+  // A partition without bytes has no records, so its offsets are not needed.
+  const used = topics.map((topic) => ({
+    ...topic,
+    partitions: topic.partitions.filter((one) => figureIn(sizes, topic, one.partitionIndex) !== 0),
+  }))
+  const measured = await measure(client, used, sizes)
+  return used.map((topic) => {
+    const parts = topic.partitions.map(({ partitionIndex }) => measured(topic, partitionIndex))
+    return {
+      topic: topic.name ?? '',
+      records: totalOf(parts.map(recordsIn)),
+      bytes: totalOf(parts.map(({ bytes }) => bytes)),
+    }
+  })
+}
+
+export async function figuresOfAll({ client, signal }: CallContext): Promise<TopicFigures[]> {
+  const figures = new Map<string, TopicFigures>()
+  for await (const page of topicPages(client)) {
+    for (const topics of inPortions(page, PARTITIONS_AT_ONCE)) {
+      signal.throwIfAborted()
+      for (const { topic, ...part } of await figuresOf(client, topics)) {
+        const { records, bytes } = figures.get(topic) ?? { records: 0, bytes: 0 }
+        figures.set(topic, {
+          topic,
+          records: totalOf([records, part.records]),
+          bytes: totalOf([bytes, part.bytes]),
+        })
+      }
+    }
+  }
+  return [...figures.values()]
 }
 
 export async function detailOf(client: Client, name: string): Promise<TopicDetail> {
   const topic = await topicNamed(client, name)
-  const measured = await measure(client, [topic])
-  // It is read after the end, so that it lies before the end only if a transaction is open.
-  const stable = await listOffsets(client, [topic], { at: 'latest', isolation: 'read_committed' })
-  const partitions = topic.partitions.map((one) => ({
-    partition: one.partitionIndex,
-    ...placementOf(one),
-    ...measured(topic, one.partitionIndex),
-    stable: figureIn(stable.offsets, topic, one.partitionIndex),
-  }))
+  const partitions: TopicPartition[] = []
+  for (const portion of inPortions([topic], PARTITIONS_AT_ONCE)) {
+    const measured = await measure(client, portion, await sizesOf(client, portion))
+    // It is read after the end, so that it lies before the end only if a transaction is open.
+    const stable = await listOffsets(client, portion, { at: 'latest', isolation: 'read_committed' })
+    for (const one of portion.flatMap((part) => part.partitions)) {
+      partitions.push({
+        partition: one.partitionIndex,
+        ...placementOf(one),
+        ...measured(topic, one.partitionIndex),
+        stable: figureIn(stable.offsets, topic, one.partitionIndex),
+      })
+    }
+  }
   return {
     isInternal: topic.isInternal,
     partitions: partitions.sort((a, b) => a.partition - b.partition),

@@ -5,9 +5,10 @@ import { describeGroup } from '../../../client/group-members.ts'
 import { grouped } from '../../../client/grouped.ts'
 import { type GroupListing, listGroups } from '../../../client/groups.ts'
 import { type ByPartition, listOffsets } from '../../../client/offsets.ts'
+import { inPortions } from '../../../client/portions.ts'
 import type { CallContext } from '../../common/call.ts'
 import type { Reader, Readers } from '../../model/topics.ts'
-import { inPortions, withoutAnswer } from './partitions.ts'
+import { PARTITIONS_AT_ONCE, withoutAnswer } from './partitions.ts'
 
 const GROUPS_MAX = 2_000
 const GROUPS_AT_ONCE = 20
@@ -37,15 +38,15 @@ async function progressOf(client: Client, listing: GroupListing, only: string | 
 }
 
 /** Counts as `samsa groups` does: subscribers have still to read partitions without an offset. */
-function readerOf(progress: Progress, begins: ByPartition, ends: ByPartition): Reader {
-  const { topic, group, type, state, protocolType, offsets, lags } = progress
+function lagOf(progress: Progress, begins: ByPartition, ends: ByPartition): number {
+  const { topic, type, protocolType, offsets, lags } = progress
   const isSubscribed = type !== 'classic' || protocolType === 'consumer'
   let lag = 0
   for (const [partition, end] of ends.get(topic) ?? []) {
     const next = offsets.get(partition) ?? (isSubscribed ? begins.get(topic)?.get(partition) : end)
     lag += lags?.get(partition) ?? Math.max(0, end - (next ?? 0))
   }
-  return { topic, group, type, state, lag }
+  return lag
 }
 
 /** @param only absent: the slowest group of each topic */
@@ -64,19 +65,26 @@ export async function readersOf({ client, signal }: CallContext, only?: string):
     }
   }
   const byTopic = grouped(all.flat(), ({ topic }) => topic)
-  const readers: Reader[] = []
-  for (const topics of inPortions((await client.metadata([...byTopic.keys()])).topics)) {
+  const { topics } = await client.metadata([...byTopic.keys()])
+  const lags = new Map<Progress, number>()
+  for (const portion of inPortions(topics, PARTITIONS_AT_ONCE)) {
+    signal.throwIfAborted()
     const [begins, ends] = await Promise.all([
-      listOffsets(client, topics, { at: 'earliest' }),
-      listOffsets(client, topics, { at: 'latest' }),
+      listOffsets(client, portion, { at: 'earliest' }),
+      listOffsets(client, portion, { at: 'latest' }),
     ])
     if (ends.failure !== undefined) isComplete = false
-    for (const { name } of topics) {
-      const ofTopic = (byTopic.get(name ?? '') ?? [])
-        .map((progress) => readerOf(progress, begins.offsets, ends.offsets))
-        .sort((a, b) => b.lag - a.lag)
-      readers.push(...(only === undefined ? ofTopic.slice(0, 1) : ofTopic))
-    }
+    for (const progress of portion.flatMap(({ name }) => byTopic.get(name ?? '') ?? []))
+      lags.set(progress, (lags.get(progress) ?? 0) + lagOf(progress, begins.offsets, ends.offsets))
   }
+  const readers = topics.flatMap(({ name }) => {
+    const ofTopic = (byTopic.get(name ?? '') ?? [])
+      .map((progress): Reader => {
+        const { topic, group, type, state } = progress
+        return { topic, group, type, state, lag: lags.get(progress) ?? 0 }
+      })
+      .sort((a, b) => b.lag - a.lag)
+    return only === undefined ? ofTopic.slice(0, 1) : ofTopic
+  })
   return { readers, groups: all.length, isComplete }
 }

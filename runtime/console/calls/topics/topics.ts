@@ -4,8 +4,7 @@ import { alterConfigs, describeConfigs } from '../../../client/configs.ts'
 import { createTopic, deleteTopics, setPartitionCount } from '../../../client/topics.ts'
 import { list, name, options, text, whole } from '../../../config/shape.ts'
 import type { CallTable } from '../../common/call.ts'
-import { summaryOf } from '../../model/topics.ts'
-import { detailOf, figuresOfAll, placementOf } from './partitions.ts'
+import { detailOf, figuresOfAll, summariesOfAll } from './partitions.ts'
 import { readersOf } from './readers.ts'
 import { recordCalls } from './record-calls.ts'
 
@@ -17,14 +16,7 @@ const done = () => ({})
 
 export const topicCalls: CallTable = {
   ...recordCalls,
-  topicList: {
-    needs: [],
-    input: nothing,
-    run: async ({ client }) =>
-      (await client.metadata()).topics
-        .map((one) => summaryOf(one.name ?? '', one.isInternal, one.partitions.map(placementOf)))
-        .sort((a, b) => (a.topic < b.topic ? -1 : 1)),
-  },
+  topicList: { needs: [], input: nothing, run: summariesOfAll },
   topicFigures: { needs: [], input: nothing, run: figuresOfAll },
   topicReaders: {
     needs: [],
