@@ -1,4 +1,6 @@
 /** The features that a node supports, and those that its cluster has finalized (KIP-584). */
+import type { BrokerState } from './image.ts'
+
 export type FeatureRange = { name: string; min: number; max: number }
 
 const METADATA_VERSION_FEATURE = 'metadata.version'
@@ -36,3 +38,13 @@ export type Features = {
   /** `epoch` is the metadata offset that the levels belong to, or -1 if no metadata is known. */
   finalizedFeatures(): { epoch: number; features: FinalizedFeature[] }
 }
+
+/**
+ * A broker with this feature may have no row for a replica that has never held records, and then
+ * does not fetch it. As a leader, it tells its followers when to start. The feature is never
+ * finalized, so every controller stores it in the registration without knowing it.
+ */
+export const UNUSED_REPLICAS: FeatureRange = { name: 'samsa.unused.replicas', min: 0, max: 1 }
+
+export const unloadsReplicas = (broker: BrokerState | undefined): broker is BrokerState =>
+  broker?.features.some(({ name }) => name === UNUSED_REPLICAS.name) === true

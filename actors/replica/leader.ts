@@ -6,6 +6,7 @@
  */
 import type { ErrorName } from '../../transport/protocol/errors.ts'
 import type { Tap } from '../common/tap.ts'
+import { unloadsReplicas } from '../metadata/features.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Logger } from '../ports/logger.ts'
@@ -26,7 +27,6 @@ import {
 import { type FetchEntry, leaderLog, type Partition, takeWaiters } from './partition.ts'
 import type { Progress } from './progress.ts'
 import { type FetchStarts, isFetchedBy } from './start-fetching.ts'
-import { unloadsReplicas } from './unused.ts'
 import { wakeAllFetches } from './wake-fetches.ts'
 
 type Ports = {

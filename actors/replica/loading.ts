@@ -1,6 +1,8 @@
 /**
- * Creates, changes and ends the row of one replica, as the metadata image says. An unused replica
- * may have no row. It gets one when a request needs it.
+ * Creates, changes and ends the row of one replica, as the metadata image says.
+ *
+ * A replica is unused while it has never held records. It needs no row, since the image says all
+ * about it. So a broker may load or unload such a replica at any time (P24).
  */
 import type { Config } from '../config/config.ts'
 import { isOnlineDirectory, LOST_DIRECTORY } from '../metadata/directory-ids.ts'

@@ -7,12 +7,12 @@ import { type Link, LinkError } from '../../transport/links/link.ts'
 import { call } from '../../transport/links/rpc.ts'
 import { StartFetching } from '../../transport/schemas/unused-replicas.ts'
 import type { Timer } from '../../transport/timers.ts'
+import { unloadsReplicas } from '../metadata/features.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import type { Clock } from '../ports/clock.ts'
 import { type Follower, isStored } from './isr.ts'
 import { leaderLog, type Partition } from './partition.ts'
 import { byTopic, take } from './partition-map.ts'
-import { unloadsReplicas } from './unused.ts'
 
 type Ports = { link: Link; clock: Clock; image(): MetadataImage; halt(why: unknown): void }
 

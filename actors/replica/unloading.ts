@@ -4,12 +4,12 @@
  * may load more. Those are unloaded when no request has needed them for a while.
  */
 import type { Timer } from '../../transport/timers.ts'
+import { unloadsReplicas } from '../metadata/features.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import { isInternal } from '../metadata/topic-names.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Partition } from './partition.ts'
 import { inSlices } from './slices.ts'
-import { unloadsReplicas } from './unused.ts'
 
 type Ports = {
   nodeId: number

@@ -11,13 +11,13 @@ import { call } from '../../transport/links/rpc.ts'
 import { ListUnusedReplicas } from '../../transport/schemas/unused-replicas.ts'
 import type { Timer } from '../../transport/timers.ts'
 import { directoryOn, isOnlineDirectory } from '../metadata/directory-ids.ts'
+import { unloadsReplicas } from '../metadata/features.ts'
 import type { MetadataImage, PartitionState } from '../metadata/image.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { AlterPartitions, IsrProposal } from './alter-partition.ts'
 import type { Partition } from './partition.ts'
 import { byTopic, createPartitionMap, type TopicIdPartition } from './partition-map.ts'
 import type { ReplicaTable } from './table.ts'
-import { unloadsReplicas } from './unused.ts'
 
 type Ports = {
   nodeId: number

@@ -18,7 +18,7 @@ export const scenario: Scenario = {
     harness.intercept(({ from, to, what, deliver }) => {
       isProposed ||= what === 'AlterPartition' && from === 1
       const isNews =
-        to === 1 && (what === 'AlterPartition answer' || what === 'MetadataFetch answer')
+        to === 1 && (what === 'AlterPartition answer' || what === 'Fetch.metadata answer')
       const isHeld = isProposed && (isNews || (what === 'Fetch' && from === 3))
       if (isHeld) held?.push(deliver)
       return isHeld && held !== undefined
