@@ -116,6 +116,7 @@ export function createTailCache(bytesMax: number): TailCache {
  */
 export function dropTail(tail: LogTail) {
   for (const entry of tail.entries) {
+    giveBack(entry.bytes)
     entry.owner = undefined
     entry.bytes = gone
   }

@@ -3,6 +3,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import {
   createTailCache,
+  dropTail,
   emptyTail,
   findInTail,
 } from '../../../../runtime/storage/log/tail-cache.ts'
@@ -55,6 +56,18 @@ test('if the slice that counted with the frame is gone, the next slice counts wi
   cache.push(tail, 0, 1, first!)
   cache.push(tail, 1, 2, second!)
   assert.is(findInTail(tail, 1), -1)
+})
+
+test('the frames of a dropped tail are reused, except one that is being sent', () => {
+  const cache = createTailCache(1e6)
+  const tail = emptyTail()
+  const [unread, sent] = [roomFor(30_000), roomFor(30_000)]
+  cache.push(tail, 0, 1, unread)
+  cache.push(tail, 1, 2, sent)
+  giveBack(unread)
+  dropTail(tail)
+  assert.is(roomFor(30_000).buffer, unread.buffer)
+  assert.is.not(roomFor(30_000).buffer, sent.buffer)
 })
 
 test('the records that a follower reads do not change until it gives them back; then their frame is reused', async () => {
