@@ -1,54 +1,129 @@
 /**
  * DescribeLogDirs v1-5: the log directories of this broker, and the replicas in them (KIP-113).
  *
- * The size of a volume (v4) is -1 if the system does not report it. Replicas do not move between
- * directories, so there are no future replicas.
+ * - The size of a volume (v4) is -1 if the system does not report it.
+ * - Replicas do not move between directories, so there are no future replicas.
+ * - A replica that has never held records has no folder. It is listed with size 0, in the directory
+ *   that will get its folder.
  */
-import type { Response } from '../../transport/protocol/api.ts'
+import type { Request, Response } from '../../transport/protocol/api.ts'
 import { errorCodes } from '../../transport/protocol/errors.ts'
-import { DescribeLogDirs } from '../../transport/schemas/35-describe-log-dirs.ts'
+import { longList } from '../../transport/protocol/long-list.ts'
+import {
+  DescribeLogDirs,
+  logDirPartition,
+  logDirTopic,
+} from '../../transport/schemas/35-describe-log-dirs.ts'
+import type { MetadataImage } from '../metadata/image.ts'
+import { unloadedReplicas } from '../replica/unloaded.ts'
 import { handler } from '../requests/handler.ts'
+import { indexes, longAnswer, PLAIN_ENTRIES_MAX } from './common/long-answer.ts'
 import type { BrokerHost } from './hosts/broker.ts'
 
-type Directory = Response<typeof DescribeLogDirs>['results'][number]
-type Topic = Directory['topics'][number]
+type Answer = Response<typeof DescribeLogDirs>
+type Topic = Answer['results'][number]['topics'][number]
+type Replica = Topic['partitions'][number]
+
+/** @property partitions absent: all of them */
+type Wanted = { name: string; id: string; count: number; partitions?: ReadonlySet<number> }
 
 const unknownSpace = { totalBytes: -1, usableBytes: -1 }
+
+const topicList = longList(DescribeLogDirs.response, 'results.topics', logDirTopic)
+const replicaList = longList(DescribeLogDirs.response, 'results.topics.partitions', logDirPartition)
 
 export const describeLogDirs = handler<typeof DescribeLogDirs, BrokerHost>(
   DescribeLogDirs,
   { versions: [1, 5], needs: { 'Cluster:Describe': true } },
-  ({ topics }, _, host) => {
-    const wanted = topics && new Map(topics.map((t) => [t.topic, new Set(t.partitions)]))
-    return {
+  ({ topics }, { budget, apiVersion }, host) => {
+    const wanted = wantedIn(topics, host.image())
+    const directories = host.replicas.directories()
+    const replicaIn = replicasOf(host)
+    const answerWith = (topicsByPlace: Topic[][]): Answer => ({
       throttleTimeMs: 0,
       errorCode: errorCodes.NONE,
-      results: host.replicas.directories().map(({ id, path, online, cordoned }) => ({
+      results: directories.map(({ id, path, online, cordoned }, place) => ({
         errorCode: errorCodes[online ? 'NONE' : 'KAFKA_STORAGE_ERROR'],
         logDir: path,
-        topics: online ? topicsIn(id) : [],
+        topics: topicsByPlace[place] ?? [],
         ...(host.replicas.space(id) ?? unknownSpace),
         isCordoned: online && cordoned === true,
       })),
+    })
+    const entries = wanted.reduce((sum, { count }) => sum + count, 0)
+    if (budget === undefined || entries <= PLAIN_ENTRIES_MAX) {
+      return answerWith(directories.map(({ id, online }) => (online ? topicsIn(id) : [])))
     }
+    const listEach = longAnswer(budget)
+    return inSlices()
 
     function topicsIn(directoryId: string): Topic[] {
-      const found = new Map<string, Topic>()
-      for (const { topic: name, partition, log, highWatermark } of host.replicas.rows()) {
-        if (log?.directoryId !== directoryId) continue
-        if (wanted !== null && !wanted.get(name)?.has(partition)) continue
-        const topic = found.get(name) ?? { name, partitions: [] }
-        found.set(name, topic)
-        topic.partitions.push({
-          partitionIndex: partition,
-          partitionSize: log.sizeBytes(),
-          // The lag is positive if the log ends below the high watermark.
-          offsetLag: Math.max(0, highWatermark - log.endOffset()),
-          isFutureKey: false,
+      return wanted.flatMap((topic) => {
+        const partitions = [...partitionsOf(topic)].flatMap(
+          (index) => replicaIn(directoryId, topic.id, index) ?? [],
+        )
+        return partitions.length > 0 ? { name: topic.name, partitions } : []
+      })
+    }
+
+    async function inSlices(): Promise<Answer> {
+      const topicsByPlace: Topic[][] = []
+      for (const { id, online } of directories) {
+        const found = await listEach(topicList(apiVersion), online ? wanted : [], async (topic) => {
+          const partitions = await listEach(replicaList(apiVersion), partitionsOf(topic), (index) =>
+            replicaIn(id, topic.id, index),
+          )
+          return partitions.length > 0 ? { name: topic.name, partitions } : undefined
         })
+        topicsByPlace.push(found)
       }
-      return [...found.values()]
+      return answerWith(topicsByPlace)
     }
   },
   (_, error) => ({ throttleTimeMs: 0, errorCode: errorCodes[error], results: [] }),
 )
+
+const partitionsOf = ({ partitions, count }: Wanted): Iterable<number> =>
+  partitions ?? indexes(count)
+
+function wantedIn(
+  topics: Request<typeof DescribeLogDirs>['topics'],
+  image: MetadataImage,
+): Wanted[] {
+  if (topics === null) {
+    return Array.from(image.topics(), (topic) => ({
+      name: topic.name,
+      id: topic.id,
+      count: topic.partitionCount(),
+    }))
+  }
+  const byName = new Map(topics.map(({ topic, partitions }) => [topic, partitions]))
+  return [...byName].flatMap(([name, asked]) => {
+    const id = image.topicByName(name)?.id
+    const partitions = new Set(asked)
+    return id === undefined ? [] : { name, id, count: partitions.size, partitions }
+  })
+}
+
+/** @returns describes the replica of a partition, if it lies in this directory */
+function replicasOf(host: BrokerHost) {
+  const unloaded = unloadedReplicas(host)
+  return (directoryId: string, topicId: string, partition: number): Replica | undefined => {
+    const state = host.image().topicById(topicId)?.partition(partition)
+    if (!state?.replicas.includes(host.nodeId)) return undefined
+    const replica = {
+      partitionIndex: partition,
+      partitionSize: 0,
+      offsetLag: 0,
+      isFutureKey: false,
+    }
+    const unused = unloaded(topicId, state)
+    if (unused !== undefined) return unused.directoryId === directoryId ? replica : undefined
+    const row = host.replicas.peek({ topicId, partition })
+    if (row?.log?.directoryId !== directoryId) return undefined
+    replica.partitionSize = row.log.sizeBytes()
+    // The lag is positive if the log ends below the high watermark.
+    replica.offsetLag = Math.max(0, row.highWatermark - row.log.endOffset())
+    return replica
+  }
+}

@@ -3,6 +3,7 @@
  * runs, only its state is kept; the next event creates its actor again.
  */
 
+import type { StateValue } from 'xstate'
 import {
   maximalIsr,
   type PartitionAssignment,
@@ -154,6 +155,9 @@ const resting = {
   leaderless: { follower: 'leaderless' },
 } as const
 
+export const restingState = (role: Exclude<Role, 'assigned'>, leader: number): StateValue =>
+  role === 'offline' ? role : resting[leader < 0 ? 'leaderless' : role]
+
 /** Gives a new row the state in which its chart would rest, had the replica always had a row. */
 export function restoreRole(row: Partition, now: PartitionAssignment, nodeId: number): void {
   const { leader, leaderEpoch, partitionEpoch, isr } = now
@@ -162,7 +166,7 @@ export function restoreRole(row: Partition, now: PartitionAssignment, nodeId: nu
   row.maximalIsr = isr
   const role = leader === nodeId ? 'leader' : 'follower'
   row.role = row.log === undefined ? 'offline' : role
-  row.value = row.log === undefined ? 'offline' : resting[leader < 0 ? 'leaderless' : role]
+  row.value = restingState(row.role, leader)
 }
 
 const entityOf = ({ topic, partition }: Partition) => ({ topic, partition })

@@ -28,6 +28,7 @@ export function createHosting(ports: Ports) {
   const steps = inSlices(ports.clock, ports.halt)
   /** Before the first image has settled the logs, a replica without a row may have records. */
   let state: 'starting' | 'running' | 'stopped' = 'starting'
+  let hasLoadedLogs = false
 
   function* applyLogs(): Generator<void> {
     for (const { topic, topicId, partition } of [...store.logs()]) {
@@ -110,6 +111,7 @@ export function createHosting(ports: Ports) {
       logs.settle(image())
       state = 'running'
       yield* applyLogs()
+      hasLoadedLogs = true
     }
     yield* applyDelta(delta, all)
     reconfigure(delta)
@@ -145,6 +147,7 @@ export function createHosting(ports: Ports) {
     },
     peek: (of: TopicIdPartition): Partition | undefined =>
       table.find(of) ?? (state === 'running' ? loading.describe(of) : undefined),
+    isUnloaded: (of: TopicIdPartition): boolean => hasLoadedLogs && table.find(of) === undefined,
     isUnusedIn,
     stop(): void {
       state = 'stopped'

@@ -70,6 +70,8 @@ export type Replicas = ReplicaManager & {
   /** These two load nothing. The row of an unused replica may be a copy that is valid for this turn. */
   peek(of: TopicIdPartition): Partition | undefined
   peekByName(of: TopicPartition): Partition | undefined
+  /** For a replica that the image assigns to this broker: it has neither records nor a row. */
+  isUnloaded(of: TopicIdPartition): boolean
   /** The replicas that are loaded, which all with records are. */
   rows(): Iterable<Partition>
   appendAll(
@@ -228,6 +230,7 @@ export function createReplicas(ports: ReplicaPorts): Replicas {
     find,
     findByName,
     peek,
+    isUnloaded: hosting.isUnloaded,
     peekByName: byName(image, peek),
     rows,
     get: (of) => {

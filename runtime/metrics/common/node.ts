@@ -1,12 +1,12 @@
 /** The view of one node during one scrape. The node keeps working between the slices of a scrape. */
-import type { PartitionState } from '../../../actors/metadata/image.ts'
-import type { Partition } from '../../../actors/replica/partition.ts'
+import type { PartitionState, TopicView } from '../../../actors/metadata/image.ts'
 import { maySee, type Requester, type Right } from '../../../actors/security/authorizer/rights.ts'
 import type { Observed } from '../../observe/common/observed.ts'
 import { type Counters, countersOf } from '../../observe/counters/counters.ts'
 import { isInContact } from './contact.ts'
 import { entryOf, type ScrapedGroups, scrapeGroups } from './groups.ts'
 import type { ScrapedProcess } from './process.ts'
+import { partitionLimits, type ScrapedReplicas, scrapeReplicas } from './replicas.ts'
 import type { InSlices } from './slices.ts'
 
 export type ScrapedNode = Observed & {
@@ -16,9 +16,8 @@ export type ScrapedNode = Observed & {
   isExporter: boolean
   /** As in Kafka, the offsets and replicas of a topic need Describe on it. */
   seesTopic(name: string): boolean
-  /** A copy of the list, so that a topic that is created again cannot appear twice. */
-  replicas: Partition[]
-  /** Undefined at a node that is no broker. */
+  /** Both are undefined at a node that is no broker. */
+  replicas: ScrapedReplicas | undefined
   groups: ScrapedGroups | undefined
 }
 
@@ -39,7 +38,7 @@ export async function scrapeNode(
   const [seesTopic, seesGroup] = [sees('Topic:Describe'), sees('Group:Describe')]
   const wanted = { seesTopic, seesGroup: (id: string) => isExporter && seesGroup(id) }
   const groups = host && (await scrapeGroups(host, wanted, inSlices))
-  const replicas = [...(host?.replicas.rows() ?? [])]
+  const replicas = host && (await scrapeReplicas(host, inSlices))
   return {
     ...observed,
     counters: countersOf(observed),
@@ -51,11 +50,20 @@ export async function scrapeNode(
   }
 }
 
-/** All partitions of the cluster. Each step reads the current image, whose rows are used again. */
-export function* partitionsOf({ loader }: Observed): Iterable<[topic: string, PartitionState]> {
-  for (const { id, name } of [...loader.image().topics()]) {
-    for (let index = 0; ; index++) {
-      const state = loader.image().topicById(id)?.partition(index)
+/** The topics that get series of their own. */
+export function firstTopics({ loader }: Observed): TopicView[] {
+  const topics: TopicView[] = []
+  for (const topic of loader.image().topics())
+    if (topics.push(topic) === partitionLimits.series) break
+  return topics
+}
+
+/** The partitions that get series. Each step reads the current image, whose rows are used again. */
+export function* partitionsOf(observed: Observed): Iterable<[topic: string, PartitionState]> {
+  let left = partitionLimits.series
+  for (const { id, name } of firstTopics(observed)) {
+    for (let index = 0; left > 0; index++, left--) {
+      const state = observed.loader.image().topicById(id)?.partition(index)
       if (state === undefined) break
       yield [name, state]
     }

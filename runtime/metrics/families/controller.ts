@@ -3,22 +3,13 @@
  * QuorumControllerMetrics and ControllerMetadataMetrics.
  */
 import type { MetadataImage } from '../../../actors/metadata/image.ts'
-import { familyOf, type Samples } from '../common/family.ts'
-import { partitionsOf, type ScrapedNode } from '../common/node.ts'
+import { familyOf } from '../common/family.ts'
+import type { ScrapedNode } from '../common/node.ts'
 
 const ofController = familyOf((node: ScrapedNode) => node.controller && node.loader.image())
 
 const brokers = (image: MetadataImage, isFenced: boolean): number =>
   [...image.brokers().values()].filter(({ fenced }) => fenced === isFenced).length
-
-function* imbalance(node: ScrapedNode): Samples {
-  let count = 0
-  for (const [, { leader, replicas }] of partitionsOf(node)) {
-    if (leader !== replicas[0]) count++
-    yield undefined
-  }
-  yield ['', count]
-}
 
 /** @returns undefined before the first record */
 export const recordAgeMs = ({ loader, clock }: ScrapedNode): number | undefined =>
@@ -56,7 +47,7 @@ export const controllerFamilies = [
   ofController(
     'kafka_controller_kafkacontroller_preferredreplicaimbalancecount',
     'Partitions that their first replica does not lead.',
-    (_, node) => imbalance(node),
+    (image) => image.countPartitions('notPreferred'),
   ),
   ofController(
     'kafka_controller_kafkacontroller_lastappliedrecordlagms',

@@ -7,7 +7,7 @@ import type { MetadataImage, PartitionState } from '../../../actors/metadata/ima
 import { leaderLog } from '../../../actors/replica/partition.ts'
 import { familyOf, labels, partitionLabels, samplesOf } from '../common/family.ts'
 import type { Committed } from '../common/groups.ts'
-import { partitionsOf, type ScrapedNode } from '../common/node.ts'
+import { firstTopics, partitionsOf, type ScrapedNode } from '../common/node.ts'
 import { replicaSamples } from './replicas.ts'
 
 const ofCluster = familyOf((node: ScrapedNode) =>
@@ -65,16 +65,13 @@ export const exporterFamilies = [
       return [labels({ id, address: first ? `${host}:${first.port}` : '' }), 1] as const
     }),
   ),
-  ofCluster(
-    'kafka_topic_partitions',
-    'The partitions of a topic.',
-    (image, { loader, seesTopic }) =>
-      samplesOf(
-        [...image.topics()],
-        ({ name }) => `topic="${name}"`,
-        ({ id, name }) =>
-          seesTopic(name) ? loader.image().topicById(id)?.partitionCount() : undefined,
-      ),
+  ofCluster('kafka_topic_partitions', 'The partitions of a topic.', (_, node) =>
+    samplesOf(
+      firstTopics(node),
+      ({ name }) => `topic="${name}"`,
+      ({ id, name }) =>
+        node.seesTopic(name) ? node.loader.image().topicById(id)?.partitionCount() : undefined,
+    ),
   ),
   ofPartition('leader', 'The id of the leader; -1 if there is none.', ({ leader }) => leader),
   ofPartition('replicas', 'The number of replicas.', ({ replicas }) => replicas.length),

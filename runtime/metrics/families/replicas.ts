@@ -2,6 +2,7 @@
 import { hasMinIsr, type Partition } from '../../../actors/replica/partition.ts'
 import { familyOf, labels, partitionLabels, samplesOf } from '../common/family.ts'
 import type { ScrapedNode } from '../common/node.ts'
+import type { ScrapedReplicas } from '../common/replicas.ts'
 
 /** The values of Kafka's BrokerState. */
 const BROKER_STATES: Record<string, number> = {
@@ -13,24 +14,20 @@ const BROKER_STATES: Record<string, number> = {
 }
 
 const leads = ({ role }: Partition) => role === 'leader'
-const isUnderReplicated = (row: Partition) =>
-  leads(row) && row.context.isr.length < row.replicas.length
 const isUnderMinIsr = (row: Partition) => leads(row) && !hasMinIsr(row)
 const isAtMinIsr = (row: Partition) => leads(row) && row.context.isr.length === row.minIsr
 
 const ofBroker = familyOf((node: ScrapedNode) => node.broker)
 
-const counted = (name: string, help: string, counts: (row: Partition) => boolean) =>
-  ofBroker(name, help, (_, { replicas }) =>
-    replicas.reduce((sum, row) => sum + Number(!row.removed && counts(row)), 0),
-  )
+const counted = (name: string, help: string, count: keyof ScrapedReplicas['counts']) =>
+  ofBroker(name, help, (_, { replicas }) => replicas?.counts[count])
 
 export const replicaSamples = (
   { replicas, seesTopic }: ScrapedNode,
   read: (row: Partition) => number | boolean | undefined,
 ) =>
   samplesOf(
-    replicas,
+    replicas?.rows ?? [],
     (row) => partitionLabels(row.topic, row.partition),
     (row) =>
       row.removed || row.role === 'offline' || !seesTopic(row.topic) ? undefined : read(row),
@@ -45,27 +42,27 @@ export const replicaFamilies = [
     '1: starting, 2: recovery, 3: running, 6: pending controlled shutdown, 7: shutting down.',
     (broker) => BROKER_STATES[broker.state()],
   ),
-  counted('kafka_server_replicamanager_partitioncount', 'Replicas on this broker.', () => true),
-  counted('kafka_server_replicamanager_leadercount', 'Partitions that this broker leads.', leads),
+  counted('kafka_server_replicamanager_partitioncount', 'Replicas on this broker.', 'all'),
+  counted('kafka_server_replicamanager_leadercount', 'Partitions that this broker leads.', 'led'),
   counted(
     'kafka_server_replicamanager_underreplicatedpartitions',
     'Led partitions whose ISR lacks a replica.',
-    isUnderReplicated,
+    'underReplicated',
   ),
   counted(
     'kafka_server_replicamanager_underminisrpartitioncount',
     'Led partitions whose ISR is smaller than min.insync.replicas.',
-    isUnderMinIsr,
+    'underMinIsr',
   ),
   counted(
     'kafka_server_replicamanager_atminisrpartitioncount',
     'Led partitions whose ISR has exactly min.insync.replicas.',
-    isAtMinIsr,
+    'atMinIsr',
   ),
   counted(
     'kafka_server_replicamanager_offlinereplicacount',
     'Replicas that are offline, for example in a failed log directory.',
-    ({ role }) => role === 'offline',
+    'offline',
   ),
   ofBroker(
     'kafka_server_replicamanager_isrshrinks_total',
@@ -82,7 +79,7 @@ export const replicaFamilies = [
     'The most records that a follower on this broker lacked after its last fetch.',
     (_, { replicas }) => {
       const lagOf = (row: Partition) => (row.role === 'follower' ? row.fetchLag : 0)
-      const lag = replicas.reduce((max, row) => Math.max(max, lagOf(row)), 0)
+      const lag = (replicas?.rows ?? []).reduce((max, row) => Math.max(max, lagOf(row)), 0)
       return [[labels({ clientId: 'Replica' }), lag]]
     },
   ),

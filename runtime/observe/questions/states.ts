@@ -1,18 +1,56 @@
 /** Reads the present states of a chart's entities from the node's census. */
+import type { BrokerHost } from '../../../actors/apis/hosts/broker.ts'
+import type { Standing } from '../../../actors/hosting/census.ts'
+import { restingState } from '../../../actors/replica/charts.ts'
+import { unloadedReplicas } from '../../../actors/replica/unloaded.ts'
 import { nextTurn } from '../../system/clock.ts'
 import type { Answering, Observed } from '../common/observed.ts'
-import { type Collector, collectReplicas, collectStates } from '../model/states.ts'
+import { type Collector, collectReplicas, collectStates, type StateQuery } from '../model/states.ts'
 
 const SLICE_ENTITIES = 2_000
 
+/**
+ * The census knows only the replicas that are loaded, so go by the image. Partitions of other brokers
+ * yield undefined, so that the reader can pause there.
+ */
+function* replicasOf(
+  host: BrokerHost,
+  { entity = {} }: StateQuery,
+  hasName: (topic: string) => boolean,
+): Iterable<Standing | undefined> {
+  const unloaded = unloadedReplicas(host)
+  const { topic: name, partition: only } = entity
+  const image = host.image()
+  const topics =
+    name === undefined ? [...image.topics()] : [image.topicByName(String(name)) ?? []].flat()
+  for (const { id: topicId, name: topic } of topics) {
+    yield undefined
+    if (!hasName(topic)) continue
+    for (let partition = Number(only ?? 0); only === undefined || partition === only; partition++) {
+      const known = host.image().topicById(topicId)?.partition(partition)
+      if (known === undefined) break
+      const role = unloaded(topicId, known)?.role
+      const state = role
+        ? restingState(role, known.leader)
+        : host.replicas.peek({ topicId, partition })?.value
+      yield state === undefined ? undefined : { entity: { topic, partition }, state }
+    }
+  }
+}
+
 async function collect<Answer>(
-  { transitions }: Observed,
-  chart: string,
+  { transitions, broker }: Observed,
+  query: StateQuery,
   collector: Collector<Answer>,
+  hasName = (_topic: string) => true,
 ): Promise<Answer> {
+  const standings =
+    query.chart === 'replica' && broker !== undefined
+      ? replicasOf(broker.host, query, hasName)
+      : transitions.census.of(query.chart)
   let seen = 0
-  for (const { entity, state } of transitions.census.of(chart)) {
-    collector.add(entity, state)
+  for (const standing of standings) {
+    if (standing !== undefined) collector.add(standing.entity, standing.state)
     // The timers of the node's own clock do not fire while it is frozen.
     if (++seen % SLICE_ENTITIES === 0) await nextTurn()
   }
@@ -20,7 +58,9 @@ async function collect<Answer>(
 }
 
 export const chartStates: Answering<'chartStates'> = (observed, query) =>
-  collect(observed, query.chart, collectStates(query))
+  collect(observed, query, collectStates(query))
 
 export const replicaMap: Answering<'replicaMap'> = (observed, { search }) =>
-  collect(observed, 'replica', collectReplicas(search))
+  collect(observed, { chart: 'replica' }, collectReplicas(search), (topic) =>
+    topic.toLowerCase().includes(search.toLowerCase()),
+  )

@@ -67,7 +67,7 @@ export const groupReading: Answering<'groupReading'> = (observed, input) => {
 
   const skipMarkers = markerSkipper()
   const partitions = input.partitions.flatMap(({ topic, partition, committed }): LeaderFacts[] => {
-    const row = host?.replicas.findByName({ topic, partition })
+    const row = host?.replicas.peekByName({ topic, partition })
     const log = row && leaderLog(row)
     if (row === undefined || log === undefined) return []
     const { highWatermark, minIsr } = row

@@ -45,7 +45,7 @@ export function markerSkipper(): (log: Log, from: number, lastStable: number) =>
 export const readToMarkers: Answering<'readToMarkers'> = ({ broker }, { partitions }) => {
   const skipMarkers = markerSkipper()
   return partitions.filter((position) => {
-    const row = broker?.host.replicas.findByName(position)
+    const row = broker?.host.replicas.peekByName(position)
     const log = row && leaderLog(row)
     if (row === undefined || log === undefined) return false
     const from = position.committed ?? log.startOffset()

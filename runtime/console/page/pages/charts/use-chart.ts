@@ -14,8 +14,8 @@ const TRANSITIONS_MAX = 200
 const AT_ONCE = { everyMs: 0 }
 /** These answers take a walk over all entities. A status arrives about once a second. */
 const EACH_SECOND = { everyMs: 800 }
-/** With many entities, every second status is enough. */
-const MANY = { entities: 5_000, everyMs: 1_800 }
+/** With many entities, every second status is enough. Each 50,000 more add that time again. */
+const MANY = { entities: 5_000, everyMs: 1_800, entitiesPerPause: 50_000 }
 
 const OWN_PARAMETERS = ['node', 'search', 'state', 'skip']
 const NUMBER_FIELDS = /^(partition|nodeId|brokerId|firstOffset|lastOffset)$/
@@ -55,7 +55,10 @@ export function useChart(chart: string) {
 
   const total = useRef(0)
   const pace = isOnce.current ? AT_ONCE : EACH_SECOND
-  const paceOfAll = total.current > MANY.entities ? { everyMs: MANY.everyMs } : pace
+  const paceOfAll =
+    total.current > MANY.entities
+      ? { everyMs: MANY.everyMs * Math.ceil(total.current / MANY.entitiesPerPause) }
+      : pace
   const listed = useCall(
     'chartStates',
     isReplica ? null : { chart, ...filter, skip: currentSkip() },

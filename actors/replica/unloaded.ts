@@ -1,0 +1,32 @@
+/**
+ * Tells observers about the replicas that are not loaded. It reads only the metadata image, so it is
+ * much cheaper than `peek`. Such a replica has no records.
+ */
+import { directoryOn, isOnlineDirectory } from '../metadata/directory-ids.ts'
+import type { PartitionState } from '../metadata/image.ts'
+import type { Replicas } from './manager.ts'
+import type { Role } from './partition.ts'
+
+type Host = { nodeId: number; replicas: Pick<Replicas, 'directories' | 'isUnloaded'> }
+
+export type Unloaded = {
+  role: Exclude<Role, 'assigned'>
+  /** Undefined if the replica is offline. */
+  directoryId: string | undefined
+}
+
+/** @returns describes a replica; undefined if it is loaded, or if this broker does not have it */
+export function unloadedReplicas({ nodeId, replicas }: Host) {
+  const online = replicas.directories().flatMap(({ id, online }) => (online ? id : []))
+  return (topicId: string, state: PartitionState): Unloaded | undefined => {
+    const assigned = directoryOn(state, nodeId)
+    if (assigned === undefined) return undefined
+    if (!replicas.isUnloaded({ topicId, partition: state.partition })) return undefined
+    if (!isOnlineDirectory(assigned, online)) return { role: 'offline', directoryId: undefined }
+    return {
+      role: state.leader === nodeId ? 'leader' : 'follower',
+      // The controller may not know a directory yet.
+      directoryId: online.includes(assigned) ? assigned : online[0],
+    }
+  }
+}

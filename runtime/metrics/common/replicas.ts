@@ -1,0 +1,77 @@
+/** Counts the replicas of a broker, and chooses those that get series of their own. It loads none. */
+import type { BrokerHost } from '../../../actors/apis/hosts/broker.ts'
+import { topicInt } from '../../../actors/config/topic-config.ts'
+import { effectiveMinIsr } from '../../../actors/replica/high-watermark.ts'
+import type { Partition, Role } from '../../../actors/replica/partition.ts'
+import { unloadedReplicas } from '../../../actors/replica/unloaded.ts'
+import type { InSlices } from './slices.ts'
+
+/**
+ * In a larger cluster, only the first partitions get series of their metadata. A broker with more
+ * replicas reports series only for the loaded ones, which all with records are.
+ */
+export const partitionLimits = { series: 20_000 }
+
+export type ScrapedReplicas = {
+  /** A copy of the list, so that a topic that is created again cannot appear twice. */
+  rows: Partition[]
+  counts: Record<'all' | 'led' | 'offline' | 'underReplicated' | 'underMinIsr' | 'atMinIsr', number>
+}
+
+export async function scrapeReplicas(host: BrokerHost, inSlices: InSlices) {
+  const { nodeId: brokerId, replicas, config } = host
+  const image = host.image()
+  const counts = { all: 0, led: 0, offline: 0, underReplicated: 0, underMinIsr: 0, atMinIsr: 0 }
+  const scraped: ScrapedReplicas = { rows: [], counts }
+
+  function count(role: Role, isr: number, copies: number, minIsr: number): void {
+    if (role === 'offline') counts.offline++
+    if (role !== 'leader') return
+    counts.led++
+    if (isr < copies) counts.underReplicated++
+    if (isr < minIsr) counts.underMinIsr++
+    if (isr === minIsr) counts.atMinIsr++
+  }
+  const countRow = ({ role, context, replicas, minIsr }: Partition) =>
+    count(role, context.isr.length, replicas.length, minIsr)
+
+  const own = { by: 'replica', brokerId } as const
+  if (image.countPartitions(own) <= partitionLimits.series) {
+    const byName = new Map<string, Partition>()
+    await inSlices(
+      image.walkPartitions(own),
+      ({ topicId, topicName, partition: { partition } }) => {
+        const row = replicas.peek({ topicId, partition })
+        if (row !== undefined) byName.set(`${topicName} ${partition}`, row)
+      },
+    )
+    scraped.rows = [...byName.values()].filter(({ removed }) => !removed)
+    scraped.rows.forEach(countRow)
+    counts.all = scraped.rows.length
+    return scraped
+  }
+
+  scraped.rows = [...replicas.rows()]
+  counts.all = image.countPartitions(own)
+  const unloaded = unloadedReplicas(host)
+  let last = { name: '', minIsr: 0 }
+  // Followers add to no other count, unless they are offline.
+  const hasOffline = replicas.directories().some(({ online }) => !online)
+  const group = hasOffline ? own : ({ by: 'leader', brokerId } as const)
+  await inSlices(image.walkPartitions(group), ({ topicId, topicName: name, partition: state }) => {
+    const role = unloaded(topicId, state)?.role
+    if (role === undefined) {
+      const row = replicas.peek({ topicId, partition: state.partition })
+      if (row?.role === 'leader') countRow(row)
+      return
+    }
+    if (last.name !== name) {
+      const overrides = image.configs({ type: 'topic', name })
+      last = { name, minIsr: topicInt(config, overrides, 'min.insync.replicas') }
+    }
+    const copies = state.replicas.length
+    count(role, state.isr.length, copies, effectiveMinIsr(last.minIsr, copies))
+  })
+  counts.offline += scraped.rows.filter(({ role }) => role === 'offline').length
+  return scraped
+}
