@@ -65,6 +65,8 @@ export const brokerLifecycleSetup = setup({
     isAnswer: ({ context, event }) => 'token' in event && event.token === context.sent,
     isCaughtUp: ({ event }) => event.type === 'BrokerHeartbeat' && event.isCaughtUp,
     isUnfenced: ({ event }) => event.type === 'BrokerHeartbeat' && !event.isFenced,
+    /** A broker that resumes after a clean stop is unfenced before it is ready. */
+    isReady: ({ context }) => context.ready,
     shouldShutDown: ({ event }) => event.type === 'BrokerHeartbeat' && event.shouldShutDown,
     wasNeverRegistered: ({ context }) => !hasBrokerEpoch(context),
     isStale: ({ event }) => event.type === 'heartbeatFailed' && event.staleBrokerEpoch,
@@ -157,7 +159,7 @@ export const brokerLifecycle = brokerLifecycleSetup.createMachine({
           entry: ['count', { type: 'sendHeartbeat', params: wantsToRun }],
           on: {
             BrokerHeartbeat: [
-              { guard: and(['isAnswer', 'isUnfenced']), target: '#running' },
+              { guard: and(['isAnswer', 'isUnfenced', 'isReady']), target: '#running' },
               { guard: 'isAnswer', target: 'resting' },
             ],
             heartbeatFailed: [

@@ -15,7 +15,7 @@ import { notBuiltAmong } from '../config/effects.ts'
 import { configOperations } from '../config/types.ts'
 import { incrementalAlterConfigs as decide } from '../controller/configs.ts'
 import type { Controller } from '../controller/controller.ts'
-import { ELECTIONS_PER_RUN, uncleanRecords } from '../controller/elections.ts'
+import { electMissingLeaders } from '../controller/elections.ts'
 import type { Logger } from '../ports/logger.ts'
 import { handler } from '../requests/handler.ts'
 import { alterWithLoggers, type LoggersHost } from './common/broker-loggers.ts'
@@ -86,13 +86,7 @@ export async function electWhereNowAllowed(
     configs.some(({ name }) => name === UNCLEAN_ELECTION),
   )
   if (validateOnly || !touched) return
-  let elections: number
-  do {
-    elections = await controller.writeCut((cluster) => {
-      const records = uncleanRecords(cluster)
-      return { records, answer: records.length }
-    })
-  } while (elections === ELECTIONS_PER_RUN)
+  await controller.startJob(electMissingLeaders, 'last')
 }
 
 export const accepted = (resources: Named[], responses: Answered[]): Named[] =>

@@ -114,7 +114,7 @@ function watchLeadership(controller: Controller) {
     controller: {
       ...controller,
       write: (decide) => noticing(controller.write(decide)),
-      writeCut: (decide) => noticing(controller.writeCut(decide)),
+      startJob: (decide, until) => noticing(controller.startJob(decide, until)),
     } satisfies Controller as Controller,
   }
 }

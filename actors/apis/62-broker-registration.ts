@@ -5,26 +5,32 @@
  *   again, it keeps its epoch.
  * - Another incarnation gets DUPLICATE_BROKER_REGISTRATION while the session of the previous one
  *   lasts.
- * - `previousBrokerEpoch` shows whether the last shutdown was clean. It is ignored, since only
- *   eligible leader replicas need it, and that feature is not finalized.
+ * - In a large cluster, the previous incarnation leaves its ISRs in slices. Meanwhile the answer is
+ *   REQUEST_TIMED_OUT, the work goes on, and the broker asks again.
+ * - `previousBrokerEpoch` shows whether the last shutdown was clean. After a clean stop of a whole
+ *   large cluster, the broker keeps its leaderships and ISRs.
  */
-import { errorCodes } from '../../transport/protocol/errors.ts'
+import { type ErrorName, errorCodes } from '../../transport/protocol/errors.ts'
 import { BrokerRegistration } from '../../transport/schemas/62-broker-registration.ts'
 import { registerBroker } from '../controller/brokers.ts'
 import { handler } from '../requests/handler.ts'
 import type { ControllerHost } from './hosts/controller.ts'
 
+const failed = (error: ErrorName) => ({
+  throttleTimeMs: 0,
+  errorCode: errorCodes[error],
+  brokerEpoch: -1,
+})
+
 export const brokerRegistration = handler<typeof BrokerRegistration, ControllerHost>(
   BrokerRegistration,
   { versions: [0, 4], needs: { 'Cluster:ClusterAction': true } },
-  async (request, _, { controller, clusterId }) => ({
-    throttleTimeMs: 0,
-    errorCode: errorCodes.NONE,
-    // The changes after the end of the last incarnation may exceed one batch. The registration
-    // comes last.
-    brokerEpoch: await controller.writeCut((cluster) =>
+  async (request, _, { controller, clusterId }) => {
+    const brokerEpoch = await controller.write((cluster) =>
       registerBroker(cluster, clusterId, request, controller),
-    ),
-  }),
-  (_, error) => ({ throttleTimeMs: 0, errorCode: errorCodes[error], brokerEpoch: -1 }),
+    )
+    if (brokerEpoch === undefined) return failed('REQUEST_TIMED_OUT')
+    return { throttleTimeMs: 0, errorCode: errorCodes.NONE, brokerEpoch }
+  },
+  (_, error) => failed(error),
 )

@@ -21,7 +21,7 @@ export const brokerHeartbeat = handler<typeof BrokerHeartbeat, ControllerHost>(
     const [answer] = await Promise.all([
       controller.heartbeat(request),
       request.offlineLogDirs.length > 0 &&
-        controller.writeCut((cluster) => reportOfflineDirectories(cluster, request)),
+        controller.startJob((cluster) => reportOfflineDirectories(cluster, request), 'first'),
       request.cordonedLogDirs !== null &&
         controller.write((cluster) => reportCordonedDirectories(cluster, request)),
     ])

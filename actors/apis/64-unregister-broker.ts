@@ -25,7 +25,7 @@ export const unregisterBroker = handler<typeof UnregisterBroker, ControllerHost>
   UnregisterBroker,
   { versions, needs: { 'Cluster:Alter': true } },
   async ({ brokerId }, _, { controller }) => {
-    await controller.writeCut((cluster) => decide(cluster, brokerId, controller))
+    await controller.startJob((cluster) => decide(cluster, brokerId, controller), 'last')
     return { throttleTimeMs: 0, ...noError }
   },
   failed,

@@ -139,13 +139,15 @@ export function hostLifecycle(ports: LifecyclePorts): Lifecycle {
         log.info({ nodeId, brokerEpoch }, 'registered')
         return sendEvent({ type: 'BrokerRegistration', token, brokerEpoch })
       }
-      if (error !== lastRefusal)
-        log.warn({ nodeId, error }, 'the controller refused to register this broker; trying again')
+      lastFailure = explainRefusal(nodeId, error)
+      if (error !== lastRefusal) {
+        const level = error === 'REQUEST_TIMED_OUT' ? 'info' : 'warn'
+        log[level](
+          { nodeId, error },
+          'the controller refused to register this broker; trying again',
+        )
+      }
       lastRefusal = error
-      lastFailure =
-        error === 'DUPLICATE_BROKER_REGISTRATION'
-          ? `another broker is registered with id ${nodeId}, and it is alive (${error})`
-          : `the controller refused it with ${error}`
     } catch (error) {
       lastFailure = 'no active controller answered'
       log.info(
@@ -197,7 +199,10 @@ export function hostLifecycle(ports: LifecyclePorts): Lifecycle {
     start: () => void actor.start(),
     unfenced,
     brokerEpoch: () => actor.getSnapshot().context.brokerEpoch,
-    state: () => outerState(actor.getSnapshot().value),
+    state() {
+      const { status, value } = actor.getSnapshot()
+      return status === 'stopped' ? 'shuttingDown' : outerState(value)
+    },
     readyToUnfence: () => sendEvent({ type: 'readyToUnfence' }),
     heartbeatNow: () => sendEvent({ type: 'newsForController' }),
     directoryFailed(directory) {
@@ -212,4 +217,14 @@ export function hostLifecycle(ports: LifecyclePorts): Lifecycle {
       }),
     abandon: () => void actor.stop(),
   }
+}
+
+function explainRefusal(nodeId: number, error: ErrorName): string {
+  if (error === 'DUPLICATE_BROKER_REGISTRATION') {
+    return `another broker is registered with id ${nodeId}, and it is alive (${error})`
+  }
+  if (error === 'REQUEST_TIMED_OUT') {
+    return 'the controller is still moving the partitions of its last run; raise the timeout'
+  }
+  return `the controller refused it with ${error}`
 }

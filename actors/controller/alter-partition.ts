@@ -10,15 +10,9 @@ import type { AlterPartition } from '../../transport/schemas/56-alter-partition.
 import { changedPartition } from '../metadata/apply.ts'
 import { directoryOn } from '../metadata/directory-ids.ts'
 import type { PartitionState } from '../metadata/image.ts'
-import {
-  type Cluster,
-  checkBrokerEpoch,
-  type Decision,
-  isOnline,
-  mayLead,
-  ownRules,
-} from './cluster.ts'
-import { partitionChange, RECOVERED, RECOVERING } from './partition-change.ts'
+import { bulkChanges } from './bulk-changes.ts'
+import { type Cluster, checkBrokerEpoch, type Decision, isOnline, mayLead } from './cluster.ts'
+import { RECOVERED, RECOVERING } from './partition-change.ts'
 
 type Answer = Response<typeof AlterPartition>['topics']
 type Altered = Answer[number]['partitions'][number]
@@ -36,6 +30,7 @@ export function alterPartitions(
 ): Decision<Answer> {
   checkBrokerEpoch(cluster, brokerId, brokerEpoch)
   const records: MetadataRecord[] = []
+  const change = bulkChanges(cluster)
   const answer = topics.map(({ topicId, partitions }) => {
     const topic = cluster.image.topicById(topicId)
     return {
@@ -50,14 +45,12 @@ export function alterPartitions(
             : asked.newIsr.map((id) => ({ brokerId: id, brokerEpoch: ANY_EPOCH }))
         const error = validate(cluster, brokerId, before, asked, isr)
         if (error !== 'NONE') return refused(asked, error)
-        const record = partitionChange(
-          topicId,
-          before,
+        const record = change(
+          { topicId, topicName: topic.name, partition: before },
           {
             isr: isr.map((member) => member.brokerId),
             leaderRecoveryState: asked.leaderRecoveryState,
           },
-          ownRules(cluster, topic.name),
         )
         if (record === undefined) return accepted(asked, before)
         records.push(record)
@@ -109,9 +102,8 @@ function validate(
   if (leaderEpoch < before.leaderEpoch) return 'FENCED_LEADER_EPOCH'
   if (caller !== before.leader) return 'INVALID_REQUEST'
   if (partitionEpoch < before.partitionEpoch) return 'INVALID_UPDATE_VERSION'
-  const distinct = new Set(ids).size === ids.length
-  const within = ids.every((id) => before.replicas.includes(id))
-  if (!distinct || !within || !ids.includes(caller)) return 'INVALID_REQUEST'
+  const isValid = ids.every((id, at) => before.replicas.includes(id) && ids.indexOf(id) === at)
+  if (!isValid || !ids.includes(caller)) return 'INVALID_REQUEST'
   const known = leaderRecoveryState === RECOVERED || leaderRecoveryState === RECOVERING
   const still = leaderRecoveryState === RECOVERING
   if (!known || (still && ids.length > 1)) return 'INVALID_REQUEST'
@@ -128,7 +120,7 @@ function validate(
     : 'INELIGIBLE_REPLICA'
 }
 
-function mayJoin({ image }: Cluster, { brokerId, brokerEpoch }: Member): boolean {
-  const broker = image.brokers().get(brokerId)
-  return mayLead(broker) && (brokerEpoch === ANY_EPOCH || brokerEpoch === broker.epoch)
+function mayJoin(cluster: Cluster, { brokerId, brokerEpoch }: Member): boolean {
+  if (!mayLead(cluster, brokerId)) return false
+  return brokerEpoch === ANY_EPOCH || brokerEpoch === cluster.image.brokers().get(brokerId)?.epoch
 }

@@ -8,8 +8,8 @@ import { type ErrorName, errorCodes, refuse } from '../../transport/protocol/err
 import type { MetadataRecord } from '../../transport/records/metadata.ts'
 import type { AssignReplicasToDirs } from '../../transport/schemas/73-assign-replicas-to-dirs.ts'
 import { STORES_DIRECTORIES, tracksDirectories } from '../metadata/metadata-version.ts'
-import { type Cluster, checkBrokerEpoch, type Decision, isOnline, ownRules } from './cluster.ts'
-import { partitionChange } from './partition-change.ts'
+import { bulkChanges } from './bulk-changes.ts'
+import { type Cluster, checkBrokerEpoch, type Decision, isOnline } from './cluster.ts'
 
 type AssignRequest = Request<typeof AssignReplicasToDirs>
 type Answer = Response<typeof AssignReplicasToDirs>['directories']
@@ -27,6 +27,7 @@ export function assignToDirectories(
   }
   checkBrokerEpoch(cluster, brokerId, brokerEpoch)
   const records: MetadataRecord[] = []
+  const change = bulkChanges(cluster)
 
   function assign(topicId: string, index: number, directoryId: string): ErrorName {
     const topic = cluster.image.topicById(topicId)
@@ -40,7 +41,7 @@ export function assignToDirectories(
       directories: places.map((place, at) => (replicas[at] === brokerId ? directoryId : place)),
       isr: isThere ? isr : isr.filter((id) => id !== brokerId),
     }
-    const record = partitionChange(topicId, before, target, ownRules(cluster, topic.name))
+    const record = change({ topicId, topicName: topic.name, partition: before }, target)
     if (record !== undefined) records.push(record)
     return 'NONE'
   }

@@ -5,6 +5,7 @@
 import type { Link } from '../../transport/links/link.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import type { Clock } from '../ports/clock.ts'
+import { isLarge } from './cluster.ts'
 import type { Registrations } from './registrations.ts'
 
 /** Twice the time that a fetch of metadata waits. */
@@ -28,22 +29,37 @@ export function trackProcesses(ports: {
   clock: Clock
   lastHeard: Link['lastHeard'] | undefined
   image: () => MetadataImage
-  registrations: Pick<Registrations, 'gone'>
+  registrations: Pick<Registrations, 'gone' | 'hasNoHeartbeat'>
 }): BrokerProcesses {
   const { nodeId, clock, lastHeard, image, registrations } = ports
   /** For each broker, the incarnation that a probe found dead. */
   const gone = new Map<number, string>()
   const registered = (brokerId: number) => image().brokers().get(brokerId)?.incarnationId
 
+  /**
+   * After a start of the whole cluster, all registered processes have ended, and their successors
+   * are about to register. Fencing them first would cost a large cluster millions of records.
+   */
+  const isExpectedBack = (brokerId: number, incarnationId: string): boolean =>
+    isLarge(image()) &&
+    registrations.hasNoHeartbeat(brokerId) &&
+    lastHeard?.({ nodeId: brokerId, incarnationId }) === undefined
+
+  const endSession = (brokerId: number, incarnationId: string): void =>
+    registrations.gone(brokerId, incarnationId, isExpectedBack(brokerId, incarnationId))
+
   return {
     endSessions() {
-      for (const [brokerId, incarnationId] of gone) registrations.gone(brokerId, incarnationId)
+      for (const [brokerId, incarnationId] of gone) endSession(brokerId, incarnationId)
       // If another incarnation is registered with the id of this node, it has ended.
       const predecessor = registered(nodeId)
       if (ports.incarnationId === undefined || predecessor === undefined) return
-      if (predecessor !== ports.incarnationId) registrations.gone(nodeId, predecessor)
+      if (predecessor !== ports.incarnationId) endSession(nodeId, predecessor)
     },
-    gone: (brokerId, incarnationId) => void gone.set(brokerId, incarnationId),
+    gone(brokerId, incarnationId) {
+      gone.set(brokerId, incarnationId)
+      endSession(brokerId, incarnationId)
+    },
     noteAlive(brokerId, incarnationId) {
       if (gone.get(brokerId) === incarnationId) gone.delete(brokerId)
     },

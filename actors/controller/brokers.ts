@@ -5,13 +5,17 @@
  * incarnation at a time: another one is refused while the session of the first lasts. There is one
  * exception. If the first is not heard any more, and the new one has the same log directories, the
  * first has ended, because a process locks its directories. The new one is then accepted at once.
+ *
+ * A new incarnation may have lost records, so it leaves all ISRs that have other members, unless it
+ * resumes after a clean stop (`resumes`).
  */
 import type { Request } from '../../transport/protocol/api.ts'
 import { refuse } from '../../transport/protocol/errors.ts'
 import type { BrokerRegistration } from '../../transport/schemas/62-broker-registration.ts'
 import type { BrokerHeartbeat } from '../../transport/schemas/63-broker-heartbeat.ts'
 import type { ControllerRegistration } from '../../transport/schemas/70-controller-registration.ts'
-import { isReservedDirectory } from '../metadata/directory-ids.ts'
+import { areSameDirectories, isReservedDirectory } from '../metadata/directory-ids.ts'
+import { unloadsReplicas } from '../metadata/features.ts'
 import type { BrokerState } from '../metadata/image.ts'
 import {
   metadataVersion,
@@ -20,15 +24,20 @@ import {
   UNREGISTERS_CONTROLLERS,
 } from '../metadata/metadata-version.ts'
 import { brokerRecord, controllerRecord } from '../metadata/snapshot.ts'
-import { type Cluster, checkBrokerEpoch, type Decision } from './cluster.ts'
+import { type Cluster, checkBrokerEpoch, type Decision, isActive, isLarge } from './cluster.ts'
 import type { Controller } from './controller.ts'
-import { offlineDirectoryRecords, reincarnationRecords, unregisterRecords } from './elections.ts'
+import { failedDirectorySteps, leavesAll } from './elections.ts'
+import type { Job, Steps } from './jobs.ts'
+import { directoryJobName } from './registrations.ts'
 
 type Registering = Request<typeof BrokerRegistration>
-type Ports = Pick<Controller, 'hasSession' | 'isSilent' | 'registered' | 'unregistered'>
+type Ports = Pick<
+  Controller,
+  'hasSession' | 'hasNoHeartbeat' | 'isSilent' | 'registered' | 'replaced' | 'unregistered'
+>
 
 /**
- * @returns the broker epoch
+ * @returns the broker epoch; undefined while the former incarnation is being fenced
  * @throws KafkaError INCONSISTENT_CLUSTER_ID, DUPLICATE_BROKER_REGISTRATION, INVALID_REGISTRATION,
  * UNSUPPORTED_VERSION
  */
@@ -37,7 +46,7 @@ export function registerBroker(
   clusterId: string,
   request: Registering,
   ports: Ports,
-): Decision<number> {
+): Decision<number | undefined> {
   const { brokerId, incarnationId } = request
   if (request.clusterId !== clusterId) {
     refuse('INCONSISTENT_CLUSTER_ID', `this is cluster ${clusterId}, not ${request.clusterId}`)
@@ -56,8 +65,14 @@ export function registerBroker(
   const storesDirectories = tracksDirectories(cluster.image, brokerId)
   if (storesDirectories) checkDirectories(cluster, request)
   checkFeatures(cluster, request)
-  const cleanup =
-    known === undefined || sameIncarnation ? [] : reincarnationRecords(cluster, brokerId)
+  const continues =
+    known !== undefined && (sameIncarnation || resumes(cluster, known, request, ports))
+  const mustLeave = known !== undefined && !continues && !known.fenced
+  if (mustLeave && isLarge(cluster.image)) {
+    const applied = () => ports.replaced(brokerId, !holdsDirectoriesOf(request, known))
+    return { records: [], answer: undefined, applied }
+  }
+  const cleanup = mustLeave ? [...leavesAll(cluster, brokerId)].flatMap((step) => step ?? []) : []
   const offset = cluster.nextOffset() + cleanup.length
   const broker: BrokerState = {
     id: brokerId,
@@ -66,7 +81,7 @@ export function registerBroker(
     endpoints: request.listeners,
     features: request.features.map(supportedRange),
     rack: request.rack,
-    fenced: sameIncarnation ? known.fenced : true,
+    fenced: continues ? known.fenced : true,
     inControlledShutdown: sameIncarnation && known.inControlledShutdown,
     logDirs: storesDirectories ? [...request.logDirs].sort() : [],
     isMigratingZkBroker: false,
@@ -80,6 +95,45 @@ export function registerBroker(
     applied: () => ports.registered(brokerId, offset),
   }
 }
+
+/**
+ * Whether a new incarnation keeps the leaderships and ISRs of the last one, which stopped cleanly
+ * with the whole cluster. All its records and high watermarks are on its disks, so for the others it
+ * has only paused. It stays unfenced, and no partition changes. It serves no request before it has
+ * replayed this registration.
+ *
+ * The broker deletes the marker of a clean stop before it writes, so neither a crash nor an old
+ * backup can name the registered epoch. A small cluster hands over instead, as Kafka does.
+ */
+function resumes(
+  cluster: Cluster,
+  known: BrokerState,
+  request: Registering,
+  ports: Ports,
+): boolean {
+  return (
+    isLarge(cluster.image) &&
+    isActive(known) &&
+    ports.hasNoHeartbeat(known.id) &&
+    !cluster.withdrawing.brokers.has(known.id) &&
+    hasStoppedCleanly(known, request) &&
+    // Older releases would serve clients as soon as they hear that they are unfenced.
+    unloadsReplicas(known) &&
+    hasSameFeatures(known, request)
+  )
+}
+
+const hasStoppedCleanly = (known: BrokerState, request: Registering): boolean =>
+  request.previousBrokerEpoch === known.epoch && areSameDirectories(request.logDirs, known.logDirs)
+
+/** Other brokers read the features of a leader only when its leader epoch begins. */
+const hasSameFeatures = ({ features }: BrokerState, request: Registering): boolean =>
+  features.length === request.features.length &&
+  request.features
+    .map(supportedRange)
+    .every(({ name, min, max }) =>
+      features.some((had) => had.name === name && had.min === min && had.max === max),
+    )
 
 /** Whether another incarnation holds this broker id, and is alive. */
 function isTaken(known: BrokerState, request: Registering, ports: Ports): boolean {
@@ -146,25 +200,36 @@ const supportedRange = (range: Registering['features'][number]) => ({
 export function reportOfflineDirectories(
   cluster: Cluster,
   { brokerId, brokerEpoch, offlineLogDirs }: Request<typeof BrokerHeartbeat>,
-): Decision<undefined> {
+): Job | undefined {
   const broker = checkBrokerEpoch(cluster, brokerId, brokerEpoch)
-  return { records: offlineDirectoryRecords(cluster, broker, offlineLogDirs), answer: undefined }
+  const failed = broker.logDirs.filter((id) => offlineLogDirs.includes(id))
+  const isKnown = failed.every((id) => cluster.withdrawing.directories.has(id))
+  if (isKnown || failed.length === broker.logDirs.length) return undefined
+  return {
+    name: directoryJobName(brokerId),
+    failedDirectories: failed,
+    steps: failedDirectorySteps(cluster, broker, failed),
+  }
 }
 
 /** @throws KafkaError BROKER_ID_NOT_REGISTERED */
-export function unregisterBroker(
-  cluster: Cluster,
-  brokerId: number,
-  ports: Ports,
-): Decision<undefined> {
-  const broker =
-    cluster.image.brokers().get(brokerId) ??
+export function unregisterBroker(cluster: Cluster, brokerId: number, ports: Ports): Job {
+  if (!cluster.image.brokers().has(brokerId)) {
     refuse('BROKER_ID_NOT_REGISTERED', `Broker ID ${brokerId} is not currently registered`)
+  }
   return {
-    records: unregisterRecords(cluster, broker),
-    answer: undefined,
+    name: `removal of ${brokerId}`,
+    leaving: { brokerId, rank: Number.NEGATIVE_INFINITY },
+    steps: unregisterSteps(cluster, brokerId),
     applied: () => ports.unregistered(brokerId),
   }
+}
+
+function* unregisterSteps(cluster: Cluster, brokerId: number): Steps {
+  yield* leavesAll(cluster, brokerId)
+  // It may have registered again between two slices.
+  const broker = cluster.image.brokers().get(brokerId)
+  if (broker) yield { type: 'UnregisterBrokerRecord', brokerId, brokerEpoch: broker.epoch }
 }
 
 /** @throws KafkaError UNSUPPORTED_VERSION */

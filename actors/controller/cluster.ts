@@ -6,13 +6,24 @@ import type { LayeredConfig } from '../config/config.ts'
 import { topicBool, topicInt } from '../config/topic-config.ts'
 import type { MutableImage } from '../metadata/create-image.ts'
 import { isOnlineDirectory, MIGRATING_DIRECTORY } from '../metadata/directory-ids.ts'
-import type { BrokerState } from '../metadata/image.ts'
+import type { BrokerState, MetadataImage } from '../metadata/image.ts'
 import type { Random } from '../ports/random.ts'
 import type { ChangeRules, Election } from './partition-change.ts'
+
+/**
+ * The brokers and log directories that jobs are removing from the ISRs. The image shows that only
+ * at the end of a job, but no decision may count on them meanwhile.
+ */
+export type Withdrawing = {
+  /** Broker id → its rank. If all members of an ISR leave, the one with the highest rank stays. */
+  readonly brokers: ReadonlyMap<number, number>
+  readonly directories: ReadonlySet<string>
+}
 
 /** The cluster with all decisions of this controller, including uncommitted records. */
 export type Cluster = {
   readonly image: MutableImage
+  readonly withdrawing: Withdrawing
   readonly config: LayeredConfig
   readonly random: Random
   /** The wall clock, in ms. */
@@ -40,22 +51,44 @@ export type Decision<T> = {
 /** Kafka's limit for the records of one user operation, and of one batch. */
 export const RECORDS_MAX = 10_000
 
-export const mayLead = (broker: BrokerState | undefined): broker is BrokerState =>
+/** A job looks at this many partitions in one turn. Kafka elects as many in one run. */
+export const SLICE_PARTITIONS = 1_000
+
+/** A change of all partitions takes more than one slice. */
+export const isLarge = (image: Pick<MetadataImage, 'partitionCount'>): boolean =>
+  image.partitionCount() > SLICE_PARTITIONS
+
+export const isActive = (broker: BrokerState | undefined): broker is BrokerState =>
   broker !== undefined && !broker.fenced && !broker.inControlledShutdown
 
-export const isOnline = ({ image }: Cluster, brokerId: number, directoryId: string): boolean =>
-  isOnlineDirectory(directoryId, image.brokers().get(brokerId)?.logDirs ?? [])
+/** The broker may lead partitions and join ISRs. */
+export const mayLead = ({ image, withdrawing }: Cluster, brokerId: number): boolean =>
+  isActive(image.brokers().get(brokerId)) && !withdrawing.brokers.has(brokerId)
+
+export const isOnline = (cluster: Cluster, brokerId: number, directoryId: string): boolean =>
+  isOnlineDirectory(directoryId, cluster.image.brokers().get(brokerId)?.logDirs ?? []) &&
+  !cluster.withdrawing.directories.has(directoryId)
 
 /**
  * Chooses the log directory of a new replica, each directory in turn. (In Kafka, the broker chooses
  * among several directories, and reports its choice with AssignReplicasToDirs.) If the broker uses
  * another directory, it reports that.
  */
-export function directoryOf({ image }: Cluster, brokerId: number, partition: number): string {
+export function directoryChooser(cluster: Cluster): ChangeRules['directoryOf'] {
+  const usableOf = new Map<number, string[]>()
+  const { offset } = cluster.image
+  return (brokerId, partition) => {
+    const usable = usableOf.get(brokerId) ?? usableDirectories(cluster, brokerId)
+    usableOf.set(brokerId, usable)
+    return usable[(partition + offset) % usable.length] ?? MIGRATING_DIRECTORY
+  }
+}
+
+function usableDirectories({ image, withdrawing }: Cluster, brokerId: number): string[] {
   const { logDirs = [], cordonedLogDirs = [] } = image.brokers().get(brokerId) ?? {}
-  const open = logDirs.filter((id) => !cordonedLogDirs.includes(id))
-  const usable = open.length > 0 ? open : logDirs
-  return usable[(partition + image.offset) % usable.length] ?? MIGRATING_DIRECTORY
+  const online = logDirs.filter((id) => !withdrawing.directories.has(id))
+  const open = online.filter((id) => !cordonedLogDirs.includes(id))
+  return open.length > 0 ? open : online
 }
 
 export const topicConfigs = ({ image }: Cluster, name: string): ReadonlyMap<string, string> =>
@@ -70,10 +103,10 @@ export function changeRules(cluster: Cluster, topicName: string, election: Elect
   const overrides = topicConfigs(cluster, topicName)
   return {
     election,
-    mayLead: (id) => mayLead(cluster.image.brokers().get(id)),
+    mayLead: (id) => mayLead(cluster, id),
     isOnline: (id, directoryId) => isOnline(cluster, id, directoryId),
     minIsr: topicInt(cluster.config, overrides, 'min.insync.replicas'),
-    directoryOf: (id, partition) => directoryOf(cluster, id, partition),
+    directoryOf: directoryChooser(cluster),
   }
 }
 

@@ -24,7 +24,8 @@ import { activationRecords } from './bootstrap.ts'
 import { trackProcesses } from './broker-processes.ts'
 import { type Cluster, checkBrokerEpoch, checkSize, type Decision } from './cluster.ts'
 import { expiredTokenRecords } from './delegation-tokens.ts'
-import { balanceRecords, uncleanRecords } from './elections.ts'
+import { electMissingLeaders, electPreferredLeaders } from './elections.ts'
+import { createJobs, type Job } from './jobs.ts'
 import { createPeriodic } from './periodic.ts'
 import { type Heartbeat, type HeartbeatAnswer, hostRegistrations } from './registrations.ts'
 import { createWriter, notController } from './writer.ts'
@@ -62,8 +63,13 @@ export type Controller = QuorumListener & {
    * @throws KafkaError NOT_CONTROLLER on standby, and if leadership is lost before the commit
    */
   write<T>(decide: (cluster: Cluster) => Decision<T>): Promise<T>
-  /** As `write`, in as many batches as needed. For records that follow when brokers come and go. */
+  /** As `write`, in as many batches as needed, all in one turn. */
   writeCut<T>(decide: (cluster: Cluster) => Decision<T>): Promise<T>
+  /**
+   * As `write`, for work that may take many slices. It resolves when the first or the last slice is
+   * committed.
+   */
+  startJob(decide: (cluster: Cluster) => Job | undefined, until: 'first' | 'last'): Promise<void>
   /**
    * Answers when all resulting changes are committed. The heartbeat counts as contact from its
    * arrival on.
@@ -73,7 +79,15 @@ export type Controller = QuorumListener & {
   heartbeat(request: Heartbeat): Promise<HeartbeatAnswer>
   /** A registration was written at this offset. The session starts with the first heartbeat. */
   registered(brokerId: number, registrationOffset: number): void
+  /**
+   * Another incarnation waits for the id, so fence the registered one.
+   *
+   * @param hasLostData the other incarnation lacks a log directory
+   */
+  replaced(brokerId: number, hasLostData: boolean): void
   unregistered(brokerId: number): void
+  /** The broker is unfenced, but has sent no heartbeat since this controller became active. */
+  hasNoHeartbeat(brokerId: number): boolean
   hasSession(brokerId: number, brokerEpoch: number): boolean
   /**
    * Nothing shows that the broker's process is alive: either its session comes from the activation
@@ -97,16 +111,18 @@ export function hostController(ports: ControllerPorts): Controller {
   const { quorum, nodeId, clock, random, config, log, halt, bootstrapRecords } = ports
   const { transitions } = ports
   const writer = createWriter(quorum, clock)
+  const jobs = createJobs({ writer, clock, fail })
   const cluster: Cluster = {
     get image() {
       return writer.image()
     },
+    withdrawing: jobs.withdrawing,
     config,
     random,
     now: () => clock.now(),
     nextOffset: () => quorum.endOffset(),
   }
-  const registrations = hostRegistrations({ clock, cluster, writer, log, halt, fail, transitions })
+  const registrations = hostRegistrations({ clock, cluster, jobs, log, halt, fail, transitions })
 
   /**
    * The quorum reports a lost leadership itself. After any other error, another node should lead.
@@ -127,7 +143,7 @@ export function hostController(ports: ControllerPorts): Controller {
     image: writer.image,
     registrations,
   })
-  const periodic = createPeriodic({ writer, cluster, clock, fail })
+  const periodic = createPeriodic({ writer, cluster, jobs, fail })
   let faulty = false
 
   const charts = hostChart(ports, controllerChart, {
@@ -147,16 +163,21 @@ export function hostController(ports: ControllerPorts): Controller {
         // A node that has just voted for us is alive, whatever a probe found before.
         ports.listenToBrokers?.()
         processes.endSessions()
+        // The former controller may have ended between two slices of elections.
+        periodic.elect(electMissingLeaders)
       },
-      dropBrokers: () => registrations.end(),
+      dropBrokers: () => {
+        jobs.end()
+        registrations.end()
+      },
       revert: () => {
         log.info({ epoch: writer.epoch() }, 'controller is on standby')
         writer.end()
       },
       resignLeadership: (_, { epoch }) => quorum.resign(epoch),
       appendNoOp: () => periodic.writeNoOp(),
-      balanceLeaders: () => periodic.elect(balanceRecords),
-      electUncleanly: () => periodic.elect(uncleanRecords),
+      balanceLeaders: () => periodic.elect(electPreferredLeaders),
+      electUncleanly: () => periodic.elect(electMissingLeaders),
       removeExpiredTokens: () => periodic.write(expiredTokenRecords),
       unexpected: ({ event }) => invariant(false, 'X1: a controller knows its events', event),
     },
@@ -168,11 +189,15 @@ export function hostController(ports: ControllerPorts): Controller {
   })
   actor.start()
 
+  function checkActive(): void {
+    if (writer.epoch() === undefined) throw notController('another node is the active controller')
+  }
+
   async function decided<T>(
     decide: (cluster: Cluster) => Decision<T>,
     append: (records: MetadataRecord[]) => void,
   ): Promise<T> {
-    if (writer.epoch() === undefined) throw notController('another node is the active controller')
+    checkActive()
     const { records, answer, applied } = decide(cluster)
     if (records.length > 0) appending(() => append(records))
     applied?.()
@@ -203,6 +228,16 @@ export function hostController(ports: ControllerPorts): Controller {
     }
   }
 
+  /** A job that has lost a slice cannot go on, so another node should lead. */
+  function startOrFail(job: Job): void {
+    try {
+      jobs.start(job)
+    } catch (why) {
+      fail(why)
+      throw notController('the records could not be written; ask again')
+    }
+  }
+
   return {
     isActive: () => writer.epoch() !== undefined,
     image: () => writer.image(),
@@ -212,8 +247,19 @@ export function hostController(ports: ControllerPorts): Controller {
         writer.append(records)
       }),
     writeCut: (decide) => decided(decide, (records) => writer.appendCut(records)),
+    async startJob(decide, until) {
+      checkActive()
+      const epoch = writer.epoch()
+      const job = decide(cluster)
+      if (job !== undefined) startOrFail(job)
+      if (job !== undefined && until === 'last' && jobs.isRunning(job.name)) {
+        await jobs.finished(job.name)
+        if (writer.epoch() !== epoch) throw notController('leadership was lost; ask again')
+      }
+      await writer.committed()
+    },
     async heartbeat(request) {
-      if (writer.epoch() === undefined) throw notController('another node is the active controller')
+      checkActive()
       checkBrokerEpoch(cluster, request.brokerId, request.brokerEpoch)
       const answer = appending(() => registrations.heartbeat(request))
       await writer.committed()
@@ -222,20 +268,23 @@ export function hostController(ports: ControllerPorts): Controller {
     registered(brokerId, registrationOffset) {
       const broker = writer.image().brokers().get(brokerId)
       invariant(broker !== undefined, 'a broker that has registered is in the image', { brokerId })
+      // A fencing that this registration cancels may have left partitions without a leader.
+      const wasChanging = registrations.isChanging(brokerId)
       registrations.track(broker, registrationOffset)
+      if (wasChanging) startOrFail(electMissingLeaders(cluster))
     },
+    replaced: registrations.replaced,
+    hasNoHeartbeat: registrations.hasNoHeartbeat,
     unregistered: (brokerId) => registrations.drop(brokerId),
     hasSession: (brokerId, brokerEpoch) => registrations.hasSession(brokerId, brokerEpoch),
     isSilent: (brokerId) => registrations.hasNoHeartbeat(brokerId) || processes.isSilent(brokerId),
-    brokerGone(brokerId, incarnationId) {
-      processes.gone(brokerId, incarnationId)
-      if (writer.epoch() !== undefined) registrations.gone(brokerId, incarnationId)
-    },
+    brokerGone: processes.gone,
     noteBrokerAlive: processes.noteAlive,
     incarnations: () => incarnationsIn(writer.image()),
     handleCommit: (batch) =>
       replaying(() => {
         writer.handleCommit(batch)
+        jobs.committed(batch.lastOffset)
         actor.send({ type: 'committed', offset: batch.lastOffset })
       }),
     handleLoadSnapshot: (snapshot) => guardedSteps(writer.handleLoadSnapshot(snapshot), replaying),

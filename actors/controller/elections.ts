@@ -1,35 +1,68 @@
 /**
- * The changes of leaders and ISRs when brokers start, stop or fail. The records are in an order in
- * which a controller failover between two batches does no harm.
+ * The changes of leaders and ISRs when brokers start, stop or fail, as the steps of jobs. The
+ * records are in an order in which a controller failover between two slices does no harm.
  */
-import type { MetadataRecord, RecordOf } from '../../transport/records/metadata.ts'
+import type { RecordOf } from '../../transport/records/metadata.ts'
 import { directoryOn } from '../metadata/directory-ids.ts'
-import type { BrokerState, PartitionRef } from '../metadata/image.ts'
+import type {
+  BrokerState,
+  PartitionGroup,
+  PartitionRef,
+  PartitionState,
+} from '../metadata/image.ts'
+import { bulkChanges, type PartitionChange } from './bulk-changes.ts'
 import { type Cluster, changeRules, ownRules } from './cluster.ts'
-import { type ChangeRules, partitionChange } from './partition-change.ts'
+import type { Job, Steps } from './jobs.ts'
+import { NO_LEADER } from './partition-change.ts'
 
-type PartitionChange = RecordOf<'PartitionChangeRecord'>
+type Decide = (of: PartitionRef) => PartitionChange | undefined
 
-/**
- * Removes a broker from these ISRs and leaderships. The last member of an ISR stays in it, without
- * a leader.
- */
-function withdrawn(cluster: Cluster, brokerId: number, from: PartitionRef[]): PartitionChange[] {
-  const rulesOf = rulesByTopic(cluster)
-  return from.flatMap(({ topicId, topicName, partition }) => {
-    const rules = rulesOf(topicName)
-    const change = partitionChange(
-      topicId,
-      partition,
-      { isr: partition.isr.filter((id) => id !== brokerId) },
-      { ...rules, mayLead: (id) => id !== brokerId && rules.mayLead(id) },
-    )
-    return change ?? []
-  })
+function* changes({ image }: Cluster, group: PartitionGroup, decide: Decide): Steps {
+  for (const found of image.walkPartitions(group)) yield decide(found)
 }
 
-const leavesAll = (cluster: Cluster, brokerId: number): PartitionChange[] =>
-  withdrawn(cluster, brokerId, cluster.image.partitionsWithIsrMember(brokerId))
+/**
+ * Removes a broker from the ISR and the leadership of a partition, together with all others that
+ * are leaving. The last member of an ISR stays in it, without a leader.
+ */
+function withdrawal(cluster: Cluster, brokerId: number): Decide {
+  const leaving = cluster.withdrawing.brokers
+  const change = bulkChanges(cluster, (topicName) => {
+    const rules = ownRules(cluster, topicName)
+    return { ...rules, mayLead: (id) => id !== brokerId && rules.mayLead(id) }
+  })
+  return (of) => {
+    const { partition } = of
+    const isr = partition.isr.filter((id) => id !== brokerId && !leaving.has(id))
+    if (isr.length === 0 && partition.isr.length > 1) isr.push(lastMember(partition, leaving))
+    return change(of, { isr })
+  }
+}
+
+/**
+ * If all members of an ISR leave, the one with the highest rank stays. Among equals it is the
+ * leader: it has the most records, and the leaderships stay spread over the brokers.
+ */
+function lastMember({ isr, leader }: PartitionState, ranks: ReadonlyMap<number, number>): number {
+  const rankOf = (id: number) => ranks.get(id) ?? Number.NEGATIVE_INFINITY
+  return isr.reduce((best, id) =>
+    rankOf(id) > rankOf(best) || (rankOf(id) === rankOf(best) && id === leader) ? id : best,
+  )
+}
+
+/**
+ * Moves the leaderships first, because their clients wait. One pass is enough, since a broker that
+ * is leaving gets no leadership and joins no ISR.
+ */
+export function* leavesAll(cluster: Cluster, brokerId: number): Steps {
+  const withdraw = withdrawal(cluster, brokerId)
+  yield* changes(cluster, { by: 'leader', brokerId }, withdraw)
+  // If it still leads a partition, the record for that one is in this slice.
+  const follows = ({ leader, isr }: PartitionState) => leader !== brokerId && isr.length > 1
+  yield* changes(cluster, { by: 'isr', brokerId }, (of) =>
+    follows(of.partition) ? withdraw(of) : undefined,
+  )
+}
 
 export const registrationChange = (
   { id, epoch }: Pick<BrokerState, 'id' | 'epoch'>,
@@ -50,110 +83,65 @@ export const registrationChange = (
 })
 
 /** `fenced` comes last: when it is set, all partitions have been moved. */
-export const fenceRecords = (cluster: Cluster, broker: BrokerState): MetadataRecord[] => [
-  ...leavesAll(cluster, broker.id),
-  registrationChange(broker, { fenced: 1 }),
-]
+export function* fenceSteps(cluster: Cluster, broker: BrokerState): Steps {
+  yield* leavesAll(cluster, broker.id)
+  yield registrationChange(broker, { fenced: 1 })
+}
 
 /** Partitions without a leader may get this one. */
-export function unfenceRecords(cluster: Cluster, broker: BrokerState): MetadataRecord[] {
-  return [
-    registrationChange(broker, { fenced: -1 }),
-    ...elected(cluster, cluster.image.partitionsWithoutLeader(), broker.id),
-  ]
+export function* unfenceSteps(cluster: Cluster, broker: BrokerState): Steps {
+  yield registrationChange(broker, { fenced: -1 })
+  yield* electionSteps(cluster, broker.id)
 }
 
 /** `inControlledShutdown` comes first, so that the broker is not elected again. */
-export const handOverRecords = (cluster: Cluster, broker: BrokerState): MetadataRecord[] => [
-  registrationChange(broker, { inControlledShutdown: 1 }),
-  ...leavesAll(cluster, broker.id),
-]
+export function* handOverSteps(cluster: Cluster, broker: BrokerState): Steps {
+  yield registrationChange(broker, { inControlledShutdown: 1 })
+  yield* leavesAll(cluster, broker.id)
+}
 
-export const unregisterRecords = (cluster: Cluster, broker: BrokerState): MetadataRecord[] => [
-  ...leavesAll(cluster, broker.id),
-  { type: 'UnregisterBrokerRecord', brokerId: broker.id, brokerEpoch: broker.epoch },
-]
-
-/** A new incarnation of a broker does not have what the former one held. */
-export const reincarnationRecords = (cluster: Cluster, brokerId: number): MetadataRecord[] =>
-  leavesAll(cluster, brokerId)
-
-/**
- * For log directories that a broker reports as failed: their replicas leave the ISRs, then the
- * directories are removed.
- */
-export function offlineDirectoryRecords(
+/** The replicas in failed log directories leave the ISRs, then the directories are removed. */
+export function* failedDirectorySteps(
   cluster: Cluster,
   broker: BrokerState,
-  offline: readonly string[],
-): MetadataRecord[] {
-  const lost = broker.logDirs.filter((directory) => offline.includes(directory))
-  if (lost.length === 0 || lost.length === broker.logDirs.length) return []
-  const hit = cluster.image.partitionsWithIsrMember(broker.id).filter(({ partition }) => {
-    const directory = directoryOn(partition, broker.id)
-    return directory !== undefined && lost.includes(directory)
-  })
-  const logDirs = broker.logDirs.filter((directory) => !lost.includes(directory))
-  return [...withdrawn(cluster, broker.id, hit), registrationChange(broker, { logDirs })]
+  failed: readonly string[],
+): Steps {
+  const withdraw = withdrawal(cluster, broker.id)
+  yield* changes(cluster, { by: 'isr', brokerId: broker.id }, (of) =>
+    failed.includes(directoryOn(of.partition, broker.id) ?? '') ? withdraw(of) : undefined,
+  )
+  yield registrationChange(broker, { logDirs: broker.logDirs.filter((id) => !failed.includes(id)) })
 }
 
 /** @param joining a broker that may lead although the image does not show it yet */
-function elected(
-  cluster: Cluster,
-  of: Iterable<PartitionRef>,
-  joining = -1,
-  changesMax = Number.POSITIVE_INFINITY,
-): PartitionChange[] {
-  const changes: PartitionChange[] = []
-  const rulesOf = rulesByTopic(cluster)
-  for (const { topicId, topicName, partition } of of) {
-    const rules = rulesOf(topicName)
-    const change = partitionChange(
-      topicId,
-      partition,
-      {},
-      {
-        ...rules,
-        mayLead: (id) => id === joining || rules.mayLead(id),
-      },
-    )
-    if (change !== undefined) changes.push(change)
-    if (changes.length === changesMax) break
-  }
-  return changes
+function electionSteps(cluster: Cluster, joining?: number): Steps {
+  const isJoining = (id: number) => id === joining && !cluster.withdrawing.brokers.has(id)
+  const change = bulkChanges(cluster, (topicName) => {
+    const rules = ownRules(cluster, topicName)
+    return { ...rules, mayLead: (id) => isJoining(id) || rules.mayLead(id) }
+  })
+  return changes(cluster, { by: 'leader', brokerId: NO_LEADER }, (of) => change(of, {}))
 }
-
-/** Looks up a topic's configuration once, not for each of its partitions. */
-function rulesByTopic(cluster: Cluster): (topicName: string) => ChangeRules {
-  const known = new Map<string, ChangeRules>()
-  return (topicName) => {
-    const rules = known.get(topicName) ?? ownRules(cluster, topicName)
-    known.set(topicName, rules)
-    return rules
-  }
-}
-
-/** How many leaders one run of a periodic task moves, as in Kafka. */
-export const ELECTIONS_PER_RUN = 1_000
 
 /**
- * Leaders that are not the preferred replica, if that replica could lead (auto.leader.rebalance).
- *
- * @returns the changes of one run; there may be more
+ * Elects leaders for the partitions that have none: their topics may allow an unclean election by
+ * now, or another job ended before it had elected them.
  */
-export function balanceRecords(cluster: Cluster): PartitionChange[] {
-  const changes: PartitionChange[] = []
-  for (const { topicId, topicName, partition } of cluster.image.partitionsNotPreferred()) {
-    const [preferred] = partition.replicas
-    if (preferred === undefined || !partition.isr.includes(preferred)) continue
-    const rules = changeRules(cluster, topicName, 'preferred')
-    const change = partitionChange(topicId, partition, {}, rules)
-    if (change !== undefined) changes.push(change)
-    if (changes.length === ELECTIONS_PER_RUN) break
-  }
-  return changes
-}
+export const electMissingLeaders = (cluster: Cluster): Job => ({
+  name: 'missing leaders',
+  steps: electionSteps(cluster),
+})
 
-/** Partitions without a leader whose topics now allow an unclean election. */
-export const uncleanRecords = (cluster: Cluster): PartitionChange[] =>
-  elected(cluster, cluster.image.partitionsWithoutLeader(), -1, ELECTIONS_PER_RUN)
+const isPreferredInSync = ({ isr, replicas }: PartitionState): boolean =>
+  isr.includes(replicas[0] ?? NO_LEADER)
+
+/** Moves leaderships to the preferred replicas that could lead (auto.leader.rebalance.enable). */
+export function electPreferredLeaders(cluster: Cluster): Job {
+  const change = bulkChanges(cluster, (topicName) => changeRules(cluster, topicName, 'preferred'))
+  return {
+    name: 'preferred leaders',
+    steps: changes(cluster, 'notPreferred', (of) =>
+      isPreferredInSync(of.partition) ? change(of, {}) : undefined,
+    ),
+  }
+}

@@ -167,8 +167,14 @@ const directories = (
   { directoryOf }: ChangeRules,
 ): string[] => replicas.map((id) => directoryOn(before, id) ?? directoryOf(id, before.partition))
 
-const equal = <T>(a: readonly T[], b: readonly T[]): boolean =>
-  a.length === b.length && a.every((id, i) => id === b[i])
+export const isMoving = (partition: PartitionState): boolean =>
+  partition.addingReplicas.length + partition.removingReplicas.length > 0
+
+export function equal<T>(a: readonly T[], b: readonly T[]): boolean {
+  if (a.length !== b.length) return false
+  for (let at = 0; at < a.length; at++) if (a[at] !== b[at]) return false
+  return true
+}
 
 const changedList = (next: readonly number[], before: readonly number[]): number[] | null =>
   equal(next, before) ? null : [...next]

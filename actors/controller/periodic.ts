@@ -3,19 +3,14 @@
  * a current offset.
  */
 import type { MetadataRecord } from '../../transport/records/metadata.ts'
-import type { Clock } from '../ports/clock.ts'
 import type { Cluster } from './cluster.ts'
-import { ELECTIONS_PER_RUN } from './elections.ts'
+import type { Job, Jobs } from './jobs.ts'
 import type { Writer } from './writer.ts'
 
-/** The pause between two runs of elections, as in Kafka, so that requests are served in between. */
-const NEXT_RUN_MS = 10
-
 export type Periodic = {
-  /** @returns the number of records */
-  write(recordsOf: (cluster: Cluster) => MetadataRecord[]): number
-  /** Writes as many runs of elections as are due. */
-  elect(recordsOf: (cluster: Cluster) => MetadataRecord[]): void
+  write(recordsOf: (cluster: Cluster) => MetadataRecord[]): void
+  /** Starts a job, unless it still runs from the last time. */
+  elect(jobOf: (cluster: Cluster) => Job): void
   /** Writes a no-op record if nothing else was written since the last call. */
   writeNoOp(): void
 }
@@ -23,37 +18,32 @@ export type Periodic = {
 export function createPeriodic(ports: {
   writer: Writer
   cluster: Cluster
-  clock: Clock
+  jobs: Jobs
   /** The records could not be written. */
   fail: (why: unknown) => void
 }): Periodic {
-  const { writer, cluster, clock, fail } = ports
+  const { writer, cluster, jobs, fail } = ports
   /** The last offset at the previous no-op record. */
   let quietSince = -1
 
-  function write(recordsOf: (cluster: Cluster) => MetadataRecord[]): number {
+  function write(recordsOf: (cluster: Cluster) => MetadataRecord[]): void {
     try {
-      const records = recordsOf(cluster)
-      if (records.length > 0) writer.appendCut(records)
-      return records.length
+      writer.appendCut(recordsOf(cluster))
     } catch (why) {
       fail(why)
-      return 0
     }
-  }
-
-  function elect(recordsOf: (cluster: Cluster) => MetadataRecord[]): void {
-    const startEpoch = writer.epoch()
-    if (write(recordsOf) < ELECTIONS_PER_RUN) return
-    // The run reached its limit. Continue soon instead of at the next interval.
-    clock.setTimeout(() => {
-      if (writer.epoch() === startEpoch) elect(recordsOf)
-    }, NEXT_RUN_MS)
   }
 
   return {
     write,
-    elect,
+    elect(jobOf) {
+      try {
+        const job = jobOf(cluster)
+        if (!jobs.isRunning(job.name)) jobs.start(job)
+      } catch (why) {
+        fail(why)
+      }
+    },
     writeNoOp() {
       const { offset } = writer.image()
       if (offset === quietSince) write(() => [{ type: 'NoOpRecord' }])

@@ -90,27 +90,28 @@ function shuffleInPlace<T>(list: T[], random: Random): void {
   }
 }
 
+/** Takes one broker of each rack in turn, from the first rack on that has an unfenced broker. */
 function onePartition(racks: readonly Rack[], first: number, replicationFactor: number): number[] {
-  const candidates = rotated(racks, first)
-  const leading = candidates.findIndex(({ unfenced }) => unfenced.length > 0)
-  const inTurn = rotated(candidates, leading)
-  const queues = inTurn.map(({ unfenced, fenced, start }) => [
-    ...rotated(unfenced, start),
-    ...fenced,
-  ])
-  const [rack] = inTurn
-  invariant(rack !== undefined && leading >= 0, 'a rack has an unfenced broker')
-  // The next partition of this rack gets another leader.
-  rack.start = (rack.start + 1) % rack.unfenced.length
+  let at = first
+  while (rackAt(racks, at).unfenced.length === 0) at++
+  const leading = rackAt(racks, at)
   const replicas: number[] = []
-  for (let round = 0; replicas.length < replicationFactor; round++) {
-    replicas.push(...queues.flatMap((queue) => queue[round] ?? []))
+  for (let turn = 0; replicas.length < replicationFactor; turn++) {
+    const { unfenced, fenced, start } = rackAt(racks, at + turn)
+    const round = Math.floor(turn / racks.length)
+    const id =
+      round < unfenced.length
+        ? unfenced[(start + round) % unfenced.length]
+        : fenced[round - unfenced.length]
+    if (id !== undefined) replicas.push(id)
   }
-  return replicas.slice(0, replicationFactor)
+  // The next partition of this rack gets another leader.
+  leading.start = (leading.start + 1) % leading.unfenced.length
+  return replicas
 }
 
-/** The same list, beginning at another place. */
-const rotated = <T>(list: readonly T[], start: number): T[] => [
-  ...list.slice(start),
-  ...list.slice(0, start),
-]
+function rackAt(racks: readonly Rack[], at: number): Rack {
+  const rack = racks[at % racks.length]
+  invariant(rack !== undefined, 'brokers are in racks')
+  return rack
+}

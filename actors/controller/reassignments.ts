@@ -5,22 +5,23 @@
  * when the ISR contains the new ones. It never adds replicas to the ISR itself (P19).
  */
 import type { Request, Response } from '../../transport/protocol/api.ts'
-import { type ErrorName, errorCodes, KafkaError, refuse } from '../../transport/protocol/errors.ts'
+import { type ErrorName, KafkaError, refuse } from '../../transport/protocol/errors.ts'
 import type { MetadataRecord } from '../../transport/records/metadata.ts'
 import type { ElectLeaders } from '../../transport/schemas/43-elect-leaders.ts'
 import type { AlterPartitionReassignments } from '../../transport/schemas/45-alter-partition-reassignments.ts'
 import type { ListPartitionReassignments } from '../../transport/schemas/46-list-partition-reassignments.ts'
-import type { PartitionRef, PartitionState } from '../metadata/image.ts'
+import type { PartitionGroup, PartitionRef } from '../metadata/image.ts'
 import {
   type Cluster,
   changeRules,
+  checkSize,
   type Decision,
   errorOf,
   noError,
   noSuchTopic,
   ownRules,
 } from './cluster.ts'
-import { mayLeadPartition, partitionChange } from './partition-change.ts'
+import { isMoving, mayLeadPartition, partitionChange } from './partition-change.ts'
 import { checkAssignment, replicationFactorOf } from './topics.ts'
 
 type ReassignmentsRequest = Request<typeof AlterPartitionReassignments>
@@ -28,9 +29,6 @@ type Reassigned = Response<typeof AlterPartitionReassignments>['responses']
 type Ongoing = Response<typeof ListPartitionReassignments>['topics']
 type Elections = Request<typeof ElectLeaders>
 type Elected = Response<typeof ElectLeaders>['replicaElectionResults']
-
-const isMoving = (partition: PartitionState): boolean =>
-  partition.addingReplicas.length + partition.removingReplicas.length > 0
 
 function partitionOf({ image }: Cluster, topicName: string, index: number): PartitionRef {
   const topic =
@@ -190,7 +188,7 @@ export function electLeaders(cluster: Cluster, request: Elections): Decision<Ele
   }
   const answer =
     topicPartitions === null
-      ? electAll(cluster, elect)
+      ? electAll(cluster, electionType, elect, records)
       : topicPartitions.map(({ topic, partitions }) => ({
           topic,
           partitionResult: partitions.map((partitionId) => {
@@ -211,23 +209,27 @@ const explain: Partial<Record<ErrorName, string>> = {
   ELIGIBLE_LEADERS_NOT_AVAILABLE: 'no replica is available',
 }
 
-/** Elects leaders for all partitions. The answer omits partitions that needed no election. */
-function electAll(cluster: Cluster, elect: (of: PartitionRef) => ErrorName): Elected {
-  const results: Elected = []
-  for (const topic of cluster.image.topics()) {
-    const partitionResult: Elected[number]['partitionResult'] = []
-    for (let partitionId = 0; partitionId < topic.partitionCount(); partitionId++) {
-      const partition = topic.partition(partitionId)
-      if (partition === undefined) continue
-      const error = elect({ topicId: topic.id, topicName: topic.name, partition })
-      if (error === 'ELECTION_NOT_NEEDED') continue
-      partitionResult.push({
-        partitionId,
-        errorCode: errorCodes[error],
-        errorMessage: explain[error] ?? null,
-      })
-    }
-    if (partitionResult.length > 0) results.push({ topic: topic.name, partitionResult })
+/**
+ * Elects leaders for all partitions that need it. The answer omits the others.
+ *
+ * @throws KafkaError POLICY_VIOLATION as soon as `records` exceeds the limit of one operation
+ */
+function electAll(
+  { image }: Cluster,
+  electionType: number,
+  elect: (of: PartitionRef) => ErrorName,
+  records: readonly MetadataRecord[],
+): Elected {
+  const byTopic = new Map<string, Elected[number]>()
+  const group: PartitionGroup =
+    electionType === UNCLEAN_ELECTION ? { by: 'leader', brokerId: -1 } : 'notPreferred'
+  for (const of of image.walkPartitions(group)) {
+    const error = elect(of)
+    checkSize(records)
+    const result = byTopic.get(of.topicName) ?? { topic: of.topicName, partitionResult: [] }
+    byTopic.set(of.topicName, result)
+    const partitionId = of.partition.partition
+    result.partitionResult.push({ partitionId, ...errorOf(error, explain[error] ?? null) })
   }
-  return results
+  return [...byTopic.values()]
 }

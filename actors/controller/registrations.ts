@@ -1,32 +1,30 @@
 /**
  * Hosts the registration charts of all brokers in the active controller. Heartbeats go in; changes
- * of registrations, and the leader changes that follow, come out as batches. All of this ends when
+ * of registrations, and the leader changes that follow, come out as jobs. All of this ends when
  * the controller is no longer active (M4). A newly active controller gives every unfenced broker a
  * fresh session (M6).
  */
-import { match } from 'ts-pattern'
 import {
   brokerRegistration,
   isCaughtUp,
   type Registration,
   type RegistrationChange,
 } from '../../machines/broker-registration.ts'
-import type { MetadataRecord } from '../../transport/records/metadata.ts'
 import { invariant } from '../common/invariant.ts'
 import { hostChart } from '../hosting/host-chart.ts'
 import type { Transitions } from '../hosting/transitions.ts'
 import type { BrokerState } from '../metadata/image.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Logger } from '../ports/logger.ts'
-import { type Cluster, mayLead } from './cluster.ts'
-import { fenceRecords, handOverRecords, unfenceRecords } from './elections.ts'
+import { type Cluster, isActive } from './cluster.ts'
+import { fenceSteps, handOverSteps, unfenceSteps } from './elections.ts'
+import type { Job, Jobs } from './jobs.ts'
 import { watchStalls } from './stalls.ts'
-import type { Writer } from './writer.ts'
 
 export type RegistrationPorts = {
   clock: Clock
   cluster: Cluster
-  writer: Writer
+  jobs: Jobs
   log: Logger
   /** Called after a broken invariant, to end the node. */
   halt: (why: unknown) => void
@@ -54,8 +52,16 @@ export type Registrations = {
   drop(brokerId: number): void
   /** @throws the exception of the append */
   heartbeat(request: Heartbeat): HeartbeatAnswer
-  /** A probe found that nobody answers for this incarnation. */
-  gone(brokerId: number, incarnationId: string): void
+  /**
+   * A probe found that nobody answers for this incarnation.
+   *
+   * @param isExpectedBack its id is free now, but it is fenced only when its session would end
+   */
+  gone(brokerId: number, incarnationId: string, isExpectedBack: boolean): void
+  /** Another incarnation waits for the id, so fence the registered one. */
+  replaced(brokerId: number, hasLostData: boolean): void
+  /** The last change of the registration has slices left. */
+  isChanging(brokerId: number): boolean
   /** This incarnation of the broker has sent a heartbeat within the session timeout. */
   hasSession(brokerId: number, brokerEpoch: number): boolean
   /**
@@ -67,8 +73,11 @@ export type Registrations = {
 
 const STALL_GRACE_MS = 1_000
 
+const changeJobName = (brokerId: number): string => `registration of ${brokerId}`
+export const directoryJobName = (brokerId: number): string => `directories of ${brokerId}`
+
 export function hostRegistrations(ports: RegistrationPorts): Registrations {
-  const { clock, cluster, writer, log, fail } = ports
+  const { clock, cluster, jobs, log, fail } = ports
   const rows = new Map<number, Row>()
   const sessionTimeoutMs = cluster.config.int('broker.session.timeout.ms')
   let stalls: ReturnType<typeof watchStalls> | undefined
@@ -95,26 +104,51 @@ export function hostRegistrations(ports: RegistrationPorts): Registrations {
     actor: ReturnType<typeof host>
     /** The last offset that the broker is known to have replayed. */
     replayedOffset: number
-    /** The offset at which the broker began to hand over its leaderships. */
+    /** The offset up to which the broker handed over its leaderships. */
     handOverOffset: number
     /** The last heartbeat in monotonic ms; undefined if there was none in this session. */
     lastHeartbeatAt: number | undefined
     hasNoHeartbeat: boolean
+    /** Its next incarnation lacks a log directory. */
+    hasLostData: boolean
   }
 
   function append(brokerId: number, change: RegistrationChange): void {
     const broker = cluster.image.brokers().get(brokerId)
     const row = rows.get(brokerId)
     invariant(broker !== undefined && row !== undefined, 'a tracked broker is registered')
+    const isHandingOver = broker.inControlledShutdown && isChanging(brokerId)
+    if (change.inControlledShutdown === 1 && isHandingOver) return
     try {
-      writer.appendCut(recordsOf(change, cluster, broker))
-      if (change.inControlledShutdown === 1) row.handOverOffset = cluster.image.offset
+      jobs.start(jobOf(change, broker, row))
       log.info({ brokerId, brokerEpoch: broker.epoch, ...change }, 'broker registration changed')
     } catch (why) {
       refused = why
       fail(why)
     }
   }
+
+  function jobOf(change: RegistrationChange, broker: BrokerState, row: Row): Job {
+    const name = changeJobName(broker.id)
+    if (change.fenced === -1) return { name, steps: unfenceSteps(cluster, broker) }
+    const leaving = { brokerId: broker.id, rank: rankOf(row) }
+    if (change.fenced === 1) return { name, leaving, steps: fenceSteps(cluster, broker) }
+    const applied = () => {
+      row.handOverOffset = cluster.image.offset
+    }
+    return { name, leaving, steps: handOverSteps(cluster, broker), applied }
+  }
+
+  /**
+   * The broker that leaves last stays in an ISR, as if one had been removed after the other. The
+   * order is unknown for brokers that ended before this controller became active.
+   */
+  function rankOf({ hasLostData, hasNoHeartbeat }: Row): number {
+    if (hasLostData) return -2
+    return hasNoHeartbeat ? -1 : clock.monotonic()
+  }
+
+  const isChanging = (brokerId: number): boolean => jobs.isRunning(changeJobName(brokerId))
 
   function track(broker: BrokerState, registrationOffset: number, lastHeartbeatAt?: number): void {
     drop(broker.id)
@@ -133,12 +167,15 @@ export function hostRegistrations(ports: RegistrationPorts): Registrations {
       handOverOffset: cluster.image.offset,
       lastHeartbeatAt,
       hasNoHeartbeat: lastHeartbeatAt !== undefined,
+      hasLostData: false,
     })
   }
 
   function drop(brokerId: number): void {
     rows.get(brokerId)?.actor.stop()
     rows.delete(brokerId)
+    jobs.cancel(changeJobName(brokerId))
+    jobs.cancel(directoryJobName(brokerId))
   }
 
   /** The brokers of the image begin with a full session. */
@@ -172,12 +209,14 @@ export function hostRegistrations(ports: RegistrationPorts): Registrations {
           wantShutDown,
           currentMetadataOffset,
           leaderships: cluster.image.leaderships(brokerId),
-          handOverSeen: lowestActiveOffset(cluster, rows) >= row.handOverOffset,
+          handOverSeen:
+            !isChanging(brokerId) && lowestActiveOffset(cluster, rows) >= row.handOverOffset,
         })
       }
       if (refused !== undefined) throw refused
       const decided = row.actor.getSnapshot()
-      const shouldShutDown = decided.hasTag('shouldShutDown')
+      // Writes with acks=all would wait for a broker that stops while it is still in ISRs.
+      const shouldShutDown = decided.hasTag('shouldShutDown') && !isChanging(brokerId)
       // The broker stops on purpose, so its next incarnation need not wait for the end of the
       // session.
       if (shouldShutDown) row.lastHeartbeatAt = undefined
@@ -187,7 +226,7 @@ export function hostRegistrations(ports: RegistrationPorts): Registrations {
         shouldShutDown,
       }
     },
-    gone(brokerId, incarnationId) {
+    gone(brokerId, incarnationId, isExpectedBack) {
       const row = rows.get(brokerId)
       if (row === undefined || !isRegistered(cluster, brokerId, incarnationId)) return
       row.lastHeartbeatAt = undefined
@@ -195,8 +234,15 @@ export function hostRegistrations(ports: RegistrationPorts): Registrations {
         { brokerId, incarnationId },
         'the process of the broker has ended: nobody answers for it',
       )
-      if (!isDone(row)) row.actor.send({ type: 'brokerGone' })
+      if (!isDone(row) && !isExpectedBack) row.actor.send({ type: 'brokerGone' })
     },
+    replaced(brokerId, hasLostData) {
+      const row = rows.get(brokerId)
+      if (row === undefined || isDone(row)) return
+      row.hasLostData = hasLostData
+      row.actor.send({ type: 'brokerGone' })
+    },
+    isChanging,
     hasSession(brokerId, brokerEpoch) {
       const row = rows.get(brokerId)
       if (row?.lastHeartbeatAt === undefined) return false
@@ -212,17 +258,6 @@ export function hostRegistrations(ports: RegistrationPorts): Registrations {
   }
 }
 
-const recordsOf = (
-  change: RegistrationChange,
-  cluster: Cluster,
-  broker: BrokerState,
-): MetadataRecord[] =>
-  match(change)
-    .with({ inControlledShutdown: 1 }, () => handOverRecords(cluster, broker))
-    .with({ fenced: 1 }, () => fenceRecords(cluster, broker))
-    .with({ fenced: -1 }, () => unfenceRecords(cluster, broker))
-    .otherwise(() => [])
-
 const isRegistered = ({ image }: Cluster, brokerId: number, incarnationId: string): boolean =>
   image.brokers().get(brokerId)?.incarnationId === incarnationId
 
@@ -233,7 +268,7 @@ function lowestActiveOffset(
 ): number {
   let lowest = Number.POSITIVE_INFINITY
   for (const [id, { replayedOffset }] of rows) {
-    if (mayLead(image.brokers().get(id))) lowest = Math.min(lowest, replayedOffset)
+    if (isActive(image.brokers().get(id))) lowest = Math.min(lowest, replayedOffset)
   }
   return lowest
 }

@@ -19,7 +19,7 @@ import { topicNameFault } from '../metadata/topic-names.ts'
 import {
   type Cluster,
   type Decision,
-  directoryOf,
+  directoryChooser,
   errorOf,
   mayLead,
   noError,
@@ -154,7 +154,7 @@ function createTopic(
           value,
         }),
       ),
-      ...replicaLists.map((replicas, index) => newPartition(cluster, topicId, index, replicas)),
+      ...newPartitions(cluster, topicId, 0, replicaLists),
     ],
     answer: {
       name,
@@ -222,7 +222,7 @@ function place(
   const usable = uncordonedBrokers(cluster, replicationFactor).map((broker) => ({
     id: broker.id,
     rack: broker.rack,
-    fenced: !mayLead(broker),
+    fenced: !mayLead(cluster, broker.id),
   }))
   const random = cluster.random.forTopic?.(topicName) ?? cluster.random
   return placeReplicas(usable, partitions, replicationFactor, random)
@@ -276,36 +276,42 @@ export function checkAssignment({ image }: Cluster, brokerIds: readonly number[]
   }
 }
 
-function checkSomeoneLeads({ image }: Cluster, brokerIds: readonly number[], partition: number) {
-  if (brokerIds.some((id) => mayLead(image.brokers().get(id)))) return
+function checkSomeoneLeads(cluster: Cluster, brokerIds: readonly number[], partition: number) {
+  if (brokerIds.some((id) => mayLead(cluster, id))) return
   refuse(
     'INVALID_REPLICA_ASSIGNMENT',
     `All brokers of the manual partition assignment for partition ${partition} are fenced or in controlled shutdown`,
   )
 }
 
-function newPartition(
+function newPartitions(
   cluster: Cluster,
   topicId: string,
-  partition: number,
-  replicas: number[],
-): MetadataRecord {
-  const isr = replicas.filter((id) => mayLead(cluster.image.brokers().get(id)))
-  const [leader] = isr
-  invariant(leader !== undefined, 'P9: a broker that may lead has a replica of a new partition')
-  return partitionRecord(topicId, {
-    partition,
-    replicas,
-    directories: replicas.map((id) => directoryOf(cluster, id, partition)),
-    isr,
-    removingReplicas: [],
-    addingReplicas: [],
-    leader,
-    leaderEpoch: 0,
-    partitionEpoch: 0,
-    leaderRecoveryState: RECOVERED,
-    elr: [],
-    lastKnownElr: [],
+  firstPartition: number,
+  replicaLists: number[][],
+): MetadataRecord[] {
+  const directoryOf = directoryChooser(cluster)
+  const isInSync = (id: number) => mayLead(cluster, id)
+  const none: number[] = []
+  return replicaLists.map((replicas, at) => {
+    const partition = firstPartition + at
+    const isr = replicas.every(isInSync) ? replicas : replicas.filter(isInSync)
+    const leader = isr[0]
+    invariant(leader !== undefined, 'P9: a broker that may lead has a replica of a new partition')
+    return partitionRecord(topicId, {
+      partition,
+      replicas,
+      directories: replicas.map((id) => directoryOf(id, partition)),
+      isr,
+      removingReplicas: none,
+      addingReplicas: none,
+      leader,
+      leaderEpoch: 0,
+      partitionEpoch: 0,
+      leaderRecoveryState: RECOVERED,
+      elr: none,
+      lastKnownElr: none,
+    })
   })
 }
 
@@ -424,5 +430,5 @@ function addedPartitions(
       checkSomeoneLeads(cluster, brokerIds, present + i)
       return brokerIds
     }) ?? place(cluster, topic.name, added, replicationFactor)
-  return lists.map((replicas, i) => newPartition(cluster, topic.id, present + i, replicas))
+  return newPartitions(cluster, topic.id, present, lists)
 }

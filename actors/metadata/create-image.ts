@@ -10,7 +10,6 @@ import type { ConfigResource } from '../config/types.ts'
 import { applyRecord } from './apply.ts'
 import type { Changes } from './delta.ts'
 import type { MetadataImage, PartitionGroup, PartitionRef } from './image.ts'
-import type { Wanted } from './partition-table.ts'
 import { configKey, createState, type ImageState, metricName, resourceOf } from './state.ts'
 
 export type MutableImage = MetadataImage & {
@@ -35,13 +34,6 @@ export type MutableImage = MetadataImage & {
   revertJournal(): void
   /** Registers another change that must be undone together with the image. */
   onRevert(back: () => void): void
-  /** The partitions whose ISR holds this broker, as a list, so that the caller may change them. */
-  partitionsWithIsrMember(brokerId: number): PartitionRef[]
-  partitionsLedBy(brokerId: number): PartitionRef[]
-  partitionsWithoutLeader(): PartitionRef[]
-  partitionsNotPreferred(): Iterable<PartitionRef>
-  /** A lazy search, during which the image may change. It yields undefined where it can pause. */
-  partitionsWhere(wanted: Wanted): Iterable<PartitionRef | undefined>
   partitionsInReassignment(): PartitionRef[]
   /** Topics whose names collide with this one in metric names. */
   topicsLike(name: string): readonly string[]
@@ -104,13 +96,6 @@ export function createImage(): MutableImage {
     rollback: journal.rollback,
     revertJournal: journal.revert,
     onRevert: (back) => state.undo?.(back),
-    partitionsWithIsrMember: (brokerId) => [...walk({ by: 'isr', brokerId })],
-    partitionsLedBy: (brokerId) => [...walk({ by: 'leader', brokerId })],
-    partitionsWithoutLeader: () => [...walk({ by: 'leader', brokerId: -1 })],
-    partitionsNotPreferred: () => walk('notPreferred'),
-    *partitionsWhere(wanted) {
-      for (const row of state.partitions.where(wanted)) yield row === undefined ? row : refOf(row)
-    },
     partitionsInReassignment: () => [...walk('reassigning')],
     walkPartitions: walk,
     countPartitions: state.partitions.count,

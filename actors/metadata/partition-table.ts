@@ -20,11 +20,6 @@ const PARTITION_EPOCH = 4
 const ROW_CELLS = 5
 const NO_TOPIC = -1
 
-/** A search pauses after this many rows, which take a few microseconds. */
-const SEARCH_STEP_ROWS = 256
-
-export type Wanted = (leader: number, isr: number[], replicas: number[]) => boolean
-
 export type PartitionTable = {
   /**
    * @param check called first if no other partition is in this state; it may throw
@@ -39,8 +34,6 @@ export type PartitionTable = {
   topicSlot(row: number): number
   /** The table may change between two steps: a row is tested when the walk reaches it. */
   walk(group: PartitionGroup): Iterable<number>
-  /** As `walk`, but it tests all rows. Now and then it yields undefined, so that the caller can pause. */
-  where(wanted: Wanted): Iterable<number | undefined>
   count(group: PartitionGroup): number
   size(): number
   census(): Census<number>
@@ -123,14 +116,6 @@ export function createPartitionTable(): PartitionTable {
     },
     topicSlot: (row) => cell(row, TOPIC_SLOT),
     walk,
-    *where(wanted) {
-      for (let row = 0; row < used; row++) {
-        if (row % SEARCH_STEP_ROWS === SEARCH_STEP_ROWS - 1) yield undefined
-        if (cell(row, TOPIC_SLOT) === NO_TOPIC) continue
-        const { leader, isr, replicas } = stateOf(row)
-        if (wanted(leader, isr, replicas)) yield row
-      }
-    },
     count: countOf,
     size: () => used - free.length,
     census() {

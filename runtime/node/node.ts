@@ -40,6 +40,8 @@ export type RunningNode = {
    * brokers, including itself; a controller knows the leader. Rejects if the node ends before.
    */
   ready(brokers?: number): Promise<void>
+  /** Its controller decides nothing from now on. The node stays in the quorum. */
+  stopController(): void
   /** Only the first part of `stop`: the broker hands over and ends, the controller continues. */
   leave(handOverMs: number): Promise<void>
   /**
@@ -174,6 +176,7 @@ function serve(base: NodeBase, parts: Parts): RunningNode {
       if (broker !== undefined) await lifecycle.untilOver(imageShows(metadata.loader, brokers))
       if (lifecycle.isOver()) throw new Error(`node ${nodeId} ended before it served`)
     },
+    stopController: () => parts.controller?.controller.stop(),
     leave: (handOverMs) => lifecycle.untilOver(shutdown.leave(handOverMs)),
     async stop(handOverMs = SHUTDOWN_DEADLINE_MS) {
       if (!lifecycle.isOver()) await lifecycle.untilOver(shutdown.close(handOverMs))

@@ -3,6 +3,8 @@
  * listeners and real disks. `samsa start` runs it, and tests start it.
  */
 
+import { isLarge } from '../../../actors/controller/cluster.ts'
+import type { MetadataImage } from '../../../actors/metadata/image.ts'
 import type { Link } from '../../../transport/links/link.ts'
 import { memoryNetwork } from '../../../transport/links/memory/memory.ts'
 import { dialTcp } from '../../client/dial.ts'
@@ -42,6 +44,8 @@ import { checkOptions } from './start-options.ts'
 import type { Cluster } from './type.ts'
 
 const START_TIMEOUT_MS = 30_000
+/** After a crash, each partition needs a new ISR and an election. */
+const START_MS_PER_PARTITION = 0.1
 const CLOSE_HAND_OVER_MS = 3_000
 
 /**
@@ -155,7 +159,7 @@ async function start(given: ClusterOptions, observe: NodeOptions['observe']): Pr
     const launched = await Promise.allSettled(members.map((member) => member.launch()))
     for (const launch of launched) if (launch.status === 'rejected') throw launch.reason
     await within(
-      START_TIMEOUT_MS,
+      () => START_TIMEOUT_MS + (kit.image()?.partitionCount() ?? 0) * START_MS_PER_PARTITION,
       Promise.all(members.map((member) => member.ready(options.brokers ?? 3))),
       failed,
     )
@@ -217,10 +221,12 @@ async function clusterOf(assembled: Assembled, openConsole: OpenConsole | undefi
     served?.close()
     secured?.close()
     kit.close()
-    closing ??= holdingProcess(temporary ? killAll(members) : stopAll(members)).then(() => {
-      temporary?.remove()
-      clusterClosed()
-    })
+    closing ??= holdingProcess(temporary ? killAll(members) : stopAll(members, kit.image())).then(
+      () => {
+        temporary?.remove()
+        clusterClosed()
+      },
+    )
     return closing
   }
   const renew = async () => {
@@ -285,29 +291,44 @@ async function killAll(members: Member[]): Promise<void> {
 
 /**
  * Controllers stop after all brokers, since the next start would wait for a broker that did not
- * hand over.
+ * hand over. A large cluster hands nothing over, which would take several records for each
+ * partition. Its controllers stop first, so that they fence no broker, and its brokers resume their
+ * leaderships at the next start.
  */
-async function stopAll(members: Member[]): Promise<void> {
+async function stopAll(members: Member[], image: MetadataImage | undefined): Promise<void> {
+  const willResume = image !== undefined && isLarge(image)
+  if (willResume) for (const member of members) member.stopController()
   const controllers = members.filter(({ isController }) => isController)
   const running = controllers.filter(({ node }) => node.isRunning())
-  const handOverMs = running.length > controllers.length / 2 ? CLOSE_HAND_OVER_MS : 0
+  const handOverMs = !willResume && running.length > controllers.length / 2 ? CLOSE_HAND_OVER_MS : 0
   // A node that fails does not keep the others from stopping.
   const left = await Promise.allSettled(members.map((member) => member.leave(handOverMs)))
   const stopped = await Promise.allSettled(members.map((member) => member.stop(0)))
   for (const each of [...left, ...stopped]) if (each.status === 'rejected') throw each.reason
 }
 
-async function within(ms: number, done: Promise<unknown>, failed: Promise<Error>): Promise<void> {
+/** @param limitMs may grow while the nodes load their metadata */
+async function within(
+  limitMs: () => number,
+  done: Promise<unknown>,
+  failed: Promise<Error>,
+): Promise<void> {
   let timer: ReturnType<typeof systemClock.setTimeout> | undefined
   const late = new Promise<never>((_, reject) => {
-    timer = systemClock.setTimeout(() => {
-      const why = `the cluster was not ready within ${ms / 1_000} s`
+    const check = (waitedMs: number): void => {
+      const ms = limitMs()
+      if (ms > waitedMs) {
+        timer = systemClock.setTimeout(() => check(ms), ms - waitedMs)
+        return
+      }
+      const why = `the cluster was not ready within ${Math.round(ms / 1_000)} s`
       reject(
         new UserError(
           `${why}; its log tells why (the option log, or --log-level info). If the machine was busy, start it again`,
         ),
       )
-    }, ms)
+    }
+    check(0)
   })
   const broken = failed.then((why) => {
     throw why

@@ -37,6 +37,7 @@ export type Member = {
   isBroker: boolean
   launch(): Promise<void>
   ready(brokers?: number): Promise<void>
+  stopController(): void
   leave(handOverMs: number): Promise<void>
   stop(handOverMs?: number): Promise<void>
   /** Resolves when no start is in progress. */
@@ -136,6 +137,7 @@ export function hostMember(
     },
     stop,
     ready: (brokers) => running?.ready(brokers) ?? Promise.resolve(),
+    stopController: () => running?.stopController(),
     leave: (handOverMs) => running?.leave(handOverMs) ?? stopping ?? Promise.resolve(),
     launched: () => launching ?? Promise.resolve(),
     address() {

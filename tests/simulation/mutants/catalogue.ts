@@ -4,6 +4,7 @@ import { aclMutants } from './acls.ts'
 import { cleanupMutants } from './cleanup.ts'
 import { clientMutants } from './clients.ts'
 import { consumerGroupMutants } from './consumer-groups.ts'
+import { controllerMutants } from './controller.ts'
 import { diskMutants } from './disks.ts'
 import { edgeMutants } from './edges.ts'
 import { groupMutants } from './groups.ts'
@@ -25,6 +26,7 @@ export const mutants: readonly Mutant[] = [
   ...replicaMutants,
   ...nodeMutants,
   ...namedMutants,
+  ...controllerMutants,
   ...groupMutants,
   ...shareMutants,
   ...streamsMutants,

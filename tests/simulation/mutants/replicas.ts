@@ -163,9 +163,12 @@ export const replicaMutants: Mutant[] = [
     rules: ['P9'],
     patches: [
       instead(
-        'actors/controller/elections.ts',
-        'fenceRecords',
-        '(...all) => original(...all).slice(-1)',
+        'actors/controller/registrations.ts',
+        'jobOf',
+        `(change, ...more) => {
+  const job = original(change, ...more)
+  return change.fenced === 1 ? { ...job, steps: [...job.steps].slice(-1).values() } : job
+}`,
       ),
     ],
     run: failovers,

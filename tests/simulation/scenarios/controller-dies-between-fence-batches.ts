@@ -1,18 +1,20 @@
+import { SLICE_PARTITIONS } from '../../../actors/controller/cluster.ts'
 import { METADATA } from '../checkers/quorum.ts'
 import { quietScript, type Scenario } from '../world/harness.ts'
 
-const partitions = 5_300
+const partitions = 0.6 * SLICE_PARTITIONS
+const withinFirstBatch = SLICE_PARTITIONS / 2
 const dead = 3
 
 export const scenario: Scenario = {
   lesson:
-    'Fencing a broker that has more than 10,000 partitions takes several metadata batches. The ' +
+    'Fencing a broker that has more than 1,000 partitions takes several metadata batches. The ' +
     'active controller dies when only the first batch is committed. The next controller must ' +
     'finish the fencing.',
   // With this limit a fetch returns one of the batches, not both.
   script: quietScript(26, {
     controllers: 3,
-    config: { 'controller.quorum.fetch.max.bytes': '1000' },
+    config: { 'controller.quorum.fetch.max.bytes': '1000', 'replica.unused.loaded.max': '10' },
   }),
   async play(harness) {
     const { cluster, checker } = harness
@@ -32,10 +34,10 @@ export const scenario: Scenario = {
     // A follower that has the first batch of the fencing gets no further batches.
     harness.intercept(
       ({ from, to, what }) =>
-        from === active.id && what === 'Fetch.metadata answer' && endOf(to) > before + 5_000,
+        from === active.id && what === 'Fetch.metadata answer' && endOf(to) > before + withinFirstBatch,
     )
     harness.act({ do: 'kill', node: dead, forMs: 60_000 })
-    const isHalfDone = () => checker.quorum.committedEnd() > before + 5_000
+    const isHalfDone = () => checker.quorum.committedEnd() > before + withinFirstBatch
     await harness.until('scenario', 'the first batch is committed', 15_000, isHalfDone)
     const ends = { active: endOf(active.id), others: others.map(endOf) }
     harness.require(

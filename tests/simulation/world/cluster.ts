@@ -92,7 +92,7 @@ export type SimCluster = {
   node(id: number): SimNode
   start(node: SimNode): void
   kill(node: SimNode): void
-  stop(node: SimNode): void
+  stop(node: SimNode, handOverMs?: number): void
   /**
    * Starts a second process of a running node, with the same configuration and directories.
    *
@@ -397,11 +397,11 @@ export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimClus
     kill,
     startTwin: seconds.startTwin,
     startDuplicate: seconds.startDuplicate,
-    stop(node) {
+    stop(node, handOverMs) {
       trace.note('stop', { node: node.id, life: node.lives }, markOf(node, 'stop', 'shuts down'))
       const { running, end } = node
       node.isStopping = running !== undefined
-      void running?.stop().then(
+      void running?.stop(handOverMs).then(
         () => {
           if (node.end !== end) return
           ended(node)

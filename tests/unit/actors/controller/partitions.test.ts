@@ -126,12 +126,15 @@ test('P9: the last member stays in the ISR without a leader, and leads again aft
 test('P18: an unclean leader is elected only if configured; it is alone in the ISR and in recovery', async () => {
   const moreThanOneRunElects = Array.from({ length: 1_100 }, () => [7, 8])
   const { it, epochs, topicId } = await withTopic(moreThanOneRunElects)
-  await dies(it, 8)
-  await dies(it, 7)
+  for (const id of [8, 7]) {
+    await dies(it, id)
+    await it.clock.advance(1)
+  }
   const { epoch } = await it.register(8, { incarnationId: incarnation('8b') })
   await it.beat(8, epoch)
+  await it.clock.advance(1)
   assert.is(partition(it).leader, -1)
-  const answer = await it.ask(IncrementalAlterConfigs, {
+  const answer = it.ask(IncrementalAlterConfigs, {
     resources: [
       {
         resourceType: 2,
@@ -141,7 +144,8 @@ test('P18: an unclean leader is elected only if configured; it is alone in the I
     ],
     validateOnly: false,
   })
-  assert.is(answer.responses[0]!.errorCode, 0)
+  await it.clock.advance(1)
+  assert.is((await answer).responses[0]!.errorCode, 0)
   const elected = partition(it)
   assert.equal([elected.leader, elected.isr, elected.leaderRecoveryState], [8, [8], 1])
   assert.is(it.committed().leaderships(8), 1_100)

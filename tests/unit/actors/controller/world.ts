@@ -161,6 +161,8 @@ export function world(properties: Record<string, string> = {}) {
   const heard = new Set<number>()
   /** For each broker, the time since which no message has arrived from it. */
   const silentSince = new Map<number, number>()
+  /** Brokers from which no message has ever arrived. */
+  const neverHeard = new Set<number>()
   const controller = hostController({
     quorum,
     nodeId: selfId,
@@ -173,7 +175,8 @@ export function world(properties: Record<string, string> = {}) {
     listenToBrokers() {
       for (const id of heard) controller.noteBrokerAlive(id, registration(id).incarnationId)
     },
-    lastHeard: ({ nodeId }) => silentSince.get(nodeId) ?? clock.monotonic(),
+    lastHeard: ({ nodeId }) =>
+      neverHeard.has(nodeId) ? undefined : (silentSince.get(nodeId) ?? clock.monotonic()),
   })
   /** The metadata image that any other node builds from the committed log. */
   let committed: MutableImage = createImage()
@@ -270,6 +273,7 @@ export function world(properties: Record<string, string> = {}) {
     controller,
     heard,
     silentSince,
+    neverHeard,
     faults,
     host,
     caller,

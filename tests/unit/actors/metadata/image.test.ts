@@ -160,8 +160,12 @@ const named = (refs: PartitionRef[]) =>
 
 function indexes(image: MutableImage) {
   return {
-    isr: [0, 1, 2, 3, 4, 5].map((id) => named(image.partitionsWithIsrMember(id))),
-    led: [-1, 1, 2, 3, 4, 5].map((id) => named(image.partitionsLedBy(id))),
+    isr: [0, 1, 2, 3, 4, 5].map((id) =>
+      named([...image.walkPartitions({ by: 'isr', brokerId: id })]),
+    ),
+    led: [-1, 1, 2, 3, 4, 5].map((id) =>
+      named([...image.walkPartitions({ by: 'leader', brokerId: id })]),
+    ),
     moving: named(image.partitionsInReassignment()),
     like: ['a_b', 'x_y_z'].map((name) => [...image.topicsLike(name)].sort()),
   }

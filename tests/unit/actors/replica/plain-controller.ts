@@ -108,7 +108,7 @@ export function servePlainController({ link, truth, apply, lastOffset, hooks }: 
   }
 
   function handOver(brokerId: number) {
-    for (const { topicId, partition } of truth.partitionsWithIsrMember(brokerId)) {
+    for (const { topicId, partition } of [...truth.walkPartitions({ by: 'isr', brokerId })]) {
       const isr = partition.isr.filter((id) => id !== brokerId)
       if (isr.length === 0) continue
       apply(change(topicId, partition.partition, { isr, leader: isr[0]! }))

@@ -1,0 +1,72 @@
+/**
+ * Decides the changes of many partitions. A million partitions are in a few different states, so the
+ * change for each state is computed once and copied for the others.
+ */
+import type { RecordOf } from '../../transport/records/metadata.ts'
+import type { PartitionRef, PartitionState } from '../metadata/image.ts'
+import { type Cluster, ownRules } from './cluster.ts'
+import {
+  type ChangeRules,
+  type Election,
+  equal,
+  isMoving,
+  type PartitionTarget,
+  partitionChange,
+} from './partition-change.ts'
+
+export type PartitionChange = RecordOf<'PartitionChangeRecord'>
+type Target = Pick<PartitionTarget, 'isr' | 'directories' | 'leaderRecoveryState'>
+
+/** As `partitionChange`. The records share their lists. */
+export type BulkChanges = (of: PartitionRef, target: Target) => PartitionChange | undefined
+
+type Decided = {
+  partition: PartitionState
+  target: Target
+  election: Election
+  change: PartitionChange | undefined
+}
+
+/** @param rulesOf the rules of two topics may differ only in `election` and `minIsr` */
+export function bulkChanges(
+  cluster: Cluster,
+  rulesOf = (topicName: string) => ownRules(cluster, topicName),
+): BulkChanges {
+  /** By the list of replicas, which is the same array for partitions in the same state. */
+  const decided = new Map<readonly number[], Decided>()
+  let last: { topicName: string; rules: ChangeRules } | undefined
+  let decidedAtOffset = -1
+
+  return ({ topicId, topicName, partition }, target) => {
+    // Brokers and configurations may have changed since the last slice.
+    if (decidedAtOffset !== cluster.image.offset) {
+      decidedAtOffset = cluster.image.offset
+      decided.clear()
+      last = undefined
+    }
+    if (last?.topicName !== topicName) last = { topicName, rules: rulesOf(topicName) }
+    const { election } = last.rules
+    const known = decided.get(partition.replicas)
+    if (known?.election === election && isSameCase(known, partition, target)) {
+      return known.change && { ...known.change, topicId, partitionId: partition.partition }
+    }
+    const change = partitionChange(topicId, partition, target, last.rules)
+    decided.set(partition.replicas, { partition, target, election, change })
+    return change
+  }
+}
+
+/** The end of a reassignment depends on `minIsr`, so such a partition is decided on its own. */
+const isSameCase = (known: Decided, partition: PartitionState, target: Target): boolean =>
+  known.partition.leader === partition.leader &&
+  known.partition.isr === partition.isr &&
+  known.partition.directories === partition.directories &&
+  known.partition.leaderRecoveryState === partition.leaderRecoveryState &&
+  !isMoving(known.partition) &&
+  !isMoving(partition) &&
+  known.target.leaderRecoveryState === target.leaderRecoveryState &&
+  isSameList(known.target.isr, target.isr) &&
+  isSameList(known.target.directories, target.directories)
+
+const isSameList = <T>(a: readonly T[] | undefined, b: readonly T[] | undefined): boolean =>
+  a === undefined || b === undefined ? a === b : equal(a, b)

@@ -1,0 +1,152 @@
+/**
+ * Runs the work of the active controller that may change any number of partitions, such as fencing
+ * a broker. Each slice is decided on the current image and appended as one batch. Requests are
+ * served between two slices, and a slice waits while too many earlier ones are not committed.
+ *
+ * The first slice is written at once, so a job in a small cluster is one atomic batch. Jobs end
+ * with the leadership (M4). Their records must be in an order in which that does no harm.
+ */
+import type { MetadataRecord } from '../../transport/records/metadata.ts'
+import type { Timer } from '../../transport/timers.ts'
+import type { Clock } from '../ports/clock.ts'
+import { SLICE_PARTITIONS, type Withdrawing } from './cluster.ts'
+import { notController, type Writer } from './writer.ts'
+
+/** Each step looks at one partition or broker. It yields undefined if that needs no record. */
+export type Steps = Generator<MetadataRecord | undefined, void>
+
+export type Job = {
+  /** A job replaces the one that runs under the same name. */
+  name: string
+  /** The records of a slice are applied together, after its last step. */
+  steps: Steps
+  leaving?: { brokerId: number; rank: number }
+  failedDirectories?: readonly string[]
+  /** Called when the last records are in this controller's image. */
+  applied?: () => void
+}
+
+export type Jobs = {
+  readonly withdrawing: Withdrawing
+  /** @throws the exception of the first append */
+  start(job: Job): void
+  isRunning(name: string): boolean
+  /**
+   * Resolves when no job with this name runs any more.
+   *
+   * @throws KafkaError NOT_CONTROLLER if the leadership is lost first
+   */
+  finished(name: string): Promise<void>
+  cancel(name: string): void
+  /** All records up to this offset are committed. */
+  committed(offset: number): void
+  end(): void
+}
+
+type Ports = {
+  writer: Pick<Writer, 'append'>
+  clock: Clock
+  /** A later slice could not be written. */
+  fail: (why: unknown) => void
+}
+
+type Running = { job: Job; waiters: { resolve: () => void; reject: (why: unknown) => void }[] }
+
+/** Enough to decide while the disks sync. A request waits for the commit of at most so many. */
+const UNCOMMITTED_SLICES_MAX = 4
+
+export function createJobs({ writer, clock, fail }: Ports): Jobs {
+  /** In the order of their next slices. */
+  const running = new Map<string, Running>()
+  const withdrawing = { brokers: new Map<number, number>(), directories: new Set<string>() }
+  /** The last offset of each slice that may not be committed yet. */
+  let sliceEnds: number[] = []
+  let committedOffset = -1
+  let timer: Timer | undefined
+
+  function updateWithdrawing(): void {
+    withdrawing.brokers.clear()
+    withdrawing.directories.clear()
+    for (const { job } of running.values()) {
+      if (job.leaving) withdrawing.brokers.set(job.leaving.brokerId, job.leaving.rank)
+      for (const id of job.failedDirectories ?? []) withdrawing.directories.add(id)
+    }
+  }
+
+  function remove(name: string): void {
+    for (const { resolve } of running.get(name)?.waiters ?? []) resolve()
+    running.delete(name)
+    updateWithdrawing()
+  }
+
+  function writeSlice({ name, steps, applied }: Job): void {
+    const { records, isLast } = takeSlice(steps)
+    if (records.length > 0) sliceEnds.push(writer.append(records))
+    if (isLast) {
+      remove(name)
+      applied?.()
+    }
+    scheduleNext()
+  }
+
+  function scheduleNext(): void {
+    sliceEnds = sliceEnds.filter((end) => end > committedOffset)
+    if (running.size === 0 || sliceEnds.length >= UNCOMMITTED_SLICES_MAX) return
+    timer ??= clock.setTimeout(writeNext, 0)
+  }
+
+  /** The jobs take turns, so that the leaders of a second dead broker do not wait for the first. */
+  function writeNext(): void {
+    timer = undefined
+    const [next] = running.values()
+    if (next === undefined) return
+    running.delete(next.job.name)
+    running.set(next.job.name, next)
+    try {
+      writeSlice(next.job)
+    } catch (why) {
+      fail(why)
+    }
+  }
+
+  return {
+    withdrawing,
+    start(job) {
+      running.set(job.name, { job, waiters: running.get(job.name)?.waiters ?? [] })
+      updateWithdrawing()
+      writeSlice(job)
+    },
+    isRunning: (name) => running.has(name),
+    finished: (name) =>
+      new Promise((resolve, reject) => {
+        const waiters = running.get(name)?.waiters
+        if (waiters === undefined) resolve()
+        else waiters.push({ resolve, reject })
+      }),
+    cancel: remove,
+    committed(offset) {
+      committedOffset = offset
+      scheduleNext()
+    },
+    end() {
+      for (const { waiters } of running.values()) {
+        for (const { reject } of waiters) reject(notController('leadership was lost; ask again'))
+      }
+      running.clear()
+      updateWithdrawing()
+      sliceEnds = []
+      if (timer !== undefined) clock.clearTimeout(timer)
+      timer = undefined
+    },
+  }
+}
+
+function takeSlice(steps: Steps): { records: MetadataRecord[]; isLast: boolean } {
+  const records: MetadataRecord[] = []
+  for (let taken = 0; taken < SLICE_PARTITIONS; taken++) {
+    const { done, value } = steps.next()
+    if (done) return { records, isLast: true }
+    if (value !== undefined) records.push(value)
+  }
+  return { records, isLast: false }
+}
