@@ -2,6 +2,7 @@
  * The private parts of Node's sockets that Samsa uses. Any release of Node may drop them, so each is
  * optional, and Samsa works without it.
  */
+import { writeSync } from 'node:fs'
 import type { Socket } from 'node:net'
 
 export type Handle = {
@@ -32,4 +33,20 @@ export function unsentBytes(socket: Socket): number {
   const restOfCurrent = handleOf(socket)?.writeQueueSize
   if (current === undefined || restOfCurrent === undefined) return socket.writableLength
   return socket.writableLength - current + restOfCurrent
+}
+
+/**
+ * Hands the first `length` bytes to the operating system, past Node's stream, which costs as much as
+ * the system call. It writes nothing if there is TLS, or if earlier bytes still wait in the stream.
+ *
+ * @returns how many bytes were taken. Give the others to `socket.write`, which also reports errors.
+ */
+export function writeAtOnce(socket: Socket, bytes: Uint8Array, length: number): number {
+  if ('encrypted' in socket || !socket.writable || socket.writableLength > 0) return 0
+  const fd = fileDescriptorOf(socket)
+  try {
+    return fd < 0 ? 0 : writeSync(fd, bytes, 0, length)
+  } catch {
+    return 0
+  }
 }

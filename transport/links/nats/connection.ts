@@ -13,19 +13,12 @@ import { LinkError } from '../link.ts'
 import type { Dial } from './dial.ts'
 import { DialError } from './dial-errors.ts'
 import { destroySocket } from './private.ts'
+import { type NatsMessage, type Subscribed, subscribe } from './reading.ts'
 import type { ServerChoice } from './route-watch.ts'
 import type { NodeConnection, Server, Servers } from './servers.ts'
 import { publish } from './writing.ts'
 
-export type NatsMessage = {
-  subject: string
-  data: Buffer
-  reply: string
-  /** The server reports that nobody listens on the subject of the request. */
-  noResponders: boolean
-}
-
-export type Subscribed = { subject: string; deliver: (message: NatsMessage) => void }
+export type { NatsMessage, Subscribed }
 
 export type ConnectionState = {
   clock: Timers
@@ -276,24 +269,6 @@ function logFailure(
     `cannot reach a NATS server at ${servers.shown}${yet} (${first?.message}); retrying`,
   )
   return false
-}
-
-function subscribe(
-  live: NatsConnection,
-  { subject, deliver }: Subscribed,
-  refused: (why: string) => void,
-): void {
-  live.subscribe(subject, {
-    callback(error, { subject: on, data, reply = '', headers }) {
-      if (error !== null) {
-        refused(error.message)
-        return
-      }
-      const noResponders = data.length === 0 && headers?.code === 503
-      const bytes = Buffer.from(data.buffer, data.byteOffset, data.length)
-      deliver({ subject: on, data: bytes, reply, noResponders })
-    },
-  })
 }
 
 /**

@@ -165,9 +165,10 @@ export function natsLane(options: LaneOptions) {
     const prefix = accept(data, api === 'alive' && isOfProbeConnection(reply))
     if (prefix === undefined || prefix.kind !== kinds.request) return
     const { from, correlationId, timeoutMs } = prefix
-    const to = { ...from, connection: prefix.connection }
+    const { nodeId, incarnationId } = from
+    const to = { nodeId, incarnationId, connection: prefix.connection }
     // This is the process's own question to other processes with its id.
-    if (from.incarnationId === self.incarnationId) return
+    if (incarnationId === self.incarnationId) return
     const now = clock.monotonic()
     const answer = (kind: Kind, chunks: Buffer[]): void => {
       const message = { kind, to, subject: reply, correlationId, timeoutMs, isLent }

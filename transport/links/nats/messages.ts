@@ -1,6 +1,6 @@
 /**
  * Splits the bytes from a NATS server into messages. Each message gets memory of its own, so that
- * the parser of nats.js never has to join parts.
+ * no parser has to join parts.
  *
  * The reader of the socket asks for `room`, and reads into it. So most of a large message arrives
  * directly in its final memory. All other bytes go through a scratch buffer that all readers share,
@@ -8,11 +8,14 @@
  */
 import { roomFor } from '../../message-memory.ts'
 
-const scratch = Buffer.allocUnsafeSlow(64 * 1024)
+/** It is small, because this much of each large message is copied. */
+const scratch = Buffer.allocUnsafeSlow(16 * 1024)
 /** If less than this is missing, read into the scratch buffer, because more may have arrived. */
 const DIRECT_FROM = 8 * 1024
+/** Node cuts smaller buffers from a pool, which is cheaper than memory of their own. */
+const POOLED_BELOW = 4 * 1024
 
-const CRLF_BYTES = 2
+export const CRLF_BYTES = 2
 const NEWLINE = 0x0a
 const [digit0, digit9] = [0x30, 0x39]
 const [h, m] = [0x68, 0x6d]
@@ -22,11 +25,15 @@ const PAYLOAD_BYTES_MAX = 64 * 1024 * 1024
 
 export type MessageReader = ReturnType<typeof messageReader>
 
-/** @param parse gets one or more complete messages, which nobody writes to afterwards */
-export function messageReader(parse: (messages: Uint8Array) => void) {
+/**
+ * @param parse gets one complete message, which nobody writes to afterwards, and the size of its
+ * first line
+ */
+export function messageReader(parse: (message: Buffer, lineBytes: number) => void) {
   /** The beginning of a message whose first line is not complete. */
-  let line: Uint8Array = Buffer.alloc(0)
+  let line: Uint8Array | undefined
   let whole: Buffer | undefined
+  let lineBytes = 0
   let held = 0
 
   function arrive(bytes: number): void {
@@ -34,39 +41,35 @@ export function messageReader(parse: (messages: Uint8Array) => void) {
     if (whole === undefined || held < whole.length) return
     const message = whole
     whole = undefined
-    parse(message)
+    parse(message, lineBytes)
   }
 
-  /** @returns how many of the bytes belonged to the message */
-  function gather(message: Buffer, bytes: Uint8Array): number {
-    const taken = Math.min(message.length - held, bytes.length)
-    message.set(bytes.subarray(0, taken), held)
+  /** @returns the position after the bytes that belonged to the message */
+  function gather(message: Buffer, bytes: Uint8Array, from: number, to: number): number {
+    const taken = Math.min(message.length - held, to - from)
+    message.set(new Uint8Array(bytes.buffer, bytes.byteOffset + from, taken), held)
     arrive(taken)
-    return taken
+    return from + taken
   }
 
-  function take(arrived: Uint8Array, own: (bytes: Uint8Array) => Uint8Array): void {
-    const from = whole === undefined ? 0 : gather(whole, arrived)
-    if (from === arrived.length) return
-    const rest = arrived.subarray(from)
-    const bytes = line.length === 0 ? rest : Buffer.concat([line, rest])
-    line = bytes.subarray(0, 0)
-    let at = 0
-    for (;;) {
-      const lineEnd = bytes.indexOf(NEWLINE, at)
-      if (lineEnd < 0) break
-      const end = lineEnd + 1 + payloadBehind(bytes, at, lineEnd)
-      if (end > bytes.length) {
-        if (at > 0) parse(own(bytes.subarray(0, at)))
-        whole = roomFor(end - at)
-        held = 0
-        gather(whole, bytes.subarray(at))
+  function take(arrived: Uint8Array, length: number): void {
+    const bytes = line === undefined ? arrived : Buffer.concat([line, arrived.subarray(0, length)])
+    const to = length + (line?.length ?? 0)
+    line = undefined
+    let at = whole === undefined ? 0 : gather(whole, bytes, 0, to)
+    while (at < to) {
+      let lineEnd = at
+      while (lineEnd < to && bytes[lineEnd] !== NEWLINE) lineEnd++
+      if (lineEnd === to) {
+        line = Buffer.from(bytes.subarray(at, to))
         return
       }
-      at = end
+      lineBytes = lineEnd + 1 - at
+      const size = lineBytes + payloadBehind(bytes, at, lineEnd)
+      whole = size < POOLED_BELOW ? Buffer.allocUnsafe(size) : roomFor(size)
+      held = 0
+      at = gather(whole, bytes, at, to)
     }
-    if (at < bytes.length) line = own(bytes.subarray(at))
-    if (at > 0) parse(own(bytes.subarray(0, at)))
   }
 
   return {
@@ -77,15 +80,13 @@ export function messageReader(parse: (messages: Uint8Array) => void) {
     },
     /** Call this after so many bytes were read into the last `room`. */
     filled(room: Uint8Array, bytes: number): void {
-      if (room === scratch) take(scratch.subarray(0, bytes), Buffer.from)
+      if (room === scratch) take(scratch, bytes)
       else arrive(bytes)
     },
-    /** Takes bytes that were read elsewhere, into memory that does not change. */
-    push: (bytes: Uint8Array): void => take(bytes, asItIs),
+    /** Takes bytes that were read elsewhere. */
+    push: (bytes: Uint8Array): void => take(bytes, bytes.length),
   }
 }
-
-const asItIs = (bytes: Uint8Array): Uint8Array => bytes
 
 /**
  * The size of the payload after a line `MSG subject id [reply] size` or HMSG, with the end of line

@@ -51,6 +51,37 @@ export function uuidBytes(id: string): Buffer {
   return bytes
 }
 
+/** Nearly all messages name the same few incarnations, so each of them is converted only once. */
+const KNOWN_MAX = 256
+const knownBytes = new Map<string, Buffer>()
+/** By the first three bytes. */
+const knownUuids = new Map<number, { uuid: string; bytes: Buffer }>()
+
+function bytesOf(uuid: string): Buffer {
+  const known = knownBytes.get(uuid)
+  if (known !== undefined) return known
+  if (knownBytes.size >= KNOWN_MAX) knownBytes.clear()
+  const bytes = Buffer.alloc(16)
+  bytes.write(uuid, 'base64url')
+  knownBytes.set(uuid, bytes)
+  return bytes
+}
+
+function uuidAt(message: Buffer, at: number): string {
+  const key = message.readUInt32BE(at) >>> 8
+  const known = knownUuids.get(key)
+  if (known !== undefined && isAt(message, at, known.bytes)) return known.uuid
+  if (knownUuids.size >= KNOWN_MAX) knownUuids.clear()
+  const uuid = message.toString('base64url', at, at + 16)
+  knownUuids.set(key, { uuid, bytes: bytesOf(uuid) })
+  return uuid
+}
+
+function isAt(message: Buffer, at: number, bytes: Buffer): boolean {
+  for (let i = 0; i < bytes.length; i++) if (message[at + i] !== bytes[i]) return false
+  return true
+}
+
 /** Writes the prefixes of one sender. The constant fields are prepared once. */
 export function prefixWriter(self: Endpoint) {
   const template = Buffer.alloc(PREFIX_BYTES)
@@ -60,10 +91,10 @@ export function prefixWriter(self: Endpoint) {
 
   /** `into` must have room for the prefix and the bytes that follow it. */
   return (into: Buffer, prefix: Omit<Prefix, 'from'>): void => {
-    template.copy(into)
+    into.set(template)
     into[1] = prefix.kind
     into.writeUInt16BE(prefix.connection % 2 ** 16, 2)
-    if (prefix.incarnationId !== null) into.write(prefix.incarnationId, 24, 16, 'base64url')
+    if (prefix.incarnationId !== null) into.set(bytesOf(prefix.incarnationId), 24)
     into.writeUInt32BE(prefix.correlationId, 40)
     into.writeUInt32BE(Math.floor(prefix.sentAt) % 2 ** 32, 44)
     into.writeUInt32BE(Math.min(prefix.timeoutMs, 2 ** 32 - 1), 48)
@@ -88,9 +119,9 @@ export function readPrefix(message: Buffer): Prefix | undefined {
     connection: message.readUInt16BE(2),
     from: {
       nodeId: message.readInt32BE(4),
-      incarnationId: message.toString('base64url', 8, 24),
+      incarnationId: uuidAt(message, 8),
     },
-    incarnationId: isForAny ? null : message.toString('base64url', 24, 40),
+    incarnationId: isForAny ? null : uuidAt(message, 24),
     correlationId: message.readUInt32BE(40),
     sentAt: message.readUInt32BE(44),
     timeoutMs: message.readUInt32BE(48),

@@ -10,14 +10,10 @@ import type { ConnectionOptions, credsAuthenticator, NatsConnection } from 'nats
 
 export type Protocol = {
   connected: boolean
-  infoReceived: boolean
-  outbound: { buffers: Uint8Array[]; size(): number; reset(): void }
   parser: Parser
   /** PINGs without a PONG. After two, the connection counts as dead. */
   heartbeats: { pendings: unknown[]; _reset(): void }
   transport?: Transport
-  flushPending(): void
-  sendCommand(command: string, ...payload: Uint8Array[]): void
 }
 
 export type Parser = { state: number; parse(bytes: Uint8Array): void }
@@ -42,13 +38,9 @@ type Shape = { readonly [name: string]: Shape | 'boolean' | 'function' | 'number
 
 const protocolShape: Shape = {
   connected: 'boolean',
-  infoReceived: 'boolean',
-  outbound: { buffers: 'object', size: 'function', reset: 'function' },
   parser: { state: 'number', parse: 'function' },
   heartbeats: { pendings: 'object', _reset: 'function' },
   transport: { isClosed: 'boolean', setupHandlers: 'function' },
-  flushPending: 'function',
-  sendCommand: 'function',
 }
 
 const hasShape = (value: unknown, shape: Shape): boolean =>

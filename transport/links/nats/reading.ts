@@ -7,14 +7,73 @@
  * everything else that the server has to send. On a slow line, this can take longer than nats.js
  * waits.
  *
- * nats.js reads the socket itself if there is TLS, or if Node cannot move the socket's handle. Its
- * parser then still gets complete messages. If nats.js lacks the private parts, it does all the work.
+ * Messages without headers go straight to their subscriber. The parser of nats.js gets the rest.
+ *
+ * nats.js reads the socket itself if there is TLS, or if Node cannot move the socket's handle. If
+ * nats.js lacks the private parts, it does all the work.
  */
 import type { Socket } from 'node:net'
 import type { NatsConnection } from 'nats'
 import { readingInto } from '../../tcp/reading-into.ts'
-import { type MessageReader, messageReader } from './messages.ts'
+import { CRLF_BYTES, type MessageReader, messageReader } from './messages.ts'
 import { BETWEEN_MESSAGES, type Protocol, protocolOf } from './private.ts'
+
+export type NatsMessage = {
+  subject: string
+  data: Buffer
+  reply: string
+  /** The server reports that nobody listens on the subject of the request. */
+  noResponders: boolean
+}
+
+export type Subscribed = { subject: string; deliver: (message: NatsMessage) => void }
+
+/** By the id of the subscription, as the server writes it. */
+type Subscribers = Map<string, Subscribed>
+
+const subscribersOf = new WeakMap<NatsConnection, Subscribers>()
+
+/** @param refused called if the server refuses the subscription, or revokes it */
+export function subscribe(
+  connection: NatsConnection,
+  subscribed: Subscribed,
+  refused: (why: string) => void,
+): void {
+  const subscribers = subscribersOf.get(connection)
+  const subscription = connection.subscribe(subscribed.subject, {
+    callback(error, { subject, data, reply = '', headers }) {
+      if (error !== null) {
+        subscribers?.delete(String(subscription.getID()))
+        refused(error.message)
+        return
+      }
+      const noResponders = data.length === 0 && headers?.code === 503
+      const bytes = Buffer.from(data.buffer, data.byteOffset, data.length)
+      subscribed.deliver({ subject, data: bytes, reply, noResponders })
+    },
+  })
+  subscribers?.set(String(subscription.getID()), subscribed)
+}
+
+/** @returns false unless the first line is `MSG subject id [reply] size`, with a known id */
+function deliver(subscribers: Subscribers, message: Buffer, lineBytes: number): boolean {
+  const line = message.toString('utf8', 0, lineBytes)
+  if (!line.startsWith(MSG)) return false
+  const subjectEnd = line.indexOf(' ', MSG.length)
+  const idEnd = line.indexOf(' ', subjectEnd + 1)
+  const subscribed = subscribers.get(line.slice(subjectEnd + 1, idEnd))
+  if (subscribed === undefined) return false
+  const replyEnd = line.indexOf(' ', idEnd + 1)
+  subscribed.deliver({
+    subject: line.slice(MSG.length, subjectEnd),
+    data: message.subarray(lineBytes, message.length - CRLF_BYTES),
+    reply: replyEnd < 0 ? '' : line.slice(idEnd + 1, replyEnd),
+    noResponders: false,
+  })
+  return true
+}
+
+const MSG = 'MSG '
 
 /** @param connection a new one, without subscriptions */
 export function readDirectly(connection: NatsConnection): void {
@@ -22,7 +81,9 @@ export function readDirectly(connection: NatsConnection): void {
   if (protocol === undefined) return
   const { parser, transport } = protocol
   if (parser.state !== BETWEEN_MESSAGES || transport?.socket === undefined) return
-  const reader = passWholeMessages(protocol)
+  const subscribers: Subscribers = new Map()
+  subscribersOf.set(connection, subscribers)
+  const reader = passWholeMessages(protocol, subscribers)
   if (!canTakeOver(transport.socket)) return
   const socket = takeOver(transport.socket, reader)
   if (socket === undefined) return
@@ -33,8 +94,14 @@ export function readDirectly(connection: NatsConnection): void {
 }
 
 /** From now on, the parser gets complete messages only. */
-function passWholeMessages({ parser, heartbeats }: Protocol): MessageReader {
-  const { room, filled, push } = messageReader(parser.parse.bind(parser))
+function passWholeMessages(
+  { parser, heartbeats }: Protocol,
+  subscribers: Subscribers,
+): MessageReader {
+  const parse = parser.parse.bind(parser)
+  const { room, filled, push } = messageReader((message, lineBytes) => {
+    if (!deliver(subscribers, message, lineBytes)) parse(message)
+  })
   const noteAlive = () => {
     if (heartbeats.pendings.length > 0) heartbeats._reset()
   }

@@ -56,10 +56,12 @@ export function natsSending({ self, clock, connection }: Ports) {
     })
     if (isCopied) {
       let at = PREFIX_BYTES
-      for (const chunk of chunks) at += chunk.copy(payload, at)
-    }
-    if (isCopied) connection.publish(subject, [payload], reply)
-    else connection.publish(subject, [payload, ...chunks], reply, isLent)
+      for (const chunk of chunks) {
+        payload.set(chunk, at)
+        at += chunk.length
+      }
+      connection.publish(subject, [payload], reply)
+    } else connection.publish(subject, [payload, ...chunks], reply, isLent)
   }
 
   /** The most bytes that one message can carry after its prefix. */

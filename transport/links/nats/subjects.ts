@@ -15,7 +15,7 @@ const nodeRoot = (clusterId: string, nodeId: number | '*'): string =>
  * `Fetch` to the partitions.
  */
 export const inbox = (clusterId: string, nodeId: number, api: string, lane: Lane): string => {
-  const name = api.split('.').map(token).join('.')
+  const name = api.includes('.') ? api.split('.').map(token).join('.') : token(api)
   return lane === 'control'
     ? `${nodeRoot(clusterId, nodeId)}.${name}`
     : `${nodeRoot(clusterId, nodeId)}.bulk.${name}`

@@ -1,41 +1,81 @@
 /**
- * Writes payloads to a NATS server without copying them. nats.js copies them into a buffer outside
- * of V8's heap. To free such buffers, V8 marks its whole heap several times a second. If nats.js lacks
- * the private parts, payloads are copied and go through its public `publish`.
+ * Writes messages to the socket of a NATS connection, with one system call for all that are
+ * published together. Large payloads are not copied. nats.js would copy them into a buffer outside
+ * of V8's heap, and to free such buffers, V8 marks its whole heap several times a second.
+ *
+ * nats.js writes its own commands to the same socket. Both sides write only whole commands. If
+ * nats.js lacks the private parts, payloads are copied and go through its public `publish`.
  */
+import type { Socket } from 'node:net'
 import type { NatsConnection } from 'nats'
 import { giveBack } from '../../message-memory.ts'
+import { writeAtOnce } from '../../tcp/handle.ts'
 import { type Protocol, protocolOf } from './private.ts'
 
-const crlf = Buffer.from('\r\n')
 /** Up to this size, a copy costs less than one more buffer to write. */
 export const COPIED_BYTES_MAX = 4_096
+const COPIES_BYTES = 16 * 1024
+const UTF8_BYTES_MAX = 3
+const CRLF = Buffer.from('\r\n')
 
-const lent = new WeakSet<Uint8Array>()
+type Writer = (line: string, payload: readonly Buffer[], isLent: boolean) => void
 
-/** The connections that `writeDirectly` has changed. */
-const direct = new WeakMap<NatsConnection, Protocol>()
+const writers = new WeakMap<NatsConnection, Writer>()
 
 export function writeDirectly(connection: NatsConnection): void {
   const protocol = protocolOf(connection)
-  if (protocol === undefined) return
-  direct.set(connection, protocol)
-  const { flushPending } = protocol
-  protocol.flushPending = () => {
-    const { connected, infoReceived, outbound, transport } = protocol
-    const socket = transport?.isClosed ? undefined : transport?.socket
-    const isSmall = outbound.size() <= COPIED_BYTES_MAX
-    if (isSmall || !connected || !infoReceived || socket === undefined) {
-      flushPending.call(protocol)
+  if (protocol !== undefined) writers.set(connection, writerTo(protocol))
+}
+
+function writerTo(protocol: Protocol): Writer {
+  /** Collects the small pieces. Its memory is used again, so the socket must not keep it. */
+  const copies = Buffer.allocUnsafeSlow(COPIES_BYTES)
+  let copied = 0
+  /** The pieces that come before those in `copies`. */
+  let pieces: { bytes: Buffer; isLent: boolean }[] = []
+  let isDue = false
+
+  function keepCopies(from = 0): void {
+    if (from < copied)
+      pieces.push({ bytes: Buffer.from(copies.subarray(from, copied)), isLent: false })
+    copied = 0
+  }
+
+  function add(bytes: Buffer, isLent: boolean): void {
+    if (bytes.length > COPIED_BYTES_MAX) {
+      keepCopies()
+      pieces.push({ bytes, isLent })
       return
     }
-    const buffers = outbound.buffers.splice(0)
-    outbound.reset()
+    if (copied + bytes.length > COPIES_BYTES) keepCopies()
+    copies.set(bytes, copied)
+    copied += bytes.length
+  }
+
+  function writePieces(socket: Socket): void {
     socket.cork()
-    for (const bytes of withSmallJoined(buffers)) {
-      socket.write(bytes, lent.has(bytes) ? () => giveBack(bytes) : undefined)
-    }
+    for (const { bytes, isLent } of pieces)
+      socket.write(bytes, isLent ? () => giveBack(bytes) : undefined)
     socket.uncork()
+  }
+
+  function flush(): void {
+    isDue = false
+    const { connected, transport } = protocol
+    const socket = connected && !transport?.isClosed ? transport?.socket : undefined
+    keepCopies(socket && pieces.length === 0 ? writeAtOnce(socket, copies, copied) : 0)
+    if (pieces.length === 0) return
+    if (socket !== undefined) writePieces(socket)
+    pieces = []
+  }
+
+  return (line, payload, isLent) => {
+    if (copied + line.length * UTF8_BYTES_MAX <= COPIES_BYTES) copied += copies.write(line, copied)
+    else add(Buffer.from(line), false)
+    for (const bytes of payload) add(bytes, isLent)
+    add(CRLF, false)
+    if (!isDue) void Promise.resolve().then(flush)
+    isDue = true
   }
 }
 
@@ -51,38 +91,19 @@ export function publish(
   reply: string | undefined,
   isLent: boolean,
 ): void {
-  const protocol = direct.get(connection)
-  if (protocol === undefined) {
+  const write = writers.get(connection)
+  if (write === undefined) {
     const copy = Buffer.concat(payload)
     if (isLent) for (const bytes of payload) giveBack(bytes)
     connection.publish(subject, copy, reply === undefined ? {} : { reply })
     return
   }
-  const bytes = payload.reduce((sum, { length }) => sum + length, 0)
+  let bytes = 0
+  for (const { length } of payload) bytes += length
   const bytesMax = connection.info?.max_payload ?? bytes
   if (connection.isClosed()) throw new Error('the connection was closed')
   if (bytes > bytesMax)
     throw new Error(`the message has ${bytes} bytes, but the server accepts at most ${bytesMax}`)
   const replyTo = reply === undefined ? '' : `${reply} `
-  // Mark it first, because the command may be written at once.
-  if (isLent) for (const chunk of payload) lent.add(chunk)
-  protocol.sendCommand(
-    `PUB ${subject} ${replyTo}${bytes}\r\n`,
-    ...payload.filter(({ length }) => length > 0),
-    crlf,
-  )
-}
-
-function* withSmallJoined(buffers: readonly Uint8Array[]): Generator<Uint8Array> {
-  let small: Uint8Array[] = []
-  for (const bytes of buffers) {
-    if (bytes.length <= COPIED_BYTES_MAX) {
-      small.push(bytes)
-      continue
-    }
-    if (small.length > 0) yield Buffer.concat(small)
-    small = []
-    yield bytes
-  }
-  if (small.length > 0) yield Buffer.concat(small)
+  write(`PUB ${subject} ${replyTo}${bytes}\r\n`, payload, isLent)
 }

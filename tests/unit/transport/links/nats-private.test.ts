@@ -4,10 +4,12 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { dial } from '../../../../transport/links/nats/dial.ts'
 import { protocolOf } from '../../../../transport/links/nats/private.ts'
+import { type NatsMessage, subscribe } from '../../../../transport/links/nats/reading.ts'
 import { publish } from '../../../../transport/links/nats/writing.ts'
+import { crc32c } from '../../../../transport/records/crc32c.ts'
 import { changeSocketOption } from '../../../support/changed-internals.ts'
 import { hasNatsServer, type NatsServer, natsServer } from './nats-server.ts'
-import { within } from './patience.ts'
+import { until, within } from './patience.ts'
 
 const test = suite('the private parts of nats.js')
 let server: NatsServer
@@ -43,6 +45,34 @@ test('with the installed versions, messages are written and read without a copy'
   assert.is(await echoLargeMessage(), 0)
 })
 
+test('messages stay whole and in order while the server reads nothing, and pass by nats.js', async () => {
+  await connect()
+  const received: string[] = []
+  const deliver = ({ subject, reply, data }: NatsMessage) =>
+    received.push(`${subject} ${reply} ${crc32c(data)}`)
+  subscribe(connection, { subject: 'echo.*', deliver }, assert.unreachable)
+  await connection.flush()
+  await server.pause()
+  const sent: string[] = []
+  const { socket } = protocolOf(connection)!.transport!
+  const send = (bytes: number) => {
+    const payload = Buffer.alloc(bytes, `${sent.length} `)
+    const reply = sent.length % 2 === 0 ? 'grüße' : undefined
+    publish(connection, `echo.${sent.length}`, [payload], reply, false)
+    sent.push(`echo.${sent.length} ${reply ?? ''} ${crc32c(payload)}`)
+  }
+  // The write that fills the socket is taken in part, and later ones must wait behind its rest.
+  while (socket!.writableLength < 50_000) {
+    for (const bytes of [0, 4_000, 3_333]) send(bytes)
+    await null
+  }
+  for (const bytes of [1, 70_000, 4_000, 4_000, 4_000, 4_000, 4_000, 4_097, 2]) send(bytes)
+  server.resume()
+  await until(() => received.length === sent.length)
+  assert.equal(received, sent)
+  assert.is(connection.stats().inMsgs, 0)
+})
+
 test('nats.js reads the socket itself if Node cannot move its handle', async () => {
   const undo = changeSocketOption('ignored')
   await connect().finally(undo)
@@ -55,8 +85,8 @@ test('one missing part is enough to leave the others alone', async () => {
   const without = (changed: object) =>
     protocolOf({ protocol: Object.assign(Object.create(protocol), changed) } as never)
   assert.ok(without({}))
-  assert.is(without({ sendCommand: undefined }), undefined)
-  assert.is(without({ outbound: [] }), undefined)
+  assert.is(without({ connected: undefined }), undefined)
+  assert.is(without({ parser: [] }), undefined)
   assert.is(without({ heartbeats: { pendings: 0, _reset() {} } }), undefined)
 })
 
