@@ -216,7 +216,9 @@ export function serveBrokers(
 
   for (const handler of betweenBrokers) {
     const answerTo = (request: Request<Api>, called: Called) => {
-      const caller: Caller = { ...nodeCaller(called, ''), room: roomFor }
+      // With `{ ...caller, room }`, Node 20 would create a hidden class for each request.
+      const caller = nodeCaller(called, '')
+      caller.room = roomFor
       const failed = (error: unknown): never => {
         if (error instanceof InvariantError) halt(error)
         throw error

@@ -221,8 +221,8 @@ function applyMarker(
 
 /** A producer has at most five requests in flight, and may send each of them again (I1). */
 function remember(batches: ProducerBatch[], batch: ProducerBatch): ProducerBatch[] {
-  // Unlike `push`, `concat` reserves no room for more, and it leaves the earlier entry as it was.
-  return batches.slice(1 - BATCHES_KEPT).concat([batch])
+  // This leaves the earlier entry as it was. `push` would reserve room for more, and `concat` is slow.
+  return batches.toSpliced(batches.length, 0, batch).slice(-BATCHES_KEPT)
 }
 
 function nextEntry(before: ProducerEntry | undefined, id: number, epoch: number): ProducerEntry {
