@@ -51,6 +51,7 @@ export async function run([name, ...args]: string[], options: ClusterArguments):
   const cluster = await startObservedCluster(
     await clusterOptions(options),
     await inspected(options),
+    options.control !== undefined,
   )
   const { bootstrapServers: servers, consoleUrl, consolePassword } = cluster
   if (consoleUrl !== undefined) {

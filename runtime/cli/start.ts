@@ -47,7 +47,7 @@ export async function start(
     pc.dim(`starting ${described(options)} in ${printable(folder)}`),
   )
   const { startObservedCluster } = await importing
-  const starting = startObservedCluster(given, observe)
+  const starting = startObservedCluster(given, observe, options.control !== undefined)
   let control: ControlServer | undefined
   let removeFiles = () => {}
   const ready = starting.then(async (cluster) => {

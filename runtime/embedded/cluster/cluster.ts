@@ -63,21 +63,29 @@ export function startCluster(options: ClusterOptions = {}): Promise<Cluster> {
   return startObservedCluster(options, undefined)
 }
 
-/** @param observe gets the parts of each node before they start, also if it restarts or joins later */
+/**
+ * @param observe gets the parts of each node before they start, also if it restarts or joins later
+ * @param keepsRequests false if nobody can call `cluster.requests()`
+ */
 export async function startObservedCluster(
   options: ClusterOptions,
   observe: NodeOptions['observe'],
+  keepsRequests = true,
 ): Promise<Cluster> {
   checkOptions(options)
   if (isFaked) {
     throw new UserError('timers were faked before samsa was imported; import it first')
   }
-  return holdingProcess(start(options, observe)).catch((why: unknown) =>
+  return holdingProcess(start(options, observe, keepsRequests)).catch((why: unknown) =>
     Promise.reject(explained(why)),
   )
 }
 
-async function start(given: ClusterOptions, observe: NodeOptions['observe']): Promise<Cluster> {
+async function start(
+  given: ClusterOptions,
+  observe: NodeOptions['observe'],
+  keepsRequests: boolean,
+): Promise<Cluster> {
   const secured =
     given.security === undefined
       ? undefined
@@ -109,7 +117,7 @@ async function start(given: ClusterOptions, observe: NodeOptions['observe']): Pr
   const network = memoryNetwork({ clock: backgroundClock, chance })
   let login: OwnLogin = {}
   const kit = createKit({
-    ...{ world, network, log, chance },
+    ...{ world, network, log, chance, keepsRequests },
     login: () => ({ ...login, dial: ownDial(members, login.dial ?? dialTcp) }),
     bootstrapServers: () => addressesOf(members).join(','),
     running: () =>

@@ -79,6 +79,8 @@ type Ports = {
   log: Logger
   /** A number in [0, 1). */
   chance(): number
+  /** Whether `requests` remembers the requests of clients. */
+  keepsRequests: boolean
   bootstrapServers(): string
   /** The brokers that run. */
   running(): readonly number[]
@@ -106,6 +108,7 @@ export function createKit({ world, network, log, chance, ...cluster }: Ports): K
   )
   const nameOf = (topicId: string) => image()?.topicById(topicId)?.name
   const requests = recordRequests(clock.steady.now, nameOf)
+  if (!cluster.keepsRequests) requests.note = () => {}
   let isClosed = false
   const checkOpen = () => {
     if (isClosed) throw new UserError('the cluster is closed; start another one')

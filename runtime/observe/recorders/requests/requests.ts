@@ -42,9 +42,9 @@ function createRecording(observed: Observed) {
   /** `isShown`: the request was recorded as pending, so its end must be recorded, too. */
   const hits = new WeakMap<Caller, { fault: string; isShown: boolean }>()
 
-  function takes(tally: Tally, sort: Sort): boolean {
-    if (recording.isWatched) return tally.allows(sort) && watched(sort)
-    return sort !== 'routine' && tally.allows(sort) && unwatched(sort)
+  function takes(tally: Tally, sort: Sort, now = clock.monotonic()): boolean {
+    if (recording.isWatched) return tally.allows(sort, now) && watched(sort, now)
+    return sort !== 'routine' && tally.allows(sort, now) && unwatched(sort, now)
   }
 
   function onFaulted({ fault, isPending, ...seen }: Faulted): void {
@@ -60,7 +60,8 @@ function createRecording(observed: Observed) {
   function onServed(seen: Served): void {
     const { api, caller } = seen
     if (isOwnClient(caller.clientId)) return
-    const tookMs = clock.monotonic() - seen.begunAt
+    const now = clock.monotonic()
+    const tookMs = now - seen.begunAt
     const errors = errorsIn(seen)
     const hit = hits.get(caller)
     const sort = hit || errors.length > 0 ? 'failed' : sortOf(seen)
@@ -72,7 +73,7 @@ function createRecording(observed: Observed) {
     sum.totalMs += tookMs
     sum.maxMs = Math.max(sum.maxMs, tookMs)
     sum.lastMs = clock.now()
-    if (!hit?.isShown && !takes(tally, sort)) {
+    if (!hit?.isShown && !takes(tally, sort, now)) {
       skipped[sort]++
       return
     }

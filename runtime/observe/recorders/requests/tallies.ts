@@ -11,7 +11,7 @@ export type Tally = {
   sum: RequestSum
   /** The requests of each sort that were left out since the last recorded one. */
   skipped: Record<Sort, number>
-  allows(sort: Sort): boolean
+  allows(sort: Sort, nowMs: number): boolean
 }
 
 /** Each client has its own, so that a busy one does not hide the others. */
@@ -25,13 +25,13 @@ const rates: Record<Sort, Rate> = {
 const CLIENTS_MAX = 200
 
 function newTally(clock: Clock, clientId: string | null, api: string): Tally {
-  const budgets: Partial<Record<Sort, (sort: Sort) => boolean>> = {}
+  const budgets: Partial<Record<Sort, ReturnType<typeof createBudget>>> = {}
   return {
     sum: { clientId, software: null, api, requests: 0, failed: 0, totalMs: 0, maxMs: 0, lastMs: 0 },
     skipped: { routine: 0, frequent: 0, rare: 0, failed: 0 },
-    allows(sort) {
+    allows(sort, nowMs) {
       budgets[sort] ??= createBudget(clock, rates[sort])
-      return budgets[sort](sort)
+      return budgets[sort](sort, nowMs)
     },
   }
 }
