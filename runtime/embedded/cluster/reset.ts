@@ -10,6 +10,7 @@ import { listGroups } from '../../client/groups.ts'
 import type { Kit } from '../kit/kit.ts'
 import { restoreSecurity, type SecurityState } from '../kit/security/restore.ts'
 import { createTopics, deleteTopics, type TopicsToCreate } from '../kit/topics.ts'
+import { untouchedTopics } from '../kit/untouched.ts'
 import type { ClusterNode } from './member.ts'
 
 async function resetConfigs(kit: Kit, image: MetadataImage): Promise<void> {
@@ -63,17 +64,20 @@ export async function resetCluster(
 async function renew(kit: Kit, topics: TopicsToCreate): Promise<void> {
   const image = kit.image()
   const hadGroups = image?.topicByName(OFFSETS_TOPIC) !== undefined
+  const kept = image ? await untouchedTopics(topics, image, kit.brokers()) : new Set<string>()
   if (image !== undefined) {
     // Quotas go first, because they could throttle the other steps.
     await resetQuotas(kit, image)
+    const names = Array.from(image.topics(), ({ name }) => name).filter((name) => !kept.has(name))
     await deleteTopics(
       kit.client(),
-      Array.from(image.topics(), ({ name }) => name),
+      names,
       (name) => image.topicByName(name)?.partitionCount() ?? 1,
     )
     await resetConfigs(kit, image)
   }
-  await createTopics(kit.client(), topics, kit.until)
+  const missing = Object.entries(topics).filter(([name]) => !kept.has(name))
+  await createTopics(kit.client(), Object.fromEntries(missing), kit.until)
   if (!hadGroups) return
   // A coordinator forgets its groups only after its broker has deleted the replicas.
   for (const { group } of await listGroups(kit.client())) await kit.until.group(group, 'Dead')

@@ -3,6 +3,7 @@
  * faults are in the ports of the nodes: clock, disk, network and sockets, as in the simulation.
  */
 
+import type { BrokerHost } from '../../../actors/apis/hosts/broker.ts'
 import { createTap, type Tap } from '../../../actors/common/tap.ts'
 import { blockLater, type Intercept } from '../../../actors/connection/intercept.ts'
 import type { MetadataImage } from '../../../actors/metadata/image.ts'
@@ -63,6 +64,8 @@ export type Kit = {
   readonly mayFail: Set<number>
   /** The newest image of all nodes. */
   image(): MetadataImage | undefined
+  /** The latest incarnation of each broker, running or not. */
+  brokers(): BrokerHost[]
   hasAuthorizer(): boolean
   writeMetadata: WriteMetadata
   until: Until
@@ -103,9 +106,8 @@ export function createKit({ world, network, log, chance, ...cluster }: Ports): K
         (newest, each) => (newest === undefined || each.offset > newest.offset ? each : newest),
         undefined,
       )
-  const awaitCoordinator = awaitingCoordinators(backgroundClock, () =>
-    [...observed.values()].flatMap(({ broker }) => broker?.host ?? []),
-  )
+  const brokers = () => [...observed.values()].flatMap(({ broker }) => broker?.host ?? [])
+  const awaitCoordinator = awaitingCoordinators(backgroundClock, brokers)
   const nameOf = (topicId: string) => image()?.topicById(topicId)?.name
   const requests = recordRequests(clock.steady.now, nameOf)
   if (!cluster.keepsRequests) requests.note = () => {}
@@ -229,6 +231,7 @@ export function createKit({ world, network, log, chance, ...cluster }: Ports): K
     operations,
     mayFail: new Set(),
     image,
+    brokers,
     hasAuthorizer: () =>
       [...observed.values()].some(({ broker }) =>
         broker?.host.config.text('authorizer.class.name'),

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'uvu'
 import { type Client, openClient } from '../../../../runtime/client/client.ts'
+import { alterConfigs } from '../../../../runtime/client/configs.ts'
 import { describeTopics } from '../../../../runtime/client/topics.ts'
 import { type Cluster, startCluster } from '../../../../runtime/index.ts'
 import { partitionLimits } from '../../../../runtime/metrics/common/replicas.ts'
@@ -103,11 +104,26 @@ test('below that limit, unused replicas have their series, too', async () => {
   )
 })
 
-test('reset creates all topics again', async () => {
-  await cluster.reset()
+test('reset creates only those topics again that were deleted, written or changed', async () => {
+  const idsAfterReset = async () => {
+    await cluster.reset()
+    // The broker that answers may be a moment behind the one that the reset has asked.
+    const { topics } = await eventually(
+      'all partitions',
+      () => client.metadata(Object.keys(sizes)),
+      (answer) => sum(answer.topics.map(({ partitions }) => partitions.length)) === PARTITIONS,
+    )
+    return topics.map(({ topicId }) => topicId)
+  }
+  const sameIn = (some: string[], others: string[]) => some.map((id, at) => id === others[at])
+  const first = await idsAfterReset()
+  await cluster.produce('small', [{ value: 'a' }])
+  const second = await idsAfterReset()
+  assert.deepEqual(sameIn(first, second), [true, true, false])
+  await alterConfigs(client, { type: 'topic', name: 'medium' }, new Map([['retention.ms', '1']]))
+  await cluster.moveLeader('small', 0, 3 - (await cluster.until.leader('small', 0)))
+  assert.deepEqual(sameIn(second, await idsAfterReset()), [true, false, false])
   await cluster.until.inSync()
-  const { topics } = await client.metadata()
-  assert.equal(sum(topics.map(({ partitions }) => partitions.length)), PARTITIONS)
 })
 
 test.run()
