@@ -16,19 +16,17 @@ import {
   STORES_ELR,
 } from './metadata-version.ts'
 
-export function encodeForLevel(record: MetadataRecord, level: number): Buffer {
-  const version = recordVersion(record, level)
-  // Version 0 has no directories. Readers take them as migrating.
-  if (version === 0 && record.type === 'PartitionRecord') {
-    return encodeMetadataRecord({ ...record, directories: [] }, version)
-  }
-  if (version === 0 && record.type === 'PartitionChangeRecord') {
-    return encodeMetadataRecord({ ...record, directories: null }, version)
-  }
-  return encodeMetadataRecord(record, version)
+export const encodeForLevel = (record: MetadataRecord, level: number): Buffer =>
+  encodeMetadataRecord(forLevel(record, level), recordVersion(record, level))
+
+/** Version 0 has no directories. Readers take them as migrating. */
+export function forLevel(record: MetadataRecord, level: number): MetadataRecord {
+  if (level >= STORES_DIRECTORIES || recordVersion(record, level) > 0) return record
+  if (record.type === 'PartitionRecord') return { ...record, directories: [] }
+  return record.type === 'PartitionChangeRecord' ? { ...record, directories: null } : record
 }
 
-function recordVersion(record: MetadataRecord, level: number): number {
+export function recordVersion(record: MetadataRecord, level: number): number {
   switch (record.type) {
     case 'RegisterBrokerRecord':
       if (level >= CORDONS_LOG_DIRS || record.cordonedLogDirs !== null) return 4

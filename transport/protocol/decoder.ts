@@ -41,12 +41,16 @@ export type DecoderOptions = {
   budget?: reader.Entries | undefined
 }
 
-/**
- * Decodes `bytes` from a position to the end.
- *
- * @throws DecodeError
- */
-export type Decoder = (bytes: Buffer, at: number, options?: DecoderOptions) => unknown
+export type Decoder = {
+  /**
+   * Decodes `bytes` from a position to the end.
+   *
+   * @throws DecodeError
+   */
+  (bytes: Buffer, at: number, options?: DecoderOptions): unknown
+  /** For a caller that has opened the reader for many messages. It must check where each one ends. */
+  read(names: 0): unknown
+}
 
 /** A plain object, because V8 finds its members faster than those of a module. */
 const reads = { ...reader, noBytes: Buffer.alloc(0) }
@@ -72,11 +76,11 @@ export function decoderSource({ struct, version, flexible }: Layout): string {
 export function compileDecoder(layout: Layout): Decoder {
   const title = `${layout.name} v${layout.version}`
   const link = precompiled[`decode ${title}`] ?? new Function('r', decoderSource(layout))
-  const decode = link(reads) as (names: number) => unknown
-  return (bytes, at, options) => {
+  const read = link(reads) as Decoder['read']
+  const decode = (bytes: Buffer, at: number, options?: DecoderOptions) => {
     reader.open(bytes, at, options)
     try {
-      const message = decode(0)
+      const message = read(0)
       const left = bytes.length - reader.cursor.at
       if (left !== 0 && !reader.cursor.isLenient) reader.fail(`${left} bytes follow the last field`)
       if (reader.cursor.taken < reader.cursor.apart.length)
@@ -89,6 +93,7 @@ export function compileDecoder(layout: Layout): Decoder {
       reader.shut()
     }
   }
+  return Object.assign(decode, { read })
 }
 
 function refused(error: unknown, what: string): unknown {
@@ -191,14 +196,16 @@ function arrayLines(
 ): string[] {
   const least = Math.max(1, leastBytes(of, made.version, made.flexible))
   const n = `n${variable}`
+  // An empty array would grow by 16 places, and most lists of numbers and ids are shorter.
+  const empty = isFixed(of.type) ? `${n} === 0 ? [] : new Array(${n})` : '[]'
   const lines = [
     `const ${n} = r.${made.flexible ? 'compactCount' : 'count'}(${least}, ${names}, ${of.type === 'int8'})`,
     orNull
-      ? `${variable} = ${n} < 0 ? null : []`
-      : `if (${n} < 0) r.fail('an array must not be null'); ${variable} = []`,
+      ? `${variable} = ${n} < 0 ? null : ${empty}`
+      : `if (${n} < 0) r.fail('an array must not be null'); ${variable} = ${empty}`,
   ]
   const element = isFixed(of.type)
-    ? [`${variable}.push(${fixedReads[of.type]('c.at')})`, `c.at += ${fixedSize(of.type)}`]
+    ? [`${variable}[i] = ${fixedReads[of.type]('c.at')}`, `c.at += ${fixedSize(of.type)}`]
     : [
         `let e${variable}`,
         ...valueLines(of, `e${variable}`, made, names),

@@ -26,12 +26,16 @@ import {
 } from './schema.ts'
 import * as out from './writer.ts'
 
-/**
- * @param head bytes to put in front of the message
- * @param bytesMax refuse a message that takes more memory; checked each time that a slab is full
- * @returns the message in chunks; large byte fields are referenced, not copied
- */
-export type Encoder = (message: unknown, head?: Buffer, bytesMax?: number) => Buffer[]
+export type Encoder = {
+  /**
+   * @param head bytes to put in front of the message
+   * @param bytesMax refuse a message that takes more memory; checked each time that a slab is full
+   * @returns the message in chunks; large byte fields are referenced, not copied
+   */
+  (message: unknown, head?: Buffer, bytesMax?: number): Buffer[]
+  /** For a caller that has opened the writer for many messages. @returns the next position */
+  write: Write
+}
 
 type Write = (value: unknown, at: number) => number
 
@@ -78,10 +82,11 @@ export function compileEntriesEncoder(layout: Layout): (list: readonly unknown[]
 
 export function compileEncoder(layout: Layout): Encoder {
   const write = compileWrite(layout)
-  return (message, head, bytesMax) => {
+  const encode = (message: unknown, head?: Buffer, bytesMax?: number) => {
     const at = out.open(bytesMax)
     return out.shut(write(message, head === undefined ? at : out.raw(at, head)))
   }
+  return Object.assign(encode, { write })
 }
 
 const int = (check: string) => (method: string) => (at: string, value: string, path: string) =>

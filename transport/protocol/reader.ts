@@ -112,7 +112,7 @@ export const hash64 = (view: DataView, at: number): string =>
  * Fetch and Produce name the same topics again and again. Reusing the string saves creating it, and
  * hashing it for each lookup.
  */
-const recentUuids = Array.from({ length: 64 }, () => ({ a: 0, b: 0, c: 0, d: 0, text: ZERO_UUID }))
+const recentUuids = Array.from({ length: 256 }, () => ({ a: 0, b: 0, c: 0, d: 0, text: ZERO_UUID }))
 
 export function uuid(view: DataView, at: number): string {
   // The view throws past the end of the message, so the slice below has all of its 16 bytes.

@@ -7,7 +7,7 @@
  */
 import { KafkaError } from './errors.ts'
 import { STRING_BYTES_MAX } from './reader.ts'
-import { LONG_MAX } from './schema.ts'
+import { LONG_MAX, ZERO_UUID } from './schema.ts'
 
 const SLAB_BYTES = 64 * 1024
 /**
@@ -39,6 +39,8 @@ export const writer = {
   /** The position at which the next message may start. */
   free: 0,
   chunks: [] as Buffer[],
+  /** The bytes in `chunks`. */
+  chunkBytes: 0,
   /** How much more memory the message may take. Referenced bytes take none. */
   bytesLeft: 0,
 }
@@ -56,6 +58,7 @@ export const unsupported = (field: string, version: number): never => {
 export function open(bytesMax = Number.POSITIVE_INFINITY): number {
   writer.bytesLeft = bytesMax
   writer.chunks = []
+  writer.chunkBytes = 0
   writer.start = writer.free
   return writer.free
 }
@@ -68,8 +71,16 @@ export function shut(at: number): Buffer[] {
   return chunks
 }
 
+/** The number of bytes since `open`. */
+export const written = (at: number): number => writer.chunkBytes + at - writer.start
+
+function push(chunk: Buffer) {
+  writer.chunks.push(chunk)
+  writer.chunkBytes += chunk.length
+}
+
 function flush(at: number) {
-  if (at > writer.start) writer.chunks.push(writer.bytes.subarray(writer.start, at))
+  if (at > writer.start) push(writer.bytes.subarray(writer.start, at))
   writer.start = at
 }
 
@@ -117,7 +128,25 @@ const sextets = new Uint8Array(128).fill(64)
 for (let i = 0; i < 64; i++) sextets[ALPHABET.charCodeAt(i)] = i
 const sextet = (text: string, at: number): number => sextets[text.charCodeAt(at)] ?? 64
 
+/** Messages and records name the same topics and directories again and again. */
+const RECENT_UUIDS = 256
+const recentUuids = Array<string>(RECENT_UUIDS).fill(ZERO_UUID)
+const recentBytes = new DataView(new ArrayBuffer(16 * RECENT_UUIDS))
+
 export function uuid(view: DataView, at: number, value: string, field: string) {
+  const slot =
+    (value.charCodeAt(19) * 23 + value.charCodeAt(21) * 5 + value.charCodeAt(20)) &
+    (RECENT_UUIDS - 1)
+  if (recentUuids[slot] !== value) {
+    parseUuid(view, at, value, field)
+    for (let i = 0; i < 16; i += 4) recentBytes.setInt32(16 * slot + i, view.getInt32(at + i))
+    recentUuids[slot] = value
+    return
+  }
+  for (let i = 0; i < 16; i += 4) view.setInt32(at + i, recentBytes.getInt32(16 * slot + i))
+}
+
+function parseUuid(view: DataView, at: number, value: string, field: string) {
   if (value.length !== 22) bad(field, value)
   let seen = 0
   let p = at
@@ -210,7 +239,7 @@ export function raw(from: number, value: Buffer): number {
     return at + value.length
   }
   flush(from)
-  writer.chunks.push(value)
+  push(value)
   return from
 }
 
@@ -240,8 +269,9 @@ export function endTagged(mark: Mark, from: number): number {
   // again.
   flush(from)
   const torn = Buffer.concat(writer.chunks.splice(mark.chunks))
+  writer.chunkBytes -= torn.length
   if (torn.length >= REFERENCED_FROM) own.add(torn.buffer)
   const before = mark.at - mark.start
-  if (before > 0) writer.chunks.push(torn.subarray(0, before))
+  if (before > 0) push(torn.subarray(0, before))
   return raw(uvarint(from, torn.length - before), torn.subarray(before))
 }

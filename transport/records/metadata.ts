@@ -13,8 +13,8 @@ import * as cluster from '../schemas/records/metadata-cluster.ts'
 import * as security from '../schemas/records/metadata-security.ts'
 import * as topics from '../schemas/records/metadata-topics.ts'
 
-const types = { ...cluster, ...topics, ...security }
-type Types = typeof types
+export const recordTypes = { ...cluster, ...topics, ...security }
+type Types = typeof recordTypes
 
 export type MetadataRecordName = keyof Types
 type Named<N extends MetadataRecordName> = { type: N } & Content<Types[N]>
@@ -23,9 +23,9 @@ export type MetadataRecord = {
   [N in MetadataRecordName]: { [K in keyof Named<N>]: Named<N>[K] }
 }[MetadataRecordName]
 
-const FRAME_VERSION = 1
-const byKey = new Map<number, Types[MetadataRecordName]>(
-  Object.values(types).map((type) => [type.key, type]),
+export const FRAME_VERSION = 1
+export const recordTypesByKey: ReadonlyMap<number, Types[MetadataRecordName]> = new Map(
+  Object.values(recordTypes).map((type) => [type.key, type]),
 )
 
 /**
@@ -33,7 +33,7 @@ const byKey = new Map<number, Types[MetadataRecordName]>(
  * @throws KafkaError UNSUPPORTED_VERSION if a field is set that does not exist in the version
  */
 export function encodeMetadataRecord(record: MetadataRecord, version?: number): Buffer {
-  const type = types[record.type]
+  const type = recordTypes[record.type]
   const chosen = version ?? type.versions[1]
   // All three numbers are below 128, so each takes one byte.
   const frame = Buffer.from([FRAME_VERSION, type.key, chosen])
@@ -50,15 +50,25 @@ export function decodeMetadataRecord(value: Buffer): MetadataRecord {
     throw new DecodeError(`a metadata record has the unknown frame version ${frame}`)
   const key = readUvarint(value, position)
   const version = readUvarint(value, position)
-  const type = byKey.get(key)
+  const type = recordTypesByKey.get(key)
   if (type === undefined) {
     return refuse(
       'UNSUPPORTED_VERSION',
       `a metadata record has type ${key}, which Kafka 4.4 does not know`,
     )
   }
-  const content = decoder(type.codec, version)(value, position.at) as object
-  return { type: type.name, ...content } as MetadataRecord
+  return withType(type.name, decoder(type.codec, version)(value, position.at))
+}
+
+/** Makes a record of its decoded fields. */
+export function withType(type: string, content: unknown): MetadataRecord {
+  const fields = content as { type?: string }
+  if (type !== 'PartitionRecord' && type !== 'PartitionChangeRecord') {
+    return { type, ...fields } as MetadataRecord
+  }
+  // There are millions of these, and a copy would take longer than decoding them.
+  fields.type = type
+  return fields as MetadataRecord
 }
 
 export type RecordOf<T extends MetadataRecord['type']> = Extract<MetadataRecord, { type: T }>
