@@ -41,6 +41,13 @@ export type MetadataLoader = Omit<QuorumListener, 'handleLoadSnapshot'> & {
   stop(): void
 }
 
+/**
+ * A snapshot of this many partitions is about as large as Kafka's default for the log between two
+ * snapshots. For larger images that limit grows in proportion. Otherwise a node would write many
+ * bytes of snapshots for each byte of log.
+ */
+const PARTITIONS_PER_LIMIT = 200_000
+
 export function createLoader({ quorum, config, log, fault }: LoaderPorts): MetadataLoader {
   const listeners: MetadataListener[] = []
   let image: MutableImage = createImage()
@@ -79,7 +86,8 @@ export function createLoader({ quorum, config, log, fault }: LoaderPorts): Metad
   function snapshotIfDue(): void {
     if (writing) return
     const { bytes, ms } = quorum.sinceSnapshot()
-    const large = bytes >= config.int('metadata.log.max.record.bytes.between.snapshots')
+    const factor = Math.max(1, image.partitionCount() / PARTITIONS_PER_LIMIT)
+    const large = bytes >= factor * config.int('metadata.log.max.record.bytes.between.snapshots')
     const interval = config.int('metadata.log.max.snapshot.interval.ms')
     const old = interval > 0 && bytes > 0 && ms >= interval
     if (large || old) writeSnapshot()
@@ -103,7 +111,8 @@ export function createLoader({ quorum, config, log, fault }: LoaderPorts): Metad
   }
 
   function applyBatch(batch: CommittedBatch): void {
-    replay.apply(batch, changes)
+    // The first publication counts everything as changed.
+    replay.apply(batch, catchingUp ? undefined : changes)
     if (replay.open() !== undefined) return
     const delta = changes.delta(false)
     changes = collectChanges()

@@ -113,7 +113,7 @@ function frozen<T>(list: readonly T[]): T[] {
 }
 
 const mix = (hash: number, value: number): number =>
-  Math.imul(hash ^ (hash >>> 15), 0x2c1b3c6d) + value
+  (Math.imul(hash ^ (hash >>> 15), 0x2c1b3c6d) + value) | 0
 
 function mixAll(from: number, ids: readonly number[]): number {
   let hash = mix(from, ids.length)

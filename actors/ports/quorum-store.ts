@@ -17,6 +17,8 @@ export type SnapshotId = { offset: number; epoch: number }
 export type SnapshotWriter = {
   append(bytes: Buffer): void
   sizeBytes(): number
+  /** Syncs in the background. Resolves when at most so many bytes are not synced. */
+  drain(unsyncedBytes: number): Promise<void>
   /** Syncs and renames the file. The snapshot exists from now on. */
   freeze(): void
   abandon(): void

@@ -2,9 +2,10 @@
  * Tells listeners which batches are committed, in order, and who leads (R8, R15).
  *
  * Listeners get a new batch in the turn of the event loop that commits it. A listener that is
- * far behind gets its batches in slices, so that the loop can do other work in between. If the log
- * starts above its position, it gets the snapshot first. Listeners may load a snapshot one batch at
- * a time, because 20,000 partitions take more than a tenth of a second.
+ * far behind gets its batches in slices, so that the loop can do other work in between. A new
+ * listener, and one whose position is below the log start, gets the latest snapshot first, and may
+ * load it one batch at a time. Listeners at the same position advance together, so that each batch
+ * is read and decoded once.
  */
 import {
   baseOffset,
@@ -13,11 +14,10 @@ import {
   isControl,
   lastOffset,
   maxTimestamp,
-  nextOffset,
   partitionLeaderEpoch,
 } from '../../transport/records/batch.ts'
 import type { MetadataRecord } from '../../transport/records/metadata.ts'
-import { invariant } from '../common/invariant.ts'
+import { invariant, present } from '../common/invariant.ts'
 import type { CommittedBatch, LeaderAndEpoch, QuorumListener } from '../metadata/committed.ts'
 import type { SnapshotId } from '../ports/quorum-store.ts'
 import { decodeDataBatch } from './data-records.ts'
@@ -48,6 +48,9 @@ type ListenerContext = {
 type Loading = { id: SnapshotId; steps: Iterator<unknown> }
 
 const SLICE_BYTES = 256 * 1024
+/** A slice ends after this time, but a few small batches are always delivered together. */
+const SLICE_MS = 5
+const SLICE_BYTES_MIN = 32 * 1024
 
 /** A controller becomes active only after it has replayed all records of earlier epochs (R15). */
 const hasReplayedUpTo = (startOffset: number | undefined, { next }: ListenerContext): boolean =>
@@ -64,72 +67,71 @@ export function createDelivery(ports: {
   leader: () => LeaderAndEpoch & { startOffset: number | undefined }
   /** Calls `next` in a later turn of the event loop. */
   later: (next: () => void) => void
+  monotonic: () => number
   halt: (why: unknown) => void
 }): Delivery {
-  const { log, running, highWatermark, leader, later, halt } = ports
+  const { log, running, highWatermark, leader, later, monotonic, halt } = ports
   const contexts: ListenerContext[] = []
   let delivering = false
   let again = false
   let continued = false
   let stopped = false
-  /**
-   * The last decoded batch. Listeners are mostly at the same offset, so each batch is decoded once.
-   */
-  let decoded: CommittedBatch | undefined
+  /** The batch of the snapshot that one listener has just got. The next one needs it, too. */
+  let decoded: { offset: number; records: MetadataRecord[] } | undefined
 
-  function deliverBatches(to: ListenerContext): boolean {
+  /** Delivers one slice to the listeners at this offset. @returns true if there is more for them */
+  function deliverFrom(next: number): boolean {
     const hw = highWatermark()
-    if (to.next >= hw) return false
-    if (to.next < log.startOffset()) return deliverSnapshot(to)
-    const bytes = log.read(to.next, SLICE_BYTES, hw)
-    for (const at of batches(bytes)) {
-      invariant(baseOffset(bytes, at) === to.next, 'R8: listeners get the records without gaps', {
-        next: to.next,
-        baseOffset: baseOffset(bytes, at),
-      })
-      invariant(lastOffset(bytes, at) < hw, 'R8: listeners get only committed records', { hw })
-      const batch = decode(bytes, at)
-      to.next = nextOffset(bytes, at)
-      to.listener.handleCommit(batch)
-      if (stopped) return false
-      deliverLeaderChange(to)
-    }
-    return to.next < highWatermark()
+    if (next >= hw) return false
+    const group = contexts.filter((to) => to.next === next)
+    const isNew = next === 0 && (log.latestSnapshot()?.offset ?? 0) > 0
+    if (isNew || next < log.startOffset()) {
+      for (const to of group) deliverSnapshot(to)
+      decoded = undefined
+    } else deliverBatches(group, next, hw)
+    return group.some((to) => to.next < highWatermark())
   }
 
-  function deliverSnapshot(to: ListenerContext): boolean {
-    const id = log.latestSnapshot()
-    const reader = id && log.openSnapshot(id)
-    invariant(id !== undefined && reader !== undefined, 'R16: a snapshot precedes the log start')
+  function deliverBatches(group: readonly ListenerContext[], from: number, hw: number): void {
+    const until = monotonic() + SLICE_MS
+    const bytes = log.read(from, SLICE_BYTES, hw)
+    for (const at of batches(bytes)) {
+      if (at >= SLICE_BYTES_MIN && monotonic() >= until) return
+      const batch = committedBatch(bytes, at)
+      invariant(batch.lastOffset < hw, 'R8: listeners get only committed records', { hw })
+      for (const to of group) {
+        invariant(batch.baseOffset === to.next, 'R8: listeners get the records without gaps', {
+          next: to.next,
+          baseOffset: batch.baseOffset,
+        })
+        to.next = batch.lastOffset + 1
+        to.listener.handleCommit(batch)
+        if (stopped) return
+        deliverLeaderChange(to)
+      }
+    }
+  }
+
+  function deliverSnapshot(to: ListenerContext): void {
+    const id = present(log.latestSnapshot(), 'R16: a snapshot precedes the log start')
     if (to.loading?.id.offset !== id.offset) {
       // Start again if a newer snapshot has replaced the one that was being loaded.
-      const steps = to.listener.handleLoadSnapshot(loadSnapshot(reader))
+      const reader = present(log.openSnapshot(id), 'R16: a listed snapshot can be opened')
+      const snapshot = loadSnapshot(reader, decodeOnce)
+      const steps = to.listener.handleLoadSnapshot(snapshot)
       to.loading = steps ? { id, steps } : undefined
     }
-    if (to.loading !== undefined && !to.loading.steps.next().done) return true
+    if (to.loading !== undefined && !to.loading.steps.next().done) return
     to.loading = undefined
     to.next = id.offset
     // No batch may follow if the snapshot ends in the epoch that this replica leads.
     deliverLeaderChange(to)
-    return to.next < highWatermark()
   }
 
-  function decode(bytes: Buffer, at: number): CommittedBatch {
-    if (decoded?.baseOffset === baseOffset(bytes, at)) return decoded
-    let records: MetadataRecord[] | undefined
-    decoded = {
-      baseOffset: baseOffset(bytes, at),
-      lastOffset: lastOffset(bytes, at),
-      epoch: partitionLeaderEpoch(bytes, at),
-      appendTimestampMs: maxTimestamp(bytes, at),
-      sizeBytes: batchSize(bytes, at),
-      encoded: () => bytes.subarray(at, at + batchSize(bytes, at)),
-      get records() {
-        records ??= isControl(bytes, at) ? [] : decodeDataBatch(bytes, at)
-        return records
-      },
-    }
-    return decoded
+  function decodeOnce(bytes: Buffer, at: number): MetadataRecord[] {
+    const offset = baseOffset(bytes, at)
+    if (decoded?.offset !== offset) decoded = { offset, records: decodeDataBatch(bytes, at) }
+    return decoded.records
   }
 
   function deliverLeaderChange(to: ListenerContext): void {
@@ -150,9 +152,9 @@ export function createDelivery(ports: {
       while (again && !stopped) {
         again = false
         more = false
-        for (const to of contexts) {
-          deliverLeaderChange(to)
-          more = deliverBatches(to) || more
+        for (const to of contexts) deliverLeaderChange(to)
+        for (const next of new Set(contexts.map((to) => to.next))) {
+          if (!stopped) more = deliverFrom(next) || more
         }
       }
       if (more && !continued) {
@@ -179,6 +181,22 @@ export function createDelivery(ports: {
     behind: () => contexts.reduce((least, { next }) => Math.min(least, next), highWatermark()),
     stop() {
       stopped = true
+    },
+  }
+}
+
+function committedBatch(bytes: Buffer, at: number): CommittedBatch {
+  let records: MetadataRecord[] | undefined
+  return {
+    baseOffset: baseOffset(bytes, at),
+    lastOffset: lastOffset(bytes, at),
+    epoch: partitionLeaderEpoch(bytes, at),
+    appendTimestampMs: maxTimestamp(bytes, at),
+    sizeBytes: batchSize(bytes, at),
+    encoded: () => bytes.subarray(at, at + batchSize(bytes, at)),
+    get records() {
+      records ??= isControl(bytes, at) ? [] : decodeDataBatch(bytes, at)
+      return records
     },
   }
 }

@@ -11,6 +11,7 @@ import { FetchSnapshot } from '../../transport/schemas/59-fetch-snapshot.ts'
 import type { SnapshotId, SnapshotWriter } from '../ports/quorum-store.ts'
 import { ask } from './elections.ts'
 import { type Replica, TOPIC_NAME } from './replica.ts'
+import { UNSYNCED_BYTES_AT_END, UNSYNCED_BYTES_MAX } from './snapshot-file.ts'
 
 type Source = { leaderId: number; epoch: number; id: SnapshotId }
 
@@ -97,7 +98,10 @@ async function pull(
       )
       return false
     }
-    if (writer.sizeBytes() >= piece.size) {
+    const isLast = writer.sizeBytes() >= piece.size
+    await writer.drain(isLast ? UNSYNCED_BYTES_AT_END : UNSYNCED_BYTES_MAX)
+    if (!isCurrent()) return false
+    if (isLast) {
       if (!checked.isWhole() || writer.sizeBytes() !== piece.size) return false
       writer.freeze()
       return true

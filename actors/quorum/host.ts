@@ -178,6 +178,7 @@ export function hostQuorum(options: QuorumOptions): HostedQuorum {
       return { leaderId, epoch, startOffset: leader.current()?.epochStartOffset }
     },
     later: (next) => void clock.setTimeout(next, 0),
+    monotonic: () => clock.monotonic(),
     halt,
   })
   const leader = createLeaderRole(replica)

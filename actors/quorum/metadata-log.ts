@@ -46,12 +46,18 @@ export type MetadataLog = {
    * Deletes the oldest snapshots, and the log below the next one, as the retention limits allow.
    */
   clean(limits: { retentionBytes: number; retentionMs: number; nowMs: number }): void
+  /**
+   * Called for each snapshot. A start checks all segments, and only whole ones are deleted. Without
+   * this, a start might read a gigabyte that snapshots have replaced.
+   */
+  rollIfLarge(): void
   bytesBetween(from: number, to: number): number
   /** Resolves when everything appended so far is durable, unless a truncation came in between. */
   flush(): Promise<void>
 }
 
 const SCAN_BYTES = 1024 * 1024
+const LARGE_LOG_BYTES = 64 * 1024 * 1024
 
 export function createMetadataLog(ports: {
   log: Log
@@ -214,6 +220,9 @@ export function createMetadataLog(ports: {
         if (next.offset > log.startOffset()) log.advanceStartOffset(next.offset)
         deleteSnapshot(oldest)
       }
+    },
+    rollIfLarge() {
+      if (log.sizeBytes() >= LARGE_LOG_BYTES) log.roll()
     },
     bytesBetween: (from, to) => log.bytesBetween(from, to),
     async flush() {

@@ -80,6 +80,11 @@ export function writeBootstrapSnapshot(
   writer.freeze()
 }
 
+/** A writer waits for the disk while more than this is not synced, so that no sync takes long. */
+export const UNSYNCED_BYTES_MAX = 8 * 1024 * 1024
+/** `freeze` blocks the event loop while it syncs the rest. */
+export const UNSYNCED_BYTES_AT_END = 256 * 1024
+
 const CHUNK_BYTES = 1024 * 1024
 
 /** Reads whole batches piece by piece. A batch larger than a piece is read at once. */
@@ -112,7 +117,7 @@ export function lastContainedTimestampMs(reader: SnapshotReader): number {
 }
 
 /** A snapshot as listeners get it. Its batches are read from the file on demand. */
-export function loadSnapshot(reader: SnapshotReader): LoadedSnapshot {
+export function loadSnapshot(reader: SnapshotReader, decode = decodeDataBatch): LoadedSnapshot {
   return {
     lastContainedOffset: reader.id.offset - 1,
     lastContainedEpoch: reader.id.epoch,
@@ -122,7 +127,7 @@ export function loadSnapshot(reader: SnapshotReader): LoadedSnapshot {
       *[Symbol.iterator]() {
         for (const bytes of pieces(reader)) {
           for (const at of batches(bytes)) {
-            if (!isControl(bytes, at)) yield decodeDataBatch(bytes, at)
+            if (!isControl(bytes, at)) yield decode(bytes, at)
           }
         }
       },

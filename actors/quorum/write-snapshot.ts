@@ -6,7 +6,7 @@ import type { MetadataRecord } from '../../transport/records/metadata.ts'
 import { invariant } from '../common/invariant.ts'
 import type { SnapshotId } from '../ports/quorum-store.ts'
 import type { Replica } from './replica.ts'
-import { snapshotBatches } from './snapshot-file.ts'
+import { snapshotBatches, UNSYNCED_BYTES_AT_END, UNSYNCED_BYTES_MAX } from './snapshot-file.ts'
 import type { Quorum } from './types.ts'
 
 /** The part of a quorum replica that writes snapshots, and tells when the next one is due. */
@@ -44,6 +44,7 @@ async function writeSnapshot(
     ...id,
     highWatermark: replica.highWatermark(),
   })
+  log.rollIfLarge()
   const startedMs = clock.monotonic()
   const bytes = snapshotBatches(id, clock.now())
   const writer = snapshots.createSnapshot(id)
@@ -52,10 +53,13 @@ async function writeSnapshot(
     for (const records of slices) {
       if (records.length > 0) writer.append(bytes.data(records, metadataVersion))
       await replica.sleep(0)
-      if (!replica.running()) {
-        writer.abandon()
-        return undefined
-      }
+      await writer.drain(UNSYNCED_BYTES_MAX)
+      if (!replica.running()) break
+    }
+    if (replica.running()) await writer.drain(UNSYNCED_BYTES_AT_END)
+    if (!replica.running()) {
+      writer.abandon()
+      return undefined
     }
     writer.append(bytes.footer())
     const sizeBytes = writer.sizeBytes()

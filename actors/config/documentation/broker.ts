@@ -118,7 +118,7 @@ max.incremental.fetch.session.cache.slots: How many fetch sessions the broker ke
 max.request.partition.size.limit: How many partitions one answer to DescribeTopicPartitions holds.
 message.max.bytes: The largest batch of records that topics accept, after compression.
 metadata.log.dir: The folder of the cluster's metadata; without it, the first of the log directories.
-metadata.log.max.record.bytes.between.snapshots: After how many bytes of new metadata records a snapshot is written.
+metadata.log.max.record.bytes.between.snapshots: After how many bytes of new metadata records a snapshot is written; above 200,000 partitions, the limit grows in proportion.
 metadata.log.max.snapshot.interval.ms: After how long a snapshot of the metadata is written if there are new records; 0 disables it.
 metadata.log.segment.bytes: The size at which a segment of the metadata log is closed.
 metadata.log.segment.ms: The age at which a segment of the metadata log is closed.

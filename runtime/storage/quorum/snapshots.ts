@@ -13,8 +13,9 @@ import type {
 import { type Disk, joinPath } from '../../system/disk/disk.ts'
 import { UserError } from '../../system/user-error.ts'
 import { closedFile, type OpenFiles } from '../files/open-files.ts'
+import type { Pause } from '../files/pause.ts'
 import { isWhole } from '../segment/read-batches.ts'
-import { walkBatches } from '../segment/walk.ts'
+import { type Visit, walkBatches } from '../segment/walk.ts'
 
 /** A snapshot holds only committed records, so that of any node will do. */
 const otherSnapshot = (offset: number): string =>
@@ -25,6 +26,9 @@ const PART = '.part'
 const DAMAGED = '.damaged'
 /** Written bytes are synced in the background, so that the last sync is short. */
 const SYNC_EVERY_BYTES = 4 * 1024 * 1024
+const CHECK_SLICE_BYTES = 4 * 1024 * 1024
+
+type Checking = { files: OpenFiles; disk: Disk; pause: Pause }
 
 export const snapshotFileName = ({ offset, epoch }: SnapshotId) =>
   `${String(offset).padStart(20, '0')}-${String(epoch).padStart(10, '0')}.checkpoint`
@@ -44,18 +48,23 @@ export function dropParts(disk: Disk, directory: string) {
 }
 
 /** Whether the CRCs of all its batches are right (R16). */
-export function isSnapshotSound(
-  files: OpenFiles,
-  disk: Disk,
+export async function isSnapshotSound(
+  { files, disk, pause }: Checking,
   directory: string,
   id: SnapshotId,
-): boolean {
+): Promise<boolean> {
   const path = joinPath(directory, snapshotFileName(id))
   const sizeBytes = disk.stat(path)?.sizeBytes ?? 0
   const file = closedFile(disk, path)
-  const end = walkBatches({ log: file, sizeBytes }, files, 0, 'whole', (bytes, at, _, isChecked) =>
-    isWhole(bytes, at, isChecked),
-  )
+  let end = 0
+  for (;;) {
+    const limit = end + CHECK_SLICE_BYTES
+    const isGood: Visit = (bytes, at, position, isChecked) =>
+      position < limit && isWhole(bytes, at, isChecked)
+    end = walkBatches({ log: file, sizeBytes }, files, end, 'whole', isGood)
+    if (end < limit) break
+    await pause()
+  }
   files.close(file)
   return sizeBytes > 0 && end === sizeBytes
 }
@@ -67,14 +76,11 @@ export function isSnapshotSound(
  * @throws UserError if the log begins with a damaged or missing one: nothing else on this node has
  * the earlier records
  */
-export function setDamagedAside(
-  files: OpenFiles,
-  disk: Disk,
-  directory: string,
-  logStartOffset: number,
-) {
+export async function setDamagedAside(ports: Checking, directory: string, logStartOffset: number) {
+  const { disk } = ports
   const all = listSnapshots(disk, directory)
-  const damaged = all.filter((id) => !isSnapshotSound(files, disk, directory, id))
+  const damaged: SnapshotId[] = []
+  for (const id of all) if (!(await isSnapshotSound(ports, directory, id))) damaged.push(id)
   const isNeeded = (id: SnapshotId) =>
     logStartOffset === 0
       ? id.offset === 0
@@ -129,12 +135,16 @@ export function createSnapshot(
   files.make(file)
   let sizeBytes = 0
   let syncedBytes = 0
+  /** One sync at a time, because the metadata log needs the same few threads for its own. */
+  let syncing: Promise<void> | undefined
   let isOpen = true
 
-  function syncBehind() {
-    syncedBytes = sizeBytes
+  async function syncBehind() {
+    const upTo = sizeBytes
     // If the sync fails, the directory goes offline and `freeze` throws.
-    files.whilePinned(file, (fd) => disk.datasync(fd)).catch(() => {})
+    await files.whilePinned(file, (fd) => disk.datasync(fd)).catch(() => {})
+    syncedBytes = upTo
+    syncing = undefined
   }
   function close() {
     isOpen = false
@@ -146,7 +156,13 @@ export function createSnapshot(
       invariant(isOpen, 'a frozen snapshot does not change', id)
       disk.write(files.fd(file), bytes, sizeBytes)
       sizeBytes += bytes.length
-      if (sizeBytes - syncedBytes >= SYNC_EVERY_BYTES) syncBehind()
+      if (sizeBytes - syncedBytes >= SYNC_EVERY_BYTES) syncing ??= syncBehind()
+    },
+    async drain(unsyncedBytes) {
+      while (isOpen && sizeBytes - syncedBytes > unsyncedBytes) {
+        syncing ??= syncBehind()
+        await syncing
+      }
     },
     sizeBytes: () => sizeBytes,
     freeze() {

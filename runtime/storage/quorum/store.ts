@@ -113,7 +113,8 @@ export async function openQuorumStore(options: QuorumStoreOptions): Promise<Open
   state.namesChanged ||= isNew
   dropParts(disk, path)
   compareWithRecoveryPoint()
-  const keptAs = setDamagedAside(shared.files, disk, path, state.startOffset)
+  const checking = { files: shared.files, disk, pause: pauseOf(clock) }
+  const keptAs = await setDamagedAside(checking, path, state.startOffset)
   if (keptAs.length > 0) shared.logger.warn({ keptAs }, 'damaged metadata snapshots set aside')
   startAtSnapshot()
   const log = logOf(state)

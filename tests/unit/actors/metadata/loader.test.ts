@@ -12,12 +12,14 @@ import { StorageError } from '../../../../actors/ports/partition-log.ts'
 import { silentLogger } from '../../../../runtime/system/logging.ts'
 import type { MetadataRecord } from '../../../../transport/records/metadata.ts'
 import { history } from './histories.ts'
+import { topicRecords } from './wide-topics.ts'
 
 function loading() {
   const faults: unknown[] = []
   const written: { offset: number; records: MetadataRecord[] }[] = []
   const size = { bytes: 0, ms: 0 }
   const known = { highWatermark: 0 }
+  let started = 0
   let finish = () => {}
   let refuse = (_: Error) => {}
   const loader = createLoader({
@@ -26,6 +28,7 @@ function loading() {
       sinceSnapshot: () => size,
       writeSnapshot: (offset, _epoch, _timestampMs, slices) =>
         new Promise((resolve, reject) => {
+          started++
           refuse = reject
           finish = () => {
             written.push({ offset, records: [...slices].flat() })
@@ -60,6 +63,7 @@ function loading() {
     written,
     size,
     known,
+    started: () => started,
     finish: () => finish(),
     refuse: (why: Error) => refuse(why),
   }
@@ -146,6 +150,17 @@ test('a large log causes one snapshot at a time, and none inside a transaction',
     written[0]!.records.map(({ type }) => type),
     ['TopicRecord', 'PartitionRecord', 'PartitionRecord'],
   )
+})
+
+test('above 200,000 partitions, the log between two snapshots grows with the image', () => {
+  const { commit, size, started } = loading()
+  for (let topic = 0; topic < 30; topic++) commit(...topicRecords(topic, 10_000))
+  size.bytes = 30 * 1024 * 1024 - 1
+  commit()
+  assert.is(started(), 0)
+  size.bytes++
+  commit()
+  assert.is(started(), 1)
 })
 
 test('if the last snapshot is old, a new one is written', async () => {

@@ -172,10 +172,37 @@ test('a listener that loads a snapshot also hears who leads', async () => {
     handleCommit: ({ lastOffset, epoch }) =>
       void quorum.writeSnapshot(lastOffset, epoch, world.clock.now(), []),
   })
+  await world.start(2)
+  await world.until(() => world.node(1).disk.log.startOffset() > 0, 10_000)
   const leaders: number[] = []
   quorum.listen({ ...told, handleLeaderChange: ({ leaderId }) => void leaders.push(leaderId) })
-  await world.start(2)
   await world.until(() => leaders.at(-1) === 1, 10_000)
+})
+
+test('new listeners begin with the latest snapshot, and share each decoded record', async () => {
+  const world = await started({ voters: [1], config: { retentionBytes: -1, retentionMs: -1 } })
+  const first = world.append('a')
+  await world.until(() => world.node(1).told.has(first))
+  await snapshot(world, 1, ['a'])
+  world.append('b')
+  const heard = [0, 1].map(() => {
+    const records: { from: string; record: unknown }[] = []
+    world.node(1).quorum!.listen({
+      handleCommit: (batch) => void records.push({ from: 'log', record: batch.records[0] }),
+      *handleLoadSnapshot({ batches }) {
+        for (const [record] of batches) yield records.push({ from: 'snapshot', record })
+      },
+      handleLeaderChange() {},
+    })
+    return records
+  })
+  await world.until(() => heard.every(({ length }) => length >= 2))
+  assert.is(world.node(1).disk.log.startOffset(), 0)
+  assert.equal(
+    heard[0]!.map(({ from }) => from),
+    ['snapshot', 'log'],
+  )
+  assert.ok(heard[0]!.every(({ record }, index) => record === heard[1]![index]!.record))
 })
 
 test('a negative retention keeps log and snapshots, however large', async () => {

@@ -200,6 +200,27 @@ test('a snapshot exists once it is frozen, and a crash leaves no incomplete one'
   })
 })
 
+test('a large snapshot is checked to its end', async () => {
+  await withStorage(async ({ clock, crash, directories, start }) => {
+    await start()
+    const store = await openQuorumStore({ directories: directories(), clock })
+    const batch = batchOf(['x'.repeat(1024 * 1024)])
+    for (const offset of [100, 200]) {
+      const writer = store.createSnapshot({ offset, epoch: 3 })
+      for (let count = 0; count < 5; count++) writer.append(batch)
+      await writer.drain(0)
+      if (offset === 200) writer.append(Buffer.from(batch).fill('y', 1_000, 1_001))
+      writer.freeze()
+    }
+    store.abandon()
+    crash()
+    await start()
+    const again = await openQuorumStore({ directories: directories(), clock })
+    assert.equal(again.snapshots(), [{ offset: 100, epoch: 3 }])
+    again.abandon()
+  })
+})
+
 test('a damaged snapshot is set aside, or refused if the log begins with it', async () => {
   await withStorage(async ({ clock, crash, directories, folder, start }) => {
     await start()

@@ -222,6 +222,7 @@ export function fakeDisk(clock: FakeClock, directoryId: string): FakeDisk {
       const parts: Buffer[] = []
       return {
         append: (bytes) => void parts.push(Buffer.from(bytes)),
+        drain: async () => {},
         sizeBytes: () => parts.reduce((sum, { length }) => sum + length, 0),
         freeze: () => void snapshots.set(keyOf(id), { id, bytes: Buffer.concat(parts) }),
         abandon() {},
