@@ -26,6 +26,8 @@ export type Following = {
    */
   namedIn: number
   sentIn: number
+  /** Its place in a full fetch, the lowest first. */
+  place: number
   failures: number
   /**
    * The last records were refused. If the same records arrive again, they are really in the
@@ -51,17 +53,22 @@ export type Followed = ReturnType<typeof createFollowed>
 
 export function createFollowed({ clock, backoffMsMax, partitionBytesMax, joined }: Ports) {
   const followed = new Map<Partition, Following>()
-  const changed = new Set<Following>()
+  /** Each fetch starts a new Set: clearing a long-lived one leaves garbage in V8's old generation. */
+  let changed = new Set<Following>()
   /** Partitions to remove from the leader's session. */
   const forgotten = new Map<string, { topicId: string; partition: number }>()
   /** Partitions that failed, until they are followed again. */
   const retries = new Map<Partition, Timer>()
 
+  let places = 0
+  const inOrder = () => [...followed.values()].sort((a, b) => a.place - b.place)
+
   /** @param isFull the fetch starts a session, so it must name all partitions */
-  const named = (isFull: boolean): Iterable<Following> => (isFull ? followed.values() : changed)
+  const named = (isFull: boolean): Iterable<Following> => (isFull ? inOrder() : changed)
 
   function join(following: Following): void {
     if (following.partition.removed) return
+    following.place = places++
     followed.set(following.partition, following)
     changed.add(following)
     joined()
@@ -119,7 +126,7 @@ export function createFollowed({ clock, backoffMsMax, partitionBytesMax, joined 
 
     add(partition: Partition): void {
       const { leaderEpoch } = partition.context
-      join({ partition, leaderEpoch, ...notNamed, failures: 0, isRefused: false })
+      join({ partition, leaderEpoch, ...notNamed, place: 0, failures: 0, isRefused: false })
     },
 
     /** The partition is no longer followed, nor tried again. */
@@ -138,8 +145,7 @@ export function createFollowed({ clock, backoffMsMax, partitionBytesMax, joined 
       const { partition } = following
       if (followed.get(partition) !== following) return
       changed.add(following)
-      followed.delete(partition)
-      followed.set(partition, following)
+      following.place = places++
     },
 
     /** The log start moved, so the next fetch names the partition. */
@@ -151,7 +157,7 @@ export function createFollowed({ clock, backoffMsMax, partitionBytesMax, joined 
     /** The next fetch starts a session. */
     nameAll(): void {
       forgotten.clear()
-      for (const following of followed.values()) changed.add(following)
+      for (const following of inOrder()) changed.add(following)
     },
 
     /**
@@ -185,12 +191,13 @@ export function createFollowed({ clock, backoffMsMax, partitionBytesMax, joined 
           highWatermark: LONG_MAX,
         })
       }
-      changed.clear()
+      changed = new Set()
       return [...topics.values()]
     },
 
     /** Names the partitions that the leader's session must forget. Call this after `toFetch`. */
     toForget(): FetchRequest['forgottenTopicsData'] {
+      if (forgotten.size === 0) return []
       const all = [...forgotten.values()].map(({ topicId, partition }) => ({
         topic: '',
         topicId,

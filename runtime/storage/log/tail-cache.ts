@@ -13,6 +13,8 @@ import { giveBack, hold } from '../../../transport/message-memory.ts'
 
 /** The memory that an entry takes besides its bytes. */
 const ENTRY_BYTES = 256
+/** V8 lets its heap grow to several times the size of the entries, so their number is limited, too. */
+const ENTRIES_MAX = 4096
 /**
  * Each frame costs V8 and malloc 500 bytes besides its own. If the cache kept small frames, only a
  * full garbage collection would free these.
@@ -77,7 +79,7 @@ export function createTailCache(bytesMax: number): TailCache {
   }
 
   function evict() {
-    while (bytesHeld > bytesMax) {
+    while (bytesHeld > bytesMax || queue.length - head > ENTRIES_MAX) {
       const entry = present(queue[head++], 'the tail cache counts only the entries that it holds')
       giveBack(entry.bytes)
       bytesHeld -= entry.sizeBytes

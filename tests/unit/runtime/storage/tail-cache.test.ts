@@ -34,6 +34,14 @@ test('the records of small frames share their memory, and the frames are not kep
   assert.is(new Set(kept.map(({ buffer }) => buffer)).size, 1)
 })
 
+test('the cache keeps at most 4,096 appends, however small they are', () => {
+  const cache = createTailCache(1e8)
+  const tail = emptyTail()
+  for (let offset = 0; offset < 5_000; offset++)
+    cache.push(tail, offset, offset + 1, Buffer.alloc(70))
+  assert.is(tail.firstOffset, 5_000 - 4_096)
+})
+
 test('all slices of a frame together count with the size of the frame', () => {
   const cache = createTailCache(26_000)
   const tails = Array.from({ length: 20 }, emptyTail)
