@@ -87,6 +87,11 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/unit/runtime/embedded/cluster/failures.test.ts': { needs: 'waits', seconds: 15 },
   'tests/unit/runtime/embedded/cluster/idle-memory.test.ts': { run: 'all', seconds: 10 },
   'tests/unit/runtime/embedded/cluster/lifecycle.test.ts': { needs: 'waits', seconds: 30 },
+  'tests/unit/runtime/embedded/cluster/many-partitions.test.ts': {
+    run: 'all',
+    seconds: 15,
+    node24: 'no',
+  },
   'tests/unit/runtime/embedded/cluster/old-formats.test.ts': { needs: 'waits', seconds: 5 },
   'tests/unit/runtime/embedded/cluster/process.test.ts': { run: 'all', seconds: 5 },
   'tests/unit/runtime/embedded/cluster/released-321e4ba.test.ts': { run: 'all', seconds: 5 },
