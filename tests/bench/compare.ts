@@ -50,10 +50,10 @@ const noRise = 1.03
 const roundsMin = 6
 const roundsMax = 24
 /**
- * For a system that was just started. Kafka needs a dozen rounds to write 900,000 records/s instead
+ * For a Kafka that was just started. It needs a dozen rounds to write 900,000 records/s instead
  * of 250,000, and may seem to stagnate for three of them.
  */
-const roundsMinOfNew = 12
+const roundsMinOfJvm = 12
 /** For work without a throughput, on a warm cluster. */
 const roundsWithout = 2
 
@@ -83,9 +83,12 @@ const titleOf = ({ name, form }: System): string => (name === 'Kafka' ? name : `
 
 async function alternate(
   plan: Plan,
-  name: string,
+  workload: Workload,
+  heat: Heat | 'own',
   measure: (system: System, round: number) => Promise<Measures>,
 ): Promise<Map<System, Measures[]>> {
+  const name = heat === 'own' ? workload.name : `${workload.name} ${heat}`
+  const writes = heat !== 'warm' || workload.kind === 'system' || !workload.onlyReads
   const systems = systemsOf(plan)
   const measured = new Map(systems.map((system): [System, Measures[]] => [system, []]))
   for (let round = 0; round < plan.pairs; round++) {
@@ -93,7 +96,7 @@ async function alternate(
     const first = round % systems.length
     for (const system of [...systems.slice(first), ...systems.slice(0, first)]) {
       writeBack()
-      touchMemory(plan.scale)
+      if (writes) touchMemory(plan.scale)
       const measures = await measure(system, round)
       measured.get(system)!.push(measures)
       plan.told(`${name} ${round + 1}/${plan.pairs} ${titleOf(system)}: ${words(measures)}`)
@@ -103,17 +106,17 @@ async function alternate(
 }
 
 const runOnSystem = (workload: OnSystem, plan: Plan) =>
-  alternate(plan, workload.name, (system) =>
+  alternate(plan, workload, 'own', (system) =>
     inFolder((folder) => workload.measure({ system, folder, scale: plan.scale })),
   )
 
 const runCold = (workload: OnCluster, plan: Plan) =>
-  alternate(plan, `${workload.name} cold`, (system, round) =>
+  alternate(plan, workload, 'cold', (system, round) =>
     inFolder(async (folder) => {
       const cluster = await system.create(join(folder, 'nodes'), workload.properties?.[system.name])
       try {
         await load(cluster.bootstrap, 'first', { t: 'first' })
-        return await once(workload, cluster, `bench-${round}`, plan)
+        return await runsOf(workload, cluster, plan).next(`bench-${round}`)
       } finally {
         await cluster.close()
       }
@@ -126,32 +129,38 @@ const runWarm = (workload: OnCluster, plan: Plan) =>
     : withClusters((clusters) => runOnWarm(workload, plan, clusters))
 
 async function runOnWarm(workload: OnCluster, plan: Plan, clusters: WarmClusters) {
+  const runs = new Map<System, Runs>()
   for (const system of systemsOf(plan)) {
     const cluster = await clusters.of(system, workload.properties?.[system.name])
-    if (plan.scale < 1 || workload.endsNodes) continue
-    // A new cluster is also cold in all parts that this workload does not use.
-    if (clusters.isNew(cluster)) {
-      await repeat(produceSmall, system, cluster, plan, roundsMinOfNew)
-      if (workload === produceSmall) continue
+    const warmUp = async (work: OnCluster, ofWork: Runs, atLeast: number) => {
+      if (plan.scale < 1 || workload.endsNodes || work.isWarmAnyway) return
+      if (clusters.isNewTo(cluster, work.family ?? work.name))
+        await repeat(work, system, ofWork, plan, atLeast)
     }
-    if (!workload.isWarmAnyway) await repeat(workload, system, cluster, plan, roundsMin)
+    // A new cluster is also cold in all parts that this workload does not use.
+    const rounds = system.name === 'Kafka' ? roundsMinOfJvm : roundsMin
+    await warmUp(produceSmall, runsOf(produceSmall, cluster, plan), rounds)
+    runs.set(system, runsOf(workload, cluster, plan))
+    await warmUp(workload, runs.get(system)!, roundsMin)
   }
-  return alternate(plan, `${workload.name} warm`, async (system, round) =>
-    once(workload, await clusters.of(system), `${workload.name}-${round}`, plan),
+  const measured = await alternate(plan, workload, 'warm', (system, round) =>
+    runs.get(system)!.next(`${workload.name}-${round}`),
   )
+  for (const { end } of runs.values()) await end()
+  return measured
 }
 
 /** One cluster of each system, started on first use. */
 export type WarmClusters = {
   of(system: System, properties?: Record<string, string>): Promise<Cluster>
-  /** True once. */
-  isNew(cluster: Cluster): boolean
+  /** True once for each cluster and kind of work. */
+  isNewTo(cluster: Cluster, work: string): boolean
 }
 
 export const withClusters = <T>(work: (clusters: WarmClusters) => Promise<T>): Promise<T> =>
   inFolder(async (folder) => {
     const running = new Map<System, Cluster>()
-    const fresh = new Set<Cluster>()
+    const warmed = new Set<string>()
     try {
       return await work({
         async of(system, properties) {
@@ -159,11 +168,14 @@ export const withClusters = <T>(work: (clusters: WarmClusters) => Promise<T>): P
           if (known !== undefined) return known
           const cluster = await system.create(join(folder, String(running.size)), properties)
           running.set(system, cluster)
-          fresh.add(cluster)
           await load(cluster.bootstrap, 'first', { t: 'first' })
           return cluster
         },
-        isNew: (cluster) => fresh.delete(cluster),
+        isNewTo({ bootstrap }, work) {
+          const isNew = !warmed.has(`${bootstrap} ${work}`)
+          warmed.add(`${bootstrap} ${work}`)
+          return isNew
+        },
       })
     } finally {
       for (const cluster of running.values()) await cluster.close()
@@ -176,7 +188,7 @@ export const withClusters = <T>(work: (clusters: WarmClusters) => Promise<T>): P
 async function repeat(
   workload: OnCluster,
   system: System,
-  cluster: Cluster,
+  runs: Runs,
   plan: Plan,
   atLeast: number,
 ) {
@@ -185,7 +197,7 @@ async function repeat(
     rates.length >= atLeast && median(rates.slice(-3)) <= median(rates.slice(-6, -3)) * noRise
   while (rates.length < roundsMax && !isSteady()) {
     const topic = `${workload.name}-warm-${rates.length}`
-    const { throughput, transactions } = await once(workload, cluster, topic, plan)
+    const { throughput, transactions } = await runs.next(topic)
     const perSecond = throughput === undefined ? transactions : throughput * 1_000
     rates.push(perSecond ?? 0)
     if (perSecond === undefined && rates.length === roundsWithout) return
@@ -194,9 +206,28 @@ async function repeat(
   }
 }
 
-async function once(workload: OnCluster, cluster: Cluster, topic: string, plan: Plan) {
-  const { bootstrap } = cluster
-  await load(bootstrap, 'create', { t: topic, p: workload.partitions })
+type Runs = { next(topic: string): Promise<Measures>; end(): Promise<void> }
+
+/** Each run gets a new topic, unless the workload can use its first one again. */
+function runsOf(workload: OnCluster, cluster: Cluster, plan: Plan): Runs {
+  let bench: Bench | undefined
+  async function end() {
+    if (bench !== undefined) await load(cluster.bootstrap, 'delete', { t: bench.topic })
+    bench = undefined
+  }
+  return {
+    async next(topic) {
+      bench ??= await prepared(workload, cluster, topic, plan)
+      const measures = await workload.measure(bench)
+      if (!workload.onlyReads) await end()
+      return measures
+    },
+    end,
+  }
+}
+
+async function prepared(workload: OnCluster, cluster: Cluster, topic: string, plan: Plan) {
+  await load(cluster.bootstrap, 'create', { t: topic, p: workload.partitions })
   const bench: Bench = {
     cluster,
     topic,
@@ -211,9 +242,7 @@ async function once(workload: OnCluster, cluster: Cluster, topic: string, plan: 
     },
   }
   await workload.prepare?.(bench)
-  const measures = await workload.measure(bench)
-  await load(bootstrap, 'delete', { t: topic })
-  return measures
+  return bench
 }
 
 /** Write dirty pages of one run back, since they would slow the next one. */

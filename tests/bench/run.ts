@@ -11,7 +11,7 @@ import { type Comparison, compare, type WarmClusters, withClusters } from './com
 import { sumOf, watched } from './fences.ts'
 import { buildLoad, buildNatsServer } from './go-programs.ts'
 import { describeMachine } from './machine.ts'
-import { keptFigures, partsIn, writePages, writeReport } from './report.ts'
+import { keptFigures, pagesOf, writePages, writeReport } from './report.ts'
 import { sizedWorkloads } from './scale/catalogue.ts'
 import { measureSizes } from './scale/sizes.ts'
 import { kafka } from './systems/kafka.ts'
@@ -63,7 +63,10 @@ const program = new Command('npm run bench --')
     '--embedded',
     'three Samsa nodes in one process; default: one process for each node, over NATS',
   )
-  .option('--both', 'both forms, compared with the same runs of Kafka')
+  .option(
+    '--both',
+    'both forms, compared with the same runs of Kafka; a workload such as rate-1000:processes runs in one',
+  )
   .option(
     '--workload <name...>',
     `these only, in this order: ${[...workloads, ...sizedWorkloads].map(({ name }) => name).join(', ')}`,
@@ -123,9 +126,18 @@ function refuse(why: string): never {
 
 const say = (line: string) => console.error(pc.dim(line))
 
-const workloadOf = (name: string): Workload =>
-  workloads.find((one) => one.name === name) ??
-  refuse(`no workload ${name}: npm run bench -- --help lists them`)
+function workloadOf(given: string): Workload {
+  const [name, suffix] = given.split(':')
+  const workload =
+    workloads.find((one) => one.name === name) ??
+    refuse(`no workload ${name}: npm run bench -- --help lists them`)
+  if (suffix === undefined) return workload
+  const form = forms.find((one) => one.form === suffix && isOf(workload, one.form))?.form
+  if (form === undefined) refuse(`${given}: with --both, a name may end in :embedded or :processes`)
+  return { ...workload, forms: [form] }
+}
+
+const isOf = ({ forms }: Workload, form: Form) => forms === undefined || forms.includes(form)
 
 const quickOnes = ['produce-100', 'rate-4000', 'start-fresh']
 const heats = options.heat ?? (options.quick ? 'warm' : 'both')
@@ -187,9 +199,10 @@ if (options.pages) {
     refuse('--pages measures nothing: omit all other options but --report')
   }
   const stored = folder ?? keptReport
-  if (partsIn(stored).length === 0) refuse(`${stored} has no results yet: omit --pages`)
+  if (Object.keys(pagesOf(stored)).length === 0)
+    refuse(`${stored} has no results yet: omit --pages`)
   writePages(stored)
-  say(`written: ${join(stored, 'README.md')}`)
+  say(`written: the pages in ${stored}`)
   process.exit(0)
 }
 
@@ -286,8 +299,6 @@ function* tasks(): Generator<Task> {
 /** Whether the workload may use a cluster that stays warm for the next one with the same properties. */
 const mayShare = ({ workload, heat }: Task): boolean =>
   workload.kind === 'cluster' && heat === 'warm' && (options.shared === true || !workload.endsNodes)
-
-const isOf = ({ forms }: Workload, form: Form) => forms === undefined || forms.includes(form)
 
 const propertiesOf = ({ workload }: Task) => workload.kind === 'cluster' && workload.properties
 

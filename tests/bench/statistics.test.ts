@@ -42,7 +42,7 @@ test('a ratio compares medians, and its bounds come from single pairs', () => {
 
 test('throughput must be at least the aim, all other figures at most', () => {
   const [throughput, cpu] = rowsOf(comparison, workload)
-  assert.is(throughput!.aim, 2)
+  assert.is(throughput!.aim, 2.5)
   assert.ok(throughput!.isMet)
   assert.is(cpu!.aim, 0.3)
   assert.not.ok(cpu!.isMet)
@@ -96,6 +96,18 @@ test('the summary lists where Kafka is ahead, and a reason stands once', () => {
   assert.is(tables.split('[why](README.md#busy-cores)').length - 1, 2)
 })
 
+test('the report says where the client is the limit', () => {
+  const withClient = (clientCores: number) => {
+    const added = (side: Comparison['ours']) => side.map((run) => ({ ...run, clientCores }))
+    const both = { ours: added(comparison.ours), theirs: added(comparison.theirs) }
+    return reportOf({ ...part, rows: rowsOf({ ...comparison, ...both }, workload) })
+  }
+  const { summary, tables } = withClient(1.45)
+  assert.match(summary, /The client is the limit.*produce-100 \(73 % in one process\)/)
+  assert.match(tables, /\|\n\nThe client is the limit.*73 % in one process/)
+  assert.not.match(withClient(0.6).summary, 'The client is the limit')
+})
+
 test('the report names the day, the build and the machine of each run', () => {
   const other = { ...machine, cpu: 'y', build: 'commit abc' }
   const late = { ...part, machine: other, workload: 'rest', at: '2000-01-03T00:00:00Z' }
@@ -115,7 +127,7 @@ test('results of another scale replace the stored ones', () => {
 test('the pages in the docs follow from the stored results, and the summary is short', () => {
   const folder = fileURLToPath(new URL('../../docs/benchmark', import.meta.url))
   const pages = pagesOf(folder)
-  for (const name of ['README.md', 'tables.md']) {
+  for (const name of Object.keys(pages).filter((file) => file.endsWith('.md'))) {
     const isCurrent = readFileSync(join(folder, name), 'utf8') === pages[name]
     assert.ok(isCurrent, `${name} is outdated: npm run bench -- --pages`)
   }

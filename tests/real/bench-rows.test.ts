@@ -5,6 +5,8 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Comparison } from '../bench/compare.ts'
+import { controllersWorkload } from '../bench/scale/controllers.ts'
+import type { SizedResult } from '../bench/scale/sized.ts'
 import type { BothFences } from '../bench/table.ts'
 import { skipUnless } from '../support/peers.ts'
 import { quickJvms } from './support/kafka-tools.ts'
@@ -31,10 +33,10 @@ async function compared(names: string[], args: string[] = [], env: NodeJS.Proces
 
 if (skipUnless('java', 'kafka-jars', 'go', 'nats-server')) {
   const test = suite('The rows of the benchmark')
-  const fast = ['throughput', 'cpu', 'p50', 'p99', 'p999', 'peak', 'clientCpu']
+  const fast = ['throughput', 'cpu', 'p50', 'p99', 'p999', 'peak', 'clientCpu', 'clientCores']
   const paced = ['p50', 'p99', 'p999', 'cpu', 'clientCpu']
   const isAll = process.env['ROWS'] === 'all'
-  const read = ['throughput', 'cpu', 'peak', 'clientCpu']
+  const read = ['throughput', 'cpu', 'peak', 'clientCpu', 'clientCores']
 
   const others: Record<string, string[]> = {
     'produce-1k-zstd': fast,
@@ -50,7 +52,7 @@ if (skipUnless('java', 'kafka-jars', 'go', 'nats-server')) {
     rest: ['memory', 'load'],
     'npm-test': ['time'],
     'java-produce': ['throughput', 'p50', 'p99', 'p999', 'cpu', 'peak', 'clientCpu'],
-    'java-consume': read,
+    'java-consume': ['throughput', 'cpu', 'peak', 'clientCpu'],
     'share-6': ['throughput', 'peak', 'clientCpu'],
   }
 
@@ -71,6 +73,28 @@ if (skipUnless('java', 'kafka-jars', 'go', 'nats-server')) {
     const raft = ['throughput', 'p75', 'p99', 'p999', 'cores']
     assert.equal(await compared(['raft']), { raft })
   })
+
+  if (isAll) {
+    test('the controllers alone yield their figures', async () => {
+      const args = [
+        '--workload',
+        'scale-controllers',
+        '--sizes',
+        '2000',
+        '--scale',
+        '0.1',
+        '--json',
+      ]
+      const [line] = await run(process.execPath, [
+        '--import',
+        'tsx/esm',
+        'tests/bench/run.ts',
+        ...args,
+      ])
+      const { measures } = JSON.parse(line!) as SizedResult
+      assert.equal(Object.keys(measures), Object.keys(controllersWorkload.figures))
+    })
+  }
 
   test.run()
 }

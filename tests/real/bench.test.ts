@@ -7,6 +7,8 @@ import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Comparison } from '../bench/compare.ts'
+import { partitionsWorkload } from '../bench/scale/partitions.ts'
+import type { SizedResult } from '../bench/scale/sized.ts'
 import type { BothFences } from '../bench/table.ts'
 import { skipUnless } from '../support/peers.ts'
 import { quickJvms } from './support/kafka-tools.ts'
@@ -48,6 +50,15 @@ if (skipUnless('java', 'kafka-jars', 'go')) {
     const [beside] = await bench(...again, '--report', folder)
     assert.equal((JSON.parse(beside!) as Comparison).theirs, comparisons[1]!.theirs)
     rmSync(folder, { recursive: true })
+  })
+
+  test('the workload scale yields every figure of its table', async () => {
+    const size = ['--only', 'samsa', '--sizes', '1000', '--scale', '0.1']
+    const [line] = await bench('--workload', 'scale', ...size, '--json')
+    const { measures, failure } = JSON.parse(line!) as SizedResult
+    assert.is(failure, undefined)
+    for (const name of Object.keys(partitionsWorkload.figures))
+      assert.ok(measures[name]! >= 0, name)
   })
 
   test('an unknown workload is refused in one line', async () => {

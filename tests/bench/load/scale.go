@@ -102,8 +102,7 @@ func scatter(ctx context.Context) answer {
 			writes := patientClient()
 			defer writes.Close()
 			for index := int(next.Add(1)) - 1; index < topicCount(); index = int(next.Add(1)) - 1 {
-				name, _ := topicAt(index)
-				persist(func() error { return writeToUsed(ctx, writes, name, content) })
+				persist(func() error { return writeToUsed(ctx, writes, index, content) })
 			}
 		})
 	}
@@ -127,14 +126,15 @@ func firstBatchOf(producerID int64) []byte {
 	return bytes
 }
 
-func writeToUsed(ctx context.Context, writes *kgo.Client, name string, content []byte) error {
+func writeToUsed(ctx context.Context, writes *kgo.Client, index int, content []byte) error {
+	name, count := topicAt(index)
 	known, err := describe(ctx, writes, name)
 	if err != nil {
 		return err
 	}
 	byLeader := map[int32][]kmsg.ProduceRequestTopicPartition{}
 	for _, p := range known.Partitions {
-		if p.Partition%usedOneIn == 0 {
+		if p.Partition%usedOneIn == 0 && int(p.Partition) < count {
 			byLeader[p.Leader] = append(byLeader[p.Leader], kmsg.ProduceRequestTopicPartition{Partition: p.Partition, Records: content})
 		}
 	}

@@ -3,6 +3,7 @@ import { kafkaOf, type Machine } from '../machine.ts'
 import type { Part } from '../report.ts'
 import { aimOf, type Row, ratioText, short } from '../table.ts'
 import { figures } from '../workloads/workload.ts'
+import { clientLimitOf } from './client-limit.ts'
 import { distinct, FORM_NAMES, GENERATED, page, table } from './markdown.ts'
 import {
   anchorOf,
@@ -60,10 +61,13 @@ function workloadSection(rows: readonly Row[], linkOf: (row: Row) => string): st
       needsReason(row) ? linkOf(row) : '',
     ])
   const head = ['form', 'figure', 'Kafka', 'Samsa', 'pairs', 'ratio', 'aim', '']
-  return [`### ${workload}`, `Workload: ${title}.`, table(head, lines)]
+  return [`### ${workload}`, `Workload: ${title}.`, table(head, lines), clientLimitOf(rows)]
 }
 
-function softwareOf(machine: Machine): string {
+export const hardwareOf = ({ cpu, cores, memoryGb, system }: Machine): string =>
+  `${cpu}, ${cores} cores, ${memoryGb} GB, ${system}`
+
+export function softwareOf(machine: Machine): string {
   const { build, node, java, nats } = machine
   const samsa = build === undefined ? [] : [`Samsa ${build}`]
   return [...samsa, `Apache Kafka ${kafkaOf(machine)}`, `Node ${node}`, java, nats].join('; ')
@@ -73,9 +77,7 @@ function softwareOf(machine: Machine): string {
 function runsTable(parts: readonly Part[]): string {
   const runs = new Map<string, { cells: string[]; names: string[] }>()
   for (const { at, machine, workload, heat, form } of parts) {
-    const { cpu, cores, memoryGb, system } = machine
-    const hardware = `${cpu}, ${cores} cores, ${memoryGb} GB, ${system}`
-    const cells = [at.slice(0, 10), hardware, softwareOf(machine)]
+    const cells = [at.slice(0, 10), hardwareOf(machine), softwareOf(machine)]
     const run = runs.get(cells.join()) ?? { cells, names: [] }
     runs.set(cells.join(), run)
     const isAlone = !parts.some(

@@ -16,7 +16,7 @@ export const MARGIN_PERCENT = 10
 
 export function isKafkaAhead({ figure, ratio: { ratio } }: Row): boolean {
   // These describe the measurement, not the servers.
-  if (figure === 'clientCpu' || figure === 'minutes') return false
+  if (['clientCpu', 'clientCores', 'minutes'].includes(figure)) return false
   return (figures[figure]?.isBetterHigher ? 1 / ratio : ratio) > 1 + MARGIN_PERCENT / 100
 }
 

@@ -4,6 +4,7 @@ import { kafkaOf } from '../machine.ts'
 import type { Part } from '../report.ts'
 import { type Row, short } from '../table.ts'
 import { figures } from '../workloads/workload.ts'
+import { clientLimitOf } from './client-limit.ts'
 import { headlineTable } from './headlines.ts'
 import { distinct, FORM_NAMES, GENERATED, page, table } from './markdown.ts'
 import type { Plot } from './plots.ts'
@@ -13,6 +14,7 @@ export function summaryPage(
   parts: readonly Part[],
   reasons: readonly Reason[],
   plots: readonly Plot[],
+  hasScalePage: boolean,
 ): string {
   const rows = parts.flatMap((part) => part.rows)
   return page([
@@ -20,9 +22,11 @@ export function summaryPage(
     GENERATED,
     INTRODUCTION,
     headlineTable(rows),
+    hasScalePage ? SCALE : '',
     '## Plots',
     PLOTS,
     ...plots.map(({ file, title }) => `![${title}](${file})`),
+    clientLimitOf(rows),
     '## Method',
     METHOD,
     ...setUp(parts),
@@ -37,6 +41,8 @@ in one process, as \`samsa start\` runs them, and one process for each node, ove
 
 Servers and clients share the machine's cores, and talk over loopback. The figures fit a laptop or a CI runner. They say nothing
 about large servers, where Kafka uses many cores and a Samsa node still has one thread.`
+
+const SCALE = '[Many partitions](scale.md) shows what a cluster costs as it grows.'
 
 const PLOTS = `The scales are logarithmic. The number in a workload's name is the record size (\`produce-1k\`), the records a second (\`rate-1000\`), or the
 number of clients (\`consume-6\`, \`transactions-10\`). [The full tables](tables.md) describe each workload, and have all figures.`

@@ -1,13 +1,13 @@
 /** The results of a workload as the cells of a table, with a column for each system and size. */
 import { short } from '../table.ts'
-import { aimOf, type SizedResult, type SizedWorkload } from './sized.ts'
+import { aimOf, labelOf, type SizedResult, type SizedWorkload } from './sized.ts'
 
 export const nameOf = ({ system, partitions }: Pick<SizedResult, 'system' | 'partitions'>) =>
   `${system}, ${partitions === 0 ? 'empty' : partitions.toLocaleString('en')}`
 
 export function gridOf({ figures }: SizedWorkload, results: readonly SizedResult[]) {
   const lines = Object.entries(figures).map(([name, figure]) => [
-    figure.unit === '' ? figure.title : `${figure.title}, ${figure.unit}`,
+    labelOf(figure),
     ...results.map((result) => {
       const value = result.measures[name]
       if (value === undefined) return '–'

@@ -10,9 +10,8 @@ import { load } from '../load.ts'
 import { kafka } from '../systems/kafka.ts'
 import { embeddedOf } from '../systems/samsa-embedded.ts'
 import type { Cluster } from '../systems/system.ts'
-import type { SizedFigure, SizedRun, SizedWorkload } from './sized.ts'
+import { type SizedFigure, type SizedRun, type SizedWorkload, TOPIC_PARTITIONS } from './sized.ts'
 
-const TOPIC_PARTITIONS = 1_000
 const REST_SECONDS = 10
 /** The time limit of the size ends a step, not the timeouts of its parts. */
 const DAY_MS = 86_400_000
@@ -27,21 +26,21 @@ const growing =
 
 const figures: Record<string, SizedFigure> = {
   create: { title: 'creation, until the nodes are quiet', unit: 's', aim: growing(60) },
-  memory: { title: 'memory at rest', unit: 'MB', aim: growing(1_500) },
-  peak: { title: 'peak memory until then', unit: 'MB' },
-  files: { title: 'files and folders', unit: '' },
-  stop: { title: 'clean stop', unit: 's', aim: growing(10) },
-  restart: { title: 'restart, until a write', unit: 's', aim: growing(15) },
-  recovery: { title: 'the same after kill -9', unit: 's', aim: growing(30) },
-  load: { title: 'CPU at rest', unit: '% of a core', aim: growing(10) },
-  stall: { title: 'longest stall of the event loop', unit: 'ms', aim: () => 50 },
-  stallOfRestart: { title: 'the same during stop and start', unit: 'ms' },
   topic: { title: 'one more topic', unit: 'ms' },
   metadata: {
     title: 'Metadata of all partitions',
     unit: 'ms',
     aim: (partitions) => (partitions === 100_000 ? 10 : undefined),
   },
+  memory: { title: 'memory at rest', unit: 'MB', aim: growing(1_500) },
+  peak: { title: 'peak memory of the creation', unit: 'MB' },
+  files: { title: 'files and folders' },
+  stop: { title: 'clean stop', unit: 's', aim: growing(10) },
+  restart: { title: 'restart, until a write', unit: 's', aim: growing(15) },
+  recovery: { title: 'restart after kill -9, until a write', unit: 's', aim: growing(30) },
+  load: { title: 'CPU at rest', unit: '% of a core', aim: growing(10) },
+  stall: { title: 'longest stall while serving', unit: 'ms', aim: () => 50, isSamsaOnly: true },
+  stallOfRestart: { title: 'longest stall of stops and starts', unit: 'ms', isSamsaOnly: true },
 }
 
 export const partitionsWorkload: SizedWorkload = {
@@ -79,15 +78,8 @@ function trialOf(cluster: Cluster, run: SizedRun) {
     create: () => ask('spread', all),
     /** @param kept the records that each of the partitions must have from before */
     write: (kept: number) => ask('scatter', { ...all, kept }),
-    writeOne: () => ask('first', { t: partitions === 0 ? 'first' : 'scale-0' }),
-    /** @returns the seconds until the nodes became quiet */
-    async settle(): Promise<number> {
-      let calmSeconds = 0
-      const seconds = await step('waiting until the nodes are quiet', async () => {
-        calmSeconds = await quiet(cluster.pids())
-      })
-      return seconds - calmSeconds
-    },
+    writeOne: () => ask('scatter', { t: partitions === 0 ? 'first' : 'scale', n: 1, kept: 1 }),
+    settle: () => steps.settle(cluster.pids()),
     /** Notes the longest stall since the previous call. */
     async noteStall(figure: 'stall' | 'stallOfRestart') {
       const { host } = cluster
@@ -97,24 +89,9 @@ function trialOf(cluster: Cluster, run: SizedRun) {
   }
 }
 
-/**
- * Resolves after four quarters of a second in each of which the processes used less than half a core.
- *
- * @returns the seconds that these quarters took
- */
-async function quiet(pids: readonly number[]): Promise<number> {
-  let busyAt = performance.now()
-  for (let calm = 0; calm < 4; calm++) {
-    if ((await coresBusy(pids, 0.25)) < 0.5) continue
-    busyAt = performance.now()
-    calm = -1
-  }
-  return (performance.now() - busyAt) / 1e3
-}
-
 async function fill(trial: Trial): Promise<void> {
   const { cluster, steps, step, folder, scale } = trial
-  await step('starting', () => trial.ask('first', { t: 'first' }))
+  await step('starting', () => trial.ask('first', { t: 'first-0' }))
   await trial.settle()
   await trial.noteStall('stallOfRestart')
   const createTopics = await step('creating topics', trial.create)

@@ -4,9 +4,12 @@ import type { System } from '../systems/system.ts'
 import type { Measures } from '../workloads/workload.ts'
 import type { Steps } from './steps.ts'
 
+export const TOPIC_PARTITIONS = 1_000
+
 export type SizedFigure = {
   title: string
-  unit: string
+  unit?: string
+  isSamsaOnly?: true
   /** The most that Samsa may need at this size. `empty` is its figure without partitions. */
   aim?(partitions: number, empty: number | undefined): number | undefined
 }
@@ -41,13 +44,16 @@ export type SizedResult = {
   failure?: string
 }
 
+export const labelOf = ({ title, unit }: SizedFigure): string =>
+  unit === undefined ? title : `${title}, ${unit}`
+
 export function aimOf(
   results: readonly SizedResult[],
   result: SizedResult,
   name: string,
   figure: SizedFigure,
 ) {
-  if (result.system !== 'Samsa') return undefined
+  if (result.system !== 'Samsa' || result.partitions === 0) return undefined
   const empty = results.find(({ system, partitions }) => system === 'Samsa' && partitions === 0)
   return figure.aim?.(result.partitions, empty?.measures[name])
 }

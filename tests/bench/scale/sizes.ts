@@ -1,7 +1,9 @@
 /** Runs a workload at each of its sizes, shows the progress, and keeps the results. */
+import { join } from 'node:path'
 import { endScenario } from '../../real/support/processes.ts'
 import { inFolder, writeBack } from '../compare.ts'
 import { describeMachine } from '../machine.ts'
+import { writeSizedResult } from '../report.ts'
 import type { System } from '../systems/system.ts'
 import { plainTable } from '../table.ts'
 import { failuresOf, gridOf, nameOf } from './grid.ts'
@@ -27,10 +29,12 @@ export async function measureSizes(workload: SizedWorkload, plan: Plan): Promise
       const result = await measureSize(workload, { system, partitions }, plan)
       results.push(result)
       if (plan.isJson) console.log(JSON.stringify(result))
+      if (plan.folder !== undefined) writeSizedResult(plan.folder, result)
       // A larger size would fail, too.
       if (result.failure !== undefined) break
     }
   }
+  if (plan.folder !== undefined) plan.told(`written: ${join(plan.folder, 'scale.md')}`)
   if (plan.isJson) return
   const { head, lines } = gridOf(workload, results)
   console.log([plainTable(head, lines), ...failuresOf(results)].join('\n'))

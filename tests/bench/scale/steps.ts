@@ -2,6 +2,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { words } from '../compare.ts'
+import { coresBusy } from '../gauge.ts'
 import type { Measures } from '../workloads/workload.ts'
 
 export type Steps = {
@@ -17,6 +18,8 @@ export type Steps = {
     pids: readonly number[],
     work: () => Promise<unknown>,
   ): Promise<number>
+  /** Waits until these processes are quiet. @returns the seconds until they became so */
+  settle(pids: readonly number[]): Promise<number>
   /** A figure that is noted several times keeps its highest value. */
   note(measures: Measures): void
 }
@@ -35,7 +38,7 @@ export function createSteps({ folder, limit, told }: Given): Steps {
     return performance.now() > deadline ? `the limit of ${limit} s for this size passed` : undefined
   }
 
-  return {
+  const steps: Steps = {
     measures,
     async timed(name = current, pids, work) {
       if (name !== current) told(name)
@@ -58,12 +61,35 @@ export function createSteps({ folder, limit, told }: Given): Steps {
         clearInterval(watch)
       }
     },
+    async settle(pids) {
+      let calmSeconds = 0
+      const seconds = await steps.timed('waiting for quiet', pids, async () => {
+        calmSeconds = await quiet(pids)
+      })
+      return seconds - calmSeconds
+    },
     note(more) {
       for (const [name, value] of Object.entries(more))
         measures[name] = Math.max(value, measures[name] ?? 0)
       told(`  ${words(more)}`)
     },
   }
+  return steps
+}
+
+/**
+ * Resolves after four quarters of a second in each of which the processes used less than half a core.
+ *
+ * @returns the seconds that these quarters took
+ */
+async function quiet(pids: readonly number[]): Promise<number> {
+  let busyAt = performance.now()
+  for (let calm = 0; calm < 4; calm++) {
+    if ((await coresBusy(pids, 0.25)) < 0.5) continue
+    busyAt = performance.now()
+    calm = -1
+  }
+  return (performance.now() - busyAt) / 1e3
 }
 
 const lastLineOf = (text: string): string => text.trim().split('\n').at(-1) ?? ''

@@ -10,6 +10,11 @@ import { type Cluster, clusterId, type System } from './system.ts'
 const cliOf = (build: string) => join(build, 'dist/runtime/cli/samsa.js')
 export const samsaCli = cliOf(root)
 
+export function startNats(port: number, folder: string) {
+  const command = [natsServerTuning, natsServer, '-a', '127.0.0.1', '-p', String(port)]
+  return startMember('env', command, `${folder}/nats.log`)
+}
+
 /** @param build the folder that contains `dist` */
 export const processesOf = (build: string): System => ({
   name: 'Samsa',
@@ -20,9 +25,7 @@ export const processesOf = (build: string): System => ({
       'nats.servers': `127.0.0.1:${port}`,
       ...extra,
     })
-    const ofNats = [natsServerTuning, natsServer, '-a', '127.0.0.1', '-p', String(port)]
-    const startNats = () => startMember('env', ofNats, `${folder}/nats.log`)
-    let nats = startNats()
+    let nats = startNats(port!, folder)
     const endNats = () => endMember(nats, 'SIGKILL')
     await run(process.execPath, [
       ...[cliOf(build), 'format', '-t', clusterId],
@@ -35,7 +38,7 @@ export const processesOf = (build: string): System => ({
       bootstrap,
       pids: () => [...members.pids(), nats.child.pid!],
       async start() {
-        nats = startNats()
+        nats = startNats(port!, folder)
         members.startAll()
       },
       kill: members.kill,

@@ -18,14 +18,14 @@ type Read = {
 }
 
 const fromMemory: Aims = {
-  'embedded warm': { throughput: 1.2 },
-  'processes warm': { throughput: 1 },
+  'embedded warm': { throughput: 1.5, cpu: 0.5 },
+  'processes warm': { throughput: 1.5, cpu: 0.5 },
   'embedded cold': { throughput: 1.5 },
   'processes cold': { throughput: 1.5 },
 }
 const fromDisk: Aims = {
-  'embedded warm': { throughput: 1 },
-  'processes warm': { throughput: 1 },
+  'embedded warm': { throughput: 1.2 },
+  'processes warm': { throughput: 1.2 },
   'embedded cold': { throughput: 1 },
   'processes cold': { throughput: 1 },
 }
@@ -33,22 +33,25 @@ const fromDisk: Aims = {
 const reading = ({ name, title, records, consumers, size, aims, isFromDisk }: Read): OnCluster => ({
   kind: 'cluster',
   name,
-  title,
+  title: `${title}; all warm runs read the same records`,
   aims,
   heats: ['cold', 'warm'],
   ...(isFromDisk ? { isWarmAnyway: true } : {}),
+  onlyReads: true,
   partitions: 6,
   async prepare({ cluster, topic, scale }) {
     await load(cluster.bootstrap, 'produce', { t: topic, n: Math.round(records * scale), s: size })
-    if (isFromDisk) dropPageCache()
   },
   async measure({ cluster, topic, scale, used }) {
+    if (isFromDisk) dropPageCache()
     const n = Math.round(records * scale)
     const { answer, cpu, peak } = await used(() =>
       load(cluster.bootstrap, 'consume', { t: topic, n, consumers }),
     )
     const throughput = answer['perSecond']! / 1e3
-    return { throughput, cpu: (cpu / n) * 1e6, peak, clientCpu: answer.clientCpu }
+    const { clientCpu } = answer
+    const clientCores = clientCpu / answer['seconds']!
+    return { throughput, cpu: (cpu / n) * 1e6, peak, clientCpu, clientCores }
   },
 })
 

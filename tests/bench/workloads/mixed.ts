@@ -51,7 +51,7 @@ export const mixedWorkloads: OnCluster[] = [
     name: 'mixed-memory',
     isWarmAnyway: true,
     title: 'memory under the mixed load, of an hour with --hour, of ten minutes without',
-    aims: { 'embedded warm': { memory: 0.15 }, 'processes warm': { memory: 0.3 } },
+    aims: { 'embedded warm': { memory: 0.051 }, 'processes warm': { memory: 0.3 } },
     heats: ['warm'],
     partitions: 12,
     measure: (bench) => {

@@ -36,6 +36,7 @@ async function fast({ cluster, topic, scale, used }: Bench, { records, flags }: 
     p999: answer['p999']!,
     peak,
     clientCpu: answer.clientCpu,
+    clientCores: answer.clientCpu / answer['seconds']!,
   } satisfies Measures
 }
 
@@ -54,6 +55,7 @@ const asFast = (one: Fast): OnCluster => ({
 const atRate = (rate: number): OnCluster => ({
   kind: 'cluster',
   name: `rate-${rate}`,
+  family: 'rate',
   title: `produce 100 B at ${rate.toLocaleString('en')} records/s, linger 0`,
   aims: {
     'embedded warm': { p50: 0.8, p99: 0.5, cpu: 0.5 },
@@ -79,7 +81,7 @@ export const produceSmall = asFast({
   title: 'produce 100 B, 6 partitions, batches of 64 KiB',
   records: 3_000_000,
   flags: { s: 100 },
-  aims: throughputAims(2, 1, 4),
+  aims: throughputAims(2.5, 2, 4),
 })
 
 export const produceWorkloads: OnCluster[] = [

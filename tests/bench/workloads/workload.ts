@@ -26,6 +26,7 @@ export const figures: Record<string, Figure> = {
   peak: { title: 'peak memory', unit: 'MB' },
   load: { title: 'CPU at rest', unit: '% of a core' },
   clientCpu: { title: 'CPU of the client', unit: 's' },
+  clientCores: { title: 'CPU of the client', unit: 'cores' },
 }
 
 export type Heat = 'cold' | 'warm'
@@ -62,6 +63,10 @@ export type OnCluster = Common & {
   properties?: Partial<Record<System['name'], Record<string, string>>>
   /** The work takes so long, or is so rare, that rounds before it would change nothing. */
   isWarmAnyway?: true
+  /** Workloads of one family run the same code, so the warm-up of the first serves all. */
+  family?: string
+  /** Leaves its topic as it was, so all runs in one cluster read the same records. */
+  onlyReads?: true
   /** Kills or stops nodes, so the next workload on the same cluster would find cold ones. */
   endsNodes?: true
   /** Not measured. */

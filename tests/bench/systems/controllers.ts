@@ -1,0 +1,156 @@
+/** Samsa's controllers alone, each in its own process, and brokers that only register and send heartbeats. */
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { dialTcp } from '../../../runtime/client/dial.ts'
+import type { Sparse } from '../../../runtime/client/message.ts'
+import { createPool, isRetriableError } from '../../../runtime/client/pool.ts'
+import { features } from '../../../runtime/node/features.ts'
+import { systemClock as clock } from '../../../runtime/system/clock.ts'
+import { systemRandom as random } from '../../../runtime/system/random.ts'
+import { natsLink } from '../../../transport/links/nats/nats.ts'
+import type { Api, Request, Response } from '../../../transport/protocol/api.ts'
+import { errorName, KafkaError } from '../../../transport/protocol/errors.ts'
+import { BrokerRegistration } from '../../../transport/schemas/62-broker-registration.ts'
+import { BrokerHeartbeat } from '../../../transport/schemas/63-broker-heartbeat.ts'
+import { run } from '../../real/support/processes.ts'
+import { freePorts } from '../../support/ports.ts'
+import { createMembers, endMember } from './members.ts'
+import { samsaCli, startNats } from './samsa-processes.ts'
+import { clusterId, nodeIds } from './system.ts'
+
+/** This controller joins later, without a vote. */
+export const NEW_CONTROLLER = 4
+
+const HOST = '127.0.0.1'
+const RETRY_MS = 5
+const HEARTBEAT_MS = 2_000
+
+export type Controllers = Awaited<ReturnType<typeof startControllers>>
+
+export async function startControllers(folder: string) {
+  const [natsPort = 0, ...ports] = await freePorts(1 + NEW_CONTROLLER)
+  const addressOf = (id: number) => ({ host: HOST, port: ports[id - 1]! })
+  const fileOf = (id: number) => join(folder, `${id}.properties`)
+  const dataOf = (id: number) => join(folder, `data-${id}`)
+  for (const id of [...nodeIds, NEW_CONTROLLER]) {
+    const properties = [
+      'process.roles=controller',
+      `node.id=${id}`,
+      `listeners=CONTROLLER://${HOST}:${addressOf(id).port}`,
+      'controller.listener.names=CONTROLLER',
+      `controller.quorum.bootstrap.servers=${nodeIds.map((voter) => `${HOST}:${addressOf(voter).port}`)}`,
+      `log.dirs=${dataOf(id)}`,
+      `nats.servers=${HOST}:${natsPort}`,
+    ]
+    writeFileSync(fileOf(id), `${properties.join('\n')}\n`)
+  }
+  const format = (...args: string[]) =>
+    run(process.execPath, [samsaCli, 'format', '-t', clusterId, ...args])
+  await format(...nodeIds.flatMap((id) => ['-c', fileOf(id)]))
+  await format('-c', fileOf(NEW_CONTROLLER), '--no-initial-controllers')
+
+  const nats = startNats(natsPort, folder)
+  const members = createMembers(process.execPath, (id) => [samsaCli, 'node', fileOf(id)], folder)
+  members.startAll()
+  const cleanUps: (() => unknown)[] = []
+  return {
+    ...{ members, addressOf, dataOf },
+    natsServers: [`${HOST}:${natsPort}`],
+    onClose: (cleanUp: () => unknown) => void cleanUps.push(cleanUp),
+    async close() {
+      await Promise.all(cleanUps.map((cleanUp) => cleanUp()))
+      await Promise.all([...nodeIds, NEW_CONTROLLER].map(members.kill))
+      await endMember(nats, 'SIGKILL')
+    },
+  }
+}
+
+export type Asker = ReturnType<typeof askerOf>
+
+/** A client with its own connections, since a controller answers the requests of one in turn. */
+export function askerOf({ addressOf, onClose }: Controllers) {
+  const options = { clientId: 'bench', requestTimeoutMs: 120_000, credentials: undefined }
+  const pool = createPool({ ...options, clock, random, dial: dialTcp })
+  onClose(pool.close)
+  let active = 1
+
+  /** @returns undefined if the controller cannot answer now */
+  const askOne = <A extends Api>(id: number, api: A, body: Sparse<Request<A>>) =>
+    pool
+      .at(addressOf(id))
+      .send(api, body)
+      .catch((why: unknown) => (isRetriableError(why) ? undefined : Promise.reject(why)))
+
+  return {
+    askOne,
+    /** The controller that has answered last. */
+    active: () => active,
+    /** Asks one voter after the other, until the active one answers. */
+    async ask<A extends Api>(
+      api: A,
+      body: Sparse<Request<A>>,
+      codeOf: (answer: Response<A>) => number,
+    ) {
+      for (; ; active = (active % nodeIds.length) + 1) {
+        const answer = await askOne(active, api, body)
+        if (answer !== undefined) {
+          const error = errorName(codeOf(answer))
+          if (error === 'NONE') return answer
+          const why = new KafkaError(error, `${api.name} was answered with ${error}`)
+          if (!isRetriableError(why)) throw why
+        }
+        await sleep(RETRY_MS)
+      }
+    },
+  }
+}
+
+export type ScriptedBroker = Awaited<ReturnType<typeof startBroker>>
+
+/** The broker reads no metadata, and claims to have replayed all of it. */
+export async function startBroker(controllers: Controllers, brokerId: number) {
+  const incarnationId = random.uuid()
+  // The link only answers the probes of the controllers, which would otherwise fence the broker.
+  const link = natsLink({
+    ...{ clusterId, clock, self: { nodeId: brokerId, incarnationId } },
+    nats: { servers: controllers.natsServers },
+  })
+  controllers.onClose(() => link.close())
+  await link.connect()
+  const { ask } = askerOf(controllers)
+  const codeOf = ({ errorCode }: { errorCode: number }) => errorCode
+  const registration = {
+    ...{ brokerId, clusterId, incarnationId, logDirs: [random.uuid()] },
+    listeners: [{ name: 'PLAINTEXT', host: HOST, port: 1, securityProtocol: 0 }],
+    features: features.map(({ name, min, max }) => ({
+      name,
+      minSupportedVersion: min,
+      maxSupportedVersion: max,
+    })),
+  }
+  const { brokerEpoch } = await ask(BrokerRegistration, registration, codeOf)
+  const state = { brokerId, brokerEpoch, currentMetadataOffset: Number.MAX_SAFE_INTEGER }
+  const beat = (wants: { wantFence?: true; wantShutDown?: true } = {}) =>
+    ask(BrokerHeartbeat, { ...state, ...wants }, codeOf)
+  await beat()
+  // The heartbeat that is under way when the benchmark ends fails.
+  const timer = setInterval(() => beat().catch(() => {}), HEARTBEAT_MS)
+  controllers.onClose(() => clearInterval(timer))
+
+  return {
+    /** Ends as a killed process does. Resolves when the controller has committed the fencing. */
+    async die() {
+      clearInterval(timer)
+      await link.close()
+      // Such a heartbeat neither fences nor unfences, and its answer tells the committed state.
+      while (!(await beat({ wantFence: true })).isFenced) await sleep(RETRY_MS)
+    },
+    /** Resolves when the controller lets the broker stop. */
+    async handOver() {
+      clearInterval(timer)
+      while (!(await beat({ wantShutDown: true })).shouldShutDown) await sleep(RETRY_MS)
+      await link.close()
+    },
+  }
+}
