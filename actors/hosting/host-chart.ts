@@ -12,8 +12,10 @@ import {
   type AnyEventObject,
   type AnyMachineSnapshot,
   type AnyStateMachine,
+  type ContextFrom,
   type InputFrom,
   type SnapshotFrom,
+  type StateValueFrom,
 } from 'xstate'
 import { present } from '../common/invariant.ts'
 import type { Clock } from '../ports/clock.ts'
@@ -36,13 +38,19 @@ export type Implementations<Chart extends AnyStateMachine> = {
   guards?: Provided<Chart>['guards']
 }
 
+/** A row keeps no more than this, so charts have neither history states nor child actors. */
+type Stored<Chart extends AnyStateMachine> = {
+  value: StateValueFrom<Chart>
+  context: ContextFrom<Chart>
+}
+
 export type ActorOf<Chart extends AnyStateMachine> = {
   /** XState's name of the actor. */
   id: string
   entity: Entity
   input?: InputFrom<Chart>
   /** The state to continue in. Its entry actions do not run again. */
-  snapshot?: SnapshotFrom<Chart>
+  snapshot?: Stored<Chart>
   /** Called after the start and after each event. */
   onSnapshot?(snapshot: SnapshotFrom<Chart>): void
   /** Called when the chart has reached its final state or was stopped. */
@@ -100,6 +108,7 @@ export class HostedActor<Chart extends AnyStateMachine> extends Actor<Chart> {
 }
 
 const INIT = { type: 'xstate.init' }
+const STOP = 'xstate.stop'
 
 export function hostChart<Chart extends AnyStateMachine>(
   ports: ChartPorts,
@@ -138,11 +147,12 @@ function share(chart: AnyStateMachine, first: Host): AnyStateMachine {
   const { transition } = shared
   shared.transition = (before, event, scope) => {
     const actor = scope.self as AnyHosted
+    if (actor.isSilent && event.type === STOP) return { ...before, status: 'stopped' }
     const outer = deciding
     deciding = actor.host
     try {
       const after = transition(before, event, scope)
-      if (!actor.isSilent || after.status !== 'stopped') report(actor, event, before, after)
+      report(actor, event, before, after)
       return after
     } catch (error) {
       report(actor, event, before, { ...before, status: 'error' })
@@ -151,8 +161,21 @@ function share(chart: AnyStateMachine, first: Host): AnyStateMachine {
       deciding = outer
     }
   }
+  shared.restoreSnapshot = restoring(shared)
   sharedCharts.set(chart, shared)
   return shared
+}
+
+/** XState would search the chart for the state at each wake. A chart has few states, so keep them. */
+function restoring(chart: AnyStateMachine) {
+  const states = new Map<string, AnyMachineSnapshot>()
+  return (stored: object): AnyMachineSnapshot => {
+    const { value, context } = stored as AnyMachineSnapshot
+    const key = JSON.stringify(value)
+    const state = states.get(key) ?? chart.resolveState({ value, context: {} })
+    states.set(key, state)
+    return { ...state, context }
+  }
 }
 
 const named = (own: Named = {}, make: (name: string) => Implementation): Named =>

@@ -97,7 +97,7 @@ export function hostReplicaCharts(ports: Ports): ReplicaCharts {
       id: `replica ${partition.topic}-${partition.partition}`,
       entity: entityOf(partition),
       input: context,
-      snapshot: replica.resolveState({ value, context }),
+      snapshot: { value, context },
       onSnapshot() {
         settle(partition)
         // After a timer there is no sender that would do it.
