@@ -31,6 +31,7 @@ import { giveBack } from '../../../transport/message-memory.ts'
 import { crc32c } from '../../../transport/records/crc32c.ts'
 import { trackUnreachable } from '../checkers/unreachable.ts'
 import { must } from '../checkers/violation.ts'
+import { indexSubjects, matches, requestNameOf } from './nats-subjects.ts'
 import type { LinkOptions, SimNetwork } from './network.ts'
 import { createPaths, delayOf, networkDefaults, queueMsMax, strikes } from './paths.ts'
 import type { SeededRandom } from './random.ts'
@@ -82,11 +83,6 @@ const whileMs = 60_000
 /** A message that took no longer than this shows how far two clocks are apart. */
 const promptMs = 100
 
-const matches = (pattern: string, subject: string): boolean =>
-  pattern.endsWith('.*')
-    ? subject.startsWith(pattern.slice(0, -1)) && !subject.includes('.', pattern.length - 1)
-    : pattern === subject
-
 export function createNatsNetwork(
   maxPayload: number,
   scheduler: Scheduler,
@@ -94,6 +90,7 @@ export function createNatsNetwork(
   trace: Trace,
 ): SimNetwork {
   const peers = new Set<Peer>()
+  const subjects = indexSubjects<Subscription, Peer>(peers)
   const links = new Map<number, Link>()
   /** Incarnations of sender and receiver → how long their fastest recent request took. */
   const quickest = new Map<string, Took & { at: number }>()
@@ -116,14 +113,12 @@ export function createNatsNetwork(
   const asked = new Map<string, string>()
   let carried = 0
   /** The message that is being delivered. */
-  let current: { peer: Peer; publication: Publication } | undefined
+  let current: { publication: Publication; pair: string; took: Took } | undefined
 
   function whatIsIt(subject: string, reply: string, { kind }: Prefix): string {
     if (kind === kinds.credit) return 'credit'
     if (kind !== kinds.request) return `${asked.get(subject) ?? 'unknown'} answer`
-    const name = subject.split('.').slice(4)
-    if (name[0] === 'bulk') name.shift()
-    const what = name[0] === 'alive' ? 'probe' : name.join('.')
+    const what = requestNameOf(subject)
     asked.set(reply, what)
     return what
   }
@@ -133,37 +128,31 @@ export function createNatsNetwork(
   const isAlone = ({ nodeId, incarnationId }: Peer): boolean =>
     [...peers].every((peer) => peer.nodeId !== nodeId || peer.incarnationId === incarnationId)
 
-  function receiversOf({ from, subject }: Publication) {
-    const receivers: { peer: Peer; deliver: Subscription['deliver'] }[] = []
-    for (const peer of peers) {
-      for (const { isGranted, subject: pattern, deliver } of peer.subscriptions) {
-        if (isGranted && matches(pattern, subject) && between.hears(peer, from)) {
-          receivers.push({ peer, deliver })
-        }
-      }
-    }
-    return receivers
-  }
+  const receiversOf = ({ from, subject }: Publication) =>
+    subjects
+      .matching(subject)
+      .filter(({ peer, subscription }) => subscription.isGranted && between.hears(peer, from))
 
   function send(publication: Publication): void {
     const { from, subject, payload, what } = publication
     // Only the sender itself would get this message, and ignore it. Return before a random number
     // is drawn, since that would change what happens to other messages.
     if (what === 'namesakes' && isAlone(from)) return
-    const to = Number(subject.split('.')[3])
+    const to = Number(subject.split('.', 4)[3])
     const fields = { id: ++carried, from: from.nodeId, to, api: what, bytes: payload.length }
     const lost = (why: string) => trace.detail?.('message', { event: 'lost', ...fields, why })
     trace.detail?.('message', { event: 'sent', ...fields })
     const arrive = () => {
+      scheduler.claim()
       if (between.areDown()) return lost('server')
       if (network.isCut(from.nodeId, to)) return lost('cut')
       const heard = receiversOf(publication)
       trace.mix('nats', from.nodeId, to, what, crc32c(payload, 0, payload.length))
       trace.detail?.('message', { event: 'arrived', ...fields })
-      for (const { peer, deliver } of heard) {
+      for (const { peer, subscription } of heard) {
         const { losses } = peer
         peer.machine.whenAwake(() => {
-          if (peer.losses === losses) hand(deliver, peer, publication)
+          if (peer.losses === losses) hand(subscription.deliver, peer, publication)
         })
       }
       if (what === 'probe' && !from.isDuplicate) {
@@ -210,10 +199,12 @@ export function createNatsNetwork(
   ): void {
     if (peer.isClosed) return
     const { subject, payload: data, reply } = publication
-    noteQuickest(peer, publication)
-    notePrompt(peer, publication)
+    const pair = `${publication.prefix.from.incarnationId} ${peer.incarnationId}`
+    const took = tookFor(peer, publication)
+    noteQuickest(peer, publication, pair, took)
+    if (took.trueMs <= promptMs) prompt.set(pair, took.toldMs)
     if (!peer.isDuplicate) gone.heard(peer.nodeId, publication.prefix.from.incarnationId)
-    current = { peer, publication }
+    current = { publication, pair, took }
     deliver({ subject, data, reply, noResponders: false })
     current = undefined
   }
@@ -227,23 +218,15 @@ export function createNatsNetwork(
    * A receiver that never heard from a sender cannot tell how old its messages are. It can only
    * compare them with each other.
    */
-  function noteQuickest(peer: Peer, publication: Publication): void {
-    const { kind, from, incarnationId } = publication.prefix
+  function noteQuickest(peer: Peer, { prefix }: Publication, pair: string, took: Took): void {
+    const { kind, incarnationId } = prefix
     if (kind !== kinds.request) return
     if (incarnationId !== null && incarnationId !== peer.incarnationId) return
-    const pair = `${from.incarnationId} ${peer.incarnationId}`
-    const took = tookFor(peer, publication)
     const known = quickest.get(pair)
     const now = scheduler.now()
     if (known === undefined || known.at < now - whileMs || took.toldMs <= known.toldMs) {
       quickest.set(pair, { ...took, at: now })
     }
-  }
-
-  function notePrompt(peer: Peer, publication: Publication): void {
-    const { trueMs, toldMs } = tookFor(peer, publication)
-    const { incarnationId } = publication.prefix.from
-    if (trueMs <= promptMs) prompt.set(`${incarnationId} ${peer.incarnationId}`, toldMs)
   }
 
   function noResponders({ from, reply }: Publication): void {
@@ -272,6 +255,7 @@ export function createNatsNetwork(
       peer.machine.whenAwake(() => {
         if (peer.losses !== losses || peer.isClosed) return
         peer.subscriptions = peer.subscriptions.filter((each) => !subscriptions.includes(each))
+        subjects.changed()
         for (const each of subscriptions) peer.state.onRefused(each, 'permissions violation')
       })
     })
@@ -361,11 +345,13 @@ export function createNatsNetwork(
       subscribe(subject, deliver) {
         const subscription = { subject, deliver, isGranted: false }
         peer.subscriptions.push(subscription)
+        subjects.changed()
         if (peer.isConnected) ask(peer, [subscription])
       },
       connect: () =>
         new Promise<void>((resolve) => {
           peers.add(peer)
+          subjects.changed()
           peer.opened = resolve
           scheduler.after(delay(), () => enter(peer))
         }),
@@ -397,6 +383,7 @@ export function createNatsNetwork(
       async close() {
         peer.isClosed = true
         peers.delete(peer)
+        subjects.changed()
         setUp(peer, false)
       },
     }
@@ -404,10 +391,8 @@ export function createNatsNetwork(
 
   function checkHandedOver(self: Endpoint, api: string): void {
     if (current === undefined) return
-    const { peer, publication } = current
-    const { from, incarnationId, timeoutMs } = publication.prefix
-    const took = tookFor(peer, publication)
-    const pair = `${from.incarnationId} ${self.incarnationId}`
+    const { publication, pair, took } = current
+    const { incarnationId, timeoutMs } = publication.prefix
     const least = quickest.get(pair)!
     // A deadline depends on the sender's clock. Answers report the current time of that clock, even
     // if it drifts.
