@@ -66,6 +66,8 @@ export type CheckerOptions = {
 /** A batch as it was in the first log that had it. */
 type Written = { crc: number; before: string | undefined; node: number; logStart: number }
 
+const isTouched = ({ machine }: SimNode): boolean => machine.isTouched()
+
 export function createChecker(cluster: SimCluster, options: CheckerOptions): Checker {
   const { minIsrOf, bytesMaxOf, lagMsMax, nowMs, cleanupOf } = options
   const isCompacted = ({ name }: LogView) => cleanupOf(topicOf(name)) === 'compacts'
@@ -275,11 +277,12 @@ export function createChecker(cluster: SimCluster, options: CheckerOptions): Che
     step() {
       logs.refresh()
       if (found !== undefined) throw found
-      quorum.step()
+      const touched = cluster.nodes.filter(isTouched)
+      quorum.step(touched)
       partitions.step()
       replicas.step()
       producers.step()
-      transactionLogs.step()
+      transactionLogs.step(touched)
       messages.step(nowMs())
     },
     sometimes() {

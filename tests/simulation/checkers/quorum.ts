@@ -30,8 +30,8 @@ const keyOfVoter = ({ id, directoryId }: { id: number; directoryId: string }) =>
   `${id}/${directoryId}`
 
 export type QuorumChecker = {
-  /** After each step. */
-  step(): void
+  /** After each step, with the nodes that it may have changed. */
+  step(touched: readonly SimNode[]): void
   /** Called now and then, for checks that cost more. */
   sometimes(): void
   /** Called once for each batch, in log order. */
@@ -371,7 +371,7 @@ export function checkQuorum(
   }
 
   return {
-    step() {
+    step(touched) {
       for (const { node, text } of written.length > 0 ? written.splice(0) : written) {
         must(text.endsWith('}'), 'S5', 'a small file is complete when its name is durable', () => ({
           node: node.id,
@@ -379,9 +379,8 @@ export function checkQuorum(
         }))
         checkVote(node, JSON.parse(text) as Vote)
       }
-      for (const node of cluster.nodes) if (node.machine.isTouched()) checkLeader(node)
-      for (const node of cluster.nodes) {
-        if (!node.machine.isTouched()) continue
+      for (const node of touched) checkLeader(node)
+      for (const node of touched) {
         checkHighWatermark(node)
         checkDurable(node)
         checkRole(node)

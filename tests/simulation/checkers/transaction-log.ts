@@ -19,7 +19,7 @@ import { must } from './violation.ts'
 export type TransactionLogChecker = {
   appended(view: LogView, entry: Entry): void
   /** After each step. */
-  step(): void
+  step(touched: readonly SimNode[]): void
   sometimes(): void
   /** All transactions are over. */
   end(): void
@@ -58,6 +58,7 @@ export function checkTransactionLogs(cluster: SimCluster, logs: Logs): Transacti
   /** The `transaction.state.log.min.isr` of simulated clusters. */
   const copiesMin = cluster.nodes.filter(({ isBroker }) => isBroker).length > 2 ? 2 : 1
   let turn = 0
+  let hasNewPartition = false
 
   function* statesIn({ nodeId }: LogView, entry: Entry): Generator<[string, Stored | null]> {
     const { file, position, size } = entry
@@ -112,6 +113,7 @@ export function checkTransactionLogs(cluster: SimCluster, logs: Logs): Transacti
     const cut = name.lastIndexOf('-')
     const [topic, partition] = [name.slice(0, cut), Number(name.slice(cut + 1))]
     transactional.set(key, { topicId, topic, partition, committedEnd: 0 })
+    hasNewPartition = true
   }
 
   /** The states of one partition of the log, in order. */
@@ -155,9 +157,11 @@ export function checkTransactionLogs(cluster: SimCluster, logs: Logs): Transacti
         }),
       )
     },
-    step() {
+    step(touched) {
+      const nodes = hasNewPartition ? cluster.nodes : touched
+      hasNewPartition = false
       for (const known of transactional.values()) {
-        for (const { parts } of cluster.nodes) {
+        for (const { parts } of nodes) {
           const { highWatermark = 0, log } = parts?.broker?.host.replicas.find(known) ?? {}
           known.committedEnd = Math.max(known.committedEnd, highWatermark)
           if (log) openedEnds.set(log, Math.min(log.endOffset(), openedEnds.get(log) ?? Infinity))

@@ -23,9 +23,11 @@ export function trackUnreachable(now: () => number): Unreachable {
 
   return {
     heard(caller, incarnationId) {
+      const known = reportsTo.get(caller)?.get(incarnationId)
+      if (known?.isHeard && known.since === undefined) return
       const reports = reportsTo.get(caller) ?? new Map<string, Report>()
       reportsTo.set(caller, reports)
-      const { believedAt = Number.NEGATIVE_INFINITY } = reports.get(incarnationId) ?? {}
+      const believedAt = known?.believedAt ?? Number.NEGATIVE_INFINITY
       reports.set(incarnationId, { isHeard: true, since: undefined, believedAt })
     },
     refused(caller, incarnationId) {

@@ -12,7 +12,7 @@ export function must(
   holds: boolean,
   rule: string,
   words: string,
-  details: () => object = () => ({}),
+  details?: () => object,
 ): asserts holds {
-  if (!holds) throw new Violation(rule, words, details())
+  if (!holds) throw new Violation(rule, words, details?.())
 }

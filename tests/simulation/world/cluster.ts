@@ -42,7 +42,7 @@ export type SimNode = {
   /** The first log directory, which also holds the metadata log. */
   readonly directory: string
   /** The directory id from the latest formatting. A wiped disk gets a new one. */
-  readonly directoryId: string
+  directoryId: string
   /** `log.dirs` */
   readonly directories: readonly SimLogDirectory[]
   /** Log directories that failed in this life. The node has to continue without them. */
@@ -189,9 +189,7 @@ export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimClus
       machine,
       disk: createDisk(machine, random.fork(`disk ${id}`)),
       directory: first,
-      get directoryId() {
-        return directories[0]!.id
-      },
+      directoryId: directories[0]!.id,
       directories,
       offline: new Set(),
       running: undefined,
@@ -257,6 +255,7 @@ export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimClus
   for (const node of nodes) format(node)
 
   function ended(node: SimNode): void {
+    node.machine.touch()
     node.running = undefined
     node.end = undefined
     node.parts = undefined
@@ -303,6 +302,7 @@ export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimClus
     const { machine, disk } = node
     const { detail } = trace
     const number = ++node.lives
+    machine.touch()
     node.awakeSinceMs = scheduler.now()
     trace.note('start', { node: node.id, life: number }, markOf(node, 'start', 'starts'))
     // A node that is still starting has no `kill` yet, so end the clock, the disk and the sockets
@@ -364,6 +364,11 @@ export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimClus
     end?.()
   }
 
+  function renew(node: SimNode, directory: SimLogDirectory): void {
+    directory.id = ids.uuid()
+    node.directoryId = node.directories[0]!.id
+  }
+
   let newest: MetadataImage | undefined
   function newestImage(): MetadataImage | undefined {
     for (const { parts } of nodes) {
@@ -400,6 +405,7 @@ export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimClus
     stop(node, handOverMs) {
       trace.note('stop', { node: node.id, life: node.lives }, markOf(node, 'stop', 'shuts down'))
       const { running, end } = node
+      node.machine.touch()
       node.isStopping = running !== undefined
       void running?.stop(handOverMs).then(
         () => {
@@ -418,7 +424,7 @@ export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimClus
       kill(node)
       node.isSuspect = node.isBroker
       node.disk.wipe()
-      for (const directory of node.directories) directory.id = ids.uuid()
+      for (const directory of node.directories) renew(node, directory)
       format(node)
       trace.note('wipe', { node: node.id, directoryId: node.directoryId })
     },
@@ -427,7 +433,7 @@ export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimClus
       node.isSuspect = node.isBroker
       node.disk.wipe(path)
       const directory = node.directories.find((each) => each.path === path)!
-      directory.id = ids.uuid()
+      renew(node, directory)
       formatDirectory(node, directory)
       trace.note('replaceDirectory', { node: node.id, ...directory })
     },

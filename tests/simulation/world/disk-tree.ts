@@ -31,7 +31,18 @@ export type SimDirectory = {
 
 export type Entry = SimFile | SimDirectory
 
-export const partsOf = (path: string) => path.split('/').filter((part) => part !== '')
+const KNOWN_PATHS_MAX = 10_000
+const knownPaths = new Map<string, readonly string[]>()
+
+/** Remembers the parts, because splitting and hashing them costs more than the rest of a disk call. */
+export function partsOf(path: string): readonly string[] {
+  const known = knownPaths.get(path)
+  if (known !== undefined) return known
+  if (knownPaths.size === KNOWN_PATHS_MAX) knownPaths.clear()
+  const parts = path.split('/').filter((part) => part !== '')
+  knownPaths.set(path, parts)
+  return parts
+}
 
 /** The entry at a path. `by` selects the cached names, or only the durable ones. */
 export function entryAt(

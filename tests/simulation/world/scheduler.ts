@@ -7,7 +7,7 @@
  */
 import type { Clock } from '../../../actors/ports/clock.ts'
 import type { Timer } from '../../../transport/timers.ts'
-import { must } from '../checkers/violation.ts'
+import { Violation } from '../checkers/violation.ts'
 import type { TraceListener } from './trace.ts'
 
 export type Task = { at: number; order: number; run: (() => void) | undefined }
@@ -30,9 +30,7 @@ export type Scheduler = {
   run(until: () => boolean, upToMs: number): Promise<boolean>
   /** Called after each task, when its promises are drained. */
   onStep(listener: () => void): void
-  /**
-   * Declares that this step concerns only the calling machine. Without a claim, it may concern all.
-   */
+  /** Declares that this step concerns only the machines that it touches. Otherwise it may concern all. */
   claim(): void
   isClaimed(): boolean
 }
@@ -63,7 +61,7 @@ export function createScheduler(): Scheduler {
     if (task.at > now) stepsBefore = steps
     now = task.at
     steps++
-    must(steps - stepsBefore <= stepsAtOnceMax, 'L3', 'time goes on', () => ({ now }))
+    if (steps - stepsBefore > stepsAtOnceMax) throw new Violation('L3', 'time goes on', { now })
     const { run } = task
     task.run = undefined
     run!()
@@ -167,6 +165,8 @@ export type Machine = Clock & {
   pendingTimers(): number
   /** Runs now, or after the pause. */
   whenAwake(run: () => void): void
+  /** Notes that this step changes the machine from outside, even if it is paused. */
+  touch(): void
   /** Whether something ran on the machine in this step, or may have changed it from outside. */
   isTouched(): boolean
   stepClock(ms: number): void
@@ -235,6 +235,9 @@ export function createMachine(scheduler: Scheduler, tell?: TraceListener, node =
       // Timers that were due during the pause run first.
       if (scheduler.now() > pausedUntil) runHere(run)
       else machine.setTimeout(run, 0)
+    },
+    touch() {
+      ranIn = scheduler.steps()
     },
     isTouched: () => ranIn === scheduler.steps() || !scheduler.isClaimed(),
     stepClock(ms) {

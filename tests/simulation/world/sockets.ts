@@ -130,6 +130,7 @@ export function createSockets(
       // The node itself may cause the reset in the middle of other work, so report it later.
       if (served !== undefined) at!.machine.setTimeout(() => served.closed(), 0)
       toClient(() => {
+        scheduler.claim()
         if (isClosed) return
         isClosed = true
         held--
@@ -158,6 +159,8 @@ export function createSockets(
           const fields = tell && answerFields(frame)
           if (fields) note('sent', address, 'client', fields)
           const arrive = () => {
+            scheduler.claim()
+            found.machine.touch()
             pending -= frame.length
             if (pending === 0) server?.drained()
             if (!Buffer.concat(chunks).equals(whole)) sockets.onChangedInFlight()
@@ -192,6 +195,7 @@ export function createSockets(
     }
 
     toServer(() => {
+      scheduler.claim()
       const found = bound.get(address)
       if (found === undefined) return reset()
       at = found
@@ -201,6 +205,7 @@ export function createSockets(
         if (bound.get(address) !== found || isClosed || isFull) return reset()
         accept(found)
         toClient(() => {
+          scheduler.claim()
           if (!isClosed) events.opened()
         })
       })

@@ -1,18 +1,24 @@
 /** Records the log lines of nodes as events of the trace, except those of level debug. */
 import type { Logger } from '../../../actors/ports/logger.ts'
-import { loggerTo } from '../../support/logger.ts'
 import type { Trace } from './trace.ts'
 
-export const loggerOf = (trace: Trace, fields: object): Logger =>
-  loggerTo(({ level, message, fields: logged }) => {
-    if (level !== 'debug') trace.note(message, { level, ...plain(logged) })
-  }, fields)
+export function loggerOf(trace: Trace, own: object): Logger {
+  const at = (level: string) => (fields: object, message: string) =>
+    trace.note(message, withoutErrors({ level, ...own, ...fields }))
+  return {
+    debug() {},
+    info: at('info'),
+    warn: at('warn'),
+    error: at('error'),
+    child: (fields) => loggerOf(trace, { ...own, ...fields }),
+  }
+}
 
 /** Errors become text without their stacks, which contain paths of this machine. */
-const plain = (fields: object): Record<string, unknown> =>
-  Object.fromEntries(
-    Object.entries(fields).map(([name, value]) => [
-      name,
-      value instanceof Error ? `${value.name}: ${value.message}` : value,
-    ]),
-  )
+function withoutErrors(fields: Record<string, unknown>): Record<string, unknown> {
+  for (const name in fields) {
+    const value = fields[name]
+    if (value instanceof Error) fields[name] = `${value.name}: ${value.message}`
+  }
+  return fields
+}
