@@ -15,7 +15,7 @@ import {
   type ContextFrom,
   type InputFrom,
   type SnapshotFrom,
-  type StateValueFrom,
+  type StateValue,
 } from 'xstate'
 import { present } from '../common/invariant.ts'
 import type { Clock } from '../ports/clock.ts'
@@ -39,10 +39,7 @@ export type Implementations<Chart extends AnyStateMachine> = {
 }
 
 /** A row keeps no more than this, so charts have neither history states nor child actors. */
-type Stored<Chart extends AnyStateMachine> = {
-  value: StateValueFrom<Chart>
-  context: ContextFrom<Chart>
-}
+type Stored<Chart extends AnyStateMachine> = { value: StateValue; context: ContextFrom<Chart> }
 
 export type ActorOf<Chart extends AnyStateMachine> = {
   /** XState's name of the actor. */
@@ -147,7 +144,9 @@ function share(chart: AnyStateMachine, first: Host): AnyStateMachine {
   const { transition } = shared
   shared.transition = (before, event, scope) => {
     const actor = scope.self as AnyHosted
-    if (actor.isSilent && event.type === STOP) return { ...before, status: 'stopped' }
+    if (actor.isSilent && event.type === STOP) {
+      return { ...before, status: 'stopped', output: undefined, error: undefined }
+    }
     const outer = deciding
     deciding = actor.host
     try {
