@@ -42,6 +42,27 @@ export type MutableImage = MetadataImage & {
 const noConfigs: ReadonlyMap<string, string> = new Map()
 const noNames: readonly string[] = []
 
+type Position = 'offset' | 'epoch' | 'timestampMs'
+
+const getterOf = (name: Position) => ({
+  enumerable: true,
+  get(this: MutableImage) {
+    return this.state[name]
+  },
+})
+/**
+ * All images share these getters. V8 stores an object with getters of its own as a dictionary, which
+ * slows down each call of the image.
+ */
+const POSITION = {
+  offset: getterOf('offset'),
+  epoch: getterOf('epoch'),
+  timestampMs: getterOf('timestampMs'),
+}
+
+const withPosition = (image: Omit<MutableImage, Position>) =>
+  Object.defineProperties(image, POSITION) as MutableImage
+
 export function createImage(): MutableImage {
   const state = createState()
   const journal = createJournal(state)
@@ -53,17 +74,8 @@ export function createImage(): MutableImage {
   function* walk(group: PartitionGroup): Generator<PartitionRef> {
     for (const row of state.partitions.walk(group)) yield refOf(row)
   }
-  return {
+  return withPosition({
     state,
-    get offset() {
-      return state.offset
-    },
-    get epoch() {
-      return state.epoch
-    },
-    get timestampMs() {
-      return state.timestampMs
-    },
     features: () => state.features,
     brokers: () => state.brokers,
     controllers: () => state.controllers,
@@ -109,7 +121,7 @@ export function createImage(): MutableImage {
       const alike = metricName(name)
       return (alike === undefined ? undefined : state.collidingNames.get(alike)) ?? noNames
     },
-  }
+  })
 }
 
 /** Undoes changes, the last one first. */
