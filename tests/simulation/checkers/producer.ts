@@ -198,6 +198,7 @@ export function checkProducers(
     },
     acksOf: (producerId) => owners.get(producerId)?.acks,
     step() {
+      if (cut.size === 0) return
       for (const view of cut) {
         const node = cluster.node(view.nodeId)
         for (const row of node.parts?.broker?.host.replicas.rows() ?? []) {

@@ -158,6 +158,7 @@ export function checkTransactionLogs(cluster: SimCluster, logs: Logs): Transacti
       )
     },
     step(touched) {
+      if (transactional.size === 0) return
       const nodes = hasNewPartition ? cluster.nodes : touched
       hasNewPartition = false
       for (const known of transactional.values()) {

@@ -10,7 +10,8 @@ import type { Timer } from '../../../transport/timers.ts'
 import { Violation } from '../checkers/violation.ts'
 import type { TraceListener } from './trace.ts'
 
-export type Task = { at: number; order: number; run: (() => void) | undefined }
+/** `run` is undefined once the task has left the heap. `place` is its index there. */
+export type Task = { at: number; order: number; place: number; run: (() => void) | undefined }
 
 export type Scheduler = {
   /** Simulated ms since the start of the history. */
@@ -52,7 +53,7 @@ export function createScheduler(): Scheduler {
   let stepsBefore = 0
 
   function at(due: number, run: () => void): Task {
-    const task: Task = { at: Math.max(now, due), order: order++, run }
+    const task: Task = { at: Math.max(now, due), order: order++, place: 0, run }
     heap.push(task)
     return task
   }
@@ -63,16 +64,13 @@ export function createScheduler(): Scheduler {
     steps++
     if (steps - stepsBefore > stepsAtOnceMax) throw new Violation('L3', 'time goes on', { now })
     const { run } = task
-    task.run = undefined
+    cancel(task)
     run!()
   }
 
-  function nextBefore(end: number): Task | undefined {
-    for (let task = heap.peek(); task !== undefined; task = heap.peek()) {
-      if (task.run !== undefined) return task.at <= end ? heap.pop() : undefined
-      heap.pop()
-    }
-    return undefined
+  function cancel(task: Task): void {
+    if (task.run !== undefined) heap.remove(task)
+    task.run = undefined
   }
 
   const notify = () => {
@@ -84,9 +82,7 @@ export function createScheduler(): Scheduler {
     steps: () => steps,
     after: (ms, run) => at(now + Math.max(0, ms), run),
     at,
-    cancel(task) {
-      task.run = undefined
-    },
+    cancel,
     run(until, upToMs) {
       const end = now + upToMs
       return new Promise<boolean>((resolve, reject) => {
@@ -95,8 +91,8 @@ export function createScheduler(): Scheduler {
             drain?.()
             for (let left = drain === undefined ? 1 : stepsPerTurn; left > 0; left--) {
               if (until()) return resolve(true)
-              const task = nextBefore(end)
-              if (task === undefined) {
+              const task = heap.peek()
+              if (task === undefined || task.at > end) {
                 now = end
                 return resolve(until())
               }
@@ -120,36 +116,39 @@ export function createScheduler(): Scheduler {
   }
 }
 
+const isBefore = (a: Task, b: Task) => a.at < b.at || (a.at === b.at && a.order < b.order)
+
+/** Most timers are timeouts that never fire. They leave at once, which keeps the heap small. */
 function taskHeap() {
   const tasks: Task[] = []
-  const isBefore = (a: Task, b: Task) => a.at < b.at || (a.at === b.at && a.order < b.order)
+
+  function put(task: Task, at: number): void {
+    tasks[at] = task
+    task.place = at
+  }
+
+  /** Fills a gap with the task, and moves it up or down until the order is right. */
+  function fill(gap: number, task: Task): void {
+    let at = gap
+    while (at > 0 && isBefore(task, tasks[(at - 1) >> 1]!)) {
+      put(tasks[(at - 1) >> 1]!, at)
+      at = (at - 1) >> 1
+    }
+    for (let child = at * 2 + 1; child < tasks.length; child = at * 2 + 1) {
+      if (child + 1 < tasks.length && isBefore(tasks[child + 1]!, tasks[child]!)) child++
+      if (!isBefore(tasks[child]!, task)) break
+      put(tasks[child]!, at)
+      at = child
+    }
+    put(task, at)
+  }
+
   return {
     peek: (): Task | undefined => tasks[0],
-    push(task: Task): void {
-      let at = tasks.push(task) - 1
-      while (at > 0) {
-        const parent = (at - 1) >> 1
-        if (!isBefore(task, tasks[parent]!)) break
-        tasks[at] = tasks[parent]!
-        at = parent
-      }
-      tasks[at] = task
-    },
-    pop(): Task | undefined {
-      const first = tasks[0]
-      const last = tasks.pop()
-      if (last === undefined || first === last) return first
-      let at = 0
-      for (;;) {
-        let child = at * 2 + 1
-        if (child >= tasks.length) break
-        if (child + 1 < tasks.length && isBefore(tasks[child + 1]!, tasks[child]!)) child++
-        if (!isBefore(tasks[child]!, last)) break
-        tasks[at] = tasks[child]!
-        at = child
-      }
-      tasks[at] = last
-      return first
+    push: (task: Task): void => fill(tasks.push(task) - 1, task),
+    remove(task: Task): void {
+      const last = tasks.pop()!
+      if (last !== task) fill(task.place, last)
     },
   }
 }
