@@ -139,10 +139,15 @@ export type Log = TopicPartition & {
   readonly topicId: string
   /** The uuid of the log directory that contains the log. */
   readonly directoryId: string
-  /** False until the log stores something: its first records, or a log start above 0. */
+  /**
+   * False until the log stores something: its first records, or a log start above 0. True for a log
+   * whose folder was lost, which is empty and suspect (S18).
+   */
   hasFolder(): boolean
   /** The log has no folder, and awaits no batch of a producer (T10). Nothing is lost if it is dropped. */
   isUnused(): boolean
+  /** False while the log is idle. A method that needs its files opens it. */
+  isOpen(): boolean
   startOffset(): number
   /** The offset after the last record. */
   endOffset(): number
@@ -257,7 +262,7 @@ export type Log = TopicPartition & {
   expireProducers(nowMs: number): void
   roll(): void
 
-  /** The part that `clean` would compact, or undefined if there is none. */
+  /** The part that `clean` would compact. undefined if there is none, or in an idle log, none due. */
   cleanable(lastStableOffset: number, nowMs: number): Cleanable | undefined
   /**
    * Compacts the log in slices: removes records whose keys have later values. It leaves the active
@@ -314,7 +319,8 @@ export type LogStore = {
   /** The size of the directory's volume, or undefined if the system does not report it. */
   space(directoryId: string): { totalBytes: number; usableBytes: number } | undefined
   /**
-   * The broker epoch of the last clean shutdown. -1 after an unclean one, and at the first start.
+   * The broker epoch of the last clean shutdown. -1 after an unclean one, at the first start, and
+   * if a log was suspect at the start.
    */
   previousBrokerEpoch(): number
   logs(): Iterable<Log>
@@ -351,6 +357,10 @@ export type LogStore = {
   ): Promise<void>
   checkpointRecoveryPoints(): Promise<void>
   checkpointLogStarts(): Promise<void>
+  /** Makes new folders durable and lists them, so that the next start notices their loss (S18). */
+  checkpointFolders(): Promise<void>
+  /** Syncs and closes the logs that were not used since the last call. */
+  closeIdle(): Promise<void>
   /** Called once for each directory that goes offline. */
   onDirectoryFailure(listener: (directory: LogDirectory, why: StorageError) => void): void
   /**

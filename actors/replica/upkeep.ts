@@ -1,7 +1,7 @@
 /**
  * The periodic work of a broker for its replicas: it removes lagging members from the ISR, writes
- * checkpoints of high watermarks and log offsets, deletes old segments and compacts topics. All of
- * it runs in slices, between which the event loop runs.
+ * checkpoints of high watermarks and log offsets, closes idle logs, deletes old segments and
+ * compacts topics. All of it runs in slices, between which the event loop runs.
  *
  * Source: the tasks of Kafka's ReplicaManager, LogManager and LogCleaner.
  */
@@ -101,9 +101,11 @@ export function createUpkeep({ clock, config, store, log, leading, table, change
       everyRow(expirationMs(), expirationMs, ({ log: own }) => own?.expireProducers(clock.now()))
       every('replica.high.watermark.checkpoint.interval.ms', () => {
         void store.checkpointHighWatermarks(table.highWatermarks())
+        store.checkpointFolders().catch(halt)
       })
       every('log.flush.offset.checkpoint.interval.ms', () => {
         void store.checkpointRecoveryPoints()
+        store.closeIdle().catch(halt)
       })
       every('log.flush.start.offset.checkpoint.interval.ms', () => {
         void store.checkpointLogStarts()

@@ -69,15 +69,16 @@ export function killableDisk(disk: Disk, killSwitch: KillSwitch): Disk {
       return act(...args)
     }
   }
-  const aliveLater = <Args extends unknown[]>(act: (...args: Args) => Promise<void>) => {
-    return async (...args: Args): Promise<void> => {
+  const aliveLater = <Args extends unknown[], T>(act: (...args: Args) => Promise<T>) => {
+    return async (...args: Args): Promise<T> => {
       if (killSwitch.isOver()) return neverSettles()
       try {
-        await act(...args)
+        const result = await act(...args)
+        if (!killSwitch.isOver()) return result
       } catch (cause) {
         if (!killSwitch.isOver()) throw cause
       }
-      if (killSwitch.isOver()) await neverSettles()
+      return neverSettles()
     }
   }
   return {
@@ -107,6 +108,7 @@ export function killableDisk(disk: Disk, killSwitch: KillSwitch): Disk {
     syncDirectory: alive(disk.syncDirectory),
     datasync: aliveLater(disk.datasync),
     datasyncDirectory: aliveLater(disk.datasyncDirectory),
+    syncVolume: aliveLater(disk.syncVolume),
     removeTree: aliveLater(disk.removeTree),
     lock: alive((path) => {
       const lock = disk.lock(path)

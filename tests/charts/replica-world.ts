@@ -154,6 +154,8 @@ export async function world({ leader, isr, fails }: Start): Promise<BrokerWorld>
     checkpointHighWatermarks: async () => {},
     checkpointRecoveryPoints: async () => {},
     checkpointLogStarts: async () => {},
+    checkpointFolders: async () => {},
+    closeIdle: async () => {},
   } as unknown as LogStore
 
   // Leaders that open a fetch session at once and then have nothing new.

@@ -101,6 +101,13 @@ export function withFaults(disk: Disk, faults: DiskFaults): Disk {
     datasync: (fd) => later({ what: 'datasync', path: pathOf(fd) }, () => disk.datasync(fd)),
     datasyncDirectory: (path) =>
       later({ what: 'datasyncDirectory', path }, () => disk.datasyncDirectory(path)),
+    async syncVolume(path) {
+      let isSynced = false
+      await later({ what: 'syncVolume', path }, async () => {
+        isSynced = await disk.syncVolume(path)
+      })
+      return isSynced
+    },
     removeTree: (path) => later({ what: 'removeTree', path }, () => disk.removeTree(path)),
   }
 }

@@ -72,8 +72,8 @@ export function faultyDisk(
       return act(...args)
     }
   const checkedLater =
-    <Args extends unknown[]>(act: (...args: Args) => Promise<void>) =>
-    async (...args: Args): Promise<void> => {
+    <Args extends unknown[], T>(act: (...args: Args) => Promise<T>) =>
+    async (...args: Args): Promise<T> => {
       check('sync')
       if (slowMs > 0) await slowDown()
       return act(...args)
@@ -96,6 +96,7 @@ export function faultyDisk(
       syncDirectory: checked('sync', disk.syncDirectory),
       datasync: checkedLater(disk.datasync),
       datasyncDirectory: checkedLater(disk.datasyncDirectory),
+      syncVolume: checkedLater(disk.syncVolume),
     },
     faults: {
       full() {

@@ -12,6 +12,8 @@ export const RECOVERY_POINTS = 'recovery-point-offset-checkpoint'
 export const HIGH_WATERMARKS = 'replication-offset-checkpoint'
 export const LOG_STARTS = 'log-start-offset-checkpoint'
 export const CLEANER_OFFSETS = 'cleaner-offset-checkpoint'
+/** Samsa's own file: the logs that have a folder, each with its topic id and its last summary. */
+export const LOG_LIST = 'samsa-logs-checkpoint'
 export const LEADER_EPOCHS = 'leader-epoch-checkpoint'
 
 const VERSION = '0'
@@ -22,24 +24,26 @@ export type EpochEntry = { epoch: number; startOffset: number }
 export const partitionName = ({ topic, partition }: TopicPartition) => `${topic}-${partition}`
 
 /** @returns undefined if the file is missing @throws MalformedFileError */
-export function readOffsets(
-  disk: Disk,
-  directory: string,
-  name: string,
-): Map<string, number> | undefined {
-  const path = joinPath(directory, name)
+export const readOffsets = (disk: Disk, directory: string, name: string) =>
+  readByPartition(disk, joinPath(directory, name), wholeNumber)
+
+/** @returns undefined if the file is missing @throws MalformedFileError */
+export const readTexts = (disk: Disk, directory: string, name: string) =>
+  readByPartition(disk, joinPath(directory, name), (_, text) => text)
+
+function readByPartition<T>(disk: Disk, path: string, parse: (path: string, text: string) => T) {
   const lines = readLines(disk, path, 3)
   if (lines === undefined) return undefined
-  const offsets = new Map<string, number>()
-  for (const [topic = '', partition = '', offset = ''] of lines) {
+  const values = new Map<string, T>()
+  for (const [topic = '', partition = '', value = ''] of lines) {
     const of = { topic, partition: wholeNumber(path, partition) }
-    offsets.set(partitionName(of), wholeNumber(path, offset))
+    values.set(partitionName(of), parse(path, value))
   }
-  return offsets
+  return values
 }
 
 export const formatOffsets = (of: OffsetEntry[]) =>
-  format(of.map(({ topic, partition, offset }) => `${topic} ${partition} ${offset}`))
+  formatLines(of.map(({ topic, partition, offset }) => `${topic} ${partition} ${offset}`))
 
 /** @throws MalformedFileError */
 export function readEpochs(disk: Disk, directory: string): EpochEntry[] | undefined {
@@ -61,9 +65,9 @@ export function readEpochs(disk: Disk, directory: string): EpochEntry[] | undefi
 }
 
 export const formatEpochs = (entries: readonly EpochEntry[]) =>
-  format(entries.map(({ epoch, startOffset }) => `${epoch} ${startOffset}`))
+  formatLines(entries.map(({ epoch, startOffset }) => `${epoch} ${startOffset}`))
 
-const format = (lines: string[]) => `${[VERSION, lines.length, ...lines].join('\n')}\n`
+export const formatLines = (lines: string[]) => `${[VERSION, lines.length, ...lines].join('\n')}\n`
 
 function readLines(disk: Disk, path: string, fields: number): string[][] | undefined {
   const content = disk.readFile(path)
@@ -92,12 +96,13 @@ function wholeNumber(path: string, text: string): number {
   return value
 }
 
-/** The values in the offset checkpoints of one log directory, by partition name. */
+/** The values in the checkpoints of one log directory, by partition name. */
 export type DirectoryCheckpoints = {
   highWatermarks: Map<string, number>
   recoveryPoints: Map<string, number>
   logStarts: Map<string, number>
   cleanerOffsets: Map<string, number>
+  list: Map<string, string>
 }
 
 export type CheckpointFile = {

@@ -33,7 +33,7 @@ export function createDeletions(clock: Clock): Deletions {
 
   return {
     later(disk, paths, delayMs) {
-      if (isStopped) return
+      if (isStopped || paths.length === 0) return
       const timer = clock.setTimeout(() => {
         timers.delete(timer)
         last = last.then(() => removeAll(disk, paths))

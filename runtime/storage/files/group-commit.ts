@@ -2,11 +2,11 @@
  * Runs one commit at a time. All callers that arrive meanwhile share the next commit. When the
  * promise resolves, everything that was done before the call is covered.
  */
-export function groupCommit(commit: () => Promise<void>): () => Promise<void> {
-  let inFlight: Promise<void> | undefined
-  let next: Promise<void> | undefined
+export function groupCommit<T>(commit: () => Promise<T>): () => Promise<T> {
+  let inFlight: Promise<T> | undefined
+  let next: Promise<T> | undefined
 
-  function begin(): Promise<void> {
+  function begin(): Promise<T> {
     next = undefined
     const current = commit().finally(() => {
       inFlight = undefined

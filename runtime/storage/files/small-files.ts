@@ -43,6 +43,25 @@ export async function replaceFileLater(
   await disk.datasyncDirectory(directory)
 }
 
+/**
+ * Like `replaceFileLater`, but with a sync that covers the whole volume.
+ *
+ * @returns false if such a sync was not possible
+ */
+export async function replaceFileBy(
+  syncVolume: () => Promise<boolean>,
+  disk: Disk,
+  path: string,
+  content: string,
+  isWanted: () => boolean,
+): Promise<boolean> {
+  disk.writeFile(path + TEMPORARY, Buffer.from(content))
+  if (!(await syncVolume())) return false
+  if (!isWanted()) return true
+  disk.rename(path + TEMPORARY, path)
+  return syncVolume()
+}
+
 function writeDraft(disk: Disk, directory: string, name: string, content: string | Buffer): number {
   const path = joinPath(directory, name + TEMPORARY)
   const fd = disk.open(path, 'create')

@@ -1,23 +1,60 @@
-/** Closes a log so that the next start need not read its batches. */
+/** Closes a log so that it can be opened again without reading its batches. */
 
+import { joinPath } from '../../system/disk/disk.ts'
+import { LEADER_EPOCHS } from '../files/checkpoints.ts'
+import { entryCount } from '../files/entry-file.ts'
 import { closeIndexes } from '../segment/segment.ts'
 import { abortCleaning } from './cleaning.ts'
 import { flush, syncIndexes } from './flush.ts'
 import { writeProducerSnapshot } from './producer-snapshot.ts'
-import { producerSnapshotOffsets } from './reload-producers.ts'
+import { dropProducerSnapshots, producerSnapshotOffsets } from './reload-producers.ts'
 import { activeSegment, type LogState } from './state.ts'
 
-export async function closeLogCleanly(log: LogState): Promise<void> {
-  if (!log.hasFolder) return
-  const segment = activeSegment(log)
+/**
+ * @param isOneOfMany a tiny log then gets no indexes, epoch table or snapshot. Creating these four
+ * files takes longer than reading the whole log. Kafka rebuilds all of them if the index is missing.
+ * @param isWanted false as soon as the log is used again, or removed
+ */
+export async function closeLogCleanly(
+  log: LogState,
+  isOneOfMany = false,
+  isWanted = () => !log.isGone,
+): Promise<void> {
+  if (!log.hasFolder || !isWanted()) return
   abortCleaning(log)
+  if (isOneOfMany && isTiny(log)) return flushWithoutEpochs(log)
   await flush(log)
+  if (!isWanted()) return
+  const segment = activeSegment(log)
   if (segment.indexesDirty) {
     segment.indexesDirty = false
     closeIndexes(segment, log.shared.files)
-    await syncIndexes(log, segment, () => !log.isGone)
+    await syncIndexes(log, segment, () => !log.isGone && !segment.isDropped)
   }
-  if (!producerSnapshotOffsets(log).includes(log.endOffset)) {
-    writeProducerSnapshot(log, log.endOffset, log.producers)
-  }
+  if (isWanted()) replaceLastSnapshot(log)
+}
+
+/** The log has one segment, which is too short for an index entry, and no other files yet. */
+function isTiny(log: LogState): boolean {
+  const { baseOffset, offsets, times, aborted } = activeSegment(log)
+  if (baseOffset > 0 || entryCount(offsets) > 0 || aborted !== undefined) return false
+  if (offsets.exists || times.exists || log.flushing !== undefined) return false
+  return log.directory.disk.stat(joinPath(log.path, LEADER_EPOCHS)) === undefined
+}
+
+/** Without its file, the epoch table is read from the batches. */
+async function flushWithoutEpochs(log: LogState) {
+  log.epochs.changed = false
+  await flush(log)
+  log.epochs.changed = true
+}
+
+/** A log that is closed often must not collect snapshots. */
+function replaceLastSnapshot(log: LogState) {
+  const { endOffset } = log
+  const offsets = producerSnapshotOffsets(log)
+  if (offsets.includes(endOffset)) return
+  writeProducerSnapshot(log, endOffset, log.producers)
+  const isOld = (offset: number) => offset > activeSegment(log).baseOffset && offset < endOffset
+  if (offsets.some(isOld)) dropProducerSnapshots(log, isOld)
 }

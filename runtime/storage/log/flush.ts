@@ -9,7 +9,7 @@ import { joinPath } from '../../system/disk/disk.ts'
 import { formatEpochs, LEADER_EPOCHS } from '../files/checkpoints.ts'
 import { closedFile, type OpenFile } from '../files/open-files.ts'
 import { PARTITION_METADATA } from '../files/partition-metadata.ts'
-import { replaceFileLater } from '../files/small-files.ts'
+import { replaceFileBy, replaceFileLater } from '../files/small-files.ts'
 import { type Segment, writeIndexes } from '../segment/segment.ts'
 import { snapshotName } from './producer-snapshot.ts'
 import { activeSegment, checkOrder, type LogState, segmentAt, segmentIndexAt } from './state.ts'
@@ -80,42 +80,54 @@ const isUnsynced = ({ dirty, indexesDirty }: Segment) => dirty || indexesDirty
 
 async function syncNames(log: LogState) {
   log.namesChanged = false
-  const metadata = closedFile(log.directory.disk, joinPath(log.path, PARTITION_METADATA))
-  await syncFile(log, metadata, () => !log.isGone)
-  log.shared.files.close(metadata)
-  await log.shared.syncs.run(async () => {
-    if (!log.isGone) await log.directory.disk.datasyncDirectory(log.path)
-  })
-  await log.directory.syncNames()
-  log.isFolderNew = false
+  await syncFolder(log)
   // If files were removed meanwhile, the next flush syncs their names.
   if (!log.namesChanged) log.dropsUnsynced = false
+}
+
+/** Makes the folder durable, with its topic id and the names of its files. */
+export async function syncFolder(log: LogState) {
+  if (log.sharedSync === undefined || !(await log.sharedSync())) {
+    const metadata = closedFile(log.directory.disk, joinPath(log.path, PARTITION_METADATA))
+    await syncFile(log, metadata, () => !log.isGone)
+    log.shared.files.close(metadata)
+    await log.shared.syncs.run(async () => {
+      if (!log.isGone) await log.directory.disk.datasyncDirectory(log.path)
+    })
+    await log.directory.syncNames()
+  }
+  log.isFolderNew = false
 }
 
 async function syncSnapshots(log: LogState) {
   for (const offset of [...log.unsyncedSnapshots]) {
     const file = closedFile(log.directory.disk, joinPath(log.path, snapshotName(offset)))
-    // Check just before the sync: a snapshot that is written later needs a sync of its own.
-    await syncFile(log, file, () => {
-      if (log.isGone || !log.unsyncedSnapshots.delete(offset)) return false
-      log.syncingSnapshot = offset
-      return true
-    })
+    if (!log.unsyncedSnapshots.delete(offset)) continue
+    // A snapshot that is written from now on is in the set again, and gets a sync of its own.
+    log.syncingSnapshot = offset
+    await syncFile(log, file, () => !log.isGone && log.directory.disk.stat(file.path) !== undefined)
     log.syncingSnapshot = undefined
     log.shared.files.close(file)
   }
 }
 
-const syncEpochs = (log: LogState) =>
-  log.shared.syncs.run(async () => {
-    if (log.isGone) return
+async function syncEpochs(log: LogState) {
+  const { directory, path, sharedSync, shared } = log
+  const { disk } = directory
+  function take() {
     const { epochs } = log
     epochs.changed = false
-    const content = formatEpochs(epochs.entries)
     // A log that was emptied meanwhile has another epoch table.
     const isWanted = () => !log.isGone && log.epochs === epochs
-    await replaceFileLater(log.directory.disk, log.path, LEADER_EPOCHS, content, isWanted)
+    return [formatEpochs(epochs.entries), isWanted] as const
+  }
+  if (sharedSync !== undefined && !log.isGone) {
+    if (await replaceFileBy(sharedSync, disk, joinPath(path, LEADER_EPOCHS), ...take())) return
+  }
+  await shared.syncs.run(async () => {
+    if (!log.isGone) await replaceFileLater(disk, path, LEADER_EPOCHS, ...take())
   })
+}
 
 /**
  * After a crash, indexes of rolled segments are trusted and those of the active segment are
@@ -147,6 +159,7 @@ export const syncLogFile = (log: LogState, segment: Segment, isWanted: () => boo
 /** @param isWanted called when the sync's turn comes, since the segment may be gone by then */
 async function syncFile(log: LogState, file: OpenFile, isWanted: () => boolean) {
   const { files, syncs } = log.shared
+  if (log.sharedSync !== undefined && (await log.sharedSync())) return
   await syncs.run(async () => {
     if (isWanted()) await files.whilePinned(file, (fd) => log.directory.disk.datasync(fd))
   })

@@ -6,7 +6,8 @@ import { activeSegment, type LogState } from './state.ts'
 /** Does not sync: the first flush makes the names durable before any record counts as durable. */
 export function makeFolder(log: LogState) {
   const { directory, path, shared } = log
-  log.checkpoints.forget(partitionName(log))
+  // If the folder was lost, the checkpoints must go on saying that the log is suspect.
+  if (log.damage === undefined) log.checkpoints.forget(partitionName(log))
   directory.disk.mkdir(path)
   writePartitionMetadata(directory.disk, path, log.topicId)
   const segment = activeSegment(log)

@@ -1,11 +1,13 @@
 /** Decides when a new segment is due, and creates it. */
 import { invariant } from '../../../actors/common/invariant.ts'
+import type { LogConfig, TopicPartition } from '../../../actors/ports/partition-log.ts'
 import {
   areIndexesFull,
   closeIndexes,
   createSegment,
   fitsSegment,
   GAP_MAX,
+  type Segment,
 } from '../segment/segment.ts'
 import { isCompacted } from '../validation/client-batch.ts'
 import { flushInBackground } from './flush.ts'
@@ -27,7 +29,9 @@ export function shouldRoll(
   if (segment.sizeBytes === 0) return false
   const age =
     segment.firstTimestamp >= 0 ? latestTime - segment.firstTimestamp : nowMs - segment.createdMs
-  return age > segmentMsOf(log) - log.rollJitterMs || areIndexesFull(segment, segmentIndexBytes)
+  return (
+    age > segmentMsOf(log.config) - log.rollJitterMs || areIndexesFull(segment, segmentIndexBytes)
+  )
 }
 
 /**
@@ -35,13 +39,16 @@ export function shouldRoll(
  * their segment. If only their timestamps counted, every check would roll a segment.
  */
 export function isAged(log: LogState, nowMs: number): boolean {
-  const { createdMs, firstTimestamp, sizeBytes } = activeSegment(log)
-  const since = Math.max(firstTimestamp, createdMs)
-  return sizeBytes > 0 && nowMs - since > segmentMsOf(log) - log.rollJitterMs
+  const segment = activeSegment(log)
+  const limitMs = segmentMsOf(log.config) - log.rollJitterMs
+  return segment.sizeBytes > 0 && nowMs - agingSince(segment) > limitMs
 }
 
+export const agingSince = ({ createdMs, firstTimestamp }: Segment) =>
+  Math.max(firstTimestamp, createdMs)
+
 /** Records of a compacted topic must not stay in the active segment for too long (KIP-354). */
-const segmentMsOf = ({ config }: LogState) =>
+export const segmentMsOf = (config: LogConfig) =>
   isCompacted(config) ? Math.min(config.segmentMs, config.maxCompactionLagMs) : config.segmentMs
 
 /**
@@ -68,7 +75,7 @@ export function roll(log: LogState, nowMs: number, next = log.endOffset) {
   write(log, baseOffset, log.producers)
   log.segments.push(createSegment(shared.files, directory.disk, path, baseOffset, nowMs))
   log.namesChanged = true // the flush below syncs them before records count as durable
-  log.rollJitterMs = jitterOf(log)
+  log.rollJitterMs = jitterOf(log, log)
   flushInBackground(log)
 }
 
@@ -76,7 +83,10 @@ export function roll(log: LogState, nowMs: number, next = log.endOffset) {
  * Calculated from name and offset instead of drawn at random, so that a replayed simulation rolls
  * at the same points.
  */
-export function jitterOf({ topic, partition, endOffset, config }: LogState): number {
+export function jitterOf(
+  { topic, partition }: TopicPartition,
+  { endOffset, config }: Pick<LogState, 'endOffset' | 'config'>,
+): number {
   if (config.segmentJitterMs <= 0) return 0
   let hash = partition + endOffset
   for (let i = 0; i < topic.length; i++) hash = (hash * 31 + topic.charCodeAt(i)) >>> 0

@@ -40,15 +40,17 @@ export type StorageDirectory = {
 /** At the start, records below the recovery point were missing, so the replica is suspect (S2). */
 export type Damage = { endOffset: number; recoveryPoint: number; heldEnd: number }
 
+type Recovered = Pick<LogState, 'damage' | 'recoveryPoint'>
+
 /** Whether records that should be on disk are missing and have not been fetched again yet (S2). */
-export const isSuspect = ({ damage, recoveryPoint }: LogState): boolean =>
+export const isSuspect = ({ damage, recoveryPoint }: Recovered): boolean =>
   damage !== undefined && recoveryPoint < damage.recoveryPoint
 
 /**
  * The offset for the recovery point checkpoint. For a suspect log it is the old recovery point, so
  * that the log stays suspect after a restart.
  */
-export const recoveryPointToCheckpoint = ({ damage, recoveryPoint }: LogState): number =>
+export const recoveryPointToCheckpoint = ({ damage, recoveryPoint }: Recovered): number =>
   Math.max(recoveryPoint, damage?.recoveryPoint ?? 0)
 
 /** Where a read ended. The next read from that offset needs no index. */
@@ -124,13 +126,18 @@ export type LogState = TopicPartition & {
   lowestEnd: number
   flushing: Promise<number> | undefined
   flushingNext: Promise<number> | undefined
+  /**
+   * Set while the log is synced together with many others. It syncs the whole volume, or resolves
+   * with false.
+   */
+  sharedSync: (() => Promise<boolean>) | undefined
   lastFlushMs: number
   /** Chosen once per segment, so that logs do not all roll at the same time. */
   rollJitterMs: number
   /**
    * The checkpoints of the directory, which a truncation or a cleaning writes before it continues.
    */
-  readonly checkpoints: Omit<CheckpointFiles, 'highWatermarks'> & {
+  readonly checkpoints: Omit<CheckpointFiles, 'highWatermarks' | 'list'> & {
     /** Removes an earlier log of this name from the checkpoints. */
     forget(partition: string): void
   }

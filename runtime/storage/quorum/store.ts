@@ -117,7 +117,7 @@ export async function openQuorumStore(options: QuorumStoreOptions): Promise<Open
   const keptAs = await setDamagedAside(checking, path, state.startOffset)
   if (keptAs.length > 0) shared.logger.warn({ keptAs }, 'damaged metadata snapshots set aside')
   startAtSnapshot()
-  const log = logOf(state)
+  const log = logOf(state, state)
   /** The latest writer for each file name. */
   const writing = new Map<string, SnapshotWriter>()
 

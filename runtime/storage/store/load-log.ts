@@ -93,19 +93,32 @@ export function createLog(origin: LogOrigin): LogState {
   const log = blankLog(origin)
   log.hasFolder = false
   log.segments.push(emptySegment(log.directory.disk, log.path, 0, log.shared.clock.now()))
-  log.rollJitterMs = jitterOf(log)
+  log.rollJitterMs = jitterOf(log, log)
   return log
 }
 
 export async function loadLog(origin: LogOrigin, left: LogAsLeft, pause: Pause): Promise<LogState> {
   const quick = left.isClean ? trustAll(origin, left) : undefined
-  const log = quick ?? (await verify(origin, left, pause))
+  return complete(quick ?? (await verify(origin, left, pause)))
+}
+
+/** Loads a log that was closed. @returns undefined if its files are damaged */
+export function reopenLog(origin: LogOrigin, left: LogAsLeft): LogState | undefined {
+  const log = trustAll(origin, left)
+  if (log === undefined) return undefined
+  // The removal of segments was synced before the log was closed.
+  log.dropsUnsynced = false
+  log.namesChanged = false
+  return complete(log)
+}
+
+function complete(log: LogState): LogState {
   truncateEpochsFromEnd(log.epochs, log.endOffset)
   completeEpochs(log)
   truncateEpochsFromStart(log.epochs, firstSegment(log).baseOffset)
   log.producers = loadProducers(log)
   restoreTransactions(log)
-  log.rollJitterMs = jitterOf(log)
+  log.rollJitterMs = jitterOf(log, log)
   return log
 }
 
@@ -240,6 +253,7 @@ function blankLog(origin: LogOrigin): LogState {
     lowestEnd: 0,
     flushing: undefined,
     flushingNext: undefined,
+    sharedSync: undefined,
     lastFlushMs: shared.clock.now(),
     rollJitterMs: 0,
     isGone: false,
@@ -321,7 +335,7 @@ function trust(log: LogState, segment: Segment) {
   if (segment.aborted !== undefined && !isAbortedIndexSound(segment.aborted, files)) {
     refuse('CORRUPT_MESSAGE', `${segment.aborted.file.path} has an unknown format`)
   }
-  if (!areIndexesSound(log, segment)) rebuildIndexes(log, segment)
+  if (!areIndexesSound(log, segment)) return rebuildIndexes(log, segment)
   const indexed = lastIndexedTime(segment.times, files)
   segment.maxTimestamp = indexed?.timestamp ?? -1
   segment.maxTimestampOffset = segment.baseOffset + (indexed?.relativeOffset ?? -1)
@@ -346,7 +360,7 @@ function rebuildIndexes(log: LogState, segment: Segment) {
     indexBatch(segment, files, bytes, at, position, log.config.indexIntervalBytes)
     return true
   })
-  closeIndexes(segment, files)
+  if (segment !== activeSegment(log)) closeIndexes(segment, files)
 }
 
 /**

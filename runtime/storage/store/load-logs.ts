@@ -1,6 +1,9 @@
 /**
  * Loads the logs of all log directories at the start. Folders that name no topic id are set aside
  * (S11). If a directory fails, the others continue (S8).
+ *
+ * A log stays closed if the list of logs has its summary, and its files have not changed since. A log
+ * in that list whose folder is missing is lost (S18).
  */
 import {
   allDirectoriesFailed,
@@ -9,22 +12,23 @@ import {
   type TopicPartition,
 } from '../../../actors/ports/partition-log.ts'
 import { joinPath } from '../../system/disk/disk.ts'
-import { partitionName } from '../files/checkpoints.ts'
+import { LOG_LIST, partitionName } from '../files/checkpoints.ts'
 import { NO_BROKER_EPOCH } from '../files/clean-marker.ts'
 import { PARTITION_METADATA, readTopicId } from '../files/partition-metadata.ts'
 import { pauseOf } from '../files/pause.ts'
-import { firstSegment, type LogState } from '../log/state.ts'
+import { firstSegment } from '../log/state.ts'
+import { fitsFiles, parseListed } from '../log/summary.ts'
+import { closedLog, describeFiles, isClosed, originOf } from './closed-log.ts'
 import type { Directories } from './directories.ts'
 import { loadLog } from './load-log.ts'
-import { logOf } from './log.ts'
-import { asideName, listFolders, METADATA_PARTITION } from './log-folders.ts'
+import { asideName, folderOf, listFolders, METADATA_PARTITION } from './log-folders.ts'
+import { CHECKPOINTS } from './store-checkpoints.ts'
 import {
   type DirectoryLogs,
   isOnline,
   keep,
-  type LogIdentity,
-  originOf,
   renameFolder,
+  type StoredLog,
   type StoredLogs,
 } from './stored-logs.ts'
 
@@ -35,9 +39,15 @@ type ConfigOf = (topic: string) => LogConfig
 /** @throws StorageError if no directory is left */
 export async function loadLogs(logs: StoredLogs, directories: Directories, configOf: ConfigOf) {
   const failures = [...directories.failed]
+  const configs = new Map<string, LogConfig>()
+  function sharedConfigOf(topic: string) {
+    const config = configs.get(topic) ?? configOf(topic)
+    configs.set(topic, config)
+    return config
+  }
   for (const place of logs.places) {
     try {
-      await loadDirectory(logs, place, configOf)
+      await loadDirectory(logs, place, sharedConfigOf)
     } catch (error) {
       if (!(error instanceof StorageError)) throw error
       failures.push(error)
@@ -59,24 +69,85 @@ async function loadDirectory(logs: StoredLogs, place: DirectoryLogs, configOf: C
   // A killed run may have renamed a checkpoint without syncing its name. Sync it before acting on
   // it.
   directory.disk.syncDirectory(directory.path)
+  const listedMs = directory.disk.stat(joinPath(directory.path, LOG_LIST))?.modifiedMs ?? 0
+  const missing = new Map(place.left.list)
   let loaded = 0
   for (const folder of listFolders(directory)) {
     const path = joinPath(directory.path, folder.name)
     if (folder.kind === 'deleted') deletions.later(directory.disk, [path], 0)
     if (folder.kind !== 'log' || folder.name === partitionName(METADATA_PARTITION)) continue
-    const topicId = readTopicId(directory.disk, path)
-    if (topicId === undefined) {
-      setUnnamedAside(logs, place, folder.of)
-      continue
-    }
-    await load(logs, place, { ...folder.of, topicId, config: configOf(folder.of.topic) })
+    const config = configOf(folder.of.topic)
+    const log =
+      keepClosed(logs, place, folder.of, config, listedMs) ??
+      (await load(logs, place, folder.of, config))
+    if (log === undefined) continue
+    missing.delete(log.name)
+    const known = Math.min(place.left.highWatermarks.get(log.name) ?? 0, log.endOffset())
+    log.highWatermark = Math.max(known, log.startOffset())
     if (++loaded % LOADS_PER_PAUSE === 0) await pause()
   }
+  const lost = [...missing].filter(([name]) => isLost(place, name))
+  for (const [name, text] of lost) keepLost(logs, place, name, text, configOf)
+  // The checkpoints still describe the lost logs as they were.
+  if (lost.length > 0) for (const name of CHECKPOINTS) place.checkpoints[name].write()
   // Without this, a crash would make the next start read these logs, and take their gaps for damage.
-  const isAhead = (log: LogState) =>
-    log.recoveryPoint >
-    Math.max(place.left.recoveryPoints.get(partitionName(log)) ?? 0, firstSegment(log).baseOffset)
+  const isAhead = ({ name, form }: StoredLog) =>
+    !isClosed(form) &&
+    form.recoveryPoint >
+      Math.max(place.left.recoveryPoints.get(name) ?? 0, firstSegment(form).baseOffset)
   if ([...place.logs].some(isAhead)) place.checkpoints.recoveryPoints.write()
+  place.isListChanged = missing.size > lost.length
+  for (const values of Object.values(place.left)) values.clear()
+}
+
+/** @returns undefined unless the checkpoints and the files agree with the summary of the log */
+function keepClosed(
+  logs: StoredLogs,
+  place: DirectoryLogs,
+  of: TopicPartition,
+  config: LogConfig,
+  listedMs: number,
+): StoredLog | undefined {
+  const { directory, left } = place
+  const name = partitionName(of)
+  const text = left.list.get(name) ?? ''
+  const listed = parseListed(text)
+  if (listed.summary === undefined) return undefined
+  const { topicId, summary, epochs } = listed
+  if (left.recoveryPoints.get(name) !== summary.endOffset) return undefined
+  if ((left.logStarts.get(name) ?? 0) > summary.startOffset) return undefined
+  const files = describeFiles(directory, joinPath(directory.path, name), listedMs)
+  if (files === undefined || !fitsFiles(text, files)) return undefined
+  const table = { entries: epochs, changed: false }
+  const form = closedLog(place, config, summary, table, left.cleanerOffsets.get(name))
+  const log = keep(logs, place, { ...of, topicId }, form)
+  log.listed = text
+  return log
+}
+
+/**
+ * Kafka and earlier versions of Samsa do not update the list. But if they have removed a log, they
+ * have also removed its recovery point.
+ */
+const isLost = ({ left: { recoveryPoints } }: DirectoryLogs, name: string): boolean =>
+  recoveryPoints.has(name) || recoveryPoints.size === 0
+
+/** The log is suspect until it has all records again that it is known to have had. */
+function keepLost(
+  logs: StoredLogs,
+  place: DirectoryLogs,
+  name: string,
+  text: string,
+  configOf: ConfigOf,
+) {
+  const folder = folderOf(name)
+  if (folder.kind !== 'log') return
+  const { topicId } = parseListed(text)
+  const { recoveryPoints, highWatermarks } = place.left
+  const heldEnd = Math.max(1, recoveryPoints.get(name) ?? 0, highWatermarks.get(name) ?? 0)
+  const form = closedLog(place, configOf(folder.of.topic))
+  form.damage = { endOffset: 0, recoveryPoint: heldEnd, heldEnd }
+  keep(logs, place, { ...folder.of, topicId }, form).listed = topicId
 }
 
 function setUnnamedAside({ logger, random }: StoredLogs, place: DirectoryLogs, of: TopicPartition) {
@@ -87,30 +158,28 @@ function setUnnamedAside({ logger, random }: StoredLogs, place: DirectoryLogs, o
   )
 }
 
-async function load(logs: StoredLogs, place: DirectoryLogs, identity: LogIdentity) {
+/** @returns undefined if the folder was set aside */
+async function load(logs: StoredLogs, place: DirectoryLogs, of: TopicPartition, config: LogConfig) {
   const { directory, left } = place
-  const name = partitionName(identity)
+  const name = partitionName(of)
+  const topicId = readTopicId(directory.disk, joinPath(directory.path, name))
+  if (topicId === undefined) {
+    setUnnamedAside(logs, place, of)
+    return undefined
+  }
   const asLeft = {
     startOffset: left.logStarts.get(name) ?? 0,
     recoveryPoint: left.recoveryPoints.get(name) ?? 0,
     cleanedTo: left.cleanerOffsets.get(name),
     isClean: directory.previousBrokerEpoch !== NO_BROKER_EPOCH,
   }
-  const origin = originOf(logs, place, identity)
+  const origin = originOf(place, { ...of, topicId }, config)
   const state = await loadLog(origin, asLeft, pauseOf(logs.shared.clock))
-  const { startOffset, endOffset, damage } = state
-  const known = Math.min(left.highWatermarks.get(name) ?? 0, endOffset)
-  const highWatermark = Math.max(known, startOffset)
-  if (damage !== undefined) {
+  if (state.damage !== undefined) {
     const what = 'log damaged: records at its end are lost here, other replicas may have them'
-    logs.logger.error({ log: name, ...damage }, what)
+    logs.logger.error({ log: name, ...state.damage }, what)
   }
-  if (!logs.byName.has(name)) {
-    keep(logs, place, state)
-    logs.highWatermarks.set(name, highWatermark)
-    return
-  }
-  place.logs.add(state)
-  const copy = { place, state, log: logOf(state), highWatermark }
-  logs.copies.set(name, [...(logs.copies.get(name) ?? []), copy])
+  const log = keep(logs, place, origin, state)
+  if (left.list.get(name)?.startsWith(topicId)) log.listed = topicId
+  return log
 }

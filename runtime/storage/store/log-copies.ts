@@ -4,31 +4,29 @@
  */
 import { present } from '../../../actors/common/invariant.ts'
 import { type Log, StorageError } from '../../../actors/ports/partition-log.ts'
-import { isOnline, type LogCopy, putAside, type StoredLogs } from './stored-logs.ts'
+import { isOnline, putAside, type StoredLog, type StoredLogs } from './stored-logs.ts'
 
 /** @param directoryOf the directory that the controller knows for a log; undefined if it has none */
 export function settleCopies(logs: StoredLogs, directoryOf: (copy: Log) => string | undefined) {
   for (const [name, others] of logs.copies) {
     const first = present(logs.byName.get(name), 'a copy is one of a stored log')
-    const highWatermark = logs.highWatermarks.get(name) ?? 0
-    const all = [{ ...first, highWatermark }, ...others]
+    const all = [first, ...others]
     const chosen = chosenAmong(all, directoryOf)
     for (const copy of all) if (copy !== chosen) setCopyAside(logs, name, copy)
     logs.byName.set(name, chosen)
-    logs.highWatermarks.set(name, chosen.highWatermark)
   }
   logs.copies.clear()
 }
 
 /** The copy in the directory that the controller knows, or else the most advanced one. */
-function chosenAmong(all: LogCopy[], directoryOf: (copy: Log) => string | undefined): LogCopy {
-  const rankOf = ({ log }: LogCopy) => [
+function chosenAmong(all: StoredLog[], directoryOf: (copy: Log) => string | undefined): StoredLog {
+  const rankOf = (log: Log) => [
     directoryOf(log) === undefined ? 0 : 1,
     log.latestEpoch() ?? -1,
     log.endOffset(),
   ]
   return (
-    all.find(({ log }) => directoryOf(log) === log.directoryId) ??
+    all.find((log) => directoryOf(log) === log.directoryId) ??
     all.reduce((best, each) => (compare(rankOf(each), rankOf(best)) > 0 ? each : best))
   )
 }
@@ -42,7 +40,7 @@ function compare(a: readonly number[], b: readonly number[]): number {
   return 0
 }
 
-function setCopyAside(logs: StoredLogs, name: string, copy: LogCopy) {
+function setCopyAside(logs: StoredLogs, name: string, copy: StoredLog) {
   const { directory } = copy.place
   if (!isOnline(copy.place)) return
   logs.logger.warn({ log: name, directory: directory.path }, 'second copy of a log set aside')

@@ -16,14 +16,13 @@ export type Folder =
   | { kind: 'deleted'; name: string }
   | { kind: 'other'; name: string }
 
-export function listFolders({ disk, path }: StorageDirectory): Folder[] {
-  return disk
-    .readdir(path)
-    .filter((name) => disk.stat(joinPath(path, name))?.isDirectory)
-    .map(folderOf)
+export function* listFolders({ disk, path }: StorageDirectory): Iterable<Folder> {
+  for (const name of disk.readdir(path)) {
+    if (disk.stat(joinPath(path, name))?.isDirectory) yield folderOf(name)
+  }
 }
 
-function folderOf(name: string): Folder {
+export function folderOf(name: string): Folder {
   // Only with a unique id: a person's `do-not-delete` is no deleted partition (S16).
   if (/\.[0-9a-f]{32}-delete$/.test(name)) return { kind: 'deleted', name }
   const [, topic, partition] = /^(.+)-(0|[1-9]\d{0,9})$/.exec(name) ?? []

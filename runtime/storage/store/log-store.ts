@@ -6,25 +6,31 @@
 
 import type { Clock } from '../../../actors/ports/clock.ts'
 import type { Logger } from '../../../actors/ports/logger.ts'
-import { type LogConfig, type LogStore, StorageError } from '../../../actors/ports/partition-log.ts'
+import {
+  type Log,
+  type LogConfig,
+  type LogStore,
+  StorageError,
+} from '../../../actors/ports/partition-log.ts'
 import type { Random } from '../../../actors/ports/random.ts'
+import { ignoreOffline } from '../../system/disk/guarded-disk.ts'
 import { type CheckpointFiles, type OffsetEntry, partitionName } from '../files/checkpoints.ts'
 import { NO_BROKER_EPOCH, writeCleanMarker } from '../files/clean-marker.ts'
-import { closeLogCleanly } from '../log/close.ts'
-import { type LogState, recoveryPointToCheckpoint } from '../log/state.ts'
+import { pauseOf } from '../files/pause.ts'
+import { closeAllLogs, closeIdleLogs, listNewFolders } from './close-logs.ts'
+import { closedLog } from './closed-log.ts'
 import type { Directories } from './directories.ts'
-import { createLog } from './load-log.ts'
 import { loadLogs } from './load-logs.ts'
 import { logOf } from './log.ts'
 import { settleCopies } from './log-copies.ts'
 import { closeShared, createShared } from './shared.ts'
-import { checkpointFiles, readCheckpoints } from './store-checkpoints.ts'
+import { CHECKPOINTS, checkpointFiles, readCheckpoints } from './store-checkpoints.ts'
 import {
   type DirectoryLogs,
   forgetOffline,
   isOnline,
   keep,
-  originOf,
+  type StoredLog,
   type StoredLogs,
   take,
 } from './stored-logs.ts'
@@ -57,14 +63,15 @@ export type LogStoreOptions = {
 
 export async function openLogStore(options: LogStoreOptions): Promise<LogStore> {
   const { configOf, directories, isCordoned = () => false } = options
-  const logs = emptyStore(options)
-  const { byName, highWatermarks, logger, places, shared } = logs
+  const logs = await emptyStore(options)
+  const { byName, logger, places, shared } = logs
   await loadLogs(logs, directories, configOf)
+  const isIntact = places.every((place) => ![...place.logs].some((log) => log.isSuspect()))
 
   function noteHighWatermarks(given: Iterable<OffsetEntry>) {
     for (const entry of given) {
-      const name = partitionName(entry)
-      if (byName.has(name)) highWatermarks.set(name, entry.offset)
+      const log = byName.get(partitionName(entry))
+      if (log !== undefined) log.highWatermark = entry.offset
     }
   }
 
@@ -88,41 +95,45 @@ export async function openLogStore(options: LogStoreOptions): Promise<LogStore> 
         return undefined
       }
     },
-    previousBrokerEpoch: () => previousBrokerEpoch(places),
+    previousBrokerEpoch: () => (isIntact ? previousBrokerEpoch(places) : NO_BROKER_EPOCH),
     *logs() {
-      for (const { place, log } of byName.values()) if (isOnline(place)) yield log
+      for (const log of byName.values()) if (isOnline(log.place)) yield log
     },
     get(of) {
       const found = byName.get(partitionName(of))
-      return found !== undefined && isOnline(found.place) ? found.log : undefined
+      return found !== undefined && isOnline(found.place) ? found : undefined
     },
     create({ topic, partition }, topicId, config, directoryId) {
       const place = chooseDirectory(places, directoryId, isCordoned)
-      const identity = { topic, partition, topicId, config }
-      forgetOffline(logs, identity)
-      return keep(logs, place, createLog(originOf(logs, place, identity)))
+      forgetOffline(logs, { topic, partition })
+      return keep(logs, place, { topic, partition, topicId }, closedLog(place, config))
     },
     blank({ topic, partition }, topicId, config, directoryId) {
       const place = chooseDirectory(places, directoryId, isCordoned)
-      return logOf(createLog(originOf(logs, place, { topic, partition, topicId, config })))
+      return logOf(closedLog(place, config), { topic, partition, topicId })
     },
-    settleCopies: (directoryOf) => settleCopies(logs, directoryOf),
+    settleCopies(directoryOf) {
+      settleCopies(logs, directoryOf)
+      reportLost(logs, directoryOf)
+    },
     remove(of) {
       const taken = take(logs, of, 'delete')
       if (taken?.path === undefined) return
-      const { directory, config } = taken.state
-      shared.deletions.later(directory.disk, [taken.path], config.fileDeleteDelayMs)
+      const { place, form } = taken.log
+      shared.deletions.later(place.directory.disk, [taken.path], form.config.fileDeleteDelayMs)
     },
     setAside(of) {
       take(logs, of, 'stray')
     },
-    checkpointedHighWatermark: (of) => highWatermarks.get(partitionName(of)) ?? 0,
+    checkpointedHighWatermark: (of) => byName.get(partitionName(of))?.highWatermark ?? 0,
     checkpointHighWatermarks(given) {
       noteHighWatermarks(given)
       return checkpointAll(places, 'highWatermarks')
     },
     checkpointRecoveryPoints: () => checkpointAll(places, 'recoveryPoints'),
     checkpointLogStarts: () => checkpointAll(places, 'logStarts'),
+    checkpointFolders: inBackground(logs, listNewFolders),
+    closeIdle: inBackground(logs, closeIdleLogs),
     onDirectoryFailure(listener) {
       directories.onFailure((failed, why) => {
         if (places.some(({ directory }) => directory.id === failed.id)) listener(failed, why)
@@ -130,14 +141,18 @@ export async function openLogStore(options: LogStoreOptions): Promise<LogStore> 
     },
     async closeCleanly(brokerEpoch, given) {
       noteHighWatermarks(given)
+      shared.deletions.stop()
       await Promise.all(places.map((place) => closeDirectory(place, brokerEpoch)))
-      closeShared(shared, statesIn(places))
+      closeShared(shared, formsIn(places))
     },
-    abandon: () => closeShared(shared, statesIn(places)),
+    abandon() {
+      for (const place of places) place.isClosed = true
+      closeShared(shared, formsIn(places))
+    },
   }
 }
 
-function emptyStore(options: LogStoreOptions): StoredLogs {
+async function emptyStore(options: LogStoreOptions): Promise<StoredLogs> {
   const { clock, directories, logger, random } = options
   const shared = createShared({
     clock,
@@ -150,15 +165,27 @@ function emptyStore(options: LogStoreOptions): StoredLogs {
   for (const { disk } of new Set([...directories.logs, directories.metadata])) {
     disk.onTooManyOpenFiles(shared.files.closeSome)
   }
-  const highWatermarks = new Map<string, number>()
-  const places = directories.logs.map((directory): DirectoryLogs => {
-    const logs = new Set<LogState>()
-    const left = readCheckpoints(directory, logger)
-    const stored = () => [...logs].filter(({ hasFolder }) => hasFolder)
-    const { files, forget } = checkpointFiles(directory, left, stored, highWatermarks)
-    return { directory, left, checkpoints: files, forget, logs }
-  })
-  return { shared, random, logger, places, byName: new Map(), copies: new Map(), highWatermarks }
+  const pause = pauseOf(clock)
+  const places: DirectoryLogs[] = []
+  for (const directory of directories.logs) {
+    const logs = new Set<StoredLog>()
+    const left = await readCheckpoints(directory, logger, pause)
+    const checkpoints = checkpointFiles({ directory, logs, pause }, left)
+    const jobs = { isListChanged: false, isClosed: false, lastJob: Promise.resolve() }
+    places.push({ shared, directory, left, checkpoints, logs, ...jobs })
+  }
+  return { shared, random, logger, places, byName: new Map(), copies: new Map() }
+}
+
+/** The list may still name a log that was removed just before a crash. Such a log is not missed. */
+function reportLost({ byName, logger }: StoredLogs, directoryOf: (log: Log) => string | undefined) {
+  for (const log of byName.values()) {
+    if (log.form.hasFolder || !log.isSuspect() || directoryOf(log) === undefined) continue
+    logger.error(
+      { log: log.name, directory: log.place.directory.path, ...log.damage() },
+      'the folder of a log is missing: its records are lost here, other replicas may have them',
+    )
+  }
 }
 
 function openFilesMax({ directories, nodesInProcess = 1 }: LogStoreOptions): number {
@@ -166,8 +193,8 @@ function openFilesMax({ directories, nodesInProcess = 1 }: LogStoreOptions): num
   return Math.min(OPEN_FILES_MAX, Math.ceil((ofProcess * OPEN_FILES_SHARE) / nodesInProcess))
 }
 
-const statesIn = (places: readonly DirectoryLogs[]): LogState[] =>
-  places.flatMap(({ logs }) => [...logs])
+const formsIn = (places: readonly DirectoryLogs[]) =>
+  places.flatMap(({ logs }) => Array.from(logs, ({ form }) => form))
 
 /** One directory without the marker is enough: acknowledged records may be missing there. */
 function previousBrokerEpoch(places: readonly DirectoryLogs[]): number {
@@ -200,16 +227,40 @@ async function checkpointAll(places: readonly DirectoryLogs[], what: keyof Check
   await Promise.allSettled(online.map(({ checkpoints }) => checkpoints[what].writeLater()))
 }
 
+/** Runs a job in each directory, and then writes the list of logs if it has changed. */
+function inBackground({ places }: StoredLogs, job: (place: DirectoryLogs) => Promise<void>) {
+  async function run(place: DirectoryLogs) {
+    if (!isOnline(place) || place.isClosed) return
+    await job(place)
+    if (!place.isListChanged) return
+    place.isListChanged = false
+    // The next start trusts an entry of the list only together with its recovery point.
+    for (const name of ['recoveryPoints', 'list'] as const) {
+      if (!place.isClosed) await place.checkpoints[name].writeLater()
+    }
+  }
+  let running: Promise<void> | undefined
+  const runAll = async () => {
+    for (const place of places) {
+      place.lastJob = place.lastJob.then(() => run(place)).catch(ignoreOffline)
+    }
+    await Promise.all(places.map(({ lastJob }) => lastJob))
+    running = undefined
+  }
+  return () => (running ??= runAll())
+}
+
 /** Writes the marker last, and only if everything before it was written. */
 async function closeDirectory(place: DirectoryLogs, brokerEpoch: number) {
+  const { directory, checkpoints } = place
+  place.isClosed = true
+  await place.lastJob
   if (!isOnline(place)) return
-  const { directory, logs, checkpoints } = place
   try {
-    await Promise.all([...logs].map(closeLogCleanly))
-    for (const log of logs) log.checkpointedRecoveryPoint = recoveryPointToCheckpoint(log)
-    for (const file of Object.values(checkpoints)) file.write()
+    await closeAllLogs(place)
+    for (const name of CHECKPOINTS) await checkpoints[name].writeLater()
     writeCleanMarker(directory.disk, directory.path, brokerEpoch)
   } catch (error) {
-    if (!(error instanceof StorageError)) throw error
+    ignoreOffline(error)
   }
 }

@@ -1,152 +1,186 @@
 /**
- * A log as the port that replicas use: its state, and the functions of `log/` and `cleaner/`.
+ * A log as the port that replicas use: its state, and the functions of `log/` and `cleaner/`. A
+ * closed log answers from its summary where it can, and is opened otherwise.
  *
  * All logs share the methods. A broker may have thousands of idle logs, and closures for each of
  * them would take more memory than everything else in it.
  */
 
-import { invariant } from '../../../actors/common/invariant.ts'
 import type { Log } from '../../../actors/ports/partition-log.ts'
 import { cleanable } from '../cleaner/cleanable.ts'
 import { clean } from '../cleaner/cleaner.ts'
 import { appendAsFollower, appendAsLeader, flushIfDue } from '../log/append.ts'
 import { abortCleaning } from '../log/cleaning.ts'
 import { flush } from '../log/flush.ts'
-import { assignEpoch, endOffsetFor, epochAt, latestEpoch } from '../log/leader-epochs.ts'
+import { makeFolder } from '../log/folder.ts'
+import {
+  assignEpoch,
+  endOffsetFor,
+  epochAt,
+  latestEpoch,
+  truncateEpochsFromEnd,
+} from '../log/leader-epochs.ts'
 import { syncProducerSnapshot } from '../log/producer-snapshot.ts'
 import { bytesBetween, maxTimestampOf, offsetForTimestamp } from '../log/queries.ts'
 import { read } from '../log/read.ts'
 import { advanceStartOffset, applyRetention, sizeOf } from '../log/retention.ts'
-import { roll } from '../log/roll.ts'
+import { jitterOf, roll } from '../log/roll.ts'
 import { firstSegment, isSuspect, type LogState, segmentAt, segmentIndexAt } from '../log/state.ts'
+import { isRetentionDue, mayNeedCleaning } from '../log/summary.ts'
 import { abortedTransactions, lastStableOffset } from '../log/transactions.ts'
 import { truncateFullyAndStartAt, truncateTo } from '../log/truncate.ts'
 import { expireProducers, type ProducerEntry } from '../producers/state.ts'
 import { expireVerifications, startVerification } from '../producers/verification.ts'
+import { type Held, isClosed, usableForm, use } from './closed-log.ts'
 
-type Held = Log & { readonly state: LogState }
+const NO_RECORDS = Buffer.alloc(0)
 
-/** The state of a log that may be used: it was not removed, and its store is not closed. */
-function usableState({ state }: Held): LogState {
-  const { isGone, topic, partition } = state
-  invariant(!isGone, 'a removed log is left alone', { topic, partition })
-  return state
+/** The state if the log is open. Periodic work and idle readers do not count as a use. */
+function ifOpen(log: Held): LogState | undefined {
+  const form = usableForm(log)
+  return isClosed(form) ? undefined : form
 }
 
-const methods: Omit<Log, 'topic' | 'partition' | 'topicId' | 'directoryId'> & ThisType<Held> = {
-  hasFolder() {
-    return this.state.hasFolder
-  },
-  isUnused() {
-    return !this.state.hasFolder && this.state.verifications === undefined
-  },
-  startOffset() {
-    return this.state.startOffset
-  },
-  endOffset() {
-    return this.state.endOffset
-  },
-  recoveryPoint() {
-    return this.state.recoveryPoint
-  },
-  sizeBytes() {
-    return sizeOf(this.state)
-  },
-  damage() {
-    return this.state.damage
-  },
-  isSuspect() {
-    return isSuspect(this.state)
-  },
-  trust() {
-    this.state.damage = undefined
-  },
-  config() {
-    return this.state.config
-  },
-  reconfigure(config) {
-    this.state.config = config
-    // A topic that is no longer compacted must keep the records that it still has.
-    if (!config.cleanupPolicy.includes('compact')) abortCleaning(this.state)
-  },
-  appendAsLeader(records, how) {
-    return appendAsLeader(usableState(this), records, how)
-  },
-  appendAsFollower(records, leaderEpoch, gaps) {
-    return appendAsFollower(usableState(this), records, leaderEpoch, gaps)
-  },
-  read(from, maxBytes, upTo, minOneBatch, room = Buffer.allocUnsafeSlow) {
-    return read(usableState(this), { from, maxBytes, upTo, minOneBatch, room })
-  },
-  latestEpoch() {
-    return latestEpoch(this.state.epochs)
-  },
-  epochAt(offset) {
-    return epochAt(this.state.epochs, offset)
-  },
-  endOffsetFor(epoch) {
-    return endOffsetFor(this.state.epochs, epoch, this.state.endOffset)
-  },
-  assignEpoch(epoch, startOffset) {
-    assignEpoch(usableState(this).epochs, epoch, startOffset)
-  },
-  truncateTo(offset) {
-    truncateTo(usableState(this), offset)
-  },
-  truncateFullyAndStartAt(offset) {
-    truncateFullyAndStartAt(usableState(this), offset)
-  },
-  advanceStartOffset(offset) {
-    const log = usableState(this)
-    if (offset <= log.startOffset) return
-    advanceStartOffset(log, offset, log.shared.clock.now())
-    storeStartOffset(log)
-  },
-  offsetForTimestamp(timestamp, upTo) {
-    return offsetForTimestamp(usableState(this), timestamp, upTo)
-  },
-  maxTimestamp(upTo) {
-    return maxTimestampOf(usableState(this), upTo)
-  },
-  bytesBetween(from, to) {
-    return bytesBetween(usableState(this), from, to)
-  },
-  flush() {
-    return flush(usableState(this))
-  },
-  flushIfDue(nowMs) {
-    flushIfDue(usableState(this), nowMs)
-  },
-  applyRetention(highWatermark, nowMs) {
-    return applyRetention(usableState(this), highWatermark, nowMs)
-  },
-  expireProducers(nowMs) {
-    const { producers, config } = usableState(this)
-    expireProducers(producers, nowMs, config.producerIdExpirationMs)
-    expireVerifications(this.state, nowMs, config.producerIdExpirationMs)
-  },
-  roll() {
-    roll(usableState(this), this.state.shared.clock.now())
-  },
-  cleanable(lastStableOffset, nowMs) {
-    return cleanable(usableState(this), lastStableOffset, nowMs)
-  },
-  clean(lastStableOffset, nowMs, limits) {
-    return clean(usableState(this), lastStableOffset, nowMs, limits)
-  },
-  lastStableOffset(highWatermark) {
-    return lastStableOffset(this.state, highWatermark)
-  },
-  startVerification(of) {
-    return startVerification(usableState(this), of, this.state.shared.clock.now())
-  },
-  abortedTransactions(from, to) {
-    return abortedTransactions(usableState(this), from, to)
-  },
-  producers() {
-    return [...this.state.producers.values()].map(describe)
-  },
-}
+const methods: Omit<Log, 'topic' | 'partition' | 'topicId' | 'directoryId'> & ThisType<Held & Log> =
+  {
+    hasFolder() {
+      return this.form.hasFolder || this.form.damage !== undefined
+    },
+    isUnused() {
+      return !this.hasFolder() && (isClosed(this.form) || this.form.verifications === undefined)
+    },
+    isOpen() {
+      return !isClosed(this.form)
+    },
+    startOffset() {
+      return this.form.startOffset
+    },
+    endOffset() {
+      return this.form.endOffset
+    },
+    recoveryPoint() {
+      return this.form.recoveryPoint
+    },
+    sizeBytes() {
+      return isClosed(this.form) ? this.form.summary.sizeBytes : sizeOf(this.form)
+    },
+    damage() {
+      return this.form.damage
+    },
+    isSuspect() {
+      return isSuspect(this.form)
+    },
+    trust() {
+      // The next start would miss a lost folder again.
+      if (this.isSuspect() && !this.form.hasFolder) makeFolder(use(this))
+      this.form.damage = undefined
+    },
+    config() {
+      return this.form.config
+    },
+    reconfigure(config) {
+      const { form } = this
+      form.config = config
+      // A topic that is no longer compacted must keep the records that it still has.
+      if (!isClosed(form) && !config.cleanupPolicy.includes('compact')) abortCleaning(form)
+    },
+    appendAsLeader(records, how) {
+      return appendAsLeader(use(this), records, how)
+    },
+    appendAsFollower(records, leaderEpoch, gaps) {
+      if (records.length === 0) return undefined
+      return appendAsFollower(use(this), records, leaderEpoch, gaps)
+    },
+    read(from, maxBytes, upTo, minOneBatch, room = Buffer.allocUnsafeSlow) {
+      if (from === usableForm(this).endOffset) return NO_RECORDS
+      return read(use(this), { from, maxBytes, upTo, minOneBatch, room })
+    },
+    latestEpoch() {
+      return latestEpoch(this.form.epochs)
+    },
+    epochAt(offset) {
+      return epochAt(this.form.epochs, offset)
+    },
+    endOffsetFor(epoch) {
+      return endOffsetFor(this.form.epochs, epoch, this.form.endOffset)
+    },
+    assignEpoch(epoch, startOffset) {
+      assignEpoch(usableForm(this).epochs, epoch, startOffset)
+    },
+    truncateTo(offset) {
+      if (offset < usableForm(this).endOffset) truncateTo(use(this), offset)
+      else truncateEpochsFromEnd(this.form.epochs, offset)
+    },
+    truncateFullyAndStartAt(offset) {
+      truncateFullyAndStartAt(use(this), offset)
+    },
+    advanceStartOffset(offset) {
+      if (offset <= usableForm(this).startOffset) return
+      const log = use(this)
+      advanceStartOffset(log, offset, log.shared.clock.now())
+      storeStartOffset(log)
+    },
+    offsetForTimestamp(timestamp, upTo) {
+      return this.endOffset() === 0 ? undefined : offsetForTimestamp(use(this), timestamp, upTo)
+    },
+    maxTimestamp(upTo) {
+      return this.endOffset() === 0 ? undefined : maxTimestampOf(use(this), upTo)
+    },
+    bytesBetween(from, to) {
+      if (from >= Math.min(to, usableForm(this).endOffset)) return 0
+      return bytesBetween(use(this), from, to)
+    },
+    flush() {
+      const log = ifOpen(this)
+      return log === undefined ? Promise.resolve(this.endOffset()) : flush(log)
+    },
+    flushIfDue(nowMs) {
+      const log = ifOpen(this)
+      if (log !== undefined) flushIfDue(log, nowMs)
+    },
+    applyRetention(highWatermark, nowMs) {
+      const form = usableForm(this)
+      if (!isClosed(form)) return applyRetention(form, highWatermark, nowMs)
+      return isRetentionDue(form.summary, form.config, jitterOf(this, form), nowMs)
+        ? applyRetention(use(this), highWatermark, nowMs)
+        : { deletedSegments: 0, startOffset: form.startOffset }
+    },
+    expireProducers(nowMs) {
+      // The producers of a closed log expire when it is opened.
+      const log = ifOpen(this)
+      if (log === undefined) return
+      expireProducers(log.producers, nowMs, log.config.producerIdExpirationMs)
+      expireVerifications(log, nowMs, log.config.producerIdExpirationMs)
+    },
+    roll() {
+      const log = use(this)
+      roll(log, log.shared.clock.now())
+    },
+    cleanable(lastStableOffset, nowMs) {
+      const form = usableForm(this)
+      if (!isClosed(form)) return cleanable(form, lastStableOffset, nowMs)
+      if (!mayNeedCleaning(form.summary, form.config, nowMs)) return undefined
+      return cleanable(use(this), lastStableOffset, nowMs)
+    },
+    clean(lastStableOffset, nowMs, limits) {
+      return clean(use(this), lastStableOffset, nowMs, limits)
+    },
+    lastStableOffset(highWatermark) {
+      return isClosed(this.form) ? highWatermark : lastStableOffset(this.form, highWatermark)
+    },
+    startVerification(of) {
+      const log = use(this)
+      return startVerification(log, of, log.shared.clock.now())
+    },
+    abortedTransactions(from, to) {
+      return abortedTransactions(use(this), from, to)
+    },
+    producers() {
+      const { form } = this
+      if (isClosed(form) && !form.hasFolder) return []
+      return [...(isClosed(form) ? use(this) : form).producers.values()].map(describe)
+    },
+  }
 
 /**
  * Makes a log start durable that DeleteRecords has moved (P23). Kafka writes this file once a minute,
@@ -171,8 +205,11 @@ const describe = (entry: ProducerEntry) => ({
   currentTxnFirstOffset: entry.currentTxnFirstOffset,
 })
 
-export function logOf(state: LogState): Log {
-  const { topic, partition, topicId, directory } = state
-  const own = { topic, partition, topicId, directoryId: directory.id, state }
+export function logOf(
+  form: Held['form'],
+  { topic, partition, topicId }: Pick<Log, 'topic' | 'partition' | 'topicId'>,
+): Held & Log {
+  const directoryId = (isClosed(form) ? form.home : form).directory.id
+  const own = { topic, partition, topicId, directoryId, form, isUsed: false }
   return Object.assign(Object.create(methods) as typeof methods, own)
 }

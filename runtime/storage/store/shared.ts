@@ -5,7 +5,7 @@ import type { Logger } from '../../../actors/ports/logger.ts'
 import { createDeletions } from '../files/deletions.ts'
 import { createOpenFiles } from '../files/open-files.ts'
 import { createSyncQueue } from '../files/sync-queue.ts'
-import type { LogState, Shared } from '../log/state.ts'
+import type { Shared } from '../log/state.ts'
 import { createTailCache } from '../log/tail-cache.ts'
 
 export type SharedOptions = {
@@ -38,7 +38,7 @@ export const createShared = (options: SharedOptions): Shared => ({
 })
 
 /** Closes files and stops timers. Syncs that still run have no effect when they complete. */
-export function closeShared(shared: Shared, logs: Iterable<LogState>) {
+export function closeShared(shared: Shared, logs: Iterable<{ isGone: boolean }>) {
   for (const log of logs) log.isGone = true
   shared.deletions.stop()
   shared.files.closeAll()

@@ -1,5 +1,5 @@
 /**
- * The offset checkpoints of one log directory: read at the start, and written while the node runs.
+ * The checkpoints of one log directory: read at the start, and written while the node runs.
  *
  * They may be out of date. The leader sends the high watermark again, retention finds the log start
  * again, and a recovery point that is too low only costs time. Two changes are written at once: a
@@ -8,21 +8,23 @@
 import { InvariantError } from '../../../actors/common/invariant.ts'
 import type { Logger } from '../../../actors/ports/logger.ts'
 import { StorageError } from '../../../actors/ports/partition-log.ts'
+import type { Disk } from '../../system/disk/disk.ts'
 import { ignoreOffline } from '../../system/disk/guarded-disk.ts'
 import {
   type CheckpointFile,
   type CheckpointFiles,
   CLEANER_OFFSETS,
   type DirectoryCheckpoints,
-  formatOffsets,
+  formatLines,
   HIGH_WATERMARKS,
+  LOG_LIST,
   LOG_STARTS,
-  type OffsetEntry,
-  partitionName,
   RECOVERY_POINTS,
   readOffsets,
+  readTexts,
 } from '../files/checkpoints.ts'
 import { groupCommit } from '../files/group-commit.ts'
+import type { Pause } from '../files/pause.ts'
 import {
   keepUnreadable,
   MalformedFileError,
@@ -36,12 +38,21 @@ import {
   recoveryPointToCheckpoint,
   type StorageDirectory,
 } from '../log/state.ts'
+import { type Held, isClosed } from './closed-log.ts'
+import type { StoredLog } from './stored-logs.ts'
+
+const LINES_PER_PAUSE = 2_000
 
 /** A damaged checkpoint counts as an empty one: everything is read from the logs again. */
-export function readCheckpoints(directory: StorageDirectory, logger: Logger): DirectoryCheckpoints {
-  const readIntact = (name: string) => {
+export async function readCheckpoints(
+  directory: StorageDirectory,
+  logger: Logger,
+  pause: Pause,
+): Promise<DirectoryCheckpoints> {
+  type Read<T> = (disk: Disk, directory: string, name: string) => Map<string, T> | undefined
+  const readIntact = <T>(name: string, readFile: Read<T>) => {
     try {
-      return readOffsets(directory.disk, directory.path, name)
+      return readFile(directory.disk, directory.path, name)
     } catch (error) {
       if (!(error instanceof MalformedFileError)) throw error
       logger.warn(
@@ -52,117 +63,154 @@ export function readCheckpoints(directory: StorageDirectory, logger: Logger): Di
       return undefined
     }
   }
-  const read = (name: string) => {
+  const read = async <T>(name: string, readFile: Read<T>) => {
     try {
-      return readIntact(name) ?? new Map<string, number>()
+      const values = readIntact(name, readFile) ?? new Map<string, T>()
+      if (values.size > LINES_PER_PAUSE) await pause()
+      return values
     } catch (error) {
       // No log will be loaded from a directory that fails.
-      if (error instanceof StorageError) return new Map<string, number>()
+      if (error instanceof StorageError) return new Map<string, T>()
       throw error
     }
   }
   return {
-    highWatermarks: read(HIGH_WATERMARKS),
-    recoveryPoints: read(RECOVERY_POINTS),
-    logStarts: read(LOG_STARTS),
-    cleanerOffsets: read(CLEANER_OFFSETS),
+    highWatermarks: await read(HIGH_WATERMARKS, readOffsets),
+    recoveryPoints: await read(RECOVERY_POINTS, readOffsets),
+    logStarts: await read(LOG_STARTS, readOffsets),
+    cleanerOffsets: await read(CLEANER_OFFSETS, readOffsets),
+    list: await read(LOG_LIST, readTexts),
   }
 }
 
-/**
- * @param left the content of the files at the start
- * @param highWatermarks by partition name; each write uses the current values
- */
-export function checkpointFiles(
-  { disk, path }: StorageDirectory,
-  left: DirectoryCheckpoints,
-  logs: () => LogState[],
-  highWatermarks: ReadonlyMap<string, number>,
-) {
-  function file(
-    name: string,
-    atStart: ReadonlyMap<string, number>,
-    offsetOf: (log: LogState) => number | undefined,
-  ): CheckpointFile & { names(partition: string): boolean } {
-    /** The partitions in the file. During a write, those in the old and in the new file. */
-    let named: ReadonlySet<string> = new Set(atStart.keys())
-    /** Each write raises it, so that a background write that began earlier is dropped. */
-    let generation = 0
-    let written: string | undefined
-    let isDue = false
-    const entries = () =>
-      logs().flatMap((log): OffsetEntry[] => {
-        const offset = offsetOf(log)
-        const { topic, partition } = log
-        return offset === undefined ? [] : [{ topic, partition, offset }]
-      })
-    const writeLater = groupCommit(async () => {
-      const begun = ++generation
-      const isWanted = () => generation === begun
-      const offsets = entries()
-      const next = formatOffsets(offsets)
-      if (next === written) return
-      written = undefined
-      const names = offsets.map(partitionName)
-      named = new Set([...named, ...names])
-      await replaceFileLater(disk, path, name, next, isWanted)
-      if (!isWanted()) return
-      written = next
-      named = new Set(names)
-    })
-    function write() {
-      generation++
-      written = undefined
-      const offsets = entries()
-      const next = formatOffsets(offsets)
-      replaceFile(disk, path, name, next)
-      written = next
-      named = new Set(offsets.map(partitionName))
-    }
-    function writeDue() {
-      isDue = false
-      if (logs().some(({ isGone }) => !isGone)) write()
-    }
-    return {
-      names: (partition) => named.has(partition),
-      write,
-      writeSoon() {
-        if (isDue) return
-        isDue = true
-        Promise.resolve().then(writeDue).catch(ignoreOffline)
-      },
-      writeLater,
-    }
-  }
+type Value = number | string
+/** The logs that a file names, and the value of each. */
+type Entries = { logs: StoredLog[]; values: Value[] }
 
+const areSame = (a: Entries, b: Entries | undefined): boolean =>
+  a.logs.length === b?.logs.length &&
+  a.logs.every((log, at) => log === b.logs[at] && a.values[at] === b.values[at])
+
+const linesOf = ({ logs, values }: Entries, from = 0, to = logs.length): string[] =>
+  logs.slice(from, to).map((log, at) => `${log.topic} ${log.partition} ${values[from + at]}`)
+
+type Source = { directory: StorageDirectory; logs: ReadonlySet<StoredLog>; pause: Pause }
+
+function checkpointFile(
+  { directory: { disk, path }, logs: all, pause }: Source,
+  name: string,
+  atStart: ReadonlyMap<string, Value>,
+  valueFor: (log: StoredLog) => Value | undefined,
+): CheckpointFile & { names(partition: string): boolean } {
+  /** The partitions in the file. During a write, those in the old and in the new file. */
+  let named = new Set(atStart.keys())
+  /** Each write raises it, so that a background write that began earlier is dropped. */
+  let generation = 0
+  let written: Entries | undefined
+  let isDue = false
+  function entries(): Entries {
+    const found: Entries = { logs: [], values: [] }
+    for (const log of all) {
+      const value = log.hasFolder() ? valueFor(log) : undefined
+      if (value === undefined) continue
+      found.logs.push(log)
+      found.values.push(value)
+    }
+    return found
+  }
+  function wrote(next: Entries) {
+    written = next
+    named = new Set(next.logs.map((log) => log.name))
+  }
+  const writeLater = groupCommit(async () => {
+    const begun = ++generation
+    const isWanted = () => generation === begun
+    const next = entries()
+    if (areSame(next, written)) return
+    written = undefined
+    for (const log of next.logs) named.add(log.name)
+    const lines = linesOf(next, 0, LINES_PER_PAUSE)
+    while (lines.length < next.logs.length) {
+      await pause()
+      lines.push(...linesOf(next, lines.length, lines.length + LINES_PER_PAUSE))
+    }
+    if (isWanted()) await replaceFileLater(disk, path, name, formatLines(lines), isWanted)
+    if (isWanted()) wrote(next)
+  })
+  function write() {
+    generation++
+    written = undefined
+    const next = entries()
+    replaceFile(disk, path, name, formatLines(linesOf(next)))
+    wrote(next)
+  }
+  function writeDue() {
+    isDue = false
+    if ([...all].some(({ form }) => !form.isGone)) write()
+  }
+  return {
+    names: (partition) => named.has(partition),
+    write,
+    writeSoon() {
+      if (isDue) return
+      isDue = true
+      Promise.resolve().then(writeDue).catch(ignoreOffline)
+    },
+    writeLater,
+  }
+}
+
+/** The files in the order in which they are written: the list of logs relies on the others. */
+export const CHECKPOINTS = [
+  'recoveryPoints',
+  'logStarts',
+  'highWatermarks',
+  'cleanerOffsets',
+  'list',
+] as const
+
+/** @param left the content of the files at the start */
+export function checkpointFiles(
+  source: Source,
+  left: DirectoryCheckpoints,
+): CheckpointFiles & LogState['checkpoints'] {
   const files = {
-    recoveryPoints: file(RECOVERY_POINTS, left.recoveryPoints, (log) => {
-      checkInLog(log, log.recoveryPoint)
-      const offset = recoveryPointToCheckpoint(log)
-      log.checkpointedRecoveryPoint = Math.max(log.checkpointedRecoveryPoint, offset)
+    recoveryPoints: checkpointFile(source, RECOVERY_POINTS, left.recoveryPoints, (log) => {
+      const { form } = log
+      checkInLog(log, form.recoveryPoint)
+      const offset = recoveryPointToCheckpoint(form)
+      if (isClosed(form)) return offset
+      form.checkpointedRecoveryPoint = Math.max(form.checkpointedRecoveryPoint, offset)
       return offset
     }),
-    logStarts: file(LOG_STARTS, left.logStarts, raisedStart),
-    highWatermarks: file(HIGH_WATERMARKS, left.highWatermarks, (log) =>
-      highWatermarks.get(partitionName(log)),
-    ),
-    cleanerOffsets: file(CLEANER_OFFSETS, left.cleanerOffsets, (log) => {
-      checkInLog(log, log.cleanedTo ?? 0)
-      return log.cleanedTo
+    logStarts: checkpointFile(source, LOG_STARTS, left.logStarts, ({ form }) => {
+      if (!isClosed(form)) return raisedStart(form)
+      return form.startOffset > form.summary.firstOffset ? form.startOffset : undefined
     }),
+    highWatermarks: checkpointFile(
+      source,
+      HIGH_WATERMARKS,
+      left.highWatermarks,
+      (log) => log.highWatermark,
+    ),
+    cleanerOffsets: checkpointFile(source, CLEANER_OFFSETS, left.cleanerOffsets, (log) => {
+      checkInLog(log, log.form.cleanedTo ?? 0)
+      return log.form.cleanedTo
+    }),
+    list: checkpointFile(source, LOG_LIST, left.list, (log) => log.listed),
   }
   /**
-   * Removes the entries of an earlier log with the same name. Call it before a log is created:
+   * Removes the entries of an earlier log with the same name. Call it before a folder is created:
    * otherwise a restart would apply these entries to the new log. Durable when it returns.
    */
   function forget(partition: string): void {
     for (const each of Object.values(files)) if (each.names(partition)) each.write()
   }
-  return { files: files as CheckpointFiles, forget }
+  return { ...files, forget }
 }
 
 /** After a crash, the file would claim more about the records that come next than is true. */
-function checkInLog({ topic, partition, endOffset }: LogState, offset: number) {
+function checkInLog({ topic, partition, form: { endOffset } }: Held, offset: number) {
   if (offset <= endOffset) return
   const details = { topic, partition, offset, endOffset }
   throw new InvariantError('a checkpoint names no offset above the log end', details)

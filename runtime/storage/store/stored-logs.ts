@@ -4,7 +4,7 @@
  */
 import { invariant } from '../../../actors/common/invariant.ts'
 import type { Logger } from '../../../actors/ports/logger.ts'
-import type { Log, LogConfig, TopicPartition } from '../../../actors/ports/partition-log.ts'
+import type { Log, TopicPartition } from '../../../actors/ports/partition-log.ts'
 import type { Random } from '../../../actors/ports/random.ts'
 import { joinPath } from '../../system/disk/disk.ts'
 import {
@@ -15,28 +15,33 @@ import {
 import type { LogState, Shared } from '../log/state.ts'
 import { dropTail } from '../log/tail-cache.ts'
 import { closeSegment } from '../segment/segment.ts'
+import { type Held, type Home, isClosed } from './closed-log.ts'
 import type { OpenDirectory } from './directories.ts'
-import type { LogOrigin } from './load-log.ts'
 import { logOf } from './log.ts'
 import { asideName } from './log-folders.ts'
 
 /** A log directory and its logs. */
-export type DirectoryLogs = {
+export type DirectoryLogs = Home & {
   readonly directory: OpenDirectory
-  /** The checkpoints as the last run left them. */
+  /** The checkpoints as the last run left them. They are emptied when the logs are loaded. */
   readonly left: DirectoryCheckpoints
   readonly checkpoints: CheckpointFiles
-  /** Removes an earlier log of this name from the checkpoints. */
-  forget(partition: string): void
-  readonly logs: Set<LogState>
+  readonly logs: Set<StoredLog>
+  isListChanged: boolean
+  /** The node stops, so no more jobs begin. */
+  isClosed: boolean
+  /** The last job that syncs or closes logs. Such jobs run one after the other. */
+  lastJob: Promise<void>
 }
 
-export type StoredLog = {
-  readonly place: DirectoryLogs
-  readonly state: LogState
-  readonly log: Log
-}
-export type LogCopy = StoredLog & { readonly highWatermark: number }
+export type StoredLog = Log &
+  Held & {
+    readonly name: string
+    readonly place: DirectoryLogs
+    highWatermark: number | undefined
+    /** The text for the list of logs. undefined until the folder is durable. */
+    listed: string | undefined
+  }
 
 /** All maps have the names of partitions as their keys. */
 export type StoredLogs = {
@@ -46,34 +51,25 @@ export type StoredLogs = {
   readonly places: readonly DirectoryLogs[]
   readonly byName: Map<string, StoredLog>
   /** Further copies of logs that are also in `byName`. */
-  readonly copies: Map<string, LogCopy[]>
-  readonly highWatermarks: Map<string, number>
+  readonly copies: Map<string, StoredLog[]>
 }
 
 export const isOnline = ({ directory }: DirectoryLogs): boolean =>
   directory.disk.failure() === undefined
 
-export type LogIdentity = TopicPartition & { topicId: string; config: LogConfig }
-
-export const originOf = (
-  { shared }: StoredLogs,
-  { directory, checkpoints, forget }: DirectoryLogs,
-  { topic, partition, topicId, config }: LogIdentity,
-): LogOrigin => ({
-  topic,
-  partition,
-  topicId,
-  shared,
-  directory,
-  path: joinPath(directory.path, partitionName({ topic, partition })),
-  config,
-  checkpoints: { ...checkpoints, forget },
-})
-
-export function keep(logs: StoredLogs, place: DirectoryLogs, state: LogState): Log {
-  const log = logOf(state)
-  logs.byName.set(partitionName(state), { place, state, log })
-  place.logs.add(state)
+/** Adds a log to the store, or to the copies if the store has one of that name. */
+export function keep(
+  { byName, copies }: StoredLogs,
+  place: DirectoryLogs,
+  of: TopicPartition & { topicId: string },
+  form: Held['form'],
+): StoredLog {
+  const name = partitionName(of)
+  const more = { name, place, highWatermark: undefined, listed: undefined }
+  const log: StoredLog = Object.assign(logOf(form, of), more)
+  place.logs.add(log)
+  if (byName.has(name)) copies.set(name, [...(copies.get(name) ?? []), log])
+  else byName.set(name, log)
   return log
 }
 
@@ -82,29 +78,35 @@ export type Aside = 'delete' | 'stray'
 
 /** Takes a log out of the store and renames its folder. @returns the log and the new path */
 export function take(logs: StoredLogs, of: TopicPartition, why: Aside) {
-  const name = partitionName(of)
-  const found = logs.byName.get(name)
-  if (found === undefined) return undefined
-  logs.byName.delete(name)
-  logs.highWatermarks.delete(name)
-  return { state: found.state, path: putAside(logs, found, why) }
+  const log = logs.byName.get(partitionName(of))
+  if (log === undefined) return undefined
+  logs.byName.delete(log.name)
+  return { log, path: putAside(logs, log, why) }
 }
 
 /** @returns the new path of the folder, if there is one */
-export function putAside({ shared, random }: StoredLogs, { place, state }: StoredLog, why: Aside) {
-  leave(place, state)
-  if (!state.hasFolder) return undefined
-  for (const segment of [...state.leaving.flat(), ...state.segments]) {
-    closeSegment(segment, shared.files)
-  }
-  return renameFolder(place, state, asideName(state, random.uuid(), why))
+export function putAside({ random }: StoredLogs, log: StoredLog, why: Aside) {
+  leave(log)
+  if (!log.form.hasFolder) return undefined
+  return renameFolder(log.place, log, asideName(log, random.uuid(), why))
 }
 
 /** From now on, the log and its files are left alone. */
-function leave({ logs }: DirectoryLogs, state: LogState) {
+function leave(log: StoredLog) {
+  const { form, place } = log
+  form.isGone = true
+  if (!isClosed(form)) releaseFiles(form)
+  place.logs.delete(log)
+  place.isListChanged ||= log.listed !== undefined
+}
+
+/** This state is not used again. */
+export function releaseFiles(state: LogState) {
   state.isGone = true
   dropTail(state.tail)
-  logs.delete(state)
+  for (const segment of [...state.leaving.flat(), ...state.segments]) {
+    closeSegment(segment, state.shared.files)
+  }
 }
 
 /** Renames the folder of a partition at once. @returns its new path */
@@ -128,7 +130,6 @@ export function forgetOffline(logs: StoredLogs, of: TopicPartition) {
   const found = logs.byName.get(name)
   if (found === undefined) return
   invariant(!isOnline(found.place), 'a partition is created once', { of })
-  leave(found.place, found.state)
+  leave(found)
   logs.byName.delete(name)
-  logs.highWatermarks.delete(name)
 }

@@ -50,6 +50,12 @@ export type Disk = {
 
   datasync(fd: number): Promise<void>
   datasyncDirectory(path: string): Promise<void>
+  /**
+   * Makes all files and names on the volume of this path durable.
+   *
+   * @returns false if the system cannot do that; then each file needs its own sync
+   */
+  syncVolume(path: string): Promise<boolean>
   /** Deletes a file, or a directory with its content. No error if it does not exist. */
   removeTree(path: string): Promise<void>
 

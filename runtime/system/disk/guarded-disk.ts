@@ -11,6 +11,8 @@ import type { Disk } from './disk.ts'
 
 export type GuardedDisk = Disk & {
   failure(): StorageError | undefined
+  /** Takes the directory offline. */
+  fail(cause: Error): StorageError
   /** @param closeSome closes files that are not in use; returns whether there were any */
   onTooManyOpenFiles(closeSome: () => boolean): void
 }
@@ -48,23 +50,24 @@ export function guardDisk(
       }
     }
   }
-  function guardedLater<Args extends unknown[]>(act: (...args: Args) => Promise<void>) {
-    return async (...args: Args): Promise<void> => {
+  function guardedLater<Args extends unknown[], T>(act: (...args: Args) => Promise<T>) {
+    return async (...args: Args): Promise<T> => {
       if (failure !== undefined) throw failure
-      for (let done = false; !done; ) {
+      for (;;) {
         try {
-          await act(...args)
-          done = true
+          const result = await act(...args)
+          if (failure !== undefined) throw failure
+          return result
         } catch (cause) {
           if (!mayTryAgain(cause)) throw failed(cause)
         }
       }
-      if (failure !== undefined) throw failure
     }
   }
 
   return {
     failure: () => failure,
+    fail: failed,
     onTooManyOpenFiles: (closeSome) => void closers.push(closeSome),
     open: guarded(disk.open),
     close: disk.close,
@@ -87,6 +90,7 @@ export function guardDisk(
     syncDirectory: guarded(disk.syncDirectory),
     datasync: guardedLater(disk.datasync),
     datasyncDirectory: guardedLater(disk.datasyncDirectory),
+    syncVolume: guardedLater(disk.syncVolume),
     removeTree: guardedLater(disk.removeTree),
     lock: disk.lock,
   }

@@ -25,6 +25,7 @@ import { openFilesMax } from '../open-files-max.ts'
 import type { Disk, FileStat, OpenMode } from './disk.ts'
 import { withPathInErrors } from './error-path.ts'
 import { lockFile } from './node-lock.ts'
+import { syncVolume } from './volume-sync.ts'
 
 const flags: Record<OpenMode, string> = { read: 'r', write: 'r+', create: 'w+' }
 const datasync = promisify(fdatasync)
@@ -46,7 +47,7 @@ export const nodeDisk: Disk = {
     mkdirSync(path, { recursive: true })
   },
   readdir: (path) => readdirSync(path).sort(),
-  stat: (path) => unlessMissing(() => stat(path)),
+  stat,
   setModified: (path, modifiedMs) => utimesSync(path, modifiedMs / 1000, modifiedMs / 1000),
   space(path) {
     const { bsize, blocks, bavail } = statfsSync(path)
@@ -76,12 +77,15 @@ export const nodeDisk: Disk = {
       closeSync(fd)
     }
   },
+  syncVolume,
   removeTree: (path) => promises.rm(path, { recursive: true, force: true }),
   lock: (path) => withPathInErrors(path, () => lockFile(path)),
 }
 
-function stat(path: string): FileStat {
-  const found = statSync(path)
+function stat(path: string): FileStat | undefined {
+  // An exception costs several times as much as the call.
+  const found = statSync(path, { throwIfNoEntry: false })
+  if (found === undefined) return undefined
   return {
     sizeBytes: found.size,
     modifiedMs: Math.trunc(found.mtimeMs),

@@ -20,5 +20,6 @@ export const temporaryDisk: Disk = {
   syncDirectory() {},
   datasync: nextTurn,
   datasyncDirectory: nextTurn,
+  syncVolume: () => nextTurn().then(() => true),
   lock: () => ({ release() {} }),
 }

@@ -89,7 +89,8 @@ export function checkProducers(
     const { id: node } = simNode
     const view = viewUsed(logs, simNode, row)
     const { log } = row
-    if (log === undefined || view === undefined) return
+    // Asking a closed log for its producers would open it.
+    if (!log?.isOpen() || view === undefined) return
     const kept = of(view)
     const held = log.producers()
     const details = () => ({ node, log: view.name, held, kept: [...kept] })

@@ -60,6 +60,10 @@ export function drawShape(options: ShapeOptions, random: SeededRandom): ClusterS
         'internal.metadata.log.segment.bytes': String(Math.round(snapshotBytes / 2)),
         'metadata.max.retention.bytes': String(3 * snapshotBytes),
       }),
+      // Logs that are idle for this time are closed.
+      'log.flush.offset.checkpoint.interval.ms': random
+        .fork('closing')
+        .pick(['60000', '1000', '100']),
       ...options.config,
     },
   }

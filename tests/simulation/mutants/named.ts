@@ -70,6 +70,24 @@ export const namedMutants: Mutant[] = [
     run: { scenario: 'topic-recreated-before-a-crash' },
   },
   {
+    name: 'a partition whose folder was lost counts as one that never had records',
+    rules: ['S18'],
+    patches: [instead('runtime/storage/store/load-logs.ts', 'isLost', '() => false')],
+    run: { scenario: 'folder-of-a-partition-lost' },
+  },
+  {
+    name: 'a start trusts the summary of a log that was written since',
+    rules: ['scenario', 'P1', 'P15', 'S2'],
+    patches: [instead('runtime/storage/log/summary.ts', 'fitsFiles', '() => true')],
+    run: { scenario: 'idle-log-is-closed' },
+  },
+  {
+    name: 'retention skips closed logs',
+    rules: ['scenario'],
+    patches: [instead('runtime/storage/log/summary.ts', 'isRetentionDue', '() => false')],
+    run: { scenario: 'idle-log-is-closed' },
+  },
+  {
     name: 'a broker that finds no controller tries forever',
     rules: ['scenario'],
     patches: [instead('machines/broker-lifecycle.ts', 'hasBrokerEpoch', '() => true')],

@@ -1,4 +1,5 @@
 import { LEADER_EPOCHS } from '../../../runtime/storage/files/checkpoints.ts'
+import { writePartitionMetadata } from '../../../runtime/storage/files/partition-metadata.ts'
 import { offsetName } from '../../../runtime/storage/segment/segment.ts'
 import { oldCodecs, oldMessages } from '../../support/old-messages.ts'
 import { startLateConsumer } from '../clients/late-consumer.ts'
@@ -34,7 +35,10 @@ export const scenario: Scenario = {
     const { cluster } = harness
     const first = cluster.node(1)
     const bytes = oldLog(harness.scheduler.now())
+    const topicId = cluster.newestImage()!.topicByName('first')!.id
     cluster.kill(first)
+    first.disk.mkdir(folderOf(first))
+    writePartitionMetadata(first.disk, folderOf(first), topicId)
     first.disk.writeFile(segmentOf(first), bytes)
     first.disk.writeFile(`${folderOf(first)}/${LEADER_EPOCHS}`, Buffer.alloc(0))
     first.disk.syncAll()

@@ -308,6 +308,13 @@ export function createDisk(machine: Machine, random: SeededRandom): SimDisk {
       const upTo = last === undefined ? -1 : directory.pending.indexOf(last)
       syncNames(path, directory, upTo + 1)
     },
+    async syncVolume(path) {
+      const before = ended
+      await slowly()
+      disk.faults.check('sync', path, before === ended)
+      if (before === ended) syncTree(directoryOf(path))
+      return true
+    },
     async removeTree(path) {
       const before = ended
       await slowly()

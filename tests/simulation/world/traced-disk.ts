@@ -77,6 +77,13 @@ export function tracedDisk(disk: Disk, tell: TraceListener, node: number): Disk 
     datasync: (fd) => later('datasync', { path: pathOf(fd) }, () => disk.datasync(fd)),
     datasyncDirectory: (path) =>
       later('datasyncDirectory', { path }, () => disk.datasyncDirectory(path)),
+    async syncVolume(path) {
+      let isSynced = false
+      await later('syncVolume', { path }, async () => {
+        isSynced = await disk.syncVolume(path)
+      })
+      return isSynced
+    },
     removeTree: (path) => later('removeTree', { path }, () => disk.removeTree(path)),
   }
 }

@@ -50,7 +50,8 @@ test('with an empty partition.metadata, a log is set aside, and a warning says h
       append((await start()).create(of, topicId, logConfig), batchOf(['value']))
       await stop()
       truncateSync(join(folder, 'orders-0/partition.metadata'))
-      assert.is((await start()).get(of), undefined)
+      const log = (await start()).get(of)
+      assert.equal([log?.endOffset(), log?.isSuspect()], [0, true])
     },
     { logger },
   )

@@ -141,6 +141,15 @@ export const steps = {
     await mayWaitFor(life, log.clean(upTo, nowMs, limits))
   },
 
+  /** The first call only notes that the log was used. */
+  async closeIdle(life: LogLife) {
+    void life.store.closeIdle()
+    await life.storage.pass(0.001)
+    await mayWaitFor(life, life.store.closeIdle())
+  },
+
+  checkpointFolders: (life: LogLife) => mayWaitFor(life, life.store.checkpointFolders()),
+
   /** Long enough for a few syncs. */
   wait: ({ chance, storage }: LogLife) => storage.pass(chance.next()),
 

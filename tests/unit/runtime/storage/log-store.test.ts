@@ -169,9 +169,8 @@ test('a folder without a topic id is set aside', async () => {
     await stop()
     writeFileSync(join(folder, 'orders-0/partition.metadata'), '')
     const store = await start()
-    assert.is(store.get(of), undefined)
     assert.ok(readdirSync(folder).some((name) => /^orders-0\.[0-9a-f]{32}-stray$/.test(name)))
-    assert.is(store.create(of, topicId, logConfig).endOffset(), 0)
+    assert.equal([store.get(of)?.endOffset(), store.get(of)?.isSuspect()], [0, true])
   })
 })
 

@@ -342,6 +342,8 @@ test('a log start stays in the checkpoint until the removal of earlier segments 
       await until('it is gone', () => !existsSync(first))
       if (isClean) await stop()
       else crash()
+      // As after a run of Kafka: no summary says that the removal is durable.
+      rmSync(join(folder, 'samsa-logs-checkpoint'), { force: true })
       const store = await start()
       const checkpoint = () => readFileSync(join(folder, 'log-start-offset-checkpoint'), 'utf8')
       await store.checkpointLogStarts()

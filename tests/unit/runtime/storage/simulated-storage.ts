@@ -56,6 +56,7 @@ export function simulatedStorage(chance: SeededRandom, config: LogConfig) {
         ...[...disk.files()].map((path) => Number(/-\d+\/(\d{20})\.log$/.exec(path)?.[1] ?? 0)),
       ),
     clock: machine,
+    disk,
     until,
     pass: (ms: number) => scheduler.run(() => false, ms),
     start(): Promise<LogStore> {

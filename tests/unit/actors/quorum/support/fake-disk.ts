@@ -96,6 +96,7 @@ export function fakeDisk(clock: FakeClock, directoryId: string): FakeDisk {
     directoryId,
     hasFolder: () => true,
     isUnused: () => false,
+    isOpen: () => true,
     startOffset: () => start,
     endOffset: end,
     recoveryPoint: () => durableEnd,

@@ -1,0 +1,101 @@
+/**
+ * The facts about a closed log that tell whether retention or the cleaner has work in it, and their
+ * text in the list of logs.
+ */
+import type { LogConfig } from '../../../actors/ports/partition-log.ts'
+import { crc32c } from '../../../transport/records/crc32c.ts'
+import type { EpochEntry } from '../files/checkpoints.ts'
+import { largestTimestamp } from '../segment/segment.ts'
+import { isCompacted } from '../validation/client-batch.ts'
+import { sizeOf } from './retention.ts'
+import { agingSince, segmentMsOf } from './roll.ts'
+import { activeSegment, firstSegment, type LogState } from './state.ts'
+
+const FIELDS = [
+  'startOffset',
+  'endOffset',
+  'sizeBytes',
+  // The base offset, the size and the largest timestamp of the first segment.
+  'firstOffset',
+  'firstBytes',
+  'firstMs',
+  // The size of the active segment, and the time from which its age counts.
+  'activeBytes',
+  'activeMs',
+  // The size of the rolled segments that were not compacted yet.
+  'dirtyBytes',
+] as const
+
+export type Summary = Readonly<Record<(typeof FIELDS)[number], number>>
+
+function summaryFrom(values: readonly number[]): Summary {
+  const summary: Record<string, number> = {}
+  for (const [at, name] of FIELDS.entries()) summary[name] = values[at] ?? 0
+  return summary as Summary
+}
+
+export const EMPTY_SUMMARY = summaryFrom([])
+
+export function summaryOf(log: LogState): Summary {
+  const { startOffset, endOffset, segments, cleanedTo = 0 } = log
+  const [first, active] = [firstSegment(log), activeSegment(log)]
+  const dirty = segments.filter((_, at) => (segments[at + 1]?.baseOffset ?? 0) > cleanedTo)
+  return {
+    startOffset,
+    endOffset,
+    sizeBytes: sizeOf(log),
+    firstOffset: first.baseOffset,
+    firstBytes: first.sizeBytes,
+    firstMs: largestTimestamp(first),
+    activeBytes: active.sizeBytes,
+    activeMs: agingSince(active),
+    dirtyBytes: dirty.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
+  }
+}
+
+/** False only if `applyRetention` would neither roll nor delete a segment. */
+export function isRetentionDue(of: Summary, config: LogConfig, jitterMs: number, nowMs: number) {
+  if (of.activeBytes > 0 && nowMs - of.activeMs > segmentMsOf(config) - jitterMs) return true
+  if (of.sizeBytes === 0 || !config.cleanupPolicy.includes('delete')) return false
+  const { retentionMs, retentionBytes } = config
+  if (retentionMs >= 0 && nowMs - of.firstMs > retentionMs) return true
+  return retentionBytes >= 0 && of.sizeBytes - retentionBytes >= of.firstBytes
+}
+
+/** False only if no cleaning is due. */
+export function mayNeedCleaning(of: Summary, config: LogConfig, nowMs: number): boolean {
+  if (of.dirtyBytes === 0 || !isCompacted(config)) return false
+  const dirtyRatio = of.dirtyBytes / (of.sizeBytes - of.activeBytes)
+  return dirtyRatio > config.minCleanableDirtyRatio || config.maxCompactionLagMs < nowMs
+}
+
+export type Listed = { topicId: string; summary: Summary; epochs: EpochEntry[] }
+
+/**
+ * The topic id, the numbers of the summary, the epochs with their start offsets, and a checksum,
+ * joined by commas. The checksum also covers `files`, so the text is valid only beside these files.
+ */
+export function formatListed({ topicId, summary, epochs }: Listed, files: string): string {
+  const pairs = epochs.flatMap(({ epoch, startOffset }) => [epoch, startOffset])
+  const values = [topicId, ...FIELDS.map((name) => summary[name]), ...pairs]
+  return [...values, checksum(values.join(), files)].join()
+}
+
+/** The summary is undefined if the text has only a topic id. Call `fitsFiles` before you trust it. */
+export function parseListed(text: string): Listed | { topicId: string; summary: undefined } {
+  const [topicId = '', ...rest] = text.split(',')
+  if (rest.length <= FIELDS.length) return { topicId, summary: undefined }
+  const values = rest.slice(0, -1).map(Number)
+  const epochs: EpochEntry[] = []
+  for (let at = FIELDS.length; at < values.length; at += 2) {
+    epochs.push({ epoch: values[at] ?? 0, startOffset: values[at + 1] ?? 0 })
+  }
+  return { topicId, summary: summaryFrom(values), epochs }
+}
+
+export function fitsFiles(text: string, files: string): boolean {
+  const last = text.lastIndexOf(',')
+  return text.slice(last + 1) === checksum(text.slice(0, last), files)
+}
+
+const checksum = (values: string, files: string) => String(crc32c(Buffer.from(values + files)))

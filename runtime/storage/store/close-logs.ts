@@ -1,0 +1,137 @@
+/**
+ * Syncs new folders and closes logs, in the background or at a stop. A few logs are synced file by
+ * file. Many logs share syncs of the whole volume, if the system offers them.
+ */
+import type { Clock } from '../../../actors/ports/clock.ts'
+import { groupCommit } from '../files/group-commit.ts'
+import { closeLogCleanly } from '../log/close.ts'
+import { syncFolder } from '../log/flush.ts'
+import { isSuspect, type LogState } from '../log/state.ts'
+import { formatListed, summaryOf } from '../log/summary.ts'
+import { closedLog, describeFiles, isClosed } from './closed-log.ts'
+import { type DirectoryLogs, releaseFiles, type StoredLog } from './stored-logs.ts'
+
+const MANY_LOGS = 64
+/** The number of logs that continue in one turn of the event loop, or wait for syncs of their own. */
+const SLICE = 16
+
+type OpenLog = { log: StoredLog; state: LogState }
+
+function openLogs({ logs }: DirectoryLogs, isChosen: (log: StoredLog, state: LogState) => boolean) {
+  const found: OpenLog[] = []
+  for (const log of logs) {
+    const { form } = log
+    if (!isClosed(form) && isChosen(log, form)) found.push({ log, state: form })
+  }
+  return found
+}
+
+/** Lists a folder only when it is durable. Otherwise a power cut would make it seem lost (S18). */
+export async function listNewFolders(place: DirectoryLogs) {
+  const isNew = ({ listed }: StoredLog, { hasFolder }: LogState) =>
+    hasFolder && listed === undefined
+  await forEachLog(place, openLogs(place, isNew), async ({ log, state }) => {
+    if (state.isFolderNew) await syncFolder(state)
+    list(place, log, log.topicId)
+  })
+}
+
+/** Closes the logs that were not used since the last call. */
+export async function closeIdleLogs(place: DirectoryLogs) {
+  const idle = openLogs(place, (log, state) => {
+    const { isUsed } = log
+    log.isUsed = false
+    return !isUsed && isAtRest(state) && !hasStateInMemory(state)
+  })
+  await forEachLog(place, idle, async ({ log, state }) => {
+    const isWanted = () => !state.isGone && !log.isUsed
+    if (isWanted()) await closeLogCleanly(state, idle.length >= MANY_LOGS, isWanted)
+    if (isWanted() && state.flushing === undefined) shrink(place, log, state)
+  })
+}
+
+export async function closeAllLogs(place: DirectoryLogs) {
+  const all = openLogs(place, (_, { hasFolder }) => hasFolder)
+  await forEachLog(place, all, async ({ log, state }) => {
+    await closeLogCleanly(state, all.length >= MANY_LOGS, () => !state.isGone)
+    if (state.isGone) return
+    list(place, log, log.topicId)
+    shrink(place, log, state)
+  })
+}
+
+/** Whether a summary says all about the log that matters while it is closed. */
+const isAtRest = (log: LogState): boolean =>
+  !isSuspect(log) &&
+  log.cleaning === undefined &&
+  log.leaving.length === 0 &&
+  (log.segments[1]?.baseOffset ?? Number.POSITIVE_INFINITY) > log.startOffset &&
+  (log.transactions?.open.size ?? 0) === 0
+
+/** No file has these: markers that may not be committed yet (T3), and verifications (T10). */
+const hasStateInMemory = ({ transactions, verifications }: LogState): boolean =>
+  transactions !== undefined || verifications !== undefined
+
+function shrink(place: DirectoryLogs, log: StoredLog, state: LogState) {
+  if (!isAtRest(state) || state.dropsUnsynced || state.recoveryPoint < state.endOffset) return
+  const { config, epochs, cleanedTo, endOffset, hasFolder } = state
+  const summary = hasFolder ? summaryOf(state) : undefined
+  if (summary !== undefined) {
+    // As at every start, epochs without records are left out.
+    const written = epochs.entries.filter(({ startOffset }) => startOffset < endOffset)
+    const files = describeFiles(place.directory, state.path) ?? ''
+    list(place, log, formatListed({ topicId: log.topicId, summary, epochs: written }, files))
+  }
+  releaseFiles(state)
+  log.form = closedLog(place, config, summary, epochs, cleanedTo)
+}
+
+function list(place: DirectoryLogs, log: StoredLog, text: string) {
+  place.isListChanged ||= log.listed !== text
+  log.listed = text
+}
+
+async function forEachLog(
+  { directory, shared }: DirectoryLogs,
+  all: OpenLog[],
+  work: (log: OpenLog) => Promise<void>,
+) {
+  if (all.length === 0) return
+  const nextTurn = turns(shared.clock)
+  // Wait for the logs that are still at work, so that the sync covers them, too.
+  const syncVolume = groupCommit(async () => {
+    await nextTurn()
+    return directory.disk.syncVolume(directory.path)
+  })
+  if (all.length < MANY_LOGS || !(await syncVolume())) {
+    for (let at = 0; at < all.length; at += SLICE) {
+      if (at > 0) await nextTurn()
+      await Promise.all(all.slice(at, at + SLICE).map(work))
+    }
+    return
+  }
+  const sharedSync = () => syncVolume().then((isSynced) => nextTurn().then(() => isSynced))
+  const share = async (log: OpenLog) => {
+    await nextTurn()
+    log.state.sharedSync = sharedSync
+    await work(log)
+    log.state.sharedSync = undefined
+  }
+  await Promise.all(all.map(share))
+}
+
+/** Lets the callers continue in their order, a slice of them in each turn of the event loop. */
+function turns(clock: Clock): () => Promise<void> {
+  const slices: { callers: number; turn: Promise<void> }[] = []
+  return () => {
+    let last = slices.at(-1)
+    if (last === undefined || last.callers === SLICE) {
+      const wait = () => new Promise<void>((resolve) => clock.setTimeout(resolve, 0))
+      const turn = (last?.turn.then(wait) ?? wait()).then(() => void slices.shift())
+      last = { callers: 0, turn }
+      slices.push(last)
+    }
+    last.callers++
+    return last.turn
+  }
+}

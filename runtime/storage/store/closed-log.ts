@@ -1,0 +1,152 @@
+/**
+ * A log that is not in use is closed: all its records are durable, and memory holds only its
+ * summary and its leader epochs. A new log begins closed, too. The first use opens it.
+ */
+import { invariant } from '../../../actors/common/invariant.ts'
+import type { LogConfig, TopicPartition } from '../../../actors/ports/partition-log.ts'
+import { joinPath } from '../../system/disk/disk.ts'
+import { partitionName } from '../files/checkpoints.ts'
+import { DELETED_SUFFIX } from '../files/deletions.ts'
+import { PARTITION_METADATA } from '../files/partition-metadata.ts'
+import { assignEpoch, type LeaderEpochs, latestEpoch } from '../log/leader-epochs.ts'
+import {
+  activeSegment,
+  type Damage,
+  type LogState,
+  recoveryPointToCheckpoint,
+  type StorageDirectory,
+} from '../log/state.ts'
+import { EMPTY_SUMMARY, type Summary } from '../log/summary.ts'
+import { LOG_SUFFIX } from '../segment/segment.ts'
+import { createLog, type LogOrigin, reopenLog } from './load-log.ts'
+
+/** The parts that all logs of one log directory share. */
+export type Home = Pick<LogState, 'shared' | 'directory' | 'checkpoints'>
+
+/** The fields that `LogState` has, too, mean the same here. */
+export type ClosedLog = {
+  readonly home: Home
+  readonly summary: Summary
+  readonly hasFolder: boolean
+  readonly startOffset: number
+  readonly endOffset: number
+  readonly recoveryPoint: number
+  readonly epochs: LeaderEpochs
+  readonly cleanedTo: number | undefined
+  config: LogConfig
+  /** Set if the folder was lost. Other suspect logs are never closed. */
+  damage: Damage | undefined
+  isGone: boolean
+}
+
+/** A log in either form. */
+export type Held = TopicPartition & {
+  readonly topicId: string
+  form: LogState | ClosedLog
+  /** The log was used since the last search for idle logs. */
+  isUsed: boolean
+}
+
+export const isClosed = (form: Held['form']): form is ClosedLog => 'summary' in form
+
+export const closedLog = (
+  home: Home,
+  config: LogConfig,
+  summary: Summary = EMPTY_SUMMARY,
+  epochs: LeaderEpochs = { entries: [], changed: false },
+  cleanedTo: number | undefined = undefined,
+): ClosedLog => ({
+  home,
+  summary,
+  hasFolder: summary !== EMPTY_SUMMARY,
+  startOffset: summary.startOffset,
+  endOffset: summary.endOffset,
+  recoveryPoint: summary.endOffset,
+  epochs,
+  cleanedTo,
+  config,
+  damage: undefined,
+  isGone: false,
+})
+
+export const originOf = (
+  { shared, directory, checkpoints }: Home,
+  { topic, partition, topicId }: TopicPartition & { topicId: string },
+  config: LogConfig,
+): LogOrigin => ({
+  topic,
+  partition,
+  topicId,
+  shared,
+  directory,
+  path: joinPath(directory.path, partitionName({ topic, partition })),
+  config,
+  checkpoints,
+})
+
+/** The form of a log that may be used: it was not removed, and its store is not closed. */
+export function usableForm({ form, topic, partition }: Held): Held['form'] {
+  if (form.isGone) invariant(false, 'a removed log is left alone', { topic, partition })
+  return form
+}
+
+/** Opens the log if it is closed, and keeps it open for some time. */
+export function use(log: Held): LogState {
+  const form = usableForm(log)
+  log.isUsed = true
+  if (!isClosed(form)) return form
+  const origin = originOf(form.home, log, form.config)
+  const state = form.hasFolder ? reopen(origin, form) : createLog(origin)
+  state.damage = form.damage
+  state.checkpointedRecoveryPoint = recoveryPointToCheckpoint(form)
+  restoreNewestEpoch(state, form)
+  log.form = state
+  return state
+}
+
+function reopen(origin: LogOrigin, closed: ClosedLog): LogState {
+  const { startOffset, endOffset, cleanedTo, summary } = closed
+  const left = { startOffset, recoveryPoint: endOffset, cleanedTo, isClean: true }
+  const state = reopenLog(origin, left)
+  if (state?.endOffset !== endOffset) throw failDirectory(origin, endOffset)
+  activeSegment(state).createdMs = summary.activeMs
+  return state
+}
+
+/** A leader may have begun an epoch while the log was closed. No file has that epoch. */
+function restoreNewestEpoch({ epochs }: LogState, closed: ClosedLog) {
+  const newest = closed.epochs.entries.at(-1)
+  if (newest === undefined || newest.epoch <= (latestEpoch(epochs) ?? -1)) return
+  assignEpoch(epochs, newest.epoch, newest.startOffset)
+}
+
+/**
+ * The replica may be the leader already, so its log must not become shorter now (S2). The directory
+ * goes offline instead. The new time of a file makes the next start recover this log.
+ */
+function failDirectory({ directory, path, shared }: LogOrigin, endOffset: number) {
+  directory.disk.setModified(joinPath(path, PARTITION_METADATA), shared.clock.now())
+  const why = `${path} was damaged while it was closed at offset ${endOffset}; restart the node to recover it`
+  return directory.disk.fail(new Error(why))
+}
+
+/**
+ * The names, sizes and times of the files in the folder of a log. Every write changes this text.
+ *
+ * @param listedMs at a start: when the list of logs was written. A segment of that age may have been
+ * written again within the same tick of the clock. Then the result is undefined, and also if there
+ * are files that wait for their deletion, because only a load removes them.
+ */
+export function describeFiles({ disk }: StorageDirectory, path: string, listedMs?: number) {
+  let text = ''
+  for (const name of disk.readdir(path)) {
+    if (name.endsWith(DELETED_SUFFIX)) {
+      if (listedMs === undefined) continue
+      return undefined
+    }
+    const file = disk.stat(joinPath(path, name))
+    if (name.endsWith(LOG_SUFFIX) && file?.modifiedMs === listedMs) return undefined
+    text += ` ${name} ${file?.sizeBytes} ${file?.modifiedMs}`
+  }
+  return text
+}
