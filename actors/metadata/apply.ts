@@ -157,6 +157,7 @@ const appliers: { [T in MetadataRecord['type']]: Applier<RecordOf<T>> } = {
   },
   ClearElrRecord(state, record, changes) {
     for (const topic of topicsNamed(state, record)) {
+      if (state.partitions.count('withElr') === 0) return
       for (let index = 0; index < topic.partitionCount(); index++) {
         const before = topic.partition(index)
         if (before === undefined || before.elr.length + before.lastKnownElr.length === 0) continue

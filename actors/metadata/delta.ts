@@ -15,7 +15,8 @@ export type Changes = {
 }
 
 export function collectChanges(): Changes {
-  const changedPartitions = new Map<string, Set<number>>()
+  /** Partitions mostly come in rising order. Only a set can tell the repeated ones in any other. */
+  const changedPartitions = new Map<string, number[] | Set<number>>()
   const deletedTopics = new Map<string, { name: string; partitions: number }>()
   const changedBrokers = new Set<number>()
   const configs = new Map<string, ConfigResource>()
@@ -23,8 +24,10 @@ export function collectChanges(): Changes {
   return {
     partition(topicId, partition) {
       const known = changedPartitions.get(topicId)
-      if (known === undefined) changedPartitions.set(topicId, new Set([partition]))
-      else known.add(partition)
+      if (known === undefined) changedPartitions.set(topicId, [partition])
+      else if (known instanceof Set) known.add(partition)
+      else if (partition > (known[known.length - 1] ?? -1)) known.push(partition)
+      else changedPartitions.set(topicId, new Set(known).add(partition))
     },
     topicDeleted(topicId, name, partitions) {
       changedPartitions.delete(topicId)

@@ -44,6 +44,8 @@ export type PartitionGroup =
   | 'outOfSync'
   /** They are recovering after an unclean election. */
   | 'recovering'
+  /** They have eligible leader replicas, or last known ones. */
+  | 'withElr'
 
 export type BrokerEndpoint = {
   name: string
@@ -131,8 +133,8 @@ export type MetadataImage = {
 export type MetadataDelta = {
   /** True if the image was loaded from a snapshot: treat everything as changed. */
   fromSnapshot: boolean
-  /** Topic id → partitions that were created or changed. */
-  changedPartitions: ReadonlyMap<string, ReadonlySet<number>>
+  /** Topic id → partitions that were created or changed, each of them once. */
+  changedPartitions: ReadonlyMap<string, Iterable<number>>
   /** Deleted topics by id. */
   deletedTopics: ReadonlyMap<string, { name: string; partitions: number }>
   changedBrokers: ReadonlySet<number>

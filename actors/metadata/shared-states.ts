@@ -9,6 +9,7 @@ import type { Tally } from './tallies.ts'
 export type SharedState = Readonly<Shareable> & {
   /** It may be given to another state when no row has this one any more. */
   readonly id: number
+  readonly key: readonly number[]
   readonly hash: number
   /** The groups that a partition in this state belongs to. */
   readonly tallies: readonly Tally[]
@@ -33,7 +34,7 @@ export function createSharedStates(talliesOf: (state: Shareable) => Tally[]): Sh
   const byId: SharedState[] = []
   const freeIds: number[] = []
 
-  function add(state: Shareable, hash: number): SharedState {
+  function add(state: Shareable, ownKey: number[], hash: number): SharedState {
     const replicas = frozen(state.replicas)
     const shared: SharedState = {
       replicas,
@@ -46,6 +47,7 @@ export function createSharedStates(talliesOf: (state: Shareable) => Tally[]): Sh
       elr: frozen(state.elr),
       lastKnownElr: frozen(state.lastKnownElr),
       id: freeIds.pop() ?? byId.length,
+      key: ownKey,
       hash,
       tallies: talliesOf(state),
       rows: 0,
@@ -58,12 +60,14 @@ export function createSharedStates(talliesOf: (state: Shareable) => Tally[]): Sh
 
   return {
     take(state, check) {
-      const hash = hashOf(state)
+      const keyLength = writeKey(state)
+      const { directories } = state
+      const hash = hashOf(keyLength, directories)
       let shared = byHash.get(hash)
-      while (shared !== undefined && !isSame(shared, state)) shared = shared.next
+      while (shared !== undefined && !isSame(shared, keyLength, directories)) shared = shared.next
       if (shared === undefined) {
         check?.()
-        shared = add(state, hash)
+        shared = add(state, key.slice(0, keyLength), hash)
       }
       shared.rows++
       return shared
@@ -112,42 +116,50 @@ function frozen<T>(list: readonly T[]): T[] {
   return (Object.isFrozen(list) ? list : Object.freeze([...list])) as T[]
 }
 
+/**
+ * The numbers of the state that is being looked up, in a row. Lists come in several of V8's
+ * representations, and frozen ones are slow to read, so each is read only once.
+ */
+const key: number[] = []
+
+function appendList(from: number, ids: readonly number[]): number {
+  let at = from
+  key[at++] = ids.length
+  for (let index = 0; index < ids.length; index++) key[at++] = ids[index]!
+  return at
+}
+
+/** @returns the length of the key */
+function writeKey(state: Shareable): number {
+  const { addingReplicas, removingReplicas, elr, lastKnownElr } = state
+  key[0] = state.leader
+  key[1] = state.leaderRecoveryState
+  const at = appendList(appendList(2, state.replicas), state.isr)
+  if (addingReplicas.length + removingReplicas.length + elr.length + lastKnownElr.length === 0) {
+    return at
+  }
+  return [addingReplicas, removingReplicas, elr, lastKnownElr].reduce(appendList, at)
+}
+
 const mix = (hash: number, value: number): number =>
   (Math.imul(hash ^ (hash >>> 15), 0x2c1b3c6d) + value) | 0
 
-function mixAll(from: number, ids: readonly number[]): number {
-  let hash = mix(from, ids.length)
-  for (let index = 0; index < ids.length; index++) hash = mix(hash, ids[index]!)
-  return hash
-}
-
-/** Fits a small integer of V8. Directory ids are random, so two of their characters are enough. */
-function hashOf(state: Shareable): number {
-  let hash = mixAll(mixAll(state.leader, state.replicas), state.isr)
-  hash = mixAll(mixAll(hash, state.addingReplicas), state.removingReplicas)
-  hash = mixAll(mixAll(hash, state.elr), state.lastKnownElr)
-  const { directories } = state
-  for (let index = 0; index < directories.length; index++) {
-    const id = directories[index]!
-    hash = mix(hash, (id.charCodeAt(0) << 8) | id.charCodeAt(20))
-  }
+/** Fits a small integer of V8. Directory ids are random, so one of their characters is enough. */
+function hashOf(keyLength: number, directories: readonly string[]): number {
+  let hash = 0
+  for (let at = 0; at < keyLength; at++) hash = mix(hash, key[at]!)
+  for (let at = 0; at < directories.length; at++) hash = mix(hash, directories[at]!.charCodeAt(20))
   return hash & 0x3fff_ffff
 }
 
+function isSame(shared: SharedState, keyLength: number, directories: readonly string[]): boolean {
+  if (shared.key.length !== keyLength) return false
+  for (let at = 0; at < keyLength; at++) if (shared.key[at] !== key[at]) return false
+  return shared.directories === directories || areEqual(shared.directories, directories)
+}
+
 function areEqual<T>(some: readonly T[], others: readonly T[]): boolean {
-  if (some === others) return true
   if (some.length !== others.length) return false
   for (let index = 0; index < some.length; index++) if (some[index] !== others[index]) return false
   return true
 }
-
-const isSame = (a: Shareable, b: Shareable): boolean =>
-  a.leader === b.leader &&
-  a.leaderRecoveryState === b.leaderRecoveryState &&
-  areEqual(a.replicas, b.replicas) &&
-  areEqual(a.isr, b.isr) &&
-  areEqual(a.directories, b.directories) &&
-  areEqual(a.addingReplicas, b.addingReplicas) &&
-  areEqual(a.removingReplicas, b.removingReplicas) &&
-  areEqual(a.elr, b.elr) &&
-  areEqual(a.lastKnownElr, b.lastKnownElr)

@@ -28,6 +28,7 @@ export function createTallies(): Tallies {
     reassigning: newTally(),
     outOfSync: newTally(),
     recovering: newTally(),
+    withElr: newTally(),
   }
 
   function ofBroker(tallies: Map<number, Tally>, brokerId: number): Tally {
@@ -39,7 +40,8 @@ export function createTallies(): Tallies {
   return {
     ofGroup: (group) =>
       typeof group === 'string' ? named[group] : byBroker[group.by].get(group.brokerId),
-    ofState({ leader, replicas, isr, addingReplicas, removingReplicas, leaderRecoveryState }) {
+    ofState(state) {
+      const { leader, replicas, isr, addingReplicas, removingReplicas } = state
       const all = [ofBroker(byBroker.leader, leader)]
       for (const id of isr) all.push(ofBroker(byBroker.isr, id))
       for (const id of replicas) all.push(ofBroker(byBroker.replica, id))
@@ -48,7 +50,8 @@ export function createTallies(): Tallies {
       // As in Kafka, a replica that a reassignment adds need not be in sync yet.
       const isShort = isr.length < replicas.length - addingReplicas.length
       if (leader === -1 || isShort) all.push(named.outOfSync)
-      if (leaderRecoveryState !== 0) all.push(named.recovering)
+      if (state.leaderRecoveryState !== 0) all.push(named.recovering)
+      if (state.elr.length + state.lastKnownElr.length > 0) all.push(named.withElr)
       // The copy has no spare capacity.
       return all.slice()
     },

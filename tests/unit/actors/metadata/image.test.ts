@@ -144,6 +144,7 @@ test('the indexes equal a search through all partitions', () => {
       const groups: [PartitionGroup, Parameters<typeof scan>[0]][] = [
         [{ by: 'replica', brokerId: 2 }, (p) => p.replicas.includes(2)],
         ['notPreferred', (p) => p.leader !== p.replicas[0]],
+        ['withElr', (p) => p.elr.length + p.lastKnownElr.length > 0],
         ['recovering', (p) => p.leaderRecoveryState === 1],
       ]
       for (const [group, holds] of groups) {

@@ -12,7 +12,7 @@ import { StorageError } from '../../../../actors/ports/partition-log.ts'
 import { silentLogger } from '../../../../runtime/system/logging.ts'
 import type { MetadataRecord } from '../../../../transport/records/metadata.ts'
 import { history } from './histories.ts'
-import { topicRecords } from './wide-topics.ts'
+import { leaderChange, topicRecords, wideTopicId } from './wide-topics.ts'
 
 function loading() {
   const faults: unknown[] = []
@@ -83,11 +83,18 @@ test('each committed batch is published with its changes', () => {
     published.map(({ offset }) => offset),
     [0, 3, 4],
   )
-  assert.equal([...published[1]!.delta.changedPartitions], [[topicId, new Set([0, 1])]])
+  assert.equal([...published[1]!.delta.changedPartitions], [[topicId, [0, 1]]])
   assert.equal(
     [...published[2]!.delta.deletedTopics],
     [[topicId, { name: 'plain', partitions: 2 }]],
   )
+})
+
+test('a partition that changes twice in a batch is named once', () => {
+  const { commit, published } = loading()
+  commit(...topicRecords(0, 5))
+  commit(...[1, 3, 3, 0, 1, 4].map((partition) => leaderChange(0, partition, 2)))
+  assert.equal([...published[1]!.delta.changedPartitions.get(wideTopicId(0))!], [1, 3, 0, 4])
 })
 
 test('at the start, nothing is published before all records known as committed are replayed', () => {
