@@ -11,6 +11,7 @@ import { type Outcome, outcomeOf } from './runner/outcome.ts'
 import { createPool } from './runner/pool.ts'
 import { createTally, reportFailure } from './runner/report.ts'
 import { shrink } from './runner/shrink.ts'
+import { buildProgram, createThread } from './runner/thread.ts'
 import { playScenario } from './scenarios.ts'
 import { play, type Result } from './simulate.ts'
 import { parseScript, type Script } from './world/script.ts'
@@ -81,6 +82,20 @@ async function playHere(playing: (onTrace?: Listen) => Promise<Result>): Promise
   if (trace !== undefined) console.error(`watch it: npm run samsa -- replay ${trace}`)
 }
 
+/**
+ * The bundle of a thread is faster than the sources, but records no stack traces. So an error that is
+ * not a violation is played again here.
+ */
+async function playOne(script: Script): Promise<void> {
+  if (options.trace === undefined) {
+    const thread = createThread(await buildProgram())
+    const outcome = await thread.run('script', script).finally(thread.end)
+    if (outcome.failure === undefined || outcome.failure.rule !== undefined)
+      return void take(outcome)
+  }
+  await playHere((on) => play(script, on))
+}
+
 async function playMany(): Promise<void> {
   const pool = createPool(options.jobs)
   process.once('SIGINT', pool.end)
@@ -119,12 +134,9 @@ const { seeds, script, scenario, shrink: toShrink } = options
 if (toShrink !== undefined) await shrinkHere(toShrink)
 else {
   if (scenario !== undefined) await playHere((on) => playScenario(scenario, on))
-  else if (script !== undefined) {
-    const read = readScript(script)
-    await playHere((on) => play(read, on))
-  } else if (seeds !== undefined && seeds.first === seeds.last) {
-    const one = drawScript({ seed: seeds.first, ...options.draw })
-    await playHere((on) => play(one, on))
+  else if (script !== undefined) await playOne(readScript(script))
+  else if (seeds !== undefined && seeds.first === seeds.last) {
+    await playOne(drawScript({ seed: seeds.first, ...options.draw }))
   } else await playMany()
   if (options.json) console.log(JSON.stringify({ hits: Object.fromEntries(tally.hits()) }))
   else console.log(tally.line())
