@@ -226,8 +226,8 @@ export function createNetwork(
     const handler = asked?.handlers.get(api)
     const back = (sent: Sent, arrive: () => void): void => {
       if (asked === undefined || !isThere(asked)) return
-      const cargo = { from: asked, to: caller.self.nodeId, lane: options.lane, sent }
-      carry({ ...cargo, what: `${api} answer` }, () => {
+      const what = `${api} answer`
+      carry({ from: asked, to: caller.self.nodeId, what, lane: options.lane, sent }, () => {
         if (!isThere(caller) || !caller.isUp || !isHeard(caller, asked)) return
         caller.hear(asked.self)
         arrive()

@@ -84,11 +84,13 @@ export const networkDefaults = (
 
 const leastMs = 0.05
 
+const rateNames = { loss: 'lossRate', repeat: 'repeatRate', stall: 'stallRate' } as const
+
 type Struck = Pick<SimNetwork, 'faults' | 'struck'>
 
 /** Draws whether this fault happens to a message. */
 export function strikes(what: MessageFault, { faults, struck }: Struck, random: SeededRandom) {
-  const rate = faults[`${what}Rate`]
+  const rate = faults[rateNames[what]]
   if (rate === 0 || !random.chance(rate)) return false
   struck[what]++
   return true
