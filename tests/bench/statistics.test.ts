@@ -48,6 +48,14 @@ test('throughput must be at least the aim, all other figures at most', () => {
   assert.not.ok(cpu!.isMet)
 })
 
+test('a figure that the kept results of Kafka lack gets no row', () => {
+  const rows = rowsOf({ ...comparison, theirs: [{ cpu: 4 }, { cpu: 4 }, { cpu: 4 }] }, workload)
+  assert.equal(
+    rows.map(({ figure }) => figure),
+    ['cpu'],
+  )
+})
+
 const machine = { cpu: 'x', cores: 2, memoryGb: 8, system: 's', node: 'n', java: 'j', nats: 't' }
 const part: Part = {
   ...{ workload: workload.name, form: 'embedded', heat: 'warm', scale: 1, machine },

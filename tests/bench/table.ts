@@ -27,7 +27,9 @@ export type Row = {
 export function rowsOf(comparison: Comparison, { aims }: Workload): Row[] {
   const { workload, title, form, heat, ours, theirs } = comparison
   const wanted = aims[`${form} ${heat === 'own' ? 'warm' : heat}` as keyof typeof aims] ?? {}
-  return Object.keys(ours[0] ?? {}).map((figure) => {
+  // Figures of Kafka that were kept from an earlier run may lack a newer one.
+  const shared = Object.keys(ours[0] ?? {}).filter((figure) => theirs[0]?.[figure] !== undefined)
+  return shared.map((figure) => {
     const of = (side: Comparison['ours']) => side.map((measures) => measures[figure]!)
     const ratio = ratioOf(of(ours), of(theirs))
     const aim = wanted[figure]
