@@ -40,7 +40,10 @@ export type RunningNode = {
    * brokers, including itself; a controller knows the leader. Rejects if the node ends before.
    */
   ready(brokers?: number): Promise<void>
-  /** Its controller decides nothing from now on. The node stays in the quorum. */
+  /**
+   * For a stop of the whole cluster: its controller decides nothing from now on, and `stop` seeks no
+   * successor for the leader of the quorum.
+   */
   stopController(): void
   /** Only the first part of `stop`: the broker hands over and ends, the controller continues. */
   leave(handOverMs: number): Promise<void>
@@ -176,7 +179,7 @@ function serve(base: NodeBase, parts: Parts): RunningNode {
       if (broker !== undefined) await lifecycle.untilOver(imageShows(metadata.loader, brokers))
       if (lifecycle.isOver()) throw new Error(`node ${nodeId} ended before it served`)
     },
-    stopController: () => parts.controller?.controller.stop(),
+    stopController: shutdown.stopController,
     leave: (handOverMs) => lifecycle.untilOver(shutdown.leave(handOverMs)),
     async stop(handOverMs = SHUTDOWN_DEADLINE_MS) {
       if (!lifecycle.isOver()) await lifecycle.untilOver(shutdown.close(handOverMs))
@@ -191,6 +194,7 @@ function shutdownOf(base: NodeBase, { metadata, controller, broker, listeners }:
   /** A Kafka broker serves for this long after its hand-over. */
   const afterHandOverMs = metadata.config.int('broker.heartbeat.interval.ms')
   let left: Promise<void> | undefined
+  let seeksSuccessor = true
 
   function leave(handOverMs: number, drainClients?: () => Promise<void>): Promise<void> {
     left ??= broker?.shutdown(handOverMs, drainClients) ?? Promise.resolve()
@@ -203,13 +207,18 @@ function shutdownOf(base: NodeBase, { metadata, controller, broker, listeners }:
   }
 
   return {
+    stopController(): void {
+      seeksSuccessor = false
+      controller?.controller.stop()
+    },
     leave: (handOverMs: number) => leave(handOverMs),
     async close(handOverMs: number): Promise<void> {
       const drainMs = Math.min(handOverMs, KAFKA_LISTENERS_DRAIN_MS)
       await leave(handOverMs, handOverMs > 0 ? drainClients : undefined)
       await Promise.all(listeners.map(({ drain }) => drain(drainMs)))
       controller?.controller.stop()
-      await metadata.quorum.stop()
+      if (seeksSuccessor) await metadata.quorum.stop()
+      else metadata.quorum.abandon()
       await metadata.store.closeCleanly()
       base.directories.release()
       base.lifecycle.end()

@@ -311,6 +311,7 @@ async function stopAll(members: Member[], image: MetadataImage | undefined): Pro
   const handOverMs = !willResume && running.length > controllers.length / 2 ? CLOSE_HAND_OVER_MS : 0
   // A node that fails does not keep the others from stopping.
   const left = await Promise.allSettled(members.map((member) => member.leave(handOverMs)))
+  for (const member of members) member.stopController()
   const stopped = await Promise.allSettled(members.map((member) => member.stop(0)))
   for (const each of [...left, ...stopped]) if (each.status === 'rejected') throw each.reason
 }
