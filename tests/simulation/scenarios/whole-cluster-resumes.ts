@@ -44,7 +44,7 @@ export const scenario: Scenario = {
   lesson:
     'A large cluster stops as a whole, without a hand-over. Its brokers resume their leaderships ' +
     'and ISRs, and no partition changes. A leader that lost its power instead, or whose log was ' +
-    'damaged while it was off, must not go on in its epoch.',
+    'deleted or damaged while it was off, must not go on in its epoch.',
   script: quietScript(133, { config: { 'replica.unused.loaded.max': '10' } }),
   async play(harness) {
     const replicas = Array.from({ length: SLICE_PARTITIONS + 50 }, (_, at) => [1 + (at % 3)])
@@ -62,6 +62,15 @@ export const scenario: Scenario = {
     harness.require(harness.partition().leader !== crashing.id, 'the crashed broker does not lead')
     await write(harness, 'crashed')
 
+    const emptied = harness.node('leader of first-0')
+    await stopAll(harness)
+    emptied.disk.wipe(`${emptied.directory}/first-0`)
+    harness.checker.lost(emptied.id)
+    await startAll(harness)
+    await write(harness, 'emptied')
+    harness.require(harness.partition().leader !== emptied.id, 'the empty replica does not lead')
+
+    // A log is read at its first use. The broker finds the damage then, and ends.
     const damaged = harness.node('leader of first-0')
     await stopAll(harness)
     const { file, position } = harness.entries(damaged).at(-2)!
@@ -69,6 +78,12 @@ export const scenario: Scenario = {
     damaged.disk.syncAll()
     harness.checker.lost(damaged.id)
     await startAll(harness)
+    damaged.isStricken = true
+    harness.send(['finds the damage']).catch(harness.fail)
+    await harness.until('scenario', 'the broker ends', 5_000, () => damaged.end === undefined)
+    // Its recovery cuts the damaged records off.
+    harness.checker.lost(damaged.id)
+    harness.start(damaged)
     await write(harness, 'damaged')
     harness.require(harness.partition().leader !== damaged.id, 'the damaged replica does not lead')
   },
