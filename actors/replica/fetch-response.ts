@@ -27,6 +27,9 @@ export type TakeAnswerPorts = {
   take(partition: Partition, data: FetchedData, error: ErrorName, isRetry: boolean): Taken
 }
 
+/** Opening a log or creating its folder takes 0.1 ms, and an answer may have records for thousands. */
+const OPENED_MAX = 32
+
 export function createTakeAnswer({ partitions: followed, find, take }: TakeAnswerPorts) {
   function handleOne(mine: number, following: Following, data: FetchedData): void {
     const { partition, leaderEpoch, sentIn, sentOffset } = following
@@ -45,23 +48,42 @@ export function createTakeAnswer({ partitions: followed, find, take }: TakeAnswe
     if (taken === 'progressed') followed.nameNext(following)
   }
 
-  /** @param mine the round of the fetch that this answers */
-  return (mine: number, answer: FetchResponse): void => {
-    for (const { topicId, partitions } of answer.responses) {
-      for (const data of partitions) {
-        const partition = find({ topicId, partition: data.partitionIndex })
-        const following = partition && followed.get(partition)
-        if (following !== undefined && following.namedIn <= mine) handleOne(mine, following, data)
-      }
-    }
-    releaseBuffers(answer)
-  }
-}
+  /** The part of the last answer that waits for a later turn of the event loop. */
+  const rest: { topicId: string; data: FetchedData }[] = []
+  let restRound = 0
+  let opened = 0
 
-/** The logs have written the records and keep no reference to this memory. */
-function releaseBuffers({ responses }: FetchResponse): void {
-  for (const { partitions } of responses) {
-    for (const { records } of partitions) if (records !== null) giveBack(records)
+  function takeOne(mine: number, topicId: string, data: FetchedData, openedMax: number): void {
+    const { partitionIndex, records } = data
+    const partition = find({ topicId, partition: partitionIndex })
+    if (records?.length && partition?.log?.isOpen() === false && ++opened > openedMax) {
+      rest.push({ topicId, data })
+      return
+    }
+    const following = partition && followed.get(partition)
+    if (following !== undefined && following.namedIn <= mine) handleOne(mine, following, data)
+    // The log has written the records and keeps no reference to this memory.
+    if (records !== null) giveBack(records)
+  }
+
+  function takeRest(count = OPENED_MAX): void {
+    for (const { topicId, data } of rest.splice(0, count)) {
+      takeOne(restRound, topicId, data, Number.POSITIVE_INFINITY)
+    }
+  }
+
+  return {
+    /** @param mine the round of the fetch that this answers */
+    take(mine: number, answer: FetchResponse): void {
+      if (rest.length > 0) takeRest(rest.length)
+      restRound = mine
+      opened = 0
+      for (const { topicId, partitions } of answer.responses) {
+        for (const data of partitions) takeOne(mine, topicId, data, OPENED_MAX)
+      }
+    },
+    hasRest: (): boolean => rest.length > 0,
+    takeRest,
   }
 }
 

@@ -60,6 +60,9 @@ type Ports = {
   chooseReplica: ChooseReplica
 }
 
+/** Opening a log takes 0.1 ms. After this many, an answer counts as full, and the next one goes on. */
+const OPENED_MAX = 100
+
 export function createFetches(ports: Ports) {
   const { clock, sessions, find, missing, followerFetched, chooseReplica } = ports
 
@@ -144,11 +147,14 @@ export function createFetches(ports: Ports) {
     // Deleting from a long-lived Set leaves garbage in V8's old generation, so start a new one.
     session.dirty = new Set()
     const answered: FetchEntry[] = []
+    let opened = 0
     for (const entry of entries) {
       const position = currentPosition(entry, options)
       const refusal = errors.get(entry)
+      const isClosed = position.kind === 'readable' && !position.log.isOpen()
       const fetched =
         refusal === undefined ? readPartition(entry, position, reading) : nothingOf(entry, refusal)
+      if (isClosed && fetched.records.length > 0 && ++opened === OPENED_MAX) reading.bytesLeft = 0
       if (isFull || mustRespond(fetched) || !isKnown(entry, fetched)) partitions.push(fetched)
       // A follower that must truncate ignores the high watermark, so it gets it again afterwards.
       entry.sentHighWatermark = fetched.diverging === undefined ? fetched.highWatermark : -1

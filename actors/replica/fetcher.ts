@@ -75,7 +75,7 @@ export function createFetcher(ports: FetcherPorts) {
     partitionBytesMax: settings.partitionBytesMax,
     joined: schedule,
   })
-  const takeAnswer = createTakeAnswer({ partitions, find, take })
+  const answers = createTakeAnswer({ partitions, find, take })
 
   /** Starts a new round at the end of this turn, so that it carries all changes of the turn. */
   function schedule() {
@@ -102,6 +102,7 @@ export function createFetcher(ports: FetcherPorts) {
 
   async function fetch(): Promise<void> {
     if (stopped || state !== 'due') return
+    if (answers.hasRest()) return void clock.setTimeout(continueAnswer, 0)
     if (partitions.hasNothingToSend(!session.stands)) {
       state = 'idle'
       idle()
@@ -133,6 +134,17 @@ export function createFetcher(ports: FetcherPorts) {
       return backOff(pauseMs())
     }
     schedule()
+  }
+
+  /** The next fetch waits for the rest of the last answer, since it names the new log ends. */
+  function continueAnswer() {
+    if (stopped) return
+    try {
+      answers.takeRest()
+    } catch (error) {
+      return halt(error)
+    }
+    void fetch()
   }
 
   const pauseMs = () =>
@@ -194,7 +206,7 @@ export function createFetcher(ports: FetcherPorts) {
 
   function use(mine: number, answer: FetchResponse): void {
     roundTaken = mine
-    takeAnswer(mine, answer)
+    answers.take(mine, answer)
   }
 
   return {

@@ -115,6 +115,7 @@ function paperLog(say: (line: string) => void, whenCut: () => void): Log {
       end = Math.min(end, offset)
       epochs = epochs.filter(({ startOffset }) => startOffset < end)
     },
+    isOpen: () => true,
     flushIfDue() {},
     expireProducers() {},
     applyRetention: () => ({ deletedSegments: 0, startOffset: 0 }),

@@ -21,7 +21,14 @@ import { coordinated } from './differential/groups.ts'
 import { type Part, peerAt } from './differential/peer.ts'
 import { inSync } from './support/cluster-state.ts'
 import { combined, startProcesses } from './support/clusters.ts'
-import { featuresCommand, java, javaArgs, topics } from './support/kafka-tools.ts'
+import {
+  featuresCommand,
+  java,
+  javaArgs,
+  kcatRead,
+  kcatWrite,
+  topics,
+} from './support/kafka-tools.ts'
 import { type Program, root, run, start } from './support/processes.ts'
 import { realSuite } from './support/real-suite.ts'
 import { withClient, workOnce } from './support/share-worker.ts'
@@ -117,6 +124,14 @@ if (skipUnless('nats-server', 'kcat', 'java', 'kafka-jars', 'python-clients')) {
       await teller.exited
       transfer += 100
     }
+    /** Writes these numbers, and expects all numbers from 0 on. */
+    async function writeSparse(from: number, to: number) {
+      const lines = Array.from({ length: to - from }, (_, at) => `${from + at}:value`)
+      await inSync(cluster.bootstrap, 'sparse', 1)
+      await kcatWrite(cluster.bootstrap, 'sparse', lines, ['-K:'])
+      const keys = await kcatRead(cluster.bootstrap, 'sparse', '%k\\n')
+      assert.equal([keys.length, new Set(keys).size], [to, to])
+    }
     async function audit() {
       const auditor = client('auditor.py')
       auditor.child.stdin?.write('\n')
@@ -137,6 +152,9 @@ if (skipUnless('nats-server', 'kcat', 'java', 'kafka-jars', 'python-clients')) {
       assert.equal(await consumerBeats(c, d), ['0 1 2', ''])
       await fillQueue(cluster.bootstrap)
       await finishJob(cluster.bootstrap, 0)
+      // Most partitions get tiny logs without indexes, and the others no folder.
+      await topics(cluster.bootstrap, '--create', '--topic', 'sparse', '--partitions', '100')
+      await writeSparse(0, 150)
       await node.stop()
 
       const broker = kafka()
@@ -145,6 +163,7 @@ if (skipUnless('nats-server', 'kcat', 'java', 'kafka-jars', 'python-clients')) {
       assert.equal(await beats(b, a), ['', '0_0 0_1'])
       assert.equal(await consumerBeats(d, c), ['', '0 1'])
       await finishJob(cluster.bootstrap, 1)
+      await writeSparse(150, 500)
       const onKafka = await audit()
       const features = (...args: string[]) =>
         java('org.apache.kafka.tools.FeatureCommand', [
@@ -161,6 +180,7 @@ if (skipUnless('nats-server', 'kcat', 'java', 'kafka-jars', 'python-clients')) {
       assert.equal(await beats(b, a, b), ['', '0_0 0_1', '0_2'])
       assert.equal(await consumerBeats(d, c, d), ['', '0 1', '2'])
       await finishJob(cluster.bootstrap, 2)
+      await writeSparse(500, 600)
       const read = await audit()
       assert.equal(
         onKafka.filter((each) => !read.includes(each)),

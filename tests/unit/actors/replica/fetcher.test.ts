@@ -18,6 +18,7 @@ type Sent = { request: Request; answer(of: Answer): void; lose(): void }
 
 const replicaOf = (name: string): Partition => {
   const log = {
+    isOpen: () => true,
     endOffset: () => 5,
     startOffset: () => 0,
     latestEpoch: () => 0,

@@ -27,9 +27,9 @@ const PARTITIONS = 6
 const everywhere = Array.from({ length: PARTITIONS }, () => [1, 2, 3])
 
 /** A Produce frame as it arrives from a socket, with one batch for each partition. */
-function frameFor(topic: string, valueBytes: number): Buffer {
+function frameFor(topic: string, valueBytes: number, partitions = everywhere): Buffer {
   const header = { correlationId: 1, clientId: 'test' }
-  const partitionData = everywhere.map((_, index) => ({
+  const partitionData = partitions.map((_, index) => ({
     index,
     records: batchOf(['x'.repeat(valueBytes)]),
   }))
@@ -190,6 +190,29 @@ test('V8 gives all entries of a fetch session one hidden class', () => {
   })
   const [one, other] = [...session.dirty].slice(-2)
   assert.ok(areAlike(one, other))
+})
+
+test('a follower creates the folders for a wide answer in several turns of the event loop', async () => {
+  await withBrokers([1, 2], async (rig) => {
+    const replicas = Array.from({ length: 120 }, () => [1, 2])
+    rig.createTopic('wide', { replicas })
+    await rig.clock.advance(50)
+    const folders = () => [...rig.node(2).store.logs()].filter((log) => log.hasFolder()).length
+    const seen = new Set<number>()
+    const look = () => {
+      if (seen.add(folders()).has(replicas.length)) return
+      if (turns++ < 100) rig.clock.setTimeout(look, 0)
+    }
+    let turns = 0
+    rig.clock.setTimeout(look, 0)
+    await produceFrame(rig, frameFor('wide', 1, replicas))
+    const counts = [0, ...seen]
+    assert.is(counts.at(-1), replicas.length)
+    assert.ok(
+      counts.every((count, at) => count - (counts[at - 1] ?? 0) <= 64),
+      `${counts}`,
+    )
+  })
 })
 
 test.run()
