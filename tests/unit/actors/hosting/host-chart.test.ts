@@ -99,6 +99,22 @@ test('a row that wakes and sleeps reports only its event', () => {
   assert.equal(steps(), ['closed open open', 'closed remove gone done'])
 })
 
+test('rows that wake in the same state keep their own contexts, and go on separately', () => {
+  const { doors } = node()
+  const wake = (name: string) =>
+    doors.wake({ ...FRONT, snapshot: { value: 'closed', context: { name } } }).start()
+  const first = wake('first')
+  first.send({ type: 'open' })
+  const seen = [first, wake('second')].map((actor) => {
+    const { value, context } = actor.getSnapshot()
+    return [value, context]
+  })
+  assert.equal(seen, [
+    ['open', { name: 'first' }],
+    ['closed', { name: 'second' }],
+  ])
+})
+
 test('when the last listener has left, no record is made', () => {
   const { doors, listen, heard } = node()
   const actor = doors.create(FRONT).start()
