@@ -65,7 +65,7 @@ export type CommittedLog = {
   ): Promise<number | undefined>
   /**
    * Bytes of log since the newest snapshot, and the snapshot's age: they decide when to write the
-   * next.
+   * next. The bytes are counted up to `endOffset`, exclusive; by default, to the high watermark.
    */
-  sinceSnapshot(): { bytes: number; ms: number }
+  sinceSnapshot(endOffset?: number): { bytes: number; ms: number }
 }

@@ -82,10 +82,11 @@ export function createLoader({ quorum, config, log, fault }: LoaderPorts): Metad
     for (const listener of listeners) listener(image, first ? everything() : delta)
   }
 
-  // Never inside a metadata transaction: its records are not in the image yet.
+  // Never inside a metadata transaction: its records are not in the image yet. Nor at the start,
+  // where it would delay the node and be outdated at once.
   function snapshotIfDue(): void {
-    if (writing) return
-    const { bytes, ms } = quorum.sinceSnapshot()
+    if (writing || catchingUp) return
+    const { bytes, ms } = quorum.sinceSnapshot(image.offset + 1)
     const factor = Math.max(1, image.partitionCount() / PARTITIONS_PER_LIMIT)
     const large = bytes >= factor * config.int('metadata.log.max.record.bytes.between.snapshots')
     const interval = config.int('metadata.log.max.snapshot.interval.ms')

@@ -20,11 +20,10 @@ export function snapshotsOf(replica: Replica): Pick<Quorum, 'writeSnapshot' | 's
       if (sizeBytes !== undefined) writtenAt = clock.monotonic()
       return sizeBytes
     },
-    sinceSnapshot() {
+    sinceSnapshot(endOffset = replica.highWatermark()) {
       const from = Math.max(log.latestSnapshot()?.offset ?? 0, log.startOffset())
-      const highWatermark = replica.highWatermark()
-      if (highWatermark <= from) return { bytes: 0, ms: 0 }
-      return { bytes: log.bytesBetween(from, highWatermark), ms: clock.monotonic() - writtenAt }
+      if (endOffset <= from) return { bytes: 0, ms: 0 }
+      return { bytes: log.bytesBetween(from, endOffset), ms: clock.monotonic() - writtenAt }
     },
   }
 }

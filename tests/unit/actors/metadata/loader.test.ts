@@ -159,6 +159,16 @@ test('a large log causes one snapshot at a time, and none inside a transaction',
   )
 })
 
+test('a node that replays a long log at its start writes one snapshot, at the end', () => {
+  const { commit, size, known, started } = loading()
+  size.bytes = 2 ** 30
+  known.highWatermark = 4
+  commit(...topic)
+  assert.is(started(), 0)
+  commit()
+  assert.is(started(), 1)
+})
+
 test('above 200,000 partitions, the log between two snapshots grows with the image', () => {
   const { commit, size, started } = loading()
   for (let topic = 0; topic < 30; topic++) commit(...topicRecords(topic, 10_000))
