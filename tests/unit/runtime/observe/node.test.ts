@@ -168,4 +168,19 @@ test('a listener that throws is logged once, and the node works on', async () =>
   }
 })
 
+test('a cluster whose requests nobody can ask for keeps none, and faults still apply', async () => {
+  const other = await startObservedCluster({ brokers: 1 }, undefined, false)
+  const client = new Kafka({ brokers: [other.bootstrapServers], logLevel: logLevel.NOTHING }).admin()
+  try {
+    const fault = other.fault({ api: 'Metadata' }, { delayMs: 1 })
+    await client.connect()
+    await client.listTopics()
+    assert.is(fault.count, 1)
+    assert.equal(other.requests(), [])
+  } finally {
+    await client.disconnect()
+    await other.close()
+  }
+})
+
 test.run()
