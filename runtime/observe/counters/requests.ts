@@ -1,6 +1,7 @@
 /** Counts requests by api, as Kafka's RequestMetrics. Only offered apis and versions get here. */
 import type { Api } from '../../../transport/protocol/api.ts'
-import { errorCodesOf, type FindErrorCodes } from '../../../transport/protocol/error-codes.ts'
+import type { FindErrorCodes } from '../../../transport/protocol/error-codes.ts'
+import { errorFinder } from '../common/error-codes.ts'
 import { type Durations, noDurations } from './durations.ts'
 
 export type ApiCounts = {
@@ -36,7 +37,7 @@ export function newApiCounts(api: Api): ApiCounts {
 }
 
 export function countRequest(counts: ApiCounts, version: number) {
-  counts.versions[version] ??= { requests: 0, findErrorCodes: errorCodesOf(counts.api, version) }
+  counts.versions[version] ??= { requests: 0, findErrorCodes: errorFinder(counts.api, version) }
   const ofVersion = counts.versions[version]
   ofVersion.requests++
   return ofVersion

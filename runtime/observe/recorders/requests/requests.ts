@@ -5,10 +5,11 @@
 import type { Served } from '../../../../actors/connection/served.ts'
 import type { Caller } from '../../../../actors/requests/handler.ts'
 import type { Api } from '../../../../transport/protocol/api.ts'
-import { errorCodesOf, type FindErrorCodes } from '../../../../transport/protocol/error-codes.ts'
+import type { FindErrorCodes } from '../../../../transport/protocol/error-codes.ts'
 import { errorName } from '../../../../transport/protocol/errors.ts'
 import { createBudget } from '../../common/budget.ts'
 import { isOwnClient } from '../../common/console-client.ts'
+import { errorFinder } from '../../common/error-codes.ts'
 import type { Answering, Observed, Recorder } from '../../common/observed.ts'
 import type { Faulted } from '../../common/parts.ts'
 import { requestEvent, softwareOf } from './event.ts'
@@ -26,7 +27,7 @@ const finders = new Map<Api, FindErrorCodes[]>()
 function errorsIn({ api, answer, caller: { apiVersion } }: Served): string[] {
   const ofApi = finders.get(api) ?? []
   if (ofApi[apiVersion] === undefined) finders.set(api, ofApi)
-  ofApi[apiVersion] ??= errorCodesOf(api, apiVersion)
+  ofApi[apiVersion] ??= errorFinder(api, apiVersion)
   const errors: string[] = []
   ofApi[apiVersion](answer, (code) => {
     if (code !== 0 && !errors.includes(errorName(code))) errors.push(errorName(code))

@@ -1,6 +1,7 @@
 /** A node's status, and which of its transitions are recorded when. */
 
 import assert from 'node:assert/strict'
+import { Kafka, logLevel } from 'kafkajs'
 import { test } from 'uvu'
 import { startObservedCluster } from '../../../../runtime/embedded/cluster/cluster.ts'
 import { type Cluster, startCluster } from '../../../../runtime/index.ts'
@@ -170,13 +171,16 @@ test('a listener that throws is logged once, and the node works on', async () =>
 
 test('a cluster whose requests nobody can ask for keeps none, and faults still apply', async () => {
   const other = await startObservedCluster({ brokers: 1 }, undefined, false)
-  const client = new Kafka({ brokers: [other.bootstrapServers], logLevel: logLevel.NOTHING }).admin()
+  const client = new Kafka({
+    brokers: [other.bootstrapServers],
+    logLevel: logLevel.NOTHING,
+  }).admin()
   try {
     const fault = other.fault({ api: 'Metadata' }, { delayMs: 1 })
     await client.connect()
     await client.listTopics()
-    assert.is(fault.count, 1)
-    assert.equal(other.requests(), [])
+    assert.equal(fault.count, 1)
+    assert.deepEqual(other.requests(), [])
   } finally {
     await client.disconnect()
     await other.close()

@@ -1,0 +1,28 @@
+/**
+ * Finds the error codes in answers. Nearly all answers belong to Produce and Fetch, so these two have
+ * code of their own. The general search reads each field by its name, which is slow.
+ */
+import type { Api, Response } from '../../../transport/protocol/api.ts'
+import { errorCodesOf, type FindErrorCodes } from '../../../transport/protocol/error-codes.ts'
+import { Produce } from '../../../transport/schemas/00-produce.ts'
+import { Fetch } from '../../../transport/schemas/01-fetch.ts'
+
+const FETCH_ERROR_SINCE = 7
+
+const inProduce: FindErrorCodes = (answer, note) => {
+  if (answer === undefined) return
+  for (const { partitionResponses } of (answer as Response<typeof Produce>).responses)
+    for (const { errorCode } of partitionResponses) note(errorCode, 1)
+}
+
+const inFetch: FindErrorCodes = (answer, note) => {
+  if (answer === undefined) return
+  const { errorCode, responses } = answer as Response<typeof Fetch>
+  note(errorCode, 1)
+  for (const { partitions } of responses) for (const each of partitions) note(each.errorCode, 1)
+}
+
+export function errorFinder(api: Api, version: number): FindErrorCodes {
+  if (api === Produce) return inProduce
+  return api === Fetch && version >= FETCH_ERROR_SINCE ? inFetch : errorCodesOf(api, version)
+}
