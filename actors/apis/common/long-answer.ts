@@ -10,6 +10,8 @@ import { type Budget, nextSlice } from '../../requests/budget.ts'
 export const PLAIN_ENTRIES_MAX = 1_000
 /** They take a few milliseconds. Several nodes may share the event loop. */
 const SLICE_ENTRIES = 4_000
+/** A part costs as much as so many entries. That matters if topics have few partitions. */
+const PART_ENTRIES = 4
 
 /** Undefined leaves the item out. */
 type Described<Entry> = Entry | Encoded | undefined
@@ -39,6 +41,7 @@ export function longAnswer(budget: Budget): ListEach {
     function encodeEntries(): void {
       const part = encode(entries)
       parts.push(part)
+      sliceEntries += PART_ENTRIES
       entries = []
       counted += part.bytes()
       budget.answerBytes = counted

@@ -84,6 +84,8 @@ const DEFAULT = -1
 const PREFERRED = 0
 /** The controller refuses requests for more than 10,000 records, and decides each in one turn. */
 const RECORDS_AT_ONCE = 2_500
+/** A topic costs as much as so many records, since the answer lists all its configurations. */
+const TOPIC_RECORDS = 20
 
 type Result = { errorCode: number; errorMessage?: string | null; name?: string | null }
 
@@ -139,7 +141,7 @@ function* inRequests<T>(items: readonly T[], recordsOf: (item: T) => number): Ge
 }
 
 const recordsToCreate = ([, { partitions = 1, replicas, config = {} }]: [string, TopicOptions]) =>
-  1 + Math.max(1, replicas?.length ?? partitions) + Object.keys(config).length
+  TOPIC_RECORDS + Math.max(1, replicas?.length ?? partitions) + Object.keys(config).length
 
 /** Resolves when all of them exist and contain their records. */
 export async function createTopics(
@@ -161,12 +163,8 @@ export async function createTopics(
     }
     const created = await client.request(CreateTopics, body)
     check(created.topics)
-    await Promise.all(
-      some.map(async ([name, { records = [] }]) => {
-        await until.topic(name)
-        await produce(client, name, records)
-      }),
-    )
+    for (const [name] of some) await until.topic(name)
+    await Promise.all(some.map(([name, { records = [] }]) => produce(client, name, records)))
   }
 }
 

@@ -82,7 +82,7 @@ const LOOK_EVERY_MS = 5
 const UNKNOWN = 'in an unknown state'
 
 /** They take a few milliseconds. */
-const PARTITIONS_PER_TURN = 20_000
+const PARTITIONS_PER_TURN = 5_000
 
 function findPartition(topic: TopicView, test: (state: PartitionState) => boolean) {
   for (let index = 0; index < topic.partitionCount(); index++) {
@@ -145,15 +145,15 @@ export function createUntil({ client, image, running, whyUnavailable, closed }: 
         () => `brokers ${fenced().join(', ')} are fenced`,
         waitOptions,
       ).then(() => {}),
-    topic: (name, waitOptions) =>
-      wait(
-        () => {
-          const found = topicNamed(name)
-          return found && !findPartition(found, ({ leader }) => leader < 0) ? null : undefined
-        },
-        () => `there is no topic ${name} with a leader for each partition`,
-        waitOptions,
-      ).then(() => {}),
+    async topic(name, waitOptions) {
+      const look = () => {
+        const found = topicNamed(name)
+        return found && !findPartition(found, ({ leader }) => leader < 0) ? null : undefined
+      }
+      const why = () => `there is no topic ${name} with a leader for each partition`
+      // A wait needs timers, and a cluster may start with a hundred thousand topics.
+      if (look() === undefined) await wait(look, why, waitOptions)
+    },
     async inSync(topic, waitOptions) {
       let last: Awaited<ReturnType<typeof firstLagging>>
       const names = () => Array.from(image()?.topics() ?? [], ({ name }) => name)

@@ -5,7 +5,7 @@ import { nextTurn } from '../../system/clock.ts'
 import type { TopicOptions, TopicsToCreate } from './topics.ts'
 
 /** They take a few milliseconds. */
-const PARTITIONS_PER_TURN = 20_000
+const PARTITIONS_PER_TURN = 5_000
 
 /** A partition has epoch 0 until its first change. */
 function isAsCreated(image: MetadataImage, name: string, wanted: TopicOptions): boolean {
