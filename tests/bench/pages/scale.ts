@@ -52,12 +52,13 @@ const NODES_METHOD = `- *Creation* includes the topics, one after the other, and
 - All nodes stop at the same time. A start counts until a write with \`acks=all\` to one of the large topics is acknowledged.
 - Before \`kill -9\`, each used partition gets another record, so that its log must be recovered. That write also checks that the first record is still there.
 - A timer of 10 ms in Samsa's process finds the stalls, so they read up to 10 ms too long, and the CPU at rest includes that timer.
+- Kafka runs without a warm-up, and may open as many files as the machine allows each process.
 - The aims are set for a million partitions. At 100,000, an aim is a tenth of that plus the figure of the empty cluster.
 - A size fails if a node ends or the time limit passes. The steps before that keep their figures, and larger sizes are not tried.`
 
 const CONTROLLERS = `Three of Samsa's controllers run as processes over NATS. Ten scripted brokers register and send heartbeats, but read no metadata. Each leads a tenth of
-the partitions, which have three replicas. The time until a broker is fenced includes noticing that its process has ended. A new controller is
-current when it has replayed its own registration.`
+the partitions, which have three replicas. The time until a broker is fenced includes noticing that its process has ended, and committing the
+changes of all its partitions. A new controller is current when it has replayed its own registration.`
 
 const COMMANDS = `\`npm run bench -- --workload scale --report\` measures the three nodes again, and \`--workload scale-controllers\` the controllers. \`--sizes\` picks other
 sizes, \`--only samsa\` or \`--only kafka\` one system, and \`--limit\` the seconds for each size. The report keeps the results of all other sizes.`

@@ -138,18 +138,23 @@ export async function startBroker(controllers: Controllers, brokerId: number) {
   const timer = setInterval(() => beat().catch(() => {}), HEARTBEAT_MS)
   controllers.onClose(() => clearInterval(timer))
 
+  /** The controller lets a broker stop when all changes of its partitions are committed. */
+  async function untilReleased() {
+    while (!(await beat({ wantShutDown: true })).shouldShutDown) await sleep(RETRY_MS)
+  }
+
   return {
-    /** Ends as a killed process does. Resolves when the controller has committed the fencing. */
+    /** Ends as a killed process does. Resolves when the broker leads nothing and is in no ISR. */
     async die() {
       clearInterval(timer)
       await link.close()
-      // Such a heartbeat neither fences nor unfences, and its answer tells the committed state.
+      // Such a heartbeat neither fences nor unfences. Its answer tells that the fencing has begun.
       while (!(await beat({ wantFence: true })).isFenced) await sleep(RETRY_MS)
+      await untilReleased()
     },
-    /** Resolves when the controller lets the broker stop. */
     async handOver() {
       clearInterval(timer)
-      while (!(await beat({ wantShutDown: true })).shouldShutDown) await sleep(RETRY_MS)
+      await untilReleased()
       await link.close()
     },
   }
