@@ -126,7 +126,7 @@ function rangeOf(panel: Panel, results: readonly SizedResult[]) {
   const powers = results.flatMap((result) => valuesOf(panel, result, results)).map(Math.log10)
   const [low, high] = powers.length > 0 ? [Math.min(...powers), Math.max(...powers)] : [0, 0]
   const margin = 0.1 * Math.max(1, high - low)
-  return { min: Math.floor(low - margin), max: Math.ceil(high + margin) }
+  return { min: Math.floor(low - 2 * margin), max: Math.ceil(high + margin) }
 }
 
 const costAxis = (panel: Panel, results: readonly SizedResult[]) => ({
