@@ -215,14 +215,15 @@ export function hostRegistrations(ports: RegistrationPorts): Registrations {
       }
       if (refused !== undefined) throw refused
       const decided = row.actor.getSnapshot()
-      // Writes with acks=all would wait for a broker that stops while it is still in ISRs.
-      const shouldShutDown = decided.hasTag('shouldShutDown') && !isChanging(brokerId)
+      // It is fenced with the last slice. Writes with acks=all would wait for it if it stopped before.
+      const isFenced = decided.hasTag('fenced') && !isChanging(brokerId)
+      const shouldShutDown = isFenced && decided.hasTag('shouldShutDown')
       // The broker stops on purpose, so its next incarnation need not wait for the end of the
       // session.
       if (shouldShutDown) row.lastHeartbeatAt = undefined
       return {
         isCaughtUp: isCaughtUp(decided.context, currentMetadataOffset),
-        isFenced: decided.hasTag('fenced'),
+        isFenced,
         shouldShutDown,
       }
     },

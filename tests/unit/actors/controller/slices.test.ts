@@ -103,6 +103,15 @@ test('P9: between two slices, a leaving broker gets no new partition and joins n
   assert.is(errorName(answer.topics[0]!.partitions[0]!.errorCode), 'INELIGIBLE_REPLICA')
 })
 
+test('a heartbeat is answered as fenced only after the last slice', async () => {
+  const { it, epochs } = await large()
+  const ask = async () => (await it.beat(7, epochs.get(7)!, { wantFence: true })).isFenced
+  await dies(it, 7)
+  assert.is(await ask(), false)
+  await it.clock.advance(1)
+  assert.is(await ask(), true)
+})
+
 test('M8: a topic can be deleted between two slices', async () => {
   const { it } = await large()
   await dies(it, 7)
