@@ -1,17 +1,29 @@
 /** Numbers, times and states as the pages show them. */
 import type { StateValue } from '../../../observe/model/events.ts'
 
-const wholeNumbers = new Intl.NumberFormat('en-US', { maximumFractionDigits: 0 })
-const shortNumbers = new Intl.NumberFormat('en-US', {
-  notation: 'compact',
-  maximumFractionDigits: 1,
-})
+/** The first format of a process takes some 20 ms to create, and the console's server imports this file. */
+function onFirstUse<T>(create: () => T): () => T {
+  let created: T | undefined
+  return () => {
+    created ??= create()
+    return created
+  }
+}
+
+const wholeNumbers = onFirstUse(() => new Intl.NumberFormat('en-US', { maximumFractionDigits: 0 }))
+const shortNumbers = onFirstUse(
+  () =>
+    new Intl.NumberFormat('en-US', {
+      notation: 'compact',
+      maximumFractionDigits: 1,
+    }),
+)
 
 /** @example '12,345' */
-export const count = (value: number): string => wholeNumbers.format(value)
+export const count = (value: number): string => wholeNumbers().format(value)
 
 /** @example '12.3K' */
-export const compact = (value: number): string => shortNumbers.format(value)
+export const compact = (value: number): string => shortNumbers().format(value)
 
 /** @example '1 topic', '3 topics' */
 export const counted = (value: number, noun: string): string =>
@@ -31,15 +43,18 @@ export function duration(ms: number): string {
   return ms < 172_800_000 ? `${short(ms / 3_600_000)} h` : `${short(ms / 86_400_000)} d`
 }
 
-const clockTimes = new Intl.DateTimeFormat('en-GB', {
-  hour: '2-digit',
-  minute: '2-digit',
-  second: '2-digit',
-  fractionalSecondDigits: 3,
-})
+const clockTimes = onFirstUse(
+  () =>
+    new Intl.DateTimeFormat('en-GB', {
+      hour: '2-digit',
+      minute: '2-digit',
+      second: '2-digit',
+      fractionalSecondDigits: 3,
+    }),
+)
 
 /** @example '14:03:27.120' */
-export const time = (ms: number): string => clockTimes.format(ms)
+export const time = (ms: number): string => clockTimes().format(ms)
 
 /** @example 'leader.committed' */
 export const stateName = (value: StateValue | null | undefined): string =>
