@@ -11,6 +11,7 @@
 const FREE_BYTES_MAX = 8 * 1024 * 1024
 /** Smaller messages cost little. */
 const BYTES_MIN = 4 * 1024
+const DROPPED_OF_SIZE_MAX = 256
 
 /**
  * Free memory of all links and connections in the process, by size. The size that was unused for
@@ -18,6 +19,11 @@ const BYTES_MIN = 4 * 1024
  */
 const free = new Map<number, ArrayBufferLike[]>()
 let freeBytes = 0
+/**
+ * Free memory beyond the limit, by size. It stays in the process until a full garbage collection,
+ * so messages use it until then. Otherwise malloc would grow by new memory, and never shrink.
+ */
+const dropped = new Map<number, WeakRef<ArrayBufferLike>[]>()
 /**
  * The number of holders; 0 for free memory. Only memory that was allocated here can be given back.
  */
@@ -28,7 +34,7 @@ export function roomFor(bytes: number): Buffer {
   const size = roundedUp(bytes)
   const known = free.get(size)?.pop()
   if (known !== undefined) freeBytes -= size
-  const memory = known ?? Buffer.allocUnsafeSlow(size).buffer
+  const memory = known ?? takeDropped(size) ?? Buffer.allocUnsafeSlow(size).buffer
   holders.set(memory, 1)
   return Buffer.from(memory, 0, bytes)
 }
@@ -63,10 +69,27 @@ function keep(memory: ArrayBufferLike): void {
   free.delete(size)
   free.set(size, ofSize)
   freeBytes += size
+  if (freeBytes <= FREE_BYTES_MAX) return
   // Memory of sizes that no message needs any more makes space for others.
   for (const [oldest, memories] of free) {
-    while (freeBytes > FREE_BYTES_MAX && memories.pop() !== undefined) freeBytes -= oldest
+    for (const each of memories.splice(0, Math.ceil((freeBytes - FREE_BYTES_MAX) / oldest)))
+      drop(each)
     if (freeBytes <= FREE_BYTES_MAX) return
     free.delete(oldest)
   }
+}
+
+function drop(memory: ArrayBufferLike): void {
+  const size = memory.byteLength
+  freeBytes -= size
+  const ofSize = dropped.get(size) ?? []
+  dropped.set(size, ofSize)
+  if (ofSize.push(new WeakRef(memory)) > DROPPED_OF_SIZE_MAX) ofSize.shift()
+}
+
+function takeDropped(size: number): ArrayBufferLike | undefined {
+  const memory = dropped.get(size)?.pop()?.deref()
+  // If the latest one was collected, the earlier ones were, too.
+  if (memory === undefined) dropped.delete(size)
+  return memory
 }

@@ -2,9 +2,14 @@
  * The memory of large messages is reused: never for two messages at once, and never if it belongs
  * to others.
  */
+import { setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { giveBack, hold, roomFor } from '../../../../transport/message-memory.ts'
+
+setFlagsFromString('--expose-gc')
+const collectGarbage = runInNewContext('gc') as () => void
 
 const kibibyte = 1024
 const isSame = (a: Buffer, b: Buffer) => a.buffer === b.buffer
@@ -44,12 +49,23 @@ test('memory that was not reserved here is not reused', () => {
   assert.not(isSame(roomFor(100 * kibibyte), foreign))
 })
 
-test('the amount of memory that is kept is limited', () => {
-  const messages = Array.from({ length: 20 }, () => roomFor(4_000 * kibibyte))
-  for (const message of messages) giveBack(message)
-  const again = messages.map(() => roomFor(4_000 * kibibyte))
-  const known = new Set(messages.map(({ buffer }) => buffer))
-  assert.is(again.filter(({ buffer }) => known.has(buffer)).length, 2)
+test('memory beyond the limit is reused until a garbage collection frees it', async () => {
+  const known = new WeakSet<ArrayBufferLike>()
+  /** @returns how many of the 20 messages got the memory of earlier ones */
+  const useTwenty = () => {
+    const messages = Array.from({ length: 20 }, () => roomFor(4_000 * kibibyte))
+    assert.is(new Set(messages.map(({ buffer }) => buffer)).size, 20)
+    const reused = messages.filter(({ buffer }) => known.has(buffer)).length
+    for (const { buffer } of messages) known.add(buffer)
+    messages.forEach(giveBack)
+    return reused
+  }
+  useTwenty()
+  assert.is(useTwenty(), 20)
+  // A WeakRef keeps its object until the end of the turn in which it was made.
+  await new Promise((resolve) => setImmediate(resolve))
+  collectGarbage()
+  assert.is(useTwenty(), 2)
 })
 
 test('memory that no longer fits any message is dropped for memory that does', () => {
