@@ -31,6 +31,8 @@ const CURSORS_MAX = 4
  * Bytes to read beyond the requested ones, so that finding the first batch needs no second read.
  */
 const SLACK_BYTES = 8 * 1024
+/** The encoder copies fewer bytes into its answer and never gives them back, so their memory would not be reused. */
+const LENT_FROM = 4096
 const nothing = Buffer.alloc(0)
 
 /** The arguments of `Log.read`. */
@@ -83,6 +85,7 @@ function readTail(log: LogState, index: number, request: ReadRequest): Buffer {
     reached = next.to === more.length
   }
   if (parts.length > 1) return joined(parts, room(bytes))
+  if (bytes < LENT_FROM) return Buffer.from(part)
   hold(part)
   return part
 }

@@ -9,7 +9,7 @@
  * nothing. Only the records of small frames are copied, into memory that they share.
  */
 import { invariant, present } from '../../../actors/common/invariant.ts'
-import { giveBack, hold } from '../../../transport/message-memory.ts'
+import { giveBack, hold, roomFor } from '../../../transport/message-memory.ts'
 
 /** The memory that an entry takes besides its bytes. */
 const ENTRY_BYTES = 256
@@ -64,13 +64,14 @@ export function createTailCache(bytesMax: number): TailCache {
   /** The newest entry that counts with the memory of its frame, as long as it is in the cache. */
   let charged: TailEntry | undefined
 
-  let shared = gone
+  let shared: Buffer = gone
   let sharedEnd = 0
 
   function copied(bytes: Buffer): Buffer {
     if (sharedEnd + bytes.length > shared.length) {
       const size = Math.min(SHARED_BYTES, Math.floor(bytesMax / 16))
-      shared = Buffer.allocUnsafeSlow(Math.max(size, bytes.length))
+      giveBack(shared)
+      shared = roomFor(Math.max(size, bytes.length))
       sharedEnd = 0
     }
     shared.set(bytes, sharedEnd)

@@ -102,4 +102,23 @@ test('the records that a follower reads do not change until it gives them back; 
   })
 })
 
+test('small records that were read do not change when the cache reuses its memory', async () => {
+  await withStorage(
+    async ({ start }) => {
+      const log = (await start()).create(of, topicId, logConfig)
+      const produce = (text: string) => {
+        const batch = batchOf([text.repeat(500)])
+        append(log, Buffer.alloc(batch.length, batch))
+      }
+      produce('a')
+      const read = log.read(0, 1e6, 1, true)
+      const before = Buffer.from(read)
+      giveBack(read)
+      for (let i = 0; i < 500; i++) produce('b')
+      assert.ok(read.equals(before))
+    },
+    { tailBytesMax: 100_000 },
+  )
+})
+
 test.run()
