@@ -23,7 +23,8 @@ export function createKillSwitch(): KillSwitch {
 }
 
 export function killableClock(clock: Clock, killSwitch: KillSwitch): Clock {
-  const pending = new Set<Timer>()
+  let pending = new Set<Timer>()
+  let addedSinceCopy = 0
   killSwitch.onEnd(() => {
     for (const timer of pending) clock.clearTimeout(timer)
     pending.clear()
@@ -38,6 +39,11 @@ export function killableClock(clock: Clock, killSwitch: KillSwitch): Clock {
         fn()
       }, ms)
       pending.add(timer)
+      // A Set in V8's old generation leaves its former tables there as garbage. A copy is young again.
+      if (++addedSinceCopy > pending.size + 256) {
+        pending = new Set(pending)
+        addedSinceCopy = 0
+      }
       return timer
     },
     clearTimeout(timer) {

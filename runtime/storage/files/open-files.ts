@@ -40,6 +40,8 @@ export function createOpenFiles(filesMax: number): OpenFiles {
 
   function used(file: OpenFile) {
     if (file === latest) return
+    // The order matters only near the limit, and each move leaves garbage in V8's old generation.
+    if (open.size * 2 < filesMax && open.has(file)) return
     open.delete(file)
     open.add(file)
     latest = file
