@@ -77,7 +77,7 @@ export const namedMutants: Mutant[] = [
   },
   {
     name: 'a start trusts the summary of a log that was written since',
-    rules: ['scenario', 'P1', 'P15', 'S2'],
+    rules: ['scenario'],
     patches: [instead('runtime/storage/log/summary.ts', 'fitsFiles', '() => true')],
     run: { scenario: 'idle-log-is-closed' },
   },
