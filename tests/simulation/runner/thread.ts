@@ -1,6 +1,5 @@
 /** A thread that plays histories, one after the other. */
 import { once } from 'node:events'
-import { setFlagsFromString } from 'node:v8'
 import { Worker } from 'node:worker_threads'
 import type { Mutant } from '../mutants/mutant.ts'
 import { bundle } from './bundle.ts'
@@ -29,19 +28,6 @@ export type Program = { worker: string; jobs: string }
  */
 const YOUNG_GENERATION_MB = 64
 
-/**
- * A history runs thousands of functions, and none of them for long. With its defaults, V8 spends a
- * third of the CPU time on optimizing them, and drops code that the next history needs again. These
- * flags apply to the whole process, since a thread cannot have its own.
- */
-const V8_FLAGS = [
-  '--always-sparkplug',
-  '--max-inlined-bytecode-size=60',
-  '--max-inlined-bytecode-size-cumulative=120',
-  '--no-flush-bytecode',
-  '--retain-maps-for-n-gc=20',
-]
-
 export async function buildProgram(mutants: readonly Mutant[] = []): Promise<Program> {
   const [worker, jobs] = await Promise.all([bundle('worker.ts'), bundle('jobs.ts', mutants)])
   return { worker, jobs }
@@ -51,7 +37,6 @@ export function createThread(program: Program): Thread {
   let worker: Worker | undefined
 
   function start(): Worker {
-    for (const flag of V8_FLAGS) setFlagsFromString(flag)
     return new Worker(program.worker, {
       eval: true,
       execArgv: [],
