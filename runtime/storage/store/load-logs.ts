@@ -154,7 +154,7 @@ function setUnnamedAside({ logger, random }: StoredLogs, place: DirectoryLogs, o
   const keptAs = renameFolder(place, of, asideName(of, random.uuid(), 'stray'))
   logger.warn(
     { directory: place.directory.path, log: partitionName(of), keptAs },
-    `folder of a partition set aside: its ${PARTITION_METADATA} names no topic id; other replicas restore the partition. To read the records of this folder, create a topic with one replica on this node, stop the node, and copy the .log files into the folder of that topic`,
+    `folder of a partition set aside: its ${PARTITION_METADATA} names no topic id; other replicas restore the partition. To read the records of this folder, create a topic with one replica on this node, write one record to it, stop the node, remove all files but ${PARTITION_METADATA} from the folder of that topic, and copy the .log files into it`,
   )
 }
 

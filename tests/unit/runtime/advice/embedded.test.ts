@@ -190,11 +190,16 @@ test('the records of a folder that was set aside can be read in a new topic', as
     await using cluster = await startCluster(options)
     await cluster.produce('alone', [{ value: 'written since' }])
     await cluster.createTopic('rescued', { replicas: [[1]] })
+    await cluster.produce('rescued', [{ value: 'creates the folder' }])
+  }
+  const rescued = join(node(1), 'rescued-0')
+  for (const name of readdirSync(rescued)) {
+    if (name !== 'partition.metadata') rmSync(join(rescued, name))
   }
   const warning = logged.find(({ message }) => message.includes('copy the .log files'))
   const aside = String(warning?.fields['keptAs'])
   for (const name of readdirSync(aside).filter((each) => each.endsWith('.log'))) {
-    copyFileSync(join(aside, name), join(node(1), 'rescued-0', name))
+    copyFileSync(join(aside, name), join(rescued, name))
   }
   await using cluster = await startCluster(options)
   assert.equal(await texts(cluster, 'rescued'), ['only here'])
