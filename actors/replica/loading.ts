@@ -143,7 +143,7 @@ export function createLoading(ports: LoadingPorts) {
       update(row, assigned)
       return takeOverProposal(row)
     }
-    if (known.log?.isSuspect() && isInSync) known.log.trust()
+    if (known.log?.isSuspect() && isInSync) orOffline(() => known.log?.trust())
     update(known, assigned)
   }
 

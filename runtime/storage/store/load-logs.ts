@@ -21,6 +21,7 @@ import { fitsFiles, parseListed } from '../log/summary.ts'
 import { closedLog, describeFiles, isClosed, originOf } from './closed-log.ts'
 import type { Directories } from './directories.ts'
 import { loadLog } from './load-log.ts'
+import { forgetMoved } from './log-copies.ts'
 import { asideName, folderOf, listFolders, METADATA_PARTITION } from './log-folders.ts'
 import { CHECKPOINTS } from './store-checkpoints.ts'
 import {
@@ -53,6 +54,7 @@ export async function loadLogs(logs: StoredLogs, directories: Directories, confi
       failures.push(error)
     }
   }
+  forgetMoved(logs)
   for (const { directory, message } of failures) {
     logs.logger.error({ directory, why: message }, 'log directory is offline')
   }
@@ -116,6 +118,7 @@ function keepClosed(
   const { topicId, summary, epochs } = listed
   if (left.recoveryPoints.get(name) !== summary.endOffset) return undefined
   if ((left.logStarts.get(name) ?? 0) > summary.startOffset) return undefined
+  if ((left.cleanerOffsets.get(name) ?? 0) > summary.endOffset) return undefined
   const files = describeFiles(directory, joinPath(directory.path, name), listedMs)
   if (files === undefined || !fitsFiles(text, files)) return undefined
   const table = { entries: epochs, changed: false }
@@ -144,9 +147,10 @@ function keepLost(
   if (folder.kind !== 'log') return
   const { topicId } = parseListed(text)
   const { recoveryPoints, highWatermarks } = place.left
-  const heldEnd = Math.max(1, recoveryPoints.get(name) ?? 0, highWatermarks.get(name) ?? 0)
+  const heldEnd = recoveryPoints.get(name) ?? 0
+  const recoveryPoint = Math.max(1, heldEnd, highWatermarks.get(name) ?? 0)
   const form = closedLog(place, configOf(folder.of.topic))
-  form.damage = { endOffset: 0, recoveryPoint: heldEnd, heldEnd }
+  form.damage = { endOffset: 0, recoveryPoint, heldEnd }
   keep(logs, place, { ...folder.of, topicId }, form).listed = topicId
 }
 

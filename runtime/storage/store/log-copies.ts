@@ -6,6 +6,24 @@ import { present } from '../../../actors/common/invariant.ts'
 import { type Log, StorageError } from '../../../actors/ports/partition-log.ts'
 import { isOnline, putAside, type StoredLog, type StoredLogs } from './stored-logs.ts'
 
+/**
+ * A missing folder is not lost if it was moved to another log directory while the node was down. A
+ * copy that lacks records which were durable is an outdated one, so it does not count (S18).
+ */
+export function forgetMoved(logs: StoredLogs) {
+  for (const [name, others] of logs.copies) {
+    const all = [present(logs.byName.get(name), 'a copy is one of a stored log'), ...others]
+    const found = all.filter(({ form, place }) => form.hasFolder && isOnline(place))
+    const isMoved = ({ form, topicId }: StoredLog) =>
+      !form.hasFolder &&
+      found.some((log) => log.topicId === topicId && log.endOffset() >= (form.damage?.heldEnd ?? 0))
+    for (const log of all.filter(isMoved)) putAside(logs, log, 'delete')
+    const [first, ...rest] = all.filter(({ form }) => !form.isGone)
+    logs.byName.set(name, present(first, 'a moved log has a folder'))
+    logs.copies.set(name, rest)
+  }
+}
+
 /** @param directoryOf the directory that the controller knows for a log; undefined if it has none */
 export function settleCopies(logs: StoredLogs, directoryOf: (copy: Log) => string | undefined) {
   for (const [name, others] of logs.copies) {

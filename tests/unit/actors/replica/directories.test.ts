@@ -2,7 +2,7 @@
  * Logs that are damaged or exist twice at the start: which of them counts, which is fetched again,
  * and which is moved aside (S2, S11).
  */
-import { readdirSync, truncateSync } from 'node:fs'
+import { cpSync, readdirSync, renameSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -191,6 +191,61 @@ test('if the metadata name neither of two copies, the longer one stays', async (
     await rig.clock.advance(2_000)
     assert.is(rig.partition('orders').directories[1], directoryOf('directory-2'))
     assert.equal(rig.partition('orders').isr, [1, 2])
+  })
+})
+
+/** A broker with two log directories. It was killed after it had listed the folder of its only log. */
+async function listedAndKilled(rig: Rig, batches: number, meanwhile = (_path: string) => {}) {
+  const { store, folder, kill } = await rig.start(1, {}, 'both')
+  await rig.clock.advance(500)
+  rig.createTopic('orders', { replicas: [[1]] })
+  await rig.clock.advance(50)
+  const [path, sparePath] = [join(folder, 'orders-0'), join(`${folder}-spare`, 'orders-0')]
+  await fill(rig, 1, 1)
+  meanwhile(path)
+  await fill(rig, 1, batches - 1)
+  await store.get(of)!.flush()
+  await store.checkpointFolders()
+  kill()
+  return { path, sparePath }
+}
+
+test('S18: a folder that was moved to another log directory is not lost', async () => {
+  await withBrokers([], async (rig) => {
+    const { path, sparePath } = await listedAndKilled(rig, 3)
+    renameSync(path, sparePath)
+    await rig.start(1, {}, 'both')
+    await rig.clock.advance(500)
+    assert.is(endOf(rig, 1), 3)
+    assert.is(rig.partition('orders').directories[0], directoryOf('spare-1'))
+  })
+})
+
+test('S18: an outdated copy in another log directory does not hide a lost folder', async () => {
+  await withBrokers([], async (rig) => {
+    const { path, sparePath } = await listedAndKilled(rig, 3, (early) =>
+      cpSync(early, `${early}.copy`, { recursive: true }),
+    )
+    renameSync(`${path}.copy`, sparePath)
+    rmSync(path, { recursive: true })
+    const { store } = await rig.start(1, {}, 'both')
+    await rig.clock.advance(500)
+    assert.equal([endOf(rig, 1), store.get(of)!.directoryId], [0, directoryOf('directory-1')])
+  })
+})
+
+test('S8: if a lost folder cannot be created again, only its log directory fails', async () => {
+  await withBrokers([], async (rig) => {
+    const { path } = await listedAndKilled(rig, 1)
+    rmSync(path, { recursive: true })
+    writeFileSync(path, 'a file has the name of the folder')
+    const node = await rig.start(1, {}, 'both')
+    await rig.clock.advance(500)
+    assert.equal(node.halted.map(String), [])
+    assert.equal(
+      node.store.directories().map(({ online }) => online),
+      [false, true],
+    )
   })
 })
 

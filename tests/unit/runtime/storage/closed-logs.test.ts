@@ -115,6 +115,17 @@ test('a start loads a closed log whose files have changed, and finds the damage'
   assert.equal([openIn(store), store.get(of)?.isSuspect()], [1, true])
 })
 
+test('a start loads a closed log if the checkpoint of the cleaner lies above its end', async () => {
+  const { storage, disk, closeIdle } = await withLogs(1)
+  await storage.kill()
+  // A recovery that shortens a log leaves this file as it is.
+  disk.writeFile('/data/cleaner-offset-checkpoint', Buffer.from('0\n1\norders 0 5\n'))
+  await closeIdle(await storage.start())
+  await storage.kill()
+  await storage.until((await storage.start()).closeCleanly(7, []))
+  assert.is(String(disk.readFile('/data/cleaner-offset-checkpoint')), '0\n1\norders 0 1\n')
+})
+
 test('damage that shows only when a log is opened fails the directory, and the next start recovers', async () => {
   const { storage, disk, store, log, closeIdle } = await withLogs(1)
   await closeIdle()
