@@ -111,6 +111,7 @@ export function createImage(): MutableImage {
     partitionsInReassignment: () => [...walk('reassigning')],
     walkPartitions: walk,
     countPartitions: state.partitions.count,
+    distinctStates: state.partitions.states,
     leaderships: (brokerId) => state.partitions.count({ by: 'leader', brokerId }),
     partitionCount: () => state.partitions.size(),
     census() {

@@ -120,6 +120,8 @@ export type MetadataImage = {
    * that belongs to the group when the walk reaches it, and may miss those created meanwhile.
    */
   walkPartitions(group: PartitionGroup): Iterable<PartitionRef>
+  /** Each state that some partition is in, once. There are few, unless there are many brokers. */
+  distinctStates(): Iterable<Shareable>
   census(): Census
   acls(): Acls
   quotas(): QuotaTables

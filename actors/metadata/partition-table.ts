@@ -35,6 +35,7 @@ export type PartitionTable = {
   /** The table may change between two steps: a row is tested when the walk reaches it. */
   walk(group: PartitionGroup): Iterable<number>
   count(group: PartitionGroup): number
+  states(): Iterable<Shareable>
   size(): number
   census(): Census<number>
 }
@@ -117,6 +118,7 @@ export function createPartitionTable(): PartitionTable {
     topicSlot: (row) => cell(row, TOPIC_SLOT),
     walk,
     count: countOf,
+    states: states.all,
     size: () => used - free.length,
     census() {
       const outOfSync: number[] = []

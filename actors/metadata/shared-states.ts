@@ -27,6 +27,7 @@ export type SharedStates = {
   take(state: Shareable, check?: () => void): SharedState
   release(shared: SharedState): void
   at(id: number): SharedState
+  all(): Iterable<SharedState>
 }
 
 export function createSharedStates(talliesOf: (state: Shareable) => Tally[]): SharedStates {
@@ -84,6 +85,9 @@ export function createSharedStates(talliesOf: (state: Shareable) => Tally[]): Sh
     },
     // Not checked: every read of a partition comes here, with an id that `take` returned.
     at: (id) => byId[id]!,
+    *all() {
+      for (const shared of byId) if (shared.rows > 0) yield shared
+    },
   }
 }
 

@@ -32,10 +32,7 @@ export function createHosting(ports: Ports) {
 
   function* applyLogs(): Generator<void> {
     for (const { topic, topicId, partition } of [...store.logs()]) {
-      const of = { topic, topicId, partition }
-      loading.apply(of, true)
-      if (table.find(of) === undefined) loading.remove(of)
-      yield
+      yield loading.start({ topic, topicId, partition })
     }
   }
 
@@ -45,27 +42,33 @@ export function createHosting(ports: Ports) {
     for (const row of table.rowsOf(topicId)) yield loading.remove(row)
   }
 
-  function* applyPartitions(topicId: string, partitions: Iterable<number>): Generator<void> {
+  /** @param isAtRest a later change that ends this comes with a delta of its own */
+  function* applyPartitions(topicId: string, partitions: Iterable<number>, isAtRest: boolean) {
+    const isWatched = !isAtRest || loading.watches(topicId)
+    const rows = table.partitionsOf(topicId)
     let count = 0
-    for (const partition of partitions) {
-      const of = { topicId, partition }
-      loading.apply(of, false)
-      if (++count % UNUSED_PER_STEP === 0 || table.find(of) !== undefined) yield
+    for (const partition of isWatched || rows !== undefined ? partitions : []) {
+      const hasRow = rows?.has(partition) === true
+      if (isWatched || hasRow) loading.apply({ topicId, partition })
+      if (++count % UNUSED_PER_STEP === 0 || hasRow) yield
     }
     yield
   }
 
   function* applyDelta(delta: MetadataDelta, all: readonly string[] | undefined): Generator<void> {
     for (const topicId of delta.deletedTopics.keys()) yield* removeTopic(topicId)
+    if (all === undefined && delta.changedPartitions.size === 0) return
+    const isAtRest = loading.areUnusedAtRest()
     if (all === undefined) {
-      for (const [id, partitions] of delta.changedPartitions) yield* applyPartitions(id, partitions)
+      for (const [id, indexes] of delta.changedPartitions)
+        yield* applyPartitions(id, indexes, isAtRest)
       return
     }
     for (const row of table.rows()) {
       if (image().topicById(row.topicId) === undefined) yield loading.remove(row)
     }
     for (const id of all) {
-      yield* applyPartitions(id, range(image().topicById(id)?.partitionCount() ?? 0))
+      yield* applyPartitions(id, range(image().topicById(id)?.partitionCount() ?? 0), isAtRest)
     }
   }
 

@@ -5,8 +5,9 @@
  * about it. So a broker may load or unload such a replica at any time (P24).
  */
 import type { Config } from '../config/config.ts'
-import { isOnlineDirectory, LOST_DIRECTORY } from '../metadata/directory-ids.ts'
-import type { MetadataImage } from '../metadata/image.ts'
+import { directoryOn, isOnlineDirectory, LOST_DIRECTORY } from '../metadata/directory-ids.ts'
+import { unloadsReplicas } from '../metadata/features.ts'
+import type { MetadataImage, Shareable } from '../metadata/image.ts'
 import { tracksDirectories } from '../metadata/metadata-version.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Logger } from '../ports/logger.ts'
@@ -23,7 +24,7 @@ import type { FetchStarts } from './start-fetching.ts'
 import type { ReplicaTable } from './table.ts'
 import type { TopicSettings } from './topic-settings.ts'
 import { createUnloading } from './unloading.ts'
-import type { UnusedIsrs } from './unused-isrs.ts'
+import { missingFollowers, type UnusedIsrs } from './unused-isrs.ts'
 import { wakeAllFetches } from './wake-fetches.ts'
 
 export type LoadingPorts = {
@@ -45,11 +46,16 @@ export type LoadingPorts = {
   halt(why: unknown): void
 }
 
+/** With more states than this, a look at each changed partition is as quick. */
+const STATES_MAX = 2_000
+
 export function createLoading(ports: LoadingPorts) {
   const { nodeId, log, image, store, logs, settingsOf, table, charts, leading, following } = ports
   const { fetchStarts, unusedIsrs, directoryAssignments } = ports
   const loadedMax = ports.config.int('replica.unused.loaded.max')
   const unloading = createUnloading({ ...ports, loadedMax, unload })
+
+  let started = 0
 
   function reportDirectory(of: TopicIdPartition, directoryId: string) {
     if (tracksDirectories(image(), nodeId)) directoryAssignments.report(of, directoryId)
@@ -82,16 +88,17 @@ export function createLoading(ports: LoadingPorts) {
   function update(row: Partition, assigned: Assigned) {
     configure(row, assigned)
     const { leader, leaderEpoch, partitionEpoch, isr } = assigned.state
+    const { context } = row
+    if (context.leaderEpoch === leaderEpoch && context.partitionEpoch === partitionEpoch) return
     const type = leader === nodeId ? 'lead' : 'follow'
-    const before = row.context.leaderEpoch
     charts.send(row, { type, leader, leaderEpoch, partitionEpoch, isr })
-    if (row.context.leaderEpoch !== before && row.role !== 'offline') {
+    if (row.context.leaderEpoch !== context.leaderEpoch && row.role !== 'offline') {
       log.info({ topic: row.topic, partition: row.partition, leader, leaderEpoch, isr }, row.role)
     }
     fetchStarts.review(row)
   }
 
-  /** The replica has had its role all along, so its chart makes no transition. */
+  /** Gives the row its role at once, without a transition of its chart. */
   function resume(row: Partition, assigned: Assigned) {
     configure(row, assigned)
     restoreRole(row, assigned.state, nodeId)
@@ -154,23 +161,62 @@ export function createLoading(ports: LoadingPorts) {
     unusedIsrs.changed(assigned, assigned.state)
   }
 
+  /** An unused replica in this state needs no row, no new directory and no proposal. */
+  function isAtRest(state: Shareable): boolean {
+    const directoryId = directoryOn(state, nodeId)
+    if (directoryId === undefined) return !state.replicas.includes(nodeId)
+    const { leader } = state
+    return (
+      logs.onlineDirectories().includes(directoryId) &&
+      (leader < 0 || leader === nodeId || unloadsReplicas(image().brokers().get(leader))) &&
+      missingFollowers(image(), nodeId, state).length === 0
+    )
+  }
+
   return {
     remove,
-    stop: unloading.stop,
+
+    /** Whether all unused replicas are at rest, so that changes concern only those with rows. */
+    areUnusedAtRest(): boolean {
+      let count = 0
+      for (const state of image().distinctStates()) {
+        if (++count > STATES_MAX || !isAtRest(state)) return false
+      }
+      return true
+    },
+    /** Whether replicas of this topic need a look even if they are at rest. */
+    watches(topicId: string): boolean {
+      const name = image().topicById(topicId)?.name ?? ''
+      return unloading.wants(name, nodeId) || unusedIsrs.hasProposals(topicId)
+    },
 
     /**
-     * Brings a replica into line with the current image.
-     *
-     * @param hasLog the store has a log of the replica, although it may have no row yet
+     * Creates the row of a log that the broker has found at its start. Only the first ones take their
+     * roles by transitions, which cost twenty times as much and write a line to the log each.
      */
-    apply(of: TopicIdPartition, hasLog: boolean): void {
+    start(of: TopicIdPartition & { topic: string }): void {
+      const assigned = assignedTo(nodeId, image(), of)
+      if (assigned === undefined) {
+        remove(of)
+        return
+      }
+      const row = createRow(assigned)
+      // The chart would truncate a log without leader epochs first.
+      const mayResume = row.log?.latestEpoch() !== undefined
+      if (mayResume && ++started > loadedMax) resume(row, assigned)
+      else update(row, assigned)
+    },
+    stop: unloading.stop,
+
+    /** Brings a replica into line with the current image. */
+    apply(of: TopicIdPartition): void {
       const assigned = assignedTo(nodeId, image(), of)
       const known = table.find(of)
       if (assigned === undefined) {
         directoryAssignments.forget(of)
         unusedIsrs.changed(of, undefined)
         if (known !== undefined) remove(known)
-      } else if (known || hasLog || unloading.wants(assigned.topic, assigned.state.leader)) {
+      } else if (known || unloading.wants(assigned.topic, assigned.state.leader)) {
         applyToRow(known, assigned)
       } else applyToUnused(assigned)
     },

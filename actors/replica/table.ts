@@ -15,6 +15,8 @@ export function createReplicaTable() {
   return {
     rows,
     rowsOf: (topicId: string): Iterable<Partition> => byId.topics.get(topicId)?.values() ?? [],
+    /** The loaded partitions of a topic, by their indexes. */
+    partitionsOf: (topicId: string) => byId.topics.get(topicId),
     find: byId.get,
     add: (row: Partition): void => byId.set(row, row),
     delete: byId.delete,

@@ -12,7 +12,7 @@ import { ListUnusedReplicas } from '../../transport/schemas/unused-replicas.ts'
 import type { Timer } from '../../transport/timers.ts'
 import { directoryOn, isOnlineDirectory } from '../metadata/directory-ids.ts'
 import { unloadsReplicas } from '../metadata/features.ts'
-import type { MetadataImage, PartitionState } from '../metadata/image.ts'
+import type { MetadataImage, PartitionState, Shareable } from '../metadata/image.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { AlterPartitions, IsrProposal } from './alter-partition.ts'
 import type { Partition } from './partition.ts'
@@ -182,6 +182,7 @@ export function createUnusedIsrs(ports: Ports) {
       open.delete(of)
       return proposal?.partitionEpoch === partitionEpoch ? proposal.joining : []
     },
+    hasProposals: (topicId: string): boolean => open.topics.has(topicId),
     topicDeleted: open.deleteTopic,
     stop(): void {
       stopped = true
@@ -193,7 +194,7 @@ export function createUnusedIsrs(ports: Ports) {
 const none: number[] = []
 
 /** Followers that do not unload replicas fetch all of theirs, which loads them here, too. */
-function missingFollowers(image: MetadataImage, nodeId: number, state: PartitionState): number[] {
+export function missingFollowers(image: MetadataImage, nodeId: number, state: Shareable): number[] {
   const { leader, replicas, isr } = state
   if (leader !== nodeId || isr.length >= replicas.length) return none
   return replicas.filter((id) => {

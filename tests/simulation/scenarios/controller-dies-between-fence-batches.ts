@@ -34,7 +34,9 @@ export const scenario: Scenario = {
     // A follower that has the first batch of the fencing gets no further batches.
     harness.intercept(
       ({ from, to, what }) =>
-        from === active.id && what === 'Fetch.metadata answer' && endOf(to) > before + withinFirstBatch,
+        from === active.id &&
+        what === 'Fetch.metadata answer' &&
+        endOf(to) > before + withinFirstBatch,
     )
     harness.act({ do: 'kill', node: dead, forMs: 60_000 })
     const isHalfDone = () => checker.quorum.committedEnd() > before + withinFirstBatch
