@@ -11,7 +11,7 @@ import type {
   PartitionState,
 } from '../metadata/image.ts'
 import { bulkChanges, type PartitionChange } from './bulk-changes.ts'
-import { type Cluster, changeRules, ownRules } from './cluster.ts'
+import { type Cluster, changeRules, ownRules, type Withdrawing } from './cluster.ts'
 import type { Job, Steps } from './jobs.ts'
 import { NO_LEADER } from './partition-change.ts'
 
@@ -26,25 +26,34 @@ function* changes({ image }: Cluster, group: PartitionGroup, decide: Decide): St
  * are leaving. The last member of an ISR stays in it, without a leader.
  */
 function withdrawal(cluster: Cluster, brokerId: number): Decide {
-  const leaving = cluster.withdrawing.brokers
+  const { withdrawing } = cluster
   const change = bulkChanges(cluster, (topicName) => {
     const rules = ownRules(cluster, topicName)
     return { ...rules, mayLead: (id) => id !== brokerId && rules.mayLead(id) }
   })
   return (of) => {
     const { partition } = of
-    const isr = partition.isr.filter((id) => id !== brokerId && !leaving.has(id))
-    if (isr.length === 0 && partition.isr.length > 1) isr.push(lastMember(partition, leaving))
+    const isr = partition.isr.filter(
+      (id) => id !== brokerId && leavingRank(withdrawing, partition, id) === undefined,
+    )
+    if (isr.length === 0 && partition.isr.length > 1) isr.push(lastMember(partition, withdrawing))
     return change(of, { isr })
   }
+}
+
+/** @returns undefined if no job removes this member. One in a failed directory ranks lowest. */
+function leavingRank(withdrawing: Withdrawing, partition: PartitionState, id: number) {
+  const hasFailed = withdrawing.directories.has(directoryOn(partition, id) ?? '')
+  return hasFailed ? Number.NEGATIVE_INFINITY : withdrawing.brokers.get(id)
 }
 
 /**
  * If all members of an ISR leave, the one with the highest rank stays. Among equals it is the
  * leader: it has the most records, and the leaderships stay spread over the brokers.
  */
-function lastMember({ isr, leader }: PartitionState, ranks: ReadonlyMap<number, number>): number {
-  const rankOf = (id: number) => ranks.get(id) ?? Number.NEGATIVE_INFINITY
+function lastMember(partition: PartitionState, withdrawing: Withdrawing): number {
+  const { isr, leader } = partition
+  const rankOf = (id: number) => leavingRank(withdrawing, partition, id) ?? Number.NEGATIVE_INFINITY
   return isr.reduce((best, id) =>
     rankOf(id) > rankOf(best) || (rankOf(id) === rankOf(best) && id === leader) ? id : best,
   )

@@ -175,6 +175,16 @@ test('the replicas of a failed directory leave the ISRs, however often it is rep
   assert.equal([inIsrs(it, 7), it.committed().brokers().get(7)?.logDirs], [0, [other]])
 })
 
+test('P2: a replica in a failed directory does not stay as the last member', async () => {
+  const { it, epochs } = await large(() => [8, 7])
+  const failed = registration(7).logDirs[0]!
+  await it.register(7, { logDirs: [failed, incarnation('other')] })
+  await it.beat(7, epochs.get(7)!, { offlineLogDirs: [failed] })
+  await dies(it, 8)
+  await it.clock.advance(1)
+  assert.equal([inIsrs(it, 7), inIsrs(it, 8)], [0, COUNT])
+})
+
 test('UnregisterBroker is answered after its last slice, or when the leadership is lost', async () => {
   const { it } = await large()
   const interrupted = it.ask(UnregisterBroker, { brokerId: 7 })
