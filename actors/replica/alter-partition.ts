@@ -11,6 +11,7 @@ import type { Response } from '../../transport/protocol/api.ts'
 import { type ErrorName, errorName } from '../../transport/protocol/errors.ts'
 import { AlterPartition } from '../../transport/schemas/56-alter-partition.ts'
 import { present } from '../common/invariant.ts'
+import type { MetadataImage } from '../metadata/image.ts'
 import type { Logger } from '../ports/logger.ts'
 import type { ControllerChannel } from '../requests/controller-channel.ts'
 import type { SendToReplica } from './charts.ts'
@@ -19,6 +20,7 @@ import { byTopic, createPartitionMap, type TopicIdPartition, take } from './part
 
 type Ports = {
   nodeId: number
+  image(): MetadataImage
   brokerEpoch(): number
   controller: ControllerChannel
   log: Logger
@@ -82,12 +84,19 @@ export function createAlterPartitions(ports: Ports) {
   let asking = false
   let stopped = false
 
+  const registeredEpoch = (id: number) => ports.image().brokers().get(id)?.epoch ?? -1
+
   function proposalOf(row: Partition): Proposal {
     const { topicId, partition, leaderEpoch, partitionEpoch, proposedIsr } = row.context
     const known = (id: number): number => {
       if (id === nodeId) return brokerEpoch()
       const joining = row.joining.find((each) => each.id === id)
-      return joining?.brokerEpoch ?? row.followers.find((f) => f.id === id)?.brokerEpoch ?? -1
+      if (joining !== undefined) return joining.brokerEpoch
+      const fetchedIn = row.followers.find((f) => f.id === id)?.brokerEpoch ?? -1
+      // A member that has resumed after a clean stop does not fetch an unused partition again. If it
+      // had not resumed, the partition epoch would have risen.
+      const hasResumed = row.context.isr.includes(id) && fetchedIn < registeredEpoch(id)
+      return hasResumed ? -1 : fetchedIn
     }
     const isr = proposedIsr.map((id) => ({ brokerId: id, brokerEpoch: known(id) }))
     const kind = isr.length < row.context.isr.length ? 'shrinks' : 'expands'

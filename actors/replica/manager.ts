@@ -150,7 +150,12 @@ export function createReplicas(ports: ReplicaPorts): Replicas {
     send,
     timeoutMs: () => CONTROLLER_TIMEOUT_MS,
   })
-  const unusedIsrs = createUnusedIsrs({ ...ports, table, alterPartitions })
+  const unusedIsrs = createUnusedIsrs({
+    ...ports,
+    table,
+    alterPartitions,
+    isUnusedIn: (of, leaderEpoch): boolean => hosting.isUnusedIn(of, leaderEpoch),
+  })
   const directoryAssignments = createDirectoryAssignments({
     ...ports,
     // The epoch in the image, which can be there before the answer to the registration.

@@ -26,6 +26,7 @@ type Ports = {
   image(): MetadataImage
   brokerEpoch(): number
   table: Pick<ReplicaTable, 'find'>
+  isUnusedIn(of: TopicIdPartition, leaderEpoch: number): boolean
   alterPartitions: Pick<AlterPartitions, 'ask'>
   halt(why: unknown): void
 }
@@ -60,8 +61,11 @@ export function createUnusedIsrs(ports: Ports) {
 
   const pause = (ms: number) => new Promise<void>((resolve) => void clock.setTimeout(resolve, ms))
   const stateOf = (of: TopicIdPartition) => image().topicById(of.topicId)?.partition(of.partition)
-  const isUnchanged = (of: Candidate) =>
-    table.find(of) === undefined && stateOf(of)?.partitionEpoch === of.state.partitionEpoch
+  /** A replica with records has no row either while its broker starts, or if its directory is away. */
+  const isStillUnused = (of: Candidate) =>
+    table.find(of) === undefined &&
+    stateOf(of)?.partitionEpoch === of.state.partitionEpoch &&
+    ports.isUnusedIn(of, of.state.leaderEpoch)
 
   /** Yields the candidates of the due topics in batches. The image may change between them. */
   function* batches(): Generator<Candidate[]> {
@@ -111,7 +115,7 @@ export function createUnusedIsrs(ports: Ports) {
 
   /** A proposal without an answer may still be committed, so only the same one may follow it. */
   async function propose(candidates: Candidate[]): Promise<void> {
-    let left = candidates.filter(isUnchanged)
+    let left = candidates.filter(isStillUnused)
     while (left.length > 0 && !stopped) {
       for (const each of left) {
         open.set(each, { partitionEpoch: each.state.partitionEpoch, joining: each.joining })
@@ -125,7 +129,7 @@ export function createUnusedIsrs(ports: Ports) {
       }
       left = withOutcome('unknown')
       if (left.length > 0) await pause(RETRY_MS)
-      left = left.filter(isUnchanged)
+      left = left.filter(isStillUnused)
     }
   }
 
@@ -206,7 +210,7 @@ export function missingFollowers(image: MetadataImage, nodeId: number, state: Sh
   })
 }
 
-/** If a member restarts, the partition epoch rises, so its broker epoch is not needed. */
+/** If a member restarts and may have lost records, the partition epoch rises. So it needs no epoch. */
 function proposalOf(of: Candidate, nodeId: number, ownEpoch: number): IsrProposal {
   const { topicId, partition, state, joining } = of
   const isr = state.isr.map((id) => ({ brokerId: id, brokerEpoch: id === nodeId ? ownEpoch : -1 }))

@@ -140,4 +140,38 @@ test('a follower that does not answer joins no ISR', async () => {
   await withBrokers([1, 2, 3], scenario, keeping(0))
 })
 
+test('P10: a leader whose directory is missing does not take its replica for unused', async () => {
+  const scenario = async (rig: Rig) => {
+    const topicId = rig.createTopic('orders')
+    rig.node(2).kill()
+    rig.apply(change(topicId, 0, { isr: [1] }))
+    assert.is((await produced(rig, 1, batchOf(['a']))).error, 'NONE')
+    rig.node(1).kill()
+    // The controller has not taken the leadership away yet.
+    await rig.start(1, keeping(0), 'spare')
+    await rig.start(2)
+    await rig.clock.advance(3_000)
+    assert.equal(rig.partition('orders').isr, [1])
+  }
+  await withBrokers([1, 2], scenario, keeping(0))
+})
+
+test('L2: a member that has resumed without a fetch does not keep others out of the ISR', async () => {
+  const scenario = async (rig: Rig) => {
+    const topicId = rig.createTopic('orders')
+    void fetchFrom(rig, 1, 'orders', 0, { maxWaitMs: 120_000 })
+    rowAt(rig, 2)
+    await rig.clock.advance(600)
+    rig.node(2).kill()
+    await rig.start(2)
+    await rig.clock.advance(600)
+    rig.apply(change(topicId, 0, { isr: [1, 2] }))
+    await rig.clock.advance(3_000)
+    const members = rig.alterations[0]!.topics[0]!.partitions[0]!.newIsrWithEpochs
+    assert.equal(members[1], { brokerId: 2, brokerEpoch: -1 })
+    assert.equal(rig.partition('orders').isr, [1, 2, 3])
+  }
+  await withBrokers([1, 2, 3], scenario, keeping(0))
+})
+
 test.run()
