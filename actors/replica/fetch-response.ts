@@ -52,6 +52,14 @@ export function createTakeAnswer({ partitions: followed, find, take }: TakeAnswe
   const rest: { topicId: string; data: FetchedData }[] = []
   let restRound = 0
   let opened = 0
+  /** The partitions of an answer may share their memory, so it is held until all are taken (S12). */
+  let held: FetchResponse | undefined
+
+  function releaseIfTaken(): void {
+    if (held === undefined || rest.length > 0) return
+    releaseBuffers(held)
+    held = undefined
+  }
 
   function takeOne(mine: number, topicId: string, data: FetchedData, openedMax: number): void {
     const { partitionIndex, records } = data
@@ -62,14 +70,13 @@ export function createTakeAnswer({ partitions: followed, find, take }: TakeAnswe
     }
     const following = partition && followed.get(partition)
     if (following !== undefined && following.namedIn <= mine) handleOne(mine, following, data)
-    // The log has written the records and keeps no reference to this memory.
-    if (records !== null) giveBack(records)
   }
 
   function takeRest(count = OPENED_MAX): void {
     for (const { topicId, data } of rest.splice(0, count)) {
       takeOne(restRound, topicId, data, Number.POSITIVE_INFINITY)
     }
+    releaseIfTaken()
   }
 
   return {
@@ -81,9 +88,18 @@ export function createTakeAnswer({ partitions: followed, find, take }: TakeAnswe
       for (const { topicId, partitions } of answer.responses) {
         for (const data of partitions) takeOne(mine, topicId, data, OPENED_MAX)
       }
+      held = answer
+      releaseIfTaken()
     },
     hasRest: (): boolean => rest.length > 0,
     takeRest,
+  }
+}
+
+/** The logs have written the records and keep no reference to this memory. */
+function releaseBuffers({ responses }: FetchResponse): void {
+  for (const { partitions } of responses) {
+    for (const { records } of partitions) if (records !== null) giveBack(records)
   }
 }
 

@@ -7,6 +7,7 @@ import type { FetchedData, Taken } from '../../../../actors/replica/fetch-respon
 import { createFetcher, type FetcherPorts } from '../../../../actors/replica/fetcher.ts'
 import { newPartition, type Partition } from '../../../../actors/replica/partition.ts'
 import { silentLogger } from '../../../../runtime/system/logging.ts'
+import { roomFor } from '../../../../transport/message-memory.ts'
 import { errorCodes } from '../../../../transport/protocol/errors.ts'
 import { type FakeClock, fakeClock } from '../../../support/clock.ts'
 
@@ -16,9 +17,9 @@ type Request = Parameters<FetcherPorts['send']>[0]
 type Answer = Awaited<ReturnType<FetcherPorts['send']>>
 type Sent = { request: Request; answer(of: Answer): void; lose(): void }
 
-const replicaOf = (name: string): Partition => {
+const replicaOf = (name: string, isOpen = true): Partition => {
   const log = {
-    isOpen: () => true,
+    isOpen: () => isOpen,
     endOffset: () => 5,
     startOffset: () => 0,
     latestEpoch: () => 0,
@@ -63,7 +64,7 @@ function fetcherOf(...replicas: Partition[]) {
   const sent: Sent[] = []
   const told = new Map<string, number>()
   const halted: unknown[] = []
-  const verdict = { of: (_: Partition): Taken => 'nothingNew' }
+  const verdict = { of: (_: Partition, _data: FetchedData): Taken => 'nothingNew' }
   const retries: boolean[] = []
   const fetcher = createFetcher({
     leaderId: 1,
@@ -88,7 +89,7 @@ function fetcherOf(...replicas: Partition[]) {
       retries.push(isRetry)
       invariant(data.highWatermark >= 0, 'offsets are not negative')
       told.set(partition.topic, data.highWatermark)
-      return verdict.of(partition)
+      return verdict.of(partition, data)
     },
     idle: () => {},
     halt: (why) => halted.push(why),
@@ -303,6 +304,28 @@ test('without a session, a partition that got records is named after those that 
   await settled()
   const named = sent.map(({ request }) => request.topics.map(({ topicId }) => topicId).join())
   assert.equal(named, ['busy,starved', 'starved,busy'])
+})
+
+test('S12: the memory of an answer is reused only after its last partition was taken', async () => {
+  const replicas = Array.from({ length: 100 }, (_, at) => replicaOf(`closed-${at}`, false))
+  const { clock, fetcher, sent, settled, verdict } = fetcherOf(...replicas)
+  for (const replica of replicas) fetcher.add(replica)
+  await settled()
+  // Over NATS, the records of all partitions are parts of one message.
+  const message = roomFor(100 * 100).fill(1)
+  const responses = replicas.flatMap(({ topicId }, at) =>
+    partOf(topicId, { ...dataOf(0), records: message.subarray(100 * at, 100 * (at + 1)) }),
+  )
+  let intact = 0
+  verdict.of = (_, { records }) => {
+    if (records?.every((byte) => byte === 1)) intact++
+    roomFor(message.length).fill(2)
+    return 'progressed'
+  }
+  sent[0]!.answer(answerOf({}, { responses }))
+  await clock.advance(10)
+  assert.is(intact, replicas.length)
+  assert.is(roomFor(message.length).buffer, message.buffer)
 })
 
 test.run()
