@@ -48,11 +48,27 @@ function stableEnd({ entries }: LogView, committedEnd: number): number {
   return Math.min(committedEnd, ...open.values())
 }
 
+/** The first offset of the transaction that this marker ends, as far as the log still shows it. */
+function beginOf({ entries }: LogView, { base, producerId }: Entry): number | undefined {
+  let begin: number | undefined
+  for (let at = entries.length - 1; at >= 0; at--) {
+    const entry = entries[at]!
+    if (entry.base >= base || entry.producerId !== producerId) continue
+    if (entry.marker !== undefined) break
+    if (entry.isTransactional) begin = entry.base
+  }
+  return begin
+}
+
+const nameOfMarker = ({ key }: LogView, { base, epoch }: Entry) => `${key} ${base}@${epoch}`
+
 export function checkTransactionLogs(cluster: SimCluster, logs: Logs): TransactionLogChecker {
   /** By producer, epoch and outcome: each record of the decision, with the nodes that ever had it. */
   const decisions = new Map<string, Map<string, Set<number>>>()
   /** The partitions with transactions, and the highest high watermark that each ever had. */
   const transactional = new Map<string, PartitionOf & { committedEnd: number }>()
+  /** By marker: where its transaction began. Compaction may remove the batches that show it. */
+  const begins = new Map<string, number>()
   /** For each open log, the end of the part that it has had since it was opened. */
   const openedEnds = new WeakMap<Log, number>()
   /** The `transaction.state.log.min.isr` of simulated clusters. */
@@ -87,6 +103,13 @@ export function checkTransactionLogs(cluster: SimCluster, logs: Logs): Transacti
     }
   }
 
+  /** A high watermark that fell at a restart may lie before the marker of a compacted transaction. */
+  function leastStable(view: LogView, highWatermark: number): number {
+    const later = view.entries.filter(({ base, marker }) => marker && base >= highWatermark)
+    const known = later.flatMap((marker) => begins.get(nameOfMarker(view, marker)) ?? [])
+    return Math.min(stableEnd(view, highWatermark), ...known)
+  }
+
   /** T3, for the replicas of one node. */
   function checkStable(node: SimNode): void {
     for (const row of node.parts?.broker?.host.replicas.rows() ?? []) {
@@ -94,7 +117,7 @@ export function checkTransactionLogs(cluster: SimCluster, logs: Logs): Transacti
       const committedEnd = view && transactional.get(view.key)?.committedEnd
       if (view === undefined || committedEnd === undefined) continue
       const { highWatermark, role, log } = row
-      const least = stableEnd(view, highWatermark)
+      const least = leastStable(view, highWatermark)
       // A high watermark may fall after a restart. A marker that was committed stays committed.
       // As in Kafka, a producer snapshot knows only open transactions, so the markers before it count.
       const countedEnd = Math.max(highWatermark, committedEnd, (log && openedEnds.get(log)) ?? 0)
@@ -143,6 +166,8 @@ export function checkTransactionLogs(cluster: SimCluster, logs: Logs): Transacti
       if (entry.isTransactional && !transactional.has(view.key)) watch(view)
       const { marker, producerId, producerEpoch } = entry
       if (marker === undefined) return
+      const begin = begins.get(nameOfMarker(view, entry)) ?? beginOf(view, entry)
+      if (begin !== undefined) begins.set(nameOfMarker(view, entry), begin)
       const decided = decisions.get(nameOf(producerId, producerEpoch, marker.type))
       const copies = Math.max(0, ...Array.from(decided?.values() ?? [], ({ size }) => size))
       must(
