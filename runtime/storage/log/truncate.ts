@@ -12,10 +12,12 @@ import { truncateEpochsFromEnd } from './leader-epochs.ts'
 import { dropProducerSnapshots, loadProducers } from './reload-producers.ts'
 import { setAside, usedBytes } from './set-aside.ts'
 import {
+  activeSegment,
   checkEpochs,
   checkOrder,
   isSuspect,
   type LogState,
+  mayHaveGaps,
   segmentAt,
   segmentIndexAt,
 } from './state.ts'
@@ -88,6 +90,13 @@ function endsAt(log: LogState, segment: Segment, position: number, offset: numbe
     return false
   })
   return isSo
+}
+
+/** A truncation into a gap leaves a log end that the files do not show, until the next append. */
+export function endsInGap(log: LogState): boolean {
+  const active = activeSegment(log)
+  if (!mayHaveGaps(log) || log.endOffset === active.baseOffset) return false
+  return !endsAt(log, active, active.sizeBytes, log.endOffset)
 }
 
 function cutSegment({ shared }: LogState, segment: Segment, position: number, end: number) {

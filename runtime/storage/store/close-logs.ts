@@ -8,6 +8,7 @@ import { closeLogCleanly } from '../log/close.ts'
 import { syncFolder } from '../log/flush.ts'
 import { isSuspect, type LogState } from '../log/state.ts'
 import { formatListed, summaryOf } from '../log/summary.ts'
+import { endsInGap } from '../log/truncate.ts'
 import { closedLog, describeFiles, isClosed } from './closed-log.ts'
 import { type DirectoryLogs, releaseFiles, type StoredLog } from './stored-logs.ts'
 
@@ -74,6 +75,7 @@ const hasStateInMemory = ({ transactions, verifications }: LogState): boolean =>
 
 function shrink(place: DirectoryLogs, log: StoredLog, state: LogState) {
   if (!isAtRest(state) || state.dropsUnsynced || state.recoveryPoint < state.endOffset) return
+  if (endsInGap(state)) return
   const { config, epochs, cleanedTo, endOffset, hasFolder } = state
   const summary = hasFolder ? summaryOf(state) : undefined
   if (summary !== undefined) {

@@ -67,6 +67,18 @@ test('a log that is closed again and again keeps one producer snapshot', async (
   assert.is(disk.names('/data/orders-0').filter((name) => name.endsWith('.snapshot')).length, 1)
 })
 
+test('a log that was truncated into a gap of its compaction goes on after an idle time', async () => {
+  const { store, log, closeIdle } = await withLogs(1)
+  log.reconfigure({ ...logConfig, cleanupPolicy: ['compact'] })
+  log.appendAsFollower(batchOf(['after the gap'], { baseOffset: 10, leaderEpoch: 2 }), 2)
+  // After an unclean election, the new leader's log may end there.
+  log.truncateTo(5)
+  await closeIdle()
+  log.appendAsFollower(batchOf(['next'], { baseOffset: 5, leaderEpoch: 3 }), 3)
+  await closeIdle()
+  assert.equal([log.endOffset(), log.isOpen(), store.hasOfflineDirectory()], [6, false, false])
+})
+
 test('a log with an open transaction stays open', async () => {
   const { log, closeIdle } = await withLogs(1)
   const how = { producerId: 6, producerEpoch: 0, baseSequence: 0, isTransactional: true }
