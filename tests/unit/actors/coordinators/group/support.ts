@@ -205,6 +205,7 @@ function imageOf({ topics, logs, brokers }: World): MetadataImage {
     topicCount: () => topics.size,
     partitionCount: () => 0,
     leaderships: () => 0,
+    distinctStates: () => [],
     census: () => ({ replicas: new Map(), offline: 0, underReplicated: 0, outOfSync: [] }),
     countPartitions: () => 0,
     walkPartitions: () => [],
