@@ -58,6 +58,8 @@ export const failedTopic = (name: string, error: ErrorName, why: string | null):
   configs: [],
 })
 
+const CREATE_IN_STEPS = 'Create fewer partitions, and add the others in further requests.'
+
 /** @throws KafkaError POLICY_VIOLATION if the request has too many partitions */
 export function createTopics(
   cluster: Cluster,
@@ -67,7 +69,7 @@ export function createTopics(
   if (partitions > RECORDS_MAX) {
     refuse(
       'POLICY_VIOLATION',
-      `Excessively large number of partitions per request: ${partitions}, at most ${RECORDS_MAX}.`,
+      `Excessively large number of partitions per request: ${partitions}, at most ${RECORDS_MAX}. ${CREATE_IN_STEPS}`,
     )
   }
   const records: MetadataRecord[] = []
@@ -86,6 +88,12 @@ export function createTopics(
       (error, message) => failedTopic(topic.name, error, message),
     ),
   )
+  if (records.length > RECORDS_MAX) {
+    refuse(
+      'POLICY_VIOLATION',
+      `One request can create at most ${RECORDS_MAX} topics, partitions and configurations together, not ${records.length}. ${CREATE_IN_STEPS}`,
+    )
+  }
   return { records, answer }
 }
 
@@ -412,7 +420,7 @@ function addedPartitions(
   if (added > RECORDS_MAX) {
     refuse(
       'INVALID_PARTITIONS',
-      `One request can add at most ${RECORDS_MAX} partitions, not ${added}.`,
+      `One request can add at most ${RECORDS_MAX} partitions, not ${added}. Ask for ${present + RECORDS_MAX} first.`,
     )
   }
   const first = topic.partition(0)

@@ -101,6 +101,16 @@ test('a request for more than 10,000 partitions is refused completely', async ()
   assert.equal(errorsOf(results), ['POLICY_VIOLATION', 'POLICY_VIOLATION'])
 })
 
+test('the refusal of a large topic tells how to get it', async () => {
+  const it = await active()
+  await it.brokers(7)
+  for (const numPartitions of [10_000, 30_000]) {
+    const [refused] = await create(it, [topic('large', { numPartitions })])
+    assert.match(refused?.errorMessage ?? '', 'add the others in further requests')
+  }
+  assert.equal(errorsOf(await create(it, [topic('large', { numPartitions: 9_999 })])), ['NONE'])
+})
+
 test('counts of -1 mean the defaults of the brokers', async () => {
   const it = await active({ 'num.partitions': '4', 'default.replication.factor': '2' })
   await it.brokers(7, 8)
