@@ -11,6 +11,9 @@ export function failureOf(errorCode: number, what: string, message?: string | nu
   return new KafkaError(code, message?.includes(name) ? message : `${what}: ${message || code}`)
 }
 
+export const noLeader = (topic: string, partition: number): KafkaError =>
+  new KafkaError('LEADER_NOT_AVAILABLE', `${topic}-${partition} has no leader`)
+
 /** @throws KafkaError unless the code is 0 */
 export function check(errorCode: number, what: string, message?: string | null): void {
   if (errorCode !== 0) throw failureOf(errorCode, what, message)

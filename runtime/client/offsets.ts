@@ -2,7 +2,7 @@
 import { KafkaError } from '../../transport/protocol/errors.ts'
 import { ListOffsets } from '../../transport/schemas/02-list-offsets.ts'
 import type { Client } from './client.ts'
-import { failureOf } from './failures.ts'
+import { failureOf, noLeader } from './failures.ts'
 import { grouped } from './grouped.ts'
 import type { TopicPart } from './portions.ts'
 
@@ -66,6 +66,8 @@ export async function listOffsets(
   let failure: KafkaError | undefined
   const byLeader = grouped(wantedIn(topics), ({ leader }) => leader)
   async function ask(node: number, wanted: PartitionAtLeader[]): Promise<void> {
+    const [first] = wanted
+    if (node < 0 && first !== undefined) throw noLeader(first.topic, first.partition)
     const answer = await client.request(ListOffsets, requestOf(wanted, at, isolation), { node })
     for (const { name, partitions } of answer.topics) {
       for (const { partitionIndex, errorCode, offset } of partitions) {

@@ -6,7 +6,7 @@ import type { RecordEntry } from '../../transport/records/entry.ts'
 import { Fetch } from '../../transport/schemas/01-fetch.ts'
 import { sleep } from '../../transport/timers.ts'
 import type { Client } from './client.ts'
-import { failureOf } from './failures.ts'
+import { failureOf, noLeader } from './failures.ts'
 import { grouped } from './grouped.ts'
 import { type Leaders, leadersOf } from './leaders.ts'
 import { type Isolation, isolationLevels, offsetsOf } from './offsets.ts'
@@ -49,6 +49,10 @@ async function fetchFrom(
   asked: FetchPosition[],
   { topic, isolation, partitionBytes = PARTITION_BYTES }: Reading,
 ): Promise<Fetched> {
+  const [first] = asked
+  if (node < 0 && first !== undefined) {
+    return { node, asked, answers: [], why: noLeader(topic, first.partition) }
+  }
   const partitions = asked.map(({ partition, offset }) => ({
     partition,
     fetchOffset: offset,
@@ -134,8 +138,9 @@ function taken({ asked, answers, why }: Fetched, { positions, ends }: Reading) {
   const chunks: Chunk[] = []
   let hasMoved = false
   let failure = why
+  const byPartition = new Map(answers.map((answer) => [answer.partitionIndex, answer]))
   for (const { partition, offset } of asked) {
-    const answer = answers.find((each) => each.partitionIndex === partition)
+    const answer = byPartition.get(partition)
     // The partition may have moved to another broker meanwhile, and was read there.
     if (answer === undefined || positions.get(partition) !== offset) continue
     if (answer.errorCode !== 0) {

@@ -9,7 +9,7 @@ import { encodeBatch, type NewRecord } from '../../transport/records/records.ts'
 import { Produce } from '../../transport/schemas/00-produce.ts'
 import { InitProducerId } from '../../transport/schemas/22-init-producer-id.ts'
 import type { Client } from './client.ts'
-import { check } from './failures.ts'
+import { check, noLeader } from './failures.ts'
 import { type Leaders, leadersOf } from './leaders.ts'
 
 export type Entry = { index: number; record: NewRecord }
@@ -216,7 +216,6 @@ async function sendBatch(
 
 function leaderOf({ leaders, topic }: Sending, partition: number): number {
   const leader = leaders.get(partition) ?? NONE
-  return leader === NONE
-    ? refuse('LEADER_NOT_AVAILABLE', `${topic}-${partition} has no leader`)
-    : leader
+  if (leader === NONE) throw noLeader(topic, partition)
+  return leader
 }

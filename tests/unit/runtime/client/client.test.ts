@@ -3,10 +3,13 @@ import { createServer, type Server } from 'node:net'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type Client, type ClientOptions, openClient } from '../../../../runtime/client/client.ts'
+import { leadersOf } from '../../../../runtime/client/leaders.ts'
 import { produce } from '../../../../runtime/client/produce.ts'
+import { read } from '../../../../runtime/client/reading.ts'
 import { records } from '../../../../runtime/client/records.ts'
 import { createTopic, deleteTopics } from '../../../../runtime/client/topics.ts'
 import { type Cluster, startCluster } from '../../../../runtime/index.ts'
+import { refuse } from '../../../../transport/protocol/errors.ts'
 
 const test = suite('client')
 
@@ -130,6 +133,25 @@ test('records follow a leader that moves', async () => {
       ['a', 'b'],
     )
   })
+})
+
+test('a reader names the partition that has no leader', async () => {
+  const options = { brokers: 2, controllers: 1, topics: { split: { replicas: [[1], [2]] } } }
+  async function work(client: Client, cluster: Cluster): Promise<void> {
+    await cluster.node(2).stop()
+    await client.retrying(async () => {
+      if ((await leadersOf(client, 'split')).get(1) !== -1) refuse('LEADER_NOT_AVAILABLE', 'wait')
+    })
+    const impatient = openClient({ bootstrapServers: cluster.brokers[0]!, apiTimeoutMs: 100 })
+    const positions = new Map([[1, 0]])
+    const failures = await Promise.all([
+      failureOf(records(impatient, 'split')),
+      failureOf(read(impatient, { topic: 'split', positions, isolation: 'read_committed' }).next()),
+    ])
+    impatient.close()
+    for (const failure of failures) assert.match(failure, 'split-1 has no leader')
+  }
+  await withClient(options, work)
 })
 
 test('errors name the address and the probable cause', async () => {
