@@ -6,11 +6,13 @@ import { resolve } from 'node:path'
 import pc from 'picocolors'
 import { described } from '../embedded/cluster/folder.ts'
 import type { ControlServer } from '../embedded/control/server.ts'
+import { backgroundClock } from '../system/clock.ts'
 import { printable } from '../system/printable.ts'
 import { type ClusterArguments, clusterOptions } from './cluster-arguments.ts'
 import { letHeapGrow } from './common/heap.ts'
 import { startControlServer } from './control-server.ts'
 import { inspected } from './inspect/option.ts'
+import { reportWhileSlow, startStage } from './slow-work.ts'
 import { untilStopped } from './until-stopped.ts'
 
 /** Prints progress for people, or one JSON object per line for scripts. */
@@ -19,6 +21,15 @@ function progressPrinter(json: boolean) {
     console.log(json ? JSON.stringify({ event, ...fields }) : line)
   }
 }
+
+/** Scripts see nothing of a slow start or stop. */
+const terminal = {
+  clock: backgroundClock,
+  print(line: string): void {
+    if (process.stderr.isTTY) console.error(pc.dim(line))
+  },
+}
+const stopping = { doing: 'stopping', stage: () => 'the nodes sync and close their logs' }
 
 /** Strimzi's pods serve their metrics on this port, and applications rarely want it. */
 const CONSOLE_PORT = 9404
@@ -39,7 +50,7 @@ export async function start(
   const importing = import('../embedded/cluster/cluster.ts')
   // A wrong option is told before anything begins.
   const given = await clusterOptions({ ...options, console: consoleAt(options) }, defaultPort)
-  const observe = await inspected(options)
+  const inspect = await inspected(options)
   const folder = options.ephemeral ? 'a temporary folder' : resolve(options.data)
   print(
     'starting',
@@ -47,7 +58,9 @@ export async function start(
     pc.dim(`starting ${described(options)} in ${printable(folder)}`),
   )
   const { startObservedCluster } = await importing
+  const { observe, stage } = startStage(options.brokers + options.controllers, inspect)
   const starting = startObservedCluster(given, observe, options.control !== undefined)
+  reportWhileSlow(starting, { doing: 'starting', stage }, terminal)
   let control: ControlServer | undefined
   let removeFiles = () => {}
   const ready = starting.then(async (cluster) => {
@@ -96,7 +109,9 @@ export async function start(
     async stop() {
       const cluster = await starting
       await control?.close()
-      await cluster.close()
+      const closing = cluster.close()
+      reportWhileSlow(closing, stopping, terminal)
+      await closing
       removeFiles()
     },
     failed: Promise.all([starting, ready]).then(([cluster]) => cluster.failed),
