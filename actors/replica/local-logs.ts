@@ -90,7 +90,10 @@ export function createLocalLogs({ nodeId, store, log, settingsOf }: Ports) {
       // in the ISR, it is the last member, and can be elected.
       const isLastInSync = state.isr.includes(nodeId)
       if (isLastInSync && own !== undefined && isDamaged(assigned, own)) {
-        log.error({ topic, partition }, 'the last in-sync replica is damaged: it must not lead')
+        log.error(
+          { topic, partition },
+          'the last in-sync replica is damaged: it must not lead; an unclean election lets another replica lead',
+        )
         return { log: undefined, isWithheld: true, isDamaged: true }
       }
       if (isLastInSync && isAway(assigned, own)) {
