@@ -13,6 +13,8 @@ import { type Assigned, orOffline } from './assignments.ts'
 import type { TopicSettings } from './topic-settings.ts'
 
 const METADATA_TOPIC = '__cluster_metadata'
+/** A deleted topic may leave thousands of logs, so the warning names only some. */
+const STRAYS_NAMED = 10
 
 type Ports = {
   nodeId: number
@@ -117,14 +119,16 @@ export function createLocalLogs({ nodeId, store, log, settingsOf }: Ports) {
         const state = stateOf(image, copy)
         return state && directoryOn(state, nodeId)
       })
-      for (const own of [...store.logs()]) {
-        if (own.topic === METADATA_TOPIC) continue
-        if (stateOf(image, own)?.replicas.includes(nodeId)) continue
-        const { topic, partition, topicId } = own
-        log.warn(
-          { topic, partition, topicId },
-          'log set aside, because this broker has no replica of the partition',
-        )
+      const strays = [...store.logs()].filter(
+        (own) => own.topic !== METADATA_TOPIC && !stateOf(image, own)?.replicas.includes(nodeId),
+      )
+      if (strays.length === 0) return
+      const first = strays.slice(0, STRAYS_NAMED).map((own) => `${own.topic}-${own.partition}`)
+      log.warn(
+        { count: strays.length, first },
+        'logs set aside, because this broker has no replica of their partitions; remove the folders *-stray to free their space',
+      )
+      for (const { topic, partition } of strays) {
         orOffline(() => store.setAside({ topic, partition }))
       }
     },
