@@ -39,8 +39,10 @@ export function startStage(nodes: number, next?: (parts: NodeParts) => void) {
     },
     stage(): string {
       if (loaders.size < nodes) return `${loaders.size} of ${nodes} nodes have loaded their logs`
-      const counts = [...loaders.values()].map((loader) => loader.image().partitionCount())
-      return `the nodes have read the metadata of ${Math.min(...counts)} partitions, and elect their leaders`
+      const images = [...loaders.values()].map((loader) => loader.image())
+      const partitions = Math.max(...images.map((image) => image.partitionCount()))
+      const offset = Math.max(0, Math.min(...images.map((image) => image.offset)))
+      return `the nodes update the metadata of ${partitions} partitions, and have reached offset ${offset}`
     },
   }
 }
