@@ -29,6 +29,8 @@ export function trackProcesses(ports: {
   clock: Clock
   lastHeard: Link['lastHeard'] | undefined
   image: () => MetadataImage
+  /** The partitions in a slice of a job. */
+  slice: number
   registrations: Pick<Registrations, 'gone' | 'hasNoHeartbeat'>
 }): BrokerProcesses {
   const { nodeId, clock, lastHeard, image, registrations } = ports
@@ -41,7 +43,7 @@ export function trackProcesses(ports: {
    * are about to register. Fencing them first would cost a large cluster millions of records.
    */
   const isExpectedBack = (brokerId: number, incarnationId: string): boolean =>
-    isLarge(image()) &&
+    isLarge(image(), ports.slice) &&
     registrations.hasNoHeartbeat(brokerId) &&
     lastHeard?.({ nodeId: brokerId, incarnationId }) === undefined
 

@@ -24,7 +24,14 @@ import {
   UNREGISTERS_CONTROLLERS,
 } from '../metadata/metadata-version.ts'
 import { brokerRecord, controllerRecord } from '../metadata/snapshot.ts'
-import { type Cluster, checkBrokerEpoch, type Decision, isActive, isLarge } from './cluster.ts'
+import {
+  type Cluster,
+  checkBrokerEpoch,
+  type Decision,
+  isActive,
+  isLarge,
+  slicePartitions,
+} from './cluster.ts'
 import type { Controller } from './controller.ts'
 import { failedDirectorySteps, leavesAll } from './elections.ts'
 import type { Job, Steps } from './jobs.ts'
@@ -68,7 +75,7 @@ export function registerBroker(
   const continues =
     known !== undefined && (sameIncarnation || resumes(cluster, known, request, ports))
   const mustLeave = known !== undefined && !continues && !known.fenced
-  if (mustLeave && isLarge(cluster.image)) {
+  if (mustLeave && isLarge(cluster.image, slicePartitions(cluster.config))) {
     const applied = () => ports.replaced(brokerId, !holdsDirectoriesOf(request, known))
     return { records: [], answer: undefined, applied }
   }
@@ -112,7 +119,7 @@ function resumes(
   ports: Ports,
 ): boolean {
   return (
-    isLarge(cluster.image) &&
+    isLarge(cluster.image, slicePartitions(cluster.config)) &&
     isActive(known) &&
     ports.hasNoHeartbeat(known.id) &&
     !cluster.withdrawing.brokers.has(known.id) &&

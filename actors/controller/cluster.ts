@@ -51,12 +51,18 @@ export type Decision<T> = {
 /** Kafka's limit for the records of one user operation, and of one batch. */
 export const RECORDS_MAX = 10_000
 
-/** A job looks at this many partitions in one turn. Kafka elects as many in one run. */
+/** By default, a job looks at this many partitions in one turn. Kafka elects as many in one run. */
 export const SLICE_PARTITIONS = 1_000
 
+/** Tests lower it, so that a small cluster behaves like a large one. */
+export const slicePartitions = (config: LayeredConfig): number =>
+  config.int('internal.controller.slice.partitions')
+
 /** A change of all partitions takes more than one slice. */
-export const isLarge = (image: Pick<MetadataImage, 'partitionCount'>): boolean =>
-  image.partitionCount() > SLICE_PARTITIONS
+export const isLarge = (
+  image: Pick<MetadataImage, 'partitionCount'>,
+  slice = SLICE_PARTITIONS,
+): boolean => image.partitionCount() > slice
 
 export const isActive = (broker: BrokerState | undefined): broker is BrokerState =>
   broker !== undefined && !broker.fenced && !broker.inControlledShutdown

@@ -22,7 +22,13 @@ import { NotLeaderError, type Quorum } from '../quorum/types.ts'
 import { tokenSecretOf } from '../security/tokens.ts'
 import { activationRecords } from './bootstrap.ts'
 import { trackProcesses } from './broker-processes.ts'
-import { type Cluster, checkBrokerEpoch, checkSize, type Decision } from './cluster.ts'
+import {
+  type Cluster,
+  checkBrokerEpoch,
+  checkSize,
+  type Decision,
+  slicePartitions,
+} from './cluster.ts'
 import { expiredTokenRecords } from './delegation-tokens.ts'
 import { electMissingLeaders, electPreferredLeaders } from './elections.ts'
 import { createJobs, type Job } from './jobs.ts'
@@ -111,7 +117,8 @@ export function hostController(ports: ControllerPorts): Controller {
   const { quorum, nodeId, clock, random, config, log, halt, bootstrapRecords } = ports
   const { transitions } = ports
   const writer = createWriter(quorum, clock)
-  const jobs = createJobs({ writer, clock, fail })
+  const slice = slicePartitions(config)
+  const jobs = createJobs({ writer, clock, slice, fail })
   const cluster: Cluster = {
     get image() {
       return writer.image()
@@ -141,6 +148,7 @@ export function hostController(ports: ControllerPorts): Controller {
     clock,
     lastHeard: ports.lastHeard,
     image: writer.image,
+    slice,
     registrations,
   })
   const periodic = createPeriodic({ writer, cluster, jobs, fail })

@@ -9,7 +9,7 @@
 import type { MetadataRecord } from '../../transport/records/metadata.ts'
 import type { Timer } from '../../transport/timers.ts'
 import type { Clock } from '../ports/clock.ts'
-import { SLICE_PARTITIONS, type Withdrawing } from './cluster.ts'
+import type { Withdrawing } from './cluster.ts'
 import { notController, type Writer } from './writer.ts'
 
 /** Each step looks at one partition or broker. It yields undefined if that needs no record. */
@@ -46,6 +46,8 @@ export type Jobs = {
 type Ports = {
   writer: Pick<Writer, 'append'>
   clock: Clock
+  /** The number of steps in a slice. */
+  slice: number
   /** A later slice could not be written. */
   fail: (why: unknown) => void
 }
@@ -55,7 +57,7 @@ type Running = { job: Job; waiters: { resolve: () => void; reject: (why: unknown
 /** Enough to decide while the disks sync. A request waits for the commit of at most so many. */
 const UNCOMMITTED_SLICES_MAX = 4
 
-export function createJobs({ writer, clock, fail }: Ports): Jobs {
+export function createJobs({ writer, clock, slice, fail }: Ports): Jobs {
   /** In the order of their next slices. */
   const running = new Map<string, Running>()
   const withdrawing = { brokers: new Map<number, number>(), directories: new Set<string>() }
@@ -80,7 +82,7 @@ export function createJobs({ writer, clock, fail }: Ports): Jobs {
   }
 
   function writeSlice({ name, steps, applied }: Job): void {
-    const { records, isLast } = takeSlice(steps)
+    const { records, isLast } = takeSlice(steps, slice)
     if (records.length > 0) sliceEnds.push(writer.append(records))
     if (isLast) {
       remove(name)
@@ -141,9 +143,9 @@ export function createJobs({ writer, clock, fail }: Ports): Jobs {
   }
 }
 
-function takeSlice(steps: Steps): { records: MetadataRecord[]; isLast: boolean } {
+function takeSlice(steps: Steps, count: number): { records: MetadataRecord[]; isLast: boolean } {
   const records: MetadataRecord[] = []
-  for (let taken = 0; taken < SLICE_PARTITIONS; taken++) {
+  for (let taken = 0; taken < count; taken++) {
     const { done, value } = steps.next()
     if (done) return { records, isLast: true }
     if (value !== undefined) records.push(value)

@@ -1,8 +1,9 @@
 /**
- * The configurations of a broker's replicas that Kafka does not have.
+ * The configurations of replicas and partitions that Kafka does not have.
  *
  * Columns: name, type, how it is updated, default, valid values; `-` for an empty cell.
  */
 export const REPLICAS_TABLE = `
-replica.unused.loaded.max  int  read-only  500  [0,...]
+internal.controller.slice.partitions  int  internal   1000  [2,...,1000]
+replica.unused.loaded.max             int  read-only  500   [0,...]
 `

@@ -19,7 +19,7 @@ import {
   type Timed,
   type TopicSpec,
 } from '../world/script.ts'
-import { drawFaults, type FaultName, faultNames } from './faults.ts'
+import { drawFaults, drawWholeStops, type FaultName, faultNames } from './faults.ts'
 import { drawNats, drawShape, type ShapeOptions } from './shape.ts'
 import { drawTransactions } from './transactions.ts'
 import {
@@ -138,6 +138,10 @@ export function drawScript(options: DrawOptions): Script {
   if (unloads) shape.config['replica.unused.loaded.max'] ??= String(unused.pick([0, 0, 4]))
   const sparse = unloads ? [drawSparse(faultyMs, unused)] : []
   const allTopics = [...topics, ...sparse.map(({ topic }) => topic)]
+  const large = random.fork('large')
+  const isLarge = options.mix === undefined && options.rates === undefined && large.chance(0.25)
+  if (isLarge)
+    shape.config['internal.controller.slice.partitions'] ??= String(large.pick([2, 3, 5]))
   const { meanMs, ...network } = mix
   const faults = random.fork('faults')
   const actions: Timed<Action>[] = [
@@ -173,6 +177,7 @@ export function drawScript(options: DrawOptions): Script {
     ...drawMembers({ groups, faultyMs, random: random.fork('groups') }),
     ...drawMembers({ groups: hasShares ? [workers] : [], faultyMs, random: random.fork('shares') }),
     ...(grows ? drawGrowth(faultyMs, random.fork('growth')) : []),
+    ...(isLarge ? drawWholeStops(faultyMs, large) : []),
     ...faultNames.flatMap((name) =>
       drawFaults(name, {
         shape,

@@ -2,7 +2,7 @@
 import { clientFaultNames } from '../faults/client-faults.ts'
 import { zombieFaultNames } from '../faults/zombie-faults.ts'
 import type { ClusterShape } from '../world/cluster.ts'
-import { someOf } from '../world/random.ts'
+import { type SeededRandom, someOf } from '../world/random.ts'
 import type { Fault, Target, Timed, TopicSpec } from '../world/script.ts'
 import { drawLinkFault, type LinkFaultName, linkFaultNames } from './links.ts'
 import { directoriesMax, idsOf } from './shape.ts'
@@ -61,6 +61,14 @@ export function drawFaults(name: FaultName, draw: FaultDraw): Timed<Fault>[] {
   })
   return faults.map((fault) => (fault.do === name ? fault : { ...fault, as: name }))
 }
+
+/** A large cluster resumes after such a stop. */
+export const drawWholeStops = (faultyMs: number, random: SeededRandom): Timed<Fault>[] =>
+  Array.from({ length: 1 + random.below(3) }, () => ({
+    at: round(random.between(0, faultyMs)),
+    do: 'stopAll',
+    forMs: round(random.between(500, 3_000)),
+  }))
 
 const isOfLinks = (name: FaultName): name is LinkFaultName =>
   (linkFaultNames as readonly string[]).includes(name)

@@ -139,6 +139,14 @@ export function createFaults(ports: FaultPorts): Faults {
       cluster.stop(node)
       return startLater(node, forMs)
     },
+    stopAll({ forMs }) {
+      const running = nodes.filter(({ running }) => running !== undefined)
+      if (running.some(({ machine, isStopping }) => isStopping || machine.isPaused())) return false
+      for (const node of running) node.running?.stopController()
+      for (const node of running) cluster.stop(node, 0)
+      for (const node of running) startLater(node, forMs)
+      return running.length > 0
+    },
     pause({ node: target, forMs }) {
       const node = find(target)
       if (node?.end === undefined || node.machine.isPaused()) return false

@@ -13,6 +13,7 @@ const wordsOf = (fault: Fault, id: number, named: (targets: Target[]) => string)
   match(fault)
     // The node's own line has the mark.
     .with({ do: 'kill' }, { do: 'stop' }, () => undefined)
+    .with({ do: 'stopAll' }, () => 'All nodes stop without a hand-over')
     .with({ do: 'powerCut' }, () => `Node ${id} loses power and its unsynced data`)
     .with({ do: 'wipe' }, () => `Node ${id} gets an empty disk`)
     .with({ do: 'pause' }, () => `Node ${id} pauses`)
