@@ -195,6 +195,8 @@ export function createLoading(ports: LoadingPorts) {
      * roles by transitions, which cost twenty times as much and write a line to the log each.
      */
     start(of: TopicIdPartition & { topic: string }): void {
+      // If its directory has failed meanwhile, a request may have loaded the replica.
+      if (table.find(of) !== undefined) return
       const assigned = assignedTo(nodeId, image(), of)
       if (assigned === undefined) {
         remove(of)
