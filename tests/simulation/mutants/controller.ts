@@ -23,7 +23,7 @@ export const controllerMutants: Mutant[] = [
       instead(
         'actors/controller/jobs.ts',
         'takeSlice',
-        '(steps) => ({ ...original(steps), isLast: true })',
+        '(steps, count) => ({ ...original(steps, count), isLast: true })',
       ),
     ],
     run: { scenario: 'controller-dies-between-fence-batches' },
