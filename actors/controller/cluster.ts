@@ -56,7 +56,7 @@ export const SLICE_PARTITIONS = 1_000
 
 /** Tests lower it, so that a small cluster behaves like a large one. */
 export const slicePartitions = (config: LayeredConfig): number =>
-  config.int('internal.controller.slice.partitions')
+  config.int('internal.slice.partitions')
 
 /** A change of all partitions takes more than one slice. */
 export const isLarge = (

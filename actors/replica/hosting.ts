@@ -25,7 +25,7 @@ export function createHosting(ports: Ports) {
   const settingsOf = topicSettings(ports.config, image)
   const logs = createLocalLogs({ nodeId, store, log, settingsOf })
   const loading = createLoading({ ...ports, logs, settingsOf })
-  const steps = inSlices(ports.clock, ports.halt)
+  const steps = inSlices(ports.clock, ports.halt, ports.config.int('internal.slice.partitions'))
   /** Before the first image has settled the logs, a replica without a row may have records. */
   let state: 'starting' | 'running' | 'stopped' = 'starting'
   let hasLoadedLogs = false

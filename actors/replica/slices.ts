@@ -14,17 +14,21 @@ const SLICE_MS = 0.5
 const SHARE_OF_PAUSE = 1 / 4
 const SLICE_MS_MAX = 5
 
-/** @param halt called with exceptions of later turns; the caller gets those of the first turn */
-export function inSlices(clock: Clock, halt: (why: unknown) => void) {
+/**
+ * @param halt called with exceptions of later turns; the caller gets those of the first turn
+ * @param stepsMax also ends a slice, since simulated time stands still within a turn
+ */
+export function inSlices(clock: Clock, halt: (why: unknown) => void, stepsMax = Infinity) {
   const tasks: Iterator<void>[] = []
   let turn: Timer | undefined
 
   function run(sliceMs: number): void {
     turn = undefined
     const began = clock.monotonic()
+    let steps = 0
     for (let task = tasks[0]; task !== undefined; task = tasks[0]) {
       if (task.next().done) tasks.shift()
-      if (clock.monotonic() - began >= sliceMs) break
+      if (++steps >= stepsMax || clock.monotonic() - began >= sliceMs) break
     }
     if (tasks.length > 0) runLater()
   }

@@ -4,6 +4,6 @@
  * Columns: name, type, how it is updated, default, valid values; `-` for an empty cell.
  */
 export const REPLICAS_TABLE = `
-internal.controller.slice.partitions  int  internal   1000  [2,...,1000]
-replica.unused.loaded.max             int  read-only  500   [0,...]
+internal.slice.partitions  int  internal   1000  [2,...,1000]
+replica.unused.loaded.max  int  read-only  500   [0,...]
 `

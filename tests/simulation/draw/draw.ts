@@ -140,8 +140,7 @@ export function drawScript(options: DrawOptions): Script {
   const allTopics = [...topics, ...sparse.map(({ topic }) => topic)]
   const large = random.fork('large')
   const isLarge = options.mix === undefined && options.rates === undefined && large.chance(0.25)
-  if (isLarge)
-    shape.config['internal.controller.slice.partitions'] ??= String(large.pick([2, 3, 5]))
+  if (isLarge) shape.config['internal.slice.partitions'] ??= String(large.pick([2, 3, 5]))
   const { meanMs, ...network } = mix
   const faults = random.fork('faults')
   const actions: Timed<Action>[] = [
