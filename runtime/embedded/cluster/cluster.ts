@@ -40,12 +40,10 @@ import { hostMember, type Member } from './member.ts'
 import { anyPort, type ClusterOptions, configOf, layout, namesFolders } from './options.ts'
 import { ownDial } from './own-dial.ts'
 import { resetCluster } from './reset.ts'
+import { readyInTime } from './start-limit.ts'
 import { checkOptions } from './start-options.ts'
 import type { Cluster } from './type.ts'
 
-const START_TIMEOUT_MS = 30_000
-/** After a crash, each partition needs a new ISR and an election. */
-const START_MS_PER_PARTITION = 0.1
 const CLOSE_HAND_OVER_MS = 3_000
 
 /**
@@ -166,12 +164,9 @@ async function start(
     // behind.
     const launched = await Promise.allSettled(members.map((member) => member.launch()))
     for (const launch of launched) if (launch.status === 'rejected') throw launch.reason
-    await within(
-      () => START_TIMEOUT_MS + (kit.image()?.partitionCount() ?? 0) * START_MS_PER_PARTITION,
-      Promise.all(members.map((member) => member.ready(options.brokers ?? 3))),
-      failed,
-    )
-    if (hasLostFolder) await electSurvivors(kit.client())
+    const ready = Promise.all(members.map((member) => member.ready(options.brokers ?? 3)))
+    await readyInTime(ready, { clock: systemClock, images: kit.images, failed })
+    if (hasLostFolder) await electSurvivors(kit.client(), folder)
     if (acls.length > 0) await addAcls(kit, acls)
     await secured?.addUsers(kit)
     await createTopics(kit.client(), options.topics ?? {}, kit.until)
@@ -314,38 +309,4 @@ async function stopAll(members: Member[], image: MetadataImage | undefined): Pro
   for (const member of members) member.stopController()
   const stopped = await Promise.allSettled(members.map((member) => member.stop(0)))
   for (const each of [...left, ...stopped]) if (each.status === 'rejected') throw each.reason
-}
-
-/** @param limitMs may grow while the nodes load their metadata */
-async function within(
-  limitMs: () => number,
-  done: Promise<unknown>,
-  failed: Promise<Error>,
-): Promise<void> {
-  let timer: ReturnType<typeof systemClock.setTimeout> | undefined
-  const late = new Promise<never>((_, reject) => {
-    const check = (waitedMs: number): void => {
-      const ms = limitMs()
-      if (ms > waitedMs) {
-        timer = systemClock.setTimeout(() => check(ms), ms - waitedMs)
-        return
-      }
-      const why = `the cluster was not ready within ${Math.round(ms / 1_000)} s`
-      reject(
-        new UserError(
-          `${why}; its log tells why (the option log, or --log-level info). If the machine was busy, start it again`,
-        ),
-      )
-    }
-    check(0)
-  })
-  const broken = failed.then((why) => {
-    throw why
-  })
-  broken.catch(() => {})
-  try {
-    await Promise.race([done, late, broken])
-  } finally {
-    if (timer !== undefined) systemClock.clearTimeout(timer)
-  }
 }

@@ -19,9 +19,11 @@ import { UserError } from '../../system/user-error.ts'
 export type Layout = { brokers: number; controllers: number }
 
 const FILE_NAME = 'embedded.properties'
+/** Exists from the loss of a node's folder until the election, since the start between may fail. */
+const ELECTION_DUE = 'unclean-election-due'
 
 /**
- * @returns whether an empty folder replaces the lost one of a node
+ * @returns whether an empty folder has replaced the lost one of a node, so that `electSurvivors` is due
  * @throws UserError if it contains another cluster; the operating system's error if it is not a
  * folder
  */
@@ -56,7 +58,9 @@ export function claimFolder(folder: string, layout: Layout, warn: (text: string)
     }
   }
   for (const path of lost) warn(`${path} begins empty; as a controller, this node has no vote`)
-  return lost.length > 0
+  const due = join(folder, ELECTION_DUE)
+  if (lost.length > 0) nodeDisk.writeFile(due, Buffer.alloc(0))
+  return existsSync(due)
 }
 
 function checkLayout(folder: string, layout: Layout): void {
@@ -103,8 +107,8 @@ const UNCLEAN = 1
  * The broker that stops last is alone in the ISR of its partitions. If its folder is lost, they get a
  * leader only by an unclean election. Call this when all brokers serve, so that it concerns no others.
  */
-export const electSurvivors = (client: Client): Promise<void> =>
-  client.retrying(async () => {
+export async function electSurvivors(client: Client, folder: string): Promise<void> {
+  await client.retrying(async () => {
     const body = {
       electionType: UNCLEAN,
       topicPartitions: null,
@@ -112,6 +116,9 @@ export const electSurvivors = (client: Client): Promise<void> =>
     }
     check((await client.request(ElectLeaders, body)).errorCode, 'the election of leaders')
   })
+  nodeDisk.unlink(join(folder, ELECTION_DUE))
+  nodeDisk.syncDirectory(folder)
+}
 
 const several = (count: number, what: string): string => `${count} ${what}${count === 1 ? '' : 's'}`
 

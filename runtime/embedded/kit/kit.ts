@@ -62,6 +62,8 @@ export type Kit = {
    * `cluster.failed`, because that would end `samsa start` and the console with it.
    */
   readonly mayFail: Set<number>
+  /** The image of each node. */
+  images(): MetadataImage[]
   /** The newest image of all nodes. */
   image(): MetadataImage | undefined
   /** The latest incarnation of each broker, running or not. */
@@ -99,13 +101,12 @@ export function createKit({ world, network, log, chance, ...cluster }: Ports): K
   const starts = createTap<NodeParts>()
   const operations = createTap<Operation>(log)
   const { report } = operations
+  const images = () => [...observed.values()].map(({ loader }) => loader.image())
   const image = () =>
-    [...observed.values()]
-      .map(({ loader }) => loader.image())
-      .reduce<MetadataImage | undefined>(
-        (newest, each) => (newest === undefined || each.offset > newest.offset ? each : newest),
-        undefined,
-      )
+    images().reduce<MetadataImage | undefined>(
+      (newest, each) => (newest === undefined || each.offset > newest.offset ? each : newest),
+      undefined,
+    )
   const brokers = () => [...observed.values()].flatMap(({ broker }) => broker?.host ?? [])
   const awaitCoordinator = awaitingCoordinators(backgroundClock, brokers)
   const nameOf = (topicId: string) => image()?.topicById(topicId)?.name
@@ -230,6 +231,7 @@ export function createKit({ world, network, log, chance, ...cluster }: Ports): K
     starts,
     operations,
     mayFail: new Set(),
+    images,
     image,
     brokers,
     hasAuthorizer: () =>

@@ -1,4 +1,6 @@
 /** The advice that an embedded cluster gives about its folder works, and loses no record. */
+
+import { once } from 'node:events'
 import {
   copyFileSync,
   cpSync,
@@ -10,6 +12,7 @@ import {
   truncateSync,
   writeFileSync,
 } from 'node:fs'
+import { type AddressInfo, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { suite } from 'uvu'
@@ -172,6 +175,25 @@ for (const id of [1, 2, 3]) {
     assert.match(await refusal(options), 'the other nodes cannot elect a controller')
   })
 }
+
+test('partitions of a lost folder get leaders, also if the first start after the loss has failed', async () => {
+  const taken = createServer()
+  await once(taken.listen(0, '127.0.0.1'), 'listening')
+  const { port } = taken.address() as AddressInfo
+  try {
+    for (const id of [1, 2, 3]) {
+      const { options, node } = stopped(3)
+      rmSync(node(id), { recursive: true })
+      mkdirSync(node(id))
+      assert.match(await refusal({ ...options, ports: port }), String(port))
+      await using cluster = await startCluster(options)
+      await cluster.until.inSync('orders')
+      assert.equal(await texts(cluster, 'orders'), ['a', 'b', 'c'])
+    }
+  } finally {
+    taken.close()
+  }
+})
 
 test('the message names the options that a folder was made with', async () => {
   const { options, dataDir } = stopped(1)
