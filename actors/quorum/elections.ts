@@ -143,6 +143,8 @@ export function createElections(replica: Replica): Elections {
   /** Requests under way, by kind, voter and epoch. */
   const asking = new Set<string>()
   const begun = new Set<string>()
+  /** By kind of request and voter. A voter with a new disk refuses each second, for ever. */
+  const lastErrors = new Map<string, ErrorName>()
   let ending: Promise<void> = Promise.resolve()
 
   // Keep this below the election timeout: one lost answer must not cost the whole election.
@@ -154,9 +156,10 @@ export function createElections(replica: Replica): Elections {
   }
 
   function refused(api: string, to: number, error: ErrorName): void {
-    if (error !== 'NONE' && error !== 'FENCED_LEADER_EPOCH') {
-      logger.warn({ api, to, error }, 'a voter refused a request')
-    }
+    const asked = `${api} ${to}`
+    if (error === 'FENCED_LEADER_EPOCH' || error === lastErrors.get(asked)) return
+    lastErrors.set(asked, error)
+    if (error !== 'NONE') logger.warn({ api, to, error }, 'a voter refused a request')
   }
 
   async function askVote(voter: ReplicaKey, epoch: number, preVote: boolean): Promise<boolean> {
