@@ -166,7 +166,7 @@ async function start(
     for (const launch of launched) if (launch.status === 'rejected') throw launch.reason
     const ready = Promise.all(members.map((member) => member.ready(options.brokers ?? 3)))
     await readyInTime(ready, { clock: systemClock, images: kit.images, failed })
-    if (hasLostFolder) await electSurvivors(kit.client(), folder)
+    if (hasLostFolder) await electSurvivors(kit.client(), kit.image(), folder)
     if (acls.length > 0) await addAcls(kit, acls)
     await secured?.addUsers(kit)
     await createTopics(kit.client(), options.topics ?? {}, kit.until)

@@ -5,9 +5,11 @@
  */
 import { existsSync, mkdirSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
+import type { MetadataImage } from '../../../actors/metadata/image.ts'
 import { ElectLeaders } from '../../../transport/schemas/43-elect-leaders.ts'
 import type { Client } from '../../client/client.ts'
 import { check } from '../../client/failures.ts'
+import { grouped } from '../../client/grouped.ts'
 import { readProperties } from '../../config/properties.ts'
 import { META_DRAFT, readMetaProperties } from '../../storage/files/meta-properties.ts'
 import { votersKnownIn } from '../../storage/format/format.ts'
@@ -102,20 +104,29 @@ function checkReplaceable(lost: string[], formatted: string[]): void {
 }
 
 const UNCLEAN = 1
+/** The controller refuses more than 10,000 elections in one request. */
+const ELECTIONS_AT_ONCE = 2_500
 
 /**
  * The broker that stops last is alone in the ISR of its partitions. If its folder is lost, they get a
  * leader only by an unclean election. Call this when all brokers serve, so that it concerns no others.
  */
-export async function electSurvivors(client: Client, folder: string): Promise<void> {
-  await client.retrying(async () => {
-    const body = {
-      electionType: UNCLEAN,
-      topicPartitions: null,
-      timeoutMs: client.requestTimeoutMs,
-    }
-    check((await client.request(ElectLeaders, body)).errorCode, 'the election of leaders')
-  })
+export async function electSurvivors(
+  client: Client,
+  image: MetadataImage | undefined,
+  folder: string,
+): Promise<void> {
+  const leaderless = [...(image?.walkPartitions({ by: 'leader', brokerId: -1 }) ?? [])]
+  for (let from = 0; from < leaderless.length; from += ELECTIONS_AT_ONCE) {
+    const some = leaderless.slice(from, from + ELECTIONS_AT_ONCE)
+    const topicPartitions = [...grouped(some, ({ topicName }) => topicName)].map(
+      ([topic, ofTopic]) => ({ topic, partitions: ofTopic.map((of) => of.partition.partition) }),
+    )
+    const body = { electionType: UNCLEAN, topicPartitions, timeoutMs: client.requestTimeoutMs }
+    await client.retrying(async () => {
+      check((await client.request(ElectLeaders, body)).errorCode, 'the election of leaders')
+    })
+  }
   nodeDisk.unlink(join(folder, ELECTION_DUE))
   nodeDisk.syncDirectory(folder)
 }

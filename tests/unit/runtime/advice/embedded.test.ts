@@ -157,7 +157,7 @@ test('the snapshot of another node replaces the one with which a shortened log b
 
 for (const id of [1, 2, 3]) {
   test(`an empty folder replaces the lost one of node ${id}, without a vote`, async () => {
-    const { options, node } = stopped(3)
+    const { options, node, logged } = stopped(3)
     rmSync(node(id), { recursive: true })
     assert.match(await refusal(options), `${node(id)} is missing; put it back. If it is lost, make`)
     mkdirSync(node(id))
@@ -168,6 +168,10 @@ for (const id of [1, 2, 3]) {
       const client = openClient({ bootstrapServers: cluster.brokers })
       const { nodes } = await describeCluster(client).finally(client.close)
       assert.is(nodes.find((each) => each.node === id)?.quorum, 'observer')
+      const refusals = logged
+        .filter(({ message }) => message === 'a voter refused a request')
+        .map(({ fields }) => JSON.stringify(fields))
+      assert.equal(refusals, [...new Set(refusals)])
     }
     const second = node((id % 3) + 1)
     rmSync(second, { recursive: true })
@@ -189,10 +193,25 @@ test('partitions of a lost folder get leaders, also if the first start after the
       await using cluster = await startCluster(options)
       await cluster.until.inSync('orders')
       assert.equal(await texts(cluster, 'orders'), ['a', 'b', 'c'])
+      assert.not.ok(readdirSync(options.dataDir).includes('unclean-election-due'))
     }
   } finally {
     taken.close()
   }
+})
+
+test('more partitions of a lost folder get leaders than one request may elect', async () => {
+  const dataDir = join(scratch, 'large')
+  const options = { dataDir, brokers: 2, controllers: 1 }
+  const topics = { first: { partitions: 5_001 }, second: { partitions: 5_001 } }
+  {
+    await using cluster = await startCluster({ ...options, topics })
+    await cluster.node(1).stop()
+  }
+  rmSync(join(dataDir, 'node-2'), { recursive: true })
+  mkdirSync(join(dataDir, 'node-2'))
+  await using cluster = await startCluster({ ...options, log: loggedTo([]) })
+  for (const topic of Object.keys(topics)) await cluster.until.topic(topic)
 })
 
 test('the message names the options that a folder was made with', async () => {
