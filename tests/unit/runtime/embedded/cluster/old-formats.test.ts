@@ -36,6 +36,7 @@ function rewrite(log: string, by: (bytes: Buffer) => Buffer) {
 test.before(async () => {
   const first = await startCluster({ brokers: 1, dataDir, config })
   await first.createTopic('jobs', { partitions: 1 })
+  await first.produce('jobs', [{ value: 'creates the folder' }])
   const partitions = [{ partition: 0, offset: '17' }]
   await withAdmin(first.bootstrapServers, (admin) =>
     admin.setOffsets({ groupId: 'billing', topic: 'jobs', partitions }),
