@@ -14,7 +14,7 @@ script.workload.topics[0]!.configs['retention.ms'] = '3600000'
 
 export const scenario: Scenario = {
   lesson:
-    'S2, S10: an idle log is closed, and stays closed through a crash and a change of leader. Then ' +
+    'S2, S10, S18: an idle log is closed, and stays closed through a crash and a change of leader. Then ' +
     'it gets a record just before another crash, so its summary is out of date, and the start must ' +
     'notice that. Retention must delete its records although it is closed again.',
   script,
