@@ -171,8 +171,9 @@ export function hostController(ports: ControllerPorts): Controller {
         // A node that has just voted for us is alive, whatever a probe found before.
         ports.listenToBrokers?.()
         processes.endSessions()
-        // The former controller may have ended between two slices of elections.
-        periodic.elect(electMissingLeaders)
+        // The former controller may have ended between two slices of a job. A job takes up to two
+        // steps for each partition, and one for its broker.
+        if (2 * writer.image().partitionCount() + 1 >= slice) periodic.elect(electMissingLeaders)
       },
       dropBrokers: () => {
         jobs.end()
