@@ -29,6 +29,8 @@ export function createHosting(ports: Ports) {
   /** Before the first image has settled the logs, a replica without a row may have records. */
   let state: 'starting' | 'running' | 'stopped' = 'starting'
   let hasLoadedLogs = false
+  /** While the first image is applied, each row comes from that image or a later one. */
+  let areRowsNew = true
 
   function* applyLogs(): Generator<void> {
     for (const { topic, topicId, partition } of [...store.logs()]) {
@@ -49,7 +51,7 @@ export function createHosting(ports: Ports) {
     let count = 0
     for (const partition of isWatched || rows !== undefined ? partitions : []) {
       const hasRow = rows?.has(partition) === true
-      if (isWatched || hasRow) loading.apply({ topicId, partition })
+      if (hasRow ? !areRowsNew : isWatched) loading.apply({ topicId, partition })
       if (++count % UNUSED_PER_STEP === 0 || hasRow) yield
     }
     yield
@@ -117,6 +119,7 @@ export function createHosting(ports: Ports) {
       hasLoadedLogs = true
     }
     yield* applyDelta(delta, all)
+    areRowsNew = false
     reconfigure(delta)
     yield* reviewAfterBrokerChanges(delta)
     done()

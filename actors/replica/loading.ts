@@ -89,7 +89,6 @@ export function createLoading(ports: LoadingPorts) {
     configure(row, assigned)
     const { leader, leaderEpoch, partitionEpoch, isr } = assigned.state
     const { context } = row
-    if (context.leaderEpoch === leaderEpoch && context.partitionEpoch === partitionEpoch) return
     const type = leader === nodeId ? 'lead' : 'follow'
     charts.send(row, { type, leader, leaderEpoch, partitionEpoch, isr })
     if (row.context.leaderEpoch !== context.leaderEpoch && row.role !== 'offline') {
@@ -139,6 +138,11 @@ export function createLoading(ports: LoadingPorts) {
     if (store.get(of)?.topicId === of.topicId) orOffline(() => store.remove(of))
   }
 
+  /** A suspect replica in the ISR has caught up, or is the only one. */
+  function trustIfInSync({ log: own }: Partition, { state }: Assigned) {
+    if (own?.isSuspect() && state.isr.includes(nodeId)) orOffline(() => own.trust())
+  }
+
   function applyToRow(known: Partition | undefined, assigned: Assigned) {
     const isInSync = assigned.state.isr.includes(nodeId)
     if (known === undefined || (known.isWithheld && !isInSync)) {
@@ -150,7 +154,7 @@ export function createLoading(ports: LoadingPorts) {
       update(row, assigned)
       return takeOverProposal(row)
     }
-    if (known.log?.isSuspect() && isInSync) orOffline(() => known.log?.trust())
+    trustIfInSync(known, assigned)
     update(known, assigned)
   }
 
@@ -207,6 +211,7 @@ export function createLoading(ports: LoadingPorts) {
       const mayResume = row.log?.latestEpoch() !== undefined
       if (mayResume && ++started > loadedMax) resume(row, assigned)
       else update(row, assigned)
+      trustIfInSync(row, assigned)
     },
     stop: unloading.stop,
 
