@@ -189,7 +189,18 @@ kind.getInitialSnapshot = function (scope, input) {
   listen(this, scope)
   return getInitialSnapshot.call(this, scope, input)
 }
-kind.restoreSnapshot = function (snapshot, scope) {
-  listen(this, scope)
-  return restoreSnapshot.call(this, snapshot, scope)
-}
+// XState and the hosts assign their own function to each chart, so wrap whichever was assigned last.
+const restorers = new WeakMap<AnyStateMachine, typeof restoreSnapshot>()
+Object.defineProperty(kind, 'restoreSnapshot', {
+  set(this: AnyStateMachine, restore: typeof restoreSnapshot) {
+    restorers.set(this, restore)
+  },
+  get(this: AnyStateMachine): typeof restoreSnapshot {
+    const restore = restorers.get(this)
+    if (restore === undefined) return restoreSnapshot
+    return (snapshot, scope) => {
+      listen(this, scope)
+      return restore(snapshot, scope)
+    }
+  },
+})

@@ -116,6 +116,7 @@ function paperLog(say: (line: string) => void, whenCut: () => void): Log {
       epochs = epochs.filter(({ startOffset }) => startOffset < end)
     },
     isOpen: () => true,
+    isUnused: () => false,
     flushIfDue() {},
     expireProducers() {},
     applyRetention: () => ({ deletedSegments: 0, startOffset: 0 }),

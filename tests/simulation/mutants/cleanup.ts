@@ -19,6 +19,7 @@ export const cleanupMutants: Mutant[] = [
     rules: ['P17', 'P4', 'P6'],
     patches: [
       instead('actors/replica/local-logs.ts', 'belongsTo', '() => true'),
+      instead('actors/replica/loading.ts', 'remove', '(of) => table.find(of) && original(of)'),
       instead(
         'actors/replica/local-logs.ts',
         'stateOf',

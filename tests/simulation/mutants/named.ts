@@ -55,6 +55,7 @@ export const namedMutants: Mutant[] = [
     rules: ['P17', 'P4', 'scenario'],
     patches: [
       instead('actors/replica/local-logs.ts', 'belongsTo', '() => true'),
+      instead('actors/replica/loading.ts', 'remove', '(of) => table.find(of) && original(of)'),
       instead(
         'actors/replica/local-logs.ts',
         'stateOf',

@@ -108,12 +108,12 @@ test('a transaction counts as open until its marker is committed', async () => {
 test('the transactions of a log without readers are forgotten once their markers are committed', async () => {
   await withStorage(async ({ clock, start }) => {
     const log = (await start()).create(of, topicId, logConfig)
-    const { state } = log as unknown as { state: LogState }
     const write = writer()
     for (let i = 0; i < 3; i++) {
       write.data(log, 1)
       write.end(log, 1, 'commit')
     }
+    const { form: state } = log as unknown as { form: LogState }
     log.applyRetention(4, clock.now())
     assert.is(state.transactions?.ended.length, 1)
     assert.is(log.lastStableOffset(4), 4)
