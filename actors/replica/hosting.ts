@@ -51,8 +51,9 @@ export function createHosting(ports: Ports) {
     let count = 0
     for (const partition of isWatched || rows !== undefined ? partitions : []) {
       const hasRow = rows?.has(partition) === true
-      if (hasRow ? !areRowsNew : isWatched) loading.apply({ topicId, partition })
-      if (++count % UNUSED_PER_STEP === 0 || hasRow) yield
+      const isDue = hasRow ? !areRowsNew : isWatched
+      const hasUsedChart = isDue && loading.apply({ topicId, partition })
+      if (++count % UNUSED_PER_STEP === 0 || hasUsedChart) yield
     }
     yield
   }

@@ -215,17 +215,24 @@ export function createLoading(ports: LoadingPorts) {
     },
     stop: unloading.stop,
 
-    /** Brings a replica into line with the current image. */
-    apply(of: TopicIdPartition): void {
+    /**
+     * Brings a replica into line with the current image.
+     *
+     * @returns whether it has or had a row, which takes a hundred times as long
+     */
+    apply(of: TopicIdPartition): boolean {
       const assigned = assignedTo(nodeId, image(), of)
       const known = table.find(of)
       if (assigned === undefined) {
         directoryAssignments.forget(of)
         unusedIsrs.changed(of, undefined)
         if (known !== undefined) remove(known)
-      } else if (known || unloading.wants(assigned.topic, assigned.state.leader)) {
-        applyToRow(known, assigned)
-      } else applyToUnused(assigned)
+        return known !== undefined
+      }
+      const hasRow = known !== undefined || unloading.wants(assigned.topic, assigned.state.leader)
+      if (hasRow) applyToRow(known, assigned)
+      else applyToUnused(assigned)
+      return hasRow
     },
 
     /** Loads an unused replica. @returns undefined if this broker has no such replica */
