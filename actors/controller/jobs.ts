@@ -55,7 +55,7 @@ type Ports = {
 type Running = { job: Job; waiters: { resolve: () => void; reject: (why: unknown) => void }[] }
 
 /** Enough to decide while the disks sync. A request waits for the commit of at most so many. */
-const UNCOMMITTED_SLICES_MAX = 4
+const UNCOMMITTED_SLICES_MAX = 16
 
 export function createJobs({ writer, clock, slice, fail }: Ports): Jobs {
   /** In the order of their next slices. */

@@ -24,9 +24,13 @@ async function create(it: World, name: string, replicas: number[][]): Promise<vo
   assert.is(answer.topics[0]!.errorCode, 0)
 }
 
+/** With this, a job has more slices than may be uncommitted. */
+const SMALL_SLICE = 250
+const inTurn = (at: number) => [0, 1, 2].map((n) => 7 + ((at + n) % 3))
+
 /** Brokers 7, 8 and 9 each lead a third of the topic `t`, and follow the rest. */
-async function large(replicasOf = (at: number) => [0, 1, 2].map((n) => 7 + ((at + n) % 3))) {
-  const it = await active()
+async function large(replicasOf = inTurn, slice = SLICE_PARTITIONS) {
+  const it = await active({ 'internal.slice.partitions': String(slice) })
   const epochs = await it.brokers(7, 8, 9)
   for (const id of epochs.keys()) await it.register(id, { features })
   await create(
@@ -69,12 +73,12 @@ const comesBack = (it: World, id: number, more: Parameters<World['register']>[1]
   it.register(id, { incarnationId: incarnation(`next${id}`), features, ...more })
 
 test('a fencing moves the leaderships first, and waits for the commit of its slices', async () => {
-  const { it } = await large()
+  const { it } = await large(inTurn, SMALL_SLICE)
   it.quorum.commits = 'when told'
   await dies(it, 7)
-  assert.ok(changes(it) <= SLICE_PARTITIONS)
+  assert.ok(changes(it) <= SMALL_SLICE)
   await it.clock.advance(1_000)
-  assert.ok(changes(it) <= 4 * SLICE_PARTITIONS)
+  assert.ok(changes(it) <= 16 * SMALL_SLICE)
   await it.quorum.commit()
   assert.equal([it.committed().leaderships(7), isFenced(it, 7)], [0, false])
   await it.clock.advance(1)
@@ -210,7 +214,7 @@ test('after a crash of all brokers, one record leaves each ISR to its leader, an
 })
 
 test('P2: if all members of an ISR leave, the one that left last stays', async () => {
-  const { it } = await large(() => [7, 8])
+  const { it } = await large(() => [7, 8], SMALL_SLICE)
   it.quorum.commits = 'when told'
   await dies(it, 7)
   await it.clock.advance(1)
