@@ -67,10 +67,11 @@ export const simulate = (options: SimulationOptions): Promise<Result> =>
   play(drawScript(options), options.onTrace)
 
 /** Plays a script, whether it was drawn or written. */
-export function play(script: Script, onTrace?: (event: TraceEvent) => void): Promise<Result> {
+export async function play(script: Script, onTrace?: (event: TraceEvent) => void): Promise<Result> {
   const world = createWorld(script, onTrace)
   let begunAt = 0
-  return settle(
+  let elections: number | undefined
+  const result = await settle(
     script,
     world,
     () => begunAt,
@@ -80,9 +81,12 @@ export function play(script: Script, onTrace?: (event: TraceEvent) => void): Pro
       await playFaults(world, clients, script)
       await comeRight(world, clients)
       await comeToRest(world, clients)
+      // If the leader is the first to stop, it hands over. That election says nothing about the run.
+      elections = world.checker.quorum.elections()
       await stopAll(world)
     },
   )
+  return { ...result, elections: elections ?? result.elections }
 }
 
 /** Runs a story to its end or to its failure, and stops all nodes. */
