@@ -23,7 +23,8 @@ export const burstOf = ({ samples, sampleMs }: Window, perSecond: number): numbe
 export const asThrottleMs = (ms: number): number =>
   Math.min(Math.max(0, Math.round(ms)), 2 ** 31 - 1)
 
-export function createRate(window: Window) {
+/** @param lengthOf the time over which the amount is spread, given the age of the oldest sample */
+export function createRate(window: Window, lengthOf = lengthMs) {
   /** The oldest comes first. */
   const samples: Sample[] = []
 
@@ -32,7 +33,7 @@ export function createRate(window: Window) {
   }
 
   const total = () => samples.reduce((sum, { amount }) => sum + amount, 0)
-  const windowMs = (now: number) => lengthMs(window, now - (samples[0]?.startMs ?? now))
+  const windowMs = (now: number) => lengthOf(window, now - (samples[0]?.startMs ?? now))
 
   return {
     add(amount: number, now: number): void {
