@@ -37,7 +37,7 @@ export const beginQuorumEpoch = handler<typeof BeginQuorumEpoch, QuorumHost>(
       return quorumAnswer(replica, 'INVALID_VOTER_KEY', {})
     }
     replica.send({ type: 'BeginQuorumEpoch', leaderId, epoch })
-    rpc.noteLeader(leaderId, epoch, caller.connectionId)
+    rpc.noteLeader(leaderId, epoch, caller.incarnationId)
     return quorumAnswer(replica, 'NONE', {})
   },
   (_, error) => quorumFailure(error),

@@ -39,7 +39,7 @@ export const fetchSnapshot = handler<typeof FetchSnapshot, QuorumHost>(
 
     const key = { id: request.replicaId, directoryId: asked.replicaDirectoryId }
     const times = { nowMs: replica.clock.monotonic(), wallMs: replica.clock.now() }
-    const incarnationId = caller.connectionId
+    const { incarnationId } = caller
     const seen = { replica: key, incarnationId, offset: undefined, isValid: false, ...times }
     if (key.id >= 0) led.contact(seen)
 

@@ -3,7 +3,6 @@
  * coordinators.
  */
 import { type Link, LinkError } from '../../transport/links/link.ts'
-import { call } from '../../transport/links/rpc.ts'
 import type { Response } from '../../transport/protocol/api.ts'
 import type { BrokerHost } from '../apis/hosts/broker.ts'
 import { invariant } from '../common/invariant.ts'
@@ -44,7 +43,7 @@ export function createAskBroker({ link, handlers, host, timeoutMs }: Ports) {
       const self = host()
       if (to !== link.self.nodeId) {
         const options = { timeoutMs: Math.min(timeoutMs(), timeoutMsMax), lane: 'control' } as const
-        const answer = call(link, api, version, to, request, options)
+        const answer = link.call(api, version, to, request, options)
         return askOther(to, self.image().brokers().get(to)?.incarnationId, answer)
       }
       const handler = handlers.find((each) => each.api === api)

@@ -113,7 +113,7 @@ export function hostBroker(ports: BrokerPorts): Broker {
     controller,
     image,
     endpoints: ports.endpoints,
-    features: [...ports.features, UNUSED_REPLICAS],
+    features: link.carriesOwnApis ? [...ports.features, UNUSED_REPLICAS] : ports.features,
     directories: () => store.directories(),
     previousBrokerEpoch: () => store.previousBrokerEpoch(),
     halt,
@@ -186,7 +186,9 @@ export function hostBroker(ports: BrokerPorts): Broker {
     telemetry: createTelemetry({ clock, random, config }),
     askBroker: brokers.ask,
     activeControllerId: () => ports.leader.current().leaderId,
-    succession: createSuccession({ link, clock, image }),
+    succession: link.probes
+      ? createSuccession({ link: link.probes, clock, image })
+      : () => undefined,
     ...featuresOf(ports.features, image, ports.kraftVersion),
   }
   const served = createTap<ServedToBroker>(log)

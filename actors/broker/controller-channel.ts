@@ -12,7 +12,6 @@
  *         disconnected, because the client may have asked another broker and continued from there.
  */
 import { type Link, LinkError } from '../../transport/links/link.ts'
-import { call } from '../../transport/links/rpc.ts'
 import {
   type Api,
   decodeResponse,
@@ -148,7 +147,7 @@ export function createControllerChannel({ link, clock, leader }: Ports): Control
       return ask<Response<A>>({
         what: api.name,
         send: (id, ms) =>
-          call(link, api, version, id, request, {
+          link.call(api, version, id, request, {
             timeoutMs: ms,
             lane: 'control',
             ...(requestId !== undefined && { requestId }),
@@ -177,7 +176,7 @@ export function createControllerChannel({ link, clock, leader }: Ports): Control
       const { errorCode, responseData } = await ask({
         what: api.name,
         send: (id, ms) =>
-          call(link, Envelope, ENVELOPE_VERSION, id, envelope, {
+          link.call(Envelope, ENVELOPE_VERSION, id, envelope, {
             timeoutMs: ms,
             lane: 'control',
             ...(requestId !== undefined && { requestId }),

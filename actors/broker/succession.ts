@@ -6,12 +6,12 @@
  * This changes no decision, and clients learn nothing that is not in the metadata log. If a leader
  * is merely silent, or its state is unknown, the answer is not delayed.
  */
-import type { Endpoint, Link } from '../../transport/links/link.ts'
+import type { Endpoint, Probes } from '../../transport/links/link.ts'
 import type { Succession } from '../apis/hosts/broker.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import type { Clock } from '../ports/clock.ts'
 
-type Ports = { link: Pick<Link, 'self' | 'probe'>; clock: Clock; image(): MetadataImage }
+type Ports = { link: Pick<Probes, 'self' | 'probe'>; clock: Clock; image(): MetadataImage }
 
 const PROBE_TIMEOUT_MS = 20
 const POLL_MS = 10

@@ -2,7 +2,7 @@
  * Remembers which processes of brokers have ended, as probes found. A standby needs this when it
  * becomes active, since the brokers that died with the last controller get sessions in its epoch.
  */
-import type { Link } from '../../transport/links/link.ts'
+import type { Probes } from '../../transport/links/link.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import type { Clock } from '../ports/clock.ts'
 import { isLarge } from './cluster.ts'
@@ -27,7 +27,7 @@ export function trackProcesses(ports: {
   /** The incarnation of this process. */
   incarnationId: string | undefined
   clock: Clock
-  lastHeard: Link['lastHeard'] | undefined
+  lastHeard: Probes['lastHeard'] | undefined
   image: () => MetadataImage
   /** The partitions in a slice of a job. */
   slice: number

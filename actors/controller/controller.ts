@@ -6,7 +6,7 @@
  */
 
 import { controller as controllerChart } from '../../machines/controller.ts'
-import type { Link } from '../../transport/links/link.ts'
+import type { Probes } from '../../transport/links/link.ts'
 import type { MetadataRecord } from '../../transport/records/metadata.ts'
 import { InvariantError, invariant } from '../common/invariant.ts'
 import type { LayeredConfig } from '../config/config.ts'
@@ -55,7 +55,7 @@ export type ControllerPorts = {
   /** Reports at once which brokers were heard since a probe found them dead. */
   listenToBrokers?(): void
   /** When the last message of that incarnation arrived, monotonic ms. */
-  lastHeard?: Link['lastHeard']
+  lastHeard?: Probes['lastHeard'] | undefined
   transitions?: Transitions | undefined
 }
 

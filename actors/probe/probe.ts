@@ -14,7 +14,7 @@
  */
 import type { ActorRefFrom } from 'xstate'
 import { probe } from '../../machines/probe.ts'
-import type { Endpoint, Link } from '../../transport/links/link.ts'
+import type { Endpoint, Probes } from '../../transport/links/link.ts'
 import { invariant } from '../common/invariant.ts'
 import { hostChart } from '../hosting/host-chart.ts'
 import type { Transitions } from '../hosting/transitions.ts'
@@ -24,7 +24,7 @@ import { createTicker } from './ticker.ts'
 import { createWatchers, type Watch, type Watched } from './watchers.ts'
 
 export type ProberOf = {
-  link: Pick<Link, 'self' | 'probe' | 'lastHeard' | 'onNobodyThere' | 'isUp' | 'onChange'>
+  link: Pick<Probes, 'self' | 'probe' | 'lastHeard' | 'onNobodyThere' | 'isUp' | 'onChange'>
   clock: Clock
   random: Pick<Random, 'below'>
   /**

@@ -7,7 +7,6 @@
 import type { QuorumContext } from '../../machines/quorum/types.ts'
 import { isSame, keyOf } from '../../machines/quorum/votes.ts'
 import { type Endpoint, LinkError } from '../../transport/links/link.ts'
-import { call } from '../../transport/links/rpc.ts'
 import type { Api, Request, Response } from '../../transport/protocol/api.ts'
 import { type ErrorName, errorName, KafkaError } from '../../transport/protocol/errors.ts'
 import { Vote } from '../../transport/schemas/52-vote.ts'
@@ -48,7 +47,7 @@ export async function ask<A extends Api>(
   try {
     const { answeredBy } = callbacks
     const options = { timeoutMs, lane: 'control' as const, ...(answeredBy && { answeredBy }) }
-    return await call(link, api, version, to, request, options)
+    return await link.call(api, version, to, request, options)
   } catch (error) {
     if (!(error instanceof LinkError || error instanceof KafkaError)) throw error
     logger.debug(

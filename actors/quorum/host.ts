@@ -63,7 +63,7 @@ export type QuorumOptions = {
   /**
    * Notices when the leader's process has ended, before the fetch timeout does. Absent: not used.
    */
-  prober?: Prober
+  prober?: Prober | undefined
   transitions?: Transitions | undefined
 }
 

@@ -3,7 +3,8 @@
  * whether a majority is in contact, and who should lead next.
  *
  * Source: KIP-595. A fetch at an offset acknowledges that everything below is durable there (S4).
- * Old fetches may arrive late, so an end offset never falls within an epoch.
+ * Old fetches may arrive late, so the end offset of an incarnation never falls within an epoch. If the
+ * incarnation is unknown, the last fetch counts, as in Kafka: a late one can only delay a commit.
  */
 import { includes, isSame, keyOf, majorityOf } from '../../machines/quorum/votes.ts'
 import { invariant } from '../common/invariant.ts'
@@ -11,7 +12,8 @@ import type { ReplicaKey, Voter } from './types.ts'
 
 export type FetchSeen = {
   replica: ReplicaKey
-  incarnationId: string
+  /** Undefined over TCP. A connection cannot stand in for it, because a process opens many. */
+  incarnationId: string | undefined
   /** The fetch offset; undefined for a replica that downloads a snapshot. */
   offset: number | undefined
   /**
@@ -26,7 +28,7 @@ export type FetchSeen = {
 
 export type ReplicaState = {
   replica: ReplicaKey
-  incarnationId: string
+  incarnationId: string | undefined
   endOffset: number
   lastFetchMs: number
   lastFetchWallMs: number
@@ -59,10 +61,10 @@ export type Progress = {
   forgetIdle(voters: Voter[], before: number): void
 }
 
-/** True unless the replica has restarted and holds less than it had acknowledged. */
+/** True unless the replica may have restarted and holds less than it had acknowledged. */
 const isIntact = (last: ReplicaState | undefined, { incarnationId, offset }: FetchSeen): boolean =>
   last === undefined ||
-  last.incarnationId === incarnationId ||
+  (incarnationId !== undefined && last.incarnationId === incarnationId) ||
   offset === undefined ||
   offset >= last.endOffset
 
@@ -94,11 +96,10 @@ export function createProgress(self: ReplicaKey, epochStartOffset: number): Prog
   return {
     fetched(seen) {
       const { replica, incarnationId, offset, isValid, leaderEndOffset, nowMs, wallMs } = seen
-      if (retired.has(incarnationId)) return undefined
+      if (incarnationId !== undefined && retired.has(incarnationId)) return undefined
       const last = states.get(keyOf(replica))
-      if (last !== undefined && last.incarnationId !== incarnationId) {
-        retired.add(last.incarnationId)
-      }
+      const former = incarnationId === undefined ? undefined : last?.incarnationId
+      if (former !== undefined && former !== incarnationId) retired.add(former)
       // Stop counting what the replica held before its restart and no longer has.
       const before = isIntact(last, seen) ? last : undefined
       const acknowledged = isValid && offset !== undefined ? offset : 0
@@ -118,7 +119,7 @@ export function createProgress(self: ReplicaKey, epochStartOffset: number): Prog
         leaderEndAtFetch: leaderEndOffset,
       })
       if (!includes(heard, replica)) heard.push(replica)
-      return before === last ? undefined : last?.endOffset
+      return before === last || former === undefined ? undefined : last?.endOffset
     },
     committed(voters, durableEndOffset) {
       if (voters.length === 0) return undefined

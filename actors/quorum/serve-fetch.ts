@@ -4,7 +4,6 @@
  * Source: KIP-595, 630. Records are sent before they are committed, and before the leader has
  * synced them, because only a majority counts. A fetch waits if the answer would tell nothing new.
  */
-import type { Endpoint } from '../../transport/links/link.ts'
 import type { Request } from '../../transport/protocol/api.ts'
 import { LONG_MAX } from '../../transport/protocol/schema.ts'
 import type { Fetch } from '../../transport/schemas/01-fetch.ts'
@@ -17,7 +16,10 @@ type RequestedPartition = Request<typeof Fetch>['topics'][number]['partitions'][
 export function serveFetch(
   replica: Replica,
   leadership: () => Leadership | undefined,
-): (request: Request<typeof Fetch>, from: Endpoint) => FetchResponse | Promise<FetchResponse> {
+): (
+  request: Request<typeof Fetch>,
+  from: { incarnationId?: string },
+) => FetchResponse | Promise<FetchResponse> {
   const { clusterId, log, clock, config } = replica
 
   const currentLeader = () => {

@@ -5,7 +5,6 @@
  * Source: KIP-101, 320 and 595 (truncation by leader epoch), Kafka's ReplicaFetcherThread.
  */
 import type { Link } from '../../transport/links/link.ts'
-import { call } from '../../transport/links/rpc.ts'
 import { type ErrorName, KafkaError } from '../../transport/protocol/errors.ts'
 import { Fetch } from '../../transport/schemas/01-fetch.ts'
 import { InvariantError } from '../common/invariant.ts'
@@ -58,7 +57,7 @@ export function createFollowing(ports: Ports) {
       settings,
       brokerEpoch,
       send: (request, timeoutMs) =>
-        call(link, Fetch, FETCH_VERSION, leaderId, request, { timeoutMs, lane: 'bulk' }),
+        link.call(Fetch, FETCH_VERSION, leaderId, request, { timeoutMs, lane: 'bulk' }),
       find,
       take,
       idle: () => {

@@ -1,6 +1,5 @@
 /** Asks the leader of a partition where its log starts and ends. */
 import type { Link } from '../../transport/links/link.ts'
-import { call } from '../../transport/links/rpc.ts'
 import { errorName, KafkaError } from '../../transport/protocol/errors.ts'
 import { ListOffsets } from '../../transport/schemas/02-list-offsets.ts'
 import type { Partition } from './partition.ts'
@@ -17,8 +16,7 @@ export function askLeaderOffsets({ nodeId, link, timeoutMs }: Ports) {
   /** @throws KafkaError or LinkError if the leader does not tell */
   return async (partition: Partition, timestamp: number): Promise<number> => {
     const { leader, leaderEpoch: currentLeaderEpoch } = partition.context
-    const answer = await call(
-      link,
+    const answer = await link.call(
       ListOffsets,
       LIST_OFFSETS_VERSION,
       leader,

@@ -4,6 +4,7 @@
  * A replica is unused while it has never held records. It needs no row, since the image says all
  * about it. So a broker may load or unload such a replica at any time (P24).
  */
+import type { Link } from '../../transport/links/link.ts'
 import type { Config } from '../config/config.ts'
 import { directoryOn, isOnlineDirectory, LOST_DIRECTORY } from '../metadata/directory-ids.ts'
 import { unloadsReplicas } from '../metadata/features.ts'
@@ -29,6 +30,7 @@ import { wakeAllFetches } from './wake-fetches.ts'
 
 export type LoadingPorts = {
   nodeId: number
+  link: Pick<Link, 'carriesOwnApis'>
   clock: Clock
   log: Logger
   config: Config
@@ -52,7 +54,10 @@ const STATES_MAX = 2_000
 export function createLoading(ports: LoadingPorts) {
   const { nodeId, log, image, store, logs, settingsOf, table, charts, leading, following } = ports
   const { fetchStarts, unusedIsrs, directoryAssignments } = ports
-  const loadedMax = ports.config.int('replica.unused.loaded.max')
+  // Without Samsa's own requests, no leader could tell this broker when to start fetching.
+  const loadedMax = ports.link.carriesOwnApis
+    ? ports.config.int('replica.unused.loaded.max')
+    : Number.POSITIVE_INFINITY
   const unloading = createUnloading({ ...ports, loadedMax, unload })
 
   let started = 0

@@ -1,6 +1,5 @@
 /** Answers the requests of leaders about partitions that this follower may not have loaded. */
 import type { Link } from '../../transport/links/link.ts'
-import { serveApi } from '../../transport/links/rpc.ts'
 import { refuse } from '../../transport/protocol/errors.ts'
 import { ListUnusedReplicas, StartFetching } from '../../transport/schemas/unused-replicas.ts'
 import { InvariantError } from '../common/invariant.ts'
@@ -16,7 +15,7 @@ type Ports = {
 }
 
 export function serveLeaders({ link, brokerEpoch, hosting, halt }: Ports): void {
-  serveApi(link, StartFetching, [0, 0], ({ topics }) => {
+  link.serve(StartFetching, [0, 0], ({ topics }) => {
     checkSize(topics, STARTS_MAX)
     try {
       // A loaded follower fetches from the leader that its own image names.
@@ -30,7 +29,7 @@ export function serveLeaders({ link, brokerEpoch, hosting, halt }: Ports): void 
     return {}
   })
 
-  serveApi(link, ListUnusedReplicas, [0, 0], ({ topics }) => {
+  link.serve(ListUnusedReplicas, [0, 0], ({ topics }) => {
     checkSize(topics, CANDIDATES_MAX)
     return {
       brokerEpoch: brokerEpoch(),

@@ -4,7 +4,6 @@
  * that it is no longer necessary (L2, L4).
  */
 import { type Link, LinkError } from '../../transport/links/link.ts'
-import { call } from '../../transport/links/rpc.ts'
 import { StartFetching } from '../../transport/schemas/unused-replicas.ts'
 import type { Timer } from '../../transport/timers.ts'
 import { unloadsReplicas } from '../metadata/features.ts'
@@ -58,7 +57,7 @@ export function createFetchStarts({ link, clock, image, halt }: Ports) {
       while (queue.size > 0 && !stopped) {
         const topics = byTopic(take(queue, STARTS_MAX), ({ partition }) => partition)
         const options = { timeoutMs: TIMEOUT_MS, lane: 'bulk', mayLackInbox: true } as const
-        await call(link, StartFetching, 0, followerId, { topics }, options)
+        await link.call(StartFetching, 0, followerId, { topics }, options)
       }
     } catch (error) {
       // The partitions are still awaited, so they come again.

@@ -7,7 +7,6 @@
  * proposal is open, its chart takes the proposal over, so that the new members count (P8).
  */
 import { type Link, LinkError } from '../../transport/links/link.ts'
-import { call } from '../../transport/links/rpc.ts'
 import { ListUnusedReplicas } from '../../transport/schemas/unused-replicas.ts'
 import type { Timer } from '../../transport/timers.ts'
 import { directoryOn, isOnlineDirectory } from '../metadata/directory-ids.ts'
@@ -100,7 +99,7 @@ export function createUnusedIsrs(ports: Ports) {
     }))
     try {
       const options = { timeoutMs: TIMEOUT_MS, lane: 'bulk', mayLackInbox: true } as const
-      const answer = await call(link, ListUnusedReplicas, 0, id, { topics }, options)
+      const answer = await link.call(ListUnusedReplicas, 0, id, { topics }, options)
       if (answer.brokerEpoch !== image().brokers().get(id)?.epoch) return
       const unused = new Map(answer.topics.map((each) => [each.topicId, new Set(each.partitions)]))
       const member = { id, brokerEpoch: answer.brokerEpoch }

@@ -26,6 +26,8 @@ export type Caller = Requester & {
   isTokenAuthenticated?: boolean | undefined
   listenerName: string
   connectionId: string
+  /** The process of the node that sent the request. Only a bus knows it. */
+  incarnationId?: string
   /** From an ApiVersions request (v3+) on the same connection. */
   clientSoftwareName?: string
   clientSoftwareVersion?: string

@@ -1,11 +1,6 @@
 /** The tap on the requests that a node sends to others. */
 
-import {
-  type Link,
-  LinkError,
-  type LinkFailure,
-  type WatchCall,
-} from '../../transport/links/link.ts'
+import { type Link, LinkError, type LinkFailure } from '../../transport/links/link.ts'
 import type { Api, Request, Response } from '../../transport/protocol/api.ts'
 import { createTap, type Tap } from '../common/tap.ts'
 import type { Clock } from '../ports/clock.ts'
@@ -37,9 +32,9 @@ export function tapMessages(
   link: Link,
   clock: Pick<Clock, 'monotonic'>,
   log: Logger,
-): { link: Link; messages: Tap<Message> } {
+): Tap<Message> {
   const messages = createTap<Message>(log)
-  const watchCall: WatchCall = (api, to, request, sent) => {
+  link.watchCalls((api, to, request, sent) => {
     if (!messages.hasListeners) return undefined
     const sentAt = clock.monotonic()
     const requestBytes = bytesOf(sent)
@@ -48,6 +43,6 @@ export function tapMessages(
       const failure = answer ? undefined : why instanceof LinkError ? why.failure : 'unreadable'
       messages.report({ api, to, request, requestBytes, answerBytes, sentAt, answer, failure })
     }
-  }
-  return { link: { ...link, watchCall }, messages }
+  })
+  return messages
 }

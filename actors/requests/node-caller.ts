@@ -2,7 +2,7 @@
  * The callers that are nodes of the cluster. Only nodes can reach the link, so they have every right
  * and no authorizer. The callers of clients are made in `actors/connection/requests.ts`.
  */
-import type { Called } from '../../transport/links/rpc.ts'
+import type { Called } from '../../transport/links/link.ts'
 import type { Caller } from './handler.ts'
 
 /** The principal of a client that has neither a login nor a certificate. */
@@ -30,6 +30,7 @@ export const nodeCaller = (
   clientAddress: '',
   listenerName,
   connectionId: from.incarnationId,
+  incarnationId: from.incarnationId,
 })
 
 /** A broker that forwards a request for itself, for example to create an internal topic. */

@@ -47,14 +47,14 @@ export async function openBase(options: BaseOptions) {
     if (id === directories.metadata.id) lifecycle.halt(why)
   })
   const self: Endpoint = { nodeId: node.nodeId, incarnationId: random.uuid() }
-  const plainLink = await linkOf(
+  const link = await linkOf(
     { ...options, log: loggers.of('network') },
     formatting.clusterId,
     self,
     clock,
     lifecycle.halt,
   )
-  const { link, messages } = tapMessages(plainLink, clock, log)
+  const messages = tapMessages(link, clock, log)
   lifecycle.onEnd(() => void link.close())
   const transitions = createTransitions({ node: node.nodeId, clock, log, inspect: options.inspect })
   return {

@@ -33,8 +33,8 @@ export function openController(base: NodeBase, metadata: NodeMetadata): NodeCont
     nodeId: node.nodeId,
     incarnationId: base.self.incarnationId,
     bootstrapRecords: bootstrapOf(formatting, store.log.endOffset() === 0, base.disk),
-    listenToBrokers: metadata.prober.listen,
-    lastHeard: link.lastHeard,
+    listenToBrokers: () => metadata.prober?.listen(),
+    lastHeard: link.probes?.lastHeard,
   })
   base.lifecycle.onKill(controller.stop)
   quorum.listen(controller)
@@ -58,8 +58,9 @@ export function joinControllers(
   { controller, listeners }: { controller: Controller; listeners: BoundListener[] },
 ): void {
   const { lifecycle, link, clock, log, self } = base
-  const watch = watchBrokers({ prober, controller, leaderId: () => leader.current().leaderId })
-  lifecycle.onEnd(() => watch.close())
+  const watch =
+    prober && watchBrokers({ prober, controller, leaderId: () => leader.current().leaderId })
+  lifecycle.onEnd(() => watch?.close())
   const registration = registerSelf({
     channel: createControllerChannel({ link, clock, leader }),
     clock,

@@ -1,10 +1,13 @@
 /** Creates a node's link to the others: over NATS, or as the caller provides it. */
+
 import { readFileSync } from 'node:fs'
 import { InvariantError } from '../../actors/common/invariant.ts'
 import type { Clock } from '../../actors/ports/clock.ts'
 import type { Logger } from '../../actors/ports/logger.ts'
+import type { Bus } from '../../transport/links/bus.ts'
 import type { Endpoint, Link } from '../../transport/links/link.ts'
 import type { NatsOptions } from '../../transport/links/nats/servers.ts'
+import { linkOver } from '../../transport/links/rpc.ts'
 import { KafkaError } from '../../transport/protocol/errors.ts'
 import type { NatsSettings, NodeConfig } from '../config/types.ts'
 import { UserError } from '../system/user-error.ts'
@@ -14,7 +17,7 @@ export type LinkTo = (
   onHandlerError: (api: string, error: unknown) => void,
   /** An older process answers for the same node id. */
   onOlderProcess: () => void,
-) => Link
+) => Bus
 
 /** The link from one node to the others. */
 export async function linkOf(
@@ -37,7 +40,7 @@ export async function linkOf(
       ),
     )
   }
-  if (link !== 'nats') return link(self, onHandlerError, onOlderProcess)
+  if (link !== 'nats') return linkOver(link(self, onHandlerError, onOlderProcess))
   const [{ natsLink }, { RefusalError }, { AddressError }] = await Promise.all([
     import('../../transport/links/nats/nats.ts'),
     import('../../transport/links/nats/connection.ts'),
@@ -54,14 +57,14 @@ export async function linkOf(
       onTrouble: (what) => log.warn({}, what),
     }),
   )
-  return {
+  return linkOver({
     ...made,
     connect: () =>
       made.connect().catch((why: unknown) => {
         if (!(why instanceof RefusalError)) throw why
         throw new UserError(`${why.message}; correct what nats.* says of this node`)
       }),
-  }
+  })
 }
 
 function natsOptionsOf(settings: NatsSettings): NatsOptions {

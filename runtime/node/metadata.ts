@@ -4,9 +4,9 @@ import { serveQuorum } from '../../actors/apis/tables/quorum.ts'
 import { createTap } from '../../actors/common/tap.ts'
 import type { CommittedBatch } from '../../actors/metadata/committed.ts'
 import { createLoader } from '../../actors/metadata/loader.ts'
-import { createProber } from '../../actors/probe/probe.ts'
+import { createProber, type Prober } from '../../actors/probe/probe.ts'
 import { type HostedQuorum, hostQuorum } from '../../actors/quorum/host.ts'
-import type { Endpoint, Link } from '../../transport/links/link.ts'
+import type { Endpoint, Probes } from '../../transport/links/link.ts'
 import { withDynamic } from '../config/config.ts'
 import { openQuorumStore } from '../storage/quorum/store.ts'
 import { advertisedHost } from '../system/own-name.ts'
@@ -18,7 +18,7 @@ import { findQuorum } from './quorum-finder.ts'
 export type NodeMetadata = Awaited<ReturnType<typeof openMetadata>>
 
 /** The grace period is longer than a NATS client needs to reconnect, so a reconnect is no death. */
-const probingOver = ({ reconnectMs }: Pick<Link, 'reconnectMs'>) => ({
+const probingOver = ({ reconnectMs }: Probes) => ({
   intervalMs: 50,
   graceMs: 100 + reconnectMs,
   stallMs: 200,
@@ -35,12 +35,15 @@ export async function openMetadata(base: NodeBase) {
       config: metadataLogConfig(node),
     }),
   )
-  const prober = createProber({
-    ...{ link: base.link, clock, random: base.random, halt, transitions: base.transitions },
-    ...probingOver(base.link),
-    witnesses: () => others(),
-  })
-  lifecycle.onEnd(prober.close)
+  const { probes } = base.link
+  const prober =
+    probes &&
+    createProber({
+      ...{ link: probes, clock, random: base.random, halt, transitions: base.transitions },
+      ...probingOver(probes),
+      witnesses: () => others(),
+    })
+  lifecycle.onEnd(() => prober?.close())
   const quorum = await joinQuorum(base, store, prober)
   const leader = leaderOf(quorum)
   const fault = (why: unknown) => halt(explainNewerRecord(why))
@@ -72,7 +75,7 @@ export async function openMetadata(base: NodeBase) {
 async function joinQuorum(
   base: NodeBase,
   store: Awaited<ReturnType<typeof openQuorumStore>>,
-  prober: ReturnType<typeof createProber>,
+  prober: Prober | undefined,
 ): Promise<HostedQuorum> {
   const { node, formatting, lifecycle, clock, log, link, halt } = base
   // A disk that names voters is enough. Addresses are for the first start of a node that joins.

@@ -41,7 +41,7 @@ type Ports = {
   clock: Clock
   log: Logger
   /** If absent, only the servers are asked. */
-  link?: Pick<Link, 'self' | 'isUp' | 'request'>
+  link?: Pick<Link, 'self' | 'isUp' | 'inboxes'>
 }
 
 /**
@@ -111,8 +111,8 @@ export function findQuorum(servers: string[], { clock, log, link }: Ports): Quor
 async function nodesOver(link: NonNullable<Ports['link']>, from: number, below: number) {
   const found: number[] = []
   const ask = async (id: number) => {
-    if (id === link.self.nodeId) return
-    await link.request(id, 'namesakes', [], { timeoutMs: LINK_ANSWER_MS, lane: 'control' })
+    if (id === link.self.nodeId || link.inboxes === undefined) return
+    await link.inboxes.request(id, 'namesakes', [], { timeoutMs: LINK_ANSWER_MS, lane: 'control' })
     found.push(id)
   }
   for (let first = from; first < below && found.length === 0; first += ASKED_AT_ONCE) {

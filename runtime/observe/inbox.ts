@@ -7,7 +7,7 @@ const QUESTION_BYTES_MAX = 4 * 1024 * 1024
 
 /** Call it before the link connects. Most nodes are never asked, so the first question loads the observer. */
 export function serveQuestions(parts: NodeParts): void {
-  parts.link.serve(OBSERVE_INBOX, async (message) => {
+  parts.link.inboxes?.serve(OBSERVE_INBOX, async (message) => {
     // The link may use the message's memory again after this turn.
     const text = message.toString('utf8', 0, QUESTION_BYTES_MAX)
     const { replyTo } = await import('./own-node.ts')

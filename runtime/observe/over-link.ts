@@ -32,7 +32,9 @@ async function askOverLink<Name extends Question>(
   node: number,
   asking: Asking & { name: Name },
 ): Promise<AnswerTo<Name>> {
-  const chunks = await link.request(node, OBSERVE_INBOX, [Buffer.from(JSON.stringify(asking))], {
+  const { inboxes } = link
+  if (inboxes === undefined) throw new LinkError('noResponders', 'this link carries no questions')
+  const chunks = await inboxes.request(node, OBSERVE_INBOX, [Buffer.from(JSON.stringify(asking))], {
     timeoutMs: TIMEOUT_MS,
     // Large answers must not delay votes, and the small status must not wait behind fetches.
     lane: asking.name === 'status' ? 'control' : 'bulk',
@@ -71,7 +73,7 @@ async function askStatus(parts: NodeParts, { id, incarnationId }: Member): Promi
     const hasNoInbox = why instanceof LinkError && why.failure === 'noResponders'
     if (!hasNoInbox || incarnationId === undefined) return UNREACHABLE
     // A node of an older release has no such inbox, but it answers probes.
-    const verdict = await parts.link.probe({ nodeId: id, incarnationId }, TIMEOUT_MS)
+    const verdict = await parts.link.probes?.probe({ nodeId: id, incarnationId }, TIMEOUT_MS)
     return verdict === 'alive' ? { condition: 'running', status: null } : UNREACHABLE
   }
 }

@@ -12,12 +12,9 @@ import { TOPIC_NAME } from '../../actors/quorum/replica.ts'
 import { writeBootstrapSnapshot } from '../../actors/quorum/snapshot-file.ts'
 import type { ReplicaKey } from '../../actors/quorum/types.ts'
 import type { QuorumContext, QuorumEvent } from '../../machines/quorum/types.ts'
-import {
-  type Endpoint,
-  type Link,
-  LinkError,
-  type LinkHandler,
-} from '../../transport/links/link.ts'
+import type { Bus } from '../../transport/links/bus.ts'
+import { type Endpoint, LinkError, type LinkHandler } from '../../transport/links/link.ts'
+import { linkOver } from '../../transport/links/rpc.ts'
 import type { Api, Request, Response } from '../../transport/protocol/api.ts'
 import { decoder, encoder } from '../../transport/protocol/codec.ts'
 import { type ErrorName, errorCodes } from '../../transport/protocol/errors.ts'
@@ -127,7 +124,7 @@ export async function quorumWorld(start: Start): Promise<QuorumWorld> {
   disk.onVote = (next) => lines.push(`persist ${next.leaderEpoch} ${next.leaderId} ${next.votedId}`)
 
   /** Holds a request until the test answers it, or its time is over. */
-  const request: Link['request'] = (to, api, chunks, { timeoutMs, answeredBy }) => {
+  const request: Bus['request'] = (to, api, chunks, { timeoutMs, answeredBy }) => {
     const asked = read(api, Buffer.concat(chunks))
     lines.push(`${asked.what} to ${to} in ${asked.epoch}`)
     return new Promise((resolve, reject) => {
@@ -149,7 +146,7 @@ export async function quorumWorld(start: Start): Promise<QuorumWorld> {
       held.push(request)
     })
   }
-  const link = scriptedLink({ clusterId, self, request }, handlers)
+  const link = linkOver(scriptedLink({ clusterId, self, request }, handlers))
   const logger = loggerTo(({ message }) => {
     if (message === 'this node leads the metadata quorum') lines.push('log: leads')
   })

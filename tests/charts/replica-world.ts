@@ -16,6 +16,7 @@ import {
 } from '../../actors/ports/partition-log.ts'
 import { createReplicas, type Replicas } from '../../actors/replica/manager.ts'
 import type { ReplicaContext } from '../../machines/replica.ts'
+import { linkOver } from '../../transport/links/rpc.ts'
 import type { Request, Response } from '../../transport/protocol/api.ts'
 import { decoder, encoder } from '../../transport/protocol/codec.ts'
 import { errorCodes } from '../../transport/protocol/errors.ts'
@@ -203,7 +204,7 @@ export async function world({ leader, isr, fails }: Start): Promise<BrokerWorld>
     dataClock: clock,
     random: countingRandom(),
     config: layeredConfig(new Map()),
-    link,
+    link: linkOver(link),
     store,
     log: loggerTo(({ message, fields }) => {
       if (message === 'ISR committed') say(`${message} ${fields['isr']}`)

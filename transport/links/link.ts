@@ -1,12 +1,11 @@
 /**
- * The interface by which one node reaches another: requests and answers between inboxes. There are
- * implementations in memory, over NATS and for the simulation. A link does not read the messages.
+ * The interface by which one node reaches another: Kafka's requests and their answers. A link works
+ * over a bus (`bus.ts`: NATS, memory), or over Kafka's own connections (`tcp/`).
  *
- * A message is delivered at most once, and in any order. A request has a deadline: after that, it
- * is neither sent nor passed to the receiver. Each message names the incarnation that sent it and
- * the one that it is for. Messages for another incarnation, and answers without an open request,
- * are dropped and counted. If two live processes have the same node id, both are heard. Epochs
- * decide which of them counts, so a handler learns the sender's incarnation.
+ * Every link may lose, delay and reorder requests, and every request has a deadline. A bus promises
+ * more than TCP does: it names the incarnation of each sender, recognises the copies of a request,
+ * and answers probes. The actors use these things where a link offers them, and keep their rules
+ * without them.
  */
 import type { Api, Request, Response } from '../protocol/api.ts'
 
@@ -25,7 +24,7 @@ export type RequestOptions = {
   lane: Lane
   /** Only this incarnation may get the request. If absent, any process with the node id. */
   incarnationId?: string
-  /** Called with the incarnation that answers, before the promise resolves. */
+  /** A bus calls this with the incarnation that answers, before the promise resolves. */
   answeredBy?: (from: Endpoint) => void
   /** Nodes of older releases lack this inbox, so a missing answer is no sign that the peer has ended. */
   mayLackInbox?: boolean
@@ -75,26 +74,11 @@ export type Dropped = {
   malformed: number
 }
 
-export type Link = {
-  readonly clusterId: string
+/** Tells whether the process of another node has ended, long before Kafka's timeouts do. */
+export type Probes = {
   readonly self: Endpoint
-  readonly dropped: Readonly<Dropped>
   /** How long a live peer may seem to be gone ('noResponders') because it reconnects. 0: never. */
   readonly reconnectMs: number
-  /** Resolves when the link can send requests and serves its inboxes. */
-  connect(): Promise<void>
-  /**
-   * Serves the inbox of one api, by Kafka's name for it. Call this once per api, before `connect`.
-   *
-   * @param isLent the memory of an answer is given back after it was read (`message-memory.ts`): by
-   * the receiver if it gets the same chunks, otherwise by the link, once they have been sent
-   */
-  serve(api: string, handler: LinkHandler, isLent?: boolean): void
-  /**
-   * @returns the answer in the chunks in which it arrives; in memory, they are not joined
-   * @throws LinkError
-   */
-  request(to: number, api: string, message: Buffer[], options: RequestOptions): Promise<Buffer[]>
   /**
    * Asks whether one incarnation of a node still listens. Never rejects.
    *
@@ -108,10 +92,85 @@ export type Link = {
   isUp(): boolean
   /** Called after each change of `isUp`. */
   onChange(listener: (up: boolean) => void): void
+}
+
+/** Carries messages that are not in Kafka's protocol. */
+export type Inboxes = {
+  /**
+   * Serves the inbox of one api, by Kafka's name for it. Call this once per api, before `connect`.
+   *
+   * @param isLent the memory of an answer is given back after it was read (`message-memory.ts`): by
+   * the receiver if it gets the same chunks, otherwise by the link, once they have been sent
+   */
+  serve(api: string, handler: LinkHandler, isLent?: boolean): void
+  /**
+   * @returns the answer in the chunks in which it arrives; in memory, they are not joined
+   * @throws LinkError
+   */
+  request(to: number, api: string, message: Buffer[], options: RequestOptions): Promise<Buffer[]>
+}
+
+export type CallOptions = RequestOptions & {
+  /**
+   * The id that all copies of one request share. It is unique for the incarnation that sends it, and
+   * has an effect only if the link `recognisesCopies`.
+   */
+  requestId?: number
+  /** Where the node listens, if the metadata does not say so yet. A bus needs no address. */
+  address?: { host: string; port: number }
+}
+
+/** The highest version of an api that both nodes know. */
+export type Agreed = (api: Api) => number
+
+/** A request, or a function that makes one for the versions of the receiver. */
+export type Asked<A extends Api> = Request<A> | ((agreed: Agreed) => Request<A>)
+
+/** The version and the sender of a request that came over a bus. */
+export type Called = { version: number; from: Endpoint; requestId?: number }
+
+export type Link = {
+  readonly clusterId: string
+  readonly self: Endpoint
+  readonly dropped: Readonly<Dropped>
+  /** Absent if a peer may be alive although no probe would reach it. */
+  readonly probes: Probes | undefined
+  readonly inboxes: Inboxes | undefined
+  /** The receiver always learns the `requestId` of a request, so it can decide all copies once. */
+  readonly recognisesCopies: boolean
+  /** Every peer that knows the requests about unused replicas also gets them. */
+  readonly carriesOwnApis: boolean
+  /** Resolves when the link can send and serve requests. */
+  connect(): Promise<void>
+  /**
+   * @param version the one to use, unless the receiver knows only older ones
+   * @throws LinkError if there is no answer, KafkaError if the request fits no version of the
+   * receiver, DecodeError if the answer cannot be read
+   */
+  call<A extends Api>(
+    api: A,
+    version: number,
+    to: number,
+    request: Asked<A>,
+    options: CallOptions,
+  ): Promise<Response<A>>
+  /**
+   * Serves one api on a bus. Call this before `connect`. After an exception, the sender gets 'refused'.
+   * Over TCP, requests arrive at the listeners of the node instead.
+   *
+   * @param isLent as in `Inboxes.serve`
+   */
+  serve<A extends Api>(
+    api: A,
+    versions: readonly [lowest: number, highest: number],
+    handle: (request: Request<A>, called: Called) => Response<A> | Promise<Response<A>>,
+    isLent?: boolean,
+  ): void
+  /** Sets the one function that sees every `call`. */
+  watchCalls(watch: WatchCall): void
+  isUp(): boolean
   /** Stops serving. Open requests fail with 'closed'. */
   close(): Promise<void>
-  /** Sees the requests of `rpc.ts`. */
-  watchCall?: WatchCall
 }
 
 /**

@@ -1,6 +1,6 @@
 /**
- * Kafka's RPCs between nodes. A request is the version as int16, then the body in Kafka's encoding.
- * The answer is only the body, in the same version. There are no headers, because the link knows
+ * Kafka's requests over a bus. A request is the version as int16, then the body in Kafka's encoding.
+ * The answer is only the body, in the same version. There are no headers, because the bus knows
  * the sender and the timeout.
  *
  * After the version, there may be an int32 that all copies of one request share. A bit of the
@@ -9,44 +9,69 @@
 import type { Api, Request, Response } from '../protocol/api.ts'
 import { decodeChunks, decoder, encoder } from '../protocol/codec.ts'
 import { DecodeError, refuse } from '../protocol/errors.ts'
+import type { Bus } from './bus.ts'
 import { foreignClaim } from './claimed-sender.ts'
-import type { Endpoint, Link, LinkHandler, RequestOptions } from './link.ts'
+import type {
+  Agreed,
+  Asked,
+  Called,
+  CallOptions,
+  Inboxes,
+  Link,
+  LinkHandler,
+  WatchCall,
+} from './link.ts'
 
 const VERSION_BYTES = 2
 const REQUEST_ID_BYTES = 4
 /** This bit is free, because no api has so many versions. */
 const HAS_REQUEST_ID = 0x4000
 
-export type CallOptions = RequestOptions & {
-  /**
-   * The id that all copies of one request share, so that the receiver recognises them. It is unique
-   * for the incarnation that sends it.
-   */
-  requestId?: number
+export function linkOver(bus: Bus): Link {
+  let watch: WatchCall | undefined
+  return {
+    clusterId: bus.clusterId,
+    self: bus.self,
+    dropped: bus.dropped,
+    probes: bus,
+    inboxes: bus,
+    recognisesCopies: true,
+    carriesOwnApis: true,
+    connect: () => bus.connect(),
+    call: (api, version, to, asked, options) => call(bus, api, version, to, asked, options, watch),
+    serve: (api, versions, handle, isLent) => serveApi(bus, api, versions, handle, isLent),
+    watchCalls(given) {
+      watch = given
+    },
+    isUp: () => bus.isUp(),
+    close: () => bus.close(),
+  }
 }
 
-/**
- * @throws LinkError if there is no answer, KafkaError if the request does not fit the version,
- * DecodeError if the answer cannot be read
- */
+/** All releases of Samsa know the same versions of the requests between nodes. */
+const newest: Agreed = (api) => api.versions[1]
+
+/** As `Link.call`. */
 export async function call<A extends Api>(
-  link: Link,
+  bus: Inboxes,
   api: A,
   version: number,
   to: number,
-  request: Request<A>,
+  asked: Asked<A>,
   options: CallOptions,
+  watch?: WatchCall,
 ): Promise<Response<A>> {
+  const request = asked instanceof Function ? asked(newest) : asked
   const { requestId } = options
   const head = Buffer.allocUnsafe(VERSION_BYTES + (requestId === undefined ? 0 : REQUEST_ID_BYTES))
   head.writeInt16BE(requestId === undefined ? version : version | HAS_REQUEST_ID)
   if (requestId !== undefined) head.writeInt32BE(requestId, VERSION_BYTES)
   const chunks = [head, ...encoder(api.request, version)(request)]
-  const ended = link.watchCall?.(api, to, request, chunks)
+  const ended = watch?.(api, to, request, chunks)
   let encoded: Buffer[]
   let answer: Response<A>
   try {
-    encoded = await link.request(to, api.name, chunks, options)
+    encoded = await bus.request(to, api.name, chunks, options)
     answer = decodeChunks(api.response, version, encoded) as Response<A>
   } catch (why) {
     ended?.(undefined, [], why)
@@ -71,17 +96,9 @@ export function headOf(message: Buffer): Head {
   return { version: marked ^ HAS_REQUEST_ID, requestId: message.readInt32BE(VERSION_BYTES), bytes }
 }
 
-/** The version and the sender of a request. */
-export type Called = { version: number; from: Endpoint; requestId?: number }
-
-/**
- * Serves one api of a node. Call this before the link connects. After an exception, the link's
- * `onHandlerError` is called, and the sender gets 'refused'.
- *
- * @param isLent as in `Link.serve`
- */
+/** As `Link.serve`. After an exception, the bus calls its `onHandlerError`. */
 export function serveApi<A extends Api>(
-  link: Link,
+  bus: Inboxes,
   api: A,
   [lowest, highest]: readonly [number, number],
   handle: (request: Request<A>, called: Called) => Response<A> | Promise<Response<A>>,
@@ -104,5 +121,5 @@ export function serveApi<A extends Api>(
     const answer = handle(request, { version, from, ...(requestId !== undefined && { requestId }) })
     return answer instanceof Promise ? answer.then(encode) : encode(answer)
   }
-  link.serve(api.name, answerTo, isLent)
+  bus.serve(api.name, answerTo, isLent)
 }

@@ -3,8 +3,7 @@
  * listed once it works, because ApiVersions advertises this table.
  */
 
-import type { Link } from '../../../transport/links/link.ts'
-import { type Called, serveApi } from '../../../transport/links/rpc.ts'
+import type { Called, Link } from '../../../transport/links/link.ts'
 import { roomFor } from '../../../transport/message-memory.ts'
 import type { Api, Request, Response } from '../../../transport/protocol/api.ts'
 import { errorCodes } from '../../../transport/protocol/errors.ts'
@@ -232,6 +231,6 @@ export function serveBrokers(
         return failed(error)
       }
     }
-    serveApi(link, handler.api, handler.versions, answerTo, handler === fetch)
+    link.serve(handler.api, handler.versions, answerTo, handler === fetch)
   }
 }

@@ -5,7 +5,6 @@
  */
 
 import type { Link } from '../../../transport/links/link.ts'
-import { serveApi } from '../../../transport/links/rpc.ts'
 import type { Api, Request, Response } from '../../../transport/protocol/api.ts'
 import { forwardedOnce } from '../../controller/forwarded-once.ts'
 import type { Clock } from '../../ports/clock.ts'
@@ -103,7 +102,7 @@ export const controllerTable: HandlerTable<ControllerHost> = handlerTable<Contro
 export function serveController(link: Link, host: ControllerHost, clock: Clock): void {
   const once = forwardedOnce(clock)
   for (const handler of ofNodes) {
-    serveApi(link, handler.api, handler.versions, (request: Request<Api>, called) => {
+    link.serve(handler.api, handler.versions, (request: Request<Api>, called) => {
       const decide = () => {
         const answer = handler.answer(request, nodeCaller(called, 'CONTROLLER'), host, host.log)
         return answer as Response<Api> | Promise<Response<Api>>

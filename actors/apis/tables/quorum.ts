@@ -1,6 +1,5 @@
 /** Serves the quorum's APIs on this node's link, in their latest versions. */
 
-import { serveApi } from '../../../transport/links/rpc.ts'
 import type { Api, Request, Response } from '../../../transport/protocol/api.ts'
 import { refuse } from '../../../transport/protocol/errors.ts'
 import { Vote } from '../../../transport/schemas/52-vote.ts'
@@ -36,7 +35,7 @@ export function serveQuorum(quorum: Served): void {
 
   function serve<A extends Api>(api: A, of: Handler<typeof host>): void {
     const [, latest] = of.versions
-    serveApi(link, api, [latest, latest], (request: Request<A>, called) => {
+    link.serve(api, [latest, latest], (request: Request<A>, called) => {
       ready(api.name)
       const answer = of.answer(request, nodeCaller(called, 'CONTROLLER'), host, logger)
       return answer as Response<A> | Promise<Response<A>>
@@ -49,7 +48,7 @@ export function serveQuorum(quorum: Served): void {
   serve(FetchSnapshot, fetchSnapshot)
   serve(UpdateRaftVoter, updateRaftVoter)
   const fetch = serveFetch(replica, leadership)
-  serveApi(link, MetadataFetch, [FETCH_VERSION, FETCH_VERSION], (request, { from }) => {
+  link.serve(MetadataFetch, [FETCH_VERSION, FETCH_VERSION], (request, { from }) => {
     ready(MetadataFetch.name)
     return fetch(request, from)
   })

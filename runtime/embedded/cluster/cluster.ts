@@ -5,7 +5,7 @@
 
 import { isLarge } from '../../../actors/controller/cluster.ts'
 import type { MetadataImage } from '../../../actors/metadata/image.ts'
-import type { Link } from '../../../transport/links/link.ts'
+import type { Bus } from '../../../transport/links/bus.ts'
 import { memoryNetwork } from '../../../transport/links/memory/memory.ts'
 import { dialTcp } from '../../client/dial.ts'
 import type { NodeConfig } from '../../config/types.ts'
@@ -147,7 +147,7 @@ async function start(
     const failed = new Promise<Error>((resolve) => {
       fail = resolve
     })
-    const linkTo = (self: Link['self'], onHandlerError: (api: string, error: unknown) => void) =>
+    const linkTo = (self: Bus['self'], onHandlerError: (api: string, error: unknown) => void) =>
       network.link({ clusterId, self, onHandlerError })
     const host = (config: NodeConfig) =>
       hostMember(config, {

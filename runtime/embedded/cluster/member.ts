@@ -3,7 +3,7 @@
  */
 
 import type { Logger } from '../../../actors/ports/logger.ts'
-import type { Link } from '../../../transport/links/link.ts'
+import type { Bus } from '../../../transport/links/bus.ts'
 import type { Address } from '../../../transport/tcp/socket.ts'
 import { withListeners } from '../../config/config.ts'
 import type { NodeConfig } from '../../config/types.ts'
@@ -48,7 +48,7 @@ export type Member = {
 }
 
 type MemberPorts = {
-  linkTo(self: Link['self'], onHandlerError: (api: string, error: unknown) => void): Link
+  linkTo(self: Bus['self'], onHandlerError: (api: string, error: unknown) => void): Bus
   log: Logger
   inspect: NodeOptions['inspect']
   fail(why: Error): void

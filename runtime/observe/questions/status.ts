@@ -85,7 +85,7 @@ export function statusOf(observed: Observed): NodeStatus {
     metadata: metadataOf(image),
     traffic: trafficOf(observed),
     peers: [...others].map(([nodeId, incarnationId]) => {
-      const heard = link.lastHeard({ nodeId, incarnationId })
+      const heard = link.probes?.lastHeard({ nodeId, incarnationId })
       return {
         nodeId,
         silentMs: heard === undefined ? null : Math.round(clock.monotonic() - heard),

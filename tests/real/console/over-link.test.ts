@@ -33,7 +33,8 @@ let here: NodeParts
 let observer: ClusterObserver
 
 function observe(own: NodeParts): void {
-  const { link, node } = own
+  const { node } = own
+  const link = own.link.inboxes!
   const { serve } = link
   parts.set(node.nodeId, own)
   link.serve = (api, handler, isLent) => {
@@ -59,7 +60,7 @@ test.before(async () => {
   )
   await Promise.all(nodes.map((node) => node.ready(2)))
   here = [1, 2].map((id) => parts.get(id)!).find(({ controller }) => !controller?.isActive())!
-  here.link.onNobodyThere((id) => missed.push(id))
+  here.link.probes!.onNobodyThere((id) => missed.push(id))
   observer = observeOverLink(here)
 })
 test.after(async () => {
@@ -99,7 +100,12 @@ test('the events of all nodes that answer are merged', async () => {
 test('a node refuses invalid questions, and keeps answering', async () => {
   const refusalOf = async (text: string): Promise<string> => {
     const options = { timeoutMs: 30_000, lane: 'bulk' } as const
-    const reply = await here.link.request(BROKER, OBSERVE_INBOX, [Buffer.from(text)], options)
+    const reply = await here.link.inboxes!.request(
+      BROKER,
+      OBSERVE_INBOX,
+      [Buffer.from(text)],
+      options,
+    )
     return JSON.parse(Buffer.concat(reply).toString()).error
   }
   assert.match(await refusalOf('\x00\x01'), /JSON/)

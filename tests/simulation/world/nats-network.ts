@@ -7,12 +7,8 @@
  * meantime after the reconnect, however old they are by then. A handler may only get messages that
  * are for its incarnation and not too old (N2, N3).
  */
-import {
-  type Endpoint,
-  type Lane,
-  type Link,
-  nothingDropped,
-} from '../../../transport/links/link.ts'
+import type { Bus } from '../../../transport/links/bus.ts'
+import { type Endpoint, type Lane, nothingDropped } from '../../../transport/links/link.ts'
 import type {
   Connection,
   ConnectionState,
@@ -91,7 +87,7 @@ export function createNatsNetwork(
 ): SimNetwork {
   const peers = new Set<Peer>()
   const subjects = indexSubjects<Subscription, Peer>(peers)
-  const links = new Map<number, Link>()
+  const links = new Map<number, Bus>()
   /** Incarnations of sender and receiver → how long their fastest recent request took. */
   const quickest = new Map<string, Took & { at: number }>()
   /**
@@ -427,7 +423,7 @@ export function createNatsNetwork(
     }
   }
 
-  function link(options: LinkOptions): Link {
+  function link(options: LinkOptions): Bus {
     const { clusterId, self, machine, onHandlerError, onOlderProcess, isDuplicate } = options
     const made = natsLink({
       clusterId,

@@ -5,12 +5,12 @@
  *
  * The content of a message must not change between sending and arrival (S12).
  */
+import type { Bus } from '../../../transport/links/bus.ts'
 import { createLastContacts } from '../../../transport/links/last-contacts.ts'
 import {
   type Dropped,
   type Endpoint,
   type Lane,
-  type Link,
   LinkError,
   type LinkHandler,
   nothingDropped,
@@ -40,7 +40,7 @@ export type SimNetwork = Paths & {
   faults: NetworkFaults
   /** The number of messages that were lost, repeated or stalled at random. */
   readonly struck: Record<MessageFault, number>
-  link(options: LinkOptions): Link
+  link(options: LinkOptions): Bus
   /** The messages that the link of a running node dropped. */
   dropped(nodeId: number): Readonly<Dropped>
   /** All servers stop: links are down, and messages in flight are lost. */
@@ -329,7 +329,7 @@ export function createNetwork(
     }, 0)
   }
 
-  function link({ clusterId, self, machine, onHandlerError }: LinkOptions): Link {
+  function link({ clusterId, self, machine, onHandlerError }: LinkOptions): Bus {
     const heard = createLastContacts()
     const listeners: ((up: boolean) => void)[] = []
     const missing: ((nodeId: number) => void)[] = []

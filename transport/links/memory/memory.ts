@@ -6,13 +6,14 @@
  * After a link has closed, new requests to it fail with 'noResponders', and open ones with
  * 'timeout'.
  */
+
 import { joined } from '../../joined.ts'
 import type { LinkClock } from '../../timers.ts'
+import type { Bus } from '../bus.ts'
 import { createLastContacts } from '../last-contacts.ts'
 import {
   type Dropped,
   type Endpoint,
-  type Link,
   LinkError,
   type LinkHandler,
   nothingDropped,
@@ -24,7 +25,7 @@ import { type Conditions, networkConditions } from './conditions.ts'
 import { pacedDeliveries } from './paced.ts'
 
 export type MemoryNetwork = Omit<Conditions, 'pass' | 'isCalm'> & {
-  link(of: MemoryLinkOptions): Link
+  link(of: MemoryLinkOptions): Bus
 }
 
 export type MemoryLinkOptions = {
@@ -162,10 +163,7 @@ type Network = {
   remove(member: Member): void
 }
 
-function memoryLink(
-  { clusterId, self, onHandlerError }: MemoryLinkOptions,
-  network: Network,
-): Link {
+function memoryLink({ clusterId, self, onHandlerError }: MemoryLinkOptions, network: Network): Bus {
   const { clock, deliver, members } = network
   const heard = createLastContacts()
   const listeners: ((up: boolean) => void)[] = []

@@ -7,11 +7,11 @@
  */
 
 import type { LinkClock } from '../../timers.ts'
+import type { Bus } from '../bus.ts'
 import { createLastContacts } from '../last-contacts.ts'
 import {
   type Endpoint,
   type Lane,
-  type Link,
   LinkError,
   type LinkHandler,
   nothingDropped,
@@ -72,7 +72,7 @@ const onlyServer = (connect: Connect) => ({
 })
 
 /** @throws AddressError */
-export function natsLink(options: NatsLinkOptions): Link {
+export function natsLink(options: NatsLinkOptions): Bus {
   const { clusterId, self, clock, nats } = options
   const nothing = () => {}
   const {

@@ -1,11 +1,12 @@
 /** Requests between brokers: nobody waits for the answer of a process that has ended. */
+
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { BrokerHost } from '../../../../actors/apis/hosts/broker.ts'
 import { createAskBroker } from '../../../../actors/broker/ask-broker.ts'
 import type { BrokerState, MetadataImage } from '../../../../actors/metadata/image.ts'
 import { memoryNetwork } from '../../../../transport/links/memory/memory.ts'
-import { serveApi } from '../../../../transport/links/rpc.ts'
+import { linkOver, serveApi } from '../../../../transport/links/rpc.ts'
 import { WriteTxnMarkers } from '../../../../transport/schemas/27-write-txn-markers.ts'
 import { fakeClock } from '../../../support/clock.ts'
 import { clusterId } from '../replica/rig.ts'
@@ -35,7 +36,7 @@ async function asked() {
   await connected
   const host = { image: () => registered('first') } as Partial<BrokerHost> as BrokerHost
   const brokers = createAskBroker({
-    ...{ link, handlers: [], timeoutMs: () => 30_000 },
+    ...{ link: linkOver(link), handlers: [], timeoutMs: () => 30_000 },
     host: () => host,
   })
   const outcome = brokers.ask(2, WriteTxnMarkers, { markers: [] }).then(

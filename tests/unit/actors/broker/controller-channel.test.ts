@@ -2,12 +2,13 @@
  * Requests to the controller: the channel finds it again when it moves, dies or is silent, until
  * the deadline.
  */
+
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createControllerChannel } from '../../../../actors/broker/controller-channel.ts'
 import { createDeparture } from '../../../../actors/requests/departure.ts'
 import { memoryNetwork } from '../../../../transport/links/memory/memory.ts'
-import { serveApi } from '../../../../transport/links/rpc.ts'
+import { linkOver, serveApi } from '../../../../transport/links/rpc.ts'
 import {
   decodeRequest,
   encodeResponse,
@@ -54,7 +55,7 @@ async function world(controllers: Record<number, () => Served | Promise<Served>>
   const link = linkOf(1)
   await connect(clock, link)
   const channel = createControllerChannel({
-    link,
+    link: linkOver(link),
     clock,
     leader: {
       current: () => ({ leaderId, epoch: 1 }),
@@ -148,7 +149,7 @@ async function forwarding(take: Parameters<typeof serveApi<typeof Envelope>>[3])
   const link = linkOf(1)
   await connect(clock, link)
   const leader = { current: () => ({ leaderId: 100, epoch: 1 }), onChange: () => {} }
-  return { clock, channel: createControllerChannel({ link, clock, leader }) }
+  return { clock, channel: createControllerChannel({ link: linkOver(link), clock, leader }) }
 }
 
 test('a forwarded request keeps its version, correlation id, principal and client address', async () => {

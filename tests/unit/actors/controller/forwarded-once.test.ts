@@ -5,7 +5,7 @@ import type { ControllerHost } from '../../../../actors/apis/hosts/controller.ts
 import { serveController } from '../../../../actors/apis/tables/controller.ts'
 import { FORWARDED_MS, forwardedOnce } from '../../../../actors/controller/forwarded-once.ts'
 import { memoryNetwork } from '../../../../transport/links/memory/memory.ts'
-import { call } from '../../../../transport/links/rpc.ts'
+import { call, linkOver } from '../../../../transport/links/rpc.ts'
 import { errorCodes } from '../../../../transport/protocol/errors.ts'
 import { Envelope } from '../../../../transport/schemas/58-envelope.ts'
 import { fakeClock } from '../../../support/clock.ts'
@@ -74,7 +74,11 @@ test('a link does not pass a repeated envelope to the controller twice', async (
   const controller = network.link({ clusterId, self: { nodeId: 100, incarnationId: 'c' } })
   let looks = 0
   const isActive = () => ++looks > 0
-  serveController(controller, { controller: { isActive } } as unknown as ControllerHost, clock)
+  serveController(
+    linkOver(controller),
+    { controller: { isActive } } as unknown as ControllerHost,
+    clock,
+  )
   const link = network.link({ clusterId, self: broker })
   const connecting = Promise.all([controller.connect(), link.connect()])
   await clock.advance(10)

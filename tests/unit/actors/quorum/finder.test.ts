@@ -57,10 +57,13 @@ test('nodes are found over the link where no address is known, whatever their id
   const link = {
     self: { nodeId: 1, incarnationId: '' },
     isUp: () => true,
-    request: async (to: number) => {
-      asked.add(to)
-      if (to !== 3000 && to !== 3001) throw new LinkError('noResponders', 'nobody')
-      return []
+    inboxes: {
+      serve() {},
+      request: async (to: number) => {
+        asked.add(to)
+        if (to !== 3000 && to !== 3001) throw new LinkError('noResponders', 'nobody')
+        return []
+      },
     },
   }
   const finder = findQuorum([], { clock: systemClock, log: silentLogger, link })

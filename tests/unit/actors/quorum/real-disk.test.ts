@@ -1,4 +1,5 @@
 /** Three voters on real files in real time. Kafka's dump tool reads their folders. */
+
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -17,6 +18,7 @@ import { nodeDisk } from '../../../../runtime/system/disk/node-disk.ts'
 import { silentLogger } from '../../../../runtime/system/logging.ts'
 import { systemRandom } from '../../../../runtime/system/random.ts'
 import { memoryNetwork } from '../../../../transport/links/memory/memory.ts'
+import { linkOver } from '../../../../transport/links/rpc.ts'
 import type { MetadataRecord } from '../../../../transport/records/metadata.ts'
 import { javaArgs } from '../../../real/support/kafka-tools.ts'
 import { skipUnless } from '../../../support/peers.ts'
@@ -62,7 +64,7 @@ async function run(id: number): Promise<Running> {
     endpoints: voterOf(id).endpoints,
     store,
     log: store.log,
-    link,
+    link: linkOver(link),
     clock,
     random: systemRandom,
     logger: silentLogger,

@@ -2,10 +2,11 @@
  * A minimal controller for tests of brokers: registrations, heartbeats, AlterPartition as a
  * compare-and-set, producer ids, and log directories as reported.
  */
+
 import type { MutableImage } from '../../../../actors/metadata/create-image.ts'
 import { LOST_DIRECTORY } from '../../../../actors/metadata/directory-ids.ts'
+import type { Bus } from '../../../../transport/links/bus.ts'
 
-import type { Link } from '../../../../transport/links/link.ts'
 import { serveApi } from '../../../../transport/links/rpc.ts'
 import type { Request, Response } from '../../../../transport/protocol/api.ts'
 import { type ErrorName, errorCodes } from '../../../../transport/protocol/errors.ts'
@@ -32,7 +33,7 @@ export type ControllerHooks = {
 }
 
 type Ports = {
-  link: Link
+  link: Bus
   /** The state after all records so far. */
   truth: MutableImage
   apply(...records: MetadataRecord[]): void

@@ -22,8 +22,9 @@ import { openLogStore } from '../../../../runtime/storage/store/log-store.ts'
 import type { Disk } from '../../../../runtime/system/disk/disk.ts'
 import { nodeDisk } from '../../../../runtime/system/disk/node-disk.ts'
 import { silentLogger } from '../../../../runtime/system/logging.ts'
-import type { Link } from '../../../../transport/links/link.ts'
+import type { Bus } from '../../../../transport/links/bus.ts'
 import { memoryNetwork } from '../../../../transport/links/memory/memory.ts'
+import { linkOver } from '../../../../transport/links/rpc.ts'
 import {
   type Api,
   decodeResponse,
@@ -265,7 +266,7 @@ export async function withBrokers(
       self: { nodeId: id, incarnationId: random.uuid() },
       onHandlerError: (api, error) => node.halted.push({ api, error }),
     })
-    const link: Link = {
+    const link: Bus = {
       ...plain,
       request: async (...asked) => {
         const answer = await plain.request(...asked)
@@ -280,7 +281,7 @@ export async function withBrokers(
       random,
       config,
       log: process.env['LOUD'] ? loud(id) : silentLogger,
-      link,
+      link: linkOver(link),
       store,
       kraftVersion: () => 1,
       leader: {

@@ -1,8 +1,10 @@
 /** The contract of every link, as tests that run on any network of links. */
+
 import { randomBytes } from 'node:crypto'
 import type { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { type Link, LinkError, type RequestOptions } from '../../../../transport/links/link.ts'
+import type { Bus } from '../../../../transport/links/bus.ts'
+import { LinkError, type RequestOptions } from '../../../../transport/links/link.ts'
 import { until, within } from './patience.ts'
 
 export const clusterId = 'AAAAAAAAQACAAAAAAAAAAQ'
@@ -11,12 +13,12 @@ export const soon: RequestOptions = { timeoutMs: 5_000, lane: 'control' }
 export const bulk: RequestOptions = { timeoutMs: 20_000, lane: 'bulk' }
 
 /** Creates links of one network, which are closed after each test. */
-export type Network = { link(nodeId: number, incarnationId?: string): Link; failures: unknown[] }
+export type Network = { link(nodeId: number, incarnationId?: string): Bus; failures: unknown[] }
 
 export const uuid = () => randomBytes(16).toString('base64url')
 export const text = (words: string) => [Buffer.from(words)]
 
-export const connected = (link: Link) => within('a link connects', link.connect())
+export const connected = (link: Bus) => within('a link connects', link.connect())
 
 export async function failure(request: Promise<unknown>): Promise<string> {
   try {
@@ -28,10 +30,7 @@ export async function failure(request: Promise<unknown>): Promise<string> {
 }
 
 export function linkContract(test: ReturnType<typeof suite>, network: () => Network): void {
-  const serving = async (
-    nodeId: number,
-    handlers: Record<string, Parameters<Link['serve']>[1]>,
-  ) => {
+  const serving = async (nodeId: number, handlers: Record<string, Parameters<Bus['serve']>[1]>) => {
     const link = network().link(nodeId)
     for (const [api, handler] of Object.entries(handlers)) link.serve(api, handler)
     await connected(link)

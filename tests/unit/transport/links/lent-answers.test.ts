@@ -1,8 +1,9 @@
 /** The memory of an answer is reused after it was sent to the NATS server, and not before. */
+
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { systemClock } from '../../../../runtime/system/clock.ts'
-import type { Link } from '../../../../transport/links/link.ts'
+import type { Bus } from '../../../../transport/links/bus.ts'
 import { natsLink } from '../../../../transport/links/nats/nats.ts'
 import { giveBack, roomFor } from '../../../../transport/message-memory.ts'
 import { hasNatsServer, type NatsServer, natsServer } from './nats-server.ts'
@@ -15,7 +16,7 @@ const atOnce = 30
 
 if (hasNatsServer()) {
   let server: NatsServer
-  let links: Link[] = []
+  let links: Bus[] = []
 
   test.before(async () => {
     server = await natsServer()
@@ -34,7 +35,7 @@ if (hasNatsServer()) {
         nats: { servers: [server.url] },
       }),
     )
-    const [asked, caller] = links as [Link, Link]
+    const [asked, caller] = links as [Bus, Bus]
     const used = new Set<ArrayBufferLike>()
     const answer = (message: Buffer) => {
       const room = roomFor(bytes)

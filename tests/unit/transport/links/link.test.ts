@@ -1,7 +1,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { systemClock } from '../../../../runtime/system/clock.ts'
-import type { Link } from '../../../../transport/links/link.ts'
+import type { Bus } from '../../../../transport/links/bus.ts'
 import { memoryNetwork } from '../../../../transport/links/memory/memory.ts'
 import {
   clusterId,
@@ -20,7 +20,7 @@ import { until } from './patience.ts'
 
 function memorySuite(): () => void {
   const test = suite('the link in memory')
-  let links: Link[] = []
+  let links: Bus[] = []
   let net = memoryNetwork({ clock: systemClock, inFlightBytesMax: 64 * 1024 * 1024 })
   const failures: unknown[] = []
   const network: Network = {

@@ -2,6 +2,7 @@
  * Three NATS servers with the files of `samsa nats-config`, and a node at each. No node's user can
  * pass for another node. Node 4 publishes plain subjects, as nodes of the first release do.
  */
+
 import { randomBytes } from 'node:crypto'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -11,7 +12,8 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { completed } from '../../../../runtime/client/message.ts'
 import { systemClock } from '../../../../runtime/system/clock.ts'
-import type { Endpoint, Link } from '../../../../transport/links/link.ts'
+import type { Bus } from '../../../../transport/links/bus.ts'
+import type { Endpoint } from '../../../../transport/links/link.ts'
 import { natsLink } from '../../../../transport/links/nats/nats.ts'
 import { kinds, PREFIX_BYTES, prefixWriter } from '../../../../transport/links/nats/prefix.ts'
 import { call, serveApi } from '../../../../transport/links/rpc.ts'
@@ -34,7 +36,7 @@ let authority: Authority
 let tls: Certificate & { caFile: string }
 let ports: number[]
 const servers: Program[] = []
-let links: [Link, Link, Link, Link]
+let links: [Bus, Bus, Bus, Bus]
 
 /** Names and passwords contain everything that is special in the servers' files. */
 const loginOf = (id: number) => ({
@@ -49,7 +51,7 @@ const endpointOf = (nodeId: number) => ({
   incarnationId: randomBytes(16).toString('base64url'),
 })
 
-function linkOf(id: number): Link {
+function linkOf(id: number): Bus {
   const link = natsLink({
     ...{ clusterId, self: endpointOf(id), clock: systemClock },
     nats: { ...loginOf(id), isSenderInSubject: id !== 4 },
@@ -86,7 +88,7 @@ function requestFrom(sender: Endpoint, text: string): Buffer {
   return Buffer.concat([prefix, Buffer.from(text)])
 }
 
-const finds = (from: Link, to: Link, wanted: string) =>
+const finds = (from: Bus, to: Bus, wanted: string) =>
   eventually(
     wanted,
     () => from.probe(to.self, 1_000),

@@ -1,9 +1,10 @@
 /** The contract of every link, and what the link over NATS does when its server fails. */
+
 import { randomBytes } from 'node:crypto'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { systemClock } from '../../../../runtime/system/clock.ts'
-import type { Link } from '../../../../transport/links/link.ts'
+import type { Bus } from '../../../../transport/links/bus.ts'
 import { natsLink } from '../../../../transport/links/nats/nats.ts'
 import {
   bulk,
@@ -27,7 +28,7 @@ import { until, within } from './patience.ts'
 export function natsSuite(maxPayload: number): () => void {
   const test = suite(`the link over NATS, payloads up to ${maxPayload}`)
   let server: NatsServer
-  let links: Link[] = []
+  let links: Bus[] = []
   const failures: unknown[] = []
   const network: Network = {
     failures,

@@ -2,9 +2,11 @@
  * Large answers over a slow connection: an answer that keeps arriving may exceed its deadline, and
  * one that stops is a timeout. Also answers during a reconnect.
  */
+
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { Link, LinkError } from '../../../../transport/links/link.ts'
+import type { Bus } from '../../../../transport/links/bus.ts'
+import type { LinkError } from '../../../../transport/links/link.ts'
 import type { Connect, NatsMessage } from '../../../../transport/links/nats/connection.ts'
 import { natsLink } from '../../../../transport/links/nats/nats.ts'
 import { type FakeClock, fakeClock } from '../../../support/clock.ts'
@@ -75,7 +77,7 @@ function narrowServer(clock: FakeClock) {
 
 const linking =
   (clock: FakeClock, connect: Connect) =>
-  (nodeId: number, run = 1): Link =>
+  (nodeId: number, run = 1): Bus =>
     natsLink({
       clusterId: 'cluster',
       self: { nodeId, incarnationId: Buffer.alloc(16, 16 * run + nodeId).toString('base64url') },
@@ -134,7 +136,7 @@ async function amidAnAnswer() {
   const answer = [Buffer.alloc(10 * mebibyte, 7)]
   leader.serve('Fetch', () => answer)
   await Promise.all([leader.connect(), follower.connect()])
-  const fetch = (by: Link) =>
+  const fetch = (by: Bus) =>
     by.request(1, 'Fetch', [Buffer.alloc(100)], { timeoutMs: 3_000, lane: 'bulk' })
   let isFirstAnswered = false
   fetch(follower).then(
@@ -150,7 +152,7 @@ async function amidAnAnswer() {
     isFirstAnswered: () => isFirstAnswered,
     follower,
     restarted,
-    async isAnsweredSoon(caller: Link): Promise<boolean> {
+    async isAnsweredSoon(caller: Bus): Promise<boolean> {
       let answered = false
       fetch(caller).then(
         () => {

@@ -2,18 +2,15 @@
  * Links that lose, delay and repeat messages at random, and partitions on demand. Requests and
  * answers are lost and repeated independently.
  */
+
 import type { Random } from '../../../../../actors/ports/random.ts'
-import {
-  type Endpoint,
-  type Link,
-  LinkError,
-  type LinkHandler,
-} from '../../../../../transport/links/link.ts'
+import type { Bus } from '../../../../../transport/links/bus.ts'
+import { type Endpoint, LinkError, type LinkHandler } from '../../../../../transport/links/link.ts'
 import type { FakeClock } from '../../../../support/clock.ts'
 import { scriptedLink } from '../../../../support/link.ts'
 
 export type FakeNetwork = {
-  link(self: Endpoint, clusterId: string): Link
+  link(self: Endpoint, clusterId: string): Bus
   /** Chance of each message. */
   lossRate: number
   repeatRate: number

@@ -10,6 +10,7 @@ import { writeBootstrapSnapshot } from '../../../../../actors/quorum/snapshot-fi
 import type { Voter } from '../../../../../actors/quorum/types.ts'
 import { draw } from '../../../../../machines/quorum/votes.ts'
 import { silentLogger } from '../../../../../runtime/system/logging.ts'
+import { linkOver } from '../../../../../transport/links/rpc.ts'
 import type { MetadataRecord } from '../../../../../transport/records/metadata.ts'
 import { type FakeClock, fakeClock } from '../../../../support/clock.ts'
 import { type FakeDisk, fakeDisk } from './fake-disk.ts'
@@ -156,7 +157,7 @@ export function quorumWorld(options: WorldOptions): World {
         bootstrapIds: () => voters,
         store: of.disk.store,
         log: of.disk.log,
-        link,
+        link: linkOver(link),
         clock,
         random,
         logger: options.logger ?? silentLogger,
