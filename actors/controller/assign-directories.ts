@@ -1,12 +1,13 @@
 /**
  * A broker reports in which log directories its replicas lie (KIP-858). A replica in a directory
- * that is not registered is treated as lost. It leaves the ISR, if there are other members,
- * and no longer leads (S2).
+ * that is not registered is treated as lost. It leaves the ISR and the ELR, and no longer leads
+ * (S2). Without ELR, the last member of an ISR stays in it.
  */
 import type { Request, Response } from '../../transport/protocol/api.ts'
 import { type ErrorName, errorCodes, refuse } from '../../transport/protocol/errors.ts'
 import type { MetadataRecord } from '../../transport/records/metadata.ts'
 import type { AssignReplicasToDirs } from '../../transport/schemas/73-assign-replicas-to-dirs.ts'
+import { directoryOn } from '../metadata/directory-ids.ts'
 import { STORES_DIRECTORIES, tracksDirectories } from '../metadata/metadata-version.ts'
 import { bulkChanges } from './bulk-changes.ts'
 import { type Cluster, checkBrokerEpoch, type Decision, isOnline } from './cluster.ts'
@@ -37,7 +38,10 @@ export function assignToDirectories(
     const { replicas, directories: places, isr } = before
     if (!replicas.includes(brokerId)) return 'NOT_LEADER_OR_FOLLOWER'
     const isThere = isOnline(cluster, brokerId, directoryId)
+    // A replica that leaves an offline directory starts with an empty log.
+    const wasThere = isOnline(cluster, brokerId, directoryOn(before, brokerId) ?? directoryId)
     const target = {
+      unclean: isThere && wasThere ? [] : [brokerId],
       directories: places.map((place, at) => (replicas[at] === brokerId ? directoryId : place)),
       isr: isThere ? isr : isr.filter((id) => id !== brokerId),
     }

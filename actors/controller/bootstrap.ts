@@ -4,15 +4,17 @@
  * (KAFKA-20839).
  */
 import type { MetadataRecord } from '../../transport/records/metadata.ts'
-import type { MetadataImage } from '../metadata/image.ts'
+import { ELR_FEATURE } from '../metadata/elr-version.ts'
 import { STORES_TRANSACTIONS } from '../metadata/metadata-version.ts'
+import type { Cluster } from './cluster.ts'
+import { defaultMinIsrRecord } from './min-isr.ts'
 
 /**
  * @param openTransaction a transaction without an end in the log. None of its records are in the
  * image.
  */
 export function activationRecords(
-  image: MetadataImage,
+  { image, config }: Pick<Cluster, 'image' | 'config'>,
   openTransaction: boolean,
   bootstrapRecords: readonly MetadataRecord[],
 ): MetadataRecord[] {
@@ -21,17 +23,18 @@ export function activationRecords(
     : []
   const isEmpty = !image.features().has('metadata.version')
   if (!isEmpty || bootstrapRecords.length === 0) return abort
-  const isBeforeTransactions = bootstrapRecords.some(
-    (record) =>
-      record.type === 'FeatureLevelRecord' &&
-      record.name === 'metadata.version' &&
-      record.featureLevel < STORES_TRANSACTIONS,
-  )
-  if (isBeforeTransactions) return [...abort, ...bootstrapRecords]
+  const levelOf = (name: string) =>
+    bootstrapRecords.flatMap((record) =>
+      record.type === 'FeatureLevelRecord' && record.name === name ? record.featureLevel : [],
+    )[0]
+  const records = [...bootstrapRecords]
+  if (levelOf(ELR_FEATURE)) records.push(defaultMinIsrRecord(config))
+  const level = levelOf('metadata.version') ?? STORES_TRANSACTIONS
+  if (level < STORES_TRANSACTIONS) return [...abort, ...records]
   return [
     ...abort,
     { type: 'BeginTransactionRecord', name: 'Bootstrap records' },
-    ...bootstrapRecords,
+    ...records,
     { type: 'EndTransactionRecord' },
   ]
 }

@@ -6,8 +6,8 @@
  * exception. If the first is not heard any more, and the new one has the same log directories, the
  * first has ended, because a process locks its directories. The new one is then accepted at once.
  *
- * A new incarnation may have lost records, so it leaves all ISRs that have other members, unless it
- * resumes after a clean stop (`resumes`).
+ * A new incarnation leaves its ISRs, unless it resumes after a clean stop (`resumes`). After an
+ * unclean shutdown it may have lost records, so it also leaves its ELRs (KIP-966).
  */
 import type { Request } from '../../transport/protocol/api.ts'
 import { refuse } from '../../transport/protocol/errors.ts'
@@ -15,6 +15,7 @@ import type { BrokerRegistration } from '../../transport/schemas/62-broker-regis
 import type { BrokerHeartbeat } from '../../transport/schemas/63-broker-heartbeat.ts'
 import type { ControllerRegistration } from '../../transport/schemas/70-controller-registration.ts'
 import { areSameDirectories, isReservedDirectory } from '../metadata/directory-ids.ts'
+import { isElrEnabled } from '../metadata/elr-version.ts'
 import { unloadsReplicas } from '../metadata/features.ts'
 import type { BrokerState } from '../metadata/image.ts'
 import {
@@ -33,7 +34,7 @@ import {
   slicePartitions,
 } from './cluster.ts'
 import type { Controller } from './controller.ts'
-import { failedDirectorySteps, leavesAll } from './elections.ts'
+import { failedDirectorySteps, leavesAll, leavesUncleanly } from './elections.ts'
 import type { Job, Steps } from './jobs.ts'
 import { directoryJobName } from './registrations.ts'
 
@@ -74,12 +75,13 @@ export function registerBroker(
   checkFeatures(cluster, request)
   const continues =
     known !== undefined && (sameIncarnation || resumes(cluster, known, request, ports))
-  const mustLeave = known !== undefined && !continues && !known.fenced
-  if (mustLeave && isLarge(cluster.image, slicePartitions(cluster.config))) {
-    const applied = () => ports.replaced(brokerId, !holdsDirectoriesOf(request, known))
+  const isUnclean = !sameIncarnation && isUncleanShutdown(known, request)
+  const cleanup = continues ? [] : departure(cluster, brokerId, isUnclean)
+  if (cleanup === undefined) {
+    const lacksDirectory = known === undefined || !holdsDirectoriesOf(request, known)
+    const applied = () => ports.replaced(brokerId, { isUnclean, lacksDirectory })
     return { records: [], answer: undefined, applied }
   }
-  const cleanup = mustLeave ? [...leavesAll(cluster, brokerId)].flatMap((step) => step ?? []) : []
   const offset = cluster.nextOffset() + cleanup.length
   const broker: BrokerState = {
     id: brokerId,
@@ -101,6 +103,30 @@ export function registerBroker(
     answer: broker.epoch,
     applied: () => ports.registered(brokerId, offset),
   }
+}
+
+/** The marker of a clean stop names the epoch in which the broker wrote it (KIP-966). */
+const isUncleanShutdown = (known: BrokerState | undefined, request: Registering): boolean =>
+  request.previousBrokerEpoch !== known?.epoch
+
+/**
+ * The records that take the former incarnation out of its ISRs, and after an unclean shutdown out
+ * of its ELRs.
+ *
+ * @returns undefined if that needs a job
+ */
+function departure(cluster: Cluster, brokerId: number, isUnclean: boolean) {
+  const { image } = cluster
+  const slice = slicePartitions(cluster.config)
+  if (image.brokers().get(brokerId)?.fenced === false) {
+    if (isLarge(image, slice)) return undefined
+  } else {
+    const inIsrs = isElrEnabled(image) ? image.countPartitions({ by: 'isr', brokerId }) : 0
+    const memberships = inIsrs + image.countPartitions({ by: 'elr', brokerId })
+    if (!isUnclean || memberships === 0) return []
+    if (memberships > slice) return undefined
+  }
+  return [...leavesAll(cluster, brokerId, isUnclean)].flatMap((step) => step ?? [])
 }
 
 /**
@@ -131,7 +157,7 @@ function resumes(
 }
 
 const hasStoppedCleanly = (known: BrokerState, request: Registering): boolean =>
-  request.previousBrokerEpoch === known.epoch && areSameDirectories(request.logDirs, known.logDirs)
+  !isUncleanShutdown(known, request) && areSameDirectories(request.logDirs, known.logDirs)
 
 /** Other brokers read the features of a leader only when its leader epoch begins. */
 const hasSameFeatures = ({ features }: BrokerState, request: Registering): boolean =>
@@ -224,16 +250,17 @@ export function unregisterBroker(cluster: Cluster, brokerId: number, ports: Port
   if (!cluster.image.brokers().has(brokerId)) {
     refuse('BROKER_ID_NOT_REGISTERED', `Broker ID ${brokerId} is not currently registered`)
   }
+  const { leaving, steps } = leavesUncleanly(cluster, brokerId)
   return {
     name: `removal of ${brokerId}`,
-    leaving: { brokerId, rank: Number.NEGATIVE_INFINITY },
-    steps: unregisterSteps(cluster, brokerId),
+    leaving,
+    steps: unregisterSteps(cluster, brokerId, steps),
     applied: () => ports.unregistered(brokerId),
   }
 }
 
-function* unregisterSteps(cluster: Cluster, brokerId: number): Steps {
-  yield* leavesAll(cluster, brokerId)
+function* unregisterSteps(cluster: Cluster, brokerId: number, leaves: Steps): Steps {
+  yield* leaves
   // It may have registered again between two slices.
   const broker = cluster.image.brokers().get(brokerId)
   if (broker) yield { type: 'UnregisterBrokerRecord', brokerId, brokerEpoch: broker.epoch }

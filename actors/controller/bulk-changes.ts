@@ -9,13 +9,12 @@ import {
   type ChangeRules,
   type Election,
   equal,
-  isMoving,
   type PartitionTarget,
   partitionChange,
 } from './partition-change.ts'
 
 export type PartitionChange = RecordOf<'PartitionChangeRecord'>
-type Target = Pick<PartitionTarget, 'isr' | 'directories' | 'leaderRecoveryState'>
+type Target = Omit<PartitionTarget, 'replicas' | 'addingReplicas' | 'removingReplicas'>
 
 /** As `partitionChange`. The records share their lists. */
 export type BulkChanges = (of: PartitionRef, target: Target) => PartitionChange | undefined
@@ -24,6 +23,7 @@ type Decided = {
   partition: PartitionState
   target: Target
   election: Election
+  minIsr: number
   change: PartitionChange | undefined
 }
 
@@ -45,27 +45,31 @@ export function bulkChanges(
       last = undefined
     }
     if (last?.topicName !== topicName) last = { topicName, rules: rulesOf(topicName) }
-    const { election } = last.rules
+    const { election, minIsr } = last.rules
     const known = decided.get(partition.replicas)
-    if (known?.election === election && isSameCase(known, partition, target)) {
+    const hasSameRules = known?.election === election && known.minIsr === minIsr
+    if (hasSameRules && isSameCase(known, partition, target)) {
       return known.change && { ...known.change, topicId, partitionId: partition.partition }
     }
     const change = partitionChange(topicId, partition, target, last.rules)
-    decided.set(partition.replicas, { partition, target, election, change })
+    decided.set(partition.replicas, { partition, target, election, minIsr, change })
     return change
   }
 }
 
-/** The end of a reassignment depends on `minIsr`, so such a partition is decided on its own. */
 const isSameCase = (known: Decided, partition: PartitionState, target: Target): boolean =>
   known.partition.leader === partition.leader &&
   known.partition.isr === partition.isr &&
   known.partition.directories === partition.directories &&
   known.partition.leaderRecoveryState === partition.leaderRecoveryState &&
-  !isMoving(known.partition) &&
-  !isMoving(partition) &&
+  known.partition.elr === partition.elr &&
+  known.partition.lastKnownElr === partition.lastKnownElr &&
+  known.partition.addingReplicas === partition.addingReplicas &&
+  known.partition.removingReplicas === partition.removingReplicas &&
   known.target.leaderRecoveryState === target.leaderRecoveryState &&
   isSameList(known.target.isr, target.isr) &&
+  isSameList(known.target.leaving, target.leaving) &&
+  isSameList(known.target.unclean, target.unclean) &&
   isSameList(known.target.directories, target.directories)
 
 const isSameList = <T>(a: readonly T[] | undefined, b: readonly T[] | undefined): boolean =>

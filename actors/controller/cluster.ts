@@ -6,17 +6,25 @@ import type { LayeredConfig } from '../config/config.ts'
 import { topicBool, topicInt } from '../config/topic-config.ts'
 import type { MutableImage } from '../metadata/create-image.ts'
 import { isOnlineDirectory, MIGRATING_DIRECTORY } from '../metadata/directory-ids.ts'
+import { clusterMinIsr, isElrEnabled, MIN_ISR } from '../metadata/elr-version.ts'
 import type { BrokerState, MetadataImage } from '../metadata/image.ts'
 import type { Random } from '../ports/random.ts'
 import type { ChangeRules, Election } from './partition-change.ts'
+
+export type Leaving = {
+  brokerId: number
+  /** If several members of an ISR leave together, the one with the highest rank is the last. */
+  rank: number
+  /** It may have lost records, so it also leaves the ELRs. */
+  isUnclean: boolean
+}
 
 /**
  * The brokers and log directories that jobs are removing from the ISRs. The image shows that only
  * at the end of a job, but no decision may count on them meanwhile.
  */
 export type Withdrawing = {
-  /** Broker id → its rank. If all members of an ISR leave, the one with the highest rank stays. */
-  readonly brokers: ReadonlyMap<number, number>
+  readonly brokers: ReadonlyMap<number, Leaving>
   readonly directories: ReadonlySet<string>
 }
 
@@ -105,13 +113,21 @@ const electionFor = (cluster: Cluster, topicName: string): Election =>
     ? 'unclean'
     : 'online'
 
-export function changeRules(cluster: Cluster, topicName: string, election: Election): ChangeRules {
+/** An ELR must follow a new default at once, but `config` gets it only after its commit. */
+function minIsrOf(cluster: Cluster, topicName: string): number {
+  const { image, config } = cluster
   const overrides = topicConfigs(cluster, topicName)
+  const inherited = isElrEnabled(image) && !overrides.has(MIN_ISR) && clusterMinIsr(image)
+  return inherited ? Number(inherited) : topicInt(config, overrides, MIN_ISR)
+}
+
+export function changeRules(cluster: Cluster, topicName: string, election: Election): ChangeRules {
   return {
     election,
     mayLead: (id) => mayLead(cluster, id),
     isOnline: (id, directoryId) => isOnline(cluster, id, directoryId),
-    minIsr: topicInt(cluster.config, overrides, 'min.insync.replicas'),
+    minIsr: minIsrOf(cluster, topicName),
+    isElrEnabled: isElrEnabled(cluster.image),
     directoryOf: directoryChooser(cluster),
   }
 }

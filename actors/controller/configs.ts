@@ -25,9 +25,11 @@ import {
 } from '../config/types.ts'
 import { splitList } from '../config/validation.ts'
 import { resourceTypes } from '../metadata/apply.ts'
+import { MIN_ISR } from '../metadata/elr-version.ts'
 import { isValidTopicName } from '../metadata/topic-names.ts'
 import { type Cluster, type Decision, noSuchTopic } from './cluster.ts'
 import { checkCordonedLogDirs } from './cordoned.ts'
+import { checkMinIsrChange, clearingRecords } from './min-isr.ts'
 import { repeatedIn } from './repeated.ts'
 
 type Resource = { resourceType: number; resourceName: string }
@@ -98,6 +100,7 @@ function alterAll<R extends Resource>(
       const of = resourceOf(asked)
       const before = cluster.image.configs(of)
       const { after, touched } = change(of, before, asked)
+      if (touched.includes(MIN_ISR)) checkMinIsrChange(cluster.image, of, after.get(MIN_ISR))
       validate(cluster, of, withoutRemoved(of, after, new Set(touched)))
       if (of.type === 'broker') checkCordonedLogDirs(cluster, { before, after, isForwarded })
       checkExists(cluster, of)
@@ -109,7 +112,7 @@ function alterAll<R extends Resource>(
       return { resourceType, resourceName, errorCode: errorCodes[code], errorMessage }
     }
   })
-  return { records, answer }
+  return { records: [...records, ...clearingRecords(cluster.image, records)], answer }
 }
 
 /**

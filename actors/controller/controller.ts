@@ -33,7 +33,12 @@ import { expiredTokenRecords } from './delegation-tokens.ts'
 import { electMissingLeaders, electPreferredLeaders } from './elections.ts'
 import { createJobs, type Job } from './jobs.ts'
 import { createPeriodic } from './periodic.ts'
-import { type Heartbeat, type HeartbeatAnswer, hostRegistrations } from './registrations.ts'
+import {
+  type Heartbeat,
+  type HeartbeatAnswer,
+  hostRegistrations,
+  type Registrations,
+} from './registrations.ts'
 import { createWriter, notController } from './writer.ts'
 
 export type ControllerPorts = {
@@ -85,12 +90,7 @@ export type Controller = QuorumListener & {
   heartbeat(request: Heartbeat): Promise<HeartbeatAnswer>
   /** A registration was written at this offset. The session starts with the first heartbeat. */
   registered(brokerId: number, registrationOffset: number): void
-  /**
-   * Another incarnation waits for the id, so fence the registered one.
-   *
-   * @param hasLostData the other incarnation lacks a log directory
-   */
-  replaced(brokerId: number, hasLostData: boolean): void
+  replaced: Registrations['replaced']
   unregistered(brokerId: number): void
   /** The broker is unfenced, but has sent no heartbeat since this controller became active. */
   hasNoHeartbeat(brokerId: number): boolean
@@ -161,9 +161,7 @@ export function hostController(ports: ControllerPorts): Controller {
         writer.begin(epoch)
       },
       appendActivationRecords: () => {
-        periodic.write((of) =>
-          activationRecords(of.image, writer.openTransaction(), bootstrapRecords),
-        )
+        periodic.write((of) => activationRecords(of, writer.openTransaction(), bootstrapRecords))
         actor.send({ type: 'activated', offset: writer.image().offset })
       },
       trackBrokers: () => {

@@ -4,6 +4,7 @@
  */
 import type { RecordOf } from '../../transport/records/metadata.ts'
 import { directoryOn } from '../metadata/directory-ids.ts'
+import { isElrEnabled } from '../metadata/elr-version.ts'
 import type {
   BrokerState,
   PartitionGroup,
@@ -23,55 +24,70 @@ function* changes({ image }: Cluster, group: PartitionGroup, decide: Decide): St
 
 /**
  * Removes a broker from the ISR and the leadership of a partition, together with all others that
- * are leaving. The last member of an ISR stays in it, without a leader.
+ * are leaving. Without ELR, the last member of an ISR stays in it, without a leader.
  */
-function withdrawal(cluster: Cluster, brokerId: number): Decide {
+function withdrawal(cluster: Cluster, brokerId: number, isUnclean = false): Decide {
   const { withdrawing } = cluster
   const change = bulkChanges(cluster, (topicName) => {
     const rules = ownRules(cluster, topicName)
     return { ...rules, mayLead: (id) => id !== brokerId && rules.mayLead(id) }
   })
+  const mayHaveLost = (id: number) =>
+    (id === brokerId && isUnclean) || withdrawing.brokers.get(id)?.isUnclean
   return (of) => {
     const { partition } = of
-    const isr = partition.isr.filter(
-      (id) => id !== brokerId && leavingRank(withdrawing, partition, id) === undefined,
-    )
-    if (isr.length === 0 && partition.isr.length > 1) isr.push(lastMember(partition, withdrawing))
-    return change(of, { isr })
+    const leaves = (id: number) =>
+      id === brokerId || leavingRank(withdrawing, partition, id) !== undefined
+    const leaving = inLeavingOrder(partition.isr.filter(leaves), partition, withdrawing)
+    const isr = partition.isr.filter((id) => !leaving.includes(id))
+    const keepsLast = isr.length === 0 && leaving.length > 1 && !isElrEnabled(cluster.image)
+    const unclean = partition.replicas.filter(mayHaveLost)
+    return change(of, { isr: keepsLast ? leaving.slice(-1) : isr, leaving, unclean })
   }
 }
+
+const LOWEST_RANK = Number.MIN_SAFE_INTEGER
 
 /** @returns undefined if no job removes this member. One in a failed directory ranks lowest. */
 function leavingRank(withdrawing: Withdrawing, partition: PartitionState, id: number) {
   const hasFailed = withdrawing.directories.has(directoryOn(partition, id) ?? '')
-  return hasFailed ? Number.NEGATIVE_INFINITY : withdrawing.brokers.get(id)
+  return hasFailed ? LOWEST_RANK : withdrawing.brokers.get(id)?.rank
 }
 
 /**
- * If all members of an ISR leave, the one with the highest rank stays. Among equals it is the
- * leader: it has the most records, and the leaderships stay spread over the brokers.
+ * Sorts by rank. Among equals the leader is the last: it has the most records, and the leaderships
+ * stay spread over the brokers.
  */
-function lastMember(partition: PartitionState, withdrawing: Withdrawing): number {
-  const { isr, leader } = partition
-  const rankOf = (id: number) => leavingRank(withdrawing, partition, id) ?? Number.NEGATIVE_INFINITY
-  return isr.reduce((best, id) =>
-    rankOf(id) > rankOf(best) || (rankOf(id) === rankOf(best) && id === leader) ? id : best,
-  )
+function inLeavingOrder(members: number[], partition: PartitionState, withdrawing: Withdrawing) {
+  if (members.length < 2) return members
+  const rankOf = (id: number) => leavingRank(withdrawing, partition, id) ?? LOWEST_RANK
+  const leads = (id: number) => Number(id === partition.leader)
+  return members.reverse().sort((a, b) => rankOf(a) - rankOf(b) || leads(a) - leads(b))
 }
 
 /**
  * Moves the leaderships first, because their clients wait. One pass is enough, since a broker that
  * is leaving gets no leadership and joins no ISR.
+ *
+ * @param isUnclean it may have lost records, so it also leaves the ELRs (P26)
  */
-export function* leavesAll(cluster: Cluster, brokerId: number): Steps {
-  const withdraw = withdrawal(cluster, brokerId)
+export function* leavesAll(cluster: Cluster, brokerId: number, isUnclean = false): Steps {
+  const withdraw = withdrawal(cluster, brokerId, isUnclean)
   yield* changes(cluster, { by: 'leader', brokerId }, withdraw)
   // If it still leads a partition, the record for that one is in this slice.
-  const follows = ({ leader, isr }: PartitionState) => leader !== brokerId && isr.length > 1
+  const follows = ({ leader, isr }: PartitionState) =>
+    leader !== brokerId && (isr.length > 1 || isElrEnabled(cluster.image))
   yield* changes(cluster, { by: 'isr', brokerId }, (of) =>
     follows(of.partition) ? withdraw(of) : undefined,
   )
+  if (isUnclean) yield* changes(cluster, { by: 'elr', brokerId }, withdraw)
 }
+
+/** The job for a broker that is fenced, or about to be unregistered, and may have lost records. */
+export const leavesUncleanly = (cluster: Cluster, brokerId: number) => ({
+  leaving: { brokerId, rank: LOWEST_RANK, isUnclean: true },
+  steps: leavesAll(cluster, brokerId, true),
+})
 
 export const registrationChange = (
   { id, epoch }: Pick<BrokerState, 'id' | 'epoch'>,
@@ -92,8 +108,8 @@ export const registrationChange = (
 })
 
 /** `fenced` comes last: when it is set, all partitions have been moved. */
-export function* fenceSteps(cluster: Cluster, broker: BrokerState): Steps {
-  yield* leavesAll(cluster, broker.id)
+export function* fenceSteps(cluster: Cluster, broker: BrokerState, isUnclean: boolean): Steps {
+  yield* leavesAll(cluster, broker.id, isUnclean)
   yield registrationChange(broker, { fenced: 1 })
 }
 

@@ -6,9 +6,11 @@ import type { Request } from '../../transport/protocol/api.ts'
 import { refuse } from '../../transport/protocol/errors.ts'
 import type { MetadataRecord } from '../../transport/records/metadata.ts'
 import type { UpdateFeatures } from '../../transport/schemas/57-update-features.ts'
+import { ELR_FEATURE } from '../metadata/elr-version.ts'
 import type { FinalizedFeature, SupportedFeature } from '../metadata/features.ts'
-import { isSafeDowngrade } from '../metadata/metadata-version.ts'
+import { isSafeDowngrade, metadataVersion, STORES_ELR } from '../metadata/metadata-version.ts'
 import type { Cluster, Decision } from './cluster.ts'
+import { enablingRecords } from './min-isr.ts'
 
 /**
  * The features that this controller supports, and the finalized levels, including the quorum's
@@ -41,7 +43,20 @@ export function updateFeatures(
     const mayFall = apiVersion === 0 ? update.allowDowngrade : update.upgradeType !== UPGRADE
     return updated(cluster, update, known, mayFall)
   })
+  if (updates.get(ELR_FEATURE)?.maxVersionLevel) {
+    const level = updates.get(METADATA_VERSION_FEATURE)?.maxVersionLevel
+    checkElrDependency(level ?? metadataVersion(cluster.image))
+    records.unshift(...enablingRecords(cluster))
+  }
   return { records: validateOnly ? [] : records, answer: undefined }
+}
+
+function checkElrDependency(metadataLevel: number): void {
+  if (metadataLevel >= STORES_ELR) return
+  refuse(
+    'INVALID_UPDATE_VERSION',
+    `Invalid update version 1 for feature ${ELR_FEATURE}. ${ELR_FEATURE} could not be set to 1 because it depends on metadata.version level ${STORES_ELR}`,
+  )
 }
 
 function updated(

@@ -9,7 +9,7 @@
 import type { MetadataRecord } from '../../transport/records/metadata.ts'
 import type { Timer } from '../../transport/timers.ts'
 import type { Clock } from '../ports/clock.ts'
-import type { Withdrawing } from './cluster.ts'
+import type { Leaving, Withdrawing } from './cluster.ts'
 import { notController, type Writer } from './writer.ts'
 
 /** Each step looks at one partition or broker. It yields undefined if that needs no record. */
@@ -20,7 +20,7 @@ export type Job = {
   name: string
   /** The records of a slice are applied together, after its last step. */
   steps: Steps
-  leaving?: { brokerId: number; rank: number }
+  leaving?: Leaving
   failedDirectories?: readonly string[]
   /** Called when the last records are in this controller's image. */
   applied?: () => void
@@ -60,7 +60,7 @@ const UNCOMMITTED_SLICES_MAX = 16
 export function createJobs({ writer, clock, slice, fail }: Ports): Jobs {
   /** In the order of their next slices. */
   const running = new Map<string, Running>()
-  const withdrawing = { brokers: new Map<number, number>(), directories: new Set<string>() }
+  const withdrawing = { brokers: new Map<number, Leaving>(), directories: new Set<string>() }
   /** The last offset of each slice that may not be committed yet. */
   let sliceEnds: number[] = []
   let committedOffset = -1
@@ -70,7 +70,7 @@ export function createJobs({ writer, clock, slice, fail }: Ports): Jobs {
     withdrawing.brokers.clear()
     withdrawing.directories.clear()
     for (const { job } of running.values()) {
-      if (job.leaving) withdrawing.brokers.set(job.leaving.brokerId, job.leaving.rank)
+      if (job.leaving) withdrawing.brokers.set(job.leaving.brokerId, job.leaving)
       for (const id of job.failedDirectories ?? []) withdrawing.directories.add(id)
     }
   }

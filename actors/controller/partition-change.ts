@@ -1,10 +1,9 @@
 /**
  * Computes the next state of a partition (ISR, replicas and leader) as one record, or none.
  *
- * Source: KIP-631 (leader choice), KIP-455 (reassignment), KIP-841 (who may lead). The controller
- *         makes every change of a partition here, so P9, P11, P18 and P19 are enforced in one
- *         place. Eligible leader replicas (KIP-966) are not finalized, so the last member of an ISR
- *         stays in it.
+ * Source: KIP-631 (leader choice), KIP-455 (reassignment), KIP-841 (who may lead), KIP-966
+ *         (eligible leader replicas). The controller makes every change of a partition here, so P9,
+ *         P11, P18, P19 and P25 are enforced in one place.
  */
 
 import type { RecordOf } from '../../transport/records/metadata.ts'
@@ -31,6 +30,10 @@ export type PartitionTarget = {
   leaderRecoveryState?: number
   /** The log directories of the replicas, one for each. */
   directories?: string[]
+  /** The members that `isr` lacks, if they count as leaving one after the other in this order. */
+  leaving?: readonly number[]
+  /** These replicas may have lost records, so they are no eligible leaders. */
+  unclean?: readonly number[]
 }
 
 export type ChangeRules = {
@@ -41,6 +44,8 @@ export type ChangeRules = {
   isOnline: (brokerId: number, directoryId: string) => boolean
   /** min.insync.replicas of the topic. */
   minIsr: number
+  /** The ISR may become empty. Without ELR, its last member stays. */
+  isElrEnabled: boolean
   /** The log directory for a replica that is new in the partition. */
   directoryOf: (brokerId: number, partition: number) => string
 }
@@ -65,10 +70,14 @@ export function partitionChange(
     },
     rules,
   )
-  const elected = elect(before, desired, rules)
+  const eligible = eligibleReplicas(before, desired, target, rules)
+  const elected = elect(before, { ...desired, elr: eligible }, rules)
   const newLeader = elected.leader !== before.leader
   const unclean = newLeader && elected.unclean
-  const isr = unclean ? [elected.leader] : desired.isr
+  const isr = isrAfter(before, desired, elected, rules)
+  const keepsElr = !unclean && (rules.isElrEnabled ? isr.length < rules.minIsr : isr.length === 0)
+  const elr = keepsElr ? eligible.filter((id) => id !== elected.leader) : []
+  const lastKnownElr = elected.leader === NO_LEADER ? lastLeader(before, isr, target, rules) : []
   // A replica that was removed must notice it, so raise the leader epoch: its fetches carry the old
   // one.
   const lostReplica = before.replicas.some((id) => !desired.replicas.includes(id))
@@ -79,7 +88,7 @@ export function partitionChange(
   const moved = target.directories !== undefined && !equal(target.directories, known.directories)
   const change: RecordOf<'PartitionChangeRecord'> = {
     ...unchangedPartition(topicId, before.partition),
-    isr: isr.length > 0 && !equal(isr, before.isr) ? [...isr] : null,
+    isr: changedList(isr, before.isr),
     leader: newLeader || lostReplica ? elected.leader : UNCHANGED,
     replicas: replicasChanged ? [...desired.replicas] : null,
     removingReplicas: changedList(desired.removingReplicas, before.removingReplicas),
@@ -87,6 +96,8 @@ export function partitionChange(
     leaderRecoveryState:
       leaderRecoveryState === before.leaderRecoveryState ? -1 : leaderRecoveryState,
     directories: replicasChanged || moved ? directories(before, desired.replicas, rules) : null,
+    eligibleLeaderReplicas: changedList(elr, before.elr),
+    lastKnownElr: changedList(lastKnownElr, before.lastKnownElr),
   }
   return isNothing(change) ? undefined : change
 }
@@ -133,25 +144,77 @@ function completed(desired: Target, { minIsr }: ChangeRules): Target {
   return over ? { isr, replicas, removingReplicas: [], addingReplicas: [] } : desired
 }
 
+/**
+ * The ELR before the election. Below min.insync.replicas the high watermark stands still (P8), so a
+ * replica that leaves such an ISR keeps all committed records, unless it stops uncleanly (P26).
+ */
+function eligibleReplicas(
+  before: PartitionState,
+  { isr, replicas }: Target,
+  { leaving, unclean = [] }: PartitionTarget,
+  { minIsr, isElrEnabled }: ChangeRules,
+): number[] {
+  // After ELR was disabled, a partition with an empty ISR still needs its candidates.
+  if (isr.length >= minIsr || (!isElrEnabled && before.isr.length > 0)) return []
+  // The value may have been lowered while ELR was disabled, which clears nothing.
+  const kept = before.isr.length < minIsr ? before.elr : []
+  const added = leaving?.slice(isr.length - minIsr) ?? before.isr
+  return replicas
+    .filter((id) => kept.includes(id) || added.includes(id))
+    .filter((id) => !isr.includes(id) && !unclean.includes(id))
+    .sort((a, b) => a - b)
+}
+
 type Elected = { leader: number; unclean: boolean }
 
-function elect(before: PartitionState, desired: Target, rules: ChangeRules): Elected {
+function elect(
+  before: PartitionState,
+  { replicas, addingReplicas, isr, elr }: Target & { elr: readonly number[] },
+  rules: ChangeRules,
+): Elected {
   const { election } = rules
-  const mayLead = (id: number) => mayLeadPartition(before, id, rules)
-  const candidates = desired.replicas.filter((id) => desired.isr.includes(id) && mayLead(id))
+  const alive = replicas.filter((id) => mayLeadPartition(before, id, rules))
+  const complete = isr.length > 0 ? isr : elr
+  const candidates = alive.filter((id) => complete.includes(id))
   const clean = (leader: number): Elected => ({ leader, unclean: false })
-  const first = desired.replicas[0]
+  const first = replicas[0]
   invariant(first !== undefined, 'a partition has replicas', { partition: before.partition })
   if (election === 'preferred' && candidates.includes(first)) return clean(first)
   if (candidates.includes(before.leader)) return clean(before.leader)
   const [candidate] = candidates
   if (candidate !== undefined) return clean(candidate)
+  const last = alive.find((id) => equal([id], before.lastKnownElr))
+  if (complete.length === 0 && last !== undefined) return { leader: last, unclean: true }
   if (election !== 'unclean') return clean(NO_LEADER)
-  const alive = desired.replicas.filter(mayLead)
   // Unlike Kafka, prefer the other replicas, since one that is being added may have almost no data
   // yet.
-  const any = alive.find((id) => !desired.addingReplicas.includes(id)) ?? alive[0]
+  const any = alive.find((id) => !addingReplicas.includes(id)) ?? alive[0]
   return any === undefined ? clean(NO_LEADER) : { leader: any, unclean: true }
+}
+
+/** A leader from outside the ISR becomes its only member. */
+function isrAfter(
+  before: PartitionState,
+  { isr }: Target,
+  { leader }: Elected,
+  { isElrEnabled }: ChangeRules,
+): readonly number[] {
+  if (leader !== NO_LEADER && !isr.includes(leader)) return [leader]
+  return isr.length > 0 || isElrEnabled ? isr : before.isr
+}
+
+/**
+ * LastKnownElr of a partition without a leader. As in Kafka, it holds only the last leader. If the
+ * whole ISR leaves at once, that is the member which would have led last.
+ */
+function lastLeader(
+  before: PartitionState,
+  isr: readonly number[],
+  { leaving = before.isr }: PartitionTarget,
+  { isElrEnabled }: ChangeRules,
+): readonly number[] {
+  if (isr.length === 0 && before.isr.length > 0) return leaving.slice(-1)
+  return isElrEnabled && before.leader !== NO_LEADER ? [before.leader] : before.lastKnownElr
 }
 
 /** Whether a replica could lead: its broker is alive, and its log directory is not offline. */
@@ -186,4 +249,6 @@ const isNothing = (change: RecordOf<'PartitionChangeRecord'>): boolean =>
   change.replicas === null &&
   change.removingReplicas === null &&
   change.addingReplicas === null &&
-  change.directories === null
+  change.directories === null &&
+  change.eligibleLeaderReplicas === null &&
+  change.lastKnownElr === null

@@ -17,7 +17,7 @@ import type { BrokerState } from '../metadata/image.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Logger } from '../ports/logger.ts'
 import { type Cluster, isActive } from './cluster.ts'
-import { fenceSteps, handOverSteps, unfenceSteps } from './elections.ts'
+import { fenceSteps, handOverSteps, leavesUncleanly, unfenceSteps } from './elections.ts'
 import type { Job, Jobs } from './jobs.ts'
 import { watchStalls } from './stalls.ts'
 
@@ -44,6 +44,9 @@ export type Heartbeat = {
 
 export type HeartbeatAnswer = { isCaughtUp: boolean; isFenced: boolean; shouldShutDown: boolean }
 
+/** The registration of a new incarnation tells what became of the last one's records. */
+export type Successor = { isUnclean: boolean; lacksDirectory: boolean }
+
 export type Registrations = {
   /** Starts with the brokers in the image. */
   begin(): void
@@ -58,8 +61,8 @@ export type Registrations = {
    * @param isExpectedBack its id is free now, but it is fenced only when its session would end
    */
   gone(brokerId: number, incarnationId: string, isExpectedBack: boolean): void
-  /** Another incarnation waits for the id, so fence the registered one. */
-  replaced(brokerId: number, hasLostData: boolean): void
+  /** Another incarnation waits for the id, so the registered one leaves its partitions. */
+  replaced(brokerId: number, successor: Successor): void
   /** The last change of the registration has slices left. */
   isChanging(brokerId: number): boolean
   /** This incarnation of the broker has sent a heartbeat within the session timeout. */
@@ -109,8 +112,7 @@ export function hostRegistrations(ports: RegistrationPorts): Registrations {
     /** The last heartbeat in monotonic ms; undefined if there was none in this session. */
     lastHeartbeatAt: number | undefined
     hasNoHeartbeat: boolean
-    /** Its next incarnation lacks a log directory. */
-    hasLostData: boolean
+    successor?: Successor
   }
 
   function append(brokerId: number, change: RegistrationChange): void {
@@ -119,20 +121,28 @@ export function hostRegistrations(ports: RegistrationPorts): Registrations {
     invariant(broker !== undefined && row !== undefined, 'a tracked broker is registered')
     const isHandingOver = broker.inControlledShutdown && isChanging(brokerId)
     if (change.inControlledShutdown === 1 && isHandingOver) return
+    if (!start(jobOf(change, broker, row))) return
+    log.info({ brokerId, brokerEpoch: broker.epoch, ...change }, 'broker registration changed')
+  }
+
+  /** @returns whether the first slice was written */
+  function start(job: Job): boolean {
     try {
-      jobs.start(jobOf(change, broker, row))
-      log.info({ brokerId, brokerEpoch: broker.epoch, ...change }, 'broker registration changed')
+      jobs.start(job)
+      return true
     } catch (why) {
       refused = why
       fail(why)
+      return false
     }
   }
 
   function jobOf(change: RegistrationChange, broker: BrokerState, row: Row): Job {
     const name = changeJobName(broker.id)
     if (change.fenced === -1) return { name, steps: unfenceSteps(cluster, broker) }
-    const leaving = { brokerId: broker.id, rank: rankOf(row) }
-    if (change.fenced === 1) return { name, leaving, steps: fenceSteps(cluster, broker) }
+    const isUnclean = row.successor?.isUnclean ?? false
+    const leaving = { brokerId: broker.id, rank: rankOf(row), isUnclean }
+    if (change.fenced === 1) return { name, leaving, steps: fenceSteps(cluster, broker, isUnclean) }
     const applied = () => {
       row.handOverOffset = cluster.image.offset
     }
@@ -140,11 +150,11 @@ export function hostRegistrations(ports: RegistrationPorts): Registrations {
   }
 
   /**
-   * The broker that leaves last stays in an ISR, as if one had been removed after the other. The
+   * Brokers that leave an ISR together count as if one had been removed after the other. The
    * order is unknown for brokers that ended before this controller became active.
    */
-  function rankOf({ hasLostData, hasNoHeartbeat }: Row): number {
-    if (hasLostData) return -2
+  function rankOf({ successor, hasNoHeartbeat }: Row): number {
+    if (successor?.lacksDirectory) return -2
     return hasNoHeartbeat ? -1 : clock.monotonic()
   }
 
@@ -167,7 +177,6 @@ export function hostRegistrations(ports: RegistrationPorts): Registrations {
       handOverOffset: cluster.image.offset,
       lastHeartbeatAt,
       hasNoHeartbeat: lastHeartbeatAt !== undefined,
-      hasLostData: false,
     })
   }
 
@@ -237,11 +246,14 @@ export function hostRegistrations(ports: RegistrationPorts): Registrations {
       )
       if (!isDone(row) && !isExpectedBack) row.actor.send({ type: 'brokerGone' })
     },
-    replaced(brokerId, hasLostData) {
+    replaced(brokerId, successor) {
       const row = rows.get(brokerId)
-      if (row === undefined || isDone(row)) return
-      row.hasLostData = hasLostData
-      row.actor.send({ type: 'brokerGone' })
+      if (row !== undefined && !row.actor.getSnapshot().hasTag('fenced')) {
+        row.successor = successor
+        row.actor.send({ type: 'brokerGone' })
+      } else if (successor.isUnclean && !isChanging(brokerId)) {
+        start({ name: changeJobName(brokerId), ...leavesUncleanly(cluster, brokerId) })
+      }
     },
     isChanging,
     hasSession(brokerId, brokerEpoch) {

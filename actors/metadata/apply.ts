@@ -154,6 +154,9 @@ const appliers: { [T in MetadataRecord['type']]: Applier<RecordOf<T>> } = {
     const next = changedPartition(before, record)
     writePartition(state, topic, before, next, () => check(next, record))
     changes?.partition(topic.id, next.partition)
+    if (record.leader < 0 || before.isr.includes(record.leader)) return
+    if (before.elr.includes(record.leader)) changes?.elected('fromElr')
+    else if (next.leaderRecoveryState !== 0) changes?.elected('unclean')
   },
   ClearElrRecord(state, record, changes) {
     for (const topic of topicsNamed(state, record)) {
@@ -161,7 +164,8 @@ const appliers: { [T in MetadataRecord['type']]: Applier<RecordOf<T>> } = {
       for (let index = 0; index < topic.partitionCount(); index++) {
         const before = topic.partition(index)
         if (before === undefined || before.elr.length + before.lastKnownElr.length === 0) continue
-        writePartition(state, topic, before, { ...before, elr: [], lastKnownElr: [] })
+        const cleared = { elr: [], lastKnownElr: [], partitionEpoch: before.partitionEpoch + 1 }
+        writePartition(state, topic, before, { ...before, ...cleared })
         changes?.partition(topic.id, index)
       }
     }

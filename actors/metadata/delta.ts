@@ -1,7 +1,7 @@
 /** Collects what changed between two published images. */
 
 import type { ConfigResource } from '../config/types.ts'
-import type { MetadataDelta } from './image.ts'
+import type { Elections, MetadataDelta } from './image.ts'
 import { configKey } from './state.ts'
 
 export type Changes = {
@@ -10,6 +10,7 @@ export type Changes = {
   broker(brokerId: number): void
   config(of: ConfigResource): void
   features(): void
+  elected(how: keyof Elections): void
   /** The changes so far. */
   delta(fromSnapshot: boolean): MetadataDelta
 }
@@ -20,6 +21,7 @@ export function collectChanges(): Changes {
   const deletedTopics = new Map<string, { name: string; partitions: number }>()
   const changedBrokers = new Set<number>()
   const configs = new Map<string, ConfigResource>()
+  const elections = { unclean: 0, fromElr: 0 }
   let featuresChanged = false
   return {
     partition(topicId, partition) {
@@ -38,6 +40,7 @@ export function collectChanges(): Changes {
     features: () => {
       featuresChanged = true
     },
+    elected: (how) => elections[how]++,
     delta: (fromSnapshot) => ({
       fromSnapshot,
       changedPartitions,
@@ -45,6 +48,7 @@ export function collectChanges(): Changes {
       changedBrokers,
       changedConfigs: [...configs.values()],
       featuresChanged,
+      elections,
     }),
   }
 }

@@ -26,7 +26,9 @@ export type PartitionState = {
   partitionEpoch: number
   /** 0: recovered. 1: recovering after an unclean election. */
   leaderRecoveryState: number
+  /** Eligible leader replicas: they are not in the ISR, but have all committed records. */
   elr: number[]
+  /** The last leader, while there is none. */
   lastKnownElr: number[]
 }
 
@@ -35,15 +37,13 @@ export type Shareable = Omit<PartitionState, 'partition' | 'leaderEpoch' | 'part
 
 /** The groups of partitions that the image can count and walk without a look at the others. */
 export type PartitionGroup =
-  /** The broker leads them, is in their ISR, or has a replica. Leader -1: they have no leader. */
-  | { by: 'leader' | 'isr' | 'replica'; brokerId: number }
+  /** The broker leads them, is in their ISR or ELR, or has a replica. Leader -1: they have none. */
+  | { by: 'leader' | 'isr' | 'elr' | 'replica'; brokerId: number }
   /** Their first replica does not lead them. */
   | 'notPreferred'
   | 'reassigning'
   /** They are offline or under-replicated. */
   | 'outOfSync'
-  /** They are recovering after an unclean election. */
-  | 'recovering'
   /** They have eligible leader replicas, or last known ones. */
   | 'withElr'
 
@@ -131,6 +131,9 @@ export type MetadataImage = {
   nextProducerId(): number
 }
 
+/** How many leaders were elected from outside the ISR. */
+export type Elections = { unclean: number; fromElr: number }
+
 /** The changes between two published images. */
 export type MetadataDelta = {
   /** True if the image was loaded from a snapshot: treat everything as changed. */
@@ -142,6 +145,7 @@ export type MetadataDelta = {
   changedBrokers: ReadonlySet<number>
   changedConfigs: readonly ConfigResource[]
   featuresChanged: boolean
+  elections: Elections
 }
 
 /** Receives each published image in order, after every committed batch or metadata transaction. */

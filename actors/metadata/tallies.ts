@@ -21,13 +21,13 @@ export function createTallies(): Tallies {
   const byBroker = {
     leader: new Map<number, Tally>(),
     isr: new Map<number, Tally>(),
+    elr: new Map<number, Tally>(),
     replica: new Map<number, Tally>(),
   }
   const named = {
     notPreferred: newTally(),
     reassigning: newTally(),
     outOfSync: newTally(),
-    recovering: newTally(),
     withElr: newTally(),
   }
 
@@ -44,13 +44,13 @@ export function createTallies(): Tallies {
       const { leader, replicas, isr, addingReplicas, removingReplicas } = state
       const all = [ofBroker(byBroker.leader, leader)]
       for (const id of isr) all.push(ofBroker(byBroker.isr, id))
+      for (const id of state.elr) all.push(ofBroker(byBroker.elr, id))
       for (const id of replicas) all.push(ofBroker(byBroker.replica, id))
       if (leader !== replicas[0]) all.push(named.notPreferred)
       if (addingReplicas.length + removingReplicas.length > 0) all.push(named.reassigning)
       // As in Kafka, a replica that a reassignment adds need not be in sync yet.
       const isShort = isr.length < replicas.length - addingReplicas.length
       if (leader === -1 || isShort) all.push(named.outOfSync)
-      if (state.leaderRecoveryState !== 0) all.push(named.recovering)
       if (state.elr.length + state.lastKnownElr.length > 0) all.push(named.withElr)
       // The copy has no spare capacity.
       return all.slice()

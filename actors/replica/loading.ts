@@ -18,7 +18,7 @@ import { type ReplicaCharts, restoreRole } from './charts.ts'
 import type { DirectoryAssignments } from './directories.ts'
 import type { Followers } from './follower.ts'
 import type { Leading } from './leader.ts'
-import type { LocalLogs } from './local-logs.ts'
+import { isAwaited, type LocalLogs } from './local-logs.ts'
 import { newPartition, type Partition } from './partition.ts'
 import type { TopicIdPartition } from './partition-map.ts'
 import type { FetchStarts } from './start-fetching.ts'
@@ -149,10 +149,9 @@ export function createLoading(ports: LoadingPorts) {
   }
 
   function applyToRow(known: Partition | undefined, assigned: Assigned) {
-    const isInSync = assigned.state.isr.includes(nodeId)
-    if (known === undefined || (known.isWithheld && !isInSync)) {
-      // An unclean election has chosen another leader, so a withheld replica may start with an
-      // empty log and follow.
+    if (known === undefined || (known.isWithheld && !isAwaited(assigned.state, nodeId))) {
+      // The partition no longer waits for a withheld replica, so it may start with an empty log and
+      // follow.
       if (known !== undefined) endRow(known, charts.remove)
       directoryAssignments.forget(assigned)
       const row = createRow(assigned)

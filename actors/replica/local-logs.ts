@@ -77,7 +77,7 @@ export function createLocalLogs({ nodeId, store, log, settingsOf }: Ports) {
      */
     newDirectoryOf(assigned: Assigned): string | undefined {
       if (onlineDirectories().includes(assigned.directoryId)) return undefined
-      if (assigned.state.isr.includes(nodeId) && isAway(assigned, undefined)) return undefined
+      if (isAwaited(assigned.state, nodeId) && isAway(assigned, undefined)) return undefined
       const working = store.directories().filter((each) => each.online)
       const open = working.filter(({ cordoned }) => !cordoned)
       const usable = open.length > 0 ? open : working
@@ -88,9 +88,7 @@ export function createLocalLogs({ nodeId, store, log, settingsOf }: Ports) {
     open(assigned: Assigned): Opened {
       const { topic, partition, topicId, directoryId, state } = assigned
       const own = findOwn(assigned)
-      // A broker that registers again is removed from each ISR with other members. If it is still
-      // in the ISR, it is the last member, and can be elected.
-      const isLastInSync = state.isr.includes(nodeId)
+      const isLastInSync = isAwaited(state, nodeId)
       if (isLastInSync && own !== undefined && isDamaged(assigned, own)) {
         log.error(
           { topic, partition },
@@ -134,6 +132,14 @@ export function createLocalLogs({ nodeId, store, log, settingsOf }: Ports) {
     },
   }
 }
+
+/**
+ * Whether the partition counts on the records of a replica that starts. A broker that registers
+ * again leaves each ISR with other members, so if it is still there, it is the last member. With
+ * ELR the ISR is empty instead, and the partition waits for an eligible replica or its last leader.
+ */
+export const isAwaited = ({ isr, leader, elr, lastKnownElr }: PartitionState, nodeId: number) =>
+  isr.includes(nodeId) || (leader < 0 && (elr.includes(nodeId) || lastKnownElr.includes(nodeId)))
 
 const belongsTo = (log: Log, topicId: string): boolean => log.topicId === topicId
 

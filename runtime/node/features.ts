@@ -1,5 +1,6 @@
 /** The features of this release: nodes register with them, and ApiVersions reports them. */
 
+import { ELR_FEATURE, ELR_VERSION } from '../../actors/metadata/elr-version.ts'
 import { unsupportedFeature } from '../../actors/metadata/features.ts'
 import { GROUP_VERSION } from '../../actors/metadata/group-version.ts'
 import type { MetadataListener } from '../../actors/metadata/image.ts'
@@ -11,6 +12,7 @@ import { KafkaError } from '../../transport/protocol/errors.ts'
 import { UserError } from '../system/user-error.ts'
 
 export const features = [
+  { name: ELR_FEATURE, min: 0, max: ELR_VERSION },
   { name: 'group.version', min: 0, max: GROUP_VERSION },
   { name: 'kraft.version', min: 0, max: 1 },
   { name: 'metadata.version', min: METADATA_VERSION_MIN, max: METADATA_VERSION },

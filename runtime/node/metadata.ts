@@ -12,6 +12,7 @@ import { openQuorumStore } from '../storage/quorum/store.ts'
 import { advertisedHost } from '../system/own-name.ts'
 import type { NodeBase } from './base.ts'
 import { endIfUnsupported, explainNewerRecord } from './features.ts'
+import { warnOfOverriddenMinIsr } from './min-isr.ts'
 import { metadataLogConfig, quorumConfig } from './quorum-config.ts'
 import { findQuorum } from './quorum-finder.ts'
 
@@ -53,6 +54,7 @@ export async function openMetadata(base: NodeBase) {
     broker: loader.image().configs({ type: 'broker', name: String(nodeId) }),
   }))
   loader.listen(endIfUnsupported(node.roles.broker, halt))
+  if (node.roles.broker) loader.listen(warnOfOverriddenMinIsr(config, base.log))
   const commits = createTap<CommittedBatch>(base.log)
   quorum.listen({
     ...loader,

@@ -21,14 +21,7 @@ import { coordinated } from './differential/groups.ts'
 import { type Part, peerAt } from './differential/peer.ts'
 import { inSync } from './support/cluster-state.ts'
 import { combined, startProcesses } from './support/clusters.ts'
-import {
-  featuresCommand,
-  java,
-  javaArgs,
-  kcatRead,
-  kcatWrite,
-  topics,
-} from './support/kafka-tools.ts'
+import { java, javaArgs, kcatRead, kcatWrite, topics } from './support/kafka-tools.ts'
 import { type Program, root, run, start } from './support/processes.ts'
 import { realSuite } from './support/real-suite.ts'
 import { withClient, workOnce } from './support/share-worker.ts'
@@ -171,7 +164,6 @@ if (skipUnless('nats-server', 'kcat', 'java', 'kafka-jars', 'python-clients')) {
           ...args,
         ])
       await features('upgrade', '--feature', 'eligible.leader.replicas.version=1')
-      await features(...featuresCommand('disable'))
       await broker.stop()
 
       node.start()

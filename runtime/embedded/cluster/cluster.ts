@@ -37,6 +37,7 @@ import { controlsOf, registerClient } from './controls.ts'
 import { clusterClosed } from './first-close.ts'
 import { claimFolder, electSurvivors } from './folder.ts'
 import { hostMember, type Member } from './member.ts'
+import { applyChangedMinIsr } from './min-isr.ts'
 import { anyPort, type ClusterOptions, configOf, layout, namesFolders } from './options.ts'
 import { ownDial } from './own-dial.ts'
 import { resetCluster } from './reset.ts'
@@ -90,10 +91,10 @@ async function start(
       : await (await import('../kit/security/secured.ts')).secured(given.security, given)
   const options = { ...given, config: { ...secured?.config, ...given.config } }
   const { log = silentLogger, inspect, kafkaVersion, apiVersions } = options
-  const offer =
-    (kafkaVersion ?? apiVersions) === undefined
-      ? undefined
-      : (await import('../kit/releases/offering.ts')).offering({ kafkaVersion, apiVersions })
+  const isNarrowed = (kafkaVersion ?? apiVersions) !== undefined
+  const releases = isNarrowed ? await import('../kit/releases/offering.ts') : undefined
+  const offer = releases?.offering({ kafkaVersion, apiVersions })
+  const features = releases?.featuresToFormat(kafkaVersion) ?? []
   const acls = aclsOf(options.acls ?? [])
   const parts = layout(options)
   const members: Member[] = []
@@ -139,7 +140,7 @@ async function start(
     const format = () =>
       formatNodes(
         configs,
-        { ignoreFormatted: true, disk, clusterId: options.clusterId },
+        { ignoreFormatted: true, disk, clusterId: options.clusterId, features },
         systemClock.now(),
       )
     const { clusterId } = format()
@@ -167,6 +168,7 @@ async function start(
     const ready = Promise.all(members.map((member) => member.ready(options.brokers ?? 3)))
     await readyInTime(ready, { clock: systemClock, images: kit.images, failed })
     if (hasLostFolder) await electSurvivors(kit.client(), kit.image(), folder)
+    await applyChangedMinIsr(kit, disk, folder)
     if (acls.length > 0) await addAcls(kit, acls)
     await secured?.addUsers(kit)
     await createTopics(kit.client(), options.topics ?? {}, kit.until)

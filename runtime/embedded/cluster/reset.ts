@@ -1,6 +1,7 @@
 /** Makes a used cluster like new, in milliseconds, because its nodes keep running. */
 
 import { OFFSETS_TOPIC } from '../../../actors/coordinators/group/types.ts'
+import { isElrEnabled, MIN_ISR } from '../../../actors/metadata/elr-version.ts'
 import type { MetadataImage } from '../../../actors/metadata/image.ts'
 import { quotaRows } from '../../../actors/metadata/quotas.ts'
 import { AlterClientQuotas } from '../../../transport/schemas/49-alter-client-quotas.ts'
@@ -12,13 +13,16 @@ import { restoreSecurity, type SecurityState } from '../kit/security/restore.ts'
 import { createTopics, deleteTopics, type TopicsToCreate } from '../kit/topics.ts'
 import { untouchedTopics } from '../kit/untouched.ts'
 import type { ClusterNode } from './member.ts'
+import { restoreMinIsr } from './min-isr.ts'
 
 async function resetConfigs(kit: Kit, image: MetadataImage): Promise<void> {
   for (const { type, name } of [...image.configResources()]) {
     const changes = new Map([...image.configs({ type, name }).keys()].map((key) => [key, null]))
+    if (type === 'broker' && isElrEnabled(image)) changes.delete(MIN_ISR)
     if (type === 'topic' || changes.size === 0) continue
     await alterConfigs(kit.client(), { type, name }, changes)
   }
+  await restoreMinIsr(kit)
 }
 
 async function resetQuotas(kit: Kit, image: MetadataImage): Promise<void> {

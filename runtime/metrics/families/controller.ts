@@ -56,7 +56,12 @@ export const controllerFamilies = [
   ),
   ofController(
     'kafka_controller_controllerstats_uncleanleaderelections_total',
-    'Elections of a leader from outside the ISR.',
-    (_, { counters }) => counters.uncleanElections(),
+    'Elections of a leader from outside the ISR and the ELR.',
+    (_, { counters }) => counters.elections.unclean,
+  ),
+  ofController(
+    'kafka_controller_controllerstats_electionfromeligibleleaderreplicas_total',
+    'Elections of a leader from the eligible leader replicas.',
+    (_, { counters }) => counters.elections.fromElr,
   ),
 ]

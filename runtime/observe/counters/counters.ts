@@ -3,6 +3,7 @@
  * they are plain numbers, and they allocate nothing once an api or a topic is known.
  */
 import type { ServedToBroker } from '../../../actors/apis/tables/broker.ts'
+import type { Elections } from '../../../actors/metadata/image.ts'
 import type { Request, Response } from '../../../transport/protocol/api.ts'
 import { recordCount } from '../../../transport/records/batch.ts'
 import { Fetch } from '../../../transport/schemas/01-fetch.ts'
@@ -11,12 +12,12 @@ import { CONSOLE_CLIENT_ID } from '../common/console-client.ts'
 import type { Observed, Recorder } from '../common/observed.ts'
 import type { Traffic } from '../model/status.ts'
 import { noteDuration } from './durations.ts'
+import { countElections } from './elections.ts'
 import { countLink, type LinkCounts } from './link.ts'
 import { countQuorum, type QuorumCounters } from './quorum.ts'
 import { countQuotas, type QuotaCounters } from './quotas.ts'
 import { type ApiCounts, countRequest, newApiCounts } from './requests.ts'
 import { countTopics, type TopicCounters } from './topics.ts'
-import { countUncleanElections } from './unclean.ts'
 
 export type Counters = {
   /** By api key. */
@@ -28,7 +29,7 @@ export type Counters = {
   readonly link: LinkCounts
   readonly quorum: QuorumCounters
   readonly quotas: QuotaCounters
-  uncleanElections(): number
+  readonly elections: Elections
   /** Without replication, the coordinators' records, and the console's own reading. */
   readonly ofClients: Omit<Traffic, 'produceMs'>
 }
@@ -47,7 +48,7 @@ export function countersOf(observed: Observed): Counters {
     link: countLink(observed.messages),
     quorum: countQuorum(observed),
     quotas: countQuotas(observed),
-    uncleanElections: observed.controller ? countUncleanElections(observed.loader) : () => 0,
+    elections: countElections(observed.loader),
     ofClients: { recordsIn: 0, bytesIn: 0, bytesOut: 0, requests: 0, failedRequests: 0 },
   }
   countRequests(observed, counters)

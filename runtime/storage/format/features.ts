@@ -1,10 +1,6 @@
-/**
- * The feature levels of a new cluster: from Kafka's, only those that Samsa has built.
- *
- * Kafka finalizes more features, such as eligible leader replicas. Each level changes what clients
- * do, so a cluster promises none before it works.
- */
+/** The feature levels of a new cluster. */
 
+import { ELR_FEATURE, ELR_VERSION } from '../../../actors/metadata/elr-version.ts'
 import { GROUP_VERSION } from '../../../actors/metadata/group-version.ts'
 import {
   METADATA_VERSION,
@@ -23,6 +19,7 @@ const METADATA_VERSION_FEATURE = 'metadata.version'
  */
 const built: Record<string, readonly number[]> = {
   [METADATA_VERSION_FEATURE]: [...new Set(metadataVersionNames.values())],
+  [ELR_FEATURE]: [0, 1],
   'group.version': [0, 1],
   'kraft.version': [1],
   'share.version': [0, 1, 2],
@@ -32,6 +29,7 @@ const built: Record<string, readonly number[]> = {
 
 /** The levels that come with a metadata.version, unless others are chosen. */
 const defaults = (metadataLevel: number): Record<string, number> => ({
+  [ELR_FEATURE]: ELR_VERSION,
   'group.version': GROUP_VERSION,
   'share.version': shareVersionFor(metadataLevel),
   'streams.version': STREAMS_VERSION,
@@ -82,18 +80,13 @@ function levelOf(releaseVersion: string): number {
   )
 }
 
-/** For features that are not built, only level 0 is accepted, which turns them off. */
 function checkedFeature(feature: string): { name: string; level: number } {
   const [name = '', text = ''] = feature.split(/=(.*)/s)
   const level = /^\d+$/.test(text) ? Number(text) : undefined
   const levels = built[name]
   if (levels === undefined) {
-    if (name !== 'eligible.leader.replicas.version') {
-      const names = Object.keys(built).join(', ')
-      throw new UserError(`--feature ${feature}: there is no such feature; choose among ${names}`)
-    }
-    if (level === 0) return { name, level }
-    throw new UserError(`--feature ${feature}: ${name} is not built yet; leave it out`)
+    const names = Object.keys(built).join(', ')
+    throw new UserError(`--feature ${feature}: there is no such feature; choose among ${names}`)
   }
   if (level !== undefined && levels.includes(level)) return { name, level }
   throw new UserError(`--feature ${feature}: choose ${name} from ${levels.join(', ')}`)

@@ -8,11 +8,6 @@ import { freePorts } from '../../support/ports.ts'
 import { java } from '../support/kafka-tools.ts'
 import { last, sleep, start } from '../support/processes.ts'
 
-/**
- * Features that Samsa does not have. They are disabled in Kafka, so that it answers without them.
- */
-const lacking = ['eligible.leader.replicas.version']
-
 /** @param more further listeners, such as `SASL_SSL://127.0.0.1:9094` */
 export async function startKafka(config: Record<string, string>, more: readonly string[] = []) {
   const folder = mkdtempSync(join(tmpdir(), 'samsa-differential-'))
@@ -38,7 +33,6 @@ export async function startKafka(config: Record<string, string>, more: readonly 
     '-t',
     'AAAAAAAAQACAAAAAAAAAAQ',
     '--standalone',
-    ...lacking.flatMap((feature) => ['--feature', `${feature}=0`]),
     '-c',
     file,
   ])

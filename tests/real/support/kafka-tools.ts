@@ -30,9 +30,9 @@ export const javaArgs = (type: string, args: string[]) => [
 export const java = (type: string, args: string[], options: Parameters<typeof run>[2] = {}) =>
   run('java', javaArgs(type, args), options)
 
-/** The arguments of a `kafka-features` command in the docs, after `--bootstrap-server`. */
-export function featuresCommand(verb: 'upgrade' | 'disable'): string[] {
-  const page = verb === 'upgrade' ? 'docs/upgrading.md' : 'docs/migrating.md'
+/** The arguments of the `kafka-features` command in the docs, after `--bootstrap-server`. */
+export function featuresCommand(verb: 'upgrade'): string[] {
+  const page = 'docs/upgrading.md'
   const manual = readFileSync(join(root, page), 'utf8').replaceAll(/ \\\n +/g, ' ')
   const found = new RegExp(`^\\$ kafka-features --bootstrap-server \\S+ (${verb} .*)$`, 'm').exec(
     manual,

@@ -19,7 +19,7 @@ export function createImageChecker(cluster: SimCluster): () => void {
     if (leader >= 0) leaders.set(key, leader)
     must(leader < 0 || isr.includes(leader), 'P9', 'the leader is in the ISR', details)
     must(
-      isr.every((id) => replicas.includes(id)) && isr.length > 0,
+      isr.every((id) => replicas.includes(id)),
       'P9',
       'the ISR is a subset of the replicas',
       details,

@@ -1,11 +1,13 @@
 /**
- * Replays the committed metadata records by itself and checks them: M5, M8, P9, P10, P11, P12, P18.
+ * Replays the committed metadata records by itself and checks them: M5, M8, P9, P10, P11, P12, P18,
+ * P25.
  * It also checks how each node gets them: R8, R15, R17.
  */
 import type { CommittedBatch } from '../../../actors/metadata/committed.ts'
 import type { NodeParts } from '../../../runtime/observe/common/parts.ts'
 import type { MetadataRecord } from '../../../transport/records/metadata.ts'
 import type { SimCluster, SimNode } from '../world/cluster.ts'
+import { createElrChecker, isNextInLine } from './elr.ts'
 import { must } from './violation.ts'
 
 export type KnownPartition = {
@@ -14,6 +16,8 @@ export type KnownPartition = {
   partition: number
   replicas: readonly number[]
   isr: readonly number[]
+  elr: readonly number[]
+  lastKnownElr: readonly number[]
   leader: number
   leaderEpoch: number
   partitionEpoch: number
@@ -65,11 +69,13 @@ export function checkMetadata(
   const leaders = new Map<string, number>()
   /** The topics whose configuration allows unclean elections. */
   const uncleanTopics = new Set<string>()
+  const elrs = createElrChecker()
   let next = 0
   let leaderChanges = 0
 
   function apply(record: MetadataRecord, offset: number): void {
     const { type } = record
+    elrs.apply(record)
     if (type === 'RegisterBrokerRecord') register(record, offset)
     else if (type === 'UnregisterBrokerRecord') brokers.delete(record.brokerId)
     else if (type === 'BrokerRegistrationChangeRecord') registrationChanges(record, offset)
@@ -78,6 +84,7 @@ export function checkMetadata(
     else if (type === 'RemoveTopicRecord') removeTopic(record)
     else if (type === 'PartitionRecord') created(record)
     else if (type === 'PartitionChangeRecord') changes(record)
+    else if (type === 'ClearElrRecord') clearElrs(record)
   }
 
   function configured({ resourceName, name, value }: RecordOf<'ConfigRecord'>): void {
@@ -160,6 +167,8 @@ export function checkMetadata(
       partition,
       replicas,
       isr,
+      elr: [],
+      lastKnownElr: [],
       leader,
       leaderEpoch,
       partitionEpoch,
@@ -177,6 +186,8 @@ export function checkMetadata(
     const now: KnownPartition = {
       ...before,
       isr: isr ?? before.isr,
+      elr: record.eligibleLeaderReplicas ?? before.elr,
+      lastKnownElr: record.lastKnownElr ?? before.lastKnownElr,
       replicas: replicas ?? before.replicas,
       leader: leader === -2 ? before.leader : leader,
       leaderEpoch: leader === -2 ? before.leaderEpoch : before.leaderEpoch + 1,
@@ -185,6 +196,16 @@ export function checkMetadata(
     now.isrSizes[now.partitionEpoch] = now.isr.length
     partitions.set(keyOf(topicId, partitionId), now)
     check(now, before)
+  }
+
+  function clearElrs({ topicName }: RecordOf<'ClearElrRecord'>): void {
+    for (const [key, before] of partitions) {
+      const isNamed = topicName === '' || topicName === before.topic
+      if (!isNamed || before.elr.length + before.lastKnownElr.length === 0) continue
+      const partitionEpoch = before.partitionEpoch + 1
+      before.isrSizes[partitionEpoch] = before.isr.length
+      partitions.set(key, { ...before, elr: [], lastKnownElr: [], partitionEpoch })
+    }
   }
 
   function check(now: KnownPartition, before: KnownPartition | undefined): void {
@@ -197,12 +218,13 @@ export function checkMetadata(
       details,
     )
     must(
-      isr.length > 0 && isr.every((id) => replicas.includes(id)),
+      isr.every((id) => replicas.includes(id)),
       'P9',
       'the ISR is a subset of the replicas',
       details,
     )
     must(leader < 0 || isr.includes(leader), 'P9', 'the leader is in the ISR', details)
+    elrs.changed(now, before)
     const key = `${keyOf(topicId, partition)}@${leaderEpoch}`
     const known = leaders.get(key) ?? leader
     must(known === leader || leader < 0, 'P12', 'a leader epoch has one leader', details)
@@ -211,9 +233,9 @@ export function checkMetadata(
       leaderChanges++
       const isUnclean = leader >= 0 && !before.isr.includes(leader) && isr.length === 1
       must(
-        !isUnclean || uncleanTopics.has(now.topic),
+        !isUnclean || isNextInLine(before, leader) || uncleanTopics.has(now.topic),
         'P18',
-        'a leader comes from the ISR, unless its topic allows unclean elections',
+        'a leader comes from the ISR or the ELR or is the last one, unless its topic allows unclean elections',
         details,
       )
       const broker = brokers.get(leader)
@@ -243,9 +265,9 @@ export function checkMetadata(
     for (const id of now.isr) {
       if (brokers.get(id)?.isFenced !== true) continue
       must(
-        now.isr.length === 1 && now.leader < 0,
+        now.isr.length === 1 && now.leader < 0 && elrs.wasEverOff(),
         'P9',
-        'a fenced broker is in no ISR, except as its last member',
+        'a fenced broker is in no ISR, except as its last member without ELR',
         () => ({ id, now }),
       )
     }

@@ -1,5 +1,5 @@
 /**
- * The rules of partitions and of what clients see: P1 to P7, P17, P21, O5 to O11. A
+ * The rules of partitions and of what clients see: P1 to P7, P17, P21, P26, O5 to O11. A
  * partition is identified by its topic id, since a deleted topic has nothing in common with a later
  * one of the same name. Clients tell what was acknowledged, and the disks show what is stored.
  */
@@ -153,6 +153,8 @@ export function checkPartitions(
     const directoryId = state.directories[state.replicas.indexOf(node.id)]
     const place = node.directories.find(({ id }) => id === directoryId)
     const isAway = place !== undefined && node.offline.has(place.path)
+    // An eligible replica may start anew elsewhere. It leaves the ELR when it reports that.
+    if (state.elr.includes(node.id)) return isAway
     return isAway && node.parts?.broker?.host.replicas.find(partition)?.log === undefined
   }
 
@@ -160,7 +162,7 @@ export function checkPartitions(
     for (const partition of partitions.values()) {
       const state = image.topicById(partition.topicId)?.partition(partition.partition)
       if (state === undefined) continue
-      const now = `${state.isr.join()} ${state.leader} ${state.leaderEpoch}`
+      const now = `${state.isr} ${state.elr} ${state.leader} ${state.leaderEpoch}`
       if (now !== partition.isr) {
         partition.isr = now
         partition.checked = 0
@@ -172,7 +174,7 @@ export function checkPartitions(
       if (state.leader < 0 && state.isr.length === 1) continue
       const start = startOf(partition)
       let hasJudgedAll = true
-      for (const id of state.isr) {
+      for (const id of [...state.isr, ...state.elr]) {
         const node = cluster.node(id)
         if (!counts(node, image)) continue
         if (awaitsDirectory(node, partition, state)) {
@@ -185,8 +187,8 @@ export function checkPartitions(
           const entry = entryOf(id, partition, base)
           must(
             entry !== undefined && entry.last === base + count - 1,
-            id === state.leader ? 'P2' : 'P1',
-            'each member of the ISR holds the acknowledged records',
+            state.elr.includes(id) ? 'P26' : id === state.leader ? 'P2' : 'P1',
+            'each member of the ISR or the ELR holds the acknowledged records',
             () => ({ node: id, partition: nameOf(partition), base, count, state, entry }),
           )
         }

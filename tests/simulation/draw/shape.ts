@@ -1,7 +1,7 @@
 /**
  * Draws a cluster from a seed: its nodes, its network, its log directories and its configuration.
  */
-import type { ClusterShape } from '../world/cluster.ts'
+import { type ClusterShape, WITHOUT_ELR } from '../world/cluster.ts'
 import type { SeededRandom } from '../world/random.ts'
 
 export type ShapeOptions = {
@@ -21,7 +21,7 @@ export const directoriesMax = 3
 
 /**
  * Draws mostly three combined nodes. Half of the clusters write frequent snapshots and delete the
- * metadata log before them.
+ * metadata log before them. A fifth have no eligible leader replicas.
  */
 export function drawShape(options: ShapeOptions, random: SeededRandom): ClusterShape {
   const brokers = options.brokers ?? random.pick([3, 3, 3, 4, 5])
@@ -37,6 +37,7 @@ export function drawShape(options: ShapeOptions, random: SeededRandom): ClusterS
     ...(areMany && {
       directories: Array.from({ length: brokers }, () => 1 + disks.below(directoriesMax)),
     }),
+    ...(random.fork('elr').chance(0.2) && { features: [WITHOUT_ELR] }),
     config: {
       'offsets.topic.num.partitions': '2',
       ...(brokers < 3 && { 'offsets.topic.replication.factor': String(brokers) }),

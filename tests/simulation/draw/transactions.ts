@@ -49,7 +49,7 @@ const upTo = (length: number, from = 0) => Array.from({ length }, (_, index) => 
 export function drawTransactions(draw: Draw): Drawn {
   const { shape, isMixGiven, random } = draw
   const level = random.pick([2, 2, 2, 1, 0])
-  if (level < 2) shape.features = [`transaction.version=${level}`]
+  if (level < 2) shape.features = [...(shape.features ?? []), `transaction.version=${level}`]
   if (random.chance(0.4)) {
     shape.config['transactional.id.expiration.ms'] = random.pick(['1000', '3000'])
     shape.config['transaction.remove.expired.transaction.cleanup.interval.ms'] = '1000'

@@ -182,7 +182,7 @@ export const namedMutants: Mutant[] = [
       instead(
         'actors/controller/bootstrap.ts',
         'activationRecords',
-        '(_, open, records) => original({ features: () => new Map() }, open, records)',
+        '({ config }, ...rest) => original({ image: { features: () => new Map() }, config }, ...rest)',
       ),
     ],
     run: { scenario: 'lost-bootstrap' },

@@ -1,7 +1,7 @@
-import type { SimNode } from '../world/cluster.ts'
+import { type SimNode, WITHOUT_ELR } from '../world/cluster.ts'
 import { type Harness, quietScript, type Scenario } from '../world/harness.ts'
 
-const script = quietScript(54, { controllers: 3, replicas: [1, 2, 3] })
+const script = quietScript(54, { controllers: 3, replicas: [1, 2, 3], features: [WITHOUT_ELR] })
 script.workload.topics[0]!.configs = { 'flush.messages': '1' }
 
 /**

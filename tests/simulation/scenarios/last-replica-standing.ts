@@ -1,7 +1,9 @@
+import { WITHOUT_ELR } from '../world/cluster.ts'
 import { quietScript, type Scenario } from '../world/harness.ts'
 
 const script = quietScript(66, {
   controllers: 3,
+  features: [WITHOUT_ELR],
   replicas: [1, 2, 3],
   config: { 'unclean.leader.election.interval.ms': '1000' },
 })

@@ -28,9 +28,9 @@ function dropBootstraps({ cluster }: World): void {
   }
 }
 
-/** A new cluster finalizes these two features. */
+/** A new cluster finalizes these features. */
 const finalized =
-  'level of metadata.version,level of group.version,level of share.version,level of streams.version,level of transaction.version'
+  'level of metadata.version,level of eligible.leader.replicas.version,level of group.version,level of share.version,level of streams.version,level of transaction.version'
 
 /** The types of all metadata records in the log of a node. Levels have the name of their feature. */
 function typesIn({ cluster, checker }: Harness, nodeId: number): string[] {

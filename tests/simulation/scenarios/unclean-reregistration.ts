@@ -1,4 +1,4 @@
-import type { SimNode } from '../world/cluster.ts'
+import { type SimNode, WITHOUT_ELR } from '../world/cluster.ts'
 import { type Harness, quietScript, type Scenario } from '../world/harness.ts'
 
 /** Cuts the power of a broker, which loses all that was not synced, and starts it again at once. */
@@ -33,7 +33,7 @@ export const scenario: Scenario = {
     'KAFKA-18106: a broker loses power and registers again before its previous session ends. The ' +
     'partitions that it led must get a new leader epoch, and it must not be in an ISR before it ' +
     'has fetched the lost records again.',
-  script: quietScript(41, { controllers: 3 }),
+  script: quietScript(41, { controllers: 3, features: [WITHOUT_ELR] }),
   async play(harness) {
     for (let index = 0; index < 20; index++) {
       await harness.within(5_000, 'the record is answered', harness.send([`before-${index}`]))

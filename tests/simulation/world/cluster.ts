@@ -135,6 +135,8 @@ export type ClusterShape = {
   nats?: { maxPayload: number }
 }
 
+export const WITHOUT_ELR = 'eligible.leader.replicas.version=0'
+
 /** Each broker has a rack of its own if consumers may read from followers. */
 export const rackOf = (nodeId: number): string => `rack-${nodeId}`
 

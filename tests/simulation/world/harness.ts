@@ -70,6 +70,7 @@ type Shaped = {
   controllers?: number
   config?: Record<string, string>
   nats?: { maxPayload: number }
+  features?: string[]
   partitions?: number
   /** The replicas of the topic `first`, which then has one partition. */
   replicas?: number[]
@@ -99,6 +100,7 @@ export function quietScript(seed: number, shaped: Shaped = {}): Script {
         ...config,
       },
       ...(nats && { nats }),
+      ...(shaped.features && { features: shaped.features }),
     },
     workload: {
       topics: [

@@ -3,6 +3,7 @@
  * always those that Samsa has, too. Other requests close the connection, as they do in Kafka. Other
  * nodes are not affected, because they do not use the listeners.
  */
+import { ELR_FEATURE } from '../../../../actors/metadata/elr-version.ts'
 import type { Features } from '../../../../actors/metadata/features.ts'
 import { type HandlerTable, handlerTable } from '../../../../actors/requests/dispatch.ts'
 import type { Answer, Handler, Versions } from '../../../../actors/requests/handler.ts'
@@ -26,6 +27,10 @@ export function offering({ kafkaVersion = '4.4', apiVersions = {} }: Offer) {
   const release = releaseOf(kafkaVersion)
   return <Host extends Features>(table: HandlerTable<Host>) => narrowed(table, release, apiVersions)
 }
+
+/** Other features show only in ApiVersions, but ELR changes what happens after a failure. */
+export const featuresToFormat = (kafkaVersion: KafkaVersion = '4.4'): string[] =>
+  releaseOf(kafkaVersion).features.has(ELR_FEATURE) ? [] : [`${ELR_FEATURE}=0`]
 
 function narrowed<Host extends Features>(
   table: HandlerTable<Host>,

@@ -116,7 +116,7 @@ test('P9, P11, P18, P19: after every change, a partition has a valid state', () 
         const mayLead = (id: number) => isAlive(id) && isOnline(id)
         const directoryOf = (id: number) => `d${id}`
         const rules = { election, mayLead: isAlive, isOnline, minIsr: 2, directoryOf }
-        const record = partitionChange('t', before, { isr }, rules)
+        const record = partitionChange('t', before, { isr }, { ...rules, isElrEnabled: false })
         if (record === undefined) {
           assert.equal(isr.length === 0 || isr.length === before.isr.length, true)
           return

@@ -18,6 +18,7 @@ const delta = {
   changedBrokers: new Set<number>(),
   changedConfigs: [],
   featuresChanged: true,
+  elections: { unclean: 0, fromElr: 0 },
 }
 const registration = {
   controllerId: 2,

@@ -145,7 +145,6 @@ test('the indexes equal a search through all partitions', () => {
         [{ by: 'replica', brokerId: 2 }, (p) => p.replicas.includes(2)],
         ['notPreferred', (p) => p.leader !== p.replicas[0]],
         ['withElr', (p) => p.elr.length + p.lastKnownElr.length > 0],
-        ['recovering', (p) => p.leaderRecoveryState === 1],
       ]
       for (const [group, holds] of groups) {
         assert.equal(named([...image.walkPartitions(group)]), scan(holds))

@@ -108,7 +108,7 @@ test('an offline partition and its unclean election are counted', async () => {
     await other.node(2).stop()
     await untilController(0, 0, 1)
     other.node(1).kill()
-    await untilController(1, 0, 1)
+    await untilController(1, 0, 0)
     assert.is(await (await fetch(`${other.consoleUrl}/ready`)).text(), 'No broker runs.\n')
     await other.node(2).start()
     await untilController(0, 1, 1)

@@ -126,6 +126,7 @@ test('offsets-while-loading: clients get an error until all records are loaded, 
     changedBrokers: new Set(),
     changedConfigs: [],
     featuresChanged: false,
+    elections: { unclean: 0, fromElr: 0 },
   })
   const heard: unknown[] = []
   const poll = () => {

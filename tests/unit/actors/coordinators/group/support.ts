@@ -222,6 +222,7 @@ const delta = (of: Partial<MetadataDelta> = {}): MetadataDelta => ({
   changedBrokers: new Set(),
   changedConfigs: [],
   featuresChanged: false,
+  elections: { unclean: 0, fromElr: 0 },
   ...of,
 })
 

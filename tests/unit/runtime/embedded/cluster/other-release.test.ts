@@ -56,7 +56,7 @@ async function begin(roles: string, records: MetadataRecord[]) {
   })
 }
 
-const kafkas = [level('metadata.version', 33), level('eligible.leader.replicas.version', 1)]
+const kafkas = [level('metadata.version', 33), level('future.version', 1)]
 
 /** @returns the line with which the node ends, during the start or soon after */
 async function lastLine(started: ReturnType<typeof begin>): Promise<string> {
@@ -71,7 +71,7 @@ async function lastLine(started: ReturnType<typeof begin>): Promise<string> {
 test('a broker names the feature that it does not support, and its level', async () => {
   assert.is(
     await lastLine(begin('broker,controller', kafkas)),
-    'the cluster has finalized eligible.leader.replicas.version at level 1, but this node does not support this feature',
+    'the cluster has finalized future.version at level 1, but this node does not support this feature',
   )
 })
 

@@ -104,6 +104,7 @@ test('a new cluster finalizes the features that are built, at their newest level
   }
   const newest = {
     'metadata.version': 33,
+    'eligible.leader.replicas.version': 1,
     'group.version': 1,
     'share.version': 2,
     'streams.version': 1,
@@ -214,9 +215,9 @@ test('an invalid formatting is refused in one line, and nothing is written', () 
   )
   assert.match(
     refused(() =>
-      format([node(1)], { standalone: true, features: ['eligible.leader.replicas.version=1'] }),
+      format([node(1)], { standalone: true, features: ['eligible.leader.replicas.version=2'] }),
     ),
-    'not built yet',
+    'from 0, 1',
   )
   assert.match(
     refused(() => format([node(1)], { standalone: true, features: ['shares.version=0'] })),

@@ -1,0 +1,35 @@
+/**
+ * With eligible leader replicas, a cluster has a dynamic default for min.insync.replicas, which
+ * overrides the option and cannot be removed. These functions keep it in line with the option.
+ */
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { present } from '../../../actors/common/invariant.ts'
+import { staticMinIsr } from '../../../actors/controller/min-isr.ts'
+import { clusterMinIsr, isElrEnabled, MIN_ISR } from '../../../actors/metadata/elr-version.ts'
+import { alterConfigs } from '../../client/configs.ts'
+import { readProperties } from '../../config/properties.ts'
+import type { Disk } from '../../system/disk/disk.ts'
+import type { Kit } from '../kit/kit.ts'
+
+/** Holds the option of the last start, once that has differed from 1. */
+const FILE_NAME = 'min-isr.properties'
+
+const optionOf = (kit: Kit): string =>
+  staticMinIsr(present(kit.brokers()[0], 'a ready cluster has a broker').config)
+
+export async function restoreMinIsr(kit: Kit): Promise<void> {
+  const image = kit.image()
+  const option = optionOf(kit)
+  if (image === undefined || !isElrEnabled(image) || clusterMinIsr(image) === option) return
+  await alterConfigs(kit.client(), { type: 'broker', name: '' }, new Map([[MIN_ISR, option]]))
+}
+
+/** A value that a client has set stays until the option changes. */
+export async function applyChangedMinIsr(kit: Kit, disk: Disk, folder: string): Promise<void> {
+  const file = join(folder, FILE_NAME)
+  const option = optionOf(kit)
+  if (option === (existsSync(file) ? readProperties(file).get(MIN_ISR) : '1')) return
+  await restoreMinIsr(kit)
+  disk.writeFile(file, Buffer.from(`${MIN_ISR}=${option}\n`))
+}
