@@ -10,8 +10,18 @@
  *         already decided (M9). So do the copies of an AlterPartition, since one that was refused
  *         must not be granted later (P1). A request is not repeated after its client has
  *         disconnected, because the client may have asked another broker and continued from there.
+ *
+ *         Kafka's TCP has no such ids. There, a controller that may have got a forwarded change gets
+ *         no second copy in the same epoch (M9), and the sender of an AlterPartition learns that a
+ *         copy may still arrive (P1).
  */
-import { type Link, LinkError } from '../../transport/links/link.ts'
+import {
+  type Agreed,
+  type Asked,
+  type CallOptions,
+  type Link,
+  LinkError,
+} from '../../transport/links/link.ts'
 import {
   type Api,
   decodeResponse,
@@ -42,7 +52,10 @@ export type ControllerLeader = {
 
 type Ports = { link: Link; clock: Clock; leader: ControllerLeader }
 
-const RETRY_MS = 20
+/** The pause between attempts grows with the time already spent, because Kafka logs each refusal. */
+const RETRY_MS = { least: 20, most: 500, ofElapsed: 1 / 8 }
+/** Longer than the voters need to replace a leader that has died. */
+const SUCCESSOR_MS = 5_000
 /** A broker's own requests are fenced or compare-and-set, so repeat a lost one soon. */
 const OWN_ATTEMPT_MS = 2_000
 const ENVELOPE_VERSION = 0
@@ -54,7 +67,12 @@ const VERSION_BYTES = 2
 /** The controller must not grant the copy of a request that it has refused (P1). */
 const isDecidedOnce = (api: Api): boolean => api.key === AlterPartition.key
 
-type Attempt<T> = { answer: T } | 'again'
+/** A second copy of a forwarded change could have a second effect (M9). */
+const isSentOnce = (api: Api, link: Link): boolean =>
+  !link.recognisesCopies && !readOnly.has(api.key)
+
+/** After 'unanswered', the controller may have got the request, or may still get it. */
+type Attempt<T> = { answer: T } | 'unsent' | 'unanswered'
 
 type ControllerRequest<T> = {
   /** The name of the api, for errors. */
@@ -66,6 +84,9 @@ type ControllerRequest<T> = {
   attemptMs: number
   /** False once the client has disconnected. */
   isAwaited?: () => boolean
+  /** The controller of an epoch gets no copy of a request that it has not answered. */
+  isOnce?: boolean
+  onUnanswered?: (() => void) | undefined
 }
 
 export function createControllerChannel({ link, clock, leader }: Ports): ControllerChannel {
@@ -105,12 +126,13 @@ export function createControllerChannel({ link, clock, leader }: Ports): Control
         settle()
       }
       const changed = () => {
-        if (leader.current().leaderId !== leaderId) done(() => resolve('again'))
+        if (leader.current().leaderId !== leaderId) done(() => resolve('unanswered'))
       }
       waiting.add(changed)
       send(leaderId, timeoutMs).then(
         (answer) => done(() => resolve({ answer })),
-        (error: unknown) => done(() => (mayPass(error) ? resolve('again') : reject(error))),
+        (error: unknown) =>
+          done(() => (mayPass(error) ? resolve(outcomeOf(error)) : reject(error))),
       )
     })
   }
@@ -122,6 +144,8 @@ export function createControllerChannel({ link, clock, leader }: Ports): Control
   async function ask<T>(question: ControllerRequest<T>): Promise<T> {
     const { what, send, isElsewhere, timeoutMs, attemptMs, isAwaited } = question
     const deadline = clock.monotonic() + timeoutMs
+    const nextPauseMs = growingPauses(clock, leader)
+    let unanswered: { epoch: number; at: number } | undefined
     for (;;) {
       if (isAwaited?.() === false) {
         refuse('REQUEST_TIMED_OUT', `${what} is not repeated, because its client has disconnected`)
@@ -133,16 +157,30 @@ export function createControllerChannel({ link, clock, leader }: Ports): Control
           `${what}: no active controller answered in ${timeoutMs} ms`,
         )
       }
-      if (leader.current().leaderId >= 0) {
+      const { leaderId, epoch } = leader.current()
+      if (leaderId >= 0 && unanswered?.epoch === epoch) {
+        if (clock.monotonic() - unanswered.at >= SUCCESSOR_MS) {
+          refuse('REQUEST_TIMED_OUT', `${what}: the controller may have got it, but did not answer`)
+        }
+      } else if (leaderId >= 0) {
         const outcome = await attempt(send, Math.min(left, attemptMs))
-        if (outcome !== 'again' && !isElsewhere(outcome.answer)) return outcome.answer
+        if (typeof outcome === 'object' && !isElsewhere(outcome.answer)) return outcome.answer
+        if (outcome === 'unanswered') question.onUnanswered?.()
+        if (outcome === 'unanswered' && question.isOnce)
+          unanswered = { epoch, at: clock.monotonic() }
       }
-      await pause(Math.min(RETRY_MS, Math.max(1, deadline - clock.monotonic())))
+      await pause(Math.min(nextPauseMs(), Math.max(1, deadline - clock.monotonic())))
     }
   }
 
   return {
-    call<A extends Api>(api: A, version: number, request: Request<A>, timeoutMs: number) {
+    call<A extends Api>(
+      api: A,
+      version: number,
+      request: Asked<A>,
+      timeoutMs: number,
+      onCopyLeft?: () => void,
+    ) {
       const requestId = isDecidedOnce(api) ? nextRequestId() : undefined
       return ask<Response<A>>({
         what: api.name,
@@ -156,40 +194,39 @@ export function createControllerChannel({ link, clock, leader }: Ports): Control
           (answer as { errorCode?: number }).errorCode === errorCodes.NOT_CONTROLLER,
         timeoutMs,
         attemptMs: OWN_ATTEMPT_MS,
+        onUnanswered: link.recognisesCopies ? undefined : onCopyLeft,
       })
     },
 
     async forward<A extends Api>(api: A, request: Request<A>, caller: Caller, timeoutMs: number) {
-      const { apiVersion, correlationId, clientId } = caller
-      const envelope: Request<typeof Envelope> = {
-        requestData: Buffer.concat(
-          encodeRequest(api, apiVersion, { correlationId, clientId }, request),
-        ),
-        requestPrincipal: principalData(caller),
-        clientHostAddress: addressBytes(caller.clientAddress),
-      }
       const requestId = readOnly.has(api.key) ? undefined : nextRequestId()
       let isAwaited = true
       const stopWatching = caller.departure?.whenOver(() => {
         isAwaited = false
       })
-      const { errorCode, responseData } = await ask({
+      const { errorCode, responseData, version } = await ask({
         what: api.name,
         send: (id, ms) =>
-          link.call(Envelope, ENVELOPE_VERSION, id, envelope, {
-            timeoutMs: ms,
-            lane: 'control',
-            ...(requestId !== undefined && { requestId }),
-          }),
+          callInEnvelope(
+            link,
+            id,
+            { api, request, caller },
+            {
+              timeoutMs: ms,
+              lane: 'control',
+              ...(requestId !== undefined && { requestId }),
+            },
+          ),
         isElsewhere: ({ errorCode }) => errorCode === errorCodes.NOT_CONTROLLER,
         timeoutMs: Math.min(timeoutMs, FORWARDED_MS),
         attemptMs: FORWARDED_ATTEMPT_MS,
         isAwaited: () => isAwaited,
+        isOnce: isSentOnce(api, link),
       }).finally(stopWatching)
       if (errorCode !== errorCodes.NONE || responseData === null) {
         throw new KafkaError(errorName(errorCode), `the controller refused ${api.name}`)
       }
-      return decodeResponse(api, apiVersion, responseData) as Response<A>
+      return decodeResponse(api, version, responseData) as Response<A>
     },
   }
 }
@@ -198,8 +235,43 @@ export function createControllerChannel({ link, clock, leader }: Ports): Control
  * Failures of the link are temporary, or another controller takes over. 'closed' means that this
  * node ends.
  */
-const mayPass = (error: unknown): boolean =>
+const mayPass = (error: unknown): error is LinkError =>
   error instanceof LinkError && error.failure !== 'closed' && error.failure !== 'refused'
+
+const outcomeOf = ({ failure }: LinkError) => (failure === 'timeout' ? 'unanswered' : 'unsent')
+
+/** The pauses begin anew with each leader. */
+function growingPauses(clock: Clock, leader: ControllerLeader): () => number {
+  let known: (LeaderAndEpoch & { since: number }) | undefined
+  return () => {
+    const { leaderId, epoch } = leader.current()
+    const now = clock.monotonic()
+    if (known?.leaderId !== leaderId || known.epoch !== epoch)
+      known = { leaderId, epoch, since: now }
+    const grown = (now - known.since) * RETRY_MS.ofElapsed
+    return Math.min(RETRY_MS.most, Math.max(RETRY_MS.least, grown))
+  }
+}
+
+/** A controller of an older Kafka gets the request in the newest version that it knows. */
+async function callInEnvelope<A extends Api>(
+  link: Link,
+  to: number,
+  { api, request, caller }: { api: A; request: Request<A>; caller: Caller },
+  options: CallOptions,
+) {
+  let version = caller.apiVersion
+  const envelope = (agreed: Agreed) => {
+    version = Math.min(caller.apiVersion, agreed(api))
+    return {
+      requestData: Buffer.concat(encodeRequest(api, version, caller, request)),
+      requestPrincipal: principalData(caller),
+      clientHostAddress: addressBytes(caller.clientAddress),
+    }
+  }
+  const answer = await link.call(Envelope, ENVELOPE_VERSION, to, envelope, options)
+  return { ...answer, version }
+}
 
 /** Kafka's principal serde puts a version before the data. */
 function principalData({ principal, isTokenAuthenticated = false }: Caller): Buffer {

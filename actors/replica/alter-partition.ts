@@ -12,6 +12,7 @@ import { type ErrorName, errorName } from '../../transport/protocol/errors.ts'
 import { AlterPartition } from '../../transport/schemas/56-alter-partition.ts'
 import { present } from '../common/invariant.ts'
 import type { MetadataImage } from '../metadata/image.ts'
+import type { Clock } from '../ports/clock.ts'
 import type { Logger } from '../ports/logger.ts'
 import type { ControllerChannel } from '../requests/controller-channel.ts'
 import type { SendToReplica } from './charts.ts'
@@ -20,6 +21,7 @@ import { byTopic, createPartitionMap, type TopicIdPartition, take } from './part
 
 type Ports = {
   nodeId: number
+  clock: Pick<Clock, 'monotonic'>
   image(): MetadataImage
   brokerEpoch(): number
   controller: ControllerChannel
@@ -53,6 +55,18 @@ type Answer = {
 const VERSION = 3
 /** The charts of these partitions get their answers in one turn. */
 const PARTITIONS_MAX = 500
+/** A request whose connection was reset is taken to be gone after Kafka's `request.timeout.ms`. */
+const COPY_LIFE_MS = 30_000
+
+/** A copy of a proposal that the controller did not answer, and would not recognise. */
+type LeftCopy = { partitionEpoch: number; goneAt: number }
+
+/**
+ * A refusal does not withdraw a proposal while the controller may still grant an earlier copy: the
+ * new member would enter the ISR after its leader has stopped waiting for it (P1).
+ */
+const mayBeGrantedLater = (copy: LeftCopy | undefined, asked: IsrProposal, now: number): boolean =>
+  asked.kind === 'expands' && copy?.partitionEpoch === asked.partitionEpoch && now < copy.goneAt
 
 /** The outcome of a proposal for each error code, as in Kafka. */
 export function outcomeOf(error: ErrorName): AlterPartitionOutcome {
@@ -77,9 +91,10 @@ export function outcomeOf(error: ErrorName): AlterPartitionOutcome {
 export type AlterPartitions = ReturnType<typeof createAlterPartitions>
 
 export function createAlterPartitions(ports: Ports) {
-  const { nodeId, brokerEpoch, controller, log, send, timeoutMs, halt } = ports
+  const { nodeId, clock, brokerEpoch, controller, log, send, timeoutMs, halt } = ports
   /** Proposals that are not sent yet. A newer proposal of a partition replaces the older one. */
   const wanted = new Map<Partition, Proposal>()
+  const leftCopies = new WeakMap<Partition, LeftCopy>()
   const committed: IsrChanges = { shrinks: 0, expands: 0 }
   let asking = false
   let stopped = false
@@ -103,9 +118,26 @@ export function createAlterPartitions(ports: Ports) {
     return { row, topicId, partition, leaderEpoch, partitionEpoch, isr, kind }
   }
 
-  function report({ row, leaderEpoch, partitionEpoch }: Proposal, answer: Answer) {
-    const { outcome, error, isr } = answer
-    if (outcome !== 'committed') {
+  function isRefusalFinal(proposal: Proposal): boolean {
+    const { row } = proposal
+    // Every copy names the former incarnation of a member that has restarted, so all are refused.
+    const hasRestarted = row.joining.some(
+      ({ id, brokerEpoch: named }) => named >= 0 && named < registeredEpoch(id),
+    )
+    return hasRestarted || !mayBeGrantedLater(leftCopies.get(row), proposal, clock.monotonic())
+  }
+
+  function noteLeftCopy(proposals: readonly Proposal[]): void {
+    const goneAt = clock.monotonic() + COPY_LIFE_MS
+    for (const { row, partitionEpoch } of proposals) leftCopies.set(row, { partitionEpoch, goneAt })
+  }
+
+  function report(proposal: Proposal, answer: Answer) {
+    const { row, leaderEpoch, partitionEpoch } = proposal
+    const { error, isr } = answer
+    const isOpen = answer.outcome === 'refused' && !isRefusalFinal(proposal)
+    const outcome = isOpen ? 'unknown' : answer.outcome
+    if (outcome !== 'committed' && !isOpen) {
       const fields = { topic: row.topic, partition: row.partition, error, outcome }
       log.info(fields, 'the controller did not commit the ISR change')
     }
@@ -120,13 +152,22 @@ export function createAlterPartitions(ports: Ports) {
   }
 
   /** @returns an answer for each proposal, in their order */
-  async function ask(proposals: readonly IsrProposal[]): Promise<Answer[]> {
+  async function ask(
+    proposals: readonly IsrProposal[],
+    onCopyLeft?: () => void,
+  ): Promise<Answer[]> {
     const results = createPartitionMap<PartitionResult>()
     let missing: ErrorName = 'NETWORK_EXCEPTION'
     try {
       const topics = byTopic(proposals, requestedChange)
       const request = { brokerId: nodeId, brokerEpoch: brokerEpoch(), topics }
-      const answer = await controller.call(AlterPartition, VERSION, request, timeoutMs())
+      const answer = await controller.call(
+        AlterPartition,
+        VERSION,
+        request,
+        timeoutMs(),
+        onCopyLeft,
+      )
       missing = answer.errorCode === 0 ? 'UNKNOWN_SERVER_ERROR' : errorName(answer.errorCode)
       for (const { topicId, partitions } of answer.errorCode === 0 ? answer.topics : []) {
         for (const each of partitions)
@@ -148,7 +189,8 @@ export function createAlterPartitions(ports: Ports) {
     await null
     while (wanted.size > 0 && !stopped) {
       const proposals = take(wanted, PARTITIONS_MAX).filter(isStillWanted)
-      const answers = proposals.length > 0 ? await ask(proposals) : []
+      const answers =
+        proposals.length > 0 ? await ask(proposals, () => noteLeftCopy(proposals)) : []
       for (const [index, proposal] of proposals.entries()) {
         if (!stopped) report(proposal, present(answers[index], 'each proposal has an answer'))
       }

@@ -1,15 +1,21 @@
 /** Sends the requests of a node to the active controller. */
+import type { Asked } from '../../transport/links/link.ts'
 import type { Api, Request, Response } from '../../transport/protocol/api.ts'
 import type { Caller } from './handler.ts'
 
 /** Sends to the active controller, and finds a new one until the deadline. */
 export type ControllerChannel = {
-  /** Sends as this broker itself: BrokerHeartbeat, AlterPartition, AllocateProducerIds, ... */
+  /**
+   * Sends as this broker itself: BrokerHeartbeat, AlterPartition, AllocateProducerIds, ...
+   *
+   * @param onCopyLeft an attempt got no answer, so the controller may still decide that copy anew
+   */
   call<A extends Api>(
     api: A,
     version: number,
-    request: Request<A>,
+    request: Asked<A>,
     timeoutMs: number,
+    onCopyLeft?: () => void,
   ): Promise<Response<A>>
   /** Sends for a client, in an Envelope with its principal. */
   forward<A extends Api>(

@@ -7,8 +7,10 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createControllerChannel } from '../../../../actors/broker/controller-channel.ts'
 import { createDeparture } from '../../../../actors/requests/departure.ts'
+import { type Agreed, type Link, LinkError } from '../../../../transport/links/link.ts'
 import { memoryNetwork } from '../../../../transport/links/memory/memory.ts'
 import { linkOver, serveApi } from '../../../../transport/links/rpc.ts'
+import type { Request } from '../../../../transport/protocol/api.ts'
 import {
   decodeRequest,
   encodeResponse,
@@ -193,6 +195,63 @@ test('M9: all copies of a forwarded change share a request id, which no other ch
     await asking
   }
   assert.equal(ids, [1, 1, 1, 2])
+})
+
+/** A channel over a link with TCP's guarantees, to controllers that know DeleteTopics up to v4. */
+function overTcp(answers: ('timeout' | 'noResponders' | 'answer')[]) {
+  const clock = fakeClock()
+  const sent: { to: number; version: number }[] = []
+  const leader = { leaderId: 100, epoch: 1 }
+  const link: Link = {
+    ...linkOver(
+      memoryNetwork({ clock }).link({ clusterId, self: { nodeId: 1, incarnationId: '' } }),
+    ),
+    recognisesCopies: false,
+    async call(_api, _version, to, asked) {
+      const { requestData } = (asked as (agreed: Agreed) => Request<typeof Envelope>)(() => 4)
+      const { apiVersion: version } = peekRequestHeader(requestData)
+      sent.push({ to, version })
+      const outcome = answers.shift() ?? 'answer'
+      if (outcome !== 'answer') throw new LinkError(outcome, outcome)
+      const data = encodeResponse(DeleteTopics, version, 1, { throttleTimeMs: 0, responses: [] })
+      return { responseData: Buffer.concat(data), errorCode: 0 } as never
+    },
+  }
+  const channel = createControllerChannel({
+    link,
+    clock,
+    leader: { current: () => ({ ...leader }), onChange() {} },
+  })
+  const request = { topics: [], topicNames: ['x'], timeoutMs: 30_000 }
+  const asking = channel.forward(DeleteTopics, request, caller(5), 30_000).catch((why) => why)
+  return { clock, sent, leader, asking }
+}
+
+test('a controller of an older Kafka gets a forwarded request in a version that it knows', async () => {
+  const { sent, asking } = overTcp([])
+  assert.equal(await asking, { throttleTimeMs: 0, responses: [] })
+  assert.equal(sent, [{ to: 100, version: 4 }])
+})
+
+test('M9: without request ids, an unanswered change goes only to the controller of a later epoch', async () => {
+  const { clock, sent, leader, asking } = overTcp(['timeout'])
+  await clock.advance(3_000)
+  assert.is(sent.length, 1)
+  Object.assign(leader, { leaderId: 101, epoch: 2 })
+  await clock.advance(1_000)
+  assert.equal(await asking, { throttleTimeMs: 0, responses: [] })
+  assert.equal(
+    sent.map(({ to }) => to),
+    [100, 101],
+  )
+})
+
+test('a change that never left is sent again, with pauses that grow', async () => {
+  const { clock, sent, asking } = overTcp(Array(40).fill('noResponders'))
+  await clock.advance(4_000)
+  assert.ok(sent.length > 20 && sent.length < 40, `${sent.length} attempts`)
+  await clock.advance(10_000)
+  assert.equal(await asking, { throttleTimeMs: 0, responses: [] })
 })
 
 test('M9: a forwarded change is not sent again after its client disconnected', async () => {
