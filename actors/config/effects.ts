@@ -184,13 +184,7 @@ const notBuilt: Entry[] = [
   {
     effect: 'not built',
     of: 'replication quotas',
-    names: [
-      'alter.log.dirs.replication.quota.',
-      'follower.replication.throttled.',
-      'leader.replication.throttled.',
-      'replica.alter.log.dirs.io.max.bytes.per.second',
-      'replication.quota.window.',
-    ],
+    names: ['alter.log.dirs.replication.quota.', 'replica.alter.log.dirs.io.max.bytes.per.second'],
   },
   {
     effect: 'not built',

@@ -6,6 +6,8 @@
  *         records for it. A new high watermark alone comes with the next answer, after
  *         replica.fetch.wait.max.ms at the latest, as in Kafka (KAFKA-9731). A waiting fetch is
  *         answered in the same turn of the event loop in which the data becomes available.
+ *         Records that the replication throttle holds back do not count as available, so their
+ *         follower waits for its whole wait time.
  */
 import type { ErrorName } from '../../transport/protocol/errors.ts'
 import type { Clock } from '../ports/clock.ts'
@@ -15,8 +17,15 @@ import type { FetchSessions, SessionRequest } from './fetch-session.ts'
 import type { FetchEntry, FetchSession, ParkedFetch } from './partition.ts'
 import { type Partition, unwatch, watch } from './partition.ts'
 import { type Position, positionOf, readableBytes, refused } from './read.ts'
-import { type FetchedPartition, nothingOf, type Reading, readPartition } from './read-partition.ts'
+import {
+  type FetchedPartition,
+  isHeldBack,
+  nothingOf,
+  type Reading,
+  readPartition,
+} from './read-partition.ts'
 import type { ChooseReplica, Reader } from './replica-selector.ts'
+import type { ReplicationThrottle } from './throttles.ts'
 
 /** Returns NONE if the client may read the topic. Only the first check of a fetch logs a denial. */
 export type TopicCheck = (entry: FetchEntry, ask: 'first' | 'again') => ErrorName
@@ -58,13 +67,14 @@ type Ports = {
    */
   followerFetched(partition: Partition, entry: FetchEntry): ErrorName
   chooseReplica: ChooseReplica
+  throttle: ReplicationThrottle
 }
 
 /** Opening a log takes 0.1 ms. After this many, an answer counts as full, and the next one goes on. */
 const OPENED_MAX = 100
 
 export function createFetches(ports: Ports) {
-  const { clock, sessions, find, missing, followerFetched, chooseReplica } = ports
+  const { clock, sessions, find, missing, followerFetched, chooseReplica, throttle } = ports
 
   /** Finds the partition of an entry, and subscribes the entry to its changes. */
   function rowOf(entry: FetchEntry): Partition | undefined {
@@ -110,7 +120,7 @@ export function createFetches(ports: Ports) {
     if (entry.session.replicaId >= 0 && hasUnsentBounds(entry, position.partition)) {
       return Number.POSITIVE_INFINITY
     }
-    return readableBytes(position.log, entry, position.upTo, options.minBytes)
+    return sendableBytes(throttle, entry, position, options.minBytes)
   }
 
   /**
@@ -140,6 +150,7 @@ export function createFetches(ports: Ports) {
     const partitions: FetchedPartition[] = []
     const reading: Reading = {
       options,
+      throttle,
       bytesLeft: Math.min(options.maxBytes, options.bytesLeft?.() ?? options.maxBytes),
       isEmpty: true,
     }
@@ -222,6 +233,14 @@ export function createFetches(ports: Ports) {
     },
   }
 }
+
+const sendableBytes = (
+  throttle: ReplicationThrottle,
+  entry: FetchEntry,
+  { partition, log, upTo }: Position & { kind: 'readable' },
+  minBytes: number,
+): number =>
+  isHeldBack(throttle, entry, partition) ? 0 : readableBytes(log, entry, upTo, minBytes)
 
 /** A client that has lost a right gets the error for idle partitions of its session, too. */
 function noteForbidden({ entries, dirty }: FetchSession, checkTopic: TopicCheck): void {

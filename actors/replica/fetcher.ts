@@ -19,6 +19,7 @@ import type { Logger } from '../ports/logger.ts'
 import { createTakeAnswer, type TakeAnswerPorts } from './fetch-response.ts'
 import { createFollowed, RETRY_MS } from './followed.ts'
 import type { Partition } from './partition.ts'
+import type { ReplicationThrottle } from './throttles.ts'
 
 type FetchRequest = Request<typeof Fetch>
 type FetchResponse = Response<typeof Fetch>
@@ -38,6 +39,7 @@ export type FetcherPorts = Pick<TakeAnswerPorts, 'find' | 'take'> & {
   clock: Clock
   log: Logger
   settings: FetcherSettings
+  throttle: Pick<ReplicationThrottle, 'covers' | 'waitMs'>
   brokerEpoch(): number
   /** Sends a Fetch to the leader. @throws LinkError */
   send(request: FetchRequest, timeoutMs: number): Promise<FetchResponse>
@@ -70,7 +72,9 @@ export function createFetcher(ports: FetcherPorts) {
   /** The leader's session cache is full, so every fetch names all partitions. */
   let hasNoSlot = false
   const partitions = createFollowed({
+    nodeId,
     clock,
+    throttle: ports.throttle,
     backoffMsMax: settings.backoffMsMax,
     partitionBytesMax: settings.partitionBytesMax,
     joined: schedule,
@@ -103,6 +107,7 @@ export function createFetcher(ports: FetcherPorts) {
   async function fetch(): Promise<void> {
     if (stopped || state !== 'due') return
     if (answers.hasRest()) return void clock.setTimeout(continueAnswer, 0)
+    partitions.applyThrottle()
     if (partitions.hasNothingToSend(!session.stands)) {
       state = 'idle'
       idle()

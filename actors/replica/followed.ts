@@ -2,7 +2,8 @@
  * The partitions that a broker follows from one leader. They remember what the leader's fetch
  * session does not know yet: the next fetch names the partitions that changed, and those to forget.
  *
- * Source: KIP-227. If a partition fails, it leaves the session for a while.
+ * Source: KIP-227. If a partition fails, it leaves the session for a while. So does one that lags
+ *         while the follower's throttle is exceeded (KIP-73).
  */
 import type { Request } from '../../transport/protocol/api.ts'
 import { LONG_MAX, ZERO_UUID } from '../../transport/protocol/schema.ts'
@@ -10,6 +11,7 @@ import type { Fetch } from '../../transport/schemas/01-fetch.ts'
 import type { Timer } from '../../transport/timers.ts'
 import type { Clock } from '../ports/clock.ts'
 import { isSynced, type Partition } from './partition.ts'
+import type { ReplicationThrottle } from './throttles.ts'
 
 type FetchRequest = Request<typeof Fetch>
 type FetchedTopic = FetchRequest['topics'][number]
@@ -37,7 +39,9 @@ export type Following = {
 }
 
 type Ports = {
+  nodeId: number
   clock: Clock
+  throttle: Pick<ReplicationThrottle, 'covers' | 'waitMs'>
   backoffMsMax: number
   partitionBytesMax: number
   /** A partition waits for the next fetch. */
@@ -51,7 +55,8 @@ const notNamed = { sentOffset: -1, namedIn: Number.POSITIVE_INFINITY, sentIn: 0 
 
 export type Followed = ReturnType<typeof createFollowed>
 
-export function createFollowed({ clock, backoffMsMax, partitionBytesMax, joined }: Ports) {
+export function createFollowed(ports: Ports) {
+  const { nodeId, clock, throttle, backoffMsMax, partitionBytesMax, joined } = ports
   const followed = new Map<Partition, Following>()
   /** Each fetch starts a new Set: clearing a long-lived one leaves garbage in V8's old generation. */
   let changed = new Set<Following>()
@@ -59,6 +64,9 @@ export function createFollowed({ clock, backoffMsMax, partitionBytesMax, joined 
   const forgotten = new Map<string, { topicId: string; partition: number }>()
   /** Partitions that failed, until they are followed again. */
   const retries = new Map<Partition, Timer>()
+  /** Partitions that wait for the throttle, until `pause` ends. */
+  const throttled = new Map<Partition, Following>()
+  let pause: Timer | undefined
 
   let places = 0
   const inOrder = () => [...followed.values()].sort((a, b) => a.place - b.place)
@@ -102,6 +110,12 @@ export function createFollowed({ clock, backoffMsMax, partitionBytesMax, joined 
     retries.set(partition, timer)
   }
 
+  function endPause(): void {
+    pause = undefined
+    for (const following of throttled.values()) join(following)
+    throttled.clear()
+  }
+
   async function syncOne(following: Following): Promise<void> {
     const { partition } = following
     const { log } = partition
@@ -118,7 +132,7 @@ export function createFollowed({ clock, backoffMsMax, partitionBytesMax, joined 
 
   return {
     get: (partition: Partition): Following | undefined => followed.get(partition),
-    isEmpty: (): boolean => followed.size === 0 && retries.size === 0,
+    isEmpty: (): boolean => followed.size === 0 && retries.size === 0 && throttled.size === 0,
     hasNothingToSend: (isFull: boolean): boolean =>
       followed.size === 0 && (isFull || forgotten.size === 0),
     remove,
@@ -134,7 +148,21 @@ export function createFollowed({ clock, backoffMsMax, partitionBytesMax, joined 
       const timer = retries.get(partition)
       if (timer !== undefined) clock.clearTimeout(timer)
       retries.delete(partition)
+      throttled.delete(partition)
       remove(partition)
+    },
+
+    /** Call this before each fetch. It looks at all partitions only at the start of a pause. */
+    applyThrottle(): void {
+      const waitMs = throttle.waitMs()
+      if (waitMs === 0) return
+      for (const following of pause === undefined ? inOrder() : changed) {
+        const { partition } = following
+        if (!mayLag(following) || !throttle.covers(partition, nodeId)) continue
+        remove(partition)
+        throttled.set(partition, { ...following, ...notNamed })
+      }
+      pause ??= clock.setTimeout(endPause, waitMs)
     },
 
     /**
@@ -209,11 +237,17 @@ export function createFollowed({ clock, backoffMsMax, partitionBytesMax, joined 
 
     clear(): void {
       for (const timer of retries.values()) clock.clearTimeout(timer)
+      if (pause !== undefined) clock.clearTimeout(pause)
       retries.clear()
+      throttled.clear()
       followed.clear()
     },
   }
 }
+
+/** The lag is unknown while the partition is not in the leader's session. */
+const mayLag = ({ partition, sentOffset }: Following): boolean =>
+  sentOffset < 0 || partition.fetchLag > 0
 
 const keyOf = ({ topicId, partition }: Partition): string => `${topicId} ${partition}`
 

@@ -19,6 +19,7 @@ import { askLeaderOffsets, EARLIEST, LATEST } from './leader-offsets.ts'
 import type { Partition } from './partition.ts'
 import type { Progress } from './progress.ts'
 import { empty } from './read.ts'
+import type { ReplicationThrottle } from './throttles.ts'
 import { createTruncation } from './truncation.ts'
 import { wakeConsumerFetches } from './wake-fetches.ts'
 
@@ -33,6 +34,7 @@ type Ports = {
   send: SendToReplica
   halt(why: unknown): void
   progress: Tap<Progress>
+  throttle: ReplicationThrottle
 }
 
 const FETCH_VERSION = 18
@@ -55,6 +57,7 @@ export function createFollowing(ports: Ports) {
       clock,
       log,
       settings,
+      throttle: ports.throttle,
       brokerEpoch,
       send: (request, timeoutMs) =>
         link.call(Fetch, FETCH_VERSION, leaderId, request, { timeoutMs, lane: 'bulk' }),
@@ -85,6 +88,7 @@ export function createFollowing(ports: Ports) {
       const before = own.endOffset()
       const startBefore = own.startOffset()
       const records = data.records ?? empty
+      ports.throttle.record(partition, records.length)
       // If the same gap arrives again, it is in the leader's log, because the topic was compacted
       // once.
       if (records.length > 0) own.appendAsFollower(records, partition.context.leaderEpoch, isRetry)

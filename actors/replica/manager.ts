@@ -38,6 +38,7 @@ import { chooseReplica } from './replica-selector.ts'
 import { serveLeaders } from './serve-leaders.ts'
 import { createFetchStarts } from './start-fetching.ts'
 import { createReplicaTable } from './table.ts'
+import { createReplicationThrottles, type ReplicationThrottles } from './throttles.ts'
 import type { AppendOptions, AppendResult, ReplicaManager } from './types.ts'
 import { createUnusedIsrs } from './unused-isrs.ts'
 import { createUpkeep } from './upkeep.ts'
@@ -81,6 +82,7 @@ export type Replicas = ReplicaManager & {
   readonly appended: Tap<Appended>
   readonly progress: Tap<Progress>
   readonly isrChanges: Readonly<IsrChanges>
+  readonly throttles: ReplicationThrottles
   fetch(options: FetchOptions): Fetched | Promise<Fetched>
   /**
    * Moves the log start of a partition that this broker leads. Resolves when the live replicas have
@@ -144,7 +146,15 @@ export function createReplicas(ports: ReplicaPorts): Replicas {
   const fetchStarts = createFetchStarts(ports)
   const leading = createLeading({ ...ports, lagMsMax, send, progress, fetchStarts })
   const settings = fetcherSettings(config)
-  const following = createFollowing({ ...ports, find: table.find, send, settings, progress })
+  const throttles = createReplicationThrottles(ports)
+  const following = createFollowing({
+    ...ports,
+    find: table.find,
+    send,
+    settings,
+    progress,
+    throttle: throttles.follower,
+  })
   const alterPartitions = createAlterPartitions({
     ...ports,
     send,
@@ -174,6 +184,7 @@ export function createReplicas(ports: ReplicaPorts): Replicas {
     missing: (entry) => errorOfMissing(entry, image()),
     followerFetched: (partition, entry) => leading.followerFetched(partition, entry),
     chooseReplica: chooseReplica({ nodeId, config, image }),
+    throttle: throttles.leader,
   })
   const appends = createAppends({ clock, log: ports.log, leading, progress })
   const upkeep = createUpkeep({
@@ -248,6 +259,7 @@ export function createReplicas(ports: ReplicaPorts): Replicas {
     appended: appends.appended,
     progress,
     isrChanges: alterPartitions.committed,
+    throttles,
     appendAll: (all, options) => appends.appendAll(all, options),
     append: (of, records, options) => {
       const results = appends.appendAll([{ partition: findByName(of), records }], options)
@@ -261,7 +273,10 @@ export function createReplicas(ports: ReplicaPorts): Replicas {
     },
     fetch: (options) => fetches.fetch(options),
     deleteRecordsBefore: createDeletions({ clock, image }),
-    onMetadata: hosting.onMetadata,
+    onMetadata: (now, delta, done) => {
+      throttles.onMetadata(now, delta)
+      hosting.onMetadata(now, delta, done)
+    },
     whenDirectoriesReported: (then) => directoryAssignments.whenTold(then),
     start: () => upkeep.start(),
     stop: () => {

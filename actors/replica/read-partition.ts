@@ -9,6 +9,7 @@ import type { Room } from '../ports/partition-log.ts'
 import type { FetchEntry, Partition } from './partition.ts'
 import { type Divergence, empty, type Position, readRecords } from './read.ts'
 import { lastStableOffset } from './readable.ts'
+import type { ReplicationThrottle } from './throttles.ts'
 import { beginReadingAtFollowers } from './wake-fetches.ts'
 
 export type FetchedPartition = {
@@ -34,6 +35,7 @@ export type FetchedPartition = {
 /** The state of an answer while its partitions are read, one after the other. */
 export type Reading = {
   readonly options: { readonly maxBytes: number; readonly room?: Room | undefined }
+  readonly throttle: ReplicationThrottle
   bytesLeft: number
   /** No partition has records yet. The first one may exceed the limits with one batch (KIP-74). */
   isEmpty: boolean
@@ -60,6 +62,7 @@ export function readPartition(
     fetched.preferredReadReplica = position.replicaId
   } else if (position.upTo > entry.fetchOffset) {
     fetched.hasMore = true
+    if (isHeldBack(reading.throttle, entry, partition)) return fetched
     const max = Math.min(entry.partitionMaxBytes, Math.max(0, reading.bytesLeft))
     if (max === 0 && !reading.isEmpty) return fetched
     const { log, upTo } = position
@@ -70,12 +73,20 @@ export function readPartition(
     reading.bytesLeft -= records.length
     if (records.length === 0) return fetched
     reading.isEmpty = false
+    if (entry.session.replicaId >= 0) reading.throttle.record(partition, records.length)
     if (entry.session.reads === 'read_committed') {
       fetched.aborted = log.abortedTransactions(entry.fetchOffset, endOf(records))
     }
   }
   return fetched
 }
+
+/** The leader's throttle gives this follower no records for now. */
+export const isHeldBack = (
+  throttle: ReplicationThrottle,
+  { session: { replicaId } }: FetchEntry,
+  partition: Partition,
+): boolean => replicaId >= 0 && throttle.covers(partition, replicaId) && throttle.waitMs() > 0
 
 const none: FetchedPartition['aborted'] = []
 

@@ -84,6 +84,16 @@ export const replicaFamilies = [
     },
   ),
   ofBroker(
+    'kafka_server_leaderreplication_byte_rate',
+    'Bytes per second that this leader sends of replicas that are listed as throttled.',
+    ({ host }) => host.replicas.throttles.leader.bytesPerSecond(),
+  ),
+  ofBroker(
+    'kafka_server_followerreplication_byte_rate',
+    'Bytes per second that this follower fetches of replicas that are listed as throttled.',
+    ({ host }) => host.replicas.throttles.follower.bytesPerSecond(),
+  ),
+  ofBroker(
     'kafka_log_logmanager_offlinelogdirectorycount',
     'Log directories that have failed.',
     ({ host }) => host.replicas.directories().filter(({ online }) => !online).length,

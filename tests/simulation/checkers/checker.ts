@@ -24,6 +24,7 @@ import { checkSessions } from './session.ts'
 import { checkSize } from './size.ts'
 import { checkSnapshots } from './snapshot.ts'
 import { checkStored } from './stored-files.ts'
+import { checkThrottles } from './throttle.ts'
 import { checkTransactions, type TransactionChecker } from './transaction.ts'
 import { checkTransactionLogs, type TransactionLogChecker } from './transaction-log.ts'
 import { must, Violation } from './violation.ts'
@@ -214,6 +215,7 @@ export function createChecker(cluster: SimCluster, options: CheckerOptions): Che
   const snapshots = checkSnapshots(cluster, quorum.committedEnd)
   const sessions = checkSessions(cluster, nowMs)
   const idle = checkIdle(cluster)
+  const throttles = checkThrottles(cluster)
   const metadata: MetadataChecker = checkMetadata(
     cluster,
     {
@@ -236,6 +238,7 @@ export function createChecker(cluster: SimCluster, options: CheckerOptions): Che
     guarded(() => {
       positions.answered(asked, api, request, answer)
       handOvers.answered(api, request, answer)
+      throttles.answered(asked, caller, api, request, answer)
     })
   }
 

@@ -21,6 +21,7 @@ import {
 } from '../world/script.ts'
 import { drawFaults, drawWholeStops, type FaultName, faultNames } from './faults.ts'
 import { drawNats, drawShape, type ShapeOptions } from './shape.ts'
+import { drawThrottledMoves } from './throttles.ts'
 import { drawTransactions } from './transactions.ts'
 import {
   consumerGroups,
@@ -187,6 +188,11 @@ export function drawScript(options: DrawOptions): Script {
       }),
     ),
   ]
+  const throttles = random.fork('throttles')
+  if (options.mix === undefined && options.workload === undefined && throttles.chance(0.2)) {
+    const moved = topics.slice(0, 2)
+    actions.push(...drawThrottledMoves({ topics: moved, shape, faultyMs, random: throttles }))
+  }
   const streams = random.fork('streams')
   const hasStreams = parts.has('streams') && (options.workload !== undefined || streams.chance(0.4))
   const streamsGroups = hasStreams ? [{ id: 'application', topic: 'first', isDemanding: true }] : []

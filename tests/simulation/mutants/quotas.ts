@@ -1,4 +1,4 @@
-/** Mutants that let a client exceed its quota, or that starve it. */
+/** Mutants that let a client exceed its quota, or that starve it, and the same for followers. */
 import { instead, type Mutant } from './mutant.ts'
 
 export const quotaMutants: Mutant[] = [
@@ -31,5 +31,35 @@ export const quotaMutants: Mutant[] = [
     rules: ['Q1'],
     patches: [instead('actors/quota/mutations.ts', 'isInDebt', '() => false')],
     run: { scenario: 'topics-above-the-quota' },
+  },
+  {
+    name: 'a leader ignores its replication throttle',
+    rules: ['Q4'],
+    patches: [instead('actors/replica/read-partition.ts', 'isHeldBack', '() => false')],
+    run: { scenario: 'throttled-reassignment' },
+  },
+  {
+    name: 'a follower ignores its replication throttle',
+    rules: ['Q4'],
+    patches: [instead('actors/replica/followed.ts', 'mayLag', '() => false')],
+    run: { scenario: 'throttled-reassignment' },
+  },
+  {
+    name: 'the replication throttle slows members of the ISR',
+    rules: ['Q4'],
+    patches: [instead('actors/replica/throttles.ts', 'countsAsInSync', '() => false')],
+    run: { scenario: 'throttled-reassignment' },
+  },
+  {
+    name: 'a throttled fetch is answered at once',
+    rules: ['Q4'],
+    patches: [
+      instead(
+        'actors/replica/fetch.ts',
+        'sendableBytes',
+        '(_, entry, { log, upTo }, minBytes) => readableBytes(log, entry, upTo, minBytes)',
+      ),
+    ],
+    run: { scenario: 'throttled-reassignment' },
   },
 ]

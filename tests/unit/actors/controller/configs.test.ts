@@ -157,26 +157,15 @@ test('the log names configurations that are accepted but have no effect', async 
   const it = await withTopic()
   const warned: unknown[] = []
   it.host.log = { ...it.host.log, warn: (fields) => void warned.push(...Object.values(fields)) }
-  const throttle = 'leader.replication.throttled.replicas'
-  const configs = [
-    { name: throttle, value: '*' },
-    { name: 'retention.ms', value: '5' },
-  ]
-  const create = (validateOnly: boolean) =>
-    it.ask(CreateTopics, { topics: [topic('u', { configs })], timeoutMs: 1_000, validateOnly })
-  await create(true)
+  await alter(it, topicType, 't', ['leader.replication.throttled.replicas', set, '*'])
   assert.equal(warned, [])
-  await create(false)
-  assert.equal(warned, [[`${throttle} (replication quotas)`]])
-  await create(false)
-  assert.is(warned.length, 1, 'the topic exists, so nothing was accepted')
   const limit = 'listener.name.a.max.connections'
   await alter(it, brokerType, '7', [limit, set, '5'])
   assert.equal(warned.at(-1), [limit])
   await alter(it, brokerType, '7', ['log.retention.mss', set, '5'])
   assert.equal(warned.at(-1), ['log.retention.mss'], 'Kafka accepts unknown names')
   await alter(it, brokerType, '7', [limit, remove, null])
-  assert.is(warned.length, 3)
+  assert.is(warned.length, 2)
 })
 
 test('a node describes topics, cluster defaults and its own configuration, but not other nodes', async () => {

@@ -79,6 +79,7 @@ function fetcherOf(...replicas: Partition[]) {
       backoffMsMax: 1_000,
       timeoutMs: 3_000,
     },
+    throttle: { covers: () => false, waitMs: () => 0 },
     brokerEpoch: () => 9,
     send: (request) =>
       new Promise((resolve, reject) => {

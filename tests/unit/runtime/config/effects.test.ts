@@ -92,11 +92,11 @@ const warnings = (text: string) => nodeConfig(parseProperties(text)).warnings
 
 test('one warning names all changed configurations that have no effect', () => {
   const node = 'process.roles=broker\nnode.id=1\nlog.dirs=/d\nnum.io.threads=9\n'
-  assert.equal(warnings(`${node}replication.quota.window.num=11\n`), [], 'this is the default')
+  assert.equal(warnings(`${node}metrics.num.samples=2\n`), [], 'this is the default')
   assert.equal(
-    warnings(`${node}replication.quota.window.num=5\ntransaction.two.phase.commit.enable=true\n`),
+    warnings(`${node}metrics.num.samples=5\ntransaction.two.phase.commit.enable=true\n`),
     [
-      'no effect yet: replication.quota.window.num (replication quotas), transaction.two.phase.commit.enable (two-phase commit)',
+      'no effect yet: metrics.num.samples (metrics), transaction.two.phase.commit.enable (two-phase commit)',
     ],
   )
   assert.equal(warnings(`${node}listener.name.plaintext.max.connections=5\n`), [

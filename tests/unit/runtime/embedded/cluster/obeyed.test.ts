@@ -40,12 +40,12 @@ test('a changed configuration without an effect is named in the log', async () =
         {
           type: 4,
           name: '1',
-          configEntries: [{ name: 'leader.replication.throttled.rate', value: '1000' }],
+          configEntries: [{ name: 'metric.reporters', value: '' }],
         },
       ],
     }),
   )
-  assert.match(lines.join(''), 'leader.replication.throttled.rate (replication quotas)')
+  assert.match(lines.join(''), 'metric.reporters (metrics)')
 })
 
 test('removing a configuration without an effect causes no warning', async () => {
@@ -55,7 +55,7 @@ test('removing a configuration without an effect causes no warning', async () =>
   const peer = peerAt('Samsa', Number(cluster.bootstrapServers.split(':')[1]))
   const [broker, remove] = [4, 1]
   const configs = [
-    { name: 'leader.replication.throttled.rate', configOperation: remove, value: '1' }, // as sent by Kafka's client
+    { name: 'metric.reporters', configOperation: remove, value: '1' }, // as sent by Kafka's client
   ]
   const resources = [{ resourceType: broker, resourceName: '1', configs }]
   const { responses } = await peer.quietly(IncrementalAlterConfigs, 1, { resources })

@@ -1,0 +1,41 @@
+/** Draws reassignments under replication throttles. The throttles stay when the faults end. */
+import type { ClusterShape } from '../world/cluster.ts'
+import { type SeededRandom, someOf } from '../world/random.ts'
+import type { Action, Timed, TopicSpec } from '../world/script.ts'
+import { times } from './times.ts'
+
+type Draw = {
+  topics: readonly TopicSpec[]
+  shape: ClusterShape
+  faultyMs: number
+  random: SeededRandom
+}
+
+/** Also sets the rates in the configuration of the shape. */
+export function drawThrottledMoves({ topics, shape, faultyMs, random }: Draw): Timed<Action>[] {
+  const sides = random.pick([['leader'], ['follower'], ['leader', 'follower']])
+  for (const side of sides) {
+    shape.config[`${side}.replication.throttled.rate`] = String(random.pick([500, 2_000, 10_000]))
+  }
+  // A short window soon forgets the bytes above the rate, so that every follower catches up in time.
+  shape.config['replication.quota.window.num'] = '2'
+  const brokers = Array.from({ length: shape.brokers }, (_, index) => index + 1)
+  const factor = Number(shape.config['default.replication.factor'])
+  return [...times({ faultyMs, meanMs: 3_000, random })].flatMap((at): Timed<Action>[] => {
+    const { name: topic, partitions } = random.pick(topics)
+    const partition = random.below(partitions)
+    const value = random.pick(['*', '*', brokers.map((id) => `${partition}:${id}`).join(), ''])
+    return [
+      ...sides.map((side): Timed<Action> => {
+        return {
+          at,
+          do: 'alterConfig',
+          topic,
+          key: `${side}.replication.throttled.replicas`,
+          value,
+        }
+      }),
+      { at, do: 'reassign', topic, partition, replicas: someOf(brokers, factor, random) },
+    ]
+  })
+}
