@@ -36,6 +36,7 @@ export const beginQuorumEpoch = handler<typeof BeginQuorumEpoch, QuorumHost>(
     if (!isAddressee(replica, { id: request.voterId, directoryId: asked.voterDirectoryId })) {
       return quorumAnswer(replica, 'INVALID_VOTER_KEY', {})
     }
+    replica.link.noteEndpoints?.(leaderId, request.leaderEndpoints)
     replica.send({ type: 'BeginQuorumEpoch', leaderId, epoch })
     rpc.noteLeader(leaderId, epoch, caller.incarnationId)
     return quorumAnswer(replica, 'NONE', {})

@@ -30,6 +30,7 @@ export const endQuorumEpoch = handler<typeof EndQuorumEpoch, QuorumHost>(
       return quorumAnswer(replica, 'FENCED_LEADER_EPOCH', {})
     }
     const place = placeOf(replica.self, asked)
+    replica.link.noteEndpoints?.(leaderId, request.leaderEndpoints)
     replica.send({ type: 'EndQuorumEpoch', leaderId, epoch, place })
     return quorumAnswer(replica, 'NONE', {})
   },

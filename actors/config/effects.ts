@@ -51,31 +51,26 @@ const fixed: Entry[] = [
   },
   {
     effect: 'fixed',
-    of: 'sockets: nodes talk over NATS or in memory, and the system sizes the buffers towards clients',
+    of: 'sockets: each request between nodes has its own timeout, and the system sizes the buffers',
     names: [
       'controller.socket.timeout.ms',
       'replica.socket.receive.buffer.bytes',
-      'socket.connection.setup.timeout.max.ms',
-      'socket.connection.setup.timeout.ms',
       'socket.receive.buffer.bytes',
       'socket.send.buffer.bytes',
     ],
   },
   {
     effect: 'fixed',
-    of: 'connections between nodes, which go over NATS',
+    of: 'logins between nodes, which use a password and no tokens or Java classes',
     names: [
       'sasl.client.callback.handler.class',
       'sasl.jaas.config',
       'sasl.login.',
-      'sasl.mechanism.controller.protocol',
-      'sasl.mechanism.inter.broker.protocol',
       'sasl.oauthbearer.assertion.',
       'sasl.oauthbearer.client.',
       'sasl.oauthbearer.jwt.retriever.class',
       'sasl.oauthbearer.scope',
       'sasl.oauthbearer.token.endpoint.url',
-      'ssl.endpoint.identification.algorithm',
     ],
   },
   {

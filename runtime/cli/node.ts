@@ -1,6 +1,6 @@
 /**
- * `samsa node FILE.properties`: runs one node in this process, which reaches the others over NATS.
- * It prints a line that starts with `ready` once it serves.
+ * `samsa node FILE.properties`: runs one node in this process, which reaches the others over NATS or
+ * TCP. It prints a line that starts with `ready` once it serves.
  */
 import pc from 'picocolors'
 import { nodeConfigOf } from '../config/node-file.ts'
@@ -46,7 +46,7 @@ export async function node(file: string, options: NodeOptions): Promise<void> {
     }
   })
   const [running, urls] = await Promise.all([
-    startNode({ node: config, link: 'nats', log, observe }),
+    startNode({ node: config, log, observe }),
     consoleUrls,
   ])
   const stopped = untilStopped({

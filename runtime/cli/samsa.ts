@@ -178,7 +178,7 @@ Examples:
 
 program
   .command('node')
-  .description('start one node, which finds the others over NATS')
+  .description('start one node, which finds the others over NATS or TCP')
   .argument('<file>', "a property file with Kafka's server.properties keys, and nats.servers")
   .option(
     '--override <key=value>',

@@ -3,6 +3,7 @@
  *
  * Source: RFC 4616 (PLAIN), RFC 5802 and 7677 (SCRAM), RFC 7628 (OAUTHBEARER).
  */
+import type { Random } from '../../actors/ports/random.ts'
 import {
   clientKeyOf,
   hmac,
@@ -14,6 +15,7 @@ import {
   scramNamed,
   xor,
 } from '../../actors/security/scram-keys.ts'
+import type { Dialogue, Login } from '../../transport/client/greeting.ts'
 import { refuse } from '../../transport/protocol/errors.ts'
 
 export type Credentials = {
@@ -24,9 +26,6 @@ export type Credentials = {
   /** Name and password are id and HMAC of a delegation token. */
   isToken?: boolean
 }
-
-/** Yields the client's messages, and gets the broker's answers. */
-export type Dialogue = Generator<Buffer, void, Buffer>
 
 /** The mechanisms that a client's properties can name. */
 export const mechanisms: readonly string[] = ['PLAIN', ...scramMechanisms.map(({ name }) => name)]
@@ -42,6 +41,12 @@ const fieldsOf = (message: string): Map<string, string> =>
 
 const broken = (why: string): never =>
   refuse('SASL_AUTHENTICATION_FAILED', `the broker's SCRAM answer ${why}`)
+
+export const loginOf = (credentials: Credentials, random: Random): Login => ({
+  mechanism: credentials.mechanism,
+  username: credentials.username,
+  begin: () => dialogue(credentials, random.uuid()),
+})
 
 /** @param nonce random text without commas */
 export function* dialogue(credentials: Credentials, nonce: string): Dialogue {

@@ -1,13 +1,17 @@
 /** The sockets of a client with TLS. Their errors say which property to look at. */
-import { isIP } from 'node:net'
+import { connect as connectTcp, isIP } from 'node:net'
 import { type ConnectionOptions, connect } from 'node:tls'
-import { type Dial, dialBy } from './dial.ts'
+import { type ClientSocketEvents, clientSocket, type Dial } from '../../transport/tcp/dial.ts'
+import { decryptInto } from '../../transport/tcp/reading-into.ts'
 
 const untrusted = /SELF_SIGNED_CERT|UNABLE_TO_(GET_ISSUER|VERIFY_LEAF)|CERT_SIGNATURE_FAILURE/
 
 function messageOf({ code = '', message, reason }: Error & { code?: string; reason?: string }) {
   if (untrusted.test(code)) {
     return `the broker's certificate is not trusted (${message}); name its authority in ssl.truststore.location`
+  }
+  if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') {
+    return `the broker's certificate is for another host (${reason ?? message}); add the host to it, or make ssl.endpoint.identification.algorithm empty`
   }
   if (code.startsWith('CERT_')) return `the broker's certificate is refused (${message})`
   if (code.endsWith('ALERT_CERTIFICATE_REQUIRED')) {
@@ -19,26 +23,29 @@ function messageOf({ code = '', message, reason }: Error & { code?: string; reas
 
 export const dialTls =
   (options: ConnectionOptions): Dial =>
-  (address, events) => {
+  ({ host, port }, events) => {
     let state: 'connecting' | 'encrypted' | 'answered' = 'connecting'
-    const dial = dialBy(({ host, port }) =>
-      connect({ ...options, host, port, ...(isIP(host) === 0 && { servername: host }) }, () => {
-        state = 'encrypted'
-      }),
-    )
+    // Node can reset only a socket without TLS, so this one is created apart.
+    const plain = connectTcp({ host, port })
+    const name = isIP(host) === 0 && { servername: host }
+    const secured = connect({ ...options, socket: plain, host, ...name }, () => {
+      state = 'encrypted'
+    })
     // A broker may verify the client's certificate after the handshake, and close without an alert.
     const silent = () =>
       state === 'encrypted'
         ? "the broker closed the connection after the TLS handshake; it may refuse the client's certificate, and its log tells why"
         : undefined
-    return dial(address, {
+    const explained: ClientSocketEvents = {
       bytes(chunk) {
-        state = 'answered'
         events.bytes(chunk)
+        if (state !== 'answered' && events.into) decryptInto(secured, events.into)
+        state = 'answered'
       },
       closed(why) {
         const words = (why && messageOf(why)) ?? silent()
         events.closed(words === undefined ? why : new Error(words, { cause: why }))
       },
-    })
+    }
+    return clientSocket(secured, explained, plain)
   }

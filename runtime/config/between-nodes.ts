@@ -1,11 +1,13 @@
 /**
- * Kafka's nodes talk through the inter-broker listener and the first controller listener. Here they
- * talk over NATS, so that connection must be as safe as the configuration says these listeners are.
+ * Kafka's nodes talk through the inter-broker listener and the first controller listener. Over TCP,
+ * these listeners must exist. Over NATS, that connection must be as safe as the configuration says
+ * they are.
  */
 
 import { misconfigured } from './config-error.ts'
 import { clientAuthOf, settingsOf } from './listener-settings.ts'
 import { protocolMapOf } from './listeners.ts'
+import { brokerChannelOf, controllerChannelOf } from './node-channels.ts'
 import type { NodeConfig } from './types.ts'
 
 /**
@@ -44,6 +46,27 @@ const loopback = /(^|\/\/|@)(localhost|127(\.\d+){3}|\[::1\])(:\d+)?$/
  * @throws ConfigError
  */
 export function checkBetweenNodes(node: NodeConfig): string[] {
+  if (node.links.tcp) checkOverTcp(node)
+  return node.links.nats ? checkOverNats(node) : []
+}
+
+function checkOverTcp(node: NodeConfig): void {
+  controllerChannelOf(node)
+  if (node.roles.broker) brokerChannelOf(node)
+  if (node.staticVoters.length === 0 && node.bootstrapServers.length === 0) {
+    misconfigured(
+      'controller.quorum.bootstrap.servers: over TCP, a node needs the addresses of the controllers; set it to host:port,host:port,...',
+    )
+  }
+  const unreachable = node.staticVoters.find(({ id, port }) => port === 0 && id !== node.nodeId)
+  if (unreachable !== undefined) {
+    misconfigured(
+      `controller.quorum.voters: over TCP, node ${unreachable.id} cannot be reached at port 0; write the address of its controller listener`,
+    )
+  }
+}
+
+function checkOverNats(node: NodeConfig): string[] {
   const { servers, tls, user, token, credsFile } = node.nats
   const isEncrypted =
     tls.caFile ||

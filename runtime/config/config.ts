@@ -126,6 +126,12 @@ function bootstrapServersOf(config: Config): string[] {
   return servers
 }
 
+function linksOf(config: Config): NodeConfig['links'] {
+  const names = config.list('inter.node.link')
+  if (names.length === 0) misconfigured('inter.node.link: set it to nats, tcp or nats,tcp')
+  return { nats: names.includes('nats'), tcp: names.includes('tcp') }
+}
+
 function natsOf(config: Config): NatsSettings {
   const servers = config.list('nats.servers')
   if (servers.length === 0) misconfigured('nats.servers: name one, such as nats://127.0.0.1:4222')
@@ -212,14 +218,17 @@ function ofReplicaSelector(config: Config): string[] {
 
 /**
  * @param written the properties as in the file, with references to `config.providers`
- * @param link how the node reaches the others
+ * @param link 'memory' if the nodes share a process
  * @throws ConfigError with one line that says what to do
  */
-export function nodeConfig(written: Properties, link: 'nats' | 'memory' = 'nats'): NodeConfig {
+export function nodeConfig(written: Properties, link?: 'memory'): NodeConfig {
   const { properties, references, warnings } = resolveReferences(written)
   try {
     const node = assembled(properties)
-    const ofLink = link === 'nats' ? checkBetweenNodes(node) : []
+    if (link === 'memory' && node.links.tcp) {
+      misconfigured('inter.node.link: the nodes of one process talk through memory; remove it')
+    }
+    const ofLink = link === 'memory' ? [] : checkBetweenNodes(node)
     return { ...node, warnings: [...warnings, ...node.warnings, ...ofLink] }
   } catch (error) {
     const reference = error instanceof ConfigError && references.get(subjectOf(error.message) ?? '')
@@ -266,6 +275,7 @@ function assembled(properties: Properties): NodeConfig {
     staticVoters,
     bootstrapServers: bootstrapServersOf(config),
     authorizer: authorizerSettings(config),
+    links: linksOf(config),
     nats,
     warnings,
   }

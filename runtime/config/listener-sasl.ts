@@ -6,6 +6,7 @@ import { misconfigured } from './config-error.ts'
 import { loginModuleOf } from './jaas.ts'
 import { listOf, type Settings } from './listener-settings.ts'
 import { saslMechanisms } from './listeners.ts'
+import { KAFKA, kafkaClass } from './plug-ins.ts'
 
 /** Where the public keys of an identity provider are. `setting` names the configuration, for errors. */
 export type KeySource = {
@@ -32,7 +33,6 @@ type Proof =
 export type MechanismSettings = Proof & { name: string; sessionMsMax: number }
 
 const USER = 'user_'
-const KAFKA = 'org.apache.kafka.common.security.'
 const PLAIN_MODULE = `${KAFKA}plain.PlainLoginModule`
 
 /** @throws ConfigError with one line that says what to do */
@@ -57,15 +57,6 @@ function proofOf(mechanism: string, settings: Settings): Proof {
   if (mechanism === 'PLAIN') return { users: usersOf(settings) }
   const scram = scramNamed(mechanism)
   return scram === undefined ? { bearer: bearerOf(settings, handler) } : { scram }
-}
-
-/** Ignoring a plug-in would let in clients that it keeps out. */
-function kafkaClass({ of }: Settings, setting: NodeConfigName<'text'>): string | null {
-  const { name, value } = of(setting)
-  if (value && !value.startsWith(KAFKA)) {
-    misconfigured(`${name}: Java classes such as ${value} cannot be loaded; remove it`)
-  }
-  return value
 }
 
 function usersOf({ own }: Settings): Map<string, string> {

@@ -91,9 +91,28 @@ function trusted({ of }: Settings, checksClients: boolean): Partial<TlsSettings>
   return { ca: trustedIn(store, { mayBeEmpty: !checksClients }) }
 }
 
-/** The authorities that a node trusts at this listener; undefined: the public ones. */
-export const trustedBy = (config: LayeredConfig, listener: string): TlsSettings['ca'] =>
-  trusted(settingsOf(config, listener), false).ca
+const acceptAnyName = () => undefined
+
+/**
+ * The TLS with which a node connects to this listener of another node. As in Kafka, it trusts what its own
+ * listener of that name trusts, and shows the same certificate.
+ *
+ * @throws ConfigError
+ */
+export function tlsTowards(config: LayeredConfig, listener: string, showsCertificate = true) {
+  const settings = settingsOf(config, listener)
+  const { of } = settings
+  const { ca } = trusted(settings, false)
+  const hasKey = Boolean(of('ssl.keystore.location').value || of('ssl.keystore.key').value)
+  const checksName = Boolean(of('ssl.endpoint.identification.algorithm').value)
+  return {
+    // An empty text would stand for all public authorities.
+    ...(ca !== undefined && { ca: ca || [], allowPartialTrustChain: true }),
+    ...(showsCertificate && hasKey && ownCertificate(settings)),
+    ...protocolsAndSuites(of),
+    ...(!checksName && { checkServerIdentity: acceptAnyName }),
+  }
+}
 
 function tlsOf(settings: Settings, protocol: SecurityProtocol): TlsSettings {
   const clientAuth = clientAuthOf(settings, protocol)

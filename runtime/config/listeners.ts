@@ -2,8 +2,7 @@
  * The addresses on which a node listens, and those that it tells clients, from `listeners`,
  * `advertised.listeners` and `controller.listener.names` (Kafka's rules, KIP-103, KIP-595).
  *
- * In Kafka, a controller must have a listener. Here it need not, because the quorum talks over the
- * link.
+ * In Kafka, a controller must have a listener. Here it needs one only if nodes talk over TCP.
  */
 import type { Config } from '../../actors/config/config.ts'
 import { misconfigured } from './config-error.ts'
@@ -109,6 +108,22 @@ function protocolsOf(
     found.set(name, protocol)
   }
   return found
+}
+
+/**
+ * The protocol of the controllers' listener, for a node that does not have that listener.
+ *
+ * @throws ConfigError
+ */
+export function protocolOfOthers(config: Config, own: Listeners, name: string): SecurityProtocol {
+  const protocol = protocolMapOf(config).get(name)
+  if (protocol !== undefined && isProtocol(protocol)) return protocol
+  const isPlain = [...own.protocols.values()].every((each) => each === 'PLAINTEXT')
+  if (isPlain && config.raw(MAP).source === 'default') return 'PLAINTEXT'
+  const all = new Map([...own.protocols, [name, 'PLAINTEXT']])
+  return misconfigured(
+    `${MAP}: name the protocol of the controllers' listener ${name}, as in ${[...all].map((pair) => pair.join(':')).join()}`,
+  )
 }
 
 function checkAdvertised(advertised: Listener[], bound: Listener[]): void {

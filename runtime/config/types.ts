@@ -5,7 +5,7 @@ import type { Listeners } from './listeners.ts'
 
 export type Properties = ReadonlyMap<string, string>
 
-/** A voter in `controller.quorum.voters`. Only the id counts, the rest is for tools. */
+/** A voter in `controller.quorum.voters`. Over NATS, only the id counts. */
 export type StaticVoter = { id: number; host: string; port: number }
 
 export type NatsSettings = {
@@ -39,6 +39,8 @@ export type NodeConfig = {
   /** Empty with dynamic voters, which are stored in the metadata log (KIP-853). */
   staticVoters: StaticVoter[]
   bootstrapServers: string[]
+  /** How the node reaches the others: `inter.node.link`. */
+  links: { nats: boolean; tcp: boolean }
   nats: NatsSettings
   /** Undefined: everybody may do everything. */
   authorizer: AuthorizerSettings | undefined

@@ -8,14 +8,16 @@ import { checkFormatted } from '../storage/format/check-formatted.ts'
 import { openDirectories } from '../storage/store/directories.ts'
 import { killableClock, killableDisk } from './killable.ts'
 import { createNodeLifecycle } from './lifecycle.ts'
-import { type LinkTo, linkOf } from './link.ts'
+import { type LinkPorts, type LinkTo, linkOf } from './link.ts'
 import { nodeLoggers } from './loggers.ts'
+import type { KnownCluster } from './tcp/link.ts'
 import { systemWorld, type World } from './world.ts'
 
 export type BaseOptions = {
   node: NodeConfig
-  /** How the node reaches the others: `nats`, or a link that the caller creates. */
-  link: 'nats' | LinkTo
+  /** A bus that the caller creates, which takes the place of NATS. */
+  link?: LinkTo
+  tcpCode?: LinkPorts['tcpCode']
   log: Logger
   /** If absent: the real world. */
   world?: World
@@ -29,7 +31,7 @@ export async function openBase(options: BaseOptions) {
   const { node } = options
   const loggers = nodeLoggers(options.log)
   const log = loggers.of('root')
-  const { random, openListener, nodesInProcess = 1, ...world } = options.world ?? systemWorld
+  const { random, openListener, dial, nodesInProcess = 1, ...world } = options.world ?? systemWorld
   const formatting = checkFormatted(node, world.disk, random)
   const lifecycle = createNodeLifecycle(log)
   const clock = killableClock(world.clock, lifecycle)
@@ -47,13 +49,13 @@ export async function openBase(options: BaseOptions) {
     if (id === directories.metadata.id) lifecycle.halt(why)
   })
   const self: Endpoint = { nodeId: node.nodeId, incarnationId: random.uuid() }
-  const link = await linkOf(
-    { ...options, log: loggers.of('network') },
-    formatting.clusterId,
-    self,
-    clock,
-    lifecycle.halt,
-  )
+  let known: KnownCluster | undefined
+  const link = await linkOf({
+    ...{ ...options, self, clock, random, dial, halt: lifecycle.halt },
+    clusterId: formatting.clusterId,
+    log: loggers.of('network'),
+    known: () => known,
+  })
   const messages = tapMessages(link, clock, log)
   lifecycle.onEnd(() => void link.close())
   const transitions = createTransitions({ node: node.nodeId, clock, log, inspect: options.inspect })
@@ -73,5 +75,9 @@ export async function openBase(options: BaseOptions) {
     },
     ...{ self, link, messages, halt: lifecycle.halt, nodesInProcess },
     transitions,
+    /** Tells the link where it finds the addresses of other nodes. */
+    showCluster(cluster: KnownCluster): void {
+      known = cluster
+    },
   }
 }

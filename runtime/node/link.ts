@@ -1,16 +1,15 @@
-/** Creates a node's link to the others: over NATS, or as the caller provides it. */
+/** Creates a node's link to the others: as `inter.node.link` says, or as the caller provides it. */
 
 import { readFileSync } from 'node:fs'
 import { InvariantError } from '../../actors/common/invariant.ts'
-import type { Clock } from '../../actors/ports/clock.ts'
-import type { Logger } from '../../actors/ports/logger.ts'
 import type { Bus } from '../../transport/links/bus.ts'
 import type { Endpoint, Link } from '../../transport/links/link.ts'
 import type { NatsOptions } from '../../transport/links/nats/servers.ts'
 import { linkOver } from '../../transport/links/rpc.ts'
 import { KafkaError } from '../../transport/protocol/errors.ts'
-import type { NatsSettings, NodeConfig } from '../config/types.ts'
+import type { NatsSettings } from '../config/types.ts'
 import { UserError } from '../system/user-error.ts'
+import type { TcpPorts } from './tcp/link.ts'
 
 export type LinkTo = (
   self: Endpoint,
@@ -19,14 +18,16 @@ export type LinkTo = (
   onOlderProcess: () => void,
 ) => Bus
 
-/** The link from one node to the others. */
-export async function linkOf(
-  { node, link, log }: { node: NodeConfig; link: 'nats' | LinkTo; log: Logger },
-  clusterId: string,
-  self: Endpoint,
-  clock: Clock,
-  halt: (why: unknown) => void,
-): Promise<Link> {
+export type LinkPorts = Omit<TcpPorts, 'onHandlerError'> & {
+  link?: LinkTo | undefined
+  /** For a simulation, which cannot wait for an import. */
+  tcpCode?: typeof import('./tcp/link.ts') | undefined
+  halt(why: unknown): void
+}
+
+/** The link from one node to the others. It loads only the code of the ways that it uses. */
+export async function linkOf(ports: LinkPorts): Promise<Link> {
+  const { node, link, clusterId, self, clock, log, halt } = ports
   const onHandlerError = (api: string, err: unknown) => {
     if (err instanceof InvariantError) halt(err)
     else if (err instanceof KafkaError) log.debug({ api, err }, 'a request was refused')
@@ -40,7 +41,20 @@ export async function linkOf(
       ),
     )
   }
-  if (link !== 'nats') return linkOver(link(self, onHandlerError, onOlderProcess))
+  const busOf = () =>
+    link?.(self, onHandlerError, onOlderProcess) ??
+    natsBus(ports, self, onHandlerError, onOlderProcess)
+  if (!node.links.tcp) return linkOver(await busOf())
+  const { tcpLinkOf, natsAndTcpLink } = ports.tcpCode ?? (await import('./tcp/link.ts'))
+  const tcp = tcpLinkOf({ ...ports, onHandlerError })
+  if (!node.links.nats) return tcp
+  return natsAndTcpLink({ bus: await busOf(), tcp, clock, log, onRefused: halt })
+}
+
+async function natsBus(
+  { node, clusterId, clock, log }: LinkPorts,
+  ...[self, onHandlerError, onOlderProcess]: Parameters<LinkTo>
+): Promise<Bus> {
   const [{ natsLink }, { RefusalError }, { AddressError }] = await Promise.all([
     import('../../transport/links/nats/nats.ts'),
     import('../../transport/links/nats/connection.ts'),
@@ -57,14 +71,14 @@ export async function linkOf(
       onTrouble: (what) => log.warn({}, what),
     }),
   )
-  return linkOver({
+  return {
     ...made,
     connect: () =>
       made.connect().catch((why: unknown) => {
         if (!(why instanceof RefusalError)) throw why
         throw new UserError(`${why.message}; correct what nats.* says of this node`)
       }),
-  })
+  }
 }
 
 function natsOptionsOf(settings: NatsSettings): NatsOptions {

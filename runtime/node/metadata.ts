@@ -53,6 +53,7 @@ export async function openMetadata(base: NodeBase) {
     clusterDefaults: loader.image().configs({ type: 'broker', name: '' }),
     broker: loader.image().configs({ type: 'broker', name: String(nodeId) }),
   }))
+  base.showCluster({ voters: quorum.voters, image: loader.image, config })
   loader.listen(endIfUnsupported(node.roles.broker, halt))
   if (node.roles.broker) loader.listen(warnOfOverriddenMinIsr(config, base.log))
   const commits = createTap<CommittedBatch>(base.log)
@@ -89,13 +90,15 @@ async function joinQuorum(
     ...listener,
     host: await advertisedHost(listener.host),
   }))
+  const listenerName =
+    node.config.list('controller.listener.names')[0]?.toUpperCase() ?? 'CONTROLLER'
   const quorum = hostQuorum({
     clusterId: formatting.clusterId,
     self: { id: node.nodeId, directoryId: formatting.metadataDirectoryId },
     endpoints: await lifecycle.unlessHalted(Promise.all(endpoints)),
     staticVoters: node.staticVoters.map(({ id, host, port }) => ({
       id,
-      endpoints: [{ name: 'CONTROLLER', host, port }],
+      endpoints: [{ name: listenerName, host, port }],
     })),
     bootstrapIds: () => finder.ids(),
     store,

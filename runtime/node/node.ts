@@ -1,6 +1,6 @@
 /**
  * One node: its quorum replica, controller and broker, as `process.roles` says, on one base. It runs
- * in a process of its own and reaches the others over NATS, or beside them over the link in memory.
+ * in a process of its own and reaches the others over NATS or TCP, or beside them over the link in memory.
  */
 
 import type { BrokerHost } from '../../actors/apis/hosts/broker.ts'
@@ -112,7 +112,7 @@ async function startParts(base: NodeBase, options: NodeOptions): Promise<Running
     commits: metadata.commits,
   }
   observe?.(parts)
-  if (options.link === 'nats') serveQuestions(parts)
+  if (options.link === undefined) serveQuestions(parts)
   listeners = await openListeners({
     ...{
       node,

@@ -2,8 +2,9 @@
  * Finds the voters of the metadata quorum for a node whose disk does not name them yet. Any node
  * knows the leader, and the leader knows all voters.
  *
- * The servers in Kafka's `controller.quorum.bootstrap.servers` are asked with DescribeQuorum
- * (KIP-595, 853). A controller need not listen, so they may be unreachable. Therefore nodes are
+ * A link over TCP asks the servers in Kafka's `controller.quorum.bootstrap.servers` itself, with its
+ * TLS and login. Otherwise they are asked with DescribeQuorum (KIP-595, 853), and without either.
+ * Over NATS, a controller need not listen, so they may be unreachable. Therefore nodes are
  * also asked over the link. It has a subject for each node id, but none for all nodes, and reports
  * at once if nobody listens.
  */
@@ -19,6 +20,7 @@ import {
 } from '../../transport/protocol/api.ts'
 import { DescribeQuorum } from '../../transport/schemas/55-describe-quorum.ts'
 import { frameReader } from '../../transport/tcp/frames.ts'
+import type { Address } from '../../transport/tcp/socket.ts'
 
 const VERSION = 2
 const ATTEMPT_MS = 2_000
@@ -41,7 +43,7 @@ type Ports = {
   clock: Clock
   log: Logger
   /** If absent, only the servers are asked. */
-  link?: Pick<Link, 'self' | 'isUp' | 'inboxes'>
+  link?: Pick<Link, 'self' | 'isUp' | 'inboxes' | 'leaderNamedAt'>
 }
 
 /**
@@ -67,7 +69,7 @@ export function findQuorum(servers: string[], { clock, log, link }: Ports): Quor
     if (server === undefined) return
     attempts++
     try {
-      const ids = await askOnce(server)
+      const ids = await (link?.leaderNamedAt ?? askOnce)(addressOf(server), ATTEMPT_MS)
       if (ids.length === 0) return
       found(ids)
       byAddress = ids
@@ -78,7 +80,7 @@ export function findQuorum(servers: string[], { clock, log, link }: Ports): Quor
   }
 
   async function askLink(): Promise<void> {
-    if (link === undefined || !link.isUp()) return
+    if (link?.inboxes === undefined || !link.isUp()) return
     const round = rounds++ % LINK_ROUNDS
     const ids = await nodesOver(link, idsBelow(round - 1), idsBelow(round))
     if (ids.length === 0) return
@@ -121,15 +123,20 @@ async function nodesOver(link: NonNullable<Ports['link']>, from: number, below: 
   return found
 }
 
-/** @throws the operating system's error, or that of a malformed answer */
-function askOnce(server: string): Promise<number[]> {
+function addressOf(server: string): Address {
   const at = server.lastIndexOf(':')
-  const host = server.slice(0, at).replace(/^\[|\]$/g, '')
+  const host = server.slice(0, at).replace(/^(\w+:\/\/)?\[?|\]$/g, '')
+  return { host, port: Number(server.slice(at + 1)) }
+}
+
+/** @throws the operating system's error, or that of a malformed answer */
+function askOnce({ host, port }: Address, timeout: number): Promise<number[]> {
+  const server = `${host}:${port}`
   const header = { correlationId: 1, clientId: 'samsa' }
   const topic = { topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0 }] }
   return new Promise((resolve, reject) => {
     const reader = frameReader(ANSWER_BYTES_MAX)
-    const socket = connect({ host, port: Number(server.slice(at + 1)), timeout: ATTEMPT_MS })
+    const socket = connect({ host, port, timeout })
     const settle = (act: () => void) => {
       socket.destroy()
       act()

@@ -4,6 +4,7 @@
  */
 import type { Clock } from '../../actors/ports/clock.ts'
 import type { Random } from '../../actors/ports/random.ts'
+import { type Dial, dialTcp } from '../../transport/tcp/dial.ts'
 import { type ListenerOptions, tcpListener } from '../../transport/tcp/listener.ts'
 import type { Accept, Listener } from '../../transport/tcp/socket.ts'
 import { backgroundClock, systemClock } from '../system/clock.ts'
@@ -23,6 +24,8 @@ export type World = {
   disk: Disk
   random: Random
   openListener(options: ListenerOptions, accept: Accept): Listener
+  /** Connects to the listeners of other nodes, without TLS. */
+  dial: Dial
   /** How many nodes run in this process; absent: one. */
   nodesInProcess?: number
 }
@@ -37,6 +40,7 @@ export const systemWorld: World = {
   disk: nodeDisk,
   random: systemRandom,
   openListener: (options, accept) => tcpListener({ ...options, openFiles }, accept),
+  dial: dialTcp,
 }
 
 /** For nodes that must not keep the process alive. */

@@ -17,7 +17,7 @@ import {
   type Question,
   type Reply,
 } from './model/questions.ts'
-import type { ClusterNodeStatus, Condition, NodeStatus } from './model/status.ts'
+import type { ClusterNodeStatus, Condition } from './model/status.ts'
 import { observerOf } from './own-node.ts'
 
 const TIMEOUT_MS = 3_000
@@ -61,11 +61,29 @@ function membersOf({ node, loader, quorum }: NodeParts) {
 }
 
 type Member = ReturnType<typeof membersOf>[number]
-type Outcome = { condition: Condition; status: NodeStatus | null }
+type Outcome = Pick<ClusterNodeStatus, 'condition' | 'status' | 'isOverTcp'>
 
 const UNREACHABLE: Outcome = { condition: 'unreachable', status: null }
 
+const isOverTcp = ({ link }: NodeParts, id: number): boolean => link.contactWith?.(id).way === 'tcp'
+
+/** The condition of a node that cannot be asked, as far as the metadata and the quorum tell it. */
+function inferredCondition({ loader, quorum, clock }: NodeParts, id: number): Condition {
+  const broker = loader.image().brokers().get(id)
+  if (broker?.fenced === false || quorum.leaderAndEpoch().leaderId === id) return 'running'
+  const progress = quorum.rpc.leadership()?.progress
+  if (progress === undefined) return broker === undefined ? 'unknown' : 'unreachable'
+  const since = clock.monotonic() - quorum.rpc.replica.config.fetchTimeoutMs
+  const hasFetched = progress
+    .states()
+    .some(({ replica }) => replica.id === id && (progress.lastFetchMs(replica) ?? since) > since)
+  return hasFetched ? 'running' : 'unreachable'
+}
+
 async function askStatus(parts: NodeParts, { id, incarnationId }: Member): Promise<Outcome> {
+  if (isOverTcp(parts, id)) {
+    return { condition: inferredCondition(parts, id), status: null, isOverTcp: true }
+  }
   try {
     const status = await askOverLink(parts, id, { name: 'status', input: {}, watch: true })
     return { condition: 'running', status }
@@ -156,6 +174,11 @@ export function observeOverLink(parts: NodeParts): ClusterObserver {
 
   async function ask<Name extends Question>(node: number, name: Name, input: InputOf<Name>) {
     if (node === own.nodeId) return observer.ask(name, input)
+    if (isOverTcp(parts, node)) {
+      throw new UserError(
+        `node ${node} is reached over TCP, which carries no questions; open its own console`,
+      )
+    }
     return askOverLink(parts, node, { name, input }).catch((why: unknown) => {
       if (!(why instanceof LinkError)) throw why
       throw new UserError(`node ${node} does not answer; it is down, or runs an older release`)
@@ -176,13 +199,14 @@ export function observeOverLink(parts: NodeParts): ClusterObserver {
     await Promise.all(members.filter(({ id }) => id !== own.nodeId).map(peers.refresh))
     const here = { condition: 'running', status: await observer.ask('status', {}) } as const
     const nodes = members.flatMap(({ id, isExpected, ...known }): ClusterNodeStatus[] => {
-      const { condition, status } =
+      const outcome: Outcome =
         id === own.nodeId ? here : peers.presentOf(id, here.status.quorum.epoch)
+      const { condition, status } = outcome
       // A controller stays registered after it has left the quorum for good.
-      if (!isExpected && condition === 'unreachable') return []
+      if (!isExpected && condition !== 'running') return []
       const isBroker = status ? status.broker !== null : known.isBroker
       const isController = status ? status.controller !== null : known.isController
-      return [{ id, isBroker, isController, condition, status }]
+      return [{ id, isBroker, isController, ...outcome }]
     })
     return { clusterId, timeMs: clock.now(), nodes, cuts: [] }
   }

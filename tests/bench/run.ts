@@ -16,7 +16,7 @@ import { sizedWorkloads } from './scale/catalogue.ts'
 import { measureSizes } from './scale/sizes.ts'
 import { kafka } from './systems/kafka.ts'
 import { samsaEmbedded } from './systems/samsa-embedded.ts'
-import { samsaProcesses } from './systems/samsa-processes.ts'
+import { samsaOverTcp, samsaProcesses } from './systems/samsa-processes.ts'
 import type { Form } from './systems/system.ts'
 import { fencesLine, rowsOf, terminalTable } from './table.ts'
 import { workloads } from './workloads/catalogue.ts'
@@ -28,6 +28,7 @@ const keptReport = join(root, 'docs/benchmark')
 type Options = {
   embedded?: true
   both?: true
+  tcp?: true
   workload?: string[]
   heat?: Heat | 'both'
   pairs: number
@@ -67,6 +68,7 @@ const program = new Command('npm run bench --')
     '--both',
     'both forms, compared with the same runs of Kafka; a workload such as rate-1000:processes runs in one',
   )
+  .option('--tcp', 'also one process for each node over TCP, compared with the same runs of Kafka')
   .option(
     '--workload <name...>',
     `these only, in this order: ${[...workloads, ...sizedWorkloads].map(({ name }) => name).join(', ')}`,
@@ -111,7 +113,7 @@ are built once): tests/support/peers/install.sh brings what is missing.
 
   npm run bench -- --embedded --quick
   npm run bench -- --workload produce-100 kill-leader --heat warm
-  npm run bench -- --both --report
+  npm run bench -- --both --tcp --report
   npm run bench -- --embedded --workload mixed-memory --hour --pairs 1
   npm run bench -- --workload scale --only samsa --sizes 0 10000`,
   )
@@ -133,7 +135,10 @@ function workloadOf(given: string): Workload {
     refuse(`no workload ${name}: npm run bench -- --help lists them`)
   if (suffix === undefined) return workload
   const form = forms.find((one) => one.form === suffix && isOf(workload, one.form))?.form
-  if (form === undefined) refuse(`${given}: with --both, a name may end in :embedded or :processes`)
+  if (form === undefined)
+    refuse(
+      `${given}: a name may end in :embedded or :processes with --both, and in :tcp with --tcp`,
+    )
   return { ...workload, forms: [form] }
 }
 
@@ -186,9 +191,11 @@ async function prepare(needs: { kafka: boolean; nats: boolean }): Promise<void> 
 // End all started processes and delete the folders.
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => process.exit(130))
 
-const forms = options.both
-  ? [samsaEmbedded, samsaProcesses]
-  : [options.embedded ? samsaEmbedded : samsaProcesses]
+const forms = [
+  ...(options.both || options.embedded ? [samsaEmbedded] : []),
+  ...(options.both || !options.embedded ? [samsaProcesses] : []),
+  ...(options.tcp ? [samsaOverTcp] : []),
+]
 const folder = options.report === true ? keptReport : options.report
 if (options.shared && folder !== undefined) {
   refuse('--shared lets workloads run on nodes that were just restarted: omit it or --report')
@@ -209,6 +216,7 @@ if (options.pages) {
 const sized = sizedWorkloads.find(({ name }) => options.workload?.includes(name))
 if (sized !== undefined) {
   if (options.workload?.length !== 1) refuse(`${sized.name} runs alone: omit the other workloads`)
+  if (options.tcp) refuse(`${sized.name} has no form over TCP: omit --tcp`)
   const systems = sized.systems.filter(
     (name) => (options.only ?? name.toLowerCase()) === name.toLowerCase(),
   )

@@ -166,6 +166,15 @@ export type Link = {
     handle: (request: Request<A>, called: Called) => Response<A> | Promise<Response<A>>,
     isLent?: boolean,
   ): void
+  /** Takes the addresses that a leader of the quorum names in its requests. A bus needs none. */
+  noteEndpoints?(
+    nodeId: number,
+    endpoints: readonly { name: string; host: string; port: number }[],
+  ): void
+  /** Asks the controller at this address for the leader's id, and learns the leader's address. Absent on a bus. */
+  leaderNamedAt?(address: { host: string; port: number }, timeoutMs: number): Promise<number[]>
+  /** Which way requests to this node take, and when it last answered, in monotonic ms. Absent on a bus. */
+  contactWith?(nodeId: number): { way: 'nats' | 'tcp'; answeredAt: number | undefined }
   /** Sets the one function that sees every `call`. */
   watchCalls(watch: WatchCall): void
   isUp(): boolean

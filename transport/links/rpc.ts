@@ -49,7 +49,7 @@ export function linkOver(bus: Bus): Link {
 }
 
 /** All releases of Samsa know the same versions of the requests between nodes. */
-const newest: Agreed = (api) => api.versions[1]
+export const newest: Agreed = (api) => api.versions[1]
 
 /** As `Link.call`. */
 export async function call<A extends Api>(

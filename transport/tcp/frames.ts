@@ -26,8 +26,11 @@ const bytesToReserve = (declared: number, received: number): number =>
 
 export type FrameReader = ReturnType<typeof frameReader>
 
-/** @param limit asked for each frame, since it may rise after a login */
-export function frameReader(limit: number | (() => number)) {
+/**
+ * @param limit asked for each frame, since it may rise after a login
+ * @param isAskedFor the frames are answers, so their whole length is reserved at once, which saves a copy
+ */
+export function frameReader(limit: number | (() => number), isAskedFor = false) {
   const frameBytesMax = typeof limit === 'number' ? () => limit : limit
   const whole: Buffer[] = []
   /** The frame that is being received, as far as memory is reserved for it. */
@@ -49,7 +52,7 @@ export function frameReader(limit: number | (() => number)) {
 
   /** Reserves memory for the received bytes and some more. */
   function reserve(bytes: number): void {
-    const larger = roomFor(bytesToReserve(declared, bytes))
+    const larger = roomFor(isAskedFor ? declared : bytesToReserve(declared, bytes))
     if (frame !== undefined) {
       frame.copy(larger, 0, 0, arrived)
       giveBack(frame)

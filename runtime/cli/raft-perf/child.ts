@@ -14,7 +14,7 @@ export async function runVoter(file: string, plan: LoadPlan): Promise<void> {
     fail = reject
   })
   const node = nodeConfigOf(file)
-  const voter = await startVoter({ node, plan, link: 'nats', halt: fail })
+  const voter = await startVoter({ node, plan, halt: fail })
   let began = process.cpuUsage()
   process.on('message', ({ id, what }: Command) => {
     if (what === 'begin') {

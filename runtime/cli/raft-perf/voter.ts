@@ -24,19 +24,24 @@ export type PerfVoter = {
 
 export type VoterOptions = {
   node: NodeConfig
-  link: 'nats' | LinkTo
+  /** Absent: NATS. */
+  link?: LinkTo
   plan: LoadPlan
   halt: (why: unknown) => void
 }
 
 export async function startVoter({ node, link, plan, halt }: VoterOptions): Promise<PerfVoter> {
-  const { clock, disk, random } = systemWorld
+  const { clock, disk, random, dial } = systemWorld
   const log = silentLogger
   const { clusterId, metadataDirectoryId: directoryId } = checkFormatted(node, disk)
   const { logDirs, metadataLogDir, nodeId } = node
   const directories = openDirectories({ disk, logDirs, metadataLogDir, nodeId, clusterId })
   const endpoint = { nodeId, incarnationId: random.uuid() }
-  const linked = await linkOf({ node, link, log }, clusterId, endpoint, clock, halt)
+  const linked = await linkOf({
+    ...{ node, link, log, clusterId, clock, random, dial, halt },
+    self: endpoint,
+    known: () => undefined,
+  })
   const store = await openQuorumStore({ directories, clock, config: metadataLogConfig(node) })
   const quorum = hostQuorum({
     clusterId,

@@ -1,12 +1,13 @@
 /** How the console reaches the brokers, and whether they ask clients who they are. */
 
 import { connect } from 'node:tls'
+import { type Dial, dialBy, dialNobody, dialTcp, reachable } from '../../../transport/tcp/dial.ts'
+import { contextOf } from '../../../transport/tcp/tls.ts'
 import { type Client, type ClientOptions, openClient } from '../../client/client.ts'
-import { type Dial, dialBy, dialNobody, dialTcp, reachable } from '../../client/dial.ts'
 import type { Credentials } from '../../client/sasl.ts'
 import { dialTls } from '../../client/tls-dial.ts'
 import { mechanismsOf as mechanismSettingsOf } from '../../config/listener-sasl.ts'
-import { ownCertificate, trustedBy } from '../../config/listener-security.ts'
+import { tlsTowards } from '../../config/listener-security.ts'
 import { clientAuthOf, listOf, settingsOf } from '../../config/listener-settings.ts'
 import { type SecurityProtocol, saslMechanisms, securityProtocols } from '../../config/listeners.ts'
 import { HttpError } from '../../http/budget.ts'
@@ -92,23 +93,11 @@ export function subjectClaimOf(parts: NodeParts): string | undefined {
   return (isSet && value) || undefined
 }
 
-/** Trusts what the node trusts, as Kafka's brokers do when they connect to each other. */
-function tlsOf({ config }: NodeParts, { name }: Listener, showsCertificate: boolean) {
-  const { of } = settingsOf(config, name)
-  const ca = trustedBy(config, name)
-  const hasKey = Boolean(of('ssl.keystore.location').value || of('ssl.keystore.key').value)
-  return {
-    ...(ca !== undefined && { ca, allowPartialTrustChain: true }),
-    ...(showsCertificate && hasKey && ownCertificate(settingsOf(config, name))),
-    ...(!of('ssl.endpoint.identification.algorithm').value && {
-      checkServerIdentity: () => undefined,
-    }),
-  }
-}
-
 /** Behind a port mapping, this process cannot reach its own brokers at the addresses that they advertise. */
 function dialOf(ports: BrokerPorts, listener: Listener, showsCertificate: boolean): Dial {
-  const tls = listener.protocol.endsWith('SSL') && tlsOf(ports.node(), listener, showsCertificate)
+  const tls =
+    listener.protocol.endsWith('SSL') &&
+    contextOf(tlsTowards(ports.node().config, listener.name, showsCertificate))
   // The socket belongs to this process, so nobody can stand between.
   const dialOwn = tls
     ? dialBy((to) => connect({ ...to, ...tls, rejectUnauthorized: false }))

@@ -3,7 +3,7 @@
  * for other clients: behind a port mapping, this process cannot reach them, or reaches another
  * program.
  */
-import { type Dial, dialNobody, reachable } from '../../client/dial.ts'
+import { type Dial, dialNobody, reachable } from '../../../transport/tcp/dial.ts'
 import type { Member } from './member.ts'
 
 export const ownDial =

@@ -1,7 +1,7 @@
 /** Lets the kit's own client into an embedded cluster that asks for TLS or a login. */
 import { connect } from 'node:tls'
+import { dialBy } from '../../../transport/tcp/dial.ts'
 import type { ClientOptions } from '../../client/client.ts'
-import { dialBy } from '../../client/dial.ts'
 import { securityOf } from '../../config/listener-security.ts'
 import type { NodeConfig } from '../../config/types.ts'
 

@@ -35,6 +35,14 @@ export const linkFamilies = [
   ofNode('samsa_link_up', '1 while this node is connected to its link.', ({ link }) =>
     Number(link.isUp()),
   ),
+  ofNode('samsa_link_peer', '1 for the link over which a peer is reached.', function* (node) {
+    const { link, loader } = node
+    const { brokers, controllers } = loader.image()
+    for (const id of new Set([...brokers().keys(), ...controllers().keys()])) {
+      const way = id === link.self.nodeId ? undefined : link.contactWith?.(id).way
+      if (way !== undefined) yield [labels({ peer: String(id), link: way }), 1]
+    }
+  }),
   ofApi('samsa_link_requests_total', 'Requests of this node to others.', 'requests'),
   ofApi('samsa_link_request_bytes_total', 'Bytes of the requests of this node.', 'sentBytes'),
   ofApi('samsa_link_response_bytes_total', 'Bytes of the answers to them.', 'receivedBytes'),

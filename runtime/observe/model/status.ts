@@ -85,12 +85,18 @@ export type NodeStatus = {
   broker: { state: string; epoch: number } | null
   metadata: MetadataStatus
   traffic: Traffic
-  /** How long ago the last message of each other node arrived; null if none did. */
-  peers: { nodeId: number; silentMs: number | null }[]
+  /**
+   * How long ago the last message of each other node arrived; null if none did. A node that may use TCP
+   * also tells which way its requests take.
+   */
+  peers: { nodeId: number; silentMs: number | null; way?: 'nats' | 'tcp' }[]
 }
 
-/** `unreachable` is all that one process can tell about another one that does not answer. */
-export type Condition = 'running' | 'frozen' | 'stopped' | 'unreachable'
+/**
+ * `unreachable` is all that one process can tell about another one that does not answer. Over TCP, a
+ * follower cannot tell whether another controller runs, which is `unknown`.
+ */
+export type Condition = 'running' | 'frozen' | 'stopped' | 'unreachable' | 'unknown'
 
 export type ClusterNodeStatus = {
   id: number
@@ -99,6 +105,8 @@ export type ClusterNodeStatus = {
   condition: Condition
   /** Null if the node is stopped or unreachable, or runs a release that answers no questions. */
   status: NodeStatus | null
+  /** Questions do not travel over TCP, so the condition follows from the metadata and the quorum. */
+  isOverTcp?: true
 }
 
 export type ClusterStatus = {

@@ -85,9 +85,11 @@ export function statusOf(observed: Observed): NodeStatus {
     metadata: metadataOf(image),
     traffic: trafficOf(observed),
     peers: [...others].map(([nodeId, incarnationId]) => {
-      const heard = link.probes?.lastHeard({ nodeId, incarnationId })
+      const contact = link.contactWith?.(nodeId)
+      const heard = link.probes?.lastHeard({ nodeId, incarnationId }) ?? contact?.answeredAt
       return {
         nodeId,
+        ...(contact && { way: contact.way }),
         silentMs: heard === undefined ? null : Math.round(clock.monotonic() - heard),
       }
     }),

@@ -44,7 +44,8 @@ const INTRODUCTION = `[The benchmark page](README.md) has the summary and the me
 highest ratio of a single pair of runs. An aim is the ratio that the project wants to reach. Where Samsa misses an aim, or Kafka is ahead,
 a link leads to the reason.`
 
-const orderOf = ({ heat, form }: Row) => (heat === 'cold' ? 2 : 0) + (form === 'embedded' ? 0 : 1)
+const forms = Object.keys(FORM_NAMES)
+const orderOf = ({ heat, form }: Row) => (heat === 'cold' ? forms.length : 0) + forms.indexOf(form)
 
 function workloadSection(rows: readonly Row[], linkOf: (row: Row) => string): string[] {
   const [{ workload, title }] = rows as [Row]

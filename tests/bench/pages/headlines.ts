@@ -1,6 +1,6 @@
 /** The figures that most readers want first, as one table with a column for each system. */
 import { type Row, short } from '../table.ts'
-import { table } from './markdown.ts'
+import { FORM_NAMES, formsIn, table } from './markdown.ts'
 
 const headlines: readonly [label: string, workload: string, figure: string, unit: string][] = [
   ['start of three nodes, until the first write', 'start-fresh', 'time', 's'],
@@ -15,19 +15,19 @@ const headlines: readonly [label: string, workload: string, figure: string, unit
 
 /** @returns an empty text if none of the figures was measured */
 export function headlineTable(rows: readonly Row[]): string {
+  const forms = formsIn(rows)
   const lines = headlines.flatMap(([label, workload, figure, unit]) => {
     const found = rows.filter(
       (row) => row.workload === workload && row.figure === figure && row.heat !== 'cold',
     )
-    const embedded = found.find(({ form }) => form === 'embedded')
-    const processes = found.find(({ form }) => form === 'processes')
-    const any = embedded ?? processes
+    const ofForms = forms.map((form) => found.find((row) => row.form === form))
+    const any = ofForms.find((row) => row !== undefined)
     if (any === undefined) return []
-    const cells = [any.theirs, embedded?.ours, processes?.ours].map((value) =>
+    const cells = [any.theirs, ...ofForms.map((row) => row?.ours)].map((value) =>
       value === undefined ? '' : `${short(value)} ${unit}`,
     )
     return [[label, ...cells]]
   })
   if (lines.length === 0) return ''
-  return table(['', 'Kafka', 'Samsa in one process', 'Samsa over NATS'], lines)
+  return table(['', 'Kafka', ...forms.map((form) => `Samsa ${FORM_NAMES[form]}`)], lines)
 }

@@ -4,6 +4,13 @@ import type { Form } from '../systems/system.ts'
 export const FORM_NAMES: Record<Form, string> = {
   embedded: 'in one process',
   processes: 'over NATS',
+  tcp: 'over TCP',
+}
+
+/** The forms in the order of the pages. TCP is left out if these rows have no figure for it. */
+export function formsIn(rows: readonly { form: Form }[]): Form[] {
+  const all = Object.keys(FORM_NAMES) as Form[]
+  return all.filter((form) => form !== 'tcp' || rows.some((row) => row.form === form))
 }
 
 export const GENERATED =

@@ -10,7 +10,7 @@ import { init, use } from 'echarts/core'
 import { SVGRenderer } from 'echarts/renderers'
 import type { Form } from '../systems/system.ts'
 import type { Row } from '../table.ts'
-import { distinct, FORM_NAMES } from './markdown.ts'
+import { distinct, FORM_NAMES, formsIn } from './markdown.ts'
 
 use([BarChart, GridComponent, LegendComponent, MarkLineComponent, TitleComponent, SVGRenderer])
 
@@ -38,10 +38,7 @@ const kinds = [
   },
 ]
 
-const colours: [Form, string][] = [
-  ['embedded', '#1f6fb2'],
-  ['processes', '#e69f00'],
-]
+const colours: Record<Form, string> = { embedded: '#1f6fb2', processes: '#e69f00', tcp: '#009e73' }
 
 /** Leaves out the plots for which nothing was measured. */
 export const plotsOf = (rows: readonly Row[]): Plot[] =>
@@ -58,7 +55,8 @@ export const plotsOf = (rows: readonly Row[]): Plot[] =>
 
 function draw(title: string, rows: readonly Row[]): string {
   const names = distinct(rows.map(({ workload }) => workload))
-  const height = 100 + 28 * names.length
+  const forms = formsIn(rows)
+  const height = 100 + 14 * forms.length * names.length
   const chart = init(null, null, { renderer: 'svg', ssr: true, width: 760, height })
   const barOf = (form: Form, name: string) => {
     const ratio = rows.find((row) => row.form === form && row.workload === name)?.ratio.ratio
@@ -83,10 +81,10 @@ function draw(title: string, rows: readonly Row[]): string {
       splitLine: { show: false },
     },
     yAxis: { type: 'category', data: names, inverse: true, splitLine: { show: true } },
-    series: colours.map(([form, color]) => ({
+    series: forms.map((form) => ({
       type: 'bar',
       name: `Samsa ${FORM_NAMES[form]}`,
-      color,
+      color: colours[form],
       barGap: 0,
       barCategoryGap: '20%',
       label: { show: true, fontSize: 10, color: '#333' },

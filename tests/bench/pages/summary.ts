@@ -36,8 +36,8 @@ export function summaryPage(
   ])
 }
 
-const INTRODUCTION = `The benchmark runs three nodes of Apache Kafka and three of Samsa in turn, on one machine. Samsa runs in two forms: all nodes
-in one process, as \`samsa start\` runs them, and one process for each node, over NATS. This page compares both with a warm Kafka.
+const INTRODUCTION = `The benchmark runs three nodes of Apache Kafka and three of Samsa in turn, on one machine. Samsa runs with all nodes
+in one process, as \`samsa start\` runs them, and with one process for each node, [over NATS or TCP](../links.md). This page compares each form with a warm Kafka.
 
 Servers and clients share the machine's cores, and talk over loopback. The figures fit a laptop or a CI runner. They say nothing
 about large servers, where Kafka uses many cores and a Samsa node still has one thread.`
@@ -55,10 +55,10 @@ const METHOD = `- Runs of Kafka and Samsa alternate. A figure is the median of i
   The client is franz-go. A workload's description names any exception.
 - CPU and memory include all server processes, also the NATS server. Kafka's memory under load may be reused from an earlier run.
 - Both systems detect failures with their defaults. Kafka waits for a timeout, while Samsa notices that the process has ended.
-  If a machine goes silent, Samsa waits for the same timeout.
+  Over TCP, or if a machine goes silent, Samsa waits for the same timeout.
 - At rest, the active controller of both systems writes and syncs a no-op record every 500 ms.`
 
-const COMMANDS = `\`npm run bench -- --both --report\` measures everything again and writes these pages. \`npm run bench -- --embedded --quick\` takes about
+const COMMANDS = `\`npm run bench -- --both --tcp --report\` measures everything again and writes these pages. \`npm run bench -- --embedded --quick\` takes about
 seven minutes. Both need Java 17, Maven and Go.`
 
 function span(values: readonly (string | number)[]): string {
@@ -90,7 +90,7 @@ function setUp(parts: readonly Part[]): string[] {
 
 const UNRECORDED_BUILD = 'the development build of the day of each run (commit not recorded)'
 
-/** Both forms are compared with the same runs of Kafka, so their sum would count Kafka twice. */
+/** All forms are compared with the same runs of Kafka, so a sum would count these runs again. */
 const falseFences = (parts: readonly Part[]): string =>
   distinct(parts.map(({ form }) => form))
     .map((form) => {

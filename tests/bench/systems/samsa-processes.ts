@@ -1,4 +1,4 @@
-/** Samsa as `foreman start` runs it: a process for each node, and a NATS server. */
+/** Samsa as `foreman start` runs it: a process for each node, and a NATS server unless they use TCP. */
 import { join } from 'node:path'
 import { root, run } from '../../real/support/processes.ts'
 import { freePorts } from '../../support/ports.ts'
@@ -16,17 +16,18 @@ export function startNats(port: number, folder: string) {
 }
 
 /** @param build the folder that contains `dist` */
-export const processesOf = (build: string): System => ({
+export const processesOf = (build: string, form: 'processes' | 'tcp' = 'processes'): System => ({
   name: 'Samsa',
-  form: 'processes',
+  form,
   async create(folder, extra = {}): Promise<Cluster> {
     const [port] = await freePorts(1)
     const { files, bootstrap } = await writeNodeFiles(folder, {
-      'nats.servers': `127.0.0.1:${port}`,
+      ...(form === 'tcp' ? { 'inter.node.link': 'tcp' } : { 'nats.servers': `127.0.0.1:${port}` }),
       ...extra,
     })
-    let nats = startNats(port!, folder)
-    const endNats = () => endMember(nats, 'SIGKILL')
+    const beginNats = () => (form === 'tcp' ? undefined : startNats(port!, folder))
+    let nats = beginNats()
+    const endNats = () => nats && endMember(nats, 'SIGKILL')
     await run(process.execPath, [
       ...[cliOf(build), 'format', '-t', clusterId],
       ...files.flatMap((file) => ['-c', file]),
@@ -36,9 +37,9 @@ export const processesOf = (build: string): System => ({
     members.startAll()
     return {
       bootstrap,
-      pids: () => [...members.pids(), nats.child.pid!],
+      pids: () => [...members.pids(), ...(nats ? [nats.child.pid!] : [])],
       async start() {
-        nats = startNats(port!, folder)
+        nats = beginNats()
         members.startAll()
       },
       kill: members.kill,
@@ -61,3 +62,4 @@ export const processesOf = (build: string): System => ({
 })
 
 export const samsaProcesses = processesOf(root)
+export const samsaOverTcp = processesOf(root, 'tcp')

@@ -4,7 +4,8 @@
  * count.
  */
 
-export type Form = 'processes' | 'embedded'
+/** 'processes' talk over NATS. 'tcp' are processes that talk as Kafka's do. */
+export type Form = 'processes' | 'embedded' | 'tcp'
 
 export type System = {
   name: 'Kafka' | 'Samsa'

@@ -17,6 +17,8 @@ const quorum = ({ name, title, throughput, lingerMs, aims }: Quorum): OnSystem =
   kind: 'system',
   name,
   title,
+  // `samsa raft-perf` opens no listeners.
+  forms: ['embedded', 'processes'],
   aims: { 'embedded warm': aims, 'processes warm': aims },
   measure({ system, folder, scale }) {
     const load = {

@@ -55,9 +55,7 @@ test.before(async () => {
   nats = last(start('nats-server', ['-c', written.files[0]!, '-a', '127.0.0.1']))
   const configs = written.config.map((file) => nodeConfigOf(file))
   formatNodes(configs, { clusterId }, Date.now())
-  nodes = await Promise.all(
-    configs.map((node) => startNode({ node, link: 'nats', log: silentLogger, observe })),
-  )
+  nodes = await Promise.all(configs.map((node) => startNode({ node, log: silentLogger, observe })))
   await Promise.all(nodes.map((node) => node.ready(2)))
   here = [1, 2].map((id) => parts.get(id)!).find(({ controller }) => !controller?.isActive())!
   here.link.probes!.onNobodyThere((id) => missed.push(id))

@@ -3,11 +3,13 @@
  * get, or only the same node id. The latter happens if an operator copies a configuration and
  * forgets to change `node.id`.
  */
+
 import type { MetadataImage } from '../../../actors/metadata/image.ts'
 import { createKillSwitch, killableClock, killableDisk } from '../../../runtime/node/killable.ts'
 import { type NodeOptions, type RunningNode, startNode } from '../../../runtime/node/node.ts'
 import type { NodeParts } from '../../../runtime/observe/common/parts.ts'
 import { UserError } from '../../../runtime/system/user-error.ts'
+import { dialNobody } from '../../../transport/tcp/dial.ts'
 import { must, Violation } from '../checkers/violation.ts'
 import type { Formatted, SimNode } from '../world/cluster.ts'
 import { createDisk } from '../world/disk.ts'
@@ -71,6 +73,7 @@ export function createSecondProcesses(ports: Ports) {
           disk: killableDisk(disk, life),
           random: random.fork(`node ${id} twin`),
           openListener: none('listener'),
+          dial: none('connection'),
         },
       })
       running.kill()
@@ -140,6 +143,7 @@ export function createSecondProcesses(ports: Ports) {
         clock: killableClock(machine, life),
         disk: killableDisk(disk, life),
         random: chance.fork('node'),
+        dial: dialNobody,
         openListener(listenerOptions, accept) {
           const listener = sockets.listenerFor(id, machine)(listenerOptions, accept)
           life.onEnd(() => void listener.close())

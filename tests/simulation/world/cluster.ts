@@ -21,6 +21,7 @@ import {
 import { bootstrapRecords } from '../../../runtime/storage/format/features.ts'
 import { voterOf } from '../../../runtime/storage/format/voters.ts'
 import { UserError } from '../../../runtime/system/user-error.ts'
+import { dialNobody } from '../../../transport/tcp/dial.ts'
 import { createSecondProcesses, type DuplicateProcess } from '../faults/second-process.ts'
 import { createDisk, type SimDisk } from './disk.ts'
 import { createNatsNetwork } from './nats-network.ts'
@@ -329,6 +330,7 @@ export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimClus
         clock: killableClock(machine, life),
         disk: killableDisk(detail ? tracedDisk(disk, detail, node.id) : disk, life),
         random: random.fork(`node ${node.id} life ${number}`),
+        dial: dialNobody,
         openListener(listenerOptions, accept) {
           const listener = sockets.listenerFor(node.id, machine)(listenerOptions, accept)
           life.onEnd(() => void listener.close())

@@ -17,6 +17,7 @@ import {
   nothingDropped,
   type ProbeVerdict,
 } from '../link.ts'
+import { askSelf } from '../to-self.ts'
 import { type Connect, natsConnection, RECONNECT_MS, type Wire } from './connection.ts'
 import { type AgeAnswer, watchDuplicateId } from './duplicate-id.ts'
 import { type LaneOptions, natsLane } from './lane.ts'
@@ -26,7 +27,6 @@ import { withSenders } from './senders.ts'
 import { type NatsOptions, natsServers } from './servers.ts'
 import { staleness } from './staleness.ts'
 import { alive, inbox, sameNodeId } from './subjects.ts'
-import { askSelf } from './to-self.ts'
 
 export type NatsLinkOptions = {
   clusterId: string

@@ -45,14 +45,15 @@ for (const shape of shapes) {
     for (const node of nodes) assert.equal(node.bootstrapServers.sort(), controllers.sort())
   })
 
-  test(`${shape}: the Procfile starts every node and NATS`, () => {
+  test(`${shape}: the Procfile starts every node, and NATS if they need it`, () => {
     const own = join(root, 'examples', shape, 'Procfile')
     const path = shape === 'three-combined' ? join(root, 'Procfile') : own
     const lines = readFileSync(path, 'utf8').trim().split('\n')
-    assert.is(lines[0], 'nats: exec examples/run nats')
+    const needsNats = nodesOf(shape).some(({ links }) => links.nats)
+    if (needsNats) assert.is(lines.shift(), 'nats: exec examples/run nats')
     const ids = nodesOf(shape).map(({ nodeId }) => `${nodeId}`)
     const expected = ids.map((id) => `node${id}: exec examples/run node ${shape} ${id}`)
-    assert.equal(lines.slice(1).sort(), expected.sort())
+    assert.equal(lines.sort(), expected.sort())
   })
 }
 

@@ -1,5 +1,5 @@
 import { type ClusterStatus, newestMetadata } from '../../../../observe/model/status.ts'
-import { bytes, compact, duration, orNothing } from '../../common/format.ts'
+import { bytes, compact, duration, listed, orNothing } from '../../common/format.ts'
 import { isLive, status, statuses } from '../../common/source.ts'
 import { Copyable } from '../../components/copy.tsx'
 import { Card, Empty, Page, Stats } from '../../components/parts.tsx'
@@ -9,7 +9,7 @@ import { Nodes, useKit } from './nodes.tsx'
 import { Picture } from './picture.tsx'
 import { ratesOf } from './rates.ts'
 import { OutOfSync, Quorum } from './tables.tsx'
-import { nodeViews } from './views.ts'
+import { newestQuorum, nodeViews } from './views.ts'
 
 /** A client finds the other brokers through these. */
 const BOOTSTRAP_SERVERS_MAX = 3
@@ -33,21 +33,22 @@ function Figures({ cluster }: { cluster: ClusterStatus }) {
   const leader = nodes.find(({ isLeader }) => isLeader)
   const { topics, partitions, underReplicated, offline } = newestMetadata(cluster) ?? {}
   const running = nodes.filter(({ condition }) => condition === 'running').length
+  const unknown = nodes.filter(({ condition }) => condition === 'unknown').length
   return (
     <Stats
       stats={[
         {
           label: 'Nodes running',
           value: running,
-          note: `of ${nodes.length}`,
-          tone: running < nodes.length ? 'bad' : undefined,
+          note: `of ${nodes.length}${unknown > 0 ? `, ${unknown} unknown` : ''}`,
+          tone: running + unknown < nodes.length ? 'bad' : undefined,
         },
         {
           label: 'Active controller',
           ...(leader
             ? {
                 value: `Node ${leader.id}`,
-                note: `epoch ${leader.status?.quorum.epoch}`,
+                note: `epoch ${(leader.status?.quorum ?? newestQuorum(cluster))?.epoch}`,
                 tone: 'leader',
               }
             : { value: 'None', tone: 'bad' }),
@@ -62,6 +63,17 @@ function Figures({ cluster }: { cluster: ClusterStatus }) {
         { label: 'Offline', value: orNothing(offline), tone: offline ? 'bad' : undefined },
       ]}
     />
+  )
+}
+
+function NotAsked({ cluster }: { cluster: ClusterStatus }) {
+  const ids = cluster.nodes.filter(({ isOverTcp }) => isOverTcp).map(({ id }) => id)
+  if (ids.length === 0) return null
+  return (
+    <p class="muted">
+      This console cannot ask nodes that it reaches over TCP: {listed(ids)}. The pages lack their
+      charts, events, requests and traffic. The console of each node shows its own.
+    </p>
   )
 }
 
@@ -118,6 +130,7 @@ export function ClusterPage() {
       actions={<Bootstrap cluster={cluster} />}
     >
       <Figures cluster={cluster} />
+      <NotAsked cluster={cluster} />
       <div class="cluster-top">
         <Card
           title="Roles and links"

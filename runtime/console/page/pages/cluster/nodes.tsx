@@ -1,7 +1,7 @@
 /** The list of nodes. On an embedded cluster, each has its buttons. */
 import type { ClusterStatus } from '../../../../observe/model/status.ts'
 import { type Control, codeOf, type NodeCall } from '../../../model/controls.ts'
-import { duration } from '../../common/format.ts'
+import { duration, listed } from '../../common/format.ts'
 import { call, isLive } from '../../common/source.ts'
 import { useAction, useCall } from '../../common/use-call.ts'
 import { Badge, Button, Problem } from '../../components/parts.tsx'
@@ -29,6 +29,15 @@ type Props = {
   onControl?(control: Control): void
 }
 
+/** Such as 'NATS to 2, TCP to 3 and 4'. Empty for a node that has only one way, which is not TCP. */
+function waysOf({ status }: NodeView): string {
+  const texts = (['nats', 'tcp'] as const).flatMap((name) => {
+    const ids = status?.peers.filter(({ way }) => way === name).map(({ nodeId }) => nodeId) ?? []
+    return ids.length === 0 ? [] : `${name.toUpperCase()} to ${listed(ids.sort((a, b) => a - b))}`
+  })
+  return texts.join(', ')
+}
+
 function Node({ node, hasButtons, mayRemove, onControl }: Props & { node: NodeView }) {
   const { id, status, condition, isBroker, isController, role, tone } = node
   const { run, error } = useControl()
@@ -36,6 +45,7 @@ function Node({ node, hasButtons, mayRemove, onControl }: Props & { node: NodeVi
     status === null ? ['start'] : ['kill', 'stop', condition === 'frozen' ? 'thaw' : 'freeze']
   if (mayRemove && !isController) calls.push('removeBroker')
   const roles = [isBroker && 'broker', isController && 'controller'].filter(Boolean).join(', ')
+  const ways = waysOf(node)
   return (
     <li aria-label={`Node ${id}`}>
       <div>
@@ -46,6 +56,8 @@ function Node({ node, hasButtons, mayRemove, onControl }: Props & { node: NodeVi
         <small class="muted">
           {roles}
           {status && ` · up ${duration(Math.max(1_000, status.timeMs - status.startedAtMs))}`}
+          {node.isOverTcp && ' · over TCP'}
+          {ways && ` · ${ways}`}
         </small>
       </div>
       {hasButtons && (

@@ -28,10 +28,12 @@ export function Quorum({ cluster }: { cluster: ClusterStatus }) {
       fetchedMs: hasFetched ? Math.max(0, leader.timeMs - seen.lastFetchMs) : -1,
     }
   })
+  const named = rows.find(({ isLeader }) => isLeader)
+  const without = named ? `Node ${named.id} leads, and cannot be asked` : 'There is no leader'
   return (
     <Card
       title="Metadata quorum"
-      hint={leader ? `High watermark ${known(leader.quorum.highWatermark)}` : 'There is no leader'}
+      hint={leader ? `High watermark ${known(leader.quorum.highWatermark)}` : without}
       isFlush
     >
       <Table

@@ -53,12 +53,24 @@ export const leadersOf = ({ nodes }: ClusterStatus): ClusterNodeStatus[] =>
     .filter(({ status }) => status?.quorum.state === 'leader')
     .sort((a, b) => epochOf(b) - epochOf(a))
 
+/** The quorum as the node with the newest epoch knows it. */
+export const newestQuorum = ({ nodes }: ClusterStatus) =>
+  nodes.toSorted((a, b) => epochOf(b) - epochOf(a))[0]?.status?.quorum
+
+/** A leader that is reached over TCP has no status, but its followers name it. */
+function leaderOf(cluster: ClusterStatus): ClusterNodeStatus | undefined {
+  const named = cluster.nodes.find(({ id }) => id === newestQuorum(cluster)?.leaderId)
+  return named?.isOverTcp ? named : leadersOf(cluster)[0]
+}
+
 function roleOf(
-  { condition, status }: ClusterNodeStatus,
+  { condition, status, isOverTcp }: ClusterNodeStatus,
   isVoter: boolean,
   isLeader: boolean,
 ): [string, Tone] {
   if (condition === 'unreachable') return ['Unreachable', 'bad']
+  if (condition === 'unknown') return ['Unknown', 'neutral']
+  if (isOverTcp) return isLeader ? ['Active controller', 'leader'] : ['Running', 'follower']
   if (status === null) return [condition === 'running' ? 'Older release' : 'Down', 'neutral']
   const { state } = status.quorum
   if (condition === 'frozen') return [state === 'leader' ? 'Frozen leader' : 'Frozen', 'neutral']
@@ -84,9 +96,9 @@ function brokerOf(
 /** The voters come first. */
 export function nodeViews(cluster: ClusterStatus): NodeView[] {
   const metadata = newestMetadata(cluster)
-  const [leader] = leadersOf(cluster)
-  const voters = (leader ?? cluster.nodes.find(({ status }) => status?.quorum.voters.length))
-    ?.status?.quorum.voters
+  const leader = leaderOf(cluster)
+  const knowing = cluster.nodes.find(({ status }) => status?.quorum.voters.length)
+  const voters = (leader?.status ?? knowing?.status)?.quorum.voters
   return cluster.nodes
     .map((node) => {
       const isVoter = voters?.includes(node.id) ?? node.isController

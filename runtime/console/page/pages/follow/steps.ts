@@ -37,7 +37,12 @@ type Way = {
 const ids = (brokers: readonly number[]) => brokers.toSorted((a, b) => a - b).join(', ')
 const client = (clientId: string) => clientId || 'a client without an id'
 
-const conditions = { stopped: 'is down', frozen: 'is frozen', unreachable: 'does not answer' }
+const conditions = {
+  stopped: 'is down',
+  frozen: 'is frozen',
+  unreachable: 'does not answer',
+  unknown: 'cannot be asked',
+}
 
 export function troubleOf(cluster: ClusterStatus | undefined, id: number): string | undefined {
   const condition = cluster?.nodes.find((node) => node.id === id)?.condition ?? 'running'

@@ -1,28 +1,42 @@
 /** Requests and answers on one socket. Answers find their requests by the correlation id. */
-import type { Clock } from '../../actors/ports/clock.ts'
 import {
   type Api,
   encodeRequest,
   framed,
   peekCorrelationId,
   type Request,
-} from '../../transport/protocol/api.ts'
-import { KafkaError } from '../../transport/protocol/errors.ts'
-import { frameReader } from '../../transport/tcp/frames.ts'
-import type { Address } from '../../transport/tcp/socket.ts'
-import type { Timer } from '../../transport/timers.ts'
-import type { ClientSocketEvents, Dial } from './dial.ts'
-import { completed } from './message.ts'
+} from '../protocol/api.ts'
+import { KafkaError } from '../protocol/errors.ts'
+import type { ClientSocketEvents, Dial } from '../tcp/dial.ts'
+import { type FrameReader, frameReader } from '../tcp/frames.ts'
+import type { Address } from '../tcp/socket.ts'
+import type { Timer, Timers } from '../timers.ts'
 
-export type WireOptions = { clientId: string; clock: Clock; dial: Dial }
+export type WireOptions = {
+  clientId: string
+  clock: Timers
+  dial: Dial
+  /** Asked for each answer. */
+  answerBytesMax?: () => number
+  /** Called once, when the connection has ended for any reason. */
+  onEnd?: () => void
+}
 
 export type Wire = {
   readonly name: string
   /**
+   * @param leaves sees the encoded request before it is sent
    * @returns the answer; undefined if `timeoutMs` is 0, because the broker sends none
-   * @throws KafkaError NETWORK_EXCEPTION or REQUEST_TIMED_OUT, which also end the connection
+   * @throws KafkaError NETWORK_EXCEPTION, with the system's error as its cause, or REQUEST_TIMED_OUT.
+   * Both end the connection.
    */
-  ask(api: Api, version: number, body: object, timeoutMs: number): Promise<Buffer | undefined>
+  ask<A extends Api>(
+    api: A,
+    version: number,
+    request: Request<A>,
+    timeoutMs: number,
+    leaves?: (encoded: Buffer[]) => void,
+  ): Promise<Buffer | undefined>
   isOpen(): boolean
   /** How many requests were answered, and how many wait. */
   answered(): number
@@ -34,6 +48,8 @@ type Open = { done(frame: Buffer): void; fail(why: Error): void; timer: Timer }
 
 /** As much as a broker accepts in a request (`socket.request.max.bytes`). Fetch asks for less. */
 const ANSWER_BYTES_MAX = 100 * 1024 * 1024
+/** A large answer on a slow line gets its time anew while at least this much of it arrives. */
+const PROGRESS_BYTES = 64 * 1024
 
 const words: Record<string, string> = {
   ECONNREFUSED: 'connection refused',
@@ -59,24 +75,40 @@ const closedBy = (answered: number): string =>
     ? 'the broker closed the connection'
     : 'the broker closed the connection; its listener may expect TLS or SASL'
 
-export function openWire(address: Address, { clientId, clock, dial }: WireOptions): Wire {
+export function openWire(address: Address, options: WireOptions): Wire {
+  const { clientId, clock, dial, answerBytesMax = ANSWER_BYTES_MAX, onEnd } = options
+  const reader = frameReader(answerBytesMax, true)
   const name = `${address.host}:${address.port}`
   const open = new Map<number, Open>()
   let lastId = 0
   let answered = 0
   let ended: Error | undefined
-  const broken = (why: string) => new KafkaError('NETWORK_EXCEPTION', `${name}: ${why}`)
+  const broken = (why: string, cause?: Error) =>
+    new KafkaError('NETWORK_EXCEPTION', `${name}: ${why}`, cause)
 
-  function end(why: Error): void {
+  function end(why: Error, how?: 'reset'): void {
     if (ended !== undefined) return
     ended = why
-    socket.destroy()
+    socket.destroy(how)
     for (const { fail, timer } of open.values()) {
       clock.clearTimeout(timer)
       fail(why)
     }
     open.clear()
+    onEnd?.()
   }
+
+  /** The reset keeps a request that is still on this machine from arriving after its deadline. */
+  const deadline = (id: number, timeoutMs: number, arrivedBefore = 0): Timer =>
+    clock.setTimeout(() => {
+      const request = open.get(id)
+      const arrived = reader.progress()?.arrived ?? 0
+      if (request !== undefined && arrived >= arrivedBefore + PROGRESS_BYTES) {
+        request.timer = deadline(id, timeoutMs, arrived)
+        return
+      }
+      end(new KafkaError('REQUEST_TIMED_OUT', `${name}: no answer within ${timeoutMs} ms`), 'reset')
+    }, timeoutMs)
 
   function take(frame: Buffer): void {
     const id = peekCorrelationId(frame)
@@ -91,30 +123,29 @@ export function openWire(address: Address, { clientId, clock, dial }: WireOption
 
   const socket = dial(
     address,
-    framesOf({
+    framesOf(reader, {
       take,
       isOver: () => ended !== undefined,
       malformed: () => end(broken('this is no Kafka broker, or its listener expects TLS')),
-      closed: (why) => end(broken(why === undefined ? closedBy(answered) : reasonOf(why))),
+      closed: (why) => end(broken(why === undefined ? closedBy(answered) : reasonOf(why), why)),
     }),
   )
 
   return {
     name,
-    async ask(api, version, body, timeoutMs) {
+    async ask(api, version, request, timeoutMs, leaves) {
       if (ended !== undefined) throw ended
       const id = lastId
       lastId = (lastId + 1) & 0x7fff_ffff
-      const whole = completed(api.request.struct, body) as Request<Api>
-      const chunks = framed(encodeRequest(api, version, { correlationId: id, clientId }, whole))
+      const encoded = encodeRequest(api, version, { correlationId: id, clientId }, request)
+      leaves?.(encoded)
+      const chunks = framed(encoded)
       if (timeoutMs === 0) {
         socket.write(chunks)
         return undefined
       }
       return new Promise((done, fail) => {
-        const late = () =>
-          end(new KafkaError('REQUEST_TIMED_OUT', `${name}: no answer within ${timeoutMs} ms`))
-        open.set(id, { done, fail, timer: clock.setTimeout(late, timeoutMs) })
+        open.set(id, { done, fail, timer: deadline(id, timeoutMs) })
         socket.setBusy(true)
         socket.write(chunks)
       })
@@ -135,17 +166,23 @@ type Frames = {
 }
 
 /** Cuts the bytes of a socket into frames. */
-function framesOf({ take, isOver, malformed, closed }: Frames): ClientSocketEvents {
-  const reader = frameReader(ANSWER_BYTES_MAX)
+function framesOf(reader: FrameReader, frames: Frames): ClientSocketEvents {
+  const { take, isOver, malformed, closed } = frames
+  function received(add: () => void): true {
+    if (isOver()) return true
+    try {
+      add()
+      for (let frame = reader.next(); frame !== undefined; frame = reader.next()) take(frame)
+    } catch {
+      malformed()
+    }
+    return true
+  }
   return {
-    bytes(chunk) {
-      if (isOver()) return
-      try {
-        reader.push(chunk)
-        for (let frame = reader.next(); frame !== undefined; frame = reader.next()) take(frame)
-      } catch {
-        malformed()
-      }
+    bytes: (chunk) => void received(() => reader.push(chunk)),
+    into: {
+      buffer: reader.room,
+      callback: (bytes, room) => received(() => reader.filled(room, bytes)),
     },
     closed,
   }

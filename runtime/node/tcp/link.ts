@@ -1,0 +1,85 @@
+/** Makes the link over TCP from the configuration of a node. Only nodes that use TCP load this folder. */
+import type { LayeredConfig } from '../../../actors/config/config.ts'
+import type { MetadataImage } from '../../../actors/metadata/image.ts'
+import type { Clock } from '../../../actors/ports/clock.ts'
+import type { Logger } from '../../../actors/ports/logger.ts'
+import type { Random } from '../../../actors/ports/random.ts'
+import type { Voter } from '../../../actors/quorum/types.ts'
+import type { Endpoint } from '../../../transport/links/link.ts'
+import type { Channel } from '../../../transport/links/tcp/connection.ts'
+import { type TcpLink, tcpLink } from '../../../transport/links/tcp/tcp.ts'
+import type { Dial } from '../../../transport/tcp/dial.ts'
+import { loginOf } from '../../client/sasl.ts'
+import {
+  brokerChannelOf,
+  controllerChannelOf,
+  type NodeChannel,
+} from '../../config/node-channels.ts'
+import type { NodeConfig } from '../../config/types.ts'
+import { createAddresses } from './addresses.ts'
+import { leaderNamedAt } from './bootstrap.ts'
+import { renewedDial } from './tls.ts'
+
+export { natsAndTcpLink } from '../../../transport/links/tcp/with-nats.ts'
+
+/** The parts of a node that know addresses. They are opened after the link. */
+export type KnownCluster = { voters(): Voter[]; image(): MetadataImage; config: LayeredConfig }
+
+export type TcpPorts = {
+  node: NodeConfig
+  clusterId: string
+  self: Endpoint
+  clock: Clock
+  random: Random
+  log: Logger
+  dial: Dial
+  known(): KnownCluster | undefined
+  onHandlerError(api: string, error: unknown): void
+}
+
+function channelOf({ listener, protocol, login }: NodeChannel, ports: TcpPorts): Channel {
+  const { node, clock, log, random, known } = ports
+  const config = () => known()?.config ?? node.config
+  return {
+    dial: protocol.endsWith('SSL') ? renewedDial(listener, { config, clock, log }) : ports.dial,
+    login: login && loginOf(login, random),
+    advice: {
+      address: `check that a node runs there, and advertises this address for ${listener}`,
+      protocol: `this node speaks ${protocol} to ${listener}, and that node must have the same in listener.security.protocol.map`,
+      login: `check username and password in ${login?.setting}, and that the other node knows this user and mechanism`,
+    },
+  }
+}
+
+/** @throws ConfigError */
+export function tcpLinkOf(ports: TcpPorts): TcpLink {
+  const { node, clusterId, self, clock, random, log, known, onHandlerError } = ports
+  const { config, staticVoters } = node
+  const controller = controllerChannelOf(node)
+  const broker = node.roles.broker ? brokerChannelOf(node) : undefined
+  const fetchBytesMax = Math.max(
+    config.int('replica.fetch.response.max.bytes'),
+    config.int('controller.quorum.fetch.max.bytes'),
+    config.int('controller.quorum.fetch.snapshot.max.bytes'),
+  )
+  const link = tcpLink({
+    ...{ clusterId, self, clock, random, log, onHandlerError },
+    clientId: `samsa-node-${self.nodeId}`,
+    channels: {
+      controller: channelOf(controller, ports),
+      broker: broker && channelOf(broker, ports),
+    },
+    addresses: createAddresses({
+      listeners: { controller: controller.listener, broker: broker?.listener },
+      staticVoters,
+      voters: () => known()?.voters() ?? [],
+      image: () => known()?.image(),
+    }),
+    // The first batch of an answer may exceed the size of the fetch, but it once fitted into a request.
+    answerBytesMax: fetchBytesMax + config.int('socket.request.max.bytes'),
+    idleMs: config.int('connections.max.idle.ms'),
+    setupTimeoutMs: config.int('socket.connection.setup.timeout.ms'),
+    setupTimeoutMsMax: config.int('socket.connection.setup.timeout.max.ms'),
+  })
+  return { ...link, leaderNamedAt: (address, ms) => leaderNamedAt(link, address, ms) }
+}

@@ -1,0 +1,88 @@
+/**
+ * The first requests on a new connection: ApiVersions, and then the login if there is one.
+ *
+ * Source: KIP-35 and 511 (versions), KIP-152 (SaslAuthenticate), KIP-368 (sessions that end).
+ */
+import { type Api, decodeResponse, type Request, type Response } from '../protocol/api.ts'
+import { errorCodes, errorName, refuse } from '../protocol/errors.ts'
+import { SaslHandshake } from '../schemas/17-sasl-handshake.ts'
+import { ApiVersions } from '../schemas/18-api-versions.ts'
+import { SaslAuthenticate } from '../schemas/36-sasl-authenticate.ts'
+import type { Wire } from './wire.ts'
+
+/** The versions that the listener at `name` offers, by the key of the api. */
+export type Offered = {
+  name: string
+  ranges: ReadonlyMap<number, { minVersion: number; maxVersion: number }>
+}
+
+/** Yields the client's messages, and gets the broker's answers. */
+export type Dialogue = Generator<Buffer, void, Buffer>
+
+export type Login = { mechanism: string; username: string; begin(): Dialogue }
+
+/** Kafka 2.4 and later know this version. Older ones answer in version 0. */
+const API_VERSIONS_FIRST = 3
+/** The part of a session after which a connection needs a new login. */
+const USABLE_SHARE = 0.8
+const NO_ANSWER = Buffer.alloc(0)
+
+export async function learnVersions(
+  wire: Wire,
+  timeoutMs: number,
+  version = API_VERSIONS_FIRST,
+): Promise<Offered> {
+  const software = { clientSoftwareName: 'samsa', clientSoftwareVersion: '1' }
+  const request = { ...software, clusterId: null, nodeId: -1 }
+  const frame = (await wire.ask(ApiVersions, version, request, timeoutMs)) ?? NO_ANSWER
+  // A broker that does not know the version answers in version 0, and says which ones it knows.
+  const isRefused = frame.length >= 6 && frame.readInt16BE(4) === errorCodes.UNSUPPORTED_VERSION
+  if (isRefused && version > 0) return learnVersions(wire, timeoutMs, 0)
+  const { apiKeys } = decodeResponse(ApiVersions, version, frame)
+  return { name: wire.name, ranges: new Map(apiKeys.map((range) => [range.apiKey, range])) }
+}
+
+/**
+ * The highest version that both sides know.
+ *
+ * @throws KafkaError UNSUPPORTED_VERSION
+ */
+export function commonVersion(api: Api, { name, ranges }: Offered, upTo = api.versions[1]): number {
+  const offered = ranges.get(api.key)
+  const highest = Math.min(api.versions[1], upTo, offered?.maxVersion ?? -1)
+  if (offered !== undefined && highest >= Math.max(api.versions[0], offered.minVersion)) {
+    return highest
+  }
+  const has = offered ? `versions ${offered.minVersion} to ${offered.maxVersion}` : 'nothing'
+  return refuse('UNSUPPORTED_VERSION', `${name} offers ${has} of ${api.name}, which this needs`)
+}
+
+/**
+ * @returns for how many ms requests may follow; Infinity if the session has no end
+ * @throws KafkaError SASL_AUTHENTICATION_FAILED or UNSUPPORTED_SASL_MECHANISM
+ */
+export async function logIn(wire: Wire, offered: Offered, login: Login, timeoutMs: number) {
+  async function send<A extends Api>(api: A, request: Request<A>): Promise<Response<A>> {
+    const version = commonVersion(api, offered)
+    const frame = await wire.ask(api, version, request, timeoutMs)
+    return decodeResponse(api, version, frame ?? NO_ANSWER)
+  }
+  const { mechanism, username } = login
+  const { errorCode, mechanisms } = await send(SaslHandshake, { mechanism })
+  if (errorCode !== 0) {
+    const has = mechanisms.join(', ') || 'no mechanism'
+    refuse(errorName(errorCode), `${wire.name}: ${mechanism}: the broker offers ${has}`)
+  }
+  const dialogue = login.begin()
+  let lifetimeMs = 0
+  for (let next = dialogue.next(); !next.done; ) {
+    const answer = await send(SaslAuthenticate, { authBytes: next.value })
+    if (answer.errorCode !== 0) {
+      const code = errorName(answer.errorCode)
+      refuse(code, `${wire.name}: user ${username}: ${answer.errorMessage || code}`)
+    }
+    next = dialogue.next(answer.authBytes)
+    lifetimeMs = answer.sessionLifetimeMs
+  }
+  return lifetimeMs > 0 ? lifetimeMs * USABLE_SHARE : Number.POSITIVE_INFINITY
+}

@@ -1,0 +1,76 @@
+/** Opens a connection to a listener of another node: TCP or TLS, ApiVersions, and the login. */
+import { type Login, learnVersions, logIn, type Offered } from '../../client/greeting.ts'
+import { openWire, type Wire } from '../../client/wire.ts'
+import { KafkaError } from '../../protocol/errors.ts'
+import type { Dial } from '../../tcp/dial.ts'
+import type { Address } from '../../tcp/socket.ts'
+import type { LinkClock } from '../../timers.ts'
+import { LinkError } from '../link.ts'
+
+/** How this node connects to one kind of listener. */
+export type Channel = {
+  dial: Dial
+  /** Absent: the listener has no SASL. */
+  login?: Login | undefined
+  /** Names the configurations to check after such a failure. */
+  advice: Record<'address' | 'protocol' | 'login', string>
+}
+
+export type ConnectionPorts = {
+  clock: LinkClock
+  clientId: string
+  channel: Channel
+  answerBytesMax: number
+}
+
+export type Connection = {
+  wire: Wire
+  offered: Offered
+  /** The session of its login ends soon after this time; in monotonic ms. */
+  usableUntil: number
+  /** It has carried a request and its answer. */
+  isProven: boolean
+}
+
+/** Kafka's default of `sasl.server.max.receive.size`. A peer gets no more memory before the login. */
+const GREETING_BYTES_MAX = 512 * 1024
+
+/**
+ * @param timeoutMs for all steps together
+ * @returns `ready` rejects with LinkError 'noResponders' or 'disconnected'
+ */
+export function openConnection(
+  address: Address,
+  { clock, clientId, channel, answerBytesMax }: ConnectionPorts,
+  { timeoutMs, onEnd }: { timeoutMs: number; onEnd(): void },
+): { wire: Wire; ready: Promise<Connection> } {
+  const { dial, login } = channel
+  const deadline = clock.monotonic() + timeoutMs
+  let bytesMax = GREETING_BYTES_MAX
+  const wire = openWire(address, { clientId, clock, dial, answerBytesMax: () => bytesMax, onEnd })
+
+  async function greet(): Promise<Connection> {
+    const offered = await learnVersions(wire, timeoutMs)
+    const leftMs = Math.max(1, Math.ceil(deadline - clock.monotonic()))
+    const usableMs = login ? await logIn(wire, offered, login, leftMs) : Number.POSITIVE_INFINITY
+    bytesMax = answerBytesMax
+    return { wire, offered, usableUntil: clock.monotonic() + usableMs, isProven: false }
+  }
+
+  const ready = greet().catch((why: unknown) => {
+    wire.close()
+    throw failureOf(why, channel)
+  })
+  return { wire, ready }
+}
+
+const unreachable = /^(ECONNREFUSED|ENOTFOUND|EAI_AGAIN|EHOSTUNREACH|ENETUNREACH|ETIMEDOUT)$/
+
+function failureOf(why: unknown, { advice }: Channel): LinkError {
+  const { message, cause } = why as Error & { cause?: { code?: string } }
+  const code = why instanceof KafkaError ? why.code : ''
+  const failure = cause?.code === 'ECONNREFUSED' ? 'noResponders' : 'disconnected'
+  const isUnreachable = code === 'REQUEST_TIMED_OUT' || unreachable.test(cause?.code ?? '')
+  const about = isUnreachable ? 'address' : code.includes('SASL') ? 'login' : 'protocol'
+  return new LinkError(failure, `${message}; ${advice[about]}`)
+}

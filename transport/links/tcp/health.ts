@@ -1,0 +1,77 @@
+/**
+ * Remembers whether a listener of another node can be reached: it spaces the attempts to connect, and
+ * logs each cause of a failure once a minute.
+ *
+ * Source: KIP-144 (backoff), KIP-601 (setup timeout). A Kafka node has no `reconnect.backoff.ms`; the
+ * values are those that its quorum uses.
+ */
+import type { LinkClock } from '../../timers.ts'
+import type { LinkError } from '../link.ts'
+
+type Write = (fields: object, message: string) => void
+
+export type HealthPorts = {
+  clock: LinkClock
+  random: { next(): number }
+  log: { info: Write; warn: Write }
+  /** socket.connection.setup.timeout.ms, and its maximum. */
+  setupTimeoutMs: number
+  setupTimeoutMsMax: number
+}
+
+const BACKOFF_MS = 50
+const BACKOFF_MS_MAX = 500
+const JITTER = 0.2
+const LOG_AGAIN_MS = 60_000
+const LOGGED_MAX = 8
+
+export function createHealth(address: string, ports: HealthPorts) {
+  const { clock, random, log } = ports
+  let last: { why: LinkError; retryAt: number } | undefined
+  /** Since the last answer to a request. */
+  let failures = 0
+  const logged = new Set<string>()
+  let loggedSince = Number.NEGATIVE_INFINITY
+  let isLoggedAsFailing = false
+
+  const grown = (ms: number, max: number): number => Math.min(ms * 2 ** failures, max)
+
+  /** @returns false if this cause was logged a short time ago */
+  function report(level: keyof typeof log, message: string): boolean {
+    if (clock.monotonic() - loggedSince >= LOG_AGAIN_MS) {
+      logged.clear()
+      loggedSince = clock.monotonic()
+    }
+    if (logged.has(message) || logged.size >= LOGGED_MAX) return false
+    logged.add(message)
+    log[level]({}, message)
+    return true
+  }
+
+  return {
+    report,
+    failed(why: LinkError): void {
+      const waitMs = grown(BACKOFF_MS, BACKOFF_MS_MAX) * (1 + JITTER * (2 * random.next() - 1))
+      last = { why, retryAt: clock.monotonic() + waitMs }
+      failures++
+      // A refused connection is normal while the other node starts.
+      const level = why.failure === 'noResponders' ? 'info' : 'warn'
+      if (report(level, `cannot reach ${why.message}`)) isLoggedAsFailing = true
+    },
+    connected(): void {
+      last = undefined
+    },
+    answered(): void {
+      failures = 0
+      if (isLoggedAsFailing) log.info({}, `${address} answers now`)
+      isLoggedAsFailing = false
+    },
+    /** The last attempt to connect has failed. */
+    isFailing: (): boolean => last !== undefined,
+    /** Why the last attempt failed, until the next one is due. */
+    backingOff: (): LinkError | undefined =>
+      last !== undefined && clock.monotonic() < last.retryAt ? last.why : undefined,
+    setupTimeoutMs: (): number =>
+      Math.max(1, ports.setupTimeoutMs, grown(ports.setupTimeoutMs || 1, ports.setupTimeoutMsMax)),
+  }
+}

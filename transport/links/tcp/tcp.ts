@@ -1,0 +1,156 @@
+/**
+ * The link over Kafka's own connections. It only sends: the requests of other nodes arrive at the
+ * listeners of this node. A request of a node to itself stays in the process.
+ *
+ * A request is sent at most once. If it times out, its connection is reset (N9).
+ */
+import { commonVersion } from '../../client/greeting.ts'
+import { type Api, decodeResponse, type Request, type Response } from '../../protocol/api.ts'
+import { errorCodes, KafkaError } from '../../protocol/errors.ts'
+import type { Address } from '../../tcp/socket.ts'
+import {
+  type Asked,
+  type CallOptions,
+  type Endpoint,
+  type Inboxes,
+  type Link,
+  LinkError,
+  type LinkHandler,
+  nothingDropped,
+  type WatchCall,
+} from '../link.ts'
+import { call as callInbox, newest, serveApi } from '../rpc.ts'
+import { askSelf } from '../to-self.ts'
+import type { Connection } from './connection.ts'
+import type { Pool } from './pool.ts'
+import { createRoutes, listenerOf, type RoutePorts } from './routes.ts'
+
+export type TcpLinkOptions = RoutePorts & {
+  clusterId: string
+  self: Endpoint
+  /** Called if a handler fails on a request of this node to itself. */
+  onHandlerError(api: string, error: unknown): void
+}
+
+export type TcpLink = Link & Required<Pick<Link, 'contactWith' | 'noteEndpoints'>>
+
+type Call<A extends Api> = { api: A; version: number; to: number; asked: Asked<A> }
+/** The fields that the link reads in the answers of controllers. */
+type Telling = { errorCode?: number; nodeEndpoints?: (Address & { nodeId: number })[] }
+
+/** The callers repeat such a request for ever, and most of them say nothing about it. */
+const refusals = new Map<number | undefined, string>([
+  [
+    errorCodes.CLUSTER_AUTHORIZATION_FAILED,
+    "refuses this node's user (CLUSTER_AUTHORIZATION_FAILED); add that user to super.users on all nodes",
+  ],
+  [
+    errorCodes.INCONSISTENT_CLUSTER_ID,
+    'belongs to another cluster (INCONSISTENT_CLUSTER_ID); check the addresses of the controllers, and the cluster id in meta.properties',
+  ],
+])
+
+function ownInboxes({ self, clock, onHandlerError: handlerFailed }: TcpLinkOptions): Inboxes {
+  const handlers = new Map<string, LinkHandler>()
+  return {
+    serve: (api, handler) => void handlers.set(api, handler),
+    request: (_, api, message, { timeoutMs }) =>
+      askSelf({ self, clock, handlers, handlerFailed }, { api, message, timeoutMs }),
+  }
+}
+
+export function tcpLink(options: TcpLinkOptions): TcpLink {
+  const { clusterId, self, clock, addresses } = options
+  const routes = createRoutes(options)
+  const own = ownInboxes(options)
+  const answeredAt = new Map<number, number>()
+  let watch: WatchCall | undefined
+  let isClosed = false
+
+  /** Sends the request on a connection that the caller has taken from the pool. */
+  async function exchange<A extends Api>(
+    { api, version: highest, to, asked }: Call<A>,
+    pool: Pool,
+    connection: Connection,
+    timeoutMs: number,
+  ): Promise<Response<A>> {
+    const { wire, offered } = connection
+    const version = commonVersion(api, offered, highest)
+    const agreed = (of: Api) => (of === api ? version : commonVersion(of, offered))
+    const request = asked instanceof Function ? asked(agreed) : asked
+    let ended: ReturnType<WatchCall>
+    try {
+      const frame = await wire.ask(api, version, request, timeoutMs, (encoded) => {
+        ended = watch?.(api, to, request, encoded)
+      })
+      const encoded = frame ?? Buffer.alloc(0)
+      const answer = decodeResponse(api, version, encoded)
+      pool.answered(connection)
+      answeredAt.set(to, clock.monotonic())
+      if (listenerOf(api) === 'controller') learnFrom(answer as Telling, pool)
+      ended?.(answer, [encoded])
+      return answer
+    } catch (error) {
+      const isLost = error instanceof KafkaError && !wire.isOpen()
+      const why = isLost ? pool.lost(connection, error) : error
+      ended?.(undefined, [], why)
+      throw why
+    }
+  }
+
+  function learnFrom({ errorCode, nodeEndpoints = [] }: Telling, pool: Pool): void {
+    for (const endpoint of nodeEndpoints) addresses.note(endpoint.nodeId, [endpoint])
+    const refusal = refusals.get(errorCode)
+    if (refusal !== undefined) pool.warn(refusal)
+  }
+
+  async function send<A extends Api>(call: Call<A>, { timeoutMs, address }: CallOptions) {
+    const { api, to, asked } = call
+    const deadline = clock.monotonic() + timeoutMs
+    let pool: Pool
+    let connection: Connection
+    try {
+      pool = routes.poolFor(listenerOf(api), to, address)
+      const taken = pool.take(api.name, timeoutMs)
+      connection = taken instanceof Promise ? await taken : taken
+    } catch (why) {
+      const request: Request<A> = asked instanceof Function ? asked(newest) : asked
+      watch?.(api, to, request, [])?.(undefined, [], why)
+      throw why
+    }
+    try {
+      return await exchange(
+        call,
+        pool,
+        connection,
+        Math.max(1, Math.ceil(deadline - clock.monotonic())),
+      )
+    } finally {
+      pool.giveBack(api.name, connection)
+    }
+  }
+
+  return {
+    ...{ clusterId, self, dropped: nothingDropped() },
+    ...{ probes: undefined, inboxes: undefined, recognisesCopies: false, carriesOwnApis: false },
+    connect: async () => {},
+    call(api, version, to, asked, calling) {
+      if (isClosed) return Promise.reject(new LinkError('closed', 'this link was closed'))
+      if (to === self.nodeId && calling.address === undefined) {
+        return callInbox(own, api, version, to, asked, calling, watch)
+      }
+      return send({ api, version, to, asked }, calling)
+    },
+    serve: (api, versions, handle) => serveApi(own, api, versions, handle),
+    watchCalls(given) {
+      watch = given
+    },
+    noteEndpoints: addresses.note,
+    contactWith: (nodeId) => ({ way: 'tcp', answeredAt: answeredAt.get(nodeId) }),
+    isUp: () => !isClosed,
+    async close() {
+      isClosed = true
+      routes.close()
+    },
+  }
+}
