@@ -20,7 +20,6 @@ import {
   isInContact,
   isOnlyVoter,
   isPreVote,
-  isVoter,
   leaderOf,
   mayCampaign,
   mayFollow,
@@ -46,7 +45,6 @@ export const quorum = setup({
     events: {} as QuorumEvent,
   },
   guards: {
-    isVoter: ({ context }) => isVoter(context),
     mayCampaign: ({ context }) => mayCampaign(context),
     isOnlyVoter: ({ context }) => isOnlyVoter(context),
     ledThisEpoch: ({ context }) => context.leaderId === context.self.id,
@@ -151,8 +149,8 @@ export const quorum = setup({
     loseContact: assign({ fetched: false }),
     noteContact: assign({ fetched: true, retries: 0 }),
     clearSuspicion: assign({ isSuspect: false }),
-    adoptVoters: assign(({ context, event }) =>
-      event.type === 'votersChanged' ? { voters: event.voters } : context,
+    adoptVoters: assign(({ event }) =>
+      event.type === 'votersChanged' ? { voters: event.voters, isLeaving: event.isLeaving } : {},
     ),
   },
 }).createMachine({
@@ -294,7 +292,7 @@ export const quorum = setup({
       entry: ['drawElectionTimeout', 'loseContact', 'countOwnVote'],
       initial: 'asking',
       always: [
-        { guard: not('isVoter'), target: 'unattached' },
+        { guard: not('mayCampaign'), target: 'unattached' },
         { guard: 'hasWon', target: 'candidate' },
         { guard: and(['hasLost', 'leaderKnown']), target: 'follower' },
         { guard: 'hasLost', target: 'unattached' },
@@ -383,7 +381,7 @@ export const quorum = setup({
       ],
       initial: 'campaigning',
       always: [
-        { guard: not('isVoter'), target: 'unattached' },
+        { guard: not('mayCampaign'), target: 'unattached' },
         { guard: 'hasWon', target: 'leader' },
       ],
       states: {

@@ -4,13 +4,14 @@
  * - The updates of a request succeed or fail together. A level that some node does not support gets
  *   INVALID_UPDATE_VERSION.
  * - metadata.version can be lowered only if no metadata gets lost. kraft.version belongs to the
- *   quorum and cannot be changed here.
+ *   quorum. It can be raised once all voters have reported to the leader, and never lowered.
  */
 import type { Request, Response } from '../../transport/protocol/api.ts'
-import { type ErrorName, errorCodes } from '../../transport/protocol/errors.ts'
+import { type ErrorName, errorCodes, refuse } from '../../transport/protocol/errors.ts'
 import { UpdateFeatures } from '../../transport/schemas/57-update-features.ts'
 import { errorOf, noError } from '../controller/cluster.ts'
 import { updateFeatures as decide } from '../controller/features.ts'
+import type { QuorumHost } from '../quorum/rpc.ts'
 import { handler } from '../requests/handler.ts'
 import { forwarded } from './common/forwarded.ts'
 import type { ControllerHost } from './hosts/controller.ts'
@@ -27,12 +28,23 @@ const failed = (
   results: [],
 })
 
+function raiseKraftVersion({ quorum }: QuorumHost, validateOnly: boolean): void {
+  const led = quorum.rpc.leadership() ?? refuse('NOT_CONTROLLER', 'leadership was lost; ask again')
+  const { error, message } = led.voterChanges.upgrade(validateOnly)
+  if (error !== 'NONE')
+    refuse(error, `Invalid update version 1 for feature kraft.version. ${message}`)
+}
+
 export const updateFeatures = handler<typeof UpdateFeatures, ControllerHost>(
   UpdateFeatures,
   { versions, needs: { 'Cluster:Alter': true } },
-  async (request, { apiVersion }, { controller, supportedFeatures, finalizedFeatures }) => {
-    const known = { supported: supportedFeatures(), finalized: finalizedFeatures().features }
-    await controller.write((cluster) => decide(cluster, request, known, apiVersion))
+  async (request, { apiVersion }, host) => {
+    const known = {
+      supported: host.supportedFeatures(),
+      finalized: host.finalizedFeatures().features,
+      raiseKraftVersion: (validateOnly: boolean) => raiseKraftVersion(host, validateOnly),
+    }
+    await host.controller.write((cluster) => decide(cluster, request, known, apiVersion))
     const results = request.featureUpdates.map(({ feature }) => ({
       feature,
       errorCode: errorCodes.NONE,

@@ -35,6 +35,7 @@ import { ListPartitionReassignments } from '../../transport/schemas/46-list-part
 import { DescribeQuorum } from '../../transport/schemas/55-describe-quorum.ts'
 import { AlterPartition } from '../../transport/schemas/56-alter-partition.ts'
 import { Envelope } from '../../transport/schemas/58-envelope.ts'
+import { RemoveRaftVoter } from '../../transport/schemas/81-remove-raft-voter.ts'
 import { DefaultPrincipalData } from '../../transport/schemas/records/principal.ts'
 import { addressBytes } from '../common/addresses.ts'
 import { FORWARDED_ATTEMPT_MS, FORWARDED_MS } from '../controller/forwarded-once.ts'
@@ -87,6 +88,8 @@ type ControllerRequest<T> = {
   /** The controller of an epoch gets no copy of a request that it has not answered. */
   isOnce?: boolean
   onUnanswered?: (() => void) | undefined
+  /** The request may itself end the leadership, so a new leader is no reason to give it up. */
+  outlastsLeader?: boolean
 }
 
 export function createControllerChannel({ link, clock, leader }: Ports): ControllerChannel {
@@ -116,7 +119,7 @@ export function createControllerChannel({ link, clock, leader }: Ports): Control
 
   /** Makes one attempt with the current leader. */
   function attempt<T>(
-    send: (controllerId: number, timeoutMs: number) => Promise<T>,
+    { send, outlastsLeader }: ControllerRequest<T>,
     timeoutMs: number,
   ): Promise<Attempt<T>> {
     const { leaderId } = leader.current()
@@ -128,7 +131,7 @@ export function createControllerChannel({ link, clock, leader }: Ports): Control
       const changed = () => {
         if (leader.current().leaderId !== leaderId) done(() => resolve('unanswered'))
       }
-      waiting.add(changed)
+      if (!outlastsLeader) waiting.add(changed)
       send(leaderId, timeoutMs).then(
         (answer) => done(() => resolve({ answer })),
         (error: unknown) =>
@@ -142,7 +145,7 @@ export function createControllerChannel({ link, clock, leader }: Ports): Control
    * disconnected
    */
   async function ask<T>(question: ControllerRequest<T>): Promise<T> {
-    const { what, send, isElsewhere, timeoutMs, attemptMs, isAwaited } = question
+    const { what, isElsewhere, timeoutMs, attemptMs, isAwaited } = question
     const deadline = clock.monotonic() + timeoutMs
     const nextPauseMs = growingPauses(clock, leader)
     let unanswered: { epoch: number; at: number } | undefined
@@ -163,7 +166,7 @@ export function createControllerChannel({ link, clock, leader }: Ports): Control
           refuse('REQUEST_TIMED_OUT', `${what}: the controller may have got it, but did not answer`)
         }
       } else if (leaderId >= 0) {
-        const outcome = await attempt(send, Math.min(left, attemptMs))
+        const outcome = await attempt(question, Math.min(left, attemptMs))
         if (typeof outcome === 'object' && !isElsewhere(outcome.answer)) return outcome.answer
         if (outcome === 'unanswered') question.onUnanswered?.()
         if (outcome === 'unanswered' && question.isOnce)
@@ -222,6 +225,7 @@ export function createControllerChannel({ link, clock, leader }: Ports): Control
         attemptMs: FORWARDED_ATTEMPT_MS,
         isAwaited: () => isAwaited,
         isOnce: isSentOnce(api, link),
+        outlastsLeader: api.key === RemoveRaftVoter.key,
       }).finally(stopWatching)
       if (errorCode !== errorCodes.NONE || responseData === null) {
         throw new KafkaError(errorName(errorCode), `the controller refused ${api.name}`)

@@ -191,11 +191,6 @@ const notBuilt: Entry[] = [
     of: 'plug-ins in Java',
     names: ['principal.builder.class', 'security.providers', 'ssl.engine.factory.class'],
   },
-  {
-    effect: 'not built',
-    of: 'controllers',
-    names: ['controller.quorum.auto.join.enable'],
-  },
   { effect: 'not built', of: 'starting nodes', names: ['server.max.startup.time.ms'] },
   {
     effect: 'not built',

@@ -19,6 +19,8 @@ import { enablingRecords } from './min-isr.ts'
 type Known = {
   supported: readonly SupportedFeature[]
   finalized: readonly FinalizedFeature[]
+  /** @throws KafkaError if the quorum cannot raise its level now */
+  raiseKraftVersion(validateOnly: boolean): void
 }
 
 type Update = Request<typeof UpdateFeatures>['featureUpdates'][number]
@@ -29,6 +31,9 @@ const UNSAFE_DOWNGRADE = 3
 const METADATA_VERSION_FEATURE = 'metadata.version'
 /** This level belongs to the quorum, and has no metadata record. */
 const KRAFT_VERSION_FEATURE = 'kraft.version'
+
+const kraftVersionIn = ({ finalized }: Known): number =>
+  finalized.find(({ name }) => name === KRAFT_VERSION_FEATURE)?.maxVersionLevel ?? 0
 
 /** @throws KafkaError INVALID_UPDATE_VERSION */
 export function updateFeatures(
@@ -48,6 +53,10 @@ export function updateFeatures(
     checkElrDependency(level ?? metadataVersion(cluster.image))
     records.unshift(...enablingRecords(cluster))
   }
+  // This appends at once, so it follows all checks.
+  if ((updates.get(KRAFT_VERSION_FEATURE)?.maxVersionLevel ?? 0) > kraftVersionIn(known)) {
+    known.raiseKraftVersion(validateOnly)
+  }
   return { records: validateOnly ? [] : records, answer: undefined }
 }
 
@@ -62,7 +71,7 @@ function checkElrDependency(metadataLevel: number): void {
 function updated(
   { image }: Cluster,
   { feature: name, maxVersionLevel: level, upgradeType }: Update,
-  { supported, finalized }: Known,
+  known: Known,
   mayFall: boolean,
 ): MetadataRecord[] {
   const invalid = (why: string): never =>
@@ -70,17 +79,15 @@ function updated(
   if (![UPGRADE, SAFE_DOWNGRADE, UNSAFE_DOWNGRADE].includes(upgradeType)) {
     invalid('The controller does not support the given upgrade type.')
   }
-  if (name === KRAFT_VERSION_FEATURE) {
-    const current = finalized.find((feature) => feature.name === name)?.maxVersionLevel ?? 0
-    return level === current ? [] : invalid(`The quorum's level ${current} cannot be changed.`)
-  }
-  const ours = supported.find((feature) => feature.name === name)
+  const ours = known.supported.find((feature) => feature.name === name)
   if (ours === undefined) return invalid('This controller does not support this feature.')
   if (level !== 0 && (level < ours.minVersion || level > ours.maxVersion)) {
     invalid(`This controller only supports versions ${ours.minVersion}-${ours.maxVersion}`)
   }
-  const before = image.features().get(name) ?? 0
+  const isOfQuorum = name === KRAFT_VERSION_FEATURE
+  const before = isOfQuorum ? kraftVersionIn(known) : (image.features().get(name) ?? 0)
   if (level === before) return []
+  if (isOfQuorum && level < before) invalid("Can't downgrade the version of this feature.")
   if (level < before && !mayFall)
     invalid("Can't downgrade this feature without a downgrade type, safe or unsafe")
   if (level > before && upgradeType !== UPGRADE) invalid("Can't downgrade to a newer version.")
@@ -102,5 +109,7 @@ function updated(
       }
     }
   }
+  // The commit of this record shows that the quorum's own records before it are committed.
+  if (isOfQuorum) return [{ type: 'NoOpRecord' }]
   return [{ type: 'FeatureLevelRecord', name, featureLevel: level }]
 }

@@ -6,7 +6,7 @@
  */
 import type { QuorumContext } from '../../machines/quorum/types.ts'
 import { isSame, keyOf } from '../../machines/quorum/votes.ts'
-import { type Endpoint, LinkError } from '../../transport/links/link.ts'
+import { type CallOptions, LinkError } from '../../transport/links/link.ts'
 import type { Api, Request, Response } from '../../transport/protocol/api.ts'
 import { type ErrorName, errorName, KafkaError } from '../../transport/protocol/errors.ts'
 import { Vote } from '../../transport/schemas/52-vote.ts'
@@ -32,7 +32,7 @@ const END_VERSION = 1
 /**
  * Sends one request of the quorum. A lost answer raises no error: the caller asks again if it needs
  * to.
- * @param callbacks `nobodyThere` is called when nobody listens at the target, so no answer will come
+ * @param more `nobodyThere` is called when nobody listens at the target, so no answer will come
  * @returns undefined if there is no answer, or one that cannot be decoded
  */
 export async function ask<A extends Api>(
@@ -42,19 +42,18 @@ export async function ask<A extends Api>(
   to: number,
   request: Request<A>,
   timeoutMs: number,
-  callbacks: { nobodyThere?: () => void; answeredBy?: (from: Endpoint) => void } = {},
+  more: Partial<CallOptions> & { nobodyThere?: () => void } = {},
 ): Promise<Response<A> | undefined> {
+  const { nobodyThere, ...options } = more
   try {
-    const { answeredBy } = callbacks
-    const options = { timeoutMs, lane: 'control' as const, ...(answeredBy && { answeredBy }) }
-    return await link.call(api, version, to, request, options)
+    return await link.call(api, version, to, request, { timeoutMs, lane: 'control', ...options })
   } catch (error) {
     if (!(error instanceof LinkError || error instanceof KafkaError)) throw error
     logger.debug(
       { api: api.name, to, why: error.message },
       'a node of the metadata quorum did not answer',
     )
-    if (error instanceof LinkError && error.failure === 'noResponders') callbacks.nobodyThere?.()
+    if (error instanceof LinkError && error.failure === 'noResponders') nobodyThere?.()
     return undefined
   }
 }

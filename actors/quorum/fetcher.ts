@@ -33,6 +33,8 @@ type Outcome = 'again' | 'failed'
 
 const DISCOVERY_BACKOFF_MS = 50
 const DISCOVERY_BACKOFF_MAX_MS = 500
+/** After so many requests in vain, about 3 s, the known voters may all have been replaced. */
+const REQUESTS_TO_KNOWN_VOTERS = 10
 
 export function createFetcher(
   replica: Replica,
@@ -43,6 +45,8 @@ export function createFetcher(
   /** Each start and stop raises it, so that earlier loops notice that they are over. */
   let generation = 0
   let asked = 0
+  /** The value of `asked` when this replica last saw a commit. */
+  let lastCommit = { highWatermark: -1, asked }
   const updateVoter = createVoterUpdates(replica)
 
   const start = (loop: (isCurrent: () => boolean) => Promise<void>): void => {
@@ -149,7 +153,7 @@ export function createFetcher(
     }
     replica.send({ type: 'fetched', epoch })
     replica.raiseHighWatermark(committedHere(highWatermark))
-    updateVoter(leaderId, epoch)
+    updateVoter({ leaderId, epoch, highWatermark })
     return 'again'
   }
 
@@ -164,9 +168,16 @@ export function createFetcher(
     }
   }
 
+  function idsToAsk(): number[] {
+    const highWatermark = replica.highWatermark()
+    if (highWatermark !== lastCommit.highWatermark) lastCommit = { highWatermark, asked }
+    const known = voters(replica).map(({ id }) => id)
+    const isLost = known.length === 0 || asked - lastCommit.asked >= REQUESTS_TO_KNOWN_VOTERS
+    return isLost ? [...new Set([...known, ...replica.bootstrapIds()])] : known
+  }
+
   async function askNext(): Promise<void> {
-    const ids = [...new Set([...voters(replica).map(({ id }) => id), ...replica.bootstrapIds()])]
-    const others = ids.filter((id) => id !== self.id)
+    const others = idsToAsk().filter((id) => id !== self.id)
     const to = others[asked++ % Math.max(1, others.length)]
     if (to === undefined) return
     const { epoch } = replica.role().context

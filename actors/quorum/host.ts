@@ -48,7 +48,7 @@ export type QuorumOptions = {
    * `controller.quorum.voters` (kraft.version 0); used only if log and snapshots name no voters.
    */
   staticVoters?: StaticVoter[]
-  /** Ids of nodes that may know the leader, for a replica that knows no voters yet. */
+  /** Ids of nodes that may know the leader, for a replica whose voters are unknown or gone. */
   bootstrapIds?: () => readonly number[]
   store: QuorumStore
   /** The log of `__cluster_metadata-0`. */
@@ -129,7 +129,7 @@ export function hostQuorum(options: QuorumOptions): HostedQuorum {
     log: options.log,
     store,
     voterSets,
-    votersChanged: () => chart.send({ type: 'votersChanged', voters: voterKeys(replica) }),
+    votersChanged,
     turn: () => sleep(0),
     grown: (what, from) => steps.report({ what, from, to: log.endOffset() }),
   })
@@ -145,6 +145,7 @@ export function hostQuorum(options: QuorumOptions): HostedQuorum {
     log,
     snapshots: store,
     voterSets,
+    transitions: options.transitions,
     bootstrapIds: options.bootstrapIds ?? (() => []),
     role: () => chart.role(),
     send: (event) => chart.send(event),
@@ -160,11 +161,19 @@ export function hostQuorum(options: QuorumOptions): HostedQuorum {
     halt,
   }
 
+  const isLeaving = () => voterSets.isLeaving(self, highWatermark)
+
+  function votersChanged(): void {
+    chart.send({ type: 'votersChanged', voters: voterKeys(replica), isLeaving: isLeaving() })
+  }
+
   function raiseHighWatermark(to: number): void {
     if (to <= highWatermark || !running()) return
     invariant(to <= log.endOffset(), 'R8: what is committed is in the log', { to })
     steps.report({ what: 'committed', from: highWatermark, to })
+    const wasLeaving = isLeaving()
     highWatermark = to
+    if (wasLeaving && !isLeaving()) votersChanged()
     delivery.deliver()
     leader.highWatermarkRaised(to)
   }
@@ -215,6 +224,7 @@ export function hostQuorum(options: QuorumOptions): HostedQuorum {
       voters: keys,
       timing: timingOf(config),
       isSuspect,
+      isLeaving: isLeaving(),
       seed,
       firstTimeoutMs: firstTimeoutMs(self, keys, random),
     })

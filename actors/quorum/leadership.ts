@@ -5,7 +5,7 @@
  * committed when a majority of the current voters holds it and an entry of this epoch lies below
  * (R9).
  */
-import { includes, isSame } from '../../machines/quorum/votes.ts'
+import { isOutdated, withUpdate } from '../../machines/quorum/voter-changes.ts'
 import type { ControlRecord } from '../../transport/records/control.ts'
 import type { MetadataRecord } from '../../transport/records/metadata.ts'
 import { invariant } from '../common/invariant.ts'
@@ -18,14 +18,16 @@ import {
 import { encodeDataBatch } from './data-records.ts'
 import { createParkedFetches, type ParkedFetches } from './parked-fetches.ts'
 import { createProgress, type FetchSeen, type Progress } from './progress.ts'
-import { type Replica, voters } from './replica.ts'
-import { RecordBatchTooLargeError, type ReplicaKey, type Voter } from './types.ts'
+import { ownVoter, type Replica, voters } from './replica.ts'
+import { RecordBatchTooLargeError, type ReplicaKey } from './types.ts'
+import { hostVoterChanges, type VoterChanges } from './voter-changes.ts'
 
 export type Leadership = {
   readonly epoch: number
   readonly epochStartOffset: number
   readonly progress: Progress
   readonly parked: ParkedFetches
+  readonly voterChanges: VoterChanges
   /** -1 until the first entry of this epoch is committed. */
   highWatermark(): number
   append(records: MetadataRecord[], metadataVersion?: number): number
@@ -34,9 +36,6 @@ export type Leadership = {
    * contact.
    */
   contact(seen: Omit<FetchSeen, 'leaderEndOffset'>): void
-  /** True if no other change is under way and an entry of this epoch is committed (R12). */
-  mayChangeVoters(): boolean
-  appendVoters(changed: Voter[]): number
   /** Stops appends and answers all parked fetches. */
   end(): void
 }
@@ -103,9 +102,7 @@ export function startLeadership(
     if (isFirst) replica.send({ type: 'epochCommitted', epoch })
     replica.raiseHighWatermark(next)
     parked.wake(log.endOffset(), next)
-    const { offset } = replica.voterSets.inForce()
-    const left = !includes(voters(replica), self)
-    if (left && offset < next) replica.send({ type: 'resign', epoch })
+    voterChanges.committed(next)
   }
 
   function append(batch: Buffer): number {
@@ -126,29 +123,33 @@ export function startLeadership(
     timestampMs: clock.now(),
   })
 
+  const appendControl = (records: ControlRecord[]): void =>
+    void append(encodeControlBatch({ ...place(), records }))
+
   /**
-   * Appends the leader change, and the voter set if only the bootstrap snapshot holds it so far.
+   * Appends the leader change, and the voter set if only the bootstrap snapshot holds it so far, or
+   * if it has outdated endpoints of this leader.
    */
   function appendStart(): void {
     const { offset, voters: set } = replica.voterSets.inForce()
     const records: ControlRecord[] = [leaderChange(self.id, set, granting)]
     const level = replica.voterSets.kraftVersion()
-    if (level > 0 && offset === -1) {
-      records.push(kraftVersionRecord(level), votersRecord(set.map(withOwnEndpoints)))
+    const own = ownVoter(replica)
+    if (level > 0 && (offset === -1 || isOutdated(set, own))) {
+      records.push(kraftVersionRecord(level), votersRecord(withUpdate(set, own)))
     }
-    append(encodeControlBatch({ ...place(), records }))
+    appendControl(records)
   }
 
-  const withOwnEndpoints = (voter: Voter): Voter =>
-    isSame(voter, self) ? { ...voter, endpoints: replica.endpoints } : voter
-
   appendStart()
+  const voterChanges = hostVoterChanges(replica, { epoch, progress, append: appendControl })
 
   return {
     epoch,
     epochStartOffset,
     progress,
     parked,
+    voterChanges,
     highWatermark,
     append: (records, metadataVersion) =>
       append(encodeDataBatch({ ...place(), records, metadataVersion })),
@@ -163,17 +164,15 @@ export function startLeadership(
         )
       }
       if (seen.isValid) advance()
+      voterChanges.fetched()
       if (progress.majorityFetched(voters(replica))) {
         replica.send({ type: 'majorityFetched', epoch })
         progress.forgetIdle(voters(replica), seen.nowMs - OBSERVER_SESSION_MS)
       }
     },
-    mayChangeVoters: () =>
-      committed !== undefined && replica.voterSets.inForce().offset < committed,
-    appendVoters: (changed) =>
-      append(encodeControlBatch({ ...place(), records: [votersRecord(changed)] })),
     end() {
       ended = true
+      voterChanges.end()
       parked.wakeAll()
     },
   }

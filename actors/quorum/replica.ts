@@ -4,7 +4,9 @@
  * context, because `role` still returns the state before the transition.
  */
 import type { QuorumContext, QuorumEvent } from '../../machines/quorum/types.ts'
+import { supportedKraftVersions } from '../../machines/quorum/voter-changes.ts'
 import type { Link } from '../../transport/links/link.ts'
+import type { Transitions } from '../hosting/transitions.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Logger } from '../ports/logger.ts'
 import type { QuorumStore } from '../ports/quorum-store.ts'
@@ -28,6 +30,8 @@ export type QuorumConfig = {
   retentionBytes: number
   /** metadata.max.retention.ms, for the contents of a snapshot; negative: unlimited. */
   retentionMs: number
+  /** controller.quorum.auto.join.enable */
+  autoJoin?: boolean
 }
 
 export type Role = 'unattached' | 'prospective' | 'candidate' | 'follower' | 'leader' | 'resigned'
@@ -43,6 +47,7 @@ export type Replica = {
   readonly log: MetadataLog
   readonly snapshots: QuorumStore
   readonly voterSets: VoterSets
+  readonly transitions?: Transitions | undefined
   /** Ids of nodes other than the voters that may know the leader. */
   bootstrapIds(): readonly number[]
   /** State and context of the chart after its last transition. */
@@ -62,6 +67,17 @@ export const voters = ({ voterSets }: Replica): Voter[] => voterSets.inForce().v
 
 export const voterKeys = (replica: Replica): ReplicaKey[] =>
   voters(replica).map(({ id, directoryId }) => ({ id, directoryId }))
+
+/** This replica, as the voter set should describe it. */
+export const ownVoter = ({ self, endpoints }: Replica): Voter => ({
+  ...self,
+  endpoints,
+  kraftVersion: supportedKraftVersions,
+})
+
+/** Among the endpoints of another voter, the one that has the name of our first listener. */
+export const defaultEndpoint = ({ endpoints: [own] }: Replica, endpoints: QuorumEndpoint[]) =>
+  endpoints.find(({ name }) => name.toUpperCase() === own?.name.toUpperCase())
 
 export const endpointsOf = (replica: Replica, id: number): QuorumEndpoint[] =>
   id === replica.self.id

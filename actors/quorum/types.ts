@@ -1,16 +1,12 @@
 /** The interface between a quorum replica and the other actors of its node. */
+import type { QuorumEndpoint, Voter } from '../../machines/quorum/voter-changes.ts'
 import type { MetadataRecord } from '../../transport/records/metadata.ts'
 import type { CommittedLog, LeaderAndEpoch, QuorumListener } from '../metadata/committed.ts'
 
 /** A replica of the quorum: an id and the directory it stores its log in (KIP-853). */
 export type ReplicaKey = { id: number; directoryId: string }
 
-export type QuorumEndpoint = { name: string; host: string; port: number }
-
-export type Voter = ReplicaKey & {
-  endpoints: QuorumEndpoint[]
-  kraftVersion: { min: number; max: number }
-}
+export type { QuorumEndpoint, Voter }
 
 /** One participant of the metadata quorum: voter or observer. */
 export type Quorum = CommittedLog & {

@@ -3,13 +3,13 @@
  * truncation removes it, the one before is in force again (R12, KIP-853).
  *
  * If there is none, the static voters of the configuration are used (kraft.version 0). They have
- * ids without directories and never change.
+ * ids without directories, and cannot change before kraft.version is raised.
  */
-import { unknownDirectory } from '../../machines/quorum/votes.ts'
+import { includes, unknownDirectory } from '../../machines/quorum/votes.ts'
 import type { ControlRecord } from '../../transport/records/control.ts'
 import { invariant } from '../common/invariant.ts'
 import { votersOf } from './control-records.ts'
-import type { QuorumEndpoint, Voter } from './types.ts'
+import type { QuorumEndpoint, ReplicaKey, Voter } from './types.ts'
 
 /** `offset` is the position of the set in the log; -1: in the bootstrap snapshot. */
 export type VoterSet = { offset: number; voters: Voter[] }
@@ -20,6 +20,8 @@ export type StaticVoter = { id: number; endpoints: QuorumEndpoint[] }
 export type VoterSets = {
   inForce(): VoterSet
   kraftVersion(): number
+  /** True if the set in force has removed this voter, and is not known to be committed. */
+  isLeaving(voter: ReplicaKey, highWatermark: number): boolean
   /** The set and kraft.version for a snapshot that ends at `endOffset`. */
   before(endOffset: number): { voters: Voter[]; kraftVersion: number }
   /** Takes voter sets and kraft.version from a control record, and ignores other records. */
@@ -47,9 +49,20 @@ export function createVoterSets(statics: StaticVoter[]): VoterSets {
   const below = <T extends { offset: number }>(of: T[], endOffset: number): T[] =>
     of.filter(({ offset }) => offset < endOffset)
 
+  function truncateTo(endOffset: number): void {
+    sets = below(sets, endOffset)
+    versions = below(versions, endOffset)
+  }
+
   return {
     inForce: () => last(sets) ?? configured,
     kraftVersion: () => last(versions)?.kraftVersion ?? 0,
+    isLeaving(voter, highWatermark) {
+      const [newest, former] = [sets.at(-1), sets.at(-2)]
+      if (newest === undefined || former === undefined || newest.offset < highWatermark)
+        return false
+      return includes(former.voters, voter) && !includes(newest.voters, voter)
+    },
     before: (endOffset) => ({
       voters: (last(below(sets, endOffset)) ?? configured).voters,
       kraftVersion: last(below(versions, endOffset))?.kraftVersion ?? 0,
@@ -62,10 +75,7 @@ export function createVoterSets(statics: StaticVoter[]): VoterSets {
         versions.push({ offset, kraftVersion: record.kRaftVersion })
       }
     },
-    truncateTo(endOffset) {
-      sets = below(sets, endOffset)
-      versions = below(versions, endOffset)
-    },
+    truncateTo,
     clear() {
       sets = []
       versions = []

@@ -1,35 +1,79 @@
 /**
- * Tells the leader, once an epoch, if the voter set has outdated endpoints of this voter (KIP-853).
+ * The requests by which a follower keeps its own entry in the voter set right (KIP-853).
+ *
+ * - A voter reports outdated endpoints. A static voter reports itself to each new leader, which needs
+ *   the directory ids to raise kraft.version.
+ * - With `controller.quorum.auto.join.enable`, an observer removes a voter that has its id and another
+ *   directory, and adds itself.
  */
-import { isSame } from '../../machines/quorum/votes.ts'
+
+import { DYNAMIC_VOTERS, isOutdated } from '../../machines/quorum/voter-changes.ts'
+import { includes } from '../../machines/quorum/votes.ts'
+import { errorCodes, errorName } from '../../transport/protocol/errors.ts'
+import { AddRaftVoter } from '../../transport/schemas/80-add-raft-voter.ts'
+import { RemoveRaftVoter } from '../../transport/schemas/81-remove-raft-voter.ts'
 import { UpdateRaftVoter } from '../../transport/schemas/82-update-raft-voter.ts'
 import { ask } from './elections.ts'
-import { type Replica, voters } from './replica.ts'
+import { ownVoter, type Replica, voters } from './replica.ts'
+
+type Leader = { leaderId: number; epoch: number; highWatermark: number }
 
 /** @returns a function to call after each fetch from the leader */
-export function createVoterUpdates(replica: Replica): (leaderId: number, epoch: number) => void {
-  const { self, config, voterSets } = replica
-  /** The epoch whose leader was told. */
+export function createVoterUpdates(replica: Replica): (leader: Leader) => void {
+  const { clusterId, self, config, clock, log, voterSets, endpoints: listeners } = replica
+  const { requestTimeoutMs: timeoutMs, fetchTimeoutMs } = config
+  const own = ownVoter(replica)
+  const named = { clusterId, voterId: self.id, voterDirectoryId: self.directoryId }
+  /** The epoch whose leader has accepted the update. */
   let updatedEpoch = -1
+  let quietUntil = 0
 
-  return (leaderId, epoch) => {
-    if (updatedEpoch === epoch || voterSets.kraftVersion() < 1) return
-    const known = voters(replica).find((voter) => isSame(voter, self))
-    if (known === undefined || replica.endpoints.length === 0) return
-    if (JSON.stringify(known.endpoints) === JSON.stringify(replica.endpoints)) return
-    updatedEpoch = epoch
+  /** @param request resolves with the pause before the next request, in ms */
+  function send(request: () => Promise<number>): void {
+    quietUntil = Number.POSITIVE_INFINITY
     replica.spawn(async () => {
-      const request = {
-        clusterId: replica.clusterId,
-        currentLeaderEpoch: epoch,
-        voterId: self.id,
-        voterDirectoryId: self.directoryId,
-        listeners: replica.endpoints,
-        kRaftVersionFeature: { minSupportedVersion: 0, maxSupportedVersion: 1 },
-      }
-      const { requestTimeoutMs } = config
-      const answer = await ask(replica, UpdateRaftVoter, 0, leaderId, request, requestTimeoutMs)
-      if (answer?.errorCode !== 0) updatedEpoch = -1
+      const pauseMs = await request()
+      quietUntil = clock.monotonic() + pauseMs
     })
+  }
+
+  async function update({ leaderId, epoch }: Leader): Promise<number> {
+    const { min: minSupportedVersion, max: maxSupportedVersion } = own.kraftVersion
+    const kRaftVersionFeature = { minSupportedVersion, maxSupportedVersion }
+    const request = { ...named, currentLeaderEpoch: epoch, listeners, kRaftVersionFeature }
+    const answer = await ask(replica, UpdateRaftVoter, 0, leaderId, request, timeoutMs)
+    const error = answer && errorName(answer.errorCode)
+    // An older leader refuses the updates of static voters.
+    if (error === 'NONE' || error === 'UNSUPPORTED_VERSION') updatedEpoch = epoch
+    return error === 'INVALID_REQUEST' ? fetchTimeoutMs : config.retryBackoffMs
+  }
+
+  async function join({ leaderId }: Leader): Promise<number> {
+    const former = voters(replica).find(({ id }) => id === self.id)
+    const options = { mayLackInbox: true }
+    const removal = former && { ...named, voterDirectoryId: former.directoryId }
+    const addition = { ...named, timeoutMs, listeners, ackWhenCommitted: false }
+    // The leader may wait for one request timeout before it refuses.
+    const waitMs = 2 * timeoutMs
+    const answer = await (removal
+      ? ask(replica, RemoveRaftVoter, 0, leaderId, removal, waitMs, options)
+      : ask(replica, AddRaftVoter, 1, leaderId, addition, waitMs, options))
+    if (answer?.errorCode === errorCodes.NONE) return removal ? 0 : fetchTimeoutMs
+    const why = answer?.errorMessage ?? 'the leader did not answer'
+    replica.logger.info({ leaderId, why }, 'this controller is not a voter yet; trying again')
+    return fetchTimeoutMs
+  }
+
+  return (leader) => {
+    const { epoch, highWatermark } = leader
+    const { offset, voters: set } = voterSets.inForce()
+    // Wait until this replica has the newest voter set, and the leader may change it.
+    if (offset >= highWatermark || log.endOffset() < highWatermark) return
+    if (clock.monotonic() < quietUntil) return
+    if (includes(set, self)) {
+      if (updatedEpoch !== epoch && isOutdated(set, own)) send(() => update(leader))
+    } else if (config.autoJoin && voterSets.kraftVersion() >= DYNAMIC_VOTERS) {
+      send(() => join(leader))
+    }
   }
 }

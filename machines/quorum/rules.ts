@@ -14,15 +14,21 @@ export const epochOf = (event: QuorumEvent): number => ('epoch' in event ? event
 export const leaderOf = (event: QuorumEvent): number =>
   'leaderId' in event ? event.leaderId : nobody
 
-/** Other replicas are observers: they fetch the log, but never vote or lead. */
-export const isVoter = ({ voters, self }: QuorumContext): boolean => includes(voters, self)
+/** Other replicas are observers: they fetch the log, but do not count in a vote. */
+const isVoter = ({ voters, self }: QuorumContext): boolean => includes(voters, self)
+
+/**
+ * A voter whose removal is not committed may be the only one with that record. The others may then
+ * need its vote and cannot get it, so it campaigns, without a vote of its own (Raft thesis, 4.2.2).
+ */
+const isStillNeeded = ({ isLeaving }: QuorumContext): boolean => isLeaving === true
 
 /** A voter whose disk lost data may lack committed records, so it must not lead (S2). */
 export const mayCampaign = (context: QuorumContext): boolean =>
-  isVoter(context) && !context.isSuspect
+  (isVoter(context) || isStillNeeded(context)) && !context.isSuspect
 
 export const isOnlyVoter = (context: QuorumContext): boolean =>
-  context.voters.length === 1 && mayCampaign(context)
+  context.voters.length === 1 && isVoter(context) && mayCampaign(context)
 
 export const isPreVote = (event: QuorumEvent): boolean => event.type === 'Vote' && event.preVote
 

@@ -17,6 +17,8 @@ export type QuorumInput = {
   self: ReplicaKey
   /** The voter set in force: the newest one in the log or the snapshot. */
   voters: ReplicaKey[]
+  /** That set has removed this node, and is not known to be committed. */
+  isLeaving?: boolean | undefined
   /**
    * As in the quorum-state file. Without a leader, leaderId is -1; without a vote, voted is null.
    */
@@ -78,4 +80,4 @@ export type QuorumEvent =
   | { type: 'resign'; epoch: number }
   /** The node has fetched the records that its disk had lost. */
   | { type: 'refetched' }
-  | { type: 'votersChanged'; voters: ReplicaKey[] }
+  | { type: 'votersChanged'; voters: ReplicaKey[]; isLeaving?: boolean }

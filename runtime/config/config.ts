@@ -104,6 +104,11 @@ export function parseVoter(text: string): StaticVoter {
 }
 
 function votersOf(config: Config, nodeId: number, roles: NodeConfig['roles']): StaticVoter[] {
+  if (!roles.controller && config.bool('controller.quorum.auto.join.enable')) {
+    misconfigured(
+      'controller.quorum.auto.join.enable: only a controller can become a voter; remove it, or add controller to process.roles',
+    )
+  }
   const voters = config.list('controller.quorum.voters').map(parseVoter)
   if (voters.length === 0) return voters
   const ids = voters.map(({ id }) => id)

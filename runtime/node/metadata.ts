@@ -81,10 +81,8 @@ async function joinQuorum(
   prober: Prober | undefined,
 ): Promise<HostedQuorum> {
   const { node, formatting, lifecycle, clock, log, link, halt } = base
-  // A disk that names voters is enough. Addresses are for the first start of a node that joins.
   const isJoining = store.snapshots().length === 0 && node.staticVoters.length === 0
-  const servers = isJoining ? node.bootstrapServers : []
-  const finder = findQuorum(servers, { clock, log, ...(isJoining && { link }) })
+  const finder = findQuorum(node.bootstrapServers, { clock, log, link, knowsVoters: !isJoining })
   lifecycle.onEnd(finder.stop)
   const endpoints = node.listeners.advertisedController.map(async (listener) => ({
     ...listener,

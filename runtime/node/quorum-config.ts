@@ -14,6 +14,7 @@ export function quorumConfig({ config }: Pick<NodeConfig, 'config'>): QuorumConf
     fetchSnapshotMaxBytes: config.int('controller.quorum.fetch.snapshot.max.bytes'),
     retentionBytes: config.int('metadata.max.retention.bytes'),
     retentionMs: config.int('metadata.max.retention.ms'),
+    autoJoin: config.bool('controller.quorum.auto.join.enable'),
   }
 }
 

@@ -1,6 +1,6 @@
 /**
- * Finds the voters of the metadata quorum for a node whose disk does not name them yet. Any node
- * knows the leader, and the leader knows all voters.
+ * Finds the voters of the metadata quorum for a node whose disk does not name them yet, or names
+ * only former ones. Any node knows the leader, and the leader knows all voters.
  *
  * A link over TCP asks the servers in Kafka's `controller.quorum.bootstrap.servers` itself, with its
  * TLS and login. Otherwise they are asked with DescribeQuorum (KIP-595, 853), and without either.
@@ -25,6 +25,10 @@ import type { Address } from '../../transport/tcp/socket.ts'
 const VERSION = 2
 const ATTEMPT_MS = 2_000
 const RETRY_MS = 200
+/** If the disk names voters, a missing leader more likely means that their majority is down. */
+const RETRY_WITH_VOTERS_MS = 5_000
+/** The nodes that were found may not know the leader either, so go on to higher ids after a while. */
+const ATTEMPTS_PER_ROUND = 5
 const ANSWER_BYTES_MAX = 1024 * 1024
 const LINK_ANSWER_MS = 1_000
 
@@ -44,21 +48,26 @@ type Ports = {
   log: Logger
   /** If absent, only the servers are asked. */
   link?: Pick<Link, 'self' | 'isUp' | 'inboxes' | 'leaderNamedAt'>
+  /** If true, nothing is asked before the first call of `ids`, and then rarely. */
+  knowsVoters?: boolean
 }
 
 /**
  * Asks at once, then one server after the other as long as the result is needed, since a controller
  * may name a leader that has just died.
  */
-export function findQuorum(servers: string[], { clock, log, link }: Ports): QuorumFinder {
+export function findQuorum(servers: string[], ports: Ports): QuorumFinder {
+  const { clock, log, link, knowsVoters } = ports
   const isWanted = servers.length > 0 || link !== undefined
   let byAddress: readonly number[] = []
-  let byLink: readonly number[] = []
+  /** By round. */
+  const byLink: number[][] = []
   let attempts = 0
   let rounds = 0
+  let successes = 0
   let state: 'idle' | 'asking' | 'stopped' = isWanted ? 'idle' : 'stopped'
 
-  const known = () => [...new Set([...byAddress, ...byLink])]
+  const known = () => [...new Set([...byAddress, ...byLink.flat()])]
 
   function found(ids: readonly number[]): void {
     if (known().length === 0 && ids.length > 0) log.info({ ids }, 'nodes of the cluster found')
@@ -83,21 +92,23 @@ export function findQuorum(servers: string[], { clock, log, link }: Ports): Quor
     if (link?.inboxes === undefined || !link.isUp()) return
     const round = rounds++ % LINK_ROUNDS
     const ids = await nodesOver(link, idsBelow(round - 1), idsBelow(round))
-    if (ids.length === 0) return
     found(ids)
-    byLink = ids
-    rounds = round
+    byLink[round] = ids
+    if (ids.length > 0 && ++successes % ATTEMPTS_PER_ROUND !== 0) rounds = round
   }
 
   async function ask(): Promise<void> {
     if (state !== 'idle') return
     state = 'asking'
     await Promise.all([askServer(), askLink()])
-    clock.setTimeout(() => {
-      if (state === 'asking') state = 'idle'
-    }, RETRY_MS)
+    clock.setTimeout(
+      () => {
+        if (state === 'asking') state = 'idle'
+      },
+      knowsVoters ? RETRY_WITH_VOTERS_MS : RETRY_MS,
+    )
   }
-  void ask()
+  if (!knowsVoters) void ask()
   return {
     ids() {
       void ask()

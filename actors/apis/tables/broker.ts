@@ -69,6 +69,8 @@ import { shareGroupHeartbeat } from '../76-share-group-heartbeat.ts'
 import { shareGroupDescribe } from '../77-share-group-describe.ts'
 import { shareFetch } from '../78-share-fetch.ts'
 import { shareAcknowledge } from '../79-share-acknowledge.ts'
+import { forwardAddRaftVoter } from '../80-add-raft-voter.ts'
+import { forwardRemoveRaftVoter } from '../81-remove-raft-voter.ts'
 import { shareStateHandlers } from '../83-87-share-group-state.ts'
 import { streamsGroupHeartbeat } from '../88-streams-group-heartbeat.ts'
 import { streamsGroupDescribe } from '../89-streams-group-describe.ts'
@@ -152,6 +154,8 @@ export const brokerTable: HandlerTable<BrokerHost> = handlerTable<BrokerHost>([
   describeUserScramCredentials,
   forwardAlterUserScramCredentials,
   forwardDescribeQuorum,
+  forwardAddRaftVoter,
+  forwardRemoveRaftVoter,
   forwardUpdateFeatures,
   describeCluster,
   describeProducers,

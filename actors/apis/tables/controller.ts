@@ -45,6 +45,9 @@ import { unregisterBroker } from '../64-unregister-broker.ts'
 import { allocateProducerIds } from '../67-allocate-producer-ids.ts'
 import { controllerRegistration } from '../70-controller-registration.ts'
 import { assignReplicasToDirs } from '../73-assign-replicas-to-dirs.ts'
+import { addRaftVoter } from '../80-add-raft-voter.ts'
+import { removeRaftVoter } from '../81-remove-raft-voter.ts'
+import { updateRaftVoter } from '../82-update-raft-voter.ts'
 import { unregisterController } from '../94-unregister-controller.ts'
 import { withMutationQuota } from '../common/mutation-quota.ts'
 import type { ControllerHost } from '../hosts/controller.ts'
@@ -69,6 +72,8 @@ const forwardable: HandlerTable<ControllerHost> = handlerTable<ControllerHost>([
   describeQuorum,
   updateFeatures,
   unregisterBroker,
+  addRaftVoter,
+  removeRaftVoter,
   unregisterController,
 ])
 
@@ -81,6 +86,8 @@ const ofNodes: Handler<ControllerHost>[] = [
   allocateProducerIds,
   controllerRegistration,
   assignReplicasToDirs,
+  // The leader of the quorum asks a controller before it makes it a voter.
+  apiVersions<ControllerHost>(() => controllerTable.values()),
 ]
 
 /** Requests on a controller listener. */
@@ -94,8 +101,7 @@ export const controllerTable: HandlerTable<ControllerHost> = handlerTable<Contro
   describeUserScramCredentials,
   describeConfigs,
   describeClusterControllers,
-  // Kafka's tools may also ask controllers about features that are not built.
-  apiVersions<ControllerHost>(() => controllerTable.values()),
+  updateRaftVoter,
 ])
 
 /** Serves the requests of nodes. Call it before the link connects. */

@@ -6,6 +6,8 @@ import { Vote } from '../../../transport/schemas/52-vote.ts'
 import { BeginQuorumEpoch } from '../../../transport/schemas/53-begin-quorum-epoch.ts'
 import { EndQuorumEpoch } from '../../../transport/schemas/54-end-quorum-epoch.ts'
 import { FetchSnapshot } from '../../../transport/schemas/59-fetch-snapshot.ts'
+import { AddRaftVoter } from '../../../transport/schemas/80-add-raft-voter.ts'
+import { RemoveRaftVoter } from '../../../transport/schemas/81-remove-raft-voter.ts'
 import { UpdateRaftVoter } from '../../../transport/schemas/82-update-raft-voter.ts'
 import { FETCH_VERSION, MetadataFetch } from '../../quorum/fetch-wire.ts'
 import type { QuorumRpc } from '../../quorum/rpc.ts'
@@ -16,9 +18,11 @@ import { vote } from '../52-vote.ts'
 import { beginQuorumEpoch } from '../53-begin-quorum-epoch.ts'
 import { endQuorumEpoch } from '../54-end-quorum-epoch.ts'
 import { fetchSnapshot } from '../59-fetch-snapshot.ts'
+import { addRaftVoter } from '../80-add-raft-voter.ts'
+import { removeRaftVoter } from '../81-remove-raft-voter.ts'
 import { updateRaftVoter } from '../82-update-raft-voter.ts'
 
-type Served = { readonly rpc: QuorumRpc; committed(offset: number): Promise<void> }
+type Served = { readonly rpc: QuorumRpc }
 
 export function serveQuorum(quorum: Served): void {
   const { replica, leadership } = quorum.rpc
@@ -46,6 +50,8 @@ export function serveQuorum(quorum: Served): void {
   serve(BeginQuorumEpoch, beginQuorumEpoch)
   serve(EndQuorumEpoch, endQuorumEpoch)
   serve(FetchSnapshot, fetchSnapshot)
+  serve(AddRaftVoter, addRaftVoter)
+  serve(RemoveRaftVoter, removeRaftVoter)
   serve(UpdateRaftVoter, updateRaftVoter)
   const fetch = serveFetch(replica, leadership)
   link.serve(MetadataFetch, [FETCH_VERSION, FETCH_VERSION], (request, { from }) => {

@@ -31,7 +31,7 @@ controller.listener.names: The listeners that belong to controllers; a broker us
 controller.performance.always.log.threshold.ms: An event that keeps the controller busy for longer is always logged as slow.
 controller.performance.sample.period.ms: The period for which the controller sums up how long its events took.
 controller.quorum.append.linger.ms: How long the leader of the metadata quorum collects records before it writes them to disk together.
-controller.quorum.auto.join.enable: Whether a controller that is no voter yet asks to become one when it starts.
+controller.quorum.auto.join.enable: Whether a controller that is not a voter asks to become one, and replaces a voter that has its id and another directory.
 controller.quorum.bootstrap.servers: Addresses of controllers at which a node first looks for the metadata quorum.
 controller.quorum.election.backoff.max.ms: The longest random pause after a lost election, so that candidates do not keep splitting the votes.
 controller.quorum.election.timeout.ms: How long a candidate waits for a majority before it calls another election.

@@ -6,7 +6,7 @@ import type { ScrapedNode } from '../common/node.ts'
 /** Kafka sends these over the channel of its quorum. */
 const QUORUM_APIS = [
   ...['Vote', 'BeginQuorumEpoch', 'EndQuorumEpoch'],
-  ...['Fetch.metadata', 'FetchSnapshot', 'UpdateRaftVoter'],
+  ...['Fetch.metadata', 'FetchSnapshot', 'AddRaftVoter', 'RemoveRaftVoter', 'UpdateRaftVoter'],
 ]
 
 type Field = Exclude<keyof MessageCounts, 'failures'>

@@ -5,6 +5,8 @@ import { DescribeQuorum } from '../../../transport/schemas/55-describe-quorum.ts
 import { UpdateFeatures } from '../../../transport/schemas/57-update-features.ts'
 import { DescribeCluster } from '../../../transport/schemas/60-describe-cluster.ts'
 import { UnregisterBroker } from '../../../transport/schemas/64-unregister-broker.ts'
+import { AddRaftVoter } from '../../../transport/schemas/80-add-raft-voter.ts'
+import { RemoveRaftVoter } from '../../../transport/schemas/81-remove-raft-voter.ts'
 import { UnregisterController } from '../../../transport/schemas/94-unregister-controller.ts'
 import type { Part } from './peer.ts'
 import { type Scenario, scenario } from './scenario.ts'
@@ -18,6 +20,10 @@ function header(key: number, version: number, body: Buffer = Buffer.alloc(0)): B
   head.writeInt16BE(-1, 8)
   return Buffer.concat([head, body])
 }
+
+/** It has the id of the only voter, and another directory. */
+const voter = { clusterId: null, voterId: 1, voterDirectoryId: 'AAAAAAAAQACAAAAAAAAABw' }
+const refusedVoters = [{}, { clusterId: 'other' }, { voterDirectoryId: 'AAAAAAAAAAAAAAAAAAAAAA' }]
 
 export const nodeScenarios: Scenario[] = [
   scenario('ApiVersions', ApiVersions, async (peer, v) => {
@@ -189,6 +195,18 @@ export const nodeScenarios: Scenario[] = [
 
   scenario('UnregisterBroker', UnregisterBroker, async (peer, v) => {
     for (const brokerId of [7, -1]) await peer.ask(UnregisterBroker, v, { brokerId })
+  }),
+
+  scenario('AddRaftVoter', AddRaftVoter, async (peer, v) => {
+    const listeners = [{ name: 'CONTROLLER', host: '127.0.0.1', port: 1 }]
+    const otherListeners = [{ name: 'OTHER', host: '127.0.0.1', port: 1 }]
+    for (const fields of [...refusedVoters, { listeners: otherListeners }]) {
+      await peer.ask(AddRaftVoter, v, { ...voter, timeoutMs: 5_000, listeners, ...fields })
+    }
+  }),
+
+  scenario('RemoveRaftVoter', RemoveRaftVoter, async (peer, v) => {
+    for (const fields of refusedVoters) await peer.ask(RemoveRaftVoter, v, { ...voter, ...fields })
   }),
 
   scenario('UnregisterController', UnregisterController, async (peer, v) => {

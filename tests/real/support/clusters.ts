@@ -112,7 +112,7 @@ export async function startProcesses(
   })
 
   const files = nodes.flatMap(({ file }) => ['-c', file])
-  const alone = nodes.length === 1 ? ['--standalone'] : []
+  const alone = nodes.length === 1 && !config['controller.quorum.voters'] ? ['--standalone'] : []
   await run(process.execPath, [
     ...samsaArgs,
     ...['format', '-t', 'AAAAAAAAQACAAAAAAAAAAQ', ...alone, ...files],

@@ -50,6 +50,7 @@ export function checkMessages(
   const preVotes = new Map<string, Set<number>>()
   /** Leader → voter → the time of its last fetch. */
   const fetches = new Map<string, Map<number, number>>()
+  /** Since when a node leads an epoch with one voter set. */
   const leading = new Map<string, number>()
   /** The epochs that are durable on the disks. */
   const storedEpochs = new Map<SimNode, number>()
@@ -179,8 +180,9 @@ export function checkMessages(
     if (led === undefined) return
     const key = `${node.id}@${led.epoch}`
     // The time of the node stood still while it was paused.
-    const since = node.machine.isPaused() ? now : (leading.get(key) ?? now)
-    leading.set(key, since)
+    const term = `${key} ${node.parts!.quorum.rpc.replica.voterSets.inForce().offset}`
+    const since = node.machine.isPaused() ? now : (leading.get(term) ?? now)
+    leading.set(term, since)
     const voters = node.parts!.quorum.voters()
     const isSole = voters.length === 1
     const heard = voters

@@ -1,5 +1,5 @@
 /**
- * The rules of the metadata quorum: R1 to R10, R12, R18, S4, S5 and S14. It also checks the images
+ * The rules of the metadata quorum: R1 to R10, R18, S4, S5 and S14. It also checks the images
  * that result from the committed records: M1, M4 and M5.
  */
 
@@ -14,6 +14,7 @@ import type { SimCluster, SimNode } from '../world/cluster.ts'
 import { imageDigest } from './image-digest.ts'
 import type { Entry, Logs, LogView } from './logs.ts'
 import { must } from './violation.ts'
+import { checkVoters, keyOfVoter } from './voters.ts'
 
 export const METADATA = '__cluster_metadata-0'
 
@@ -26,8 +27,6 @@ export type Vote = {
 
 const campaigns = new Set(['prospective', 'candidate', 'leader'])
 const isSame = (a: Entry, b: Entry) => a.crc === b.crc && a.epoch === b.epoch
-const keyOfVoter = ({ id, directoryId }: { id: number; directoryId: string }) =>
-  `${id}/${directoryId}`
 
 export type QuorumChecker = {
   /** After each step, with the nodes that it may have changed. */
@@ -61,8 +60,8 @@ export function checkQuorum(
   const named = new Map<string, number>()
   /** Node → the end offset that it last took for durable. */
   const durableEnds = new Map<number, number>()
-  /** Node → base offset → the entry that was durable on its disk before the disk was damaged. */
-  const heldOnce = new Map<number, Map<number, Entry>>()
+  /** Voter → base offset → the entry that was durable on its disk before the disk was damaged. */
+  const heldOnce = new Map<string, Map<number, Entry>>()
   /** Base offset → the committed entry. */
   const committed = new Map<number, Entry>()
   const highWatermarks = new WeakMap<NodeParts, number>()
@@ -75,11 +74,11 @@ export function checkQuorum(
   const written: { node: SimNode; text: string }[] = []
   const durable = new WeakMap<NodeParts, number>()
   const roles = new WeakMap<NodeParts, { state: string; epoch: number }>()
-  const voterIds = cluster.nodes
-    .filter(({ isController }) => isController)
-    .map(keyOfVoter)
-    .sort()
-    .join()
+  const checkVoterSets = checkVoters(
+    cluster,
+    ({ id }) => logs.view(id, METADATA)?.entries ?? [],
+    ({ base, epoch }) => committed.get(base)?.epoch === epoch,
+  )
   /** The leaders at the last check, with their voters. */
   const leading = new Map<SimNode, { led: Leadership; voters: readonly Voter[] }>()
   /** Controllers that were active at the last check. */
@@ -165,7 +164,7 @@ export function checkQuorum(
     }
   }
 
-  /** The role between two steps: R12, R18. */
+  /** The role between two steps: R18. */
   function checkRole(node: SimNode): void {
     const { parts, running } = node
     if (parts === undefined || running === undefined) return
@@ -191,13 +190,6 @@ export function checkQuorum(
         epoch,
       }),
     )
-    if (parts.quorum.endOffset() === 0) return
-    const voters = parts.quorum.voters().map(keyOfVoter).sort().join()
-    must(voters === voterIds, 'R12', 'the voters are those of the formatting', () => ({
-      node: node.id,
-      voters,
-      voterIds,
-    }))
   }
 
   /** A controller that was active has its image back at the last committed offset (M4). */
@@ -242,7 +234,9 @@ export function checkQuorum(
     }
     const voters = node.parts!.quorum.voters()
     if (before?.led !== led || before.voters !== voters) leading.set(node, { led, voters })
-    checkCommitted(node, led, voters)
+    // A leader adds a voter right after a fetch, which may have committed records by the former set.
+    const hasGrown = before?.led === led && before.voters.length < voters.length
+    checkCommitted(node, led, hasGrown ? before.voters : voters)
   }
 
   function checkCommitted(node: SimNode, led: Leadership, voters: readonly Voter[]): void {
@@ -290,9 +284,9 @@ export function checkQuorum(
     for (const entry of entries.slice(from)) {
       if (entry.last >= highWatermark) continue
       const holders = voters.filter(({ id, directoryId }) => {
-        if (cluster.node(id).directoryId !== directoryId) return false
-        const once = heldOnce.get(id)?.get(entry.base)
+        const once = heldOnce.get(keyOfVoter({ id, directoryId }))?.get(entry.base)
         if (once !== undefined && isSame(once, entry)) return true
+        if (cluster.node(id).directoryId !== directoryId) return false
         const held = logs.entryAt(id, METADATA, entry.base)
         if (held === undefined) return (logs.view(id, METADATA)?.entries[0]?.base ?? 0) > entry.base
         return isSame(held, entry) && logs.isDurable(id, held)
@@ -384,6 +378,7 @@ export function checkQuorum(
         checkHighWatermark(node)
         checkDurable(node)
         checkRole(node)
+        checkVoterSets(node)
       }
     },
     sometimes() {
@@ -419,7 +414,10 @@ export function checkQuorum(
       const end = durableEnds.get(nodeId) ?? 0
       const entries = logs.view(nodeId, METADATA)?.entries ?? []
       const held = entries.filter(({ base, last }) => base >= committedEnd && last < end)
-      heldOnce.set(nodeId, new Map(held.map((entry) => [entry.base, entry])))
+      heldOnce.set(
+        keyOfVoter(cluster.node(nodeId)),
+        new Map(held.map((entry) => [entry.base, entry])),
+      )
     },
     restored(node) {
       if (!node.isController) epochs.delete(`${node.id}/${node.directoryId}`)

@@ -143,6 +143,11 @@ export function drawScript(options: DrawOptions): Script {
   const isLarge = options.mix === undefined && options.rates === undefined && large.chance(0.25)
   if (isLarge) shape.config['internal.slice.partitions'] ??= String(large.pick([2, 3, 5]))
   const { meanMs, ...network } = mix
+  const voters = random.fork('voters')
+  if (meanMs.changeVoters !== undefined) {
+    if (voters.chance(0.3)) shape.founders = 1 + voters.below(2)
+    if (voters.chance(0.4)) shape.autoJoin = true
+  }
   const faults = random.fork('faults')
   const actions: Timed<Action>[] = [
     ...producers.flatMap((producer, index) =>

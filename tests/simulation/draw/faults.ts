@@ -39,6 +39,7 @@ export const faultNames = [
   ...zombieFaultNames,
   'secondProcess',
   'namesake',
+  'changeVoters',
 ] as const
 export type FaultName = (typeof faultNames)[number]
 
@@ -161,6 +162,7 @@ function drawFault(name: SingleName, draw: FaultDraw): Fault {
     case 'reset':
       return { do: name }
     case 'secondProcess':
+    case 'changeVoters':
       return { do: name, node: node() }
     case 'diskError': {
       const operation = random.pick(['read', 'write', 'sync'] as const)

@@ -95,6 +95,7 @@ export const coverage: readonly Entry[] = [
   { id: 'FP9', what: 'a node crashes soon after each start', names: ['crashLoop'] },
   { id: 'FP10', what: 'mixed versions', names: [], note: 'there is one version' },
   { id: 'FP11', what: 'an exception in an action', names: [], note: 'scenario handler-throws' },
+  { id: 'FP12', what: 'voters are added and removed', names: ['changeVoters'] },
   { id: 'FD1', what: 'a disk is full', names: ['diskError'] },
   { id: 'FD2', what: 'reads, writes and syncs fail', names: ['diskError'] },
   { id: 'FD3', what: 'writes are torn', names: ['powerCut'] },

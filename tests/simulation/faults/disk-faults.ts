@@ -11,11 +11,13 @@ import type { Target } from '../world/script.ts'
 import { damageDisk, type Lost, loseFile } from './damage.ts'
 import type { FaultPorts, Performed } from './faults.ts'
 import { staleReads } from './stale-reads.ts'
+import type { Operator } from './voter-faults.ts'
 
 export type DiskFaultPorts = FaultPorts & {
   find(target: Target): SimNode | undefined
   /** Whether the disk of this node may lose data. */
   mayLose(node: SimNode): boolean
+  operator: Operator
   lasting(ms: number, end: () => void): true
   startLater(node: SimNode, ms: number): true
   /** All faults have ended. */
@@ -45,6 +47,7 @@ export function createDiskFaults(ports: DiskFaultPorts): Pick<Performed, DiskFau
     fail,
     find,
     mayLose,
+    operator,
     lasting,
     startLater,
     isHealed,
@@ -85,10 +88,6 @@ export function createDiskFaults(ports: DiskFaultPorts): Pick<Performed, DiskFau
       fail(new Violation(rule, words, { node: node.id, path, operation }))
     })
   }
-
-  /** Enough other controllers hold the committed metadata. */
-  const isReplaceable = ({ isController }: SimNode) =>
-    !isController || cluster.nodes.filter((each) => each.isController).length > 2
 
   /**
    * Starts a node that lacks a file. It may refuse to start if the error names the file. Then the
@@ -140,10 +139,12 @@ export function createDiskFaults(ports: DiskFaultPorts): Pick<Performed, DiskFau
   }
 
   return {
-    // A voter with an empty disk is a new voter (KIP-853), which somebody would have to add.
+    // A voter with an empty disk is an observer until it replaces its old disk (KIP-853).
     wipe({ node: target, forMs }) {
       const node = find(target)
-      if (node?.end === undefined || node.isController || !mayLose(node)) return false
+      if (node?.end === undefined || !mayLose(node) || !operator.canSpare(node)) return false
+      // The leader may still count what the old disk has acknowledged.
+      checker.quorum.lost(node.id)
       cluster.wipe(node)
       checker.lost(node.id)
       return startLater(node, forMs)
@@ -160,7 +161,8 @@ export function createDiskFaults(ports: DiskFaultPorts): Pick<Performed, DiskFau
       const node = find(target)
       if (node?.end === undefined || !mayLose(node)) return false
       const isOfQuorum = damage.of === 'metadata' || damage.of === 'snapshot'
-      if (isOfQuorum && !isReplaceable(node)) return false
+      if (isOfQuorum && !operator.canSpare(node)) return false
+      if (isOfQuorum) operator.damaged(node)
       cluster.kill(node)
       node.isSuspect = node.isBroker
       const done = damageDisk(node, checker, damage)

@@ -20,6 +20,7 @@ import { createClientFaults } from './client-faults.ts'
 import { createDiskFaults } from './disk-faults.ts'
 import { createLinkFaults } from './link-faults.ts'
 import { HEALED, markOfFault } from './marks.ts'
+import { createOperator } from './voter-faults.ts'
 import { createZombieFaults } from './zombie-faults.ts'
 
 export type Faults = {
@@ -86,6 +87,7 @@ export function createFaults(ports: FaultPorts): Faults {
     })
 
   const find = (target: Target) => resolve(cluster, target)
+  const operator = createOperator({ ...ports, find })
 
   /** Whether the disk of this node may lose unsynced data. */
   function mayLose(node: SimNode): boolean {
@@ -128,6 +130,7 @@ export function createFaults(ports: FaultPorts): Faults {
       ...ports,
       find,
       mayLose,
+      operator,
       lasting,
       startLater,
       isHealed: () => isHealed,
@@ -217,6 +220,10 @@ export function createFaults(ports: FaultPorts): Faults {
       return (
         node?.isBroker === true && lasting(forMs, sendInvalidRequests(sockets, node.address, seed))
       )
+    },
+    changeVoters({ node: target }) {
+      const node = find(target)
+      return node !== undefined && operator.change(node)
     },
     reset() {
       sockets.resetAll()

@@ -20,9 +20,11 @@ import { shareMutants } from './share-groups.ts'
 import { streamsMutants } from './streams.ts'
 import { transactionMutants } from './transactions.ts'
 import { unusedMutants } from './unused.ts'
+import { voterMutants } from './voters.ts'
 
 export const mutants: readonly Mutant[] = [
   ...quorumMutants,
+  ...voterMutants,
   ...replicaMutants,
   ...nodeMutants,
   ...namedMutants,

@@ -5,6 +5,7 @@
 
 import type { Intercept } from '../../../actors/connection/intercept.ts'
 import type { MetadataImage } from '../../../actors/metadata/image.ts'
+import type { ReplicaKey } from '../../../actors/quorum/types.ts'
 import { nodeConfig } from '../../../runtime/config/config.ts'
 import { createKillSwitch, killableClock, killableDisk } from '../../../runtime/node/killable.ts'
 import { type RunningNode, startNode } from '../../../runtime/node/node.ts'
@@ -85,6 +86,8 @@ export type SimCluster = {
   /** Steps between the requests of clients and their handlers, on nodes that start later. */
   intercept: ((node: number) => Intercept) | undefined
   readonly nodes: readonly SimNode[]
+  /** The voters that formatting names. */
+  readonly founders: readonly ReplicaKey[]
   readonly network: SimNetwork
   readonly sockets: SimSockets
   readonly clusterId: string
@@ -110,7 +113,7 @@ export type SimCluster = {
   /** @param chance decides which of the unsynced data survives */
   powerCut(node: SimNode, chance?: SeededRandom): void
   /**
-   * Replaces the disk by an empty one, formatted for the same voters. A former voter is no longer a
+   * Replaces the disk by an empty one, formatted for the first voters. A former voter is no longer a
    * voter, since a voter is a node id together with a directory id (KIP-853).
    */
   wipe(node: SimNode): void
@@ -127,6 +130,10 @@ export type ClusterShape = {
   brokers: number
   /** If 0, the brokers are also the controllers. */
   controllers: number
+  /** So many controllers are voters at first. If absent, all are. */
+  founders?: number
+  /** Controllers have `controller.quorum.auto.join.enable`. */
+  autoJoin?: boolean
   /** The number of log directories of each broker. If absent, each has one. */
   directories?: number[]
   config: Record<string, string>
@@ -212,9 +219,13 @@ export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimClus
 
   const founders = nodes
     .filter(({ isController }) => isController)
-    .map((node) => ({ node, directoryId: node.directoryId }))
+    .slice(0, shape.founders)
+    .map(({ id, directoryId }) => ({ id, directoryId }))
 
-  const configOf = ({ id, isBroker, isController, address, directories }: Formatted) => {
+  const configOf = (
+    { id, isBroker, isController, address, directories }: Formatted,
+    joins = false,
+  ) => {
     const roles = [isBroker ? 'broker' : [], isController ? 'controller' : []].flat().join(',')
     const withLogins =
       'sasl.enabled.mechanisms' in shape.config ? `,SASL_PLAINTEXT://${loginAddressOf(id)}` : ''
@@ -226,6 +237,7 @@ export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimClus
         ['log.dirs', directories.map(({ path }) => path).join()],
         ...(isBroker ? [['listeners', `PLAINTEXT://${address}${withLogins}`] as const] : []),
         ...('replica.selector.class' in shape.config ? [['broker.rack', rackOf(id)] as const] : []),
+        ...(joins ? [['controller.quorum.auto.join.enable', 'true'] as const] : []),
         ...Object.entries(shape.config),
       ]),
     )
@@ -249,7 +261,7 @@ export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimClus
       encodeBootstrap(bootstrapRecords(undefined, shape.features ?? []), nowMs),
     )
     const content = encodeVoters(
-      founders.map(({ node: voter, directoryId }) => voterOf(configOf(voter), directoryId)),
+      founders.map(({ id, directoryId }) => voterOf(configOf(nodes[id - 1]!), directoryId)),
       nowMs,
     )
     replaceFile(disk, metadataPartition, VOTERS_CHECKPOINT, content)
@@ -319,7 +331,7 @@ export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimClus
     node.end = end
     const isCurrent = () => node.end === end
     const starting = startNode({
-      node: configOf(node),
+      node: configOf(node, node.isController && shape.autoJoin),
       link(self, onHandlerError, onOlderProcess) {
         const link = network.link({ clusterId, self, machine, onHandlerError, onOlderProcess })
         life.onEnd(() => void link.close())
@@ -397,6 +409,7 @@ export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimClus
   const cluster: SimCluster = {
     intercept: undefined,
     nodes,
+    founders,
     network,
     sockets,
     clusterId,

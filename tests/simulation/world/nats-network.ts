@@ -131,10 +131,10 @@ export function createNatsNetwork(
 
   function send(publication: Publication): void {
     const { from, subject, payload, what } = publication
+    const to = Number(subject.split('.', 4)[3])
     // Only the sender itself would get this message, and ignore it. Return before a random number
     // is drawn, since that would change what happens to other messages.
-    if (what === 'namesakes' && isAlone(from)) return
-    const to = Number(subject.split('.', 4)[3])
+    if (what === 'namesakes' && to === from.nodeId && isAlone(from)) return
     const fields = { id: ++carried, from: from.nodeId, to, api: what, bytes: payload.length }
     const lost = (why: string) => trace.detail?.('message', { event: 'lost', ...fields, why })
     trace.detail?.('message', { event: 'sent', ...fields })

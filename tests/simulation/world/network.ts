@@ -339,7 +339,7 @@ export function createNetwork(
       nodeId: self.nodeId,
       self,
       machine,
-      handlers: new Map(),
+      handlers: new Map([['namesakes', () => []]]),
       open: openRequests(machine, inFlightBytesMax, (nodeId) => {
         for (const listener of missing) listener(nodeId)
       }),

@@ -54,6 +54,8 @@ export type Fault = { as?: string } & (
   /** The clocks of the node run faster than true time by this factor. */
   | { do: 'clockDrift'; node: Target; rate: number; forMs: number }
   | { do: 'reset' }
+  /** An operator removes the voter with the id of this controller, or adds it if there is none. */
+  | { do: 'changeVoters'; node: Target }
   /** Another process starts with the directories of a running node. */
   | { do: 'secondProcess'; node: Target }
   /** Another process starts with the same node id and with directories of its own. */

@@ -56,6 +56,7 @@ test('a trace has messages, client frames, timers, disk calls and the transition
     'probe',
     'quorum',
     'replica',
+    'voterChange',
   ])
   const arrived = new Set(eventsOf('message').map(({ id }) => id))
   const sent = eventsOf('message').filter(({ event }) => event === 'sent')

@@ -172,7 +172,8 @@ function memoryLink({ clusterId, self, onHandlerError }: MemoryLinkOptions, netw
   const member: Member = {
     clusterId,
     self,
-    handlers: new Map(),
+    // As over NATS, a node that looks for the quorum asks this inbox which nodes run.
+    handlers: new Map([['namesakes', () => []]]),
     open: openRequests(clock, network.inFlightBytesMax, (nodeId) => {
       for (const listener of missing) listener(nodeId)
     }),

@@ -48,6 +48,8 @@ export const apiNames = [
   'DescribeUserScramCredentials',
   'AlterUserScramCredentials',
   'DescribeQuorum',
+  'AddRaftVoter',
+  'RemoveRaftVoter',
   'UpdateFeatures',
   'DescribeCluster',
   'DescribeProducers',

@@ -175,6 +175,11 @@ const wrong: [string, string, string | RegExp][] = [
   ],
   ['no broker listener', `${combined}listeners=CONTROLLER://:1`, 'a broker needs one'],
   ['a controller that is not a voter', `${combined}controller.quorum.voters=2@h:1`, 'add node 1'],
+  [
+    'auto-join on a broker',
+    'process.roles=broker\nnode.id=1\ncontroller.listener.names=C\ncontroller.quorum.auto.join.enable=true',
+    'only a controller can become a voter',
+  ],
   ['a bad voter', `${combined}controller.quorum.voters=h:1`, 'id@host:port'],
   ['an empty list of folders', `${combined}log.dirs=`, 'log.dirs: it must not be empty'],
   ['a comma too many', `${combined}log.dirs=/a,`, 'the extra comma'],

@@ -22,6 +22,7 @@ const advice: Record<string, string> = {
   shareRecord: 'A record is listed from its delivery to a share consumer until it is finished.',
   transaction: 'Start a producer with a transactional id.',
   coordinatorPartition: 'The first consumer group or transaction creates them.',
+  voterChange: 'The leader of the metadata quorum runs it.',
   probe: 'The nodes probe each other if there are several.',
   connection: 'Connect a client.',
 }

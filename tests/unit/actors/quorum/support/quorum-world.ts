@@ -1,5 +1,6 @@
 /** A few quorum replicas on one fake clock and network. Their disks survive them. */
 
+import { unsupportedApiVersions } from '../../../../../actors/apis/18-api-versions.ts'
 import { serveQuorum } from '../../../../../actors/apis/tables/quorum.ts'
 import type { CommittedBatch, QuorumListener } from '../../../../../actors/metadata/committed.ts'
 import type { Logger } from '../../../../../actors/ports/logger.ts'
@@ -12,6 +13,7 @@ import { draw } from '../../../../../machines/quorum/votes.ts'
 import { silentLogger } from '../../../../../runtime/system/logging.ts'
 import { linkOver } from '../../../../../transport/links/rpc.ts'
 import type { MetadataRecord } from '../../../../../transport/records/metadata.ts'
+import { ApiVersions } from '../../../../../transport/schemas/18-api-versions.ts'
 import { type FakeClock, fakeClock } from '../../../../support/clock.ts'
 import { type FakeDisk, fakeDisk } from './fake-disk.ts'
 import { type FakeNetwork, fakeNetwork } from './fake-network.ts'
@@ -98,6 +100,8 @@ export type WorldOptions = {
   seed?: number
   /** Static voters: kraft.version 0. */
   statics?: boolean
+  /** The highest kraft.version that a node names in ApiVersions, if it is not 1. */
+  kraftVersionsMax?: Record<number, number>
   config?: Partial<QuorumConfig>
   check?: (world: World) => void
   logger?: Logger
@@ -154,7 +158,7 @@ export function quorumWorld(options: WorldOptions): World {
         self: { id, directoryId: of.disk.store.directoryId },
         endpoints: voterOf(id).endpoints,
         ...(statics && { staticVoters: voters.map(voterOf) }),
-        bootstrapIds: () => voters,
+        bootstrapIds: () => [...nodes.keys()],
         store: of.disk.store,
         log: of.disk.log,
         link: linkOver(link),
@@ -168,6 +172,12 @@ export function quorumWorld(options: WorldOptions): World {
         config: { ...config, ...options.config },
       })
       serveQuorum(quorum)
+      const maxVersion = options.kraftVersionsMax?.[id] ?? 1
+      quorum.rpc.replica.link.serve(ApiVersions, [4, 4], () => ({
+        ...unsupportedApiVersions([4, 4]),
+        errorCode: 0,
+        supportedFeatures: [{ name: 'kraft.version', minVersion: 0, maxVersion }],
+      }))
       of.quorum = quorum
       links.set(id, link)
       quorum.listen(listener(of))

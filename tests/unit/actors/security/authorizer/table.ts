@@ -169,7 +169,7 @@ const ofConfigs = [
 const ofCluster = [
   ...rows(
     `CreateAcls DeleteAcls AlterPartitionReassignments UpdateFeatures
-    AlterUserScramCredentials UnregisterBroker UnregisterController`,
+    AlterUserScramCredentials UnregisterBroker UnregisterController AddRaftVoter RemoveRaftVoter`,
     ['Cluster:Alter'],
   ),
   ...rows('ElectLeaders', ['Cluster:Alter'], {
@@ -184,7 +184,7 @@ const ofCluster = [
   ...rows('FindCoordinator', ['Cluster:ClusterAction'], { since: 6, fields: { keyType: 2 } }),
   ...rows(
     `AlterPartition Envelope BrokerRegistration BrokerHeartbeat AllocateProducerIds
-    ControllerRegistration AssignReplicasToDirs InitializeShareGroupState ReadShareGroupState
+    ControllerRegistration AssignReplicasToDirs UpdateRaftVoter InitializeShareGroupState ReadShareGroupState
     WriteShareGroupState DeleteShareGroupState ReadShareGroupStateSummary`,
     ['Cluster:ClusterAction'],
   ),

@@ -1,0 +1,31 @@
+/**
+ * AddRaftVoter v0-1, decided by the leader of the metadata quorum, forwarded by brokers (KIP-853).
+ *
+ * - The newcomer must run as a controller and follow the log. `machines/voter-change.ts` has the checks.
+ * - The answer comes when the new voter set is committed. From v1 on, it can be asked for at the append.
+ * - As in Kafka, `controller.quorum.request.timeout.ms` limits the waits, not the request's timeout.
+ */
+import type { ErrorName } from '../../transport/protocol/errors.ts'
+import { AddRaftVoter } from '../../transport/schemas/80-add-raft-voter.ts'
+import type { QuorumHost } from '../quorum/rpc.ts'
+import { handler } from '../requests/handler.ts'
+import { forwarded } from './common/forwarded.ts'
+import { endpointsIn, keyIn, voterAnswer, voterChangesAt } from './common/voter-requests.ts'
+
+const versions = [0, 1] as const
+
+const failed = (_: unknown, error: ErrorName, message: string | null) => voterAnswer(error, message)
+
+export const addRaftVoter = handler<typeof AddRaftVoter, QuorumHost>(
+  AddRaftVoter,
+  { versions, needs: { 'Cluster:Alter': true } },
+  async (request, _, { quorum: { rpc } }) => {
+    const changes = voterChangesAt(rpc, request)
+    const voter = { ...keyIn(request), endpoints: endpointsIn(rpc.replica, request.listeners) }
+    const { error, message } = await changes.add(voter, request.ackWhenCommitted)
+    return voterAnswer(error, message)
+  },
+  failed,
+)
+
+export const forwardAddRaftVoter = forwarded(AddRaftVoter, versions, failed)

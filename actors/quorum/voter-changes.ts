@@ -1,0 +1,232 @@
+/**
+ * Hosts the chart of voter changes for one epoch that this replica leads: asks the newcomer, appends
+ * voter sets, and turns the chart's outcomes into Kafka's errors (KIP-853).
+ */
+import {
+  type Newcomer,
+  type Outcome,
+  unreported,
+  type VoterChangeContext,
+  type VoterRequest,
+  withUpdate,
+} from '../../machines/quorum/voter-changes.ts'
+import { voterChange } from '../../machines/voter-change.ts'
+import { type ErrorName, errorCodes } from '../../transport/protocol/errors.ts'
+import type { ControlRecord } from '../../transport/records/control.ts'
+import { ApiVersions } from '../../transport/schemas/18-api-versions.ts'
+import { invariant, present } from '../common/invariant.ts'
+import { hostChart } from '../hosting/host-chart.ts'
+import { kraftVersionRecord, votersRecord } from './control-records.ts'
+import { ask } from './elections.ts'
+import type { Progress } from './progress.ts'
+import { defaultEndpoint, ownVoter, type Replica, voters } from './replica.ts'
+import type { ReplicaKey, Voter } from './types.ts'
+
+export type VoterAnswer = { error: ErrorName; message: string | null }
+
+export type VoterChanges = {
+  add(voter: Newcomer, ackWhenCommitted: boolean): Promise<VoterAnswer>
+  remove(voter: ReplicaKey): Promise<VoterAnswer>
+  /** Does not wait for the commit. */
+  update(voter: Voter): VoterAnswer
+  /** Raises kraft.version to 1. Does not wait for the commit. */
+  upgrade(validateOnly: boolean): VoterAnswer
+  /** Call it after each fetch. */
+  fetched(): void
+  /** Call it with each new high watermark of this epoch. */
+  committed(highWatermark: number): void
+  /** Answers the request that still waits. */
+  end(): void
+}
+
+type Led = {
+  epoch: number
+  progress: Pick<Progress, 'stateOf'>
+  append(records: ControlRecord[]): void
+}
+
+/** Older versions omit a range that begins at 0. */
+const API_VERSIONS_VERSION = 4
+
+const listed = (keys: ReplicaKey[]): string =>
+  keys.map(({ id, directoryId }) => `${id} (directory ${directoryId})`).join(', ')
+
+const refusals: Record<
+  Exclude<Outcome, 'done'>,
+  [ErrorName, (context: VoterChangeContext) => string]
+> = {
+  newEpoch: ['REQUEST_TIMED_OUT', () => 'the new leader has not committed a record yet; try again'],
+  busy: ['REQUEST_TIMED_OUT', () => 'another change of the voters is under way; try again'],
+  static: [
+    'UNSUPPORTED_VERSION',
+    () => 'the voters cannot change at kraft.version 0; raise it to 1 with kafka-features first',
+  ],
+  duplicate: [
+    'DUPLICATE_VOTER',
+    ({ voters }) => `a voter has this id already; the voters are ${listed(voters)}`,
+  ],
+  notFound: [
+    'VOTER_NOT_FOUND',
+    ({ voters }) => `no voter has this id and directory; the voters are ${listed(voters)}`,
+  ],
+  lastVoter: ['VOTER_NOT_FOUND', () => 'the last voter cannot be removed; add another one first'],
+  unreachable: [
+    'REQUEST_TIMED_OUT',
+    () => 'the new voter did not answer ApiVersions; start it as a controller, or upgrade it',
+  ],
+  unsupported: [
+    'INVALID_REQUEST',
+    ({ kraftVersion }) => `the voter does not support kraft.version ${kraftVersion}`,
+  ],
+  lagging: [
+    'REQUEST_TIMED_OUT',
+    () =>
+      'no observer with this id and directory has caught up with the metadata log; ' +
+      'check the directory id, and try again',
+  ],
+  uncommitted: [
+    'REQUEST_TIMED_OUT',
+    () => 'the new voter set is not committed yet, but may still be; describe the quorum',
+  ],
+  unreported: [
+    'INVALID_UPDATE_VERSION',
+    ({ voters }) =>
+      `Not all voters have told the leader that they support it. Start or upgrade ` +
+      `controller ${unreported(voters).map(({ id }) => id)}, and try again.`,
+  ],
+}
+
+const deposed: VoterAnswer = {
+  error: 'NOT_LEADER_OR_FOLLOWER',
+  message: 'the leader changed, so the outcome is unknown; describe the quorum',
+}
+
+function answerOf(outcome: Outcome, context: VoterChangeContext): VoterAnswer {
+  if (outcome === 'done') return { error: 'NONE', message: null }
+  const [error, explain] = refusals[outcome]
+  return { error, message: explain(context) }
+}
+
+/** Only controllers serve ApiVersions on the link, so a pure broker cannot become a voter. */
+async function kraftVersionsOf(replica: Replica, { id, endpoints }: Newcomer) {
+  const request = {
+    clientSoftwareName: 'samsa',
+    clientSoftwareVersion: 'unknown',
+    clusterId: null,
+    nodeId: -1,
+  }
+  const { requestTimeoutMs } = replica.config
+  const address = defaultEndpoint(replica, endpoints)
+  const options = { mayLackInbox: true, ...(address && { address }) }
+  const version = API_VERSIONS_VERSION
+  const answer = await ask(replica, ApiVersions, version, id, request, requestTimeoutMs, options)
+  if (answer?.errorCode !== errorCodes.NONE) return undefined
+  const range = answer.supportedFeatures.find(({ name }) => name === 'kraft.version')
+  return { min: range?.minVersion ?? 0, max: range?.maxVersion ?? 0 }
+}
+
+/** Stricter than Kafka, which accepts a replica that was caught up once and fetched within an hour. */
+function isCaughtUp({ clock, config }: Replica, { progress }: Led, newcomer: ReplicaKey): boolean {
+  const caughtUpMs = progress.stateOf(newcomer)?.lastCaughtUpWallMs ?? -1
+  return caughtUpMs >= 0 && clock.now() - caughtUpMs <= config.fetchTimeoutMs
+}
+
+export function hostVoterChanges(replica: Replica, led: Led): VoterChanges {
+  const { self, voterSets, logger } = replica
+  const { epoch } = led
+  type Respond = (answer: VoterAnswer) => void
+  let arrived: Respond | undefined
+  let held: Respond | undefined
+  let watched: ReplicaKey | null = null
+  let awaitsCommit = true
+  let hasEnded = false
+
+  function append(before: ControlRecord[], { voters }: VoterChangeContext): void {
+    awaitsCommit = true
+    led.append([...before, votersRecord(voters)])
+    logger.info({ epoch, voters: listed(voters) }, 'new voter set appended')
+  }
+
+  async function askNewcomer(newcomer: Newcomer): Promise<void> {
+    const kraftVersion = await kraftVersionsOf(replica, newcomer)
+    if (hasEnded) return
+    actor.send(kraftVersion ? { type: 'ApiVersions', kraftVersion } : { type: 'unreachable' })
+  }
+
+  function fetched(): void {
+    if (watched !== null && isCaughtUp(replica, led, watched)) actor.send({ type: 'caughtUp' })
+  }
+
+  function committed(highWatermark: number): void {
+    if (hasEnded || !awaitsCommit || voterSets.inForce().offset >= highWatermark) return
+    awaitsCommit = false
+    actor.send({ type: 'committed' })
+  }
+
+  const resign = () => replica.send({ type: 'resign', epoch })
+
+  const actor = hostChart(replica, voterChange, {
+    actions: {
+      answer: ({ context }, { outcome }) => arrived?.(answerOf(outcome, context)),
+      hold: () => {
+        held = arrived
+      },
+      answerHeld: ({ context }, { outcome }) => held?.(answerOf(outcome, context)),
+      askNewcomer: ({ context }) =>
+        replica.spawn(() =>
+          askNewcomer(present(context.newcomer ?? undefined, 'a newcomer is checked')),
+        ),
+      watchNewcomer: ({ context }) => {
+        watched = context.newcomer
+        fetched()
+      },
+      stopChecking: () => {
+        watched = null
+      },
+      appendVoters: ({ context }) => append([], context),
+      appendVersionAndVoters: ({ context }) =>
+        append([kraftVersionRecord(context.kraftVersion)], context),
+      resign,
+      unexpected: ({ event }) => invariant(false, 'X1: voter changes know their events', event),
+    },
+  }).create({
+    id: `voter-change-${self.id}`,
+    entity: { epoch },
+    input: {
+      self,
+      voters: withUpdate(voters(replica), ownVoter(replica)),
+      kraftVersion: voterSets.kraftVersion(),
+      requestTimeoutMs: replica.config.requestTimeoutMs,
+    },
+  })
+  actor.start()
+
+  function submit(event: VoterRequest, respond: Respond): void {
+    arrived = respond
+    if (hasEnded) respond(deposed)
+    else actor.send(event)
+  }
+
+  function atOnce(event: VoterRequest): VoterAnswer {
+    let answer = deposed
+    submit(event, (given) => {
+      answer = given
+    })
+    return answer
+  }
+
+  return {
+    add: (voter, ackWhenCommitted) =>
+      new Promise((done) => submit({ type: 'AddRaftVoter', voter, ackWhenCommitted }, done)),
+    remove: (voter) => new Promise((done) => submit({ type: 'RemoveRaftVoter', voter }, done)),
+    update: (voter) => atOnce({ type: 'UpdateRaftVoter', voter }),
+    upgrade: (validateOnly) => atOnce({ type: 'upgrade', validateOnly }),
+    fetched,
+    committed,
+    end() {
+      hasEnded = true
+      held?.(deposed)
+      actor.stop()
+    },
+  }
+}

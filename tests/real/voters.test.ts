@@ -1,0 +1,111 @@
+/** Kafka's own tools change the voters of node processes that talk over NATS (docs/controllers.md). */
+import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import * as assert from 'uvu/assert'
+import { skipUnless } from '../support/peers.ts'
+import { freePorts } from '../support/ports.ts'
+import { samsaArgs } from '../support/samsa.ts'
+import { combined, type ProcessCluster, startProcesses } from './support/clusters.ts'
+import { manyTools } from './support/many-tools.ts'
+import { eventually, run, start } from './support/processes.ts'
+import { realSuite } from './support/real-suite.ts'
+
+const test = realSuite('voters change')
+
+type Replica = { id: number; directoryId: string }
+
+/** Writes the file of a controller that joins the cluster of node 1. */
+async function joiningController(cluster: ProcessCluster, id: number) {
+  const [port] = await freePorts(1)
+  const file = join(cluster.folder, `${id}.properties`)
+  const folder = join(cluster.folder, `data-${id}`)
+  const text = readFileSync(cluster.node(1).file, 'utf8')
+    .replace('process.roles=broker,controller', 'process.roles=controller')
+    .replace('node.id=1', `node.id=${id}`)
+    .replace(/^listeners=.*$/m, `listeners=CONTROLLER://127.0.0.1:${port}`)
+    .replace(/^log.dirs=.*$/m, `log.dirs=${folder}`)
+    .replace(/^controller.quorum.voters=.*$/m, '')
+  writeFileSync(file, text)
+  async function startEmpty() {
+    rmSync(folder, { recursive: true, force: true })
+    const format = ['format', '-t', 'AAAAAAAAQACAAAAAAAAAAQ', '-c', file]
+    await run(process.execPath, [...samsaArgs, ...format, '--no-initial-controllers'])
+    const program = start(process.execPath, [...samsaArgs, 'node', file])
+    await program.line(/^ready/, 60_000)
+    return program
+  }
+  return { file, address: `127.0.0.1:${port}`, startEmpty }
+}
+
+function toolsFor(cluster: ProcessCluster) {
+  const tool = manyTools()
+  const atBroker = ['--bootstrap-server', cluster.bootstrap]
+  const quorum = async (...args: string[]) =>
+    (await tool('MetadataQuorumCommand', ...args)).join('\n')
+  async function voters(): Promise<Replica[]> {
+    const status = await quorum(...atBroker, 'describe', '--status')
+    return JSON.parse(/^CurrentVoters:\s*(.*)$/m.exec(status)![1]!)
+  }
+  return {
+    atBroker,
+    quorum,
+    voters,
+    features: async (...args: string[]) =>
+      (await tool('FeatureCommand', ...atBroker, ...args)).join('\n'),
+    async remove(at: string[], id: number, ...more: string[]): Promise<void> {
+      const { directoryId } = (await voters()).find((voter) => voter.id === id)!
+      const voter = ['--controller-id', `${id}`, '--controller-directory-id', directoryId]
+      assert.match(await quorum(...at, 'remove-controller', ...voter, ...more), /^Removed/m)
+    },
+  }
+}
+
+if (skipUnless('java', 'kafka-jars', 'nats-server')) {
+  test('a static voter is raised, joined by others, and removes itself', async () => {
+    // Over NATS, only the id of a static voter counts.
+    const [unused] = await freePorts(1)
+    const cluster = await startProcesses(combined(1), {
+      'controller.quorum.voters': `1@127.0.0.1:${unused}`,
+      'controller.quorum.request.timeout.ms': '20000',
+      'controller.quorum.fetch.timeout.ms': '5000',
+    })
+    try {
+      const { atBroker, quorum, voters, features, remove } = toolsFor(cluster)
+      await cluster.node(1).program!.line(/^ready/, 60_000)
+      assert.match(
+        await features('upgrade', '--release-version', '4.4'),
+        'kraft.version was upgraded to 1',
+      )
+      assert.match(await features('describe'), /kraft.version.*FinalizedVersionLevel: 1/)
+
+      const [two, three] = [
+        await joiningController(cluster, 2),
+        await joiningController(cluster, 3),
+      ]
+      const [, third] = await Promise.all([two.startEmpty(), three.startEmpty()])
+      const add = async (at: string[], { file }: typeof two) =>
+        assert.match(await quorum(...at, '--command-config', file, 'add-controller'), /^Added/m)
+      const atController = ['--bootstrap-controller', two.address]
+      await add(atBroker, two)
+      await add(atController, three)
+      const before = await voters()
+      assert.equal(before.map(({ id }) => id).sort(), [1, 2, 3])
+
+      await third.stop()
+      appendFileSync(three.file, 'controller.quorum.auto.join.enable=true\n')
+      await three.startEmpty()
+      const isNew = ({ directoryId }: Replica) => !JSON.stringify(before).includes(directoryId)
+      await eventually('the new disk is a voter', voters, (now) => now.some(isNew), 60_000)
+
+      // The broker that forwards this request is the leader that resigns.
+      await remove(atBroker, 1, '--unregister')
+      await eventually('the others have a leader', voters, (now) => now.length === 2, 60_000)
+      await remove(atController, 2, '--unregister')
+      await eventually('one voter is left', voters, (now) => now.length === 1, 60_000)
+    } finally {
+      await cluster.close()
+    }
+  })
+}
+
+test.run()
