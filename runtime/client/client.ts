@@ -73,8 +73,10 @@ export type Client = {
   /**
    * Another client with connections of its own, for requests that wait. A broker answers the
    * requests of one connection one after the other.
+   *
+   * @param bootstrapServers absent: the same
    */
-  fork(): Client
+  fork(bootstrapServers?: string): Client
   close(): void
 }
 
@@ -164,7 +166,8 @@ export function openClient(options: ClientOptions): Client {
         mayRepeat: (why) =>
           isRetriableError(why) && !pool.isClosed() && (newTopic || !isUnknownTopic(why)),
       }),
-    fork: () => openClient(options),
+    fork: (bootstrapServers) =>
+      openClient(bootstrapServers ? { ...options, bootstrapServers } : options),
     close: pool.close,
   }
   return client

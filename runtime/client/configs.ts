@@ -1,5 +1,5 @@
 /** Reads and changes the configurations of topics, brokers, groups and subscriptions to client metrics. */
-import { refuse } from '../../transport/protocol/errors.ts'
+import { errorCodes, refuse } from '../../transport/protocol/errors.ts'
 import { DescribeConfigs } from '../../transport/schemas/32-describe-configs.ts'
 import { IncrementalAlterConfigs } from '../../transport/schemas/44-incremental-alter-configs.ts'
 import type { Client, To } from './client.ts'
@@ -33,6 +33,17 @@ const sources = [
 
 const SET = 0
 const DELETE = 1
+
+const TOPICS_PER_REQUEST = 500
+
+type Changes = ReadonlyMap<string, string | null>
+
+const operationsOf = (changes: Changes) =>
+  [...changes].map(([name, value]) => ({
+    name,
+    value,
+    configOperation: value === null ? DELETE : SET,
+  }))
 
 /** A broker knows its own configuration, and only it can check a change. */
 const placeOf = ({ type, name }: Resource, otherwise?: 'controller'): To => {
@@ -72,13 +83,9 @@ export function describeConfigs(client: Client, resource: Resource): Promise<Con
 export async function alterConfigs(
   client: Client,
   resource: Resource,
-  changes: ReadonlyMap<string, string | null>,
+  changes: Changes,
 ): Promise<void> {
-  const configs = [...changes].map(([name, value]) => ({
-    name,
-    value,
-    configOperation: value === null ? DELETE : SET,
-  }))
+  const configs = operationsOf(changes)
   const { type, name: resourceName } = resource
   const body = { resources: [{ resourceType: types[type], resourceName, configs }] }
   const to = placeOf(resource, 'controller')
@@ -86,5 +93,61 @@ export async function alterConfigs(
     const { responses } = await client.request(IncrementalAlterConfigs, body, to)
     const changed = responses[0] ?? refuse('UNKNOWN_SERVER_ERROR', 'an empty answer')
     check(changed.errorCode, title(resource), changed.errorMessage)
+  })
+}
+
+type TopicResult = { errorCode: number; errorMessage: string | null; resourceName: string }
+
+/** Sends a request for each portion of the topics, and leaves out those that do not exist. */
+async function forTopics<Result extends TopicResult>(
+  client: Client,
+  topics: readonly string[],
+  ask: (resources: { resourceType: number; resourceName: string }[]) => Promise<Result[]>,
+): Promise<Result[]> {
+  const all: Result[] = []
+  for (let at = 0; at < topics.length; at += TOPICS_PER_REQUEST) {
+    const names = topics.slice(at, at + TOPICS_PER_REQUEST)
+    await client.retrying(async () => {
+      const results = await ask(
+        names.map((name) => ({ resourceType: types.topic, resourceName: name })),
+      )
+      const found = results.filter(
+        (each) => each.errorCode !== errorCodes.UNKNOWN_TOPIC_OR_PARTITION,
+      )
+      for (const each of found)
+        check(each.errorCode, `topic ${each.resourceName}`, each.errorMessage)
+      all.push(...found)
+    })
+  }
+  return all
+}
+
+/** The values of these configurations, by topic and name. */
+export async function topicConfigValues(
+  client: Client,
+  topics: readonly string[],
+  names: string[],
+) {
+  const results = await forTopics(client, topics, async (named) => {
+    const resources = named.map((resource) => ({ ...resource, configurationKeys: names }))
+    return (await client.request(DescribeConfigs, { resources })).results
+  })
+  return new Map(
+    results.map(({ resourceName, configs }) => [
+      resourceName,
+      new Map(configs.map(({ name, value }) => [name, value ?? ''])),
+    ]),
+  )
+}
+
+/** As `alterConfigs`, for many topics. */
+export async function alterTopicConfigs(client: Client, changes: ReadonlyMap<string, Changes>) {
+  await forTopics(client, [...changes.keys()], async (named) => {
+    const resources = named.map((resource) => ({
+      ...resource,
+      configs: operationsOf(changes.get(resource.resourceName) ?? new Map()),
+    }))
+    const to = { node: 'controller' } as const
+    return (await client.request(IncrementalAlterConfigs, { resources }, to)).responses
   })
 }

@@ -1,8 +1,8 @@
-/** Lists the nodes of a cluster: brokers, and the voters of the metadata quorum. */
+/** Lists the nodes of a cluster: brokers, and the voters and observers of the metadata quorum. */
 import { KafkaError } from '../../transport/protocol/errors.ts'
-import { DescribeQuorum } from '../../transport/schemas/55-describe-quorum.ts'
+import { DescribeCluster } from '../../transport/schemas/60-describe-cluster.ts'
 import type { Client } from './client.ts'
-import { check } from './failures.ts'
+import { describeQuorum, lagOf, type Quorum } from './quorum.ts'
 
 export type NodeDescription = {
   node: number
@@ -14,6 +14,12 @@ export type NodeDescription = {
   quorum: 'leader' | 'voter' | 'observer' | null
   /** How many records of the metadata log it still has to read. */
   metadataLag: number | null
+  /** The time since it fetched the metadata log; null if it has not fetched from this leader. */
+  lastFetchAgoMs: number | null
+  /** The id of the directory with its metadata log. */
+  directoryId: string | null
+  /** The node runs with a new disk, while its former directory is still a voter. */
+  hasLostVote: boolean
   /** How many partitions it leads, and of how many it has a replica. */
   leads: number
   replicas: number
@@ -21,53 +27,51 @@ export type NodeDescription = {
 
 export type ClusterDescription = { clusterId: string | null; nodes: NodeDescription[] }
 
-type Quorum = Map<number, { part: 'leader' | 'voter' | 'observer'; lag: number }>
+const outsideQuorum = {
+  quorum: null,
+  metadataLag: null,
+  lastFetchAgoMs: null,
+  directoryId: null,
+  hasLostVote: false,
+}
 
-const METADATA_TOPIC = '__cluster_metadata'
+/** A node may be listed with several directories. The one that has fetched last is in use. */
+function partIn(quorum: Quorum, node: number): Pick<NodeDescription, keyof typeof outsideQuorum> {
+  const { leader, voters, observers } = quorum
+  const [own] = [...voters, ...observers]
+    .filter(({ id }) => id === node)
+    .sort((a, b) => b.lastFetchMs - a.lastFetchMs)
+  if (own === undefined) return outsideQuorum
+  const part = voters.includes(own) ? 'voter' : 'observer'
+  return {
+    quorum: own === leader ? 'leader' : part,
+    metadataLag: lagOf(quorum, own),
+    lastFetchAgoMs: own.lastFetchMs < 0 ? null : Math.max(0, leader.lastFetchMs - own.lastFetchMs),
+    directoryId: own.directoryId,
+    hasLostVote: part === 'observer' && voters.some(({ id }) => id === node),
+  }
+}
 
-/** @returns an empty map for clusters with ZooKeeper, and for other servers */
-async function quorumOf(client: Client): Promise<Quorum> {
-  const topics = [{ topicName: METADATA_TOPIC, partitions: [{ partitionIndex: 0 }] }]
+/** The ids of all brokers, also of those that are down; undefined before Kafka 4.0. */
+export async function registeredBrokers(client: Client): Promise<number[] | undefined> {
   try {
-    return await client.retrying(async () => {
-      const answer = await client.request(DescribeQuorum, { topics })
-      check(answer.errorCode, 'metadata quorum', answer.errorMessage)
-      const log = answer.topics[0]?.partitions[0]
-      if (log === undefined) return new Map()
-      check(log.errorCode, 'metadata quorum', log.errorMessage)
-      const end = Math.max(log.highWatermark, ...log.currentVoters.map((one) => one.logEndOffset))
-      const entry =
-        (part: 'voter' | 'observer') =>
-        ({ replicaId, logEndOffset }: { replicaId: number; logEndOffset: number }) =>
-          [
-            replicaId,
-            {
-              part: replicaId === log.leaderId ? ('leader' as const) : part,
-              lag: Math.max(0, end - logEndOffset),
-            },
-          ] as const
-      const observers = log.observers.filter(({ replicaId }) => replicaId >= 0)
-      // A controller with a new disk observes, while its lost directory is still listed as a voter.
-      const voters = log.currentVoters.filter(
-        (voter) =>
-          !observers.some(
-            ({ replicaId, lastFetchTimestamp }) =>
-              replicaId === voter.replicaId && lastFetchTimestamp > voter.lastFetchTimestamp,
-          ),
-      )
-      return new Map([...observers.map(entry('observer')), ...voters.map(entry('voter'))])
-    })
+    const body = { includeFencedBrokers: true }
+    const { errorCode, brokers } = await client.retrying(() =>
+      client.request(DescribeCluster, body),
+    )
+    return errorCode === 0 ? brokers.map(({ brokerId }) => brokerId) : undefined
   } catch (why) {
-    const isMissing =
-      why instanceof KafkaError &&
-      (why.code === 'UNSUPPORTED_VERSION' || why.code === 'UNKNOWN_TOPIC_OR_PARTITION')
-    if (isMissing) return new Map()
+    if (why instanceof KafkaError && why.code === 'UNSUPPORTED_VERSION') return undefined
     throw why
   }
 }
 
 export async function describeCluster(client: Client): Promise<ClusterDescription> {
-  const [metadata, quorum] = await Promise.all([client.metadata(), quorumOf(client)])
+  const [metadata, quorum, registered = []] = await Promise.all([
+    client.metadata(),
+    describeQuorum(client),
+    registeredBrokers(client),
+  ])
   const brokers = new Map(metadata.brokers.map((broker) => [broker.nodeId, broker]))
   const [leads, replicas] = [new Map<number, number>(), new Map<number, number>()]
   for (const { partitions } of metadata.topics) {
@@ -76,19 +80,18 @@ export async function describeCluster(client: Client): Promise<ClusterDescriptio
       for (const node of replicaNodes) replicas.set(node, (replicas.get(node) ?? 0) + 1)
     }
   }
-  const ids = [...new Set([...brokers.keys(), ...quorum.keys(), ...replicas.keys()])]
-  const nodes = ids
+  const brokerIds = new Set([...brokers.keys(), ...registered, ...replicas.keys()])
+  const inQuorum = quorum ? [...quorum.voters, ...quorum.observers].map(({ id }) => id) : []
+  const nodes = [...new Set([...brokerIds, ...inQuorum])]
     .sort((a, b) => a - b)
     .map((node) => {
       const broker = brokers.get(node)
-      const own = quorum.get(node)
       return {
         node,
         address: broker === undefined ? null : `${broker.host}:${broker.port}`,
         rack: broker?.rack ?? null,
-        isBroker: broker !== undefined || replicas.has(node),
-        quorum: own?.part ?? null,
-        metadataLag: own?.lag ?? null,
+        isBroker: brokerIds.has(node),
+        ...(quorum === undefined ? outsideQuorum : partIn(quorum, node)),
         leads: leads.get(node) ?? 0,
         replicas: replicas.get(node) ?? 0,
       }

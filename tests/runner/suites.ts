@@ -73,6 +73,7 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/unit/runtime/advice/embedded.test.ts': { needs: 'waits', seconds: 20 },
   'tests/unit/runtime/advice/processes.test.ts': { run: 'all', seconds: 15 },
   'tests/unit/runtime/cli/daily.test.ts': { run: 'all', seconds: 15 },
+  'tests/unit/runtime/cli/drain.test.ts': { run: 'all', seconds: 10, node24: 'no' },
   'tests/unit/runtime/cli/failing-disk.test.ts': { run: 'all', needs: 'waits', seconds: 25 },
   'tests/unit/runtime/cli/inspector.test.ts': { needs: 'waits', seconds: 5 },
   'tests/unit/runtime/cli/launchers.test.ts': { run: 'all', needs: 'waits', seconds: 15 },

@@ -4,26 +4,12 @@
  */
 import { type Command, Option } from 'commander'
 import { collect, count, repeatable } from '../common/options.ts'
+import { addNodes } from './node-commands.ts'
 import { PLACES } from './position-help.ts'
+import { connecting, type Shared } from './shared.ts'
 import type { CommonOptions } from './with-client.ts'
 
-/** The parts of the command line that `samsa.ts` shares. */
-export type Shared = {
-  /** Runs a command. A failure becomes one line on standard error, so that no script takes it for data. */
-  running(work: () => Promise<void>): Promise<void>
-}
-
 const PARTITIONS_MAX = 1_000_000
-
-/** The options of all daily commands. */
-const connecting = (command: Command): Command =>
-  command
-    .option(
-      '-b, --bootstrap-server <servers>',
-      'host:port,host:port; default: $KAFKA_BOOTSTRAP_SERVERS, $KAFKA_BROKERS or 127.0.0.1:9092',
-    )
-    .option('--command-config <file>', "Kafka's client properties, for TLS and SASL")
-    .option('--json', 'print JSON, for scripts')
 
 /** The verbs of Kafka's own tools work, too, although a command without a verb does the same. */
 function alsoByVerb(
@@ -294,10 +280,4 @@ Examples:
         (await import('./configs.ts')).configs([type, name, ...settings], options),
       ),
     )
-}
-
-function addNodes(program: Command, { running }: Shared): void {
-  connecting(program.command('nodes'))
-    .description('list brokers and controllers, with racks, quorum and partitions')
-    .action((options) => running(async () => (await import('./nodes.ts')).nodes(options)))
 }

@@ -9,10 +9,23 @@ function stateOf({ address, isBroker }: NodeDescription): string {
   return address === null ? 'broker, down' : 'broker'
 }
 
+const lostVoteNote = ({ node }: NodeDescription): string =>
+  `controller ${node} has a new directory and no vote; run samsa nodes remove-controller ${node}, then samsa nodes add-controller ${node}`
+
 export const nodes = (options: CommonOptions): Promise<void> =>
   withClient(options, async (client) => {
     const cluster = await describeCluster(client)
-    const head = ['NODE', 'ADDRESS', 'RACK', 'ROLE', 'QUORUM', 'BEHIND', 'LEADS', 'REPLICAS']
+    const head = [
+      'NODE',
+      'ADDRESS',
+      'RACK',
+      'ROLE',
+      'QUORUM',
+      'BEHIND',
+      'FETCHED',
+      'LEADS',
+      'REPLICAS',
+    ]
     const rows = cluster.nodes.map((node) => [
       node.node,
       node.address,
@@ -20,9 +33,11 @@ export const nodes = (options: CommonOptions): Promise<void> =>
       stateOf(node),
       node.quorum,
       node.metadataLag,
+      node.lastFetchAgoMs === null ? null : `${Math.floor(node.lastFetchAgoMs / 1_000)} s ago`,
       node.leads,
       node.replicas,
     ])
     const title = printable(`cluster ${cluster.clusterId ?? '-'}`)
-    show(options, cluster, () => `${title}\n${table(head, rows)}`)
+    const notes = cluster.nodes.filter(({ hasLostVote }) => hasLostVote).map(lostVoteNote)
+    show(options, cluster, () => [title, table(head, rows), ...notes].join('\n'))
   })

@@ -35,7 +35,7 @@ const serversOf = ({ bootstrapServer }: CommonOptions, properties?: Properties):
   DEFAULT_SERVER
 
 /** A refusal by Kafka is no bug of the command. */
-function explained(why: unknown): unknown {
+export function explained(why: unknown): unknown {
   if (!(why instanceof KafkaError)) return why
   const named = why.message.includes(why.code) ? why.message : `${why.message} (${why.code})`
   return new UserError(named, { cause: why })

@@ -132,4 +132,15 @@ export function addDailyScenarios(test: Test, cluster: () => { servers: string }
     )
     assert.is(nodes.filter(({ quorum }: { quorum: string }) => quorum === 'leader').length, 1)
   })
+
+  test('the last brokers are not drained, and only a voter is removed', async () => {
+    const ids = cluster()
+      .servers.split(',')
+      .map((_, at) => String(at + 1))
+    assert.match(await refused(samsa(['nodes', 'drain', ...ids])), 'too few brokers remain')
+    assert.match(await refused(samsa(['nodes', 'remove-controller', '9'])), 'node 9 is not a voter')
+    assert.equal(await succeeded(samsa(['nodes', 'add-controller', '1'])), [
+      'controller 1 is a voter already',
+    ])
+  })
 }

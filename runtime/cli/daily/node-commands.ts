@@ -1,0 +1,113 @@
+/** `samsa nodes` and its subcommands, with their options. */
+import { type Command, InvalidArgumentError } from 'commander'
+import { collect, count, repeatable } from '../common/options.ts'
+import { connecting, type Shared } from './shared.ts'
+
+const nodeId = count(0, 2 ** 31 - 1)
+
+function bytesPerSecond(text: string): number {
+  const [, number, prefix = '', binary] =
+    /^(\d+(?:\.\d+)?) ?(?:([kKMG])(i)?)?B?(?:\/s)?$/.exec(text) ?? []
+  const exponent = ['', 'K', 'M', 'G'].indexOf(prefix.toUpperCase())
+  const bytes = Math.round(Number(number) * (binary ? 1_024 : 1_000) ** exponent)
+  if (Number.isSafeInteger(bytes) && bytes >= 1_000) return bytes
+  throw new InvalidArgumentError('Give at least 1000 bytes per second, such as 50MB or 50000000.')
+}
+
+export function addNodes(program: Command, shared: Shared): void {
+  const command = connecting(program.command('nodes'))
+    .description('list brokers and controllers, empty a broker, add and remove controllers')
+    .addHelpText(
+      'after',
+      `
+The column QUORUM tells whether a node votes in the metadata quorum or only observes it. BEHIND is
+the number of metadata records that it lacks, and FETCHED the time of its last fetch of them.
+
+Examples:
+  $ samsa nodes                                     racks, quorum and partitions of all nodes
+  $ samsa nodes drain 4 --throttle 50MB             move all replicas away from broker 4
+  $ samsa nodes add-controller 4                    give the running controller 4 a vote
+  $ samsa nodes remove-controller 2`,
+    )
+    .action((options) => shared.running(async () => (await import('./nodes.ts')).nodes(options)))
+  addDrain(command, shared)
+  addControllers(command, shared)
+}
+
+function addDrain(nodes: Command, { running }: Shared): void {
+  connecting(nodes.command('drain'))
+    .description('move all replicas away from a broker, so that it can be removed')
+    .argument('<ids...>', 'the brokers to empty; they may be down', repeatable(nodeId))
+    .option(
+      '--throttle <rate>',
+      'the most bytes per second that a broker copies, such as 50MB',
+      bytesPerSecond,
+    )
+    .option('--dry-run', 'only show the moves')
+    .addHelpText(
+      'after',
+      `
+The command cordons the broker, so that it gets no new replicas. Each of its replicas then moves to
+another broker: to a rack that the partition lacks, and there to the broker with the fewest replicas.
+Clients go on writing and reading. After Ctrl-C, run the command again to continue.
+
+Replication of new records counts against --throttle, so choose a rate well above the producers'.
+
+Examples:
+  $ samsa nodes drain 4 --dry-run
+  $ samsa nodes drain 4 5 --throttle 50MB
+  $ samsa configs broker 4 --delete cordoned.log.dirs   let broker 4 get replicas again`,
+    )
+    .action((ids, _, self) =>
+      running(async () => (await import('./drain.ts')).drain(ids, self.optsWithGlobals())),
+    )
+}
+
+const changingVoters = (command: Command): Command =>
+  connecting(command)
+    .option('--timeout <seconds>', 'how long to wait', count(1, 86_400), 60)
+    .option('--dry-run', 'only check that the change is possible')
+
+function addControllers(nodes: Command, { running }: Shared): void {
+  changingVoters(nodes.command('add-controller'))
+    .description('make a running controller a voter of the metadata quorum')
+    .argument('<controller>', 'its node id, or its property file')
+    .option(
+      '--listener <NAME://host:port>',
+      'its controller listener; default: as it has registered; repeatable',
+      collect,
+    )
+    .addHelpText(
+      'after',
+      `
+Format and start the new controller first. It then observes the quorum. The command waits until it
+has caught up, and until its vote is committed. A quorum of 3 survives one failure, one of 5 two.
+
+Examples:
+  $ samsa format --config 4.properties --cluster-id ID --no-initial-controllers
+  $ samsa node 4.properties
+  $ samsa nodes add-controller 4
+  $ samsa nodes add-controller 4.properties         on the controller's machine`,
+    )
+    .action((controller, _, self) =>
+      running(async () =>
+        (await import('./controllers.ts')).add(controller, self.optsWithGlobals()),
+      ),
+    )
+  changingVoters(nodes.command('remove-controller'))
+    .description('take its vote in the metadata quorum from a controller')
+    .argument('<id>', 'its node id; it may be down, or be the leader', nodeId)
+    .addHelpText(
+      'after',
+      `
+The command refuses unless a majority of the other voters runs. Remove a running controller before
+you stop it. To replace a dead one, remove it first and add the new one afterwards.
+
+Examples:
+  $ samsa nodes remove-controller 2 --dry-run
+  $ samsa nodes remove-controller 2`,
+    )
+    .action((id, _, self) =>
+      running(async () => (await import('./controllers.ts')).remove(id, self.optsWithGlobals())),
+    )
+}

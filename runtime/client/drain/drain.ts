@@ -1,0 +1,170 @@
+/**
+ * Moves all replicas away from brokers, portion by portion. Each run begins with the cluster as it
+ * is, so it continues where an interrupted one has ended.
+ */
+import { KafkaError } from '../../../transport/protocol/errors.ts'
+import { sleep } from '../../../transport/timers.ts'
+import { UserError } from '../../system/user-error.ts'
+import type { Client } from '../client.ts'
+import { grouped } from '../grouped.ts'
+import { registeredBrokers } from '../nodes.ts'
+import { nameOf, newReplicas, type Plan, planDrain, type ReplicaMove, type Survey } from './plan.ts'
+import {
+  checkSeesAll,
+  cordon,
+  listReassignments,
+  sizesAt,
+  startMoves,
+  surveyCluster,
+} from './requests.ts'
+import { createThrottles } from './throttles.ts'
+
+/** @property bytes of all its new replicas together */
+export type SizedMove = ReplicaMove & { bytes: number }
+
+export type DrainPlan = Omit<Plan, 'moves'> & { moves: SizedMove[]; survey: Survey }
+
+export type DrainProgress = {
+  moved: number
+  partitions: number
+  copiedBytes: number
+  bytes: number
+  /** Brokers that the moves under way wait for. */
+  down: number[]
+}
+
+export type DrainOptions = {
+  brokers: readonly number[]
+  /** Bytes per second. */
+  throttle: number | undefined
+  onProgress(progress: DrainProgress): void
+}
+
+/** A list of throttled replicas has at most 32,767 characters. */
+const PORTION_PARTITIONS_MAX = 250
+/** Large partitions move a few at a time, so that each is complete soon. */
+const PORTION_BYTES = 2 ** 30
+const PORTION_PARTITIONS_MIN = 8
+const SIZES_MAX = 2_000
+const POLL_MS_MIN = 20
+const POLL_MS_MAX = 1_000
+
+export const bytesOf = (moves: readonly SizedMove[]): number =>
+  moves.reduce((sum, { bytes }) => sum + bytes, 0)
+
+/** Changes nothing. @throws UserError if the brokers cannot be drained */
+export async function prepareDrain(client: Client, brokers: readonly number[]): Promise<DrainPlan> {
+  const [survey, registered] = await Promise.all([surveyCluster(client), registeredBrokers(client)])
+  const isUsed = (id: number) => survey.partitions.some(({ replicas }) => replicas.includes(id))
+  const unknown = brokers.find((id) => registered?.includes(id) === false && !isUsed(id))
+  if (unknown !== undefined) {
+    throw new UserError(`there is no broker ${unknown}; samsa nodes lists the brokers`)
+  }
+  for (const id of brokers) if (survey.brokers.has(id)) await checkSeesAll(client, id, survey)
+  return sizedPlan(client, survey, brokers)
+}
+
+async function sizedPlan(client: Client, survey: Survey, brokers: readonly number[]) {
+  const { moves, leaderless } = planDrain(survey, brokers)
+  const sizes = new Map<string, number>()
+  const askLeader = async ([leader, led]: [number, ReplicaMove[]]) => {
+    for (let at = 0; at < led.length; at += SIZES_MAX) {
+      const found = await sizesAt(client, leader, led.slice(at, at + SIZES_MAX))
+      if (found === undefined) return
+      for (const [name, bytes] of found) sizes.set(name, bytes)
+    }
+  }
+  await Promise.all([...grouped(moves, ({ leader }) => leader)].map(askLeader))
+  const sized = (move: ReplicaMove): SizedMove => ({
+    ...move,
+    bytes: (sizes.get(nameOf(move)) ?? 0) * newReplicas(move).length,
+  })
+  return { moves: moves.map(sized), leaderless, survey }
+}
+
+function* inPortions(moves: readonly SizedMove[]): Generator<SizedMove[]> {
+  let portion: SizedMove[] = []
+  let bytes = 0
+  for (const move of moves) {
+    portion.push(move)
+    bytes += move.bytes
+    const isLarge = bytes >= PORTION_BYTES && portion.length >= PORTION_PARTITIONS_MIN
+    if (!isLarge && portion.length < PORTION_PARTITIONS_MAX) continue
+    yield portion
+    portion = []
+    bytes = 0
+  }
+  if (portion.length > 0) yield portion
+}
+
+/** Reports the progress of a portion until none of its moves is under way. */
+async function watch(client: Client, portion: SizedMove[], report: (progress: Reached) => void) {
+  for (let waitMs = POLL_MS_MIN; ; waitMs = Math.min(2 * waitMs, POLL_MS_MAX)) {
+    await sleep(client.clock, waitMs)
+    const moving = await listReassignments(client)
+    const open = portion.filter((move) => moving.has(nameOf(move)))
+    if (open.length === 0) return
+    const moved = portion.length - open.length
+    const reached: Reached = { moved, copiedBytes: bytesOf(portion) - bytesOf(open), down: [] }
+    const askBroker = async (id: number) => {
+      const copies = open.filter((move) => newReplicas(move).includes(id))
+      const sizes = await sizesAt(client, id, copies)
+      if (sizes === undefined) reached.down.push(id)
+      for (const move of copies) {
+        const size = sizes?.get(nameOf(move)) ?? 0
+        reached.copiedBytes += Math.min(size, move.bytes / newReplicas(move).length)
+      }
+    }
+    await Promise.all([...new Set(open.flatMap(({ to }) => to))].map(askBroker))
+    report(reached)
+  }
+}
+
+type Reached = Omit<DrainProgress, 'partitions' | 'bytes'>
+
+/** Surveys the cluster again, because it may have got new partitions meanwhile. */
+function planRest(client: Client, brokers: readonly number[], moved: ReadonlySet<string>) {
+  return client.retrying(async () => {
+    const survey = await surveyCluster(client)
+    const left = survey.partitions.find(
+      (each) => each.replicas.some((id) => brokers.includes(id)) && moved.has(nameOf(each)),
+    )
+    if (left === undefined) return sizedPlan(client, survey, brokers)
+    // Repeat the survey, since the broker that answered may not know of the end of the move yet.
+    throw new KafkaError('REPLICA_NOT_AVAILABLE', `the move of ${nameOf(left)} was cancelled`)
+  })
+}
+
+export async function drainBrokers(client: Client, first: DrainPlan, options: DrainOptions) {
+  const { brokers, throttle, onProgress } = options
+  const cordoned: number[] = []
+  for (const id of brokers) {
+    if (first.survey.brokers.has(id) && (await cordon(client, id))) cordoned.push(id)
+  }
+  const throttles = createThrottles(client, brokers)
+  const moved = new Set<string>()
+  let movedBytes = 0
+  let plan = first
+  while (plan.moves.length > 0) {
+    const partitions = moved.size + plan.moves.length
+    const bytes = movedBytes + bytesOf(plan.moves)
+    const report = (now: Reached) => {
+      const copiedBytes = movedBytes + now.copiedBytes
+      onProgress({ ...now, moved: moved.size + now.moved, partitions, copiedBytes, bytes })
+    }
+    for (const portion of inPortions(plan.moves)) {
+      report({ moved: 0, copiedBytes: 0, down: [] })
+      if (throttle !== undefined) await throttles.set(portion, plan.survey.brokers.keys(), throttle)
+      await startMoves(client, portion)
+      await watch(client, portion, report)
+      for (const move of portion) moved.add(nameOf(move))
+      movedBytes += bytesOf(portion)
+    }
+    plan = await planRest(client, brokers, moved)
+  }
+  const { survey, leaderless } = plan
+  const topics = [...new Set(survey.partitions.map(({ topic }) => topic))]
+  const removal = await throttles.remove(topics, survey.brokers.keys())
+  const running = brokers.filter((id) => survey.brokers.has(id))
+  return { moved: moved.size, bytes: movedBytes, cordoned, running, leaderless, throttles: removal }
+}

@@ -1,0 +1,182 @@
+/** The requests with which a drain looks at the cluster, cordons brokers and moves replicas. */
+import { errorCodes, KafkaError, refuse } from '../../../transport/protocol/errors.ts'
+import { DescribeLogDirs } from '../../../transport/schemas/35-describe-log-dirs.ts'
+import { AlterPartitionReassignments } from '../../../transport/schemas/45-alter-partition-reassignments.ts'
+import { ListPartitionReassignments } from '../../../transport/schemas/46-list-partition-reassignments.ts'
+import type { Client } from '../client.ts'
+import { alterConfigs, describeConfigs } from '../configs.ts'
+import { check } from '../failures.ts'
+import { grouped } from '../grouped.ts'
+import { isRetriableError } from '../pool.ts'
+import { nameOf, type ReplicaMove, type Survey, type TopicPartition } from './plan.ts'
+
+const CORDONED = 'cordoned.log.dirs'
+const NONE: readonly number[] = []
+
+const byTopic = <T extends TopicPartition>(all: readonly T[]) => [
+  ...grouped(all, ({ topic }) => topic),
+]
+
+const hasCode = (why: unknown, code: KafkaError['code']): boolean =>
+  why instanceof KafkaError && why.code === code
+
+/** The reassignments under way, by the name of their partition. */
+export function listReassignments(client: Client) {
+  const body = { topics: null, timeoutMs: client.requestTimeoutMs }
+  return client.retrying(async () => {
+    const answer = await client.request(ListPartitionReassignments, body, { node: 'controller' })
+    check(answer.errorCode, 'reassignments', answer.errorMessage)
+    return new Map(
+      answer.topics.flatMap(({ name: topic, partitions }) =>
+        partitions.map(
+          (each) => [nameOf({ topic, partition: each.partitionIndex }), each] as const,
+        ),
+      ),
+    )
+  })
+}
+
+export async function surveyCluster(client: Client): Promise<Survey> {
+  // Metadata does not tell which replicas are being added, and a move may begin or end meanwhile.
+  const before = await listReassignments(client)
+  const metadata = await client.retrying(() => client.metadata())
+  const moving = new Map([...before, ...(await listReassignments(client))])
+  const partitions = metadata.topics.flatMap(({ name, partitions: ofTopic }) =>
+    ofTopic.map(({ partitionIndex: partition, leaderId: leader, replicaNodes }) => {
+      const topic = name ?? ''
+      const move = moving.size === 0 ? undefined : moving.get(nameOf({ topic, partition }))
+      const { replicas = replicaNodes, addingReplicas = NONE, removingReplicas = NONE } = move ?? {}
+      return {
+        topic,
+        partition,
+        leader,
+        replicas,
+        adding: addingReplicas,
+        removing: removingReplicas,
+      }
+    }),
+  )
+  const brokers = await Promise.all(
+    metadata.brokers.map(async ({ nodeId, rack }) => {
+      const directories = await logDirsOf(client, nodeId, [])
+      if (directories === undefined) return []
+      const isCordoned = directories.every((directory) => directory.isCordoned)
+      return [[nodeId, { rack, isCordoned }] as const]
+    }),
+  )
+  return { brokers: new Map(brokers.flat()), partitions }
+}
+
+/**
+ * Metadata leaves out the topics that the user may not describe, but a broker lists all its logs.
+ *
+ * @throws KafkaError TOPIC_AUTHORIZATION_FAILED if the survey lacks a topic of this broker for that reason
+ */
+export async function checkSeesAll(client: Client, node: number, { partitions }: Survey) {
+  const seen = new Set(partitions.map(({ topic }) => topic))
+  const stored = (await logDirsOf(client, node))?.flatMap(({ topics }) => topics) ?? []
+  const unseen = stored.map(({ name }) => name).filter((name) => !seen.has(name))
+  if (unseen.length === 0) return
+  const { topics } = await client.metadata(unseen)
+  const hidden = topics.find(({ errorCode }) => errorCode === errorCodes.TOPIC_AUTHORIZATION_FAILED)
+  if (hidden === undefined) return
+  const why = `broker ${node} has replicas of ${hidden.name}; a drain needs the right to describe all topics`
+  refuse('TOPIC_AUTHORIZATION_FAILED', why)
+}
+
+/**
+ * @param of absent: all partitions
+ * @returns the directories that work; undefined if the broker does not answer
+ */
+async function logDirsOf(client: Client, node: number, of?: readonly TopicPartition[]) {
+  const topics =
+    of === undefined
+      ? null
+      : byTopic(of).map(([topic, all]) => ({
+          topic,
+          partitions: all.map(({ partition }) => partition),
+        }))
+  try {
+    const { errorCode, results } = await client.request(DescribeLogDirs, { topics }, { node })
+    check(errorCode, `log directories of broker ${node}`)
+    return results.filter((directory) => directory.errorCode === 0)
+  } catch (why) {
+    if (isRetriableError(why)) return undefined
+    throw why
+  }
+}
+
+/** The bytes of these replicas by the name of their partition; undefined if the broker is down. */
+export async function sizesAt(client: Client, node: number, of: readonly TopicPartition[]) {
+  const directories = await logDirsOf(client, node, of)
+  if (directories === undefined) return undefined
+  const sizes = new Map<string, number>()
+  for (const { name: topic, partitions } of directories.flatMap(({ topics }) => topics)) {
+    for (const { partitionIndex: partition, partitionSize, isFutureKey } of partitions) {
+      if (!isFutureKey) sizes.set(nameOf({ topic, partition }), partitionSize)
+    }
+  }
+  return sizes
+}
+
+/** @returns false if the cluster has no cordons, which came with metadata.version 4.3 */
+export async function cordon(client: Client, id: number): Promise<boolean> {
+  const broker = { type: 'broker', name: String(id) } as const
+  // An older broker would accept the name, and ignore it.
+  const isKnown = (await describeConfigs(client, broker)).some(({ name }) => name === CORDONED)
+  try {
+    if (isKnown) await alterConfigs(client, broker, new Map([[CORDONED, '*']]))
+    return isKnown
+  } catch (why) {
+    if (hasCode(why, 'INVALID_CONFIG')) return false
+    throw why
+  }
+}
+
+/** A partition that is gone, or whose move has ended, needs nothing. */
+const harmless: readonly number[] = [
+  errorCodes.UNKNOWN_TOPIC_OR_PARTITION,
+  errorCodes.NO_REASSIGNMENT_IN_PROGRESS,
+]
+
+async function reassign(client: Client, moves: readonly ReplicaMove[], how: 'start' | 'cancel') {
+  if (moves.length === 0) return
+  const topics = byTopic(moves).map(([name, all]) => ({
+    name,
+    partitions: all.map(({ partition, to }) => ({
+      partitionIndex: partition,
+      replicas: how === 'start' ? [...to] : null,
+    })),
+  }))
+  const send = (allowReplicationFactorChange: boolean) => {
+    const body = { topics, allowReplicationFactorChange, timeoutMs: client.requestTimeoutMs }
+    return client.request(AlterPartitionReassignments, body, { node: 'controller' })
+  }
+  await client.retrying(async () => {
+    // From Kafka 4.1 on, the controller can refuse a plan that was made from outdated metadata.
+    const answer = await send(false).catch((why) => {
+      if (hasCode(why, 'UNSUPPORTED_VERSION')) return send(true)
+      throw why
+    })
+    check(answer.errorCode, 'reassignments', answer.errorMessage)
+    for (const { name: topic, partitions } of answer.responses) {
+      for (const { partitionIndex: partition, errorCode, errorMessage } of partitions) {
+        if (!harmless.includes(errorCode))
+          check(errorCode, nameOf({ topic, partition }), errorMessage)
+      }
+    }
+  })
+}
+
+export async function startMoves(client: Client, moves: readonly ReplicaMove[]): Promise<void> {
+  await reassign(
+    client,
+    moves.filter(({ earlier }) => earlier === 'cancelled'),
+    'cancel',
+  )
+  await reassign(
+    client,
+    moves.filter(({ earlier }) => earlier !== 'kept'),
+    'start',
+  )
+}

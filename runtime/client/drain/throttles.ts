@@ -1,0 +1,81 @@
+/**
+ * Sets and removes the replication throttles of a drain, and leaves those of other moves alone.
+ *
+ * A drain keeps no state of its own. It recognises its partitions, also those of an interrupted run,
+ * by the drained broker in their list for leaders.
+ */
+import type { Client } from '../client.ts'
+import { alterConfigs, alterTopicConfigs, topicConfigValues } from '../configs.ts'
+import { grouped } from '../grouped.ts'
+import { newReplicas, type ReplicaMove } from './plan.ts'
+
+const LEADERS = 'leader.replication.throttled.replicas'
+const FOLLOWERS = 'follower.replication.throttled.replicas'
+const LISTS = [LEADERS, FOLLOWERS]
+const RATES = ['leader.replication.throttled.rate', 'follower.replication.throttled.rate']
+
+type Changes = Map<string, Map<string, string | null>>
+
+const pairsIn = (list = ''): string[] => list.split(/\s*,\s*/).filter((pair) => pair !== '')
+const partitionIn = (pair: string): number => Number(pair.split(':')[0])
+const brokerIn = (pair: string): number => Number(pair.split(':')[1])
+
+export function createThrottles(client: Client, drained: readonly number[]) {
+  /** The topics of the last portion. */
+  let listed: readonly string[] = []
+
+  /** The changes after which the lists name these moves instead of the drain's earlier ones. */
+  async function changesFor(topics: readonly string[], moves: readonly ReplicaMove[]) {
+    const movesOf = grouped(moves, ({ topic }) => topic)
+    const changes: Changes = new Map()
+    let hasOthers = false
+    for (const [topic, values] of await topicConfigValues(client, topics, LISTS)) {
+      const own = pairsIn(values.get(LEADERS)).filter((pair) => drained.includes(brokerIn(pair)))
+      const ownPartitions = new Set(own.map(partitionIn))
+      for (const name of LISTS) {
+        const before = pairsIn(values.get(name))
+        const others = before.filter((pair) => !ownPartitions.has(partitionIn(pair)))
+        const added = (movesOf.get(topic) ?? []).flatMap((move) =>
+          (name === LEADERS ? move.from : newReplicas(move)).map((id) => `${move.partition}:${id}`),
+        )
+        const after = (others.includes('*') ? others : [...new Set([...others, ...added])]).join()
+        hasOthers ||= others.length > 0
+        if (after === before.join()) continue
+        changes.set(topic, (changes.get(topic) ?? new Map()).set(name, after || null))
+      }
+    }
+    return { changes, hasOthers }
+  }
+
+  async function setRates(brokers: Iterable<number>, rate: string | null): Promise<void> {
+    const values = new Map(RATES.map((name) => [name, rate]))
+    const setAt = (id: number) => alterConfigs(client, { type: 'broker', name: String(id) }, values)
+    await Promise.all([...brokers].map(setAt))
+  }
+
+  let hasSetRates = false
+
+  return {
+    /** Throttles this portion instead of the last one. */
+    async set(moves: readonly ReplicaMove[], brokers: Iterable<number>, bytesPerSecond: number) {
+      const topics = [...new Set(moves.map(({ topic }) => topic))]
+      const { changes } = await changesFor([...new Set([...listed, ...topics])], moves)
+      // The lists come first and go last, so that the next run finds a trace of the rates.
+      await alterTopicConfigs(client, changes)
+      listed = topics
+      if (!hasSetRates) await setRates(brokers, String(bytesPerSecond))
+      hasSetRates = true
+    },
+    /**
+     * @param topics all topics of the cluster
+     * @returns `ratesKept` if other throttled replicas still need the rates of the brokers
+     */
+    async remove(topics: readonly string[], brokers: Iterable<number>) {
+      const { changes, hasOthers } = await changesFor(topics, [])
+      if (changes.size === 0 && !hasSetRates) return 'none'
+      if (!hasOthers) await setRates(brokers, null)
+      await alterTopicConfigs(client, changes)
+      return hasOthers ? 'ratesKept' : 'removed'
+    },
+  }
+}

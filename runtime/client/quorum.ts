@@ -1,0 +1,69 @@
+/** Describes the metadata quorum as its leader sees it. */
+import { KafkaError } from '../../transport/protocol/errors.ts'
+import { DescribeQuorum } from '../../transport/schemas/55-describe-quorum.ts'
+import type { Client } from './client.ts'
+import { check } from './failures.ts'
+
+export type Endpoint = { name: string; host: string; port: number }
+
+export type QuorumReplica = {
+  id: number
+  /** All zero for the voters of a static quorum. */
+  directoryId: string
+  logEndOffset: number
+  /** By the leader's clock; -1 if it has not fetched from this leader, or the leader does not tell. */
+  lastFetchMs: number
+}
+
+export type Quorum = {
+  leader: QuorumReplica
+  epoch: number
+  highWatermark: number
+  voters: QuorumReplica[]
+  observers: QuorumReplica[]
+  /** The leader's controller listeners. Samsa's controllers may have none. */
+  listeners: Endpoint[]
+}
+
+const METADATA_TOPIC = '__cluster_metadata'
+
+/** @returns undefined for clusters with ZooKeeper, and for other servers */
+export async function describeQuorum(client: Client): Promise<Quorum | undefined> {
+  try {
+    return await client.retrying(() => askLeader(client))
+  } catch (why) {
+    const isMissing =
+      why instanceof KafkaError &&
+      (why.code === 'UNSUPPORTED_VERSION' || why.code === 'UNKNOWN_TOPIC_OR_PARTITION')
+    if (isMissing) return undefined
+    throw why
+  }
+}
+
+async function askLeader(client: Client): Promise<Quorum | undefined> {
+  const topics = [{ topicName: METADATA_TOPIC, partitions: [{ partitionIndex: 0 }] }]
+  const answer = await client.request(DescribeQuorum, { topics })
+  check(answer.errorCode, 'metadata quorum', answer.errorMessage)
+  const log = answer.topics[0]?.partitions[0]
+  if (log === undefined) return undefined
+  check(log.errorCode, 'metadata quorum', log.errorMessage)
+  const replicaOf = (state: (typeof log.observers)[number]): QuorumReplica => ({
+    id: state.replicaId,
+    directoryId: state.replicaDirectoryId,
+    logEndOffset: state.logEndOffset,
+    lastFetchMs: state.lastFetchTimestamp,
+  })
+  const voters = log.currentVoters.map(replicaOf)
+  const observers = log.observers.filter(({ replicaId }) => replicaId >= 0).map(replicaOf)
+  const leader = [...voters, ...observers].find(({ id }) => id === log.leaderId)
+  if (leader === undefined) {
+    throw new KafkaError('LEADER_NOT_AVAILABLE', 'the metadata quorum is changing its leader')
+  }
+  const listeners = answer.nodes.find(({ nodeId }) => nodeId === leader.id)?.listeners ?? []
+  const { leaderEpoch: epoch, highWatermark } = log
+  return { leader, epoch, highWatermark, voters, observers, listeners }
+}
+
+/** How many records of the metadata log the replica still has to read. */
+export const lagOf = ({ leader }: Quorum, { logEndOffset }: QuorumReplica): number =>
+  Math.max(0, leader.logEndOffset - Math.max(0, logEndOffset))

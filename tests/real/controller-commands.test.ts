@@ -1,0 +1,107 @@
+/** `samsa nodes add-controller` and `remove-controller` change a quorum of node processes. */
+import { readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import * as assert from 'uvu/assert'
+import { openClient } from '../../runtime/client/client.ts'
+import { describeQuorum } from '../../runtime/client/quorum.ts'
+import { skipUnless } from '../support/peers.ts'
+import { freePorts } from '../support/ports.ts'
+import { samsaArgs } from '../support/samsa.ts'
+import { refused, samsaOn, succeeded } from '../unit/runtime/cli/support/daily.ts'
+import { combined, type ProcessCluster, startProcesses } from './support/clusters.ts'
+import { eventually, start } from './support/processes.ts'
+import { realSuite } from './support/real-suite.ts'
+
+const test = realSuite('commands for controllers')
+let cluster: ProcessCluster
+
+const samsa = (words: string) => samsaOn(cluster.bootstrap)(words.split(' '))
+const said = async (words: string) => (await succeeded(samsa(words))).join('\n')
+
+/** The last line, since a command that waits also writes its progress. */
+async function failure(words: string): Promise<string> {
+  const { code, errors } = await samsa(words)
+  assert.is(code, 1)
+  return errors.at(-1) ?? ''
+}
+
+/** Formats a dedicated controller on an empty disk, and starts it. */
+async function startController(id: number) {
+  const [port] = await freePorts(1)
+  const [file, folder] = [
+    join(cluster.folder, `${id}.properties`),
+    join(cluster.folder, `data-${id}`),
+  ]
+  const own = [
+    `node.id=${id}`,
+    'process.roles=controller',
+    `listeners=CONTROLLER://127.0.0.1:${port}`,
+    `log.dirs=${folder}`,
+  ]
+  const shared = readFileSync(cluster.node(1).file, 'utf8').match(/^(controller|nats)\..*/gm) ?? []
+  writeFileSync(file, [...own, ...shared].join('\n'))
+  rmSync(folder, { recursive: true, force: true })
+  await said(`format --config ${file} --cluster-id AAAAAAAAQACAAAAAAAAAAQ --no-initial-controllers`)
+  const program = start(process.execPath, [...samsaArgs, 'node', file])
+  const kill = () => {
+    program.child.kill('SIGKILL')
+    return program.exited
+  }
+  return { file, port, kill }
+}
+
+async function leaderListenerPort(): Promise<number | undefined> {
+  const client = openClient({ bootstrapServers: cluster.bootstrap })
+  return (await describeQuorum(client).finally(client.close))?.listeners[0]?.port
+}
+
+if (skipUnless('nats-server')) {
+  test.before(async () => {
+    cluster = await startProcesses(combined(1))
+    await cluster.node(1).program!.line(/^ready/)
+  })
+  test.after(() => cluster?.close())
+
+  test('a quorum grows, replaces a controller that lost its disk, and loses its first leader', async () => {
+    assert.match(await refused(samsa('nodes remove-controller 1')), 'is the only voter')
+    assert.match(
+      await failure('nodes add-controller 2 --timeout 1'),
+      'gave up waiting for controller 2 to fetch',
+    )
+    assert.match(await refused(samsa('nodes add-controller 2 --listener C://:1')), 'needs the host')
+
+    const second = await startController(2)
+    assert.match(await said('nodes add-controller 2 --dry-run'), 'the voters would be 1, 2')
+    assert.match(await said('nodes'), /2 .* controller +observer/)
+    assert.match(await said('nodes add-controller 2'), /added controller 2 .* the voters are 1, 2/)
+    const third = await startController(3)
+    assert.equal(
+      JSON.parse(await said(`nodes add-controller ${third.file} --json`)).voters,
+      [1, 2, 3],
+    )
+
+    await third.kill()
+    assert.match(
+      await failure('nodes remove-controller 2'),
+      /only 1 of 2 voters would run.* down: 3$/,
+    )
+    await startController(3)
+    assert.match(
+      await failure('nodes add-controller 3'),
+      'first run samsa nodes remove-controller 3',
+    )
+    assert.match(await said('nodes'), 'controller 3 has a new directory and no vote')
+    assert.match(await said('nodes remove-controller 3'), 'the voters are 1, 2')
+    assert.match(await said('nodes add-controller 3'), 'the voters are 1, 2, 3')
+
+    await said('nodes remove-controller 3')
+    assert.match(await said('nodes remove-controller 1'), 'the voters are 2')
+    await eventually(
+      'the leader has the address that it registered',
+      leaderListenerPort,
+      (port) => port === second.port,
+    )
+  })
+}
+
+test.run()
