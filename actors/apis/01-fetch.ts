@@ -106,7 +106,8 @@ function optionsOf(request: FetchRequest, caller: Caller, host: BrokerHost): Fet
     minBytes: Math.min(request.minBytes, maxBytes),
     maxBytes,
     departure: caller.departure,
-    bytesLeft: caller.bytesLeft,
+    bytesLeft:
+      replicaId >= 0 && caller.isOnListenerOfNodes ? followerBytes(caller, host) : caller.bytesLeft,
     withholds: caller.withholds,
     room: caller.room,
     leaderOnly,
@@ -115,6 +116,12 @@ function optionsOf(request: FetchRequest, caller: Caller, host: BrokerHost): Fet
     reader: leaderOnly ? undefined : { rack: request.rackId, listenerName: caller.listenerName },
   }
 }
+
+/** Consumers that leave their answers unread must not slow down the replication. */
+const followerBytes =
+  ({ bytesLeft }: Caller, { config }: BrokerHost) =>
+  (): number =>
+    Math.max(bytesLeft?.() ?? 0, config.int('replica.fetch.response.max.bytes'))
 
 const topicCheck =
   (caller: Caller, host: BrokerHost): TopicCheck =>

@@ -10,8 +10,7 @@ import { type ErrorName, errorCodes, KafkaError } from '../../transport/protocol
 import { AddPartitionsToTxn } from '../../transport/schemas/24-add-partitions-to-txn.ts'
 import { isInternal } from '../metadata/topic-names.ts'
 import type { TopicPartition } from '../ports/partition-log.ts'
-import { checkEntries } from '../requests/budget.ts'
-import { type Caller, handler } from '../requests/handler.ts'
+import { type Caller, checkEntriesOf, handler } from '../requests/handler.ts'
 import { demand, may } from '../security/authorizer/rights.ts'
 import { errorsInOrder } from './common/errors-in-order.ts'
 import { producerError } from './common/producer-error.ts'
@@ -109,7 +108,7 @@ export const addPartitionsToTxn = handler<typeof AddPartitionsToTxn, BrokerHost>
       })
     }
     demand(caller, 'Cluster:ClusterAction')
-    if (caller.budget !== undefined) checkEntries(caller.budget, true)
+    checkEntriesOf(caller, true)
     const results = request.transactions.map(async (of) => ({
       transactionalId: of.transactionalId,
       topicResults: resultsOf(of.topics, errorsInOrder(await decide(host, of, caller), [])),

@@ -10,8 +10,7 @@ import { type ErrorName, errorCodes } from '../../transport/protocol/errors.ts'
 import { WriteTxnMarkers } from '../../transport/schemas/27-write-txn-markers.ts'
 import { OFFSETS_TOPIC } from '../coordinators/group/types.ts'
 import { endMarker } from '../coordinators/transaction/end-marker.ts'
-import { checkEntries } from '../requests/budget.ts'
-import { handler } from '../requests/handler.ts'
+import { checkEntriesOf, handler } from '../requests/handler.ts'
 import { demand, maySee } from '../security/authorizer/rights.ts'
 import type { BrokerHost } from './hosts/broker.ts'
 
@@ -70,6 +69,19 @@ async function writeAll(host: BrokerHost, marker: Marker): Promise<Result> {
   )
 }
 
+/**
+ * A request may have several markers of one producer. Kafka's coordinator reads only the last result
+ * of each producer, and older releases of Samsa find the result of a marker by its place.
+ */
+function lastWithAll(results: Result[]): Result[] {
+  const lasts = new Map(results.map((result) => [result.producerId, result]))
+  for (const result of results) {
+    const last = lasts.get(result.producerId)
+    if (last !== result) for (const topic of result.topics) last?.topics.push(topic)
+  }
+  return results
+}
+
 export const writeTxnMarkers = handler<typeof WriteTxnMarkers, BrokerHost>(
   WriteTxnMarkers,
   {
@@ -78,8 +90,9 @@ export const writeTxnMarkers = handler<typeof WriteTxnMarkers, BrokerHost>(
   },
   async ({ markers }, caller, host) => {
     if (!maySee(caller, 'Cluster:Alter')) demand(caller, 'Cluster:ClusterAction')
-    if (caller.budget !== undefined) checkEntries(caller.budget, true)
-    return { markers: await Promise.all(markers.map((marker) => writeAll(host, marker))) }
+    checkEntriesOf(caller, true)
+    const results = await Promise.all(markers.map((marker) => writeAll(host, marker)))
+    return { markers: lastWithAll(results) }
   },
   ({ markers }, error) => ({ markers: markers.map((marker) => resultOf(marker, () => error)) }),
 )

@@ -28,22 +28,23 @@ type Partition = Request<typeof Vote>['topics'][number]['partitions'][number]
 export const vote = handler<typeof Vote, QuorumHost>(
   Vote,
   { versions: [0, 2], needs: { 'Cluster:ClusterAction': true } },
-  (request, _, host): Response<typeof Vote> => {
+  (request, caller, host): Response<typeof Vote> => {
     const { rpc } = host.quorum
     const { replica } = rpc
     const refused = { voteGranted: false }
     if (!isOwnCluster(replica, request)) return quorumFailure('INCONSISTENT_CLUSTER_ID')
     const asked = onlyPartition<Partition>(request.topics)
-    if (asked === undefined || !isSound(asked)) {
-      return quorumAnswer(replica, 'INVALID_REQUEST', refused)
+    if (asked === undefined) return quorumFailure('INVALID_REQUEST')
+    if (!isSound(asked)) {
+      return quorumAnswer(replica, caller, 'INVALID_REQUEST', refused)
     }
     if (asked.replicaEpoch < replica.role().context.epoch) {
-      return quorumAnswer(replica, 'FENCED_LEADER_EPOCH', refused)
+      return quorumAnswer(replica, caller, 'FENCED_LEADER_EPOCH', refused)
     }
     if (!isAddressee(replica, { id: request.voterId, directoryId: asked.voterDirectoryId })) {
-      return quorumAnswer(replica, 'INVALID_VOTER_KEY', refused)
+      return quorumAnswer(replica, caller, 'INVALID_VOTER_KEY', refused)
     }
-    return quorumAnswer(replica, 'NONE', { voteGranted: decide(rpc, asked) })
+    return quorumAnswer(replica, caller, 'NONE', { voteGranted: decide(rpc, asked) })
   },
   (_, error) => quorumFailure(error),
 )

@@ -26,20 +26,21 @@ export const beginQuorumEpoch = handler<typeof BeginQuorumEpoch, QuorumHost>(
     const { replica } = rpc
     if (!isOwnCluster(replica, request)) return quorumFailure('INCONSISTENT_CLUSTER_ID')
     const asked = onlyPartition<Partition>(request.topics)
-    if (asked === undefined || asked.leaderId < 0 || asked.leaderEpoch < 0) {
-      return quorumAnswer(replica, 'INVALID_REQUEST', {})
+    if (asked === undefined) return quorumFailure('INVALID_REQUEST')
+    if (asked.leaderId < 0 || asked.leaderEpoch < 0) {
+      return quorumAnswer(replica, caller, 'INVALID_REQUEST', {})
     }
     const { leaderId, leaderEpoch: epoch } = asked
     if (epoch < replica.role().context.epoch) {
-      return quorumAnswer(replica, 'FENCED_LEADER_EPOCH', {})
+      return quorumAnswer(replica, caller, 'FENCED_LEADER_EPOCH', {})
     }
     if (!isAddressee(replica, { id: request.voterId, directoryId: asked.voterDirectoryId })) {
-      return quorumAnswer(replica, 'INVALID_VOTER_KEY', {})
+      return quorumAnswer(replica, caller, 'INVALID_VOTER_KEY', {})
     }
     replica.link.noteEndpoints?.(leaderId, request.leaderEndpoints)
     replica.send({ type: 'BeginQuorumEpoch', leaderId, epoch })
     rpc.noteLeader(leaderId, epoch, caller.incarnationId)
-    return quorumAnswer(replica, 'NONE', {})
+    return quorumAnswer(replica, caller, 'NONE', {})
   },
   (_, error) => quorumFailure(error),
 )

@@ -18,21 +18,22 @@ type Partition = Request<typeof EndQuorumEpoch>['topics'][number]['partitions'][
 export const endQuorumEpoch = handler<typeof EndQuorumEpoch, QuorumHost>(
   EndQuorumEpoch,
   { versions: [0, 1], needs: { 'Cluster:ClusterAction': true } },
-  (request, _, host): Response<typeof EndQuorumEpoch> => {
+  (request, caller, host): Response<typeof EndQuorumEpoch> => {
     const { replica } = host.quorum.rpc
     if (!isOwnCluster(replica, request)) return quorumFailure('INCONSISTENT_CLUSTER_ID')
     const asked = onlyPartition<Partition>(request.topics)
-    if (asked === undefined || asked.leaderId < 0 || asked.leaderEpoch < 0) {
-      return quorumAnswer(replica, 'INVALID_REQUEST', {})
+    if (asked === undefined) return quorumFailure('INVALID_REQUEST')
+    if (asked.leaderId < 0 || asked.leaderEpoch < 0) {
+      return quorumAnswer(replica, caller, 'INVALID_REQUEST', {})
     }
     const { leaderId, leaderEpoch: epoch } = asked
     if (epoch < replica.role().context.epoch) {
-      return quorumAnswer(replica, 'FENCED_LEADER_EPOCH', {})
+      return quorumAnswer(replica, caller, 'FENCED_LEADER_EPOCH', {})
     }
     const place = placeOf(replica.self, asked)
     replica.link.noteEndpoints?.(leaderId, request.leaderEndpoints)
     replica.send({ type: 'EndQuorumEpoch', leaderId, epoch, place })
-    return quorumAnswer(replica, 'NONE', {})
+    return quorumAnswer(replica, caller, 'NONE', {})
   },
   (_, error) => quorumFailure(error),
 )

@@ -10,9 +10,9 @@
 import type { Response } from '../../transport/protocol/api.ts'
 import { type ErrorName, errorCodes } from '../../transport/protocol/errors.ts'
 import { FetchSnapshot } from '../../transport/schemas/59-fetch-snapshot.ts'
-import { advertisedLeader, nodeEndpoints, type Replica, TOPIC_NAME } from '../quorum/replica.ts'
-import { isOwnCluster, type QuorumHost } from '../quorum/rpc.ts'
-import { handler } from '../requests/handler.ts'
+import { type Replica, TOPIC_NAME } from '../quorum/replica.ts'
+import { isOwnCluster, leaderFor, type QuorumHost } from '../quorum/rpc.ts'
+import { type Caller, handler } from '../requests/handler.ts'
 
 type Answer = Response<typeof FetchSnapshot>
 type Partition = Answer['topics'][number]['partitions'][number]
@@ -30,7 +30,7 @@ export const fetchSnapshot = handler<typeof FetchSnapshot, QuorumHost>(
     }
     const { snapshotId, position, currentLeaderEpoch } = asked
     const refuse = (error: ErrorName) =>
-      answer(replica, { snapshotId, position, errorCode: errorCodes[error] })
+      answer(replica, caller, { snapshotId, position, errorCode: errorCodes[error] })
     const { epoch } = replica.role().context
     if (currentLeaderEpoch < epoch) return refuse('FENCED_LEADER_EPOCH')
     if (currentLeaderEpoch > epoch) return refuse('UNKNOWN_LEADER_EPOCH')
@@ -48,7 +48,7 @@ export const fetchSnapshot = handler<typeof FetchSnapshot, QuorumHost>(
     if (reader === undefined) return refuse('SNAPSHOT_NOT_FOUND')
     if (position < 0 || position >= reader.sizeBytes) return refuse('POSITION_OUT_OF_RANGE')
     const maxBytes = Math.max(1, Math.min(request.maxBytes, replica.config.fetchSnapshotMaxBytes))
-    return answer(replica, {
+    return answer(replica, caller, {
       snapshotId,
       position,
       size: reader.sizeBytes,
@@ -60,9 +60,10 @@ export const fetchSnapshot = handler<typeof FetchSnapshot, QuorumHost>(
 
 function answer(
   replica: Replica,
+  caller: Caller,
   partition: Partial<Partition> & Pick<Partition, 'snapshotId' | 'position'>,
 ): Answer {
-  const { leaderId, epoch: leaderEpoch } = advertisedLeader(replica)
+  const { nodeEndpoints, ...currentLeader } = leaderFor(replica, caller)
   return {
     ...failure('NONE'),
     topics: [
@@ -72,7 +73,7 @@ function answer(
           {
             index: 0,
             errorCode: errorCodes.NONE,
-            currentLeader: { leaderId, leaderEpoch },
+            currentLeader,
             size: 0,
             unalignedRecords: Buffer.alloc(0),
             ...partition,
@@ -80,7 +81,7 @@ function answer(
         ],
       },
     ],
-    nodeEndpoints: nodeEndpoints(replica, leaderId),
+    nodeEndpoints,
   }
 }
 

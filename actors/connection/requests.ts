@@ -53,6 +53,8 @@ export type Service<Host> = {
   table: HandlerTable<Host>
   host: Host
   listenerName: string
+  /** The nodes of the cluster talk to each other through this listener. */
+  servesNodes?: boolean
   clock: Clock
   log: Logger
   /** Logs each request at DEBUG, as Kafka's `kafka.request.logger` does. */
@@ -140,7 +142,7 @@ export type Requests = {
 export function serveRequests<Host>(service: Service<Host>): Requests {
   const { table, host, listenerName, clock, log, requests, halt, unread, meters, intercept } =
     service
-  const { budgets = createBudgets(clock), served } = service
+  const { budgets = createBudgets(clock), served, servesNodes } = service
   const encodeMetered = meteredAnswers(clock, proceed)
 
   function receive(row: Row, frame: Buffer): void {
@@ -226,7 +228,8 @@ export function serveRequests<Host>(service: Service<Host>): Requests {
   ): void {
     const { api } = handler
     const { apiVersion, correlationId } = header
-    const begunAt = meters?.isActive() && !awaitsLogin(row) ? now : undefined
+    const isOfNode = servesNodes && handler.isOfNodes
+    const begunAt = meters?.isActive() && !awaitsLogin(row) && !isOfNode ? now : undefined
     const budget = openBudget(budgets, open, now)
     // Records have limits of their own, such as fetch.max.bytes.
     const bytesMax = hasRecords(api.key) ? Number.POSITIVE_INFINITY : budget.answerBytesMax
@@ -335,6 +338,7 @@ export function serveRequests<Host>(service: Service<Host>): Requests {
     clientAddress: `/${row.socket.remoteAddress}`,
     authorizer: service.authorizer,
     listenerName,
+    isOnListenerOfNodes: servesNodes,
     connectionId: row.socket.id,
     departure: row.departure,
     bytesLeft: unread.bytesLeft,

@@ -62,30 +62,21 @@ export const fetchFailure = (error: ErrorName): FetchResponse => ({
   nodeEndpoints: [],
 })
 
-export const fetchResponse = (
-  partition: Partial<FetchedPartition> & { currentLeader: FetchedPartition['currentLeader'] },
-  error: ErrorName = 'NONE',
-): FetchResponse => ({
+export const emptyPartition: FetchedPartition = {
+  partitionIndex: 0,
+  errorCode: errorCodes.NONE,
+  highWatermark: -1,
+  lastStableOffset: -1,
+  logStartOffset: -1,
+  divergingEpoch: { epoch: -1, endOffset: -1 },
+  currentLeader: { leaderId: -1, leaderEpoch: -1 },
+  snapshotId: { endOffset: -1, epoch: -1 },
+  abortedTransactions: [],
+  preferredReadReplica: -1,
+  records: Buffer.alloc(0),
+}
+
+export const fetchResponse = (partition: Partial<FetchedPartition>): FetchResponse => ({
   ...fetchFailure('NONE'),
-  responses: [
-    {
-      topic: '',
-      topicId: TOPIC_ID,
-      partitions: [
-        {
-          partitionIndex: 0,
-          errorCode: errorCodes[error],
-          highWatermark: -1,
-          lastStableOffset: -1,
-          logStartOffset: -1,
-          divergingEpoch: { epoch: -1, endOffset: -1 },
-          snapshotId: { endOffset: -1, epoch: -1 },
-          abortedTransactions: null,
-          preferredReadReplica: -1,
-          records: null,
-          ...partition,
-        },
-      ],
-    },
-  ],
+  responses: [{ topic: '', topicId: TOPIC_ID, partitions: [{ ...emptyPartition, ...partition }] }],
 })

@@ -84,14 +84,6 @@ export const endpointsOf = (replica: Replica, id: number): QuorumEndpoint[] =>
     ? replica.endpoints
     : (voters(replica).find((voter) => voter.id === id)?.endpoints ?? [])
 
-/** The leader's endpoint for an answer, if it is known. */
-export function nodeEndpoints(replica: Replica, leaderId: number) {
-  const [endpoint] = endpointsOf(replica, leaderId)
-  return endpoint === undefined
-    ? []
-    : [{ nodeId: leaderId, host: endpoint.host, port: endpoint.port }]
-}
-
 /** The leader that others are told. A resigned leader no longer counts. */
 export function advertisedLeader(replica: Replica): { leaderId: number; epoch: number } {
   const { state, context } = replica.role()

@@ -3,7 +3,7 @@ import type { QuorumEvent } from '../../machines/quorum/types.ts'
 import { isSame } from '../../machines/quorum/votes.ts'
 import { type ErrorName, errorCodes } from '../../transport/protocol/errors.ts'
 import type { Leadership } from './leadership.ts'
-import { advertisedLeader, nodeEndpoints, type Replica, TOPIC_NAME } from './replica.ts'
+import { advertisedLeader, endpointsOf, type Replica, TOPIC_NAME } from './replica.ts'
 import type { ReplicaKey } from './types.ts'
 
 export type QuorumRpc = {
@@ -41,20 +41,43 @@ export const isOwnCluster = (
 export const isAddressee = ({ self }: Replica, voter: ReplicaKey): boolean =>
   voter.id < 0 || isSame(voter, self)
 
-/** An answer of Vote, BeginQuorumEpoch or EndQuorumEpoch, with the current epoch and leader. */
-export function quorumAnswer<E extends object>(replica: Replica, error: ErrorName, extra: E) {
-  const { leaderId, epoch } = advertisedLeader(replica)
-  const partition = {
-    partitionIndex: 0,
-    errorCode: errorCodes[error],
-    leaderId,
-    leaderEpoch: epoch,
-    ...extra,
+/** `listenerName` is empty for a request that came over the link. */
+type Asker = { listenerName: string; apiVersion: number }
+
+/**
+ * The leader for an answer, with its address on the listener that the request came to. A Kafka node
+ * ends if it is told of a leader that it cannot reach, so a listener names no leader without
+ * addresses.
+ *
+ * @param endpointsSince the first version of the answer that has addresses
+ */
+export function leaderFor(replica: Replica, asker: Asker, endpointsSince = 1) {
+  const { listenerName, apiVersion } = asker
+  const { leaderId, epoch: leaderEpoch } = advertisedLeader(replica)
+  const endpoints = endpointsOf(replica, leaderId)
+  const at =
+    listenerName === '' ? endpoints[0] : endpoints.find(({ name }) => name === listenerName)
+  const hasAddress = at !== undefined && apiVersion >= endpointsSince
+  return {
+    leaderId: listenerName === '' || endpoints.length > 0 ? leaderId : -1,
+    leaderEpoch,
+    nodeEndpoints: hasAddress ? [{ nodeId: leaderId, host: at.host, port: at.port }] : [],
   }
+}
+
+/** An answer of Vote, BeginQuorumEpoch or EndQuorumEpoch, with the current epoch and leader. */
+export function quorumAnswer<E extends object>(
+  replica: Replica,
+  asker: Asker,
+  error: ErrorName,
+  extra: E,
+) {
+  const { nodeEndpoints, ...leader } = leaderFor(replica, asker)
+  const partition = { partitionIndex: 0, errorCode: errorCodes[error], ...leader, ...extra }
   return {
     errorCode: errorCodes.NONE,
     topics: [{ topicName: TOPIC_NAME, partitions: [partition] }],
-    nodeEndpoints: nodeEndpoints(replica, leaderId),
+    nodeEndpoints,
   }
 }
 

@@ -4,7 +4,7 @@
  *
  * The decoder counts the entries, and the encoder stops an answer that is too large. If one entry can
  * cost much, the handler goes through them with `answerEach`, which lets other work run in between.
- * Requests of nodes have no budget. `docs/limits.md` states the numbers.
+ * Requests over NATS or in memory have no budget. `docs/limits.md` states the numbers.
  */
 import { refuse } from '../../transport/protocol/errors.ts'
 import type { Clock } from '../ports/clock.ts'
@@ -96,8 +96,8 @@ export function openBudget(node: Budgets, turn: Budget['turn'], now: number): Bu
 const entriesOf = ({ entriesMax, entriesLeft }: Budget): number => 2 * entriesMax - entriesLeft
 
 /**
- * @param isOfNodes the api is meant for nodes, which use the link. Each entry may write to a log, and
- * a tool sends only a few.
+ * @param isOfNodes the api is meant for nodes, which do not use this listener. Each entry may write
+ * to a log, and a tool sends only a few.
  * @throws KafkaError INVALID_REQUEST
  */
 export function checkEntries(budget: Budget, isOfNodes = false): void {

@@ -25,6 +25,8 @@ export type Caller = Requester & {
   /** The client logged in with a delegation token. The principal is the token's owner. */
   isTokenAuthenticated?: boolean | undefined
   listenerName: string
+  /** The nodes of the cluster talk to each other through this listener. */
+  isOnListenerOfNodes?: boolean | undefined
   connectionId: string
   /** The process of the node that sent the request. Only a bus knows it. */
   incarnationId?: string
@@ -65,6 +67,14 @@ export type Caller = Requester & {
   forwarded?: boolean
 }
 
+/**
+ * @param isOfNodes the api is meant for nodes. Where they send it, it may be as large as any request.
+ * @throws KafkaError INVALID_REQUEST
+ */
+export function checkEntriesOf({ budget, isOnListenerOfNodes }: Caller, isOfNodes: boolean): void {
+  if (budget !== undefined) checkEntries(budget, isOfNodes && !isOnListenerOfNodes)
+}
+
 /** The lowest and the highest version, both included. */
 export type Versions = readonly [lowest: number, highest: number]
 
@@ -89,6 +99,8 @@ export type Handler<Host> = {
   readonly versions: Versions
   /** The rights that it has declared. */
   readonly rights: readonly Right[]
+  /** Each request needs ClusterAction. */
+  readonly isOfNodes?: boolean
   /**
    * Returns a promise only if the handler has to wait, to keep promises off the hot path.
    *
@@ -147,11 +159,12 @@ export function handler<A extends Api, Host>(
     api,
     versions,
     rights,
+    isOfNodes,
     answer(ofAnyApi, caller, host, log) {
       const request = ofAnyApi as Request<A>
       try {
         if (caller.authorizer !== undefined) demandRights(request, caller)
-        if (caller.budget !== undefined) checkEntries(caller.budget, isOfNodes)
+        checkEntriesOf(caller, isOfNodes)
         const answer = handle(request, caller, host, log)
         if (!(answer instanceof Promise)) return answer
         return answer.catch((error: unknown) => fail(request, caller, error, log))

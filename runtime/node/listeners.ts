@@ -145,6 +145,7 @@ async function bind<Host>(
     host: served,
     authorizer,
     listenerName: name,
+    servesNodes: servesNodes(ports.node, name, isController),
     clock,
     log,
     halt,
@@ -208,6 +209,13 @@ async function bind<Host>(
     },
     destroy,
   }
+}
+
+function servesNodes({ config, links }: NodeConfig, name: string, isController: boolean): boolean {
+  if (!links.tcp) return false
+  const interBroker =
+    config.text('inter.broker.listener.name') ?? config.text('security.inter.broker.protocol')
+  return isController || name === interBroker?.toUpperCase()
 }
 
 /** Parses `host:connections,...`. */

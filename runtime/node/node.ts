@@ -201,8 +201,10 @@ function shutdownOf(base: NodeBase, { metadata, controller, broker, listeners }:
     return left
   }
 
+  const ofBroker = listeners.filter(({ isController }) => !isController)
+  const ofController = listeners.filter(({ isController }) => isController)
+
   async function drainClients(): Promise<void> {
-    const ofBroker = listeners.filter(({ isController }) => !isController)
     await Promise.all(ofBroker.map((listener) => listener.drainClients(afterHandOverMs)))
   }
 
@@ -215,10 +217,12 @@ function shutdownOf(base: NodeBase, { metadata, controller, broker, listeners }:
     async close(handOverMs: number): Promise<void> {
       const drainMs = Math.min(handOverMs, KAFKA_LISTENERS_DRAIN_MS)
       await leave(handOverMs, handOverMs > 0 ? drainClients : undefined)
-      await Promise.all(listeners.map(({ drain }) => drain(drainMs)))
+      await Promise.all(ofBroker.map(({ drain }) => drain(drainMs)))
       controller?.controller.stop()
       if (seeksSuccessor) await metadata.quorum.stop()
       else metadata.quorum.abandon()
+      // Voters may fetch through these listeners, so they close after the leader has resigned.
+      await Promise.all(ofController.map(({ drain }) => drain(drainMs)))
       await metadata.store.closeCleanly()
       base.directories.release()
       base.lifecycle.end()

@@ -243,7 +243,7 @@ export function answerOf(
       return encoded(
         MetadataFetch,
         FETCH_VERSION,
-        fetchResponse({ currentLeader, records, highWatermark: 0 }, error),
+        fetchResponse({ currentLeader, records, highWatermark: 0, errorCode: errorCodes[error] }),
       )
     }
   }

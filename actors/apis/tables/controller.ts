@@ -47,10 +47,10 @@ import { controllerRegistration } from '../70-controller-registration.ts'
 import { assignReplicasToDirs } from '../73-assign-replicas-to-dirs.ts'
 import { addRaftVoter } from '../80-add-raft-voter.ts'
 import { removeRaftVoter } from '../81-remove-raft-voter.ts'
-import { updateRaftVoter } from '../82-update-raft-voter.ts'
 import { unregisterController } from '../94-unregister-controller.ts'
 import { withMutationQuota } from '../common/mutation-quota.ts'
 import type { ControllerHost } from '../hosts/controller.ts'
+import { quorumHandlers } from './quorum.ts'
 
 /** Requests of clients that brokers forward in an Envelope. */
 const forwardable: HandlerTable<ControllerHost> = handlerTable<ControllerHost>([
@@ -94,6 +94,7 @@ const ofNodes: Handler<ControllerHost>[] = [
 export const controllerTable: HandlerTable<ControllerHost> = handlerTable<ControllerHost>([
   ...forwardable.values(),
   ...ofNodes,
+  ...quorumHandlers,
   describeAcls,
   saslHandshake,
   saslAuthenticate,
@@ -101,7 +102,6 @@ export const controllerTable: HandlerTable<ControllerHost> = handlerTable<Contro
   describeUserScramCredentials,
   describeConfigs,
   describeClusterControllers,
-  updateRaftVoter,
 ])
 
 /** Serves the requests of nodes. Call it before the link connects. */

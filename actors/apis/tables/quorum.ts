@@ -1,19 +1,12 @@
-/** Serves the quorum's APIs on this node's link, in their latest versions. */
+/** The quorum's APIs. Each node serves them on its link, and a controller also on its listeners. */
 
 import type { Api, Request, Response } from '../../../transport/protocol/api.ts'
-import { refuse } from '../../../transport/protocol/errors.ts'
-import { Vote } from '../../../transport/schemas/52-vote.ts'
-import { BeginQuorumEpoch } from '../../../transport/schemas/53-begin-quorum-epoch.ts'
-import { EndQuorumEpoch } from '../../../transport/schemas/54-end-quorum-epoch.ts'
-import { FetchSnapshot } from '../../../transport/schemas/59-fetch-snapshot.ts'
-import { AddRaftVoter } from '../../../transport/schemas/80-add-raft-voter.ts'
-import { RemoveRaftVoter } from '../../../transport/schemas/81-remove-raft-voter.ts'
-import { UpdateRaftVoter } from '../../../transport/schemas/82-update-raft-voter.ts'
-import { FETCH_VERSION, MetadataFetch } from '../../quorum/fetch-wire.ts'
-import type { QuorumRpc } from '../../quorum/rpc.ts'
-import { serveFetch } from '../../quorum/serve-fetch.ts'
-import type { Handler } from '../../requests/handler.ts'
-import { nodeCaller } from '../../requests/node-caller.ts'
+import { type ErrorName, refuse } from '../../../transport/protocol/errors.ts'
+import { MetadataFetch } from '../../quorum/fetch-wire.ts'
+import type { QuorumHost } from '../../quorum/rpc.ts'
+import type { Caller, Handler } from '../../requests/handler.ts'
+import { ANONYMOUS, nodeCaller } from '../../requests/node-caller.ts'
+import { fetchMetadata } from '../01-fetch-metadata.ts'
 import { vote } from '../52-vote.ts'
 import { beginQuorumEpoch } from '../53-begin-quorum-epoch.ts'
 import { endQuorumEpoch } from '../54-end-quorum-epoch.ts'
@@ -22,40 +15,51 @@ import { addRaftVoter } from '../80-add-raft-voter.ts'
 import { removeRaftVoter } from '../81-remove-raft-voter.ts'
 import { updateRaftVoter } from '../82-update-raft-voter.ts'
 
-type Served = { readonly rpc: QuorumRpc }
+const ofReplicas = [
+  fetchMetadata,
+  vote,
+  beginQuorumEpoch,
+  endQuorumEpoch,
+  fetchSnapshot,
+  updateRaftVoter,
+]
 
-export function serveQuorum(quorum: Served): void {
-  const { replica, leadership } = quorum.rpc
-  const { link, logger } = replica
+/**
+ * If nodes use the listener, ClusterAction decides, as in Kafka. Otherwise the listener may be less
+ * protected than the link, and the metadata log holds secrets. Then only a client that has logged in
+ * and got that right from the authorizer counts as a node.
+ */
+const mayBeNode = ({ isOnListenerOfNodes, authorizer, principal }: Caller): boolean =>
+  isOnListenerOfNodes === true || (authorizer !== undefined && principal !== ANONYMOUS)
+
+const onlyForNodes = (of: Handler<QuorumHost>): Handler<QuorumHost> => ({
+  ...of,
+  answer(request, caller, host, log) {
+    const refusal = (error: ErrorName) => of.refuse(request, error, null, caller)
+    if (!mayBeNode(caller)) return refusal('CLUSTER_AUTHORIZATION_FAILED')
+    if (!host.quorum.rpc.replica.running()) return refusal('BROKER_NOT_AVAILABLE')
+    return of.answer(request, caller, host, log)
+  },
+})
+
+export const quorumHandlers = ofReplicas.map(onlyForNodes)
+
+/** Serves the latest versions on the link. */
+export function serveQuorum(quorum: QuorumHost['quorum']): void {
+  const { link, logger, running } = quorum.rpc.replica
   const host = { quorum }
-
-  function ready(api: string): void {
-    if (!replica.running())
-      refuse(
-        'BROKER_NOT_AVAILABLE',
-        `${api}: the metadata quorum replica of this node is not running`,
-      )
-  }
-
-  function serve<A extends Api>(api: A, of: Handler<typeof host>): void {
+  for (const of of [...ofReplicas, addRaftVoter, removeRaftVoter]) {
+    const api = of === fetchMetadata ? MetadataFetch : of.api
     const [, latest] = of.versions
-    link.serve(api, [latest, latest], (request: Request<A>, called) => {
-      ready(api.name)
-      const answer = of.answer(request, nodeCaller(called, 'CONTROLLER'), host, logger)
-      return answer as Response<A> | Promise<Response<A>>
+    link.serve(api, [latest, latest], (request: Request<Api>, called) => {
+      if (!running()) {
+        refuse(
+          'BROKER_NOT_AVAILABLE',
+          `${api.name}: the metadata quorum replica of this node is not running`,
+        )
+      }
+      const answer = of.answer(request, nodeCaller(called, ''), host, logger)
+      return answer as Response<Api> | Promise<Response<Api>>
     })
   }
-
-  serve(Vote, vote)
-  serve(BeginQuorumEpoch, beginQuorumEpoch)
-  serve(EndQuorumEpoch, endQuorumEpoch)
-  serve(FetchSnapshot, fetchSnapshot)
-  serve(AddRaftVoter, addRaftVoter)
-  serve(RemoveRaftVoter, removeRaftVoter)
-  serve(UpdateRaftVoter, updateRaftVoter)
-  const fetch = serveFetch(replica, leadership)
-  link.serve(MetadataFetch, [FETCH_VERSION, FETCH_VERSION], (request, { from }) => {
-    ready(MetadataFetch.name)
-    return fetch(request, from)
-  })
 }

@@ -42,8 +42,9 @@ const inTransaction = encodeBatch({
 
 const ofTopics = [
   ...rows('Produce', ['Topic:Write'], { fields: { transactionalId: null } }),
-  ...rows('Fetch DescribeProducers', ['Topic:Read']),
+  ...rows('Fetch DescribeProducers', ['Topic:Read'], { on: 'broker' }),
   ...rows('Fetch', ['Cluster:ClusterAction'], {
+    on: 'broker',
     fields: { replicaId: 7 },
     error: 'TOPIC_AUTHORIZATION_FAILED',
   }),
@@ -60,7 +61,7 @@ const ofTopics = [
     fields: { topics: null },
     hides: 'topic-known',
   }),
-  ...rows('Fetch', ['Topic:Read'], { topic: 'missing', until: 12 }),
+  ...rows('Fetch', ['Topic:Read'], { on: 'broker', topic: 'missing', until: 12 }),
   ...rows('Produce', ['Topic:Write'], { topic: 'missing', until: 12 }),
   ...rows('CreateTopics', ['Topic:Create'], { topic: 'missing', or: 'Cluster:Create' }),
   ...rows('CreateTopics', ['Topic:Create', 'Topic:DescribeConfigs'], {
@@ -188,6 +189,8 @@ const ofCluster = [
     WriteShareGroupState DeleteShareGroupState ReadShareGroupStateSummary`,
     ['Cluster:ClusterAction'],
   ),
+  ...rows('Vote BeginQuorumEpoch EndQuorumEpoch FetchSnapshot', ['Cluster:ClusterAction']),
+  ...rows('Fetch', ['Cluster:ClusterAction'], { on: 'controller' }),
   ...rows('ApiVersions RenewDelegationToken ExpireDelegationToken', []),
   ...rows('CreateDelegationToken', ['User:CreateTokens'], { since: 3 }),
   ...rows('DescribeDelegationToken', ['DelegationToken:Describe'], {

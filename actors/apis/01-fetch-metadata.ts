@@ -1,0 +1,121 @@
+/**
+ * Fetch v4-18 at a controller: voters and brokers read the metadata log (KIP-595, 630, 853, 1166).
+ * A node that does not lead answers with the leader that it knows.
+ *
+ * - Records are sent before they are committed, and before the leader has synced them, because only
+ *   a majority counts. A fetch waits if the answer would tell nothing new.
+ * - The log is named by its topic id, so versions before 13 get INVALID_REQUEST, as in Kafka.
+ * - Only the limit of the whole request counts. Kafka's replicas leave that of the partition at 0.
+ */
+import type { Request } from '../../transport/protocol/api.ts'
+import { errorCodes } from '../../transport/protocol/errors.ts'
+import { LONG_MAX } from '../../transport/protocol/schema.ts'
+import { Fetch } from '../../transport/schemas/01-fetch.ts'
+import {
+  emptyPartition,
+  FETCH_MAX_WAIT_MS,
+  type FetchedPartition,
+  fetchFailure,
+  fetchResponse,
+} from '../quorum/fetch-wire.ts'
+import { type Replica, TOPIC_ID } from '../quorum/replica.ts'
+import { isOwnCluster, leaderFor, type QuorumHost, type QuorumRpc } from '../quorum/rpc.ts'
+import { type Caller, handler } from '../requests/handler.ts'
+
+type FetchRequest = Request<typeof Fetch>
+type Asked = FetchRequest['topics'][number]['partitions'][number]
+
+const TOPIC_IDS_SINCE = 13
+const ENDPOINTS_SINCE = 17
+
+export const fetchMetadata = handler<typeof Fetch, QuorumHost>(
+  Fetch,
+  { versions: [4, 18], needs: { 'Cluster:ClusterAction': true } },
+  (request, caller, { quorum: { rpc } }) => {
+    const { replica } = rpc
+    const { log, clock } = replica
+    if (!isOwnCluster(replica, request)) return fetchFailure('INCONSISTENT_CLUSTER_ID')
+    const asked = onlyPartition(request)
+    if (asked === undefined) return fetchFailure('INVALID_REQUEST')
+    const answer = () => answerOf(replica, read(rpc, request, asked), caller)
+    const led = rpc.leadership()
+    if (led === undefined || refusal(replica, request, asked) !== undefined) return answer()
+
+    // Before v18, a replica does not tell its high watermark. It lacks one that its own fetch raises.
+    const known = asked.highWatermark === LONG_MAX ? led.highWatermark() : asked.highWatermark
+    const { fetchOffset: offset, replicaDirectoryId: directoryId } = asked
+    const isValid = log.position(offset, asked.lastFetchedEpoch).kind === 'valid'
+    const id = Math.max(request.replicaState.replicaId, request.replicaId)
+    if (id >= 0) {
+      const { incarnationId } = caller
+      const times = { nowMs: clock.monotonic(), wallMs: clock.now() }
+      led.contact({ replica: { id, directoryId }, incarnationId, offset, isValid, ...times })
+    }
+    const hasNewData = !isValid || offset < log.endOffset() || led.highWatermark() > known
+    const maxWaitMs = Math.min(request.maxWaitMs, FETCH_MAX_WAIT_MS)
+    if (hasNewData || maxWaitMs <= 0) return answer()
+    return new Promise((resolve) => {
+      const fetcherKey = `${id}:${directoryId}:${caller.connectionId}`
+      const fetch = { fetcherKey, offset, highWatermark: known, answer: () => resolve(answer()) }
+      led.parked.park(fetch, maxWaitMs)
+    })
+  },
+  ({ topics }, error, _, { apiVersion }) => ({
+    ...fetchFailure(error),
+    responses: (apiVersion < TOPIC_IDS_SINCE ? topics : []).map(({ partitions, ...topic }) => ({
+      ...topic,
+      partitions: partitions.map(({ partition }) => ({
+        ...emptyPartition,
+        partitionIndex: partition,
+        errorCode: errorCodes[error],
+      })),
+    })),
+  }),
+)
+
+function onlyPartition({ topics }: FetchRequest): Asked | undefined {
+  const [topic] = topics
+  const isOurs = topics.length === 1 && topic?.topicId === TOPIC_ID && topic.partitions.length === 1
+  return isOurs ? topic.partitions.find(({ partition }) => partition === 0) : undefined
+}
+
+function refusal(replica: Replica, { maxWaitMs }: FetchRequest, asked: Asked) {
+  const { fetchOffset, lastFetchedEpoch, currentLeaderEpoch } = asked
+  const { epoch } = replica.role().context
+  if (Math.min(maxWaitMs, fetchOffset, lastFetchedEpoch, currentLeaderEpoch) < 0) {
+    return 'INVALID_REQUEST'
+  }
+  if (currentLeaderEpoch < epoch) return 'FENCED_LEADER_EPOCH'
+  return currentLeaderEpoch > epoch ? 'UNKNOWN_LEADER_EPOCH' : undefined
+}
+
+/** Reads from the current state, which may differ from that at the arrival of the request. */
+function read(rpc: QuorumRpc, request: FetchRequest, asked: Asked): Partial<FetchedPartition> {
+  const { log, config } = rpc.replica
+  const led = rpc.leadership()
+  const refused = refusal(rpc.replica, request, asked)
+  if (led === undefined || refused !== undefined) {
+    return { errorCode: errorCodes[refused ?? 'NOT_LEADER_OR_FOLLOWER'] }
+  }
+  const bounds = { highWatermark: led.highWatermark(), logStartOffset: log.startOffset() }
+  const position = log.position(asked.fetchOffset, asked.lastFetchedEpoch)
+  if (position.kind === 'snapshot') {
+    const { offset: endOffset, epoch } = position.id
+    return { ...bounds, snapshotId: { endOffset, epoch } }
+  }
+  if (position.kind === 'diverging') {
+    const { epoch, endOffset } = position
+    return { ...bounds, divergingEpoch: { epoch, endOffset } }
+  }
+  if (asked.fetchOffset >= log.endOffset()) return bounds
+  const maxBytes = Math.max(0, Math.min(request.maxBytes, config.fetchMaxBytes))
+  return { ...bounds, records: log.read(asked.fetchOffset, maxBytes, log.endOffset()) }
+}
+
+function answerOf(replica: Replica, partition: Partial<FetchedPartition>, caller: Caller) {
+  const { nodeEndpoints, ...currentLeader } = leaderFor(replica, caller, ENDPOINTS_SINCE)
+  return {
+    ...fetchResponse({ currentLeader, ...partition }),
+    nodeEndpoints: nodeEndpoints.map((node) => ({ ...node, rack: null })),
+  }
+}
