@@ -54,7 +54,7 @@ export function remoteCoordinator(nodeId: number, ask: AskBroker): Persister {
   }
 }
 
-function batched<PartitionRequest, Result extends Outcome>(
+function batched<PartitionRequest extends { partition: number }, Result extends Outcome>(
   send: (request: StateRequest<PartitionRequest>) => Promise<StateResponse<Result>>,
 ) {
   type Batch = StateRequest<PartitionRequest> & { answer: Promise<StateResponse<Result>> }
@@ -73,11 +73,16 @@ function batched<PartitionRequest, Result extends Outcome>(
   }
 
   return async ({ groupId, topicId }: SharePartitionKey, asked: PartitionRequest) => {
-    const { topics, answer } = unsent.get(groupId) ?? begin(groupId)
-    // Each call has an entry of its own, and the answer keeps their order.
-    const index = topics.push({ topicId, partitions: [asked] }) - 1
+    const isSame = (topic: { topicId: string; partitions: { partition: number }[] }) =>
+      topic.topicId === topicId && topic.partitions.some(isAsked)
+    const isAsked = ({ partition }: { partition: number }) => partition === asked.partition
+    // Kafka answers once for each partition, in any order, so a request names each only once.
+    const open = unsent.get(groupId)
+    const { topics, answer } =
+      open === undefined || open.topics.some(isSame) ? begin(groupId) : open
+    topics.push({ topicId, partitions: [asked] })
     if (topics.length === PARTITIONS_PER_REQUEST) unsent.delete(groupId)
-    const result = (await answer).results[index]?.partitions[0]
+    const result = (await answer).results.find(isSame)?.partitions.find(isAsked)
     if (result === undefined) refuse('INVALID_REQUEST', 'the share coordinator gave no result')
     const { partition: _, errorCode, errorMessage, ...fields } = result
     const error = errorName(errorCode)

@@ -71,7 +71,8 @@ async function ask(host: Joiner, join: Join): Promise<ErrorName[]> {
       const result = results
         .find(({ name }) => name === topic)
         ?.resultsByPartition.find(({ partitionIndex }) => partitionIndex === partition)
-      return errorName(result?.partitionErrorCode ?? errorCode)
+      if (result !== undefined) return errorName(result.partitionErrorCode)
+      return errorCode === 0 ? 'UNKNOWN_SERVER_ERROR' : errorName(errorCode)
     })
   } catch (why) {
     if (why instanceof LinkError) return all('COORDINATOR_NOT_AVAILABLE')

@@ -116,16 +116,10 @@ export function createMarkers({ clock, log, image, write }: MarkerPorts) {
     const timeoutMs = current.reduce((most, { sending }) => Math.max(most, sending.timeoutMs), 0)
     try {
       const { markers } = await write(leader, { markers: current.map(markerOf) }, timeoutMs)
-      for (const [at, part] of current.entries()) {
-        const topics = markers[at]?.topics ?? []
-        const errors = new Map(
-          topics.flatMap(({ name, partitions }) =>
-            partitions.map(
-              (of) => [`${name}-${of.partitionIndex}`, errorName(of.errorCode)] as const,
-            ),
-          ),
-        )
-        settle(part, ({ topic, partition }) => errors.get(`${topic}-${partition}`))
+      const errors = errorsOf(markers)
+      for (const part of current) {
+        const { producerId } = part.sending.job.outcome
+        settle(part, ({ topic, partition }) => errors.get(`${producerId} ${topic}-${partition}`))
       }
     } catch (why) {
       if (!(why instanceof LinkError) && !(why instanceof KafkaError)) throw why
@@ -163,6 +157,19 @@ export function createMarkers({ clock, log, image, write }: MarkerPorts) {
     },
   }
 }
+
+/** Kafka answers once for each producer, in any order. */
+const errorsOf = (markers: Response<typeof WriteTxnMarkers>['markers']) =>
+  new Map(
+    markers.flatMap(({ producerId, topics }) =>
+      topics.flatMap(({ name, partitions }) =>
+        partitions.map(({ partitionIndex, errorCode }): [string, ErrorName] => [
+          `${producerId} ${name}-${partitionIndex}`,
+          errorName(errorCode),
+        ]),
+      ),
+    ),
+  )
 
 function markerOf({ sending, partitions }: Part): MarkersRequest['markers'][number] {
   const { producerId, producerEpoch, isCommit, coordinatorEpoch, transactionVersion } =
