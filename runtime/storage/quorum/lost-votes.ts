@@ -12,7 +12,7 @@ import { MalformedFileError } from '../files/small-files.ts'
 import { QUORUM_STATE, readQuorumState, writeQuorumState } from './quorum-state.ts'
 
 const EPOCHS_AHEAD = 2
-const METADATA_FOLDER = '__cluster_metadata-0'
+export const METADATA_FOLDER = '__cluster_metadata-0'
 
 /** An old copy of the file would let the node vote again in the epochs since. */
 export const REWRITE_VOTE = `do not restore an old copy, but write {"leaderEpoch":N,"leaderId":-1,"votedId":-1,"data_version":1} into it, where N is ${EPOCHS_AHEAD} above the highest leaderEpoch in this file of all other controllers`
@@ -36,7 +36,7 @@ function unlessDamaged<T>(read: () => T): T | 'damaged' {
 }
 
 /** @returns undefined if the node has lost its state; 0 if it has never had one */
-function storedEpoch(disk: Disk, directory: string): number | undefined {
+export function storedEpoch(disk: Disk, directory: string): number | undefined {
   const state = unlessDamaged(() => readQuorumState(disk, joinPath(directory, METADATA_FOLDER)))
   if (state === 'damaged') return undefined
   return state?.leaderEpoch ?? (hasMetadataLog(disk, directory) ? undefined : 0)

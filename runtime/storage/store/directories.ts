@@ -66,7 +66,7 @@ export function openDirectories(options: DirectoryOptions): Directories {
     for (const path of paths) {
       try {
         const meta = formatOf(options, path)
-        locks.push(lock(disk, path))
+        locks.push(lockDirectory(disk, path))
         opened.push({ meta, directory: open(disk, path, meta, listeners) })
       } catch (error) {
         // The node can work without this directory, unless it holds the metadata log.
@@ -112,7 +112,8 @@ function formatOf({ disk, nodeId, clusterId }: DirectoryOptions, path: string): 
   return meta
 }
 
-function lock(disk: Disk, path: string): DiskLock {
+/** @throws UserError if another process uses the directory */
+export function lockDirectory(disk: Disk, path: string): DiskLock {
   const taken = disk.lock(joinPath(path, LOCK))
   if (typeof taken !== 'string') return taken
   throw new UserError(`${path} is in use by ${taken}: stop it, or use another directory`)
