@@ -233,6 +233,42 @@ vote twice.
   .action((options) => running(false, async () => (await import('./format.ts')).format(options)))
 
 program
+  .command('recover-quorum')
+  .description('continue a cluster that has lost the majority of its controllers for good')
+  .option(
+    '-c, --config <file>',
+    'the property file of the stopped node that becomes the only voter',
+  )
+  .option('--lost <ids>', 'the nodes whose data is lost, such as 2,3', (text) =>
+    text.split(',').map(count(0, 2 ** 31 - 1)),
+  )
+  .option('--from <dir>', "take the metadata from this copy of another node's folder")
+  .addOption(
+    new Option('-d, --data <dir>', 'the folder of a stopped embedded cluster').conflicts([
+      'config',
+      'lost',
+      'from',
+    ]),
+  )
+  .option('--execute', 'do it; without this, only tell what would be lost')
+  .addHelpText(
+    'after',
+    `
+Stop all nodes. See on each survivor, also on brokers, how far its metadata reaches:
+  $ samsa recover-quorum -c server.properties
+
+On one controller only, with the newest metadata:
+  $ samsa recover-quorum -c server.properties --lost 2,3
+  $ samsa recover-quorum -c server.properties --lost 2,3 --execute
+
+Start it, then the other survivors. Replace the lost nodes with empty ones, and add them with samsa
+nodes add-controller. Never start a lost node with its old folders.`,
+  )
+  .action((options) =>
+    running(false, async () => (await import('./recover-quorum.ts')).recover(options)),
+  )
+
+program
   .command('nats-config')
   .description("write the configuration of the NATS servers from a cluster's property files")
   .requiredOption('-c, --config <file>', 'a property file; repeat it for all nodes', collect)

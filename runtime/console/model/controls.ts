@@ -6,9 +6,10 @@ type Peers = readonly Peer[]
 type Options = Readonly<Record<string, unknown>>
 
 export type NodeCall = 'kill' | 'stop' | 'start' | 'freeze' | 'thaw'
+export type Removal = 'removeBroker' | 'removeController'
 
 export type Control =
-  | { call: NodeCall | 'removeBroker' | 'disk.full' | 'disk.heal'; node: number }
+  | { call: NodeCall | Removal | 'disk.full' | 'disk.heal'; node: number }
   | { call: 'disk.fail'; node: number; operation: 'read' | 'write' | 'sync' }
   | { call: 'disk.slow'; node: number; ms: number }
   | { call: 'partition'; groups: readonly Peers[] }
@@ -20,7 +21,7 @@ export type Control =
   | { call: 'moveLeader'; topic: string; partition: number; node: number }
   | { call: 'moveCoordinator'; group: string; node: number }
   | { call: 'advance'; by: number | string }
-  | { call: 'addBroker' | 'heal' | 'clearFaults' | 'reset' }
+  | { call: 'addBroker' | 'addController' | 'heal' | 'clearFaults' | 'reset' }
 
 const LITERAL_DEPTH_MAX = 3
 const LITERAL_LENGTH_MAX = 400
@@ -56,7 +57,8 @@ export function codeOf(control: Control): string {
     case 'start':
       return `await cluster.node(${control.node}).${control.call}()`
     case 'removeBroker':
-      return `await cluster.removeBroker(${control.node})`
+    case 'removeController':
+      return `await cluster.${control.call}(${control.node})`
     case 'disk.full':
       return `cluster.disk(${control.node}).full()`
     case 'disk.heal':
@@ -87,6 +89,7 @@ export function codeOf(control: Control): string {
     case 'clearFaults':
       return `cluster.${control.call}()`
     case 'addBroker':
+    case 'addController':
     case 'reset':
       return `await cluster.${control.call}()`
   }

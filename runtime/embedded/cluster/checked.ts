@@ -167,6 +167,8 @@ const ofCluster: Signatures<Omit<Cluster, 'close'>> = {
   node: sync(() => ({ id: whole() })),
   addBroker: async(),
   removeBroker: async(() => ({ id: whole() })),
+  addController: async(),
+  removeController: async(() => ({ id: whole() })),
   createTopic: async(() => ({ name: topic(), options: v.optional(topicOptions()) })),
   deleteTopic: async(() => ({ name: topic() })),
   produce: async(() => ({

@@ -4,7 +4,6 @@
  */
 
 import { isLarge } from '../../../actors/controller/cluster.ts'
-import type { MetadataImage } from '../../../actors/metadata/image.ts'
 import type { Bus } from '../../../transport/links/bus.ts'
 import { memoryNetwork } from '../../../transport/links/memory/memory.ts'
 import { dialTcp } from '../../../transport/tcp/dial.ts'
@@ -30,20 +29,23 @@ import type { Secured } from '../kit/security/secured.ts'
 import { withSeededPlacement } from '../kit/seeded-placement.ts'
 import { splitmix32 } from '../kit/splitmix.ts'
 import { createTopics, type TopicsToCreate, withReplicas } from '../kit/topics.ts'
-import { brokersOf } from './brokers.ts'
 import { checkedCluster } from './checked.ts'
 import { consoleOf, type OpenConsole } from './console-option.ts'
+import { controllersOf } from './controllers.ts'
 import { controlsOf, registerClient } from './controls.ts'
 import { clusterClosed } from './first-close.ts'
 import { claimFolder, electSurvivors } from './folder.ts'
+import { growthOf, type Role } from './growth.ts'
 import { hostMember, type Member } from './member.ts'
 import { applyChangedMinIsr } from './min-isr.ts'
-import { anyPort, type ClusterOptions, configOf, layout, namesFolders } from './options.ts'
+import { type ClusterOptions, configOf, layout, namesFolders, partOf } from './options.ts'
 import { ownDial } from './own-dial.ts'
 import { resetCluster } from './reset.ts'
+import { firstRoster } from './roster.ts'
 import { readyInTime } from './start-limit.ts'
 import { checkOptions } from './start-options.ts'
 import type { Cluster } from './type.ts'
+import { createUpkeep, type Upkeep } from './upkeep.ts'
 
 const CLOSE_HAND_OVER_MS = 3_000
 
@@ -96,7 +98,7 @@ async function start(
   const offer = releases?.offering({ kafkaVersion, apiVersions })
   const features = releases?.featuresToFormat(kafkaVersion) ?? []
   const acls = aclsOf(options.acls ?? [])
-  const parts = layout(options)
+  const { brokers = 3, controllers = 0 } = options
   const members: Member[] = []
   const killMembers = () => {
     for (const { node } of members) node.kill()
@@ -109,7 +111,7 @@ async function start(
     ...((options.keepAlive ?? !isWithinTest()) ? systemWorld : backgroundWorld),
     disk,
     random: withSeededPlacement(systemWorld.random, seed),
-    nodesInProcess: parts.length,
+    nodesInProcess: brokers + controllers,
   }
   const draw = splitmix32(seed)
   const chance = () => draw() / 2 ** 32
@@ -126,7 +128,11 @@ async function start(
   })
   if (observe !== undefined) kit.starts.listen(observe)
   try {
-    const configs = parts.map((part) => configOf(part, folder, options))
+    const configsOf = ({ controllerIds }: { controllerIds: number[] }) =>
+      layout(options, controllerIds).map((part) => configOf(part, folder, options))
+    // The options are checked before anything is written.
+    const planned = firstRoster({ brokers, controllers })
+    let configs = configsOf(planned)
     // Without a log, the user would not learn that a configuration has no effect.
     const warn = (text: string) =>
       options.log === undefined ? process.emitWarning(printable(text)) : log.warn({}, text)
@@ -135,15 +141,16 @@ async function start(
     if (first !== undefined && isSecured(first)) {
       login = (await import('../kit/own-login.ts')).ownLoginTo(first)
     }
-    const { brokers = 3, controllers = 0 } = options
-    const hasLostFolder = claimFolder(folder, { brokers, controllers }, warn)
-    const format = () =>
-      formatNodes(
-        configs,
-        { ignoreFormatted: true, disk, clusterId: options.clusterId, features },
-        systemClock.now(),
-      )
-    const { clusterId } = format()
+    const { roster, hasRun, isElectionDue } = claimFolder(folder, planned, warn, disk)
+    if (roster.controllerIds.join() !== planned.controllerIds.join()) configs = configsOf(roster)
+    const formatting = { ignoreFormatted: true, disk, clusterId: options.clusterId, features }
+    const initialControllers = hasRun ? false : undefined
+    const { clusterId } = formatNodes(
+      configs,
+      { ...formatting, initialControllers },
+      systemClock.now(),
+    )
+    const upkeep = createUpkeep({ clusterId, folder, isKept: !temporary, disk, roster, kit, warn })
     let fail: (why: Error) => void = () => {}
     const failed = new Promise<Error>((resolve) => {
       fail = resolve
@@ -157,6 +164,7 @@ async function start(
         inspect,
         fail: (why) => void (kit.mayFail.has(config.nodeId) || fail(why)),
         offer,
+        upkeep,
         kit: kit.nodeKit(config.nodeId),
       })
     members.push(...configs.map(host))
@@ -165,23 +173,32 @@ async function start(
     // behind.
     const launched = await Promise.allSettled(members.map((member) => member.launch()))
     for (const launch of launched) if (launch.status === 'rejected') throw launch.reason
-    const ready = Promise.all(members.map((member) => member.ready(options.brokers ?? 3)))
+    const ready = Promise.all(members.map((member) => member.ready(brokers)))
     await readyInTime(ready, { clock: systemClock, images: kit.images, failed })
-    if (hasLostFolder) await electSurvivors(kit.client(), kit.image(), folder)
+    for (const { nodeId } of configs) await upkeep.giveDueVote(nodeId)
+    if (isElectionDue) await electSurvivors(kit, folder)
     await applyChangedMinIsr(kit, disk, folder)
     if (acls.length > 0) await addAcls(kit, acls)
     await secured?.addUsers(kit)
     await createTopics(kit.client(), options.topics ?? {}, kit.until)
     const image = kit.image()
     const topics = image === undefined ? {} : withReplicas(options.topics ?? {}, image)
-    /** A broker that joins later. It has no vote, so the metadata quorum stays as it is. */
-    const create = (id: number): Member => {
-      const config = configOf({ id, roles: 'broker', listeners: anyPort(options) }, folder, options)
-      configs.push(config)
-      format()
+    const create = (id: number, role: Role): Member => {
+      const config = configOf(partOf(id, role, options), folder, options)
+      upkeep.format(config)
       return host(config)
     }
-    const assembled = { clusterId, members, create, kit, topics, failed, temporary, secured }
+    const assembled = {
+      clusterId,
+      members,
+      create,
+      upkeep,
+      kit,
+      topics,
+      failed,
+      temporary,
+      secured,
+    }
     return await clusterOf(assembled, openConsole)
   } catch (why) {
     secured?.close()
@@ -207,7 +224,8 @@ function folderFor({ dataDir }: ClusterOptions, beforeExit: () => void): Folder 
 type Assembled = {
   clusterId: string
   members: Member[]
-  create(id: number): Member
+  create(id: number, role: Role): Member
+  upkeep: Upkeep
   kit: Kit
   topics: TopicsToCreate
   failed: Promise<Error>
@@ -216,28 +234,28 @@ type Assembled = {
 }
 
 async function clusterOf(assembled: Assembled, openConsole: OpenConsole | undefined) {
-  const { clusterId, members, create, kit, topics, failed, temporary, secured } = assembled
+  const { clusterId, members, create, upkeep, kit, topics, failed, temporary, secured } = assembled
   let served: RunningConsole | undefined
   const nodes = members.map(({ node }) => node)
-  const growth = brokersOf({ members, nodes, create, kit })
+  const growth = growthOf({ members, nodes, create, kit })
+  const controllers = controllersOf({ members, growth, upkeep, kit })
   const security = securityStateOf(kit.image())
   let closing: Promise<void> | undefined
   const close = () => {
     served?.close()
     secured?.close()
     kit.close()
-    closing ??= holdingProcess(temporary ? killAll(members) : stopAll(members, kit.image())).then(
-      () => {
-        temporary?.remove()
-        clusterClosed()
-      },
-    )
+    closing ??= holdingProcess(temporary ? killAll(members) : stopAll(members, kit)).then(() => {
+      temporary?.remove()
+      clusterClosed()
+    })
     return closing
   }
   const renew = async () => {
     kit.checkOpen()
     await growth.restore()
     await resetCluster(kit, nodes, { topics, security })
+    await controllers.restore()
   }
   let resetting = Promise.resolve()
   let isAwaited = false
@@ -260,10 +278,12 @@ async function clusterOf(assembled: Assembled, openConsole: OpenConsole | undefi
       return served?.password
     },
     nodes,
-    node: growth.find,
-    disk: (id) => kit.nodeKit(growth.find(id).id).disk,
-    addBroker: growth.add,
-    removeBroker: growth.remove,
+    node: (id) => growth.memberOf(id).node,
+    disk: (id) => kit.nodeKit(growth.memberOf(id).node.id).disk,
+    addBroker: growth.addBroker,
+    removeBroker: growth.removeBroker,
+    addController: controllers.add,
+    removeController: controllers.remove,
     ...controlsOf(kit),
     reset() {
       // Tests that run at the same time may ask for it together.
@@ -300,12 +320,13 @@ async function killAll(members: Member[]): Promise<void> {
  * partition. Its controllers stop first, so that they fence no broker, and its brokers resume their
  * leaderships at the next start.
  */
-async function stopAll(members: Member[], image: MetadataImage | undefined): Promise<void> {
+async function stopAll(members: Member[], kit: Kit): Promise<void> {
+  const image = kit.image()
   const willResume = image !== undefined && isLarge(image)
   if (willResume) for (const member of members) member.stopController()
-  const controllers = members.filter(({ isController }) => isController)
-  const running = controllers.filter(({ node }) => node.isRunning())
-  const handOverMs = !willResume && running.length > controllers.length / 2 ? CLOSE_HAND_OVER_MS : 0
+  const running = members.filter(({ node }) => node.isRunning() && kit.voters.hasVote(node.id))
+  const voters = kit.voters.current()
+  const handOverMs = !willResume && running.length > voters.length / 2 ? CLOSE_HAND_OVER_MS : 0
   // A node that fails does not keep the others from stopping.
   const left = await Promise.allSettled(members.map((member) => member.leave(handOverMs)))
   for (const member of members) member.stopController()

@@ -39,6 +39,7 @@ function controlShape(): Shape<Control> {
   const peers = peerList()
   const fields: Record<Control['call'], Entries> = {
     ...{ kill: node, stop: node, start: node, freeze: node, thaw: node, removeBroker: node },
+    ...{ addController: {}, removeController: node },
     ...{ addBroker: {}, heal: {}, clearFaults: {}, reset: {} },
     'disk.full': node,
     'disk.heal': node,
@@ -66,7 +67,8 @@ function controlShape(): Shape<Control> {
 function perform(cluster: Cluster, control: Control): unknown {
   switch (control.call) {
     case 'removeBroker':
-      return cluster.removeBroker(control.node)
+    case 'removeController':
+      return cluster[control.call](control.node)
     case 'disk.full':
       return cluster.disk(control.node).full()
     case 'disk.heal':
@@ -95,6 +97,7 @@ function perform(cluster: Cluster, control: Control): unknown {
     case 'advance':
       return cluster.clock.advance(millisecondsOf(control.by))
     case 'addBroker':
+    case 'addController':
     case 'heal':
     case 'clearFaults':
     case 'reset':

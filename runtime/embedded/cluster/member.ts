@@ -12,6 +12,7 @@ import { explained } from '../../system/system-errors.ts'
 import { UserError } from '../../system/user-error.ts'
 import { holdingProcess } from '../kit/common/hold.ts'
 import type { NodeKit } from '../kit/kit.ts'
+import type { Upkeep } from './upkeep.ts'
 
 export type ClusterNode = {
   readonly id: number
@@ -20,7 +21,10 @@ export type ClusterNode = {
   kill(): void
   /** A controlled shutdown: other brokers take over its partitions first. */
   stop(): Promise<void>
-  /** Starts the node again on its port, with the data on its disk. Resolves when it serves. */
+  /**
+   * Starts the node again on its port, with the data on its disk. Resolves when it serves. If its folder is
+   * lost, it copies the data of the other nodes, and gets its vote back.
+   */
   start(): Promise<void>
   /**
    * The node stands still, as after SIGSTOP: clients and other nodes get no answers, but their connections
@@ -35,6 +39,8 @@ export type Member = {
   node: ClusterNode
   isController: boolean
   isBroker: boolean
+  /** It has `controller.quorum.auto.join.enable`. */
+  joinsByItself: boolean
   launch(): Promise<void>
   ready(brokers?: number): Promise<void>
   stopController(): void
@@ -53,13 +59,14 @@ type MemberPorts = {
   inspect: NodeOptions['inspect']
   fail(why: Error): void
   kit: NodeKit
+  upkeep: Pick<Upkeep, 'beforeRestart' | 'afterRestart'>
   offer: NodeOptions['offer']
 }
 
 /** The node may be stopped or killed at any time, also while it starts or stops. */
 export function hostMember(
   first: NodeConfig,
-  { linkTo, log, inspect, fail, kit, offer }: MemberPorts,
+  { linkTo, log, inspect, fail, kit, upkeep, offer }: MemberPorts,
 ): Member {
   let config = first
   let running: RunningNode | undefined
@@ -82,6 +89,7 @@ export function hostMember(
     await stopping
     if (running !== undefined) throw new UserError(`node ${id} runs already`)
     checkWanted()
+    if (latest !== undefined) upkeep.beforeRestart(config)
     kit.report({ call: 'start', node: id })
     const started = await startNode({
       node: config,
@@ -119,6 +127,11 @@ export function hostMember(
     return launched
   }
 
+  async function restart(): Promise<void> {
+    await (await launch()).ready()
+    await upkeep.afterRestart(id)
+  }
+
   async function stop(handOverMs?: number) {
     kit.report({ call: 'stop', node: id })
     endings++
@@ -132,6 +145,7 @@ export function hostMember(
   return {
     isController: first.roles.controller,
     isBroker: first.roles.broker,
+    joinsByItself: first.config.bool('controller.quorum.auto.join.enable'),
     async launch() {
       await launch()
     },
@@ -158,7 +172,7 @@ export function hostMember(
         kit.thaw()
       },
       stop: () => holdingProcess(stop()),
-      start: () => holdingProcess(launch().then((started) => started.ready())),
+      start: () => holdingProcess(restart()),
       freeze() {
         if (running === undefined) throw new UserError(`node ${id} does not run`)
         if (!kit.gate.isFrozen()) kit.report({ call: 'freeze', node: id })

@@ -1,17 +1,15 @@
 /** Turns the options of an embedded cluster into the configuration of each of its nodes. */
-import { join } from 'node:path'
 import { STANDARD_AUTHORIZER } from '../../config/authorizer.ts'
 import { nodeConfig } from '../../config/config.ts'
 import { isMisspelt } from '../../config/spelling.ts'
 import type { NodeConfig } from '../../config/types.ts'
 import { UserError } from '../../system/user-error.ts'
+import { nodeFolder } from './roster.ts'
 import type { ClusterOptions } from './start-options.ts'
 
 export type { ClusterOptions }
 
 const HOST = '127.0.0.1'
-export const anyPort = ({ security = 'PLAINTEXT' }: ClusterOptions): string =>
-  `${security}://${HOST}:0`
 
 /** Suitable for tests: small and fast. `config` overrides them. */
 const defaults = (brokers: number): Record<string, string> => ({
@@ -53,7 +51,7 @@ const ofOneNode = ['node.id', 'broker.id', ...folders]
 type Part = { id: number; roles: string; listeners: string | undefined }
 
 /** Brokers have the ids 1 to N. Dedicated controllers follow. */
-export function layout(options: ClusterOptions): Part[] {
+export function layout(options: ClusterOptions, controllerIds: readonly number[]): Part[] {
   const { brokers = 3, controllers = 0, ports = 0, security = 'PLAINTEXT' } = options
   const roles = controllers === 0 ? 'broker,controller' : 'broker'
   const port = (index: number) => (ports === 0 ? 0 : ports + index)
@@ -63,13 +61,16 @@ export function layout(options: ClusterOptions): Part[] {
       roles,
       listeners: `${security}://${HOST}:${port(index)}`,
     })),
-    ...Array.from({ length: controllers }, (_, index) => ({
-      id: brokers + index + 1,
-      roles: 'controller',
-      listeners: undefined,
-    })),
+    ...controllerIds.map((id) => partOf(id, 'controller', options)),
   ]
 }
+
+/** A node with one role. A broker listens on any port. */
+export const partOf = (
+  id: number,
+  roles: 'broker' | 'controller',
+  { security = 'PLAINTEXT' }: ClusterOptions,
+): Part => ({ id, roles, listeners: roles === 'broker' ? `${security}://${HOST}:0` : undefined })
 
 const listenerPattern = /^(.*):(\d+)$/
 
@@ -114,7 +115,7 @@ export function configOf(part: Part, folder: string, options: ClusterOptions): N
   const { brokers = 3, controllers = 0, racks = [], config = {} } = options
   const rack = racks[(part.id - 1) % racks.length]
   const own = ofOneNode.find((name) => name in config)
-  if (own !== undefined && brokers + controllers > 1) {
+  if (own !== undefined && (brokers + controllers > 1 || part.id > 1)) {
     throw new UserError(
       `${own}: each node of the cluster has its own; leave it out, and name a folder as dataDir`,
     )
@@ -128,7 +129,7 @@ export function configOf(part: Part, folder: string, options: ClusterOptions): N
     ['process.roles', part.roles],
     ['node.id', String(part.id)],
     ['controller.listener.names', 'CONTROLLER'],
-    ['log.dirs', join(folder, `node-${part.id}`)],
+    ['log.dirs', nodeFolder(folder, part.id)],
     ...(part.listeners === undefined ? [] : [['listeners', part.listeners] as const]),
     ...(rack === undefined ? [] : [['broker.rack', rack] as const]),
     ...Object.entries(config).map(([name, value]) => [name, String(value)] as const),

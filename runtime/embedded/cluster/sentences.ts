@@ -1,6 +1,12 @@
 /** Tells in a sentence what a control does. */
 
-import { type Control, literal, type NodeCall, peersText } from '../../console/model/controls.ts'
+import {
+  type Control,
+  literal,
+  type NodeCall,
+  peersText,
+  type Removal,
+} from '../../console/model/controls.ts'
 import { listed } from '../../console/model/words.ts'
 import { inWords } from '../kit/faults/in-words.ts'
 import type { FaultEffect } from '../kit/faults/types.ts'
@@ -16,13 +22,14 @@ function faultText({ api, ...match }: Record<string, unknown>, effect: FaultEffe
 
 const capital = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1)
 
-const nodeTexts: Record<NodeCall | 'removeBroker', string> = {
+const nodeTexts: Record<NodeCall | Removal, string> = {
   kill: 'is killed',
   stop: 'is told to stop',
   start: 'starts',
   freeze: 'is frozen',
   thaw: 'is thawed',
   removeBroker: 'is removed from the cluster',
+  removeController: 'is removed from the metadata quorum',
 }
 
 function textOf(control: Control): string {
@@ -59,6 +66,8 @@ function textOf(control: Control): string {
       return 'all faults of requests are removed'
     case 'addBroker':
       return 'a broker is added'
+    case 'addController':
+      return 'a controller is added'
     case 'reset':
       return 'the cluster is reset'
     default:

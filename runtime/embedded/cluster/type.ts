@@ -44,10 +44,17 @@ export type Cluster = {
   addBroker(): Promise<ClusterNode>
   /**
    * Stops a broker and removes it from the cluster, as `kafka-cluster unregister` does. Partitions that have
-   * replicas on it keep them. The brokers of `startCluster` can be removed only if it has the option
-   * `controllers`. Otherwise they are controllers, too, and the metadata quorum needs them.
+   * replicas on it keep them. A broker that is also a voter needs `removeController` first.
    */
   removeBroker(id: number): Promise<void>
+  /** Starts one more node that is only a controller, and resolves when it is a voter of the metadata quorum. */
+  addController(): Promise<ClusterNode>
+  /**
+   * Removes a voter, running or not, and resolves when that is committed. A node that is also a broker
+   * continues as a broker; any other stops and leaves the cluster. It rejects if the other voters would
+   * have no live majority.
+   */
+  removeController(id: number): Promise<void>
 
   /** Creates a topic, with the records that it begins with. */
   createTopic(name: string, options?: TopicOptions): Promise<void>

@@ -43,6 +43,19 @@ export const nodeRoutes: Route[] = [
   }),
   route({
     method: 'POST',
+    path: '/controllers',
+    summary: 'Starts one more controller, and makes it a voter',
+    returns: { id: 4 },
+    run: async ({ cluster }) => ({ id: (await cluster.addController()).id }),
+  }),
+  route({
+    method: 'DELETE',
+    path: '/controllers/{node}',
+    summary: 'Removes a voter, and stops it unless it is also a broker',
+    run: ({ cluster }, { node }) => cluster.removeController(node),
+  }),
+  route({
+    method: 'POST',
     path: '/nodes/{node}/disk',
     summary: 'Makes the disk of a node full or slow, or lets its reads, writes or syncs fail',
     body: {

@@ -27,6 +27,7 @@ import { type Requests, recordRequests } from './requests/requests.ts'
 import { type ShiftedClock, shiftedClock } from './shifted-clock.ts'
 import { type ClientSockets, clientSockets } from './sockets.ts'
 import { createUntil, type Until } from './until.ts'
+import { createVoters, type Voters } from './voters.ts'
 import { metadataWriter, type WriteMetadata } from './write-metadata.ts'
 
 export type NodeKit = {
@@ -70,6 +71,7 @@ export type Kit = {
   brokers(): BrokerHost[]
   hasAuthorizer(): boolean
   writeMetadata: WriteMetadata
+  voters: Voters
   until: Until
   /** Settles when the cluster is closed. */
   closed: Promise<void>
@@ -239,6 +241,7 @@ export function createKit({ world, network, log, chance, ...cluster }: Ports): K
         broker?.host.config.text('authorizer.class.name'),
       ),
     writeMetadata: metadataWriter({ nodes: observed, running: cluster.running, closed }),
+    voters: createVoters({ nodes: observed, canTalk: network.canTalk, closed }),
     until: createUntil({ client, image, running: cluster.running, whyUnavailable, closed }),
     closed,
     checkOpen,

@@ -9,11 +9,14 @@ import { backgroundClock } from '../../system/clock.ts'
 import { withTimeout } from './common/timeout.ts'
 
 /**
- * Resolves when all running brokers have the records. After a failover, `decide` is called again.
+ * Resolves when all running brokers have the records, or when they are committed. After a failover, `decide` is called again.
  *
  * @throws UserError if that takes too long
  */
-export type WriteMetadata = (decide: (cluster: Cluster) => MetadataRecord[]) => Promise<void>
+export type WriteMetadata = (
+  decide: (cluster: Cluster) => MetadataRecord[],
+  until?: 'committed',
+) => Promise<void>
 
 type Ports = {
   /** The latest parts of each node, running or not. */
@@ -44,13 +47,13 @@ export function metadataWriter({ nodes, running, closed }: Ports): WriteMetadata
   const behind = (offset: number) =>
     running().filter((id) => (nodes.get(id)?.loader.image().offset ?? -1) < offset)
 
-  return (decide) => {
+  return (decide, until) => {
     let offset: number | undefined
     let isAwaited = true
     async function writeAndWait(): Promise<void> {
       while (isAwaited) {
         offset ??= await write(decide)
-        if (offset !== undefined && behind(offset).length === 0) return
+        if (offset !== undefined && (until === 'committed' || behind(offset).length === 0)) return
         await pause()
       }
     }

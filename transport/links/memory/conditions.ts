@@ -62,6 +62,12 @@ export function networkConditions(clock: LinkClock, chance: () => number) {
     },
     /** If true, every message arrives at once. */
     isCalm: () => isCalm,
+    /** False if one of them is frozen, or if no message passes between them. */
+    canTalk(a: number, b: number): boolean {
+      if (frozen.has(a) || frozen.has(b)) return false
+      const isLossy = rules.some(({ ids, lossRate }) => lossRate === 1 && ids.has(a) && ids.has(b))
+      return a === b || !(isCut(a, b) || isLossy)
+    },
     partition(groups: readonly (readonly number[])[]): void {
       groupOf = new Map(groups.flatMap((ids, group) => ids.map((id) => [id, group] as const)))
       changed()

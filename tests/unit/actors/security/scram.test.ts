@@ -137,7 +137,7 @@ test('users of --add-scram can log in at the first start, and after a restart', 
   ]
   claimFolder(dataDir, { brokers: 1, controllers: 0 }, assert.unreachable)
   formatNodes(
-    layout({ brokers: 1 }).map((part) => configOf(part, dataDir, {})),
+    layout({ brokers: 1 }, []).map((part) => configOf(part, dataDir, {})),
     { addScram },
     0,
   )

@@ -17,8 +17,6 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { openClient } from '../../../../runtime/client/client.ts'
-import { describeCluster } from '../../../../runtime/client/nodes.ts'
 import {
   type Cluster,
   type ClusterOptions,
@@ -78,9 +76,9 @@ async function hasAllRecords(cluster: Cluster): Promise<void> {
   assert.equal(await texts(cluster, 'alone'), ['only here'])
 }
 
-/** Without node 1, the cluster decides something only if both other nodes vote. */
-async function stillVotes(cluster: Cluster): Promise<void> {
-  await cluster.node(1).stop()
+/** Without one node, the cluster decides something only if both other nodes vote. */
+async function stillVotes(cluster: Cluster, without = 1): Promise<void> {
+  await cluster.node(without).stop()
   await cluster.createTopic('later', { replicationFactor: 1 })
 }
 
@@ -156,27 +154,18 @@ test('the snapshot of another node replaces the one with which a shortened log b
 })
 
 for (const id of [1, 2, 3]) {
-  test(`an empty folder replaces the lost one of node ${id}, without a vote`, async () => {
+  test(`node ${id} comes back without its folder, and votes again`, async () => {
     const { options, node, logged } = stopped(3)
     rmSync(node(id), { recursive: true })
-    assert.match(await refusal(options), `${node(id)} is missing; put it back. If it is lost, make`)
-    mkdirSync(node(id))
-    {
-      await using cluster = await startCluster(options)
-      assert.equal(await texts(cluster, 'orders'), ['a', 'b', 'c'])
-      await cluster.until.inSync('orders')
-      const client = openClient({ bootstrapServers: cluster.brokers })
-      const { nodes } = await describeCluster(client).finally(client.close)
-      assert.is(nodes.find((each) => each.node === id)?.quorum, 'observer')
-      const refusals = logged
-        .filter(({ message }) => message === 'a voter refused a request')
-        .map(({ fields }) => JSON.stringify(fields))
-      assert.equal(refusals, [...new Set(refusals)])
-    }
-    const second = node((id % 3) + 1)
-    rmSync(second, { recursive: true })
-    mkdirSync(second)
-    assert.match(await refusal(options), 'the other nodes cannot elect a controller')
+    await using cluster = await startCluster(options)
+    assert.ok(logged.some(({ message }) => message.startsWith(`${node(id)} is missing or empty`)))
+    assert.equal(await texts(cluster, 'orders'), ['a', 'b', 'c'])
+    await cluster.until.inSync('orders')
+    const refusals = logged
+      .filter(({ message }) => message === 'a voter refused a request')
+      .map(({ fields }) => JSON.stringify(fields))
+    assert.equal(refusals, [...new Set(refusals)])
+    await stillVotes(cluster, (id % 3) + 1)
   })
 }
 

@@ -1,6 +1,6 @@
 /** The list of nodes. On an embedded cluster, each has its buttons. */
 import type { ClusterStatus } from '../../../../observe/model/status.ts'
-import { type Control, codeOf, type NodeCall } from '../../../model/controls.ts'
+import { type Control, codeOf, type NodeCall, type Removal } from '../../../model/controls.ts'
 import { duration, listed } from '../../common/format.ts'
 import { call, isLive } from '../../common/source.ts'
 import { useAction, useCall } from '../../common/use-call.ts'
@@ -20,11 +20,12 @@ const titles = {
   freeze: 'Freeze',
   thaw: 'Thaw',
   removeBroker: 'Remove',
+  removeController: 'Remove',
 }
 
 type Props = {
   hasButtons: boolean
-  /** Offers to remove the nodes that are only brokers. */
+  /** Offers to remove the nodes that have only one role. */
   mayRemove?: boolean
   onControl?(control: Control): void
 }
@@ -41,9 +42,10 @@ function waysOf({ status }: NodeView): string {
 function Node({ node, hasButtons, mayRemove, onControl }: Props & { node: NodeView }) {
   const { id, status, condition, isBroker, isController, role, tone } = node
   const { run, error } = useControl()
-  const calls: (NodeCall | 'removeBroker')[] =
+  const calls: (NodeCall | Removal)[] =
     status === null ? ['start'] : ['kill', 'stop', condition === 'frozen' ? 'thaw' : 'freeze']
-  if (mayRemove && !isController) calls.push('removeBroker')
+  if (mayRemove && isBroker !== isController)
+    calls.push(isBroker ? 'removeBroker' : 'removeController')
   const roles = [isBroker && 'broker', isController && 'controller'].filter(Boolean).join(', ')
   const ways = waysOf(node)
   return (

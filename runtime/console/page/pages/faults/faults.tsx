@@ -27,18 +27,23 @@ import './faults.css'
 function NodeControls({ cluster }: { cluster: ClusterStatus }) {
   const [latest, setLatest] = useState<Control>({ call: 'kill', node: cluster.nodes[0]?.id ?? 1 })
   const { run, isBusy, error } = useControl()
-  function add(): void {
-    setLatest({ call: 'addBroker' })
-    run({ call: 'addBroker' })
+  function add(control: Control): void {
+    setLatest(control)
+    run(control)
   }
   return (
     <Card
       title="Nodes"
       isFlush
       actions={
-        <Button isSmall aria-busy={isBusy} onClick={add}>
-          Add a broker
-        </Button>
+        <>
+          <Button isSmall aria-busy={isBusy} onClick={() => add({ call: 'addBroker' })}>
+            Add a broker
+          </Button>
+          <Button isSmall aria-busy={isBusy} onClick={() => add({ call: 'addController' })}>
+            Add a controller
+          </Button>
+        </>
       }
     >
       <Nodes cluster={cluster} hasButtons mayRemove onControl={setLatest} />
@@ -66,7 +71,7 @@ function Reset() {
             <p>
               A reset ends all faults and starts all nodes. It also{' '}
               <b>deletes all topics, records and groups</b>, also those in a data folder, and
-              removes quotas and added brokers. Only the topics, ACLs and users of the start come
+              removes quotas and added nodes. Only the topics, ACLs and users of the start come
               back. This cannot be undone.
             </p>
             <div class="faults-submit">

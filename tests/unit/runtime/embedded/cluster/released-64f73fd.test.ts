@@ -1,4 +1,6 @@
 /** A data folder of the release 64f73fd can still be opened, with all its data. */
+import { rmSync } from 'node:fs'
+import { join } from 'node:path'
 import kafkajs from 'kafkajs'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -7,6 +9,8 @@ import { errorName } from '../../../../../transport/protocol/errors.ts'
 import { ApiVersions } from '../../../../../transport/schemas/18-api-versions.ts'
 import { UpdateFeatures } from '../../../../../transport/schemas/57-update-features.ts'
 import { dialRaw } from '../../../../real/support/raw.ts'
+import { loggedTo } from '../../../../support/logger.ts'
+import { votersOf } from '../../../../support/voters.ts'
 import { createTopic, kafkaOf, withAdmin } from './support/clients.ts'
 import { releasedFolder } from './support/released.ts'
 
@@ -146,6 +150,14 @@ test('every record, offset and configuration of 64f73fd is still there', async (
   })
   assert.is(await levelOf('metadata.version', bootstrapServers), 30)
   assert.is(await levelOf('transaction.version', bootstrapServers), undefined)
+})
+
+test('a node comes back without its folder, with the records and a vote', async () => {
+  const copy = releasedFolder('64f73fd')
+  rmSync(join(copy, 'node-3'), { recursive: true })
+  await using cluster = await startCluster({ dataDir: copy, log: loggedTo([]) })
+  await cluster.until.inSync()
+  assert.equal(await votersOf(cluster), [1, 2, 3])
 })
 
 test('transactions work on it', async () => {

@@ -25,6 +25,7 @@ const calls: Record<string, unknown[]> = {
   node: [1],
   disk: [1],
   removeBroker: [2],
+  removeController: [2],
   createTopic: ['audit', { records, replicas: [[1]], config: { 'retention.ms': 1 } }],
   deleteTopic: ['orders'],
   produce: ['orders', [{ headers: { source: 'test' } }], {}],

@@ -8,15 +8,19 @@ import { checkedNode } from './checked.ts'
 import type { ClusterNode, Member } from './member.ts'
 import { NODES_MAX } from './start-options.ts'
 
+export type Role = 'broker' | 'controller'
+
 type Ports = {
   /** Changed in place, since other parts of the cluster share them. */
   members: Member[]
   nodes: ClusterNode[]
-  create(id: number): Member
+  create(id: number, role: Role): Member
   kit: Kit
 }
 
-export function brokersOf({ members, nodes, create, kit }: Ports) {
+export type Growth = ReturnType<typeof growthOf>
+
+export function growthOf({ members, nodes, create, kit }: Ports) {
   const first = new Set(members)
   /** Members of the first start that were removed since. */
   const removed = new Set<Member>()
@@ -30,11 +34,11 @@ export function brokersOf({ members, nodes, create, kit }: Ports) {
       (member) => member.node.id === id && member.address() === undefined && member.isController,
     )
     if (isController) throw new UserError(`node ${id} is only a controller; name a broker`)
-    if (id < 1 || id > lastId + 1) find(id)
+    if (id < 1 || id > lastId + 1) memberOf(id)
   }
 
-  function find(id: number): ClusterNode {
-    const found = nodes.find((node) => node.id === id)
+  function memberOf(id: number): Member {
+    const found = members.find(({ node }) => node.id === id)
     const ids = nodes.map((node) => node.id).join(', ')
     if (found === undefined) throw new UserError(`there is no node ${id}, only ${ids}`)
     return found
@@ -45,43 +49,58 @@ export function brokersOf({ members, nodes, create, kit }: Ports) {
     nodes.push(member.node)
   }
 
-  async function add(): Promise<ClusterNode> {
+  /** The new node does not run yet. */
+  function enlist(role: Role): Member {
     if (members.filter((each) => !first.has(each)).length >= NODES_MAX) {
-      throw new UserError(`${NODES_MAX} brokers were added already; remove one first`)
+      throw new UserError(`${NODES_MAX} nodes were added already; remove one first`)
     }
-    const member = create(++lastId)
+    let id = lastId + 1
+    // A broker that an earlier run has added may still be registered, and have replicas.
+    while (role === 'controller' && kit.image()?.brokers().has(id)) id++
+    const member = create(id, role)
+    lastId = id
     checkedNode(member.node)
     enter(member)
-    await member.node.start()
-    await kit.until.ready()
-    return member.node
+    return member
   }
 
-  async function remove(id: number): Promise<void> {
-    const { isRunning, stop } = find(id)
-    const at = nodes.findIndex((node) => node.id === id)
-    const [member] = members.slice(at, at + 1)
-    if (member === undefined || member.isController) {
-      throw new UserError(
-        `node ${id} is a controller, so the cluster cannot lose it; kill it instead`,
-      )
-    }
-    if (isRunning()) await stop()
-    kit.operations.report({ call: 'removeBroker', node: id })
+  async function dismiss(member: Member): Promise<void> {
+    if (member.node.isRunning()) await member.node.stop()
+    const at = members.indexOf(member)
+    if (at === -1) return
     members.splice(at, 1)
     nodes.splice(at, 1)
     if (first.has(member)) removed.add(member)
+  }
+
+  async function addBroker(): Promise<ClusterNode> {
+    const { node } = enlist('broker')
+    await node.start()
+    await kit.until.ready()
+    return node
+  }
+
+  async function removeBroker(id: number): Promise<void> {
+    const member = memberOf(id)
+    if (!member.isBroker || kit.voters.isListed(id)) {
+      throw new UserError(
+        `node ${id} is a controller; call removeController(${id}) first, or kill it instead`,
+      )
+    }
+    await dismiss(member)
+    kit.operations.report({ call: 'removeBroker', node: id })
     await kit.client().request(UnregisterBroker, { brokerId: id })
   }
 
   return {
-    find,
-    checkKnown,
-    add: () => holdingProcess(add()),
-    remove: (id: number) => holdingProcess(remove(id)),
-    /** Has exactly the nodes again with which the cluster began. */
+    ...{ memberOf, checkKnown, enlist, dismiss },
+    isFirst: (member: Member) => first.has(member),
+    addBroker: () => holdingProcess(addBroker()),
+    removeBroker: (id: number) => holdingProcess(removeBroker(id)),
+    /** Removes the added brokers, and takes back the nodes with which the cluster began. */
     async restore(): Promise<void> {
-      for (const member of members.filter((each) => !first.has(each))) await remove(member.node.id)
+      const added = members.filter((each) => each.isBroker && !first.has(each))
+      for (const { node } of added) await removeBroker(node.id)
       for (const member of removed) enter(member)
       removed.clear()
     },
