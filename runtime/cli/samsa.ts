@@ -179,7 +179,10 @@ Examples:
 program
   .command('node')
   .description('start one node, which finds the others over NATS or TCP')
-  .argument('<file>', "a property file with Kafka's server.properties keys, and nats.servers")
+  .argument(
+    '<file>',
+    "a property file with Kafka's server.properties keys, and nats.servers or inter.node.link=tcp",
+  )
   .option(
     '--override <key=value>',
     'a property that replaces the one in the file; repeatable',

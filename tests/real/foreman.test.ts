@@ -62,6 +62,7 @@ const shapes: [shape: string, procfile: string, by: keyof typeof foremen][] = [
   ['three-combined', 'Procfile', 'foreman'],
   ['three-combined', 'Procfile', 'npx nf'],
   ['three-combined-one-broker', 'examples/three-combined-one-broker/Procfile', 'npx nf'],
+  ['three-over-tcp', 'examples/three-over-tcp/Procfile', 'npx nf'],
   ['dedicated', 'examples/dedicated/Procfile', 'foreman'],
   ['single', 'examples/single/Procfile', 'npx nf'],
 ]
