@@ -1,5 +1,6 @@
 import { type ClusterStatus, newestMetadata } from '../../../../observe/model/status.ts'
-import { bytes, compact, duration, listed, orNothing } from '../../common/format.ts'
+import { listed } from '../../../model/words.ts'
+import { bytes, compact, duration, orNothing } from '../../common/format.ts'
 import { isLive, status, statuses } from '../../common/source.ts'
 import { Copyable } from '../../components/copy.tsx'
 import { Card, Empty, Page, Stats } from '../../components/parts.tsx'

@@ -1,7 +1,8 @@
 /** The list of nodes. On an embedded cluster, each has its buttons. */
 import type { ClusterStatus } from '../../../../observe/model/status.ts'
 import { type Control, codeOf, type NodeCall, type Removal } from '../../../model/controls.ts'
-import { duration, listed } from '../../common/format.ts'
+import { listed } from '../../../model/words.ts'
+import { duration } from '../../common/format.ts'
 import { call, isLive } from '../../common/source.ts'
 import { useAction, useCall } from '../../common/use-call.ts'
 import { Badge, Button, Problem } from '../../components/parts.tsx'
