@@ -19,6 +19,7 @@ const ofClient = { ApiVersions: 3, InitProducerId: 5, Metadata: 13, Produce: 12 
 
 const ofDailyCommands = {
   ...ofClient,
+  DescribeCluster: 2,
   DescribeConfigs: 4,
   DescribeGroups: 6,
   DescribeQuorum: 2,

@@ -4,6 +4,8 @@ import { join } from 'node:path'
 import * as assert from 'uvu/assert'
 import { openClient } from '../../runtime/client/client.ts'
 import { describeQuorum } from '../../runtime/client/quorum.ts'
+import { startCluster } from '../../runtime/index.ts'
+import { UpdateFeatures } from '../../transport/schemas/57-update-features.ts'
 import { skipUnless } from '../support/peers.ts'
 import { freePorts } from '../support/ports.ts'
 import { samsaArgs } from '../support/samsa.ts'
@@ -102,6 +104,29 @@ if (skipUnless('nats-server')) {
       (port) => port === second.port,
     )
   })
+
+  test('a static quorum gets advice, after which a voter can be removed', async () => {
+    await cluster.close()
+    const voters = (await freePorts(2)).map((port, at) => `${at + 1}@127.0.0.1:${port}`).join()
+    cluster = await startProcesses(combined(2), { 'controller.quorum.voters': voters })
+    for (const node of cluster.nodes) await node.program!.line(/^ready/)
+    assert.match(await failure('nodes remove-controller 2'), /upgrade --feature kraft.version=1$/)
+    const client = openClient({ bootstrapServers: cluster.bootstrap })
+    const featureUpdates = [{ feature: 'kraft.version', maxVersionLevel: 1, upgradeType: 1 }]
+    const upgrade = () => client.request(UpdateFeatures, { featureUpdates, timeoutMs: 5_000 })
+    await eventually('the level is raised', upgrade, ({ errorCode }) => errorCode === 0)
+    client.close()
+    assert.match(await said('nodes remove-controller 2'), 'the voters are 1')
+  })
 }
+
+test('controllers without listeners leave and join, but a broker gets no vote', async () => {
+  await using embedded = await startCluster({ brokers: 1, controllers: 3 })
+  const nodes = (...words: string[]) => samsaOn(embedded.bootstrapServers)(['nodes', ...words])
+  const id = String(embedded.nodes.at(-1)?.id)
+  assert.match((await succeeded(nodes('remove-controller', id)))[0] ?? '', 'removed controller')
+  assert.match((await succeeded(nodes('add-controller', id)))[0] ?? '', 'added controller')
+  assert.match(await refused(nodes('add-controller', '1')), 'node 1 is only a broker')
+})
 
 test.run()

@@ -130,6 +130,7 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/real/bench-rows.test.ts': { needs: 'alone', seconds: 90 },
   'tests/real/bench.test.ts': { needs: 'alone', seconds: 50 },
   'tests/real/budgets.test.ts': { seconds: 80 },
+  'tests/real/controller-commands.test.ts': { needs: 'waits' },
   'tests/real/client-matrix-go.test.ts': { needs: 'waits', seconds: 50 },
   'tests/real/client-matrix-java.test.ts': { seconds: 40 },
   'tests/real/client-matrix-node.test.ts': { run: 'short', needs: 'waits', seconds: 50 },

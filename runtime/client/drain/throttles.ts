@@ -2,12 +2,12 @@
  * Sets and removes the replication throttles of a drain, and leaves those of other moves alone.
  *
  * A drain keeps no state of its own. It recognises its partitions, also those of an interrupted run,
- * by the drained broker in their list for leaders.
+ * by the drained broker in their lists. Both lists name it, because the user may have set one to `*`.
  */
 import type { Client } from '../client.ts'
 import { alterConfigs, alterTopicConfigs, topicConfigValues } from '../configs.ts'
 import { grouped } from '../grouped.ts'
-import { newReplicas, type ReplicaMove } from './plan.ts'
+import type { ReplicaMove } from './plan.ts'
 
 const LEADERS = 'leader.replication.throttled.replicas'
 const FOLLOWERS = 'follower.replication.throttled.replicas'
@@ -20,9 +20,14 @@ const pairsIn = (list = ''): string[] => list.split(/\s*,\s*/).filter((pair) => 
 const partitionIn = (pair: string): number => Number(pair.split(':')[0])
 const brokerIn = (pair: string): number => Number(pair.split(':')[1])
 
+/** The brokers that get or lose a replica. */
+const replaced = ({ from, to }: ReplicaMove): number[] =>
+  [...from, ...to].filter((id) => from.includes(id) !== to.includes(id))
+
 export function createThrottles(client: Client, drained: readonly number[]) {
   /** The topics of the last portion. */
   let listed: readonly string[] = []
+  let hasSetRates = false
 
   /** The changes after which the lists name these moves instead of the drain's earlier ones. */
   async function changesFor(topics: readonly string[], moves: readonly ReplicaMove[]) {
@@ -30,13 +35,14 @@ export function createThrottles(client: Client, drained: readonly number[]) {
     const changes: Changes = new Map()
     let hasOthers = false
     for (const [topic, values] of await topicConfigValues(client, topics, LISTS)) {
-      const own = pairsIn(values.get(LEADERS)).filter((pair) => drained.includes(brokerIn(pair)))
+      const pairs = LISTS.flatMap((name) => pairsIn(values.get(name)))
+      const own = pairs.filter((pair) => drained.includes(brokerIn(pair)))
       const ownPartitions = new Set(own.map(partitionIn))
       for (const name of LISTS) {
         const before = pairsIn(values.get(name))
         const others = before.filter((pair) => !ownPartitions.has(partitionIn(pair)))
         const added = (movesOf.get(topic) ?? []).flatMap((move) =>
-          (name === LEADERS ? move.from : newReplicas(move)).map((id) => `${move.partition}:${id}`),
+          (name === LEADERS ? move.from : replaced(move)).map((id) => `${move.partition}:${id}`),
         )
         const after = (others.includes('*') ? others : [...new Set([...others, ...added])]).join()
         hasOthers ||= others.length > 0
@@ -52,8 +58,6 @@ export function createThrottles(client: Client, drained: readonly number[]) {
     const setAt = (id: number) => alterConfigs(client, { type: 'broker', name: String(id) }, values)
     await Promise.all([...brokers].map(setAt))
   }
-
-  let hasSetRates = false
 
   return {
     /** Throttles this portion instead of the last one. */

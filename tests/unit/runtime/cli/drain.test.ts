@@ -81,7 +81,10 @@ test('an interrupted drain is continued, and removes only its own throttles', as
   for (let batch = 0; batch < 10; batch++) {
     await cluster.produce('orders', [{ partition, value: 'x'.repeat(100_000) }])
   }
-  const others = new Map([['follower.replication.throttled.replicas', '7:1']])
+  const others = new Map([
+    ['follower.replication.throttled.replicas', '7:1'],
+    ['leader.replication.throttled.replicas', '*'],
+  ])
   await alterConfigs(client, { type: 'topic', name: 'orders' }, others)
 
   const words = `nodes drain 3 --throttle 1kB -b ${cluster.bootstrapServers}`.split(' ')
@@ -98,7 +101,7 @@ test('an interrupted drain is continued, and removes only its own throttles', as
   const second = await samsa('nodes drain 3 --throttle 100MB')
   assert.match(second.lines[0] ?? '', 'broker 3 is empty: moved 1 partition with 1.0 MB')
   assert.match(second.errors.at(-1) ?? '', 'other replicas are throttled')
-  assert.equal(await throttlesOf(client, 'topic', 'orders'), ['follower 7:1'])
+  assert.equal(await throttlesOf(client, 'topic', 'orders'), ['follower 7:1', 'leader *'])
   assert.is((await cluster.records('orders')).length, 10)
 })
 
@@ -118,6 +121,14 @@ test('a dead broker is drained, except for the partitions that only it has', asy
   assert.match(said, 'samsa nodes remove-controller 3')
   assert.match(said, 'It is not cordoned')
   assert.match((await succeeded(samsa('nodes'))).at(-1) ?? '', 'broker, down')
+})
+
+test('a broker does not count as empty while it has a topic that the user cannot see', async () => {
+  const acls = [{ allow: 'All', cluster: true }] as const
+  await using cluster = await startCluster({ brokers: 2, acls })
+  await cluster.createTopic('secrets', { replicas: [[2]], records: [{ value: 'a' }] })
+  using tools = toolsOf(cluster)
+  assert.match(await refused(tools.samsa('nodes drain 2')), 'the right to describe all topics')
 })
 
 test('a terminal gets one line with a bar, which fits its width and is erased at the end', () => {
