@@ -2,7 +2,7 @@
  * DescribeLogDirs v1-5: the log directories of this broker, and the replicas in them (KIP-113).
  *
  * - The size of a volume (v4) is -1 if the system does not report it.
- * - Replicas do not move between directories, so there are no future replicas.
+ * - A replica that moves is also listed in its new directory, with the offsets that are still to copy.
  * - A replica that has never held records has no folder. It is listed with size 0, in the directory
  *   that will get its folder.
  */
@@ -120,6 +120,15 @@ function replicasOf(host: BrokerHost) {
     const unused = unloaded(topicId, state)
     if (unused !== undefined) return unused.directoryId === directoryId ? replica : undefined
     const row = host.replicas.peek({ topicId, partition })
+    const future = row?.log?.future
+    if (future?.directoryId === directoryId) {
+      return {
+        ...replica,
+        partitionSize: future.sizeBytes(),
+        offsetLag: future.lag(),
+        isFutureKey: true,
+      }
+    }
     if (row?.log?.directoryId !== directoryId) return undefined
     replica.partitionSize = row.log.sizeBytes()
     // The lag is positive if the log ends below the high watermark.

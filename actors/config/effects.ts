@@ -178,11 +178,6 @@ const notBuilt: Entry[] = [
   },
   {
     effect: 'not built',
-    of: 'replication quotas',
-    names: ['alter.log.dirs.replication.quota.', 'replica.alter.log.dirs.io.max.bytes.per.second'],
-  },
-  {
-    effect: 'not built',
     of: 'metrics',
     names: ['kafka.metrics.', 'metric.reporters', 'metrics.'],
   },

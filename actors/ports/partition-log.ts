@@ -135,10 +135,38 @@ export type Cleaned = { cleanedTo: number; bytesBefore: number; bytesAfter: numb
  */
 export type Room = (bytes: number) => Buffer
 
+/**
+ * The copy of a log that moves to another log directory (KIP-113). It follows the truncations and the
+ * log start of its log by itself. Its methods do not throw: they set `failure`.
+ */
+export type FutureLog = {
+  readonly directoryId: string
+  sizeBytes(): number
+  /** By how many offsets it ends below the log. */
+  lag(): number
+  /** Set if its directory has failed, or if the log could not be read. */
+  failure(): Error | undefined
+  /** Copies the next batches, at least one. @returns their size */
+  copy(bytesMax: number): number
+  /** From now on, each change of the log reaches the copy at once, and then calls `listener`. */
+  mirror(listener: (bytes: number) => void): void
+  /** Makes the copied records durable. */
+  sync(): Promise<void>
+  /**
+   * Lets the log continue in the files of the copy, and deletes its old ones.
+   *
+   * @returns whether the log is in the new directory now
+   */
+  replace(): boolean
+  drop(): void
+}
+
 export type Log = TopicPartition & {
   readonly topicId: string
-  /** The uuid of the log directory that contains the log. */
+  /** The uuid of the log directory that contains the log. It changes at the end of a move. */
   readonly directoryId: string
+  /** Set while the log moves. It is not compacted meanwhile. */
+  readonly future?: FutureLog | undefined
   /**
    * False until the log stores something: its first records, or a log start above 0. True for a log
    * whose folder was lost, which is empty and suspect (S18).
@@ -316,6 +344,8 @@ export type LogStore = {
   directories(): LogDirectory[]
   /** True if a configured directory has failed, now or at the start. Missing logs may be there. */
   hasOfflineDirectory(): boolean
+  /** The directories that could not be opened at the start. `directories` lacks them. */
+  unreadablePaths(): string[]
   /** The size of the directory's volume, or undefined if the system does not report it. */
   space(directoryId: string): { totalBytes: number; usableBytes: number } | undefined
   /**
@@ -333,6 +363,12 @@ export type LogStore = {
   /** The log that `create` would return, but the store does not keep it. It is only for reading. */
   blank(of: TopicPartition, topicId: string, config: LogConfig, directoryId?: string): Log
   /**
+   * Begins to move a log to another directory that is online.
+   *
+   * @param needsFolder the copy gets a folder even if the log has none
+   */
+  createFuture(of: TopicPartition, directoryId: string, needsFolder: boolean): FutureLog
+  /**
    * Removes a log at once. Its files are renamed now, and deleted later without blocking the event
    * loop.
    */
@@ -341,7 +377,7 @@ export type LogStore = {
    * Chooses between copies of the same log. There are several if a directory was offline and
    * returns, while the log was created again in another one. The copy in the directory that
    * `directoryOf` names is kept, otherwise the most advanced one. The others are set aside. Before
-   * this call, `get` returns any of them.
+   * this call, `get` returns any of them. Future logs return to their logs, or replace lost ones.
    */
   settleCopies(directoryOf: (copy: Log) => string | undefined): void
   /** Sets a log aside, by renaming it, for example if its topic id is outdated (S11). */

@@ -1,7 +1,7 @@
 /**
  * Tells the controller in which log directory a replica lies, if the controller expects another one
  * (KIP-858). This happens when a replica was created in another directory because its own was
- * offline, or is lost because the data on disk cannot be trusted (S2). The report is repeated until
+ * offline, when it moves, or when it is lost because the data on disk cannot be trusted (S2). The report is repeated until
  * it is accepted: a replica in an unknown directory may neither join an ISR nor lead.
  */
 import { errorName } from '../../transport/protocol/errors.ts'
@@ -18,6 +18,8 @@ type Ports = {
   log: Logger
   brokerEpoch(): number
   controller: ControllerChannel
+  /** The controller has stored the newest report for this replica. */
+  accepted(of: TopicIdPartition): void
   halt(why: unknown): void
 }
 
@@ -80,7 +82,9 @@ export function createDirectoryAssignments(ports: Ports) {
       const assignments = firstWanted()
       if (await ask(assignments)) {
         for (const each of assignments) {
-          if (wanted.get(each) === each.directoryId) wanted.delete(each)
+          if (wanted.get(each) !== each.directoryId) continue
+          wanted.delete(each)
+          ports.accepted(each)
         }
       } else await pause()
     }

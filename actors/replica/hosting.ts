@@ -23,7 +23,7 @@ export type Hosting = ReturnType<typeof createHosting>
 export function createHosting(ports: Ports) {
   const { nodeId, log, image, store, table, leading, fetchStarts, unusedIsrs } = ports
   const settingsOf = topicSettings(ports.config, image)
-  const logs = createLocalLogs({ nodeId, store, log, settingsOf })
+  const logs = createLocalLogs({ nodeId, store, log, settingsOf, wishes: ports.wishes })
   const loading = createLoading({ ...ports, logs, settingsOf })
   const steps = inSlices(ports.clock, ports.halt, ports.config.int('internal.slice.partitions'))
   /** Before the first image has settled the logs, a replica without a row may have records. */

@@ -18,7 +18,9 @@ import { type ReplicaCharts, restoreRole } from './charts.ts'
 import type { DirectoryAssignments } from './directories.ts'
 import type { Followers } from './follower.ts'
 import type { Leading } from './leader.ts'
+
 import { isAwaited, type LocalLogs } from './local-logs.ts'
+import type { LogMoves } from './log-moves.ts'
 import { newPartition, type Partition } from './partition.ts'
 import type { TopicIdPartition } from './partition-map.ts'
 import type { FetchStarts } from './start-fetching.ts'
@@ -27,6 +29,7 @@ import type { TopicSettings } from './topic-settings.ts'
 import { createUnloading } from './unloading.ts'
 import { missingFollowers, type UnusedIsrs } from './unused-isrs.ts'
 import { wakeAllFetches } from './wake-fetches.ts'
+import type { WishedDirectories } from './wished-directories.ts'
 
 export type LoadingPorts = {
   nodeId: number
@@ -45,6 +48,8 @@ export type LoadingPorts = {
   fetchStarts: FetchStarts
   unusedIsrs: UnusedIsrs
   directoryAssignments: DirectoryAssignments
+  moves: LogMoves
+  wishes: WishedDirectories
   halt(why: unknown): void
 }
 
@@ -53,7 +58,7 @@ const STATES_MAX = 2_000
 
 export function createLoading(ports: LoadingPorts) {
   const { nodeId, log, image, store, logs, settingsOf, table, charts, leading, following } = ports
-  const { fetchStarts, unusedIsrs, directoryAssignments } = ports
+  const { fetchStarts, unusedIsrs, directoryAssignments, moves, wishes } = ports
   // Without Samsa's own requests, no leader could tell this broker when to start fetching.
   const loadedMax = ports.link.carriesOwnApis
     ? ports.config.int('replica.unused.loaded.max')
@@ -70,10 +75,12 @@ export function createLoading(ports: LoadingPorts) {
     const { topic, topicId, partition, directoryId } = assigned
     const of = { topic, partition }
     const opened = orOffline(() => logs.open(assigned))
+    wishes.forget(of)
     const row = newPartition(of, topicId, opened?.log, store.checkpointedHighWatermark(of))
     row.isWithheld = opened?.isWithheld ?? false
     table.add(row)
     unloading.loaded(row)
+    moves.resume(row)
     if (row.log === undefined) charts.send(row, { type: 'goOffline' })
     if (opened?.isDamaged && directoryId !== LOST_DIRECTORY) reportDirectory(row, LOST_DIRECTORY)
     return row
@@ -82,9 +89,8 @@ export function createLoading(ports: LoadingPorts) {
   function configure(row: Partition, { state, directoryId }: Assigned) {
     const isSame = sameReplicas(row.replicas, state.replicas)
     row.replicas = state.replicas
-    if (row.log !== undefined && row.log.directoryId !== directoryId) {
-      reportDirectory(row, row.log.directoryId)
-    }
+    const actual = row.log === undefined ? directoryId : moves.directoryOf(row, row.log)
+    if (actual !== directoryId) reportDirectory(row, actual)
     leading.setMinIsr(row, settingsOf(row.topic).minIsr)
     if (!isSame && row.role === 'leader') leading.reassigned(row)
   }
@@ -120,6 +126,7 @@ export function createLoading(ports: LoadingPorts) {
 
   /** Ends the row, but keeps its log. */
   function endRow(row: Partition, endChart: (row: Partition) => void) {
+    moves.removed(row)
     following.stop(row)
     leading.endLeading(row)
     endChart(row)
@@ -166,6 +173,7 @@ export function createLoading(ports: LoadingPorts) {
   function applyToUnused(assigned: Assigned) {
     const directoryId = logs.newDirectoryOf(assigned)
     if (directoryId !== undefined) reportDirectory(assigned, directoryId)
+    if (wishes.get(assigned) === assigned.directoryId) wishes.forget(assigned)
     unusedIsrs.changed(assigned, assigned.state)
   }
 
@@ -195,7 +203,9 @@ export function createLoading(ports: LoadingPorts) {
     /** Whether replicas of this topic need a look even if they are at rest. */
     watches(topicId: string): boolean {
       const name = image().topicById(topicId)?.name ?? ''
-      return unloading.wants(name, nodeId) || unusedIsrs.hasProposals(topicId)
+      return (
+        unloading.wants(name, nodeId) || unusedIsrs.hasProposals(topicId) || wishes.hasTopic(name)
+      )
     },
 
     /**

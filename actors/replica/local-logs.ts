@@ -11,6 +11,7 @@ import type { Logger } from '../ports/logger.ts'
 import type { Log, LogStore } from '../ports/partition-log.ts'
 import { type Assigned, orOffline } from './assignments.ts'
 import type { TopicSettings } from './topic-settings.ts'
+import type { WishedDirectories } from './wished-directories.ts'
 
 const METADATA_TOPIC = '__cluster_metadata'
 /** A deleted topic may leave thousands of logs, so the warning names only some. */
@@ -21,6 +22,7 @@ type Ports = {
   store: LogStore
   log: Logger
   settingsOf(topic: string): TopicSettings
+  wishes: WishedDirectories
 }
 
 /** The log of a new replica. */
@@ -35,7 +37,7 @@ export type Opened = {
 
 export type LocalLogs = ReturnType<typeof createLocalLogs>
 
-export function createLocalLogs({ nodeId, store, log, settingsOf }: Ports) {
+export function createLocalLogs({ nodeId, store, log, settingsOf, wishes }: Ports) {
   /** Each replica asks for these, and they change only when a directory fails. */
   let online: string[] | undefined
   store.onDirectoryFailure(() => {
@@ -68,16 +70,26 @@ export function createLocalLogs({ nodeId, store, log, settingsOf }: Ports) {
     return !isGivenUp && (state.replicas.length > 1 || store.hasOfflineDirectory())
   }
 
+  function wishedFor(assigned: Assigned): string | undefined {
+    const wished = wishes.get(assigned)
+    return wished !== undefined && onlineDirectories().includes(wished) ? wished : undefined
+  }
+
   return {
     onlineDirectories,
 
     /**
-     * Chooses a directory for a replica without a log, if the controller expects it in none that
-     * works. The last in-sync replica keeps its directory, since that may come back with records.
+     * Chooses a directory for a replica without a log, if a request has named one, or if the
+     * controller expects it in none that works. The last in-sync replica keeps an offline directory,
+     * since that may come back with records.
      */
     newDirectoryOf(assigned: Assigned): string | undefined {
-      if (onlineDirectories().includes(assigned.directoryId)) return undefined
+      const wished = wishedFor(assigned)
+      if (onlineDirectories().includes(assigned.directoryId)) {
+        return wished === assigned.directoryId ? undefined : wished
+      }
       if (isAwaited(assigned.state, nodeId) && isAway(assigned, undefined)) return undefined
+      if (wished !== undefined) return wished
       const working = store.directories().filter((each) => each.online)
       const open = working.filter(({ cordoned }) => !cordoned)
       const usable = open.length > 0 ? open : working
@@ -103,7 +115,8 @@ export function createLocalLogs({ nodeId, store, log, settingsOf }: Ports) {
       }
       const settings = settingsOf(topic).log
       own?.reconfigure(settings)
-      const opened = own ?? store.create({ topic, partition }, topicId, settings, directoryId)
+      const place = wishedFor(assigned) ?? directoryId
+      const opened = own ?? store.create({ topic, partition }, topicId, settings, place)
       return { log: opened, isWithheld: false, isDamaged: false }
     },
 

@@ -20,6 +20,7 @@ import type {
 } from '../ports/partition-log.ts'
 import type { Random } from '../ports/random.ts'
 import type { ControllerChannel } from '../requests/controller-channel.ts'
+import { alterLogDirs } from './alter-log-dirs.ts'
 import { createAlterPartitions, type IsrChanges } from './alter-partition.ts'
 import { type Appended, type Appending, createAppends } from './append.ts'
 import { hostReplicaCharts } from './charts.ts'
@@ -31,6 +32,7 @@ import type { FetcherSettings } from './fetcher.ts'
 import { createFollowing } from './follower.ts'
 import { createHosting } from './hosting.ts'
 import { createLeading } from './leader.ts'
+import { createLogMoves } from './log-moves.ts'
 import { type FetchEntry, type Partition, viewOf, waitForCommit } from './partition.ts'
 import type { TopicIdPartition } from './partition-map.ts'
 import type { Progress } from './progress.ts'
@@ -43,6 +45,7 @@ import type { AppendOptions, AppendResult, ReplicaManager } from './types.ts'
 import { createUnusedIsrs } from './unused-isrs.ts'
 import { createUpkeep } from './upkeep.ts'
 import { wakeAllFetches } from './wake-fetches.ts'
+import { createWishedDirectories } from './wished-directories.ts'
 
 export type ReplicaPorts = {
   nodeId: number
@@ -106,6 +109,10 @@ export type Replicas = ReplicaManager & {
   highWatermarks(): Iterable<TopicPartition & { offset: number }>
   directories(): LogDirectory[]
   space: LogStore['space']
+  /** Moves a replica to the log directory with this path, or remembers to create it there. */
+  alterLogDir(of: TopicPartition, path: string): ErrorName
+  /** The rate at which replicas are copied between log directories. */
+  movedBytesPerSecond(): number
 }
 
 /**
@@ -170,7 +177,10 @@ export function createReplicas(ports: ReplicaPorts): Replicas {
     ...ports,
     // The epoch in the image, which can be there before the answer to the registration.
     brokerEpoch: () => image().brokers().get(nodeId)?.epoch ?? -1,
+    accepted: (of): void => moves.assigned(of),
   })
+  const moves = createLogMoves({ ...ports, find: table.find, directoryAssignments })
+  const wishes = createWishedDirectories()
   const sessions = createFetchSessions({
     clock,
     random,
@@ -206,7 +216,10 @@ export function createReplicas(ports: ReplicaPorts): Replicas {
     fetchStarts,
     unusedIsrs,
     directoryAssignments,
+    moves,
+    wishes,
   })
+  const alterLogDir = alterLogDirs({ ...ports, hosting, moves, wishes, directoryAssignments })
   serveLeaders({ ...ports, hosting })
 
   /** The chart is still handling an event, so send the next one afterwards. */
@@ -239,6 +252,7 @@ export function createReplicas(ports: ReplicaPorts): Replicas {
     fetchStarts.stop()
     unusedIsrs.stop()
     directoryAssignments.stop()
+    moves.stop()
     following.stopAll()
   }
 
@@ -297,6 +311,8 @@ export function createReplicas(ports: ReplicaPorts): Replicas {
     highWatermarks: table.highWatermarks,
     directories: () => store.directories(),
     space: (directoryId) => store.space(directoryId),
+    alterLogDir: (of, path) => (stopped ? 'REPLICA_NOT_AVAILABLE' : alterLogDir(of, path)),
+    movedBytesPerSecond: moves.bytesPerSecond,
   }
 }
 

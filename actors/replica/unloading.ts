@@ -95,6 +95,7 @@ function isIdle(row: Partition, image: MetadataImage): boolean {
   const state = image.topicById(row.topicId)?.partition(row.partition)
   return (
     log?.isUnused() === true &&
+    log.future === undefined &&
     row.actor === undefined &&
     context.partitionEpoch === state?.partitionEpoch &&
     context.proposedIsr === context.isr &&

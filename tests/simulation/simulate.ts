@@ -3,7 +3,9 @@
  * no rule may be broken (safety). Then all faults end, and the cluster must recover in time
  * (liveness).
  */
+
 import { uncompacted } from './checkers/cleanup.ts'
+import { misplaced } from './checkers/log-moves.ts'
 import { areMoved } from './checkers/reassignment.ts'
 import { type Clients, createClients } from './clients/workload.ts'
 import { type DrawOptions, drawScript } from './draw/draw.ts'
@@ -162,6 +164,7 @@ const operations: readonly string[] = [
   'alterConfig',
   'electLeader',
   'reassign',
+  'moveLog',
   'deleteRecords',
   'joinGroup',
   'leaveGroup',
@@ -198,6 +201,9 @@ export async function comeRight(world: World, clients: Clients): Promise<void> {
     () => restarted() && isHealthy(cluster),
   )
   await until('P19', 'reassignments end', bounds.replicasMs, () => areMoved(cluster))
+  const moving = () => ({ moving: misplaced(cluster) })
+  const areInPlace = () => misplaced(cluster).length === 0
+  await until('S19', 'moves between log directories end', bounds.replicasMs, areInPlace, moving)
   await until('L5', 'groups settle', bounds.replicasMs, clients.areSettled)
   await until('L3', 'each operation ends', bounds.produceMs, () => clients.inFlight() === 0)
   async function probe(name: string): Promise<void> {

@@ -41,6 +41,7 @@ import { txnOffsetCommit } from '../28-txn-offset-commit.ts'
 import { describeAcls, forwardCreateAcls, forwardDeleteAcls } from '../29-31-acls.ts'
 import { describeConfigs } from '../32-describe-configs.ts'
 import { forwardAlterConfigs } from '../33-alter-configs.ts'
+import { alterReplicaLogDirs } from '../34-alter-replica-log-dirs.ts'
 import { describeLogDirs } from '../35-describe-log-dirs.ts'
 import { forwardCreatePartitions } from '../37-create-partitions.ts'
 import { describeDelegationToken, forwardTokenRequests } from '../38-41-delegation-tokens.ts'
@@ -136,6 +137,7 @@ export const brokerTable: HandlerTable<BrokerHost> = handlerTable<BrokerHost>([
   forwardDeleteAcls,
   describeConfigs,
   forwardAlterConfigs,
+  alterReplicaLogDirs,
   describeLogDirs,
   forwardCreatePartitions,
   ...forwardTokenRequests,

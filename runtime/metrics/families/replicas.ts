@@ -94,6 +94,11 @@ export const replicaFamilies = [
     ({ host }) => host.replicas.throttles.follower.bytesPerSecond(),
   ),
   ofBroker(
+    'kafka_server_alterlogdirsreplication_byte_rate',
+    'Bytes per second that this broker copies between its log directories.',
+    ({ host }) => host.replicas.movedBytesPerSecond(),
+  ),
+  ofBroker(
     'kafka_log_logmanager_offlinelogdirectorycount',
     'Log directories that have failed.',
     ({ host }) => host.replicas.directories().filter(({ online }) => !online).length,

@@ -29,11 +29,11 @@ function openLogs({ logs }: DirectoryLogs, isChosen: (log: StoredLog, state: Log
 
 /** Lists a folder only when it is durable. Otherwise a power cut would make it seem lost (S18). */
 export async function listNewFolders(place: DirectoryLogs) {
-  const isNew = ({ listed }: StoredLog, { hasFolder }: LogState) =>
-    hasFolder && listed === undefined
+  const isNew = ({ listed, isFuture }: StoredLog, { hasFolder }: LogState) =>
+    hasFolder && listed === undefined && !isFuture
   await forEachLog(place, openLogs(place, isNew), async ({ log, state }) => {
     if (state.isFolderNew) await syncFolder(state)
-    list(place, log, log.topicId)
+    if (!state.isGone) list(place, log, log.topicId)
   })
 }
 
@@ -42,7 +42,7 @@ export async function closeIdleLogs(place: DirectoryLogs) {
   const idle = openLogs(place, (log, state) => {
     const { isUsed } = log
     log.isUsed = false
-    return !isUsed && isAtRest(state) && !hasStateInMemory(state)
+    return !isUsed && !log.isFuture && isAtRest(state) && !hasStateInMemory(state)
   })
   await forEachLog(place, idle, async ({ log, state }) => {
     const isWanted = () => !state.isGone && !log.isUsed
@@ -55,7 +55,7 @@ export async function closeAllLogs(place: DirectoryLogs) {
   const all = openLogs(place, (_, { hasFolder }) => hasFolder)
   await forEachLog(place, all, async ({ log, state }) => {
     await closeLogCleanly(state, all.length >= MANY_LOGS, () => !state.isGone)
-    if (state.isGone) return
+    if (state.isGone || log.isFuture) return
     list(place, log, log.topicId)
     shrink(place, log, state)
   })

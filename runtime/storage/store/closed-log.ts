@@ -3,7 +3,7 @@
  * summary and its leader epochs. A new log begins closed, too. The first use opens it.
  */
 import { invariant } from '../../../actors/common/invariant.ts'
-import type { LogConfig, TopicPartition } from '../../../actors/ports/partition-log.ts'
+import type { FutureLog, LogConfig, TopicPartition } from '../../../actors/ports/partition-log.ts'
 import { joinPath } from '../../system/disk/disk.ts'
 import { partitionName } from '../files/checkpoints.ts'
 import { DELETED_SUFFIX } from '../files/deletions.ts'
@@ -45,6 +45,8 @@ export type Held = TopicPartition & {
   form: LogState | ClosedLog
   /** The log was used since the last search for idle logs. */
   isUsed: boolean
+  /** The log calls `follow` after each change of its records or its start. */
+  future: (FutureLog & { follow(): void }) | undefined
 }
 
 export const isClosed = (form: Held['form']): form is ClosedLog => 'summary' in form

@@ -20,14 +20,15 @@ import { firstSegment } from '../log/state.ts'
 import { fitsFiles, parseListed } from '../log/summary.ts'
 import { closedLog, describeFiles, isClosed, originOf } from './closed-log.ts'
 import type { Directories } from './directories.ts'
-import { loadLog } from './load-log.ts'
+import { type LogAsLeft, loadLog } from './load-log.ts'
 import { forgetMoved } from './log-copies.ts'
-import { asideName, folderOf, listFolders, METADATA_PARTITION } from './log-folders.ts'
+import { folderOf, listFolders, METADATA_PARTITION, uniqueName } from './log-folders.ts'
 import { CHECKPOINTS } from './store-checkpoints.ts'
 import {
   type DirectoryLogs,
   isOnline,
   keep,
+  keepFuture,
   renameFolder,
   type StoredLog,
   type StoredLogs,
@@ -77,11 +78,13 @@ async function loadDirectory(logs: StoredLogs, place: DirectoryLogs, configOf: C
   for (const folder of listFolders(directory)) {
     const path = joinPath(directory.path, folder.name)
     if (folder.kind === 'deleted') deletions.later(directory.disk, [path], 0)
-    if (folder.kind !== 'log' || folder.name === partitionName(METADATA_PARTITION)) continue
+    if (!('of' in folder) || folder.name === partitionName(METADATA_PARTITION)) continue
     const config = configOf(folder.of.topic)
     const log =
-      keepClosed(logs, place, folder.of, config, listedMs) ??
-      (await load(logs, place, folder.of, config))
+      folder.kind === 'future'
+        ? await loadFuture(logs, place, folder.of, config, path)
+        : (keepClosed(logs, place, folder.of, config, listedMs) ??
+          (await load(logs, place, folder.of, config)))
     if (log === undefined) continue
     missing.delete(log.name)
     const known = Math.min(place.left.highWatermarks.get(log.name) ?? 0, log.endOffset())
@@ -155,7 +158,8 @@ function keepLost(
 }
 
 function setUnnamedAside({ logger, random }: StoredLogs, place: DirectoryLogs, of: TopicPartition) {
-  const keptAs = renameFolder(place, of, asideName(of, random.uuid(), 'stray'))
+  const path = joinPath(place.directory.path, partitionName(of))
+  const keptAs = renameFolder(place, path, uniqueName(of, random.uuid(), 'stray'))
   logger.warn(
     { directory: place.directory.path, log: partitionName(of), keptAs },
     `folder of a partition set aside: its ${PARTITION_METADATA} names no topic id; other replicas restore the partition. To read the records of this folder, create a topic with one replica on this node, write one record to it, stop the node, remove all files but ${PARTITION_METADATA} from the folder of that topic, and copy the .log files into it`,
@@ -171,14 +175,8 @@ async function load(logs: StoredLogs, place: DirectoryLogs, of: TopicPartition, 
     setUnnamedAside(logs, place, of)
     return undefined
   }
-  const asLeft = {
-    startOffset: left.logStarts.get(name) ?? 0,
-    recoveryPoint: left.recoveryPoints.get(name) ?? 0,
-    cleanedTo: left.cleanerOffsets.get(name),
-    isClean: directory.previousBrokerEpoch !== NO_BROKER_EPOCH,
-  }
   const origin = originOf(place, { ...of, topicId }, config)
-  const state = await loadLog(origin, asLeft, pauseOf(logs.shared.clock))
+  const state = await loadLog(origin, asLeft(place, name), pauseOf(logs.shared.clock))
   if (state.damage !== undefined) {
     const what = 'log damaged: records at its end are lost here, other replicas may have them'
     logs.logger.error({ log: name, ...state.damage }, what)
@@ -187,3 +185,30 @@ async function load(logs: StoredLogs, place: DirectoryLogs, of: TopicPartition, 
   if (left.list.get(name)?.startsWith(topicId)) log.listed = topicId
   return log
 }
+
+/** @returns undefined if the folder names no topic id, and was set aside */
+async function loadFuture(
+  logs: StoredLogs,
+  place: DirectoryLogs,
+  of: TopicPartition,
+  config: LogConfig,
+  path: string,
+) {
+  const topicId = readTopicId(place.directory.disk, path)
+  if (topicId === undefined) {
+    renameFolder(place, path, uniqueName(of, logs.random.uuid(), 'stray'))
+    return undefined
+  }
+  const origin = { ...originOf(place, { ...of, topicId }, config), path }
+  const state = await loadLog(origin, asLeft(place, partitionName(of)), pauseOf(logs.shared.clock))
+  const future = keepFuture(place, origin, state)
+  logs.futures.push(future)
+  return future
+}
+
+const asLeft = ({ directory, left }: DirectoryLogs, name: string): LogAsLeft => ({
+  startOffset: left.logStarts.get(name) ?? 0,
+  recoveryPoint: left.recoveryPoints.get(name) ?? 0,
+  cleanedTo: left.cleanerOffsets.get(name),
+  isClean: directory.previousBrokerEpoch !== NO_BROKER_EPOCH,
+})

@@ -3,8 +3,8 @@
  * while the log was created again in another one.
  */
 import { present } from '../../../actors/common/invariant.ts'
-import { type Log, StorageError } from '../../../actors/ports/partition-log.ts'
-import { isOnline, putAside, type StoredLog, type StoredLogs } from './stored-logs.ts'
+import type { Log } from '../../../actors/ports/partition-log.ts'
+import { discard, isOnline, putAside, type StoredLog, type StoredLogs } from './stored-logs.ts'
 
 /**
  * A missing folder is not lost if it was moved to another log directory while the node was down. A
@@ -62,10 +62,5 @@ function setCopyAside(logs: StoredLogs, name: string, copy: StoredLog) {
   const { directory } = copy.place
   if (!isOnline(copy.place)) return
   logs.logger.warn({ log: name, directory: directory.path }, 'second copy of a log set aside')
-  try {
-    putAside(logs, copy, 'stray')
-  } catch (error) {
-    // The directory has failed now. Leave the copy where it is.
-    if (!(error instanceof StorageError)) throw error
-  }
+  discard(logs, copy, 'stray')
 }

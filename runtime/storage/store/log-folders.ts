@@ -1,6 +1,7 @@
 /**
  * The folders in a log directory: one for each partition, and renamed ones whose names end in
- * `-delete` (will be unlinked) or `-stray` (kept for a person to look at).
+ * `-delete` (will be unlinked) or `-stray` (kept for a person to look at). A folder that ends in
+ * `-future` has the copy of a log that moves here.
  */
 import type { TopicPartition } from '../../../actors/ports/partition-log.ts'
 import { joinPath } from '../../system/disk/disk.ts'
@@ -12,7 +13,7 @@ export const METADATA_PARTITION = { topic: '__cluster_metadata', partition: 0 }
 const NAME_CHARACTERS_MAX = 255
 
 export type Folder =
-  | { kind: 'log'; name: string; of: TopicPartition }
+  | { kind: 'log' | 'future'; name: string; of: TopicPartition }
   | { kind: 'deleted'; name: string }
   | { kind: 'other'; name: string }
 
@@ -25,15 +26,24 @@ export function* listFolders({ disk, path }: StorageDirectory): Iterable<Folder>
 export function folderOf(name: string): Folder {
   // Only with a unique id: a person's `do-not-delete` is no deleted partition (S16).
   if (/\.[0-9a-f]{32}-delete$/.test(name)) return { kind: 'deleted', name }
-  const [, topic, partition] = /^(.+)-(0|[1-9]\d{0,9})$/.exec(name) ?? []
+  const [, topic, partition, future] =
+    /^(.+)-(0|[1-9]\d{0,9})(\.[0-9a-f]{32}-future)?$/.exec(name) ?? []
   if (topic === undefined) return { kind: 'other', name }
-  return { kind: 'log', name, of: { topic, partition: Number(partition) } }
+  return {
+    kind: future === undefined ? 'log' : 'future',
+    name,
+    of: { topic, partition: Number(partition) },
+  }
 }
 
 /**
  * `topic-partition.<32 hex digits>-delete`. A long topic name is shortened so that the name fits.
  */
-export function asideName(of: TopicPartition, uuid: string, suffix: 'delete' | 'stray'): string {
+export function uniqueName(
+  of: TopicPartition,
+  uuid: string,
+  suffix: 'delete' | 'stray' | 'future',
+): string {
   const unique = Buffer.from(uuid, 'base64url').toString('hex')
   const tail = `.${unique}-${suffix}`
   return partitionName(of).slice(0, NAME_CHARACTERS_MAX - tail.length) + tail

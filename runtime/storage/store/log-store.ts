@@ -4,6 +4,7 @@
  * If a directory fails, its logs go offline and the others continue (S8).
  */
 
+import { present } from '../../../actors/common/invariant.ts'
 import type { Clock } from '../../../actors/ports/clock.ts'
 import type { Logger } from '../../../actors/ports/logger.ts'
 import {
@@ -20,9 +21,11 @@ import { pauseOf } from '../files/pause.ts'
 import { closeAllLogs, closeIdleLogs, listNewFolders } from './close-logs.ts'
 import { closedLog } from './closed-log.ts'
 import type { Directories } from './directories.ts'
+import { createFuture } from './future-log.ts'
 import { loadLogs } from './load-logs.ts'
 import { logOf } from './log.ts'
 import { settleCopies } from './log-copies.ts'
+import { settleFutures } from './settle-futures.ts'
 import { closeShared, createShared } from './shared.ts'
 import { CHECKPOINTS, checkpointFiles, readCheckpoints } from './store-checkpoints.ts'
 import {
@@ -84,6 +87,7 @@ export async function openLogStore(options: LogStoreOptions): Promise<LogStore> 
         cordoned: isCordoned(place.directory.path),
       })),
     hasOfflineDirectory: () => directories.failed.length > 0 || !places.every(isOnline),
+    unreadablePaths: () => directories.failed.map(({ directory }) => directory),
     space(directoryId) {
       const place = places.find(({ directory }) => directory.id === directoryId)
       if (place === undefined || !isOnline(place)) return undefined
@@ -112,19 +116,18 @@ export async function openLogStore(options: LogStoreOptions): Promise<LogStore> 
       const place = chooseDirectory(places, directoryId, isCordoned)
       return logOf(closedLog(place, config), { topic, partition, topicId })
     },
+    createFuture(of, directoryId, needsFolder) {
+      const log = present(byName.get(partitionName(of)), 'a log that moves is stored')
+      const place = places.find(({ directory }) => directory.id === directoryId)
+      return createFuture(logs, log, present(place, 'a log moves to a log directory'), needsFolder)
+    },
     settleCopies(directoryOf) {
       settleCopies(logs, directoryOf)
+      settleFutures(logs, directoryOf)
       reportLost(logs, directoryOf)
     },
-    remove(of) {
-      const taken = take(logs, of, 'delete')
-      if (taken?.path === undefined) return
-      const { place, form } = taken.log
-      shared.deletions.later(place.directory.disk, [taken.path], form.config.fileDeleteDelayMs)
-    },
-    setAside(of) {
-      take(logs, of, 'stray')
-    },
+    remove: (of) => take(logs, of, 'delete'),
+    setAside: (of) => take(logs, of, 'stray'),
     checkpointedHighWatermark: (of) => byName.get(partitionName(of))?.highWatermark ?? 0,
     checkpointHighWatermarks(given) {
       noteHighWatermarks(given)
@@ -174,7 +177,7 @@ async function emptyStore(options: LogStoreOptions): Promise<StoredLogs> {
     const jobs = { isListChanged: false, isClosed: false, lastJob: Promise.resolve() }
     places.push({ shared, directory, left, checkpoints, logs, ...jobs })
   }
-  return { shared, random, logger, places, byName: new Map(), copies: new Map() }
+  return { shared, random, logger, places, byName: new Map(), copies: new Map(), futures: [] }
 }
 
 /** The list may still name a log that was removed just before a crash. Such a log is not missed. */

@@ -41,146 +41,156 @@ function ifOpen(log: Held): LogState | undefined {
   return isClosed(form) ? undefined : form
 }
 
-const methods: Omit<Log, 'topic' | 'partition' | 'topicId' | 'directoryId'> & ThisType<Held & Log> =
-  {
-    hasFolder() {
-      return this.form.hasFolder || this.form.damage !== undefined
-    },
-    isUnused() {
-      return !this.hasFolder() && (isClosed(this.form) || this.form.verifications === undefined)
-    },
-    isOpen() {
-      return !isClosed(this.form)
-    },
-    startOffset() {
-      return this.form.startOffset
-    },
-    endOffset() {
-      return this.form.endOffset
-    },
-    recoveryPoint() {
-      return this.form.recoveryPoint
-    },
-    sizeBytes() {
-      return isClosed(this.form) ? this.form.summary.sizeBytes : sizeOf(this.form)
-    },
-    damage() {
-      return this.form.damage
-    },
-    isSuspect() {
-      return isSuspect(this.form)
-    },
-    trust() {
-      // The next start would miss a lost folder again.
-      if (this.isSuspect() && !this.form.hasFolder) makeFolder(use(this))
-      this.form.damage = undefined
-    },
-    config() {
-      return this.form.config
-    },
-    reconfigure(config) {
-      const { form } = this
-      form.config = config
-      // A topic that is no longer compacted must keep the records that it still has.
-      if (!isClosed(form) && !config.cleanupPolicy.includes('compact')) abortCleaning(form)
-    },
-    appendAsLeader(records, how) {
-      return appendAsLeader(use(this), records, how)
-    },
-    appendAsFollower(records, leaderEpoch, gaps) {
-      if (records.length === 0) return undefined
-      return appendAsFollower(use(this), records, leaderEpoch, gaps)
-    },
-    read(from, maxBytes, upTo, minOneBatch, room = Buffer.allocUnsafeSlow) {
-      if (from === usableForm(this).endOffset) return NO_RECORDS
-      return read(use(this), { from, maxBytes, upTo, minOneBatch, room })
-    },
-    latestEpoch() {
-      return latestEpoch(this.form.epochs)
-    },
-    epochAt(offset) {
-      return epochAt(this.form.epochs, offset)
-    },
-    endOffsetFor(epoch) {
-      return endOffsetFor(this.form.epochs, epoch, this.form.endOffset)
-    },
-    assignEpoch(epoch, startOffset) {
-      assignEpoch(usableForm(this).epochs, epoch, startOffset)
-    },
-    truncateTo(offset) {
-      if (offset < usableForm(this).endOffset) truncateTo(use(this), offset)
-      else truncateEpochsFromEnd(this.form.epochs, offset)
-    },
-    truncateFullyAndStartAt(offset) {
-      truncateFullyAndStartAt(use(this), offset)
-    },
-    advanceStartOffset(offset) {
-      if (offset <= usableForm(this).startOffset) return
-      const log = use(this)
-      advanceStartOffset(log, offset, log.shared.clock.now())
-      storeStartOffset(log)
-    },
-    offsetForTimestamp(timestamp, upTo) {
-      return this.endOffset() === 0 ? undefined : offsetForTimestamp(use(this), timestamp, upTo)
-    },
-    maxTimestamp(upTo) {
-      return this.endOffset() === 0 ? undefined : maxTimestampOf(use(this), upTo)
-    },
-    bytesBetween(from, to) {
-      if (from >= Math.min(to, usableForm(this).endOffset)) return 0
-      return bytesBetween(use(this), from, to)
-    },
-    flush() {
-      const log = ifOpen(this)
-      return log === undefined ? Promise.resolve(this.endOffset()) : flush(log)
-    },
-    flushIfDue(nowMs) {
-      const log = ifOpen(this)
-      if (log !== undefined) flushIfDue(log, nowMs)
-    },
-    applyRetention(highWatermark, nowMs) {
-      const form = usableForm(this)
-      if (!isClosed(form)) return applyRetention(form, highWatermark, nowMs)
-      return isRetentionDue(form.summary, form.config, jitterOf(this, form), nowMs)
-        ? applyRetention(use(this), highWatermark, nowMs)
-        : { deletedSegments: 0, startOffset: form.startOffset }
-    },
-    expireProducers(nowMs) {
-      // The producers of a closed log expire when it is opened.
-      const log = ifOpen(this)
-      if (log === undefined) return
-      expireProducers(log.producers, nowMs, log.config.producerIdExpirationMs)
-      expireVerifications(log, nowMs, log.config.producerIdExpirationMs)
-    },
-    roll() {
-      const log = use(this)
-      roll(log, log.shared.clock.now())
-    },
-    cleanable(lastStableOffset, nowMs) {
-      const form = usableForm(this)
-      if (!isClosed(form)) return cleanable(form, lastStableOffset, nowMs)
-      if (!mayNeedCleaning(form.summary, form.config, nowMs)) return undefined
-      return cleanable(use(this), lastStableOffset, nowMs)
-    },
-    clean(lastStableOffset, nowMs, limits) {
-      return clean(use(this), lastStableOffset, nowMs, limits)
-    },
-    lastStableOffset(highWatermark) {
-      return isClosed(this.form) ? highWatermark : lastStableOffset(this.form, highWatermark)
-    },
-    startVerification(of) {
-      const log = use(this)
-      return startVerification(log, of, log.shared.clock.now())
-    },
-    abortedTransactions(from, to) {
-      return abortedTransactions(use(this), from, to)
-    },
-    producers() {
-      const { form } = this
-      if (isClosed(form) && !form.hasFolder) return []
-      return [...(isClosed(form) ? use(this) : form).producers.values()].map(describe)
-    },
-  }
+type Methods = Omit<Log, 'topic' | 'partition' | 'topicId' | 'directoryId' | 'future'>
+
+const methods: Methods & ThisType<Held & Log> = {
+  hasFolder() {
+    return this.form.hasFolder || this.form.damage !== undefined
+  },
+  isUnused() {
+    return !this.hasFolder() && (isClosed(this.form) || this.form.verifications === undefined)
+  },
+  isOpen() {
+    return !isClosed(this.form)
+  },
+  startOffset() {
+    return this.form.startOffset
+  },
+  endOffset() {
+    return this.form.endOffset
+  },
+  recoveryPoint() {
+    return this.form.recoveryPoint
+  },
+  sizeBytes() {
+    return isClosed(this.form) ? this.form.summary.sizeBytes : sizeOf(this.form)
+  },
+  damage() {
+    return this.form.damage
+  },
+  isSuspect() {
+    return isSuspect(this.form)
+  },
+  trust() {
+    // The next start would miss a lost folder again.
+    if (this.isSuspect() && !this.form.hasFolder) makeFolder(use(this))
+    this.form.damage = undefined
+  },
+  config() {
+    return this.form.config
+  },
+  reconfigure(config) {
+    const { form } = this
+    form.config = config
+    // A topic that is no longer compacted must keep the records that it still has.
+    if (!isClosed(form) && !config.cleanupPolicy.includes('compact')) abortCleaning(form)
+  },
+  appendAsLeader(records, how) {
+    const appended = appendAsLeader(use(this), records, how)
+    this.future?.follow()
+    return appended
+  },
+  appendAsFollower(records, leaderEpoch, gaps) {
+    if (records.length === 0) return undefined
+    const appended = appendAsFollower(use(this), records, leaderEpoch, gaps)
+    this.future?.follow()
+    return appended
+  },
+  read(from, maxBytes, upTo, minOneBatch, room = Buffer.allocUnsafeSlow) {
+    if (from === usableForm(this).endOffset) return NO_RECORDS
+    return read(use(this), { from, maxBytes, upTo, minOneBatch, room })
+  },
+  latestEpoch() {
+    return latestEpoch(this.form.epochs)
+  },
+  epochAt(offset) {
+    return epochAt(this.form.epochs, offset)
+  },
+  endOffsetFor(epoch) {
+    return endOffsetFor(this.form.epochs, epoch, this.form.endOffset)
+  },
+  assignEpoch(epoch, startOffset) {
+    assignEpoch(usableForm(this).epochs, epoch, startOffset)
+  },
+  truncateTo(offset) {
+    if (offset < usableForm(this).endOffset) truncateTo(use(this), offset)
+    else truncateEpochsFromEnd(this.form.epochs, offset)
+    this.future?.follow()
+  },
+  truncateFullyAndStartAt(offset) {
+    truncateFullyAndStartAt(use(this), offset)
+    this.future?.follow()
+  },
+  advanceStartOffset(offset) {
+    if (offset <= usableForm(this).startOffset) return
+    const log = use(this)
+    advanceStartOffset(log, offset, log.shared.clock.now())
+    storeStartOffset(log)
+    this.future?.follow()
+  },
+  offsetForTimestamp(timestamp, upTo) {
+    return this.endOffset() === 0 ? undefined : offsetForTimestamp(use(this), timestamp, upTo)
+  },
+  maxTimestamp(upTo) {
+    return this.endOffset() === 0 ? undefined : maxTimestampOf(use(this), upTo)
+  },
+  bytesBetween(from, to) {
+    if (from >= Math.min(to, usableForm(this).endOffset)) return 0
+    return bytesBetween(use(this), from, to)
+  },
+  flush() {
+    const log = ifOpen(this)
+    return log === undefined ? Promise.resolve(this.endOffset()) : flush(log)
+  },
+  flushIfDue(nowMs) {
+    const log = ifOpen(this)
+    if (log !== undefined) flushIfDue(log, nowMs)
+  },
+  applyRetention(highWatermark, nowMs) {
+    const form = usableForm(this)
+    if (!isClosed(form)) return applyRetention(form, highWatermark, nowMs)
+    return isRetentionDue(form.summary, form.config, jitterOf(this, form), nowMs)
+      ? applyRetention(use(this), highWatermark, nowMs)
+      : { deletedSegments: 0, startOffset: form.startOffset }
+  },
+  expireProducers(nowMs) {
+    // The producers of a closed log expire when it is opened.
+    const log = ifOpen(this)
+    if (log === undefined) return
+    expireProducers(log.producers, nowMs, log.config.producerIdExpirationMs)
+    expireVerifications(log, nowMs, log.config.producerIdExpirationMs)
+  },
+  roll() {
+    const log = use(this)
+    roll(log, log.shared.clock.now())
+  },
+  cleanable(lastStableOffset, nowMs) {
+    // The copy would keep values whose tombstones a cleaning removes before they are copied.
+    if (this.future !== undefined) return undefined
+    const form = usableForm(this)
+    if (!isClosed(form)) return cleanable(form, lastStableOffset, nowMs)
+    if (!mayNeedCleaning(form.summary, form.config, nowMs)) return undefined
+    return cleanable(use(this), lastStableOffset, nowMs)
+  },
+  clean(lastStableOffset, nowMs, limits) {
+    return clean(use(this), lastStableOffset, nowMs, limits)
+  },
+  lastStableOffset(highWatermark) {
+    return isClosed(this.form) ? highWatermark : lastStableOffset(this.form, highWatermark)
+  },
+  startVerification(of) {
+    const log = use(this)
+    return startVerification(log, of, log.shared.clock.now())
+  },
+  abortedTransactions(from, to) {
+    return abortedTransactions(use(this), from, to)
+  },
+  producers() {
+    const { form } = this
+    if (isClosed(form) && !form.hasFolder) return []
+    return [...(isClosed(form) ? use(this) : form).producers.values()].map(describe)
+  },
+}
 
 /**
  * Makes a log start durable that DeleteRecords has moved (P23). Kafka writes this file once a minute,
@@ -210,6 +220,6 @@ export function logOf(
   { topic, partition, topicId }: Pick<Log, 'topic' | 'partition' | 'topicId'>,
 ): Held & Log {
   const directoryId = (isClosed(form) ? form.home : form).directory.id
-  const own = { topic, partition, topicId, directoryId, form, isUsed: false }
+  const own = { topic, partition, topicId, directoryId, form, isUsed: false, future: undefined }
   return Object.assign(Object.create(methods) as typeof methods, own)
 }

@@ -7,6 +7,7 @@ import type { Logger } from '../../../actors/ports/logger.ts'
 import type { Log, TopicPartition } from '../../../actors/ports/partition-log.ts'
 import type { Random } from '../../../actors/ports/random.ts'
 import { joinPath } from '../../system/disk/disk.ts'
+import { ignoreOffline } from '../../system/disk/guarded-disk.ts'
 import {
   type CheckpointFiles,
   type DirectoryCheckpoints,
@@ -18,7 +19,7 @@ import { closeSegment } from '../segment/segment.ts'
 import { type Held, type Home, isClosed } from './closed-log.ts'
 import type { OpenDirectory } from './directories.ts'
 import { logOf } from './log.ts'
-import { asideName } from './log-folders.ts'
+import { uniqueName } from './log-folders.ts'
 
 /** A log directory and its logs. */
 export type DirectoryLogs = Home & {
@@ -41,6 +42,8 @@ export type StoredLog = Log &
     highWatermark: number | undefined
     /** The text for the list of logs. undefined until the folder is durable. */
     listed: string | undefined
+    /** It is the copy of a log that moves. `byName` never has it. */
+    readonly isFuture: boolean
   }
 
 /** All maps have the names of partitions as their keys. */
@@ -52,7 +55,11 @@ export type StoredLogs = {
   readonly byName: Map<string, StoredLog>
   /** Further copies of logs that are also in `byName`. */
   readonly copies: Map<string, StoredLog[]>
+  /** The future logs that the start has found, until they are settled. */
+  readonly futures: StoredLog[]
 }
+
+type Named = TopicPartition & { topicId: string }
 
 export const isOnline = ({ directory }: DirectoryLogs): boolean =>
   directory.disk.failure() === undefined
@@ -61,38 +68,60 @@ export const isOnline = ({ directory }: DirectoryLogs): boolean =>
 export function keep(
   { byName, copies }: StoredLogs,
   place: DirectoryLogs,
-  of: TopicPartition & { topicId: string },
+  of: Named,
   form: Held['form'],
 ): StoredLog {
-  const name = partitionName(of)
-  const more = { name, place, highWatermark: undefined, listed: undefined }
-  const log: StoredLog = Object.assign(logOf(form, of), more)
-  place.logs.add(log)
+  const log = addTo(place, of, form, false)
+  const { name } = log
   if (byName.has(name)) copies.set(name, [...(copies.get(name) ?? []), log])
   else byName.set(name, log)
+  return log
+}
+
+export const keepFuture = (place: DirectoryLogs, of: Named, state: LogState): StoredLog =>
+  addTo(place, of, state, true)
+
+function addTo(place: DirectoryLogs, of: Named, form: Held['form'], isFuture: boolean): StoredLog {
+  const name = partitionName(of)
+  const more = { name, place, highWatermark: undefined, listed: undefined, isFuture }
+  const log: StoredLog = Object.assign(logOf(form, of), more)
+  place.logs.add(log)
   return log
 }
 
 /** Why a folder gets another name: it will be unlinked, or a person may want to look at it. */
 export type Aside = 'delete' | 'stray'
 
-/** Takes a log out of the store and renames its folder. @returns the log and the new path */
+/** Takes a log out of the store and renames its folder. */
 export function take(logs: StoredLogs, of: TopicPartition, why: Aside) {
   const log = logs.byName.get(partitionName(of))
-  if (log === undefined) return undefined
+  if (log === undefined) return
   logs.byName.delete(log.name)
-  return { log, path: putAside(logs, log, why) }
+  putAside(logs, log, why)
 }
 
-/** @returns the new path of the folder, if there is one */
-export function putAside({ random }: StoredLogs, log: StoredLog, why: Aside) {
+export function putAside({ random, shared }: StoredLogs, log: StoredLog, why: Aside) {
+  const { form, place } = log
+  log.future?.drop()
   leave(log)
-  if (!log.form.hasFolder) return undefined
-  return renameFolder(log.place, log, asideName(log, random.uuid(), why))
+  if (!form.hasFolder) return
+  const from = isClosed(form) ? joinPath(place.directory.path, log.name) : form.path
+  const path = renameFolder(place, from, uniqueName(log, random.uuid(), why))
+  if (why === 'stray') return
+  shared.deletions.later(place.directory.disk, [path], form.config.fileDeleteDelayMs)
+}
+
+/** Like `putAside`, but it leaves the folder where it is if the directory has failed. */
+export function discard(logs: StoredLogs, log: StoredLog, why: Aside) {
+  try {
+    putAside(logs, log, why)
+  } catch (error) {
+    ignoreOffline(error)
+  }
 }
 
 /** From now on, the log and its files are left alone. */
-function leave(log: StoredLog) {
+export function leave(log: StoredLog) {
   const { form, place } = log
   form.isGone = true
   if (!isClosed(form)) releaseFiles(form)
@@ -110,13 +139,9 @@ export function releaseFiles(state: LogState) {
 }
 
 /** Renames the folder of a partition at once. @returns its new path */
-export function renameFolder(
-  { directory }: DirectoryLogs,
-  of: TopicPartition,
-  name: string,
-): string {
+export function renameFolder({ directory }: DirectoryLogs, from: string, name: string): string {
   const path = joinPath(directory.path, name)
-  directory.disk.rename(joinPath(directory.path, partitionName(of)), path)
+  directory.disk.rename(from, path)
   // If a power cut undoes the renaming, the next run finds the folder again and treats it as a
   // stray. One sync, off the event loop, covers a topic with a thousand partitions. If it fails,
   // the directory goes offline.

@@ -5,6 +5,7 @@ import { Fetch } from '../../../transport/schemas/01-fetch.ts'
 import { ListOffsets } from '../../../transport/schemas/02-list-offsets.ts'
 import { DeleteRecords } from '../../../transport/schemas/21-delete-records.ts'
 import { OffsetForLeaderEpoch } from '../../../transport/schemas/23-offset-for-leader-epoch.ts'
+import { AlterReplicaLogDirs } from '../../../transport/schemas/34-alter-replica-log-dirs.ts'
 import { DescribeLogDirs } from '../../../transport/schemas/35-describe-log-dirs.ts'
 import { batchOf, spring } from './batches.ts'
 import { type Part, whole } from './peer.ts'
@@ -247,6 +248,18 @@ export const foundScenarios: Scenario[] = [
     const compacted = await place(peer, `${own}-c`, 1, { 'cleanup.policy': 'compact' })
     await write(peer, compacted, batchOf())
     await cut(1, 0, compacted.name)
+  }),
+
+  scenario('AlterReplicaLogDirs', AlterReplicaLogDirs, async (peer, v, own) => {
+    await write(peer, await place(peer, own, 1), batchOf())
+    const { logDir } = (await peer.quietly(DescribeLogDirs, 4, { topics: [] })).results[0]!
+    const ask = (path: string, name: string, partitions: number[]) =>
+      peer.ask(AlterReplicaLogDirs, v, { dirs: [{ path, topics: [{ name, partitions }] }] })
+    await ask(logDir, own, [0, 0])
+    await ask(logDir, own, [7])
+    await ask(logDir, own, [])
+    await ask('/none', own, [0])
+    await ask('/none', 'x'.repeat(214), [0])
   }),
 
   scenario('DescribeLogDirs', DescribeLogDirs, async (peer, v, own) => {

@@ -10,6 +10,7 @@ import type { Cleanup } from './cleanup.ts'
 import { checkDeletions, type DeletionChecker } from './deletion.ts'
 import { checkHandOvers } from './handover.ts'
 import { checkIdle } from './idle.ts'
+import { checkLogMoves } from './log-moves.ts'
 import { createLogs, type Entry, type Logs, type LogView, topicOf } from './logs.ts'
 import { checkMessages } from './message.ts'
 import { checkMetadata, type MetadataChecker } from './metadata.ts'
@@ -149,11 +150,11 @@ export function createChecker(cluster: SimCluster, options: CheckerOptions): Che
 
   const logs = createLogs(
     {
-      appended(view, entry, before) {
+      appended(view, entry, before, isMoved) {
         const original = appended(view, entry, before)
         checkSize(view, entry, bytesMaxOf)
         producers.appended(view, entry, original?.logStart)
-        replicas.appended(view, entry)
+        if (!isMoved) replicas.appended(view, entry)
         offsets.appended(view, entry)
         transactionLogs.appended(view, entry)
       },
@@ -165,6 +166,7 @@ export function createChecker(cluster: SimCluster, options: CheckerOptions): Che
           partitions.truncated(view, gone)
         }
       },
+      swapped: (old, now): void => logMoves.swapped(old, now),
       restarted: (view) => producers.restarted(view),
       dropped(view, gone) {
         if (view.name === METADATA) return
@@ -194,6 +196,7 @@ export function createChecker(cluster: SimCluster, options: CheckerOptions): Che
     guarded(() => messages.stored(node, state)),
   )
   const partitions = checkPartitions(cluster, logs, cleanupOf)
+  const logMoves = checkLogMoves(cluster, logs)
   const deletions = checkDeletions(cluster)
   const producers = checkProducers(cluster, logs, isCompacted)
   const transactions = checkTransactions(cluster, logs)
@@ -284,6 +287,7 @@ export function createChecker(cluster: SimCluster, options: CheckerOptions): Che
       quorum.step(touched)
       partitions.step()
       replicas.step()
+      logMoves.step(touched)
       producers.step()
       transactionLogs.step(touched)
       messages.step(nowMs())

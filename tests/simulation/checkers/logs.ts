@@ -73,7 +73,10 @@ export type LogView = {
 export type PartitionOf = { topicId: string; topic: string; partition: number }
 
 export type LogEvents = {
-  appended(view: LogView, entry: Entry, before: Entry | undefined): void
+  /** @param isMoved the batch is an old one, in a log that has come from another directory */
+  appended(view: LogView, entry: Entry, before: Entry | undefined, isMoved: boolean): void
+  /** A future log has replaced the old log, whose folder is deleted. */
+  swapped?(old: LogView, now: LogView): void
   truncated(view: LogView, gone: Entry[]): void
   /** Whole segments at the start of the log were deleted, or a cleaned segment replaces them. */
   dropped(view: LogView, gone: Entry[]): void
@@ -107,7 +110,8 @@ export type Logs = {
   isDurable(nodeId: number, entry: Entry): boolean
 }
 
-const isLog = (path: string) => path.endsWith('.log')
+/** A future log counts from the moment when it gets the name of its partition. */
+const isLog = (path: string) => path.endsWith('.log') && !path.includes('-future/')
 /** The log of a deleted topic, or of a topic id that is no longer valid. */
 const isAside = (path: string) => /-(delete|stray)\/[^/]*$/.test(path)
 export const topicOf = (name: string) => name.slice(0, name.lastIndexOf('-'))
@@ -151,6 +155,8 @@ export function createLogs(
   const emptied = new Set<LogView>()
   /** Segments that were renamed, so their entries are not new. */
   const renamed = new Set<string>()
+  /** The future logs that were renamed since the last refresh, and the logs that they replace. */
+  const arrived = new Map<LogView, LogView | undefined>()
   let isDirty = false
 
   const follows = (view: LogView, { last }: Entry, { base }: Entry) =>
@@ -231,12 +237,27 @@ export function createLogs(
     disk.watcher = {
       wrote: (path, position) => soil(nodeId, path, position),
       renamed(from, to) {
+        if (from.endsWith('-future') && !isAside(`${to}/`)) arrive(nodeId, to)
+        if (to.endsWith('-delete')) depart(views.get(keyOf(nodeId, from)))
         drop(nodeId, from)
         soil(nodeId, to, 0)
         if (isLog(to)) renamed.add(keyOf(nodeId, to))
       },
       removed: (path) => drop(nodeId, path),
       namesSynced: () => {},
+    }
+  }
+
+  function arrive(nodeId: number, folder: string): void {
+    for (const name of disks.get(nodeId)!.names(folder).filter(isLog)) {
+      soil(nodeId, `${folder}/${name}`, 0)
+      arrived.set(viewAt(nodeId, `${folder}/${name}`), undefined)
+    }
+  }
+
+  function depart(old: LogView | undefined): void {
+    for (const now of arrived.keys()) {
+      if (now.nodeId === old?.nodeId && now.key === old.key) arrived.set(now, old)
     }
   }
 
@@ -286,7 +307,9 @@ export function createLogs(
         break
       }
       entries.push(entry)
-      if (!known.delete(keyOfEntry(entry)) && !isKnown) events.appended(view, entry, previous)
+      if (!known.delete(keyOfEntry(entry)) && !isKnown) {
+        events.appended(view, entry, previous, arrived.has(view))
+      }
       at += entry.size
     }
     entries.push(...behind)
@@ -318,6 +341,8 @@ export function createLogs(
         paths.clear()
         for (const [path, from] of all) reread(nodeId, path, from)
       }
+      for (const [now, old] of arrived) if (old !== undefined) events.swapped?.(old, now)
+      arrived.clear()
       fresh.clear()
       spoiled.clear()
       renamed.clear()

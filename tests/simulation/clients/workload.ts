@@ -20,11 +20,12 @@ import type { World } from '../world/world.ts'
 import { createAcksZeroProducer } from './acks-zero-producer.ts'
 import { startAclClients } from './acls.ts'
 import { type CreatedTopic, createAdmin } from './admin.ts'
-import { createTopic } from './client.ts'
+import { type Client, createTopic } from './client.ts'
 import { createConsumer } from './consumer.ts'
 import { startGroupRemover } from './group-remover.ts'
 import { createGroups } from './groups.ts'
 import { type KeyedTransactor, startKeyedTransactor } from './keyed-transactor.ts'
+import { moveLog } from './log-moves.ts'
 import { createProducer, type Outcome, type Producer, type SendTo } from './producer.ts'
 import { type RackConsumer, startRackConsumer } from './rack-consumer.ts'
 import { createShareGroup, type ShareGroup } from './share-group.ts'
@@ -81,6 +82,7 @@ export function createClients(world: World, workload: Workload): Clients {
   const running = new Map<string, Producer>()
   const acksOf = new Map<string, number>()
   let bookkeeper: KeyedTransactor | undefined
+  let mover: Client | undefined
   let created = 0
   let sends = 0
   const acls = workload.changesAcls ? startAclClients(world) : undefined
@@ -227,6 +229,10 @@ export function createClients(world: World, workload: Workload): Clients {
       switch (operation.do) {
         case 'produce':
           produce(operation)
+          return
+        case 'moveLog':
+          mover ??= client('log mover')
+          moveLog(mover, cluster, operation).catch(fail)
           return
         case 'growTopic':
           shareGroup?.grow(operation.partitions)

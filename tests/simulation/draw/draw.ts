@@ -20,6 +20,7 @@ import {
   type TopicSpec,
 } from '../world/script.ts'
 import { drawFaults, drawWholeStops, type FaultName, faultNames } from './faults.ts'
+import { drawLogMoves } from './log-moves.ts'
 import { drawNats, drawShape, type ShapeOptions } from './shape.ts'
 import { drawThrottledMoves } from './throttles.ts'
 import { drawTransactions } from './transactions.ts'
@@ -203,6 +204,14 @@ export function drawScript(options: DrawOptions): Script {
   const streamsGroups = hasStreams ? [{ id: 'application', topic: 'first', isDemanding: true }] : []
   if (hasStreams) Object.assign(shape.config, streamsConfig)
   actions.push(...drawMembers({ groups: streamsGroups, faultyMs, random: streams }))
+  const moves = random.fork('log moves')
+  if (options.mix === undefined && moves.chance(0.5)) {
+    const all = options.rates === undefined ? (['kill', 'powerCut'] as const) : []
+    const crashes = all.filter((name) => !ledger?.without.includes(name))
+    actions.push(...drawLogMoves({ topics: allTopics, shape, faultyMs, crashes, random: moves }))
+    if (moves.chance(0.5))
+      shape.config['replica.alter.log.dirs.io.max.bytes.per.second'] ??= '50000'
+  }
   actions.sort((a, b) => a.at - b.at)
   if (grows) producers.push({ name: GROWER, acks: -1, inFlightMax: 5 })
   const nearest = isRackAware ? { nearest: 1 + racks.below(shape.brokers) } : {}

@@ -8,6 +8,7 @@ import { controllerMutants } from './controller.ts'
 import { diskMutants } from './disks.ts'
 import { edgeMutants } from './edges.ts'
 import { groupMutants } from './groups.ts'
+import { logMoveMutants } from './log-moves.ts'
 import { loginMutants } from './logins.ts'
 import type { Mutant } from './mutant.ts'
 import { namedMutants } from './named.ts'
@@ -43,4 +44,5 @@ export const mutants: readonly Mutant[] = [
   ...outcomeMutants,
   ...transactionMutants,
   ...unusedMutants,
+  ...logMoveMutants,
 ]

@@ -152,7 +152,21 @@ export type TransactionOperation =
   /** Starts another process with the same transactional id, or kills the newest one. */
   | { do: 'replaceTransactor' | 'killTransactor'; producer: string }
 export type Growth = { do: 'growTopic'; partitions: number }
-export type Operation = Produce | Growth | AdminOperation | GroupOperation | TransactionOperation
+/** `directory` is an index, modulo the number of the node's log directories. */
+export type LogMove = {
+  do: 'moveLog'
+  node: number
+  topic: string
+  partition: number
+  directory: number
+}
+export type Operation =
+  | Produce
+  | Growth
+  | LogMove
+  | AdminOperation
+  | GroupOperation
+  | TransactionOperation
 
 /**
  * The names of topics that are deleted and created again begin with this. Records are sent to them

@@ -18,13 +18,17 @@ const chartIds = (): string[] =>
 test('every chart reports its changes of state, and names what it decides about', async () => {
   const workload = ['groups', 'consumers', 'streams', 'shares', 'transactions'] as const
   const entities = new Map<unknown, string>()
-  await play(
-    drawScript({ seed: 7, faultyMs: 4_000, workload }),
-    ({ what, chart, entity, from, to }) => {
-      if (what !== 'chart' || from === null || JSON.stringify(from) === JSON.stringify(to)) return
-      entities.set(chart, Object.keys(entity ?? {}).join(' '))
-    },
-  )
+  const script = drawScript({ seed: 7, faultyMs: 4_000, workload })
+  script.shape.directories = Array(script.shape.brokers).fill(2)
+  for (let count = 0; count < 18; count++) {
+    const move = { do: 'moveLog', topic: 'first', partition: 0, directory: count } as const
+    script.actions.push({ ...move, at: 200 * count, node: 1 + (count % 3) })
+  }
+  script.actions.sort((a, b) => a.at - b.at)
+  await play(script, ({ what, chart, entity, from, to }) => {
+    if (what !== 'chart' || from === null || JSON.stringify(from) === JSON.stringify(to)) return
+    entities.set(chart, Object.keys(entity ?? {}).join(' '))
+  })
   assert.equal([...entities.keys()].sort(), chartIds().sort())
   assert.is(entities.get('replica'), 'topic partition')
   assert.is(entities.get('consumerMember'), 'groupId memberId')

@@ -30,6 +30,7 @@ export const apiNames = [
   'DeleteAcls',
   'DescribeConfigs',
   'AlterConfigs',
+  'AlterReplicaLogDirs',
   'DescribeLogDirs',
   'SaslAuthenticate',
   'CreatePartitions',

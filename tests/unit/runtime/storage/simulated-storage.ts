@@ -17,17 +17,18 @@ import type { SeededRandom } from '../../../simulation/world/random.ts'
 import { createMachine, createScheduler } from '../../../simulation/world/scheduler.ts'
 import { clusterId, countingRandom } from './support.ts'
 
-const folder = '/data'
-
 export type SimulatedStorage = ReturnType<typeof simulatedStorage>
 
-export function simulatedStorage(chance: SeededRandom, config: LogConfig) {
+export function simulatedStorage(chance: SeededRandom, config: LogConfig, logDirs = ['/data']) {
   const scheduler = createScheduler()
   const machine = createMachine(scheduler)
   const disk = createDisk(machine, chance.fork('disk'))
-  disk.mkdir(folder)
-  writeMetaProperties(disk, folder, { clusterId, nodeId: 1, directoryId: chance.uuid() })
+  for (const folder of logDirs) {
+    disk.mkdir(folder)
+    writeMetaProperties(disk, folder, { clusterId, nodeId: 1, directoryId: chance.uuid() })
+  }
   disk.syncAll()
+  const random = countingRandom()
   let life: KillSwitch | undefined
 
   /** Lets time pass until the work is done. */
@@ -64,9 +65,9 @@ export function simulatedStorage(chance: SeededRandom, config: LogConfig) {
       const killable = killableDisk(disk, life)
       return until(
         openLogStore({
-          directories: openDirectories({ disk: killable, logDirs: [folder], nodeId: 1, clusterId }),
+          directories: openDirectories({ disk: killable, logDirs, nodeId: 1, clusterId }),
           clock: killableClock(machine, life),
-          random: countingRandom(),
+          random,
           logger: silentLogger,
           configOf: () => config,
           openFilesMax: 50,

@@ -23,6 +23,7 @@ const advice: Record<string, string> = {
   transaction: 'Start a producer with a transactional id.',
   coordinatorPartition: 'The first consumer group or transaction creates them.',
   voterChange: 'The leader of the metadata quorum runs it.',
+  logMove: 'Move a replica to another log directory, with kafka-reassign-partitions.',
   probe: 'The nodes probe each other if there are several.',
   connection: 'Connect a client.',
 }

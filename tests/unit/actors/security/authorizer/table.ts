@@ -169,7 +169,7 @@ const ofConfigs = [
 
 const ofCluster = [
   ...rows(
-    `CreateAcls DeleteAcls AlterPartitionReassignments UpdateFeatures
+    `CreateAcls DeleteAcls AlterReplicaLogDirs AlterPartitionReassignments UpdateFeatures
     AlterUserScramCredentials UnregisterBroker UnregisterController AddRaftVoter RemoveRaftVoter`,
     ['Cluster:Alter'],
   ),

@@ -1,0 +1,86 @@
+/**
+ * Keeps a copy of a log in line with the log, as a follower does with its leader. The copy begins
+ * its segments where the log does, so that retention and compaction treat both alike.
+ *
+ * Source: Kafka's ReplicaAlterLogDirsThread and LocalLeaderEndPoint.
+ */
+import { KafkaError } from '../../../transport/protocol/errors.ts'
+import { appendAsFollower } from './append.ts'
+import { endOffsetFor, latestEpoch } from './leader-epochs.ts'
+import { read } from './read.ts'
+import { roll } from './roll.ts'
+import { type LogState, mayHaveGaps, segmentAt, segmentIndexAt } from './state.ts'
+import { forgetCommitted } from './transactions.ts'
+import { truncateFullyAndStartAt, truncateTo } from './truncate.ts'
+
+/** A closed log has these, too. */
+type Bounds = Pick<LogState, 'startOffset' | 'endOffset' | 'epochs'>
+
+/** A disk may return wrong bytes once, although the file is intact. */
+const READS_MAX = 3
+/** The batches were checked against the epoch of their leader when the log stored them. */
+const ANY_EPOCH = Number.MAX_SAFE_INTEGER
+
+/** Removes the records that the log does not have. Empties a copy that the log cannot continue. */
+export function cutCopy(copy: LogState, log: Bounds) {
+  for (let end = commonEnd(copy, log); end < copy.endOffset; end = commonEnd(copy, log)) {
+    truncateTo(copy, end)
+  }
+  const { startOffset } = log
+  if (copy.startOffset === startOffset) return
+  if (copy.startOffset > startOffset || copy.endOffset <= startOffset) {
+    truncateFullyAndStartAt(copy, startOffset)
+  }
+}
+
+/** The log may have been truncated and filled again, so the leader epochs decide (KIP-101). */
+function commonEnd(copy: LogState, log: Bounds): number {
+  const epoch = latestEpoch(copy.epochs)
+  if (epoch === undefined) return log.endOffset
+  const theirs = endOffsetFor(log.epochs, epoch, log.endOffset) ?? { epoch: -1, ...log }
+  const ours = endOffsetFor(copy.epochs, theirs.epoch, copy.endOffset)
+  return Math.min(theirs.endOffset, ours?.endOffset ?? copy.endOffset)
+}
+
+/**
+ * Appends the next batches, at least one.
+ *
+ * @returns their size; 0 if the copy is complete
+ * @throws KafkaError if the log is damaged there
+ */
+export function extendCopy(copy: LogState, log: LogState, bytesMax: number): number {
+  const first = Math.max(0, segmentIndexAt(log, copy.endOffset))
+  for (let index = first; index < log.segments.length; index++) {
+    const { baseOffset, sizeBytes } = segmentAt(log, index)
+    const upTo = log.segments[index + 1]?.baseOffset ?? log.endOffset
+    if (sizeBytes === 0) skipGap(copy, baseOffset)
+    if (baseOffset >= copy.endOffset) roll(copy, copy.shared.clock.now())
+    const bytes = appendNext(copy, log, upTo, bytesMax)
+    if (bytes > 0) return bytes
+  }
+  skipGap(copy, log.endOffset)
+  return 0
+}
+
+function appendNext(copy: LogState, log: LogState, upTo: number, maxBytes: number): number {
+  const room = Buffer.allocUnsafeSlow
+  for (let reads = 1; ; reads++) {
+    try {
+      const records = read(log, { from: copy.endOffset, maxBytes, upTo, minOneBatch: true, room })
+      appendAsFollower(copy, records, ANY_EPOCH, mayHaveGaps(log))
+      // The copy has no readers, so it need not remember the transactions that have ended.
+      forgetCommitted(copy, copy.endOffset)
+      return records.length
+    } catch (error) {
+      if (!(error instanceof KafkaError) || reads === READS_MAX) throw error
+    }
+  }
+}
+
+/** Compaction has removed the records up to this offset, and no batch may follow that shows it. */
+function skipGap(copy: LogState, end: number) {
+  if (end <= copy.endOffset) return
+  copy.endOffset = end
+  copy.cleanedTo ??= copy.startOffset
+  copy.checkpoints.cleanerOffsets.writeSoon()
+}

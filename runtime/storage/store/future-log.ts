@@ -1,0 +1,118 @@
+/**
+ * The future log of a replica that moves to another log directory (KIP-113). It is an ordinary log
+ * in the folder `topic-N.<32 hex digits>-future`. As in Kafka, the checkpoints of its directory name
+ * it like its partition. It is never closed while the node runs, and the list of logs leaves it out.
+ */
+import { type FutureLog, StorageError } from '../../../actors/ports/partition-log.ts'
+import { KafkaError } from '../../../transport/protocol/errors.ts'
+import { joinPath } from '../../system/disk/disk.ts'
+import { ignoreOffline } from '../../system/disk/guarded-disk.ts'
+import { abortCleaning } from '../log/cleaning.ts'
+import { cutCopy, extendCopy } from '../log/copy.ts'
+import { makeFolder } from '../log/folder.ts'
+import { isClosed, originOf, use } from './closed-log.ts'
+import { createLog } from './load-log.ts'
+import { uniqueName } from './log-folders.ts'
+import {
+  type DirectoryLogs,
+  discard,
+  isOnline,
+  keepFuture,
+  type StoredLog,
+  type StoredLogs,
+} from './stored-logs.ts'
+import { replaceLog } from './swap-future.ts'
+
+const MIRRORED_BYTES_MAX = 1024 * 1024
+
+/** @throws StorageError */
+export function createFuture(
+  logs: StoredLogs,
+  log: StoredLog,
+  place: DirectoryLogs,
+  needsFolder: boolean,
+): FutureLog {
+  const path = joinPath(place.directory.path, uniqueName(log, logs.random.uuid(), 'future'))
+  const state = createLog({ ...originOf(place, log, log.config()), path })
+  // With its folder, the move outlasts a restart.
+  if (needsFolder || log.hasFolder()) makeFolder(state)
+  return attachFuture(logs, log, keepFuture(place, log, state))
+}
+
+/** From now on, `copy` follows the truncations and the log start of `log`. */
+export function attachFuture(logs: StoredLogs, log: StoredLog, copy: StoredLog): FutureLog {
+  const state = use(copy)
+  let failure: Error | undefined
+  let onMirrored: ((bytes: number) => void) | undefined
+  // The log has all that the copy may have lost.
+  state.damage = undefined
+  if (!isClosed(log.form)) abortCleaning(log.form)
+
+  /** A failure of the copy must not fail the append or the truncation of the log. */
+  function attempt(work: () => void) {
+    try {
+      if (failure === undefined) work()
+    } catch (error) {
+      if (!(error instanceof StorageError || error instanceof KafkaError)) throw error
+      failure = error
+    }
+  }
+
+  function align() {
+    state.config = log.config()
+    if (log.hasFolder() && !state.hasFolder) makeFolder(state)
+    cutCopy(state, log.form)
+    copy.advanceStartOffset(log.startOffset())
+    copy.highWatermark = log.highWatermark && Math.min(log.highWatermark, state.endOffset)
+  }
+
+  function extend(bytesMax: number): number {
+    let bytes = 0
+    attempt(() => {
+      align()
+      bytes = extendCopy(state, use(log), bytesMax)
+    })
+    return bytes
+  }
+
+  function complete(): number {
+    let total = 0
+    for (let bytes = -1; bytes !== 0; total += bytes) bytes = extend(MIRRORED_BYTES_MAX)
+    return total
+  }
+
+  log.future = {
+    directoryId: copy.directoryId,
+    sizeBytes: () => copy.sizeBytes(),
+    lag: () => Math.max(0, log.endOffset() - state.endOffset),
+    failure: () => failure ?? copy.place.directory.disk.failure(),
+    copy: extend,
+    mirror(listener) {
+      onMirrored = listener
+    },
+    follow() {
+      if (onMirrored === undefined) attempt(align)
+      else onMirrored(complete())
+    },
+    async sync() {
+      const { recoveryPoints, highWatermarks } = copy.place.checkpoints
+      if (!state.hasFolder) return
+      await copy.flush().catch(ignoreOffline)
+      if (state.isGone) return
+      await Promise.allSettled([recoveryPoints.writeLater(), highWatermarks.writeLater()])
+    },
+    replace() {
+      complete()
+      attempt(() => replaceLog(logs, log, copy))
+      return log.place === copy.place
+    },
+    drop() {
+      if (state.isGone) return
+      log.future = undefined
+      // The log may never come back from its failed directory, so keep the records that were saved.
+      discard(logs, copy, isOnline(log.place) ? 'delete' : 'stray')
+    },
+  }
+  attempt(align)
+  return log.future
+}

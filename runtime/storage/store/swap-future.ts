@@ -1,0 +1,116 @@
+/**
+ * Makes a future log the log of its partition. All steps happen in one turn of the event loop, so no
+ * append comes between them, and each is durable before the next one begins (S19).
+ *
+ * Source: Kafka's LogManager.replaceCurrentWithFutureLog.
+ */
+import { joinPath } from '../../system/disk/disk.ts'
+import { formatEpochs, LEADER_EPOCHS } from '../files/checkpoints.ts'
+import { closedFile } from '../files/open-files.ts'
+import { PARTITION_METADATA } from '../files/partition-metadata.ts'
+import { replaceFile } from '../files/small-files.ts'
+import { replaceProducerSnapshot, syncProducerSnapshot } from '../log/producer-snapshot.ts'
+import { producerSnapshotOffsets } from '../log/reload-producers.ts'
+import { roll } from '../log/roll.ts'
+import { activeSegment, type LogState, mayHaveGaps, segmentIndexAt } from '../log/state.ts'
+import { summaryOf } from '../log/summary.ts'
+import { endsInGap } from '../log/truncate.ts'
+import { closeIndexes, segmentFiles } from '../segment/segment.ts'
+import { type ClosedLog, closedLog, use } from './closed-log.ts'
+import { uniqueName } from './log-folders.ts'
+import { keep, leave, renameFolder, type StoredLog, type StoredLogs } from './stored-logs.ts'
+
+/**
+ * The object of the log stays the same, since replicas and requests hold it.
+ *
+ * @param copy has all records of the log
+ * @throws StorageError; `log.place` tells where the log is then
+ */
+export function replaceLog(logs: StoredLogs, log: StoredLog, copy: StoredLog) {
+  const [old, next, source] = [use(log), use(copy), log.place]
+  handOver(old, next)
+  seal(next)
+  // The copy may have its new name even if the renaming fails. So the old log must not grow any more.
+  leave(log)
+  Object.assign(log, { place: copy.place, directoryId: copy.directoryId })
+  Object.assign(log, { future: undefined, listed: undefined })
+  log.form = { ...rename(copy), epochs: old.epochs }
+  log.place.logs.add(log)
+  const state = reopen(log)
+  handOver(old, state)
+  if (!old.hasFolder) return
+  const { disk, path } = source.directory
+  const aside = renameFolder(source, old.path, uniqueName(log, logs.random.uuid(), 'delete'))
+  // Kafka refuses to start if two directories have a folder for one partition.
+  disk.syncDirectory(path)
+  logs.shared.deletions.later(disk, [aside], old.config.fileDeleteDelayMs)
+}
+
+/** Puts a future log in the place of a log that is gone. @throws StorageError */
+export function promote(logs: StoredLogs, copy: StoredLog) {
+  seal(use(copy))
+  const log = keep(logs, copy.place, copy, rename(copy))
+  log.highWatermark = copy.highWatermark
+  reopen(log)
+}
+
+/** The batches of the copy do not show all of this, such as producers whose records were deleted. */
+function handOver(old: LogState, next: LogState) {
+  next.producers = old.producers
+  next.producerChanges = old.producerChanges
+  next.transactions = old.transactions
+  next.verifications = old.verifications
+  next.damage = old.damage
+  next.cleanedTo = old.cleanedTo ?? next.cleanedTo
+  activeSegment(next).createdMs = activeSegment(old).createdMs
+}
+
+/** Leaves the files as a clean stop does. Most records were synced before, off the event loop. */
+function seal(log: LogState) {
+  if (!log.hasFolder) return
+  const { directory, path, shared, checkpoints } = log
+  if (endsInGap(log)) roll(log, shared.clock.now())
+  closeIndexes(activeSegment(log), shared.files)
+  syncRest(log)
+  replaceProducerSnapshot(log, log.endOffset, log.producers)
+  replaceFile(directory.disk, path, LEADER_EPOCHS, formatEpochs(log.epochs.entries))
+  log.recoveryPoint = log.endOffset
+  if (log.startOffset > 0) checkpoints.logStarts.write()
+  // Without this file, a recovery drops the snapshot above, cuts at gaps and trusts a suspect log.
+  if (log.startOffset > 0 || mayHaveGaps(log) || log.damage) checkpoints.recoveryPoints.write()
+}
+
+/** Syncs all that the last finished flush has not covered, since a running one ends too late. */
+function syncRest(log: LogState) {
+  const { directory, path, shared } = log
+  const first = Math.max(0, segmentIndexAt(log, log.recoveryPoint - 1))
+  const metadata = closedFile(directory.disk, joinPath(path, PARTITION_METADATA))
+  for (const file of [metadata, ...log.segments.slice(first).flatMap(segmentFiles)]) {
+    directory.disk.sync(shared.files.fd(file))
+  }
+  shared.files.close(metadata)
+  for (const offset of producerSnapshotOffsets(log)) syncProducerSnapshot(log, offset)
+}
+
+/** Gives the sealed copy the name of its partition. */
+function rename(copy: StoredLog): ClosedLog {
+  const { place, name } = copy
+  const state = use(copy)
+  const { config, epochs, cleanedTo, damage, hasFolder } = state
+  leave(copy)
+  if (hasFolder) {
+    const { disk, path } = place.directory
+    disk.rename(state.path, joinPath(path, name))
+    disk.syncDirectory(path)
+  }
+  const summary = hasFolder ? summaryOf(state) : undefined
+  return { ...closedLog(place, config, summary, epochs, cleanedTo), damage }
+}
+
+function reopen(log: StoredLog): LogState {
+  const state = use(log)
+  // The load has removed the segments below the log start that the copy still had.
+  state.dropsUnsynced = state.startOffset > 0
+  state.namesChanged ||= state.dropsUnsynced
+  return state
+}

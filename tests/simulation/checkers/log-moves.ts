@@ -1,0 +1,68 @@
+/** S19: a replica that moves to another log directory loses nothing on its way. */
+import { directoryOn } from '../../../actors/metadata/directory-ids.ts'
+import type { FutureLog } from '../../../actors/ports/partition-log.ts'
+import type { Partition } from '../../../actors/replica/partition.ts'
+import type { SimCluster, SimNode } from '../world/cluster.ts'
+import { entryIn, type Logs, type LogView } from './logs.ts'
+import { must } from './violation.ts'
+
+const rowsOf = ({ parts }: SimNode) => parts?.broker?.host.replicas.rows() ?? []
+
+function assignedDirectory(cluster: SimCluster, node: SimNode, { topicId, partition }: Partition) {
+  const state = cluster.newestImage()?.topicById(topicId)?.partition(partition)
+  return state && directoryOn(state, node.id)
+}
+
+export function checkLogMoves(cluster: SimCluster, logs: Logs) {
+  /** A future log that a start has found may be behind, until the broker has corrected the controller. */
+  const complete = new WeakSet<FutureLog>()
+
+  function checkMirror(node: SimNode, row: Partition) {
+    const future = row.log?.future
+    if (future === undefined || future.failure() !== undefined) return
+    if (assignedDirectory(cluster, node, row) !== future.directoryId) return
+    if (future.lag() === 0) complete.add(future)
+    must(
+      future.lag() === 0 || !complete.has(future),
+      'S19',
+      'a future log in the directory that the controller knows has all records',
+      () => ({ node: node.id, topic: row.topic, partition: row.partition, lag: future.lag() }),
+    )
+  }
+
+  return {
+    step(touched: readonly SimNode[]): void {
+      for (const node of touched) {
+        if (node.directories.length > 1) for (const row of rowsOf(node)) checkMirror(node, row)
+      }
+    },
+    swapped(old: LogView, now: LogView): void {
+      const first = now.entries[0]?.base ?? now.end
+      const kept = old.entries.filter(({ base }) => base >= first)
+      const wrong = kept.find(({ base, crc }) => entryIn(now, base)?.crc !== crc)
+      const details = () => ({ node: now.nodeId, from: old.folder, to: now.folder, wrong })
+      const isSame = wrong === undefined && kept.length === now.entries.filter(isIn(old)).length
+      must(isSame, 'S19', 'a future log that replaces its log has the same batches', details)
+      const isDurable = now.entries.every((entry) => logs.isDurable(now.nodeId, entry))
+      must(isDurable, 'S19', 'a future log is durable before its log is deleted', details)
+    },
+  }
+}
+
+/** Retention may have deleted the first segments of the old log earlier than those of its copy. */
+const isIn =
+  ({ entries, end }: LogView) =>
+  ({ base }: { base: number }) =>
+    base >= (entries[0]?.base ?? end)
+
+/** The replicas that still move, or lie in another directory than the controller knows. */
+export const misplaced = (cluster: SimCluster): object[] =>
+  cluster.nodes.flatMap((node) =>
+    [...rowsOf(node)].flatMap((row) => {
+      const { log, topic, partition } = row
+      const assigned = assignedDirectory(cluster, node, row)
+      const isKnown = node.directories.some(({ id }) => id === assigned)
+      const isMisplaced = log && (log.future || (isKnown && log.directoryId !== assigned))
+      return isMisplaced ? { node: node.id, topic, partition, lag: log.future?.lag() } : []
+    }),
+  )

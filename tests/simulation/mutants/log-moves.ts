@@ -1,0 +1,44 @@
+/** Mutants of replicas that move between log directories. */
+import { instead, type Mutant } from './mutant.ts'
+
+const host = 'actors/replica/log-moves.ts'
+const failedDirectory = { scenario: 'log-move-meets-a-failed-directory' }
+
+export const logMoveMutants: Mutant[] = [
+  {
+    name: 'a future log gets no appends while the controller is asked',
+    rules: ['S19'],
+    patches: [instead(host, 'mirror', '() => {}')],
+    run: { scenario: 'log-move-cancelled-late' },
+  },
+  {
+    name: 'a move that ends late does not report the old directory again',
+    rules: ['S19'],
+    patches: [
+      instead(
+        host,
+        'assign',
+        "(move, id) => id === move.source.directoryId ? send(move, 'assigned') : original(move, id)",
+      ),
+    ],
+    run: { scenario: 'log-move-cancelled-late' },
+  },
+  {
+    name: 'a future log is not truncated with its log',
+    rules: ['S19'],
+    patches: [instead('runtime/storage/log/copy.ts', 'commonEnd', '(copy) => copy.endOffset')],
+    run: { scenario: 'log-moves-while-truncated' },
+  },
+  {
+    name: 'a future log replaces its log before its last records are synced',
+    rules: ['S19'],
+    patches: [instead('runtime/storage/store/swap-future.ts', 'syncRest', '() => {}')],
+    run: { scenario: 'log-moves-through-crashes' },
+  },
+  {
+    name: 'a future log does not take over from a log that is gone',
+    rules: ['S19', 'P2', 'P3'],
+    patches: [instead('runtime/storage/store/settle-futures.ts', 'isOnlyWholeOne', '() => false')],
+    run: failedDirectory,
+  },
+]

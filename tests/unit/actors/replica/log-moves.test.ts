@@ -1,0 +1,148 @@
+/** AlterReplicaLogDirs at a broker with two log directories: its errors, and what DescribeLogDirs shows. */
+import { existsSync, readdirSync, rmSync } from 'node:fs'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { alterReplicaLogDirs } from '../../../../actors/apis/34-alter-replica-log-dirs.ts'
+import { describeLogDirs } from '../../../../actors/apis/35-describe-log-dirs.ts'
+import { errorName } from '../../../../transport/protocol/errors.ts'
+import { AlterReplicaLogDirs } from '../../../../transport/schemas/34-alter-replica-log-dirs.ts'
+import { DescribeLogDirs } from '../../../../transport/schemas/35-describe-log-dirs.ts'
+import { until } from '../../runtime/storage/support.ts'
+import { change } from './changes.ts'
+import { producedError, produceTo } from './clients.ts'
+import { batchOf, type Rig, withBrokers } from './rig.ts'
+
+const test = suite('moves between log directories')
+const throttled = { 'replica.alter.log.dirs.io.max.bytes.per.second': '1' }
+
+const withBroker = (scenario: (broker: Broker) => Promise<void>, properties = {}) =>
+  withBrokers([2], async (rig) => {
+    await rig.start(1, properties, 'both')
+    await rig.clock.advance(200)
+    await scenario(brokerOf(rig))
+  })
+
+type Broker = ReturnType<typeof brokerOf>
+
+function brokerOf(rig: Rig) {
+  const own = rig.node(1).folder
+  const spare = `${own}-spare`
+  async function move(path: string, name = 'orders', version = 2) {
+    const dirs = [{ path, topics: [{ name, partitions: [0] }] }]
+    const answer = await rig.ask(1, alterReplicaLogDirs, AlterReplicaLogDirs, version, { dirs })
+    return errorName(answer!.results[0]!.partitions[0]!.errorCode)
+  }
+  async function described() {
+    const answer = await rig.ask(1, describeLogDirs, DescribeLogDirs, 4, { topics: null })
+    return answer!.results.flatMap(({ logDir, topics }) =>
+      topics.flatMap(({ partitions }) =>
+        partitions.map(({ isFutureKey, offsetLag }) => {
+          const where = logDir === own ? 'own' : 'spare'
+          return isFutureKey ? `${where}: future, lag ${offsetLag}` : where
+        }),
+      ),
+    )
+  }
+  async function write(batches: number) {
+    for (let count = 0; count < batches; count++) {
+      assert.is(await producedError(produceTo(rig, 1, 'orders', batchOf(['a']))), 'NONE')
+    }
+  }
+  async function create(batches: number) {
+    const topicId = rig.createTopic('orders', { replicas: [[1]] })
+    await rig.clock.advance(50)
+    await write(batches)
+    return topicId
+  }
+  /** Syncs take real time. */
+  async function moved() {
+    while (rig.node(1).store.get({ topic: 'orders', partition: 0 })?.future !== undefined) {
+      await new Promise((resolve) => setTimeout(resolve, 2))
+      await rig.clock.advance(5)
+    }
+  }
+  return { rig, own, spare, move, described, write, create, moved }
+}
+
+test('a replica moves, and the controller hears of it once', () =>
+  withBroker(async ({ rig, spare, move, described, create, moved, write }) => {
+    await create(3)
+    assert.equal([await move(spare, 'orders', 1), await move(spare)], ['NONE', 'NONE'])
+    assert.equal(await described(), ['own', 'spare: future, lag 3'])
+    await moved()
+    await write(1)
+    assert.equal([await described(), rig.assignments], [['spare'], ['1: orders-0 spare-1']])
+  }))
+
+test('the throttle holds a move back, and naming the present directory cancels it', () =>
+  withBroker(async ({ rig, own, spare, move, described, create }) => {
+    await create(3)
+    await move(spare)
+    await rig.clock.advance(5_000)
+    assert.equal(await described(), ['own', 'spare: future, lag 2'])
+    assert.is(await move(own), 'NONE')
+    assert.equal([await described(), rig.assignments], [['own'], []])
+  }, throttled))
+
+test('a move ends with its replica', () =>
+  withBroker(async ({ rig, spare, move, create }) => {
+    const topicId = await create(3)
+    await move(spare)
+    rig.apply({ type: 'RemoveTopicRecord', topicId })
+    await rig.clock.advance(50)
+    const left = readdirSync(spare).filter((name) => name.startsWith('orders'))
+    assert.match(left.join(), /^orders-0\.[0-9a-f]{32}-delete$/)
+  }, throttled))
+
+test("a request gets Kafka's errors", () =>
+  withBroker(async ({ rig, own, spare, move, create }) => {
+    await create(1)
+    assert.is(await move('/elsewhere'), 'LOG_DIR_NOT_FOUND')
+    assert.is(await move(spare, 'x'.repeat(214)), 'INVALID_TOPIC_EXCEPTION')
+    assert.is(await move(spare, 'x'.repeat(213)), 'UNKNOWN_TOPIC_OR_PARTITION')
+    await move(spare)
+    rmSync(spare, { recursive: true })
+    await until('the directory has failed', () => {
+      void rig.node(1).store.checkpointRecoveryPoints()
+      return rig.node(1).store.hasOfflineDirectory()
+    })
+    assert.equal([await move(spare), await move(own)], ['KAFKA_STORAGE_ERROR', 'NONE'])
+  }))
+
+for (const loadedMax of ['500', '0']) {
+  const properties = { 'replica.unused.loaded.max': loadedMax }
+
+  test(`a replica is created in the directory that was named before (${loadedMax} are loaded)`, () =>
+    withBroker(async ({ rig, own, spare, move, described }) => {
+      const topicId = rig.createTopic('orders', { replicas: [[2]] })
+      await rig.clock.advance(50)
+      assert.is(await move(spare), 'REPLICA_NOT_AVAILABLE')
+      const directories = [
+        ...rig.partition('orders').directories,
+        rig.node(1).store.directories()[0]!.id,
+      ]
+      rig.apply(change(topicId, 0, { replicas: [2, 1], directories }))
+      await rig.clock.advance(50)
+      assert.equal([await described(), await move(spare)], [['spare'], 'NONE'])
+      await produceTo(rig, 2, 'orders', batchOf(['a']), { acks: 1 })
+      await rig.clock.advance(1_000)
+      assert.equal(
+        [own, spare].map((path) => existsSync(`${path}/orders-0`)),
+        [false, true],
+      )
+    }, properties))
+
+  test(`a replica without records moves without a folder (${loadedMax} are loaded)`, () =>
+    withBroker(async ({ rig, spare, move, described, create, moved, write }) => {
+      await create(0)
+      assert.is(await move(spare), 'NONE')
+      await moved()
+      await rig.clock.advance(50)
+      assert.equal([await described(), existsSync(`${spare}/orders-0`)], [['spare'], false])
+      assert.is([...rig.node(1).broker.host.replicas.rows()].length, loadedMax === '0' ? 0 : 1)
+      await write(1)
+      assert.ok(existsSync(`${spare}/orders-0`))
+    }, properties))
+}
+
+test.run()

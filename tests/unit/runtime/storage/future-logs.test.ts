@@ -1,0 +1,221 @@
+/** Logs that move to another log directory: their copies, the swap, and a start after each step (S19). */
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import type { Log, LogConfig, LogStore } from '../../../../actors/ports/partition-log.ts'
+import { encodeBatch } from '../../../../transport/records/records.ts'
+import { calmCheck, DiskError } from '../../../simulation/world/disk.ts'
+import { seededRandom } from '../../../simulation/world/random.ts'
+import { simulatedStorage } from './simulated-storage.ts'
+import { append, batchOf, logConfig, of, readAll, topicId } from './support.ts'
+
+const folders = ['/old', '/new']
+const limits = { mapBytesMax: 100_000, mapLoadFactor: 0.9, bytesPerSecondMax: 1e12 }
+
+/** A log in `/old` with twelve batches in several segments. */
+async function begin(more: Partial<LogConfig> = {}, seed = 1) {
+  const config = { ...logConfig, segmentBytes: 250, retentionMs: -1, fileDeleteDelayMs: 0, ...more }
+  const storage = simulatedStorage(seededRandom(seed), config, folders)
+  const store = await storage.start()
+  const [source, target] = store.directories().map(({ id }) => id) as [string, string]
+  const log = store.create(of, topicId, config, source)
+  for (let count = 0; count < 12; count++) append(log, keyed(`key ${count % 3}`))
+  return {
+    ...{ storage, store, log, source, target },
+    /** Starts as a broker does whose controller knows this directory. */
+    async restart(assigned: string | undefined): Promise<LogStore> {
+      const next = await storage.start()
+      next.settleCopies(() => assigned)
+      return next
+    },
+    names: () =>
+      folders.flatMap((path) =>
+        storage.disk
+          .names(path)
+          .filter((name) => name.startsWith('orders') && !name.endsWith('-delete'))
+          .map((name) => `${path}/${name.replace(/\.[0-9a-f]{32}/, '')}`),
+      ),
+    segments: (path: string) => storage.disk.names(path).filter((name) => name.endsWith('.log')),
+  }
+}
+
+const keyed = (key: string) =>
+  encodeBatch({
+    baseOffset: 0,
+    leaderEpoch: -1,
+    records: [{ key: Buffer.from(key), value: Buffer.from('value'), timestamp: 1_700_000_000_000 }],
+  })
+
+function copyAll({ future }: Log) {
+  while (future!.copy(100) > 0);
+}
+
+test('a closed log is copied in slices, and continues with the same segments in its new directory', async () => {
+  const { storage, store, log, target, names, segments } = await begin()
+  for (const _ of [1, 2]) await storage.until(store.closeIdle())
+  assert.not.ok(log.isOpen())
+  const future = store.createFuture(of, target, false)
+  assert.equal([names(), future.lag()], [['/old/orders-0', '/new/orders-0-future'], 12])
+  future.copy(1)
+  assert.is(future.lag(), 11)
+  const before = [readAll(log), segments('/old/orders-0')]
+  for (const _ of [1, 2]) await storage.until(store.closeIdle())
+  copyAll(log)
+  assert.ok(future.replace())
+  assert.equal([readAll(log), segments('/new/orders-0')], before)
+  assert.equal([names(), log.directoryId, log.recoveryPoint()], [['/new/orders-0'], target, 12])
+  assert.is(append(log, keyed('next')).baseOffset, 12)
+})
+
+test('a log without records moves without a folder', async () => {
+  const { store, source, target, names } = await begin()
+  store.remove(of)
+  const log = store.create(of, topicId, logConfig, source)
+  log.assignEpoch(4, 0)
+  assert.ok(store.createFuture(of, target, false).replace())
+  assert.equal([names(), log.isUnused(), log.latestEpoch()], [[], true, 4])
+  append(log, keyed('first'), 4)
+  assert.equal(names(), ['/new/orders-0'])
+})
+
+test('records that are deleted during a move stay deleted, and their producer stays known', async () => {
+  const { storage, store, log, target, restart } = await begin()
+  const sent = () => batchOf(['a', 'b'], { producerId: 7, producerEpoch: 0, baseSequence: 0 })
+  append(log, sent())
+  for (const _ of [1, 2, 3, 4]) append(log, batchOf(['c', 'd']))
+  const future = store.createFuture(of, target, false)
+  copyAll(log)
+  log.advanceStartOffset(7)
+  future.drop()
+  store.createFuture(of, target, false).copy(1)
+  log.advanceStartOffset(19)
+  copyAll(log)
+  assert.ok(log.future!.replace())
+  await storage.cutPower()
+  const moved = (await restart(target)).get(of)!
+  assert.equal([moved.directoryId, moved.startOffset(), moved.endOffset()], [target, 19, 22])
+  assert.is(append(moved, sent()).duplicate, true)
+})
+
+test('the copy follows retention, also if retention overtakes it', async () => {
+  const { store, log, target } = await begin({ retentionBytes: 300 })
+  const future = store.createFuture(of, target, false)
+  future.copy(1)
+  const { startOffset } = log.applyRetention(12, 1_700_000_000_000)
+  assert.ok(startOffset > 1)
+  const before = readAll(log)
+  assert.ok(future.replace())
+  assert.equal([log.startOffset(), readAll(log)], [startOffset, before])
+})
+
+test('compaction pauses during a move, and a compacted log keeps its gaps', async () => {
+  const { storage, store, log, target, restart } = await begin({ cleanupPolicy: ['compact'] })
+  const now = 1_700_000_000_000
+  await storage.until(log.clean(6, now, limits))
+  const running = log.clean(12, now, limits)
+  const future = store.createFuture(of, target, false)
+  assert.equal([await storage.until(running), log.cleanable(12, now)], [undefined, undefined])
+  const before = readAll(log)
+  assert.ok(future.replace())
+  assert.ok(log.cleanable(12, now)!.dirtyRatio < 1, 'the cleaned part still counts as clean')
+  await storage.cutPower()
+  assert.equal(readAll((await restart(target)).get(of)!), before)
+})
+
+test('an open transaction, and a batch that awaits its verification, outlast the swap', async () => {
+  const { store, log, target } = await begin()
+  const producer = (producerId: number) => ({ producerId, producerEpoch: 0, baseSequence: 0 })
+  append(log, batchOf(['open'], { ...producer(1), isTransactional: true }))
+  const guard = log.startVerification({ ...producer(2), raisesEpoch: false })
+  assert.ok(store.createFuture(of, target, false).replace())
+  const waiting = batchOf(['verified'], { ...producer(2), isTransactional: true })
+  log.appendAsLeader(waiting, { leaderEpoch: 0, nowMs: 1_700_000_000_000, origin: 'client', guard })
+  assert.is(log.lastStableOffset(14), 12)
+})
+
+test('a start continues a move, and cuts the copy where the log has other records by now', async () => {
+  const { storage, store, log, source, target, restart } = await begin()
+  store.createFuture(of, target, false)
+  copyAll(log)
+  await storage.until(store.closeCleanly(1, []))
+  await storage.kill()
+  // Before it has settled its logs, a store acts like a release that does not know future logs.
+  const older = (await storage.start()).get(of)!
+  older.truncateTo(5)
+  for (let count = 0; count < 9; count++) append(older, keyed('other'), 1)
+  await storage.kill()
+  const found = (await restart(source)).get(of)!
+  const before = readAll(found)
+  assert.is(found.future?.lag(), 9)
+  assert.ok(found.future!.replace())
+  assert.equal(readAll(found), before)
+})
+
+test('a copy is deleted with its log, also if the topic was deleted while the node was down', async () => {
+  const { storage, store, target, restart, names } = await begin()
+  store.createFuture(of, target, false)
+  await storage.kill()
+  const next = await restart(undefined)
+  assert.equal(names(), ['/old/orders-0'])
+  next.createFuture(of, target, false)
+  next.remove(of)
+  assert.equal(names(), [])
+})
+
+test('a copy takes over from a lost log only if the controller knows its directory', async () => {
+  for (const isAssigned of [true, false]) {
+    const { storage, store, log, source, target, restart, names } = await begin()
+    await storage.until(store.checkpointFolders())
+    store.createFuture(of, target, false)
+    copyAll(log)
+    await storage.kill()
+    storage.disk.wipe('/old/orders-0')
+    const found = (await restart(isAssigned ? target : source)).get(of)!
+    assert.equal([found.endOffset(), found.isSuspect()], isAssigned ? [12, false] : [0, true])
+    assert.equal(names().at(-1), isAssigned ? '/new/orders-0' : '/new/orders-0-stray')
+  }
+})
+
+test('the copy of a damaged log fails, and the log stays', async () => {
+  const { storage, store, log, source, target, segments } = await begin()
+  for (const _ of [1, 2]) await storage.until(store.closeIdle())
+  storage.disk.flip(`/old/orders-0/${segments('/old/orders-0')[1]}`, 70, 1)
+  const future = store.createFuture(of, target, false)
+  copyAll(log)
+  assert.match(String(future.failure()), /CRC|corrupt/i)
+  assert.equal([future.replace(), log.directoryId], [false, source])
+})
+
+for (const end of ['kill', 'cutPower'] as const) {
+  test(`no synced record is lost if the swap ends at any call of the disk (${end})`, async () => {
+    for (let calls = 0, isCut = true; isCut; calls++) {
+      const { storage, store, log, target, restart, names } = await begin({}, calls)
+      const future = store.createFuture(of, target, false)
+      copyAll(log)
+      future.mirror(() => {})
+      await storage.until(future.sync())
+      for (const _ of [1, 2, 3, 4]) append(log, keyed('late'), 1)
+      log.advanceStartOffset(4)
+      await storage.until(log.flush())
+      const before = readAll(log)
+      let left = calls
+      storage.disk.faults.check = (operation, path) => {
+        if (operation !== 'read' && --left < 0) throw new DiskError('EIO', path)
+      }
+      future.replace()
+      isCut = left < 0
+      await storage[end]()
+      storage.disk.faults.check = calmCheck
+
+      const found = (await restart(target)).get(of)!
+      found.future?.replace()
+      assert.equal([found.directoryId, found.startOffset(), found.isSuspect()], [target, 4, false])
+      assert.equal(readAll(found), before, `after ${calls} calls`)
+      assert.equal(
+        names().filter((name) => !name.endsWith('-stray')),
+        ['/new/orders-0'],
+      )
+    }
+  })
+}
+
+test.run()
