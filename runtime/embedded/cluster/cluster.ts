@@ -141,15 +141,10 @@ async function start(
     if (first !== undefined && isSecured(first)) {
       login = (await import('../kit/own-login.ts')).ownLoginTo(first)
     }
-    const { roster, hasRun, isElectionDue } = claimFolder(folder, planned, warn, disk)
+    const { roster, knownVoters, isElectionDue } = claimFolder(folder, planned, warn, disk)
     if (roster.controllerIds.join() !== planned.controllerIds.join()) configs = configsOf(roster)
     const formatting = { ignoreFormatted: true, disk, clusterId: options.clusterId, features }
-    const initialControllers = hasRun ? false : undefined
-    const { clusterId } = formatNodes(
-      configs,
-      { ...formatting, initialControllers },
-      systemClock.now(),
-    )
+    const { clusterId } = formatNodes(configs, { ...formatting, knownVoters }, systemClock.now())
     const upkeep = createUpkeep({ clusterId, folder, isKept: !temporary, disk, roster, kit, warn })
     let fail: (why: Error) => void = () => {}
     const failed = new Promise<Error>((resolve) => {

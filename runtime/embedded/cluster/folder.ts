@@ -6,6 +6,7 @@
 import { existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import type { MetadataImage, PartitionState } from '../../../actors/metadata/image.ts'
+import type { Voter } from '../../../actors/quorum/types.ts'
 import { errorName } from '../../../transport/protocol/errors.ts'
 import { ElectLeaders } from '../../../transport/schemas/43-elect-leaders.ts'
 import type { Client } from '../../client/client.ts'
@@ -31,8 +32,8 @@ const ELECTION_DUE = 'unclean-election-due'
 
 export type Claim = {
   roster: Roster
-  /** Whether a node has a formatted folder, and the first formatting was not interrupted. */
-  hasRun: boolean
+  /** The voters, if a node has lost its folder and must join them. */
+  knownVoters: Voter[] | undefined
   /** A node has lost its folder, so `electSurvivors` is due. */
   isElectionDue: boolean
 }
@@ -54,16 +55,16 @@ export function claimFolder(
   if (formatted.length === 0) {
     const roster = firstRoster(layout)
     writeRoster(disk, folder, roster)
-    return { roster, hasRun: false, isElectionDue: false }
+    return { roster, knownVoters: undefined, isElectionDue: false }
   }
   const roster = readRoster(folder)
   checkLayout(folder, roster, layout)
-  const missing = nodeIdsOf(roster).filter((id) => !formatted.includes(id))
-  const lost = missing.filter((id) => isLost(folder, id))
+  const lost = nodeIdsOf(roster).filter((id) => !formatted.includes(id) && isLost(folder, id))
   const [id] = lost
+  let knownVoters: Voter[] | undefined
   if (id !== undefined) {
-    const voters = newestMetadata(folder, formatted)?.voters ?? []
-    checkReplaceable(folder, { id, voters, isKept: true })
+    knownVoters = newestMetadata(folder, formatted)?.voters ?? []
+    checkReplaceable(folder, { id, voters: knownVoters, isKept: true })
     for (const each of lost) noteLoss(folder, each, warn)
   } else {
     // A lost folder may have held the only trace of an election.
@@ -72,8 +73,7 @@ export function claimFolder(
       warn(`${path} was damaged or missing, and is written anew; no record is lost`)
     }
   }
-  const hasRun = lost.length > 0 || missing.length === 0
-  return { roster, hasRun, isElectionDue: existsSync(join(folder, ELECTION_DUE)) }
+  return { roster, knownVoters, isElectionDue: existsSync(join(folder, ELECTION_DUE)) }
 }
 
 /** Call it before the node's folder is formatted again. */

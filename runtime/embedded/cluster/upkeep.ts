@@ -14,7 +14,7 @@ import { checkReplaceable, isLost } from './lost-folders.ts'
 import { nodeFolder, type Roster, writeRoster } from './roster.ts'
 
 export type Upkeep = {
-  /** Formats the folder of a node that joins. It finds the voters over the link. */
+  /** Formats the folder of a node that joins. */
   format(node: NodeConfig): void
   /** Stores whether the next start runs this node as a controller only, or gives it a vote. */
   note(list: 'controllerIds' | 'joining', id: number, isListed: boolean): void
@@ -44,7 +44,7 @@ export function createUpkeep(ports: Ports): Upkeep {
   const emptied = new Set<number>()
 
   function format(node: NodeConfig): void {
-    const options = { ignoreFormatted: true, initialControllers: false as const, clusterId, disk }
+    const options = { ignoreFormatted: true, knownVoters: kit.voters.current(), clusterId, disk }
     formatNodes([node], options, systemClock.now())
   }
 

@@ -46,6 +46,8 @@ export type FormatOptions = {
   standalone?: boolean
   /** The text of `--initial-controllers`. false: the node joins existing voters. */
   initialControllers?: string | false | undefined
+  /** The current voters, for a node that joins. They spare it the search for the quorum. */
+  knownVoters?: Voter[] | undefined
   ignoreFormatted?: boolean
   releaseVersion?: string | undefined
   features?: string[]
@@ -135,7 +137,7 @@ function choiceOf(targets: Target[], options: FormatOptions): VoterChoice {
     return undefined
   }
   if (typeof initialControllers === 'string') return 'typed'
-  if (initialControllers === false) return 'joining'
+  if (initialControllers === false || options.knownVoters !== undefined) return 'joining'
   const [first, ...others] = targets
   if (standalone) {
     if (others.length > 0 || !first?.node.roles.controller) {
@@ -150,7 +152,7 @@ function choiceOf(targets: Target[], options: FormatOptions): VoterChoice {
  * The voters in the newest snapshot of a metadata directory. Formatting also wrote a snapshot, but
  * the first retention removes that one.
  */
-export function votersKnownIn(metadataLogDir: string): Voter[] {
+function votersKnownIn(metadataLogDir: string): Voter[] {
   const path = join(metadataLogDir, METADATA_PARTITION)
   const newest = existsSync(path) ? listSnapshots(nodeDisk, path).at(-1) : undefined
   return newest === undefined ? [] : readVoters(readFileSync(join(path, snapshotFileName(newest))))
@@ -211,7 +213,8 @@ function votersOf(targets: Target[], options: FormatOptions, ids: DirectoryIds):
     .with('standalone', () =>
       targets.map(({ node }) => voterOf(node, idOf(ids, node.metadataLogDir))),
     )
-    .with('joining', undefined, () => [])
+    .with('joining', () => options.knownVoters ?? [])
+    .with(undefined, () => [])
     .exhaustive()
 }
 
