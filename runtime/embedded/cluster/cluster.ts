@@ -183,18 +183,8 @@ async function start(
       upkeep.format(config)
       return host(config)
     }
-    const assembled = {
-      clusterId,
-      members,
-      create,
-      upkeep,
-      kit,
-      topics,
-      failed,
-      temporary,
-      secured,
-    }
-    return await clusterOf(assembled, openConsole)
+    const assembled = { clusterId, members, create, upkeep, kit, topics, failed, temporary }
+    return await clusterOf({ ...assembled, secured }, openConsole)
   } catch (why) {
     secured?.close()
     kit.close()

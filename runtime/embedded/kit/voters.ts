@@ -1,6 +1,7 @@
 /** Changes the voters of an embedded cluster at the leader of its quorum, without a request. */
 import { present } from '../../../actors/common/invariant.ts'
 import type { Voter } from '../../../actors/quorum/types.ts'
+import type { VoterAnswer } from '../../../actors/quorum/voter-changes.ts'
 import { includes, isSame } from '../../../machines/quorum/votes.ts'
 import { sleep } from '../../../transport/timers.ts'
 import { listed } from '../../console/model/words.ts'
@@ -36,7 +37,7 @@ const RETRY_MS = 5
 const TIMEOUT_MS = 30_000
 /** A new controller must first read all metadata. */
 const MS_PER_PARTITION = 0.1
-const passing = ['NONE', 'REQUEST_TIMED_OUT', 'NOT_LEADER_OR_FOLLOWER']
+const passing = ['REQUEST_TIMED_OUT', 'NOT_LEADER_OR_FOLLOWER']
 
 const quorumsOf = ({ nodes }: Ports) => [...nodes.values()].map(({ quorum }) => quorum)
 
@@ -57,23 +58,25 @@ function change(ports: Ports, id: number, isWanted: boolean): Promise<void> {
     const joiner = isWanted ? node?.quorum.rpc.replica : undefined
     if (isWanted && !joiner?.running()) throw new UserError(`node ${id} ended before it could vote`)
     const [leader] = quorumsOf(ports)
-      .filter(({ rpc }) => rpc.leadership() !== undefined)
+      // A frozen leader would never answer.
+      .filter(({ rpc, self }) => rpc.leadership() !== undefined && ports.canTalk(self.id, self.id))
       .sort((a, b) => b.leaderAndEpoch().epoch - a.leaderAndEpoch().epoch)
     const changes = leader?.rpc.leadership()?.voterChanges
     if (leader === undefined || changes === undefined) return false
     const { voters, offset } = leader.rpc.replica.voterSets.inForce()
     const known = voters.find((voter) => voter.id === id)
-    const outdated = known && !(joiner && isSame(known, joiner.self)) ? known : undefined
     why = 'no majority of the voters has confirmed the change'
-    const answer = outdated
-      ? await changes.remove(outdated)
-      : joiner &&
-        !known &&
-        (await changes.add({ ...joiner.self, endpoints: joiner.endpoints }, true))
-    if (!answer) return offset < leader.highWatermark()
-    why = answer.message ?? why
-    if (!passing.includes(answer.error)) throw new UserError(why)
-    return answer.error === 'NONE' && !(outdated && joiner)
+    if (known !== undefined && !(joiner && isSame(known, joiner.self))) {
+      return isAccepted(await changes.remove(known)) && !isWanted
+    }
+    if (known !== undefined || joiner === undefined) return offset < leader.highWatermark()
+    return isAccepted(await changes.add({ ...joiner.self, endpoints: joiner.endpoints }, true))
+  }
+
+  function isAccepted({ error, message }: VoterAnswer): boolean {
+    why = message ?? why
+    if (error !== 'NONE' && !passing.includes(error)) throw new UserError(why)
+    return error === 'NONE'
   }
 
   async function steps(): Promise<void> {

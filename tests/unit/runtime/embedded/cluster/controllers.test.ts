@@ -66,6 +66,27 @@ test('a removal that would leave no live majority is refused, and a dead voter c
   assert.equal(await votersOf(cluster), [2, 3, 4])
 })
 
+test('a frozen leader is removed by its successor', async () => {
+  await using cluster = await startCluster({ brokers: 1, controllers: 3 })
+  const { leader } = await quorumOf(cluster)
+  cluster.node(leader).freeze()
+  await cluster.removeController(leader)
+  assert.equal(
+    await votersOf(cluster),
+    [2, 3, 4].filter((id) => id !== leader),
+  )
+})
+
+test('a controller that would join again by itself is removed only after it has stopped', async () => {
+  const config = { 'controller.quorum.auto.join.enable': true }
+  await using cluster = await startCluster({ config })
+  const added = await cluster.addController()
+  await rejects(cluster.removeController(added.id), /would add node 4 again; stop the node first/)
+  await added.stop()
+  await cluster.removeController(added.id)
+  assert.equal(await votersOf(cluster), [1, 2, 3])
+})
+
 test('a data folder keeps the changed voters, also if all first ones were replaced', async () => {
   const options = { ...kept(), brokers: 2, controllers: 1 }
   {
