@@ -80,7 +80,12 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/unit/runtime/cli/mistakes.test.ts': { run: 'all', seconds: 15 },
   'tests/unit/runtime/cli/open-files.test.ts': { run: 'all', needs: 'waits', seconds: 10 },
   'tests/unit/runtime/cli/raft-perf.test.ts': { run: 'all', seconds: 5 },
-  'tests/unit/runtime/cli/recover-quorum.test.ts': { run: 'all', seconds: 10, node24: 'no' },
+  'tests/unit/runtime/cli/recover-quorum.test.ts': {
+    run: 'all',
+    needs: 'waits',
+    seconds: 25,
+    node24: 'no',
+  },
   'tests/unit/runtime/cli/run.test.ts': { run: 'all', seconds: 10 },
   'tests/unit/runtime/cli/start.test.ts': { seconds: 15 },
   'tests/unit/runtime/client/client-file.test.ts': { run: 'all' },

@@ -64,7 +64,7 @@ export const clientMutants: Mutant[] = [
     patches: [
       instead(
         'runtime/storage/store/directories.ts',
-        'lock',
+        'lockDirectory',
         `(disk, path) => {
           const taken = disk.lock(joinPath(path, LOCK))
           return typeof taken === 'string' ? { release() {} } : taken

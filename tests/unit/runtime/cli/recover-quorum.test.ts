@@ -1,5 +1,13 @@
 /** `samsa recover-quorum` on the folders of embedded clusters, which are those of any nodes. */
-import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  appendFileSync,
+  cpSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { suite } from 'uvu'
@@ -7,7 +15,7 @@ import * as assert from 'uvu/assert'
 import { type Cluster, startCluster } from '../../../../runtime/index.ts'
 import { readSource } from '../../../../runtime/storage/quorum/recover.ts'
 import { nodeDisk } from '../../../../runtime/system/disk/node-disk.ts'
-import { start } from '../../../real/support/processes.ts'
+import { eventually, start } from '../../../real/support/processes.ts'
 import { loggedTo } from '../../../support/logger.ts'
 import { samsaArgs } from '../../../support/samsa.ts'
 import { votersOf } from '../../../support/voters.ts'
@@ -48,6 +56,9 @@ function folders(brokers: number, controllers: number) {
     },
   }
 }
+
+const untilStored = (folder: string, topic: string) =>
+  eventually(topic, async () => readSource(nodeDisk, folder).image.topicByName(topic), Boolean)
 
 const contentOf = (folder: string) =>
   readdirSync(folder).map((name) => [name, readFileSync(join(folder, name), 'base64')])
@@ -96,8 +107,7 @@ async function withLaggingController() {
   const config = { 'metadata.log.max.record.bytes.between.snapshots': 1 }
   const topics = { orders: { replicas: [[1, 2]] } }
   await using cluster = await startCluster({ ...made.options, config, topics })
-  const lagging = () => readSource(nodeDisk, made.node(3)).image.topicByName('orders')
-  while (lagging() === undefined) await new Promise((resolve) => setTimeout(resolve, 10))
+  await untilStored(made.node(3), 'orders')
   await cluster.node(3).stop()
   await cluster.node(4).stop()
   await cluster.node(4).start()
@@ -140,6 +150,28 @@ test('a controller takes the newer metadata from the copy of a broker', async ()
   assert.match(await recover(1, ...config(3), '--from', copy, ...lost), 'has newer metadata')
   await using cluster = await startCluster(options)
   assert.equal(await texts(cluster, 'later'), ['a', 'b'])
+})
+
+test('static voters become dynamic, and a damaged end of the log is reported', async () => {
+  const { options, node, lose, config } = folders(1, 3)
+  const voters = [2, 3, 4].map((id) => `${id}@127.0.0.1:${id}`).join()
+  const first = { config: { 'controller.quorum.voters': voters }, topics: { orders: { records } } }
+  {
+    await using _ = await startCluster({ ...options, ...first })
+    await untilStored(node(2), 'orders')
+  }
+  lose(3, 4)
+  appendFileSync(join(node(2), '__cluster_metadata-0/00000000000000000000.log'), 'torn')
+  const lost = ['--lost', '3,4', '--execute']
+  const [flag = '', file = ''] = config(2)
+  appendFileSync(file, `controller.quorum.voters=${voters}\n`)
+  assert.match(await recover(1, flag, file, ...lost), 'replace it with controller.quorum.bootstrap')
+  const output = await recover(0, ...config(2), ...lost)
+  assert.match(output, /voters: static.*\nThe rest of the log cannot be read/)
+  await using cluster = await startCluster(options)
+  await cluster.addController()
+  assert.equal(await votersOf(cluster), [2, 5])
+  assert.equal(await texts(cluster, 'orders'), ['a', 'b'])
 })
 
 test.run()
