@@ -1,4 +1,7 @@
-/** Kafka's own tools change the voters of node processes that talk over NATS (docs/controllers.md). */
+/**
+ * Kafka's own tools change the voters of node processes (docs/controllers.md). The nodes talk over TCP,
+ * because the simulation covers NATS. `LINKS='nats nats,tcp'` chooses other links.
+ */
 import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import * as assert from 'uvu/assert'
@@ -39,7 +42,7 @@ async function joiningController(cluster: ProcessCluster, id: number) {
 
 function toolsFor(cluster: ProcessCluster) {
   const tool = manyTools()
-  const atBroker = ['--bootstrap-server', cluster.bootstrap]
+  const atBroker = ['--bootstrap-server', `127.0.0.1:${cluster.node(1).port}`]
   const quorum = async (...args: string[]) =>
     (await tool('MetadataQuorumCommand', ...args)).join('\n')
   async function voters(): Promise<Replica[]> {
@@ -55,57 +58,70 @@ function toolsFor(cluster: ProcessCluster) {
     async remove(at: string[], id: number, ...more: string[]): Promise<void> {
       const { directoryId } = (await voters()).find((voter) => voter.id === id)!
       const voter = ['--controller-id', `${id}`, '--controller-directory-id', directoryId]
-      assert.match(await quorum(...at, 'remove-controller', ...voter, ...more), /^Removed/m)
+      // The leader refuses while the change of an auto-join is not committed.
+      const ask = () => quorum(...at, 'remove-controller', ...voter, ...more)
+      await eventually('the voter is removed', ask, (said) => /^Removed/m.test(said), 60_000)
     },
   }
 }
 
-if (skipUnless('java', 'kafka-jars', 'nats-server')) {
-  test('a static voter is raised, joined by others, and removes itself', async () => {
-    // Over NATS, only the id of a static voter counts.
-    const [unused] = await freePorts(1)
-    const cluster = await startProcesses(combined(1), {
-      'controller.quorum.voters': `1@127.0.0.1:${unused}`,
+async function replaceAllVoters(link: string): Promise<void> {
+  const cluster = await startProcesses(
+    [...combined(1), { id: 9, roles: 'broker' }],
+    {
+      'inter.node.link': link,
       'controller.quorum.request.timeout.ms': '20000',
       'controller.quorum.fetch.timeout.ms': '5000',
-    })
-    try {
-      const { atBroker, quorum, voters, features, remove } = toolsFor(cluster)
-      await cluster.node(1).program!.line(/^ready/, 60_000)
-      assert.match(
-        await features('upgrade', '--release-version', '4.4'),
-        'kraft.version was upgraded to 1',
-      )
-      assert.match(await features('describe'), /kraft.version.*FinalizedVersionLevel: 1/)
+    },
+    { areVotersStatic: true },
+  )
+  try {
+    const { atBroker, quorum, voters, features, remove } = toolsFor(cluster)
+    const away = cluster.node(9)
+    for (const { program } of cluster.nodes) await program!.line(/^ready/, 60_000)
+    await away.stop()
+    const upgraded = await features('upgrade', '--release-version', '4.4')
+    assert.match(upgraded, 'kraft.version was upgraded to 1')
+    assert.match(await features('describe'), /kraft.version.*FinalizedVersionLevel: 1/)
 
-      const [two, three] = [
-        await joiningController(cluster, 2),
-        await joiningController(cluster, 3),
-      ]
-      const [, third] = await Promise.all([two.startEmpty(), three.startEmpty()])
-      const add = async (at: string[], { file }: typeof two) =>
-        assert.match(await quorum(...at, '--command-config', file, 'add-controller'), /^Added/m)
-      const atController = ['--bootstrap-controller', two.address]
-      await add(atBroker, two)
-      await add(atController, three)
-      const before = await voters()
-      assert.equal(before.map(({ id }) => id).sort(), [1, 2, 3])
+    const two = await joiningController(cluster, 2)
+    const three = await joiningController(cluster, 3)
+    const [, third] = await Promise.all([two.startEmpty(), three.startEmpty()])
+    const add = async (at: string[], { file }: typeof two) =>
+      assert.match(await quorum(...at, '--command-config', file, 'add-controller'), /^Added/m)
+    const atController = ['--bootstrap-controller', two.address]
+    await add(atBroker, two)
+    await add(atController, three)
+    const before = await voters()
+    assert.equal(before.map(({ id }) => id).sort(), [1, 2, 3])
 
-      await third.stop()
-      appendFileSync(three.file, 'controller.quorum.auto.join.enable=true\n')
-      await three.startEmpty()
-      const isNew = ({ directoryId }: Replica) => !JSON.stringify(before).includes(directoryId)
-      await eventually('the new disk is a voter', voters, (now) => now.some(isNew), 60_000)
+    await third.stop()
+    appendFileSync(three.file, 'controller.quorum.auto.join.enable=true\n')
+    await three.startEmpty()
+    const isNew = ({ directoryId }: Replica) => !JSON.stringify(before).includes(directoryId)
+    await eventually('the new disk is a voter', voters, (now) => now.some(isNew), 60_000)
 
-      // The broker that forwards this request is the leader that resigns.
-      await remove(atBroker, 1, '--unregister')
-      await eventually('the others have a leader', voters, (now) => now.length === 2, 60_000)
-      await remove(atController, 2, '--unregister')
-      await eventually('one voter is left', voters, (now) => now.length === 1, 60_000)
-    } finally {
-      await cluster.close()
-    }
-  })
+    // The broker that forwards this request is the leader that resigns.
+    await remove(atBroker, 1, '--unregister')
+    await eventually('the others have a leader', voters, (now) => now.length === 2, 60_000)
+    await remove(atController, 2, '--unregister')
+    await eventually('one voter is left', voters, (now) => now.length === 1, 60_000)
+
+    // This broker knows only the first voter.
+    await cluster.node(1).kill()
+    appendFileSync(away.file, `controller.quorum.bootstrap.servers=${three.address}\n`)
+    away.start()
+    await away.program!.line(/^ready/, 60_000)
+  } finally {
+    await cluster.close()
+  }
+}
+
+if (skipUnless('java', 'kafka-jars', 'nats-server')) {
+  for (const link of (process.env['LINKS'] ?? 'tcp').split(' ')) {
+    test(`over ${link}, a static voter is raised, joined by others, and replaced`, () =>
+      replaceAllVoters(link))
+  }
 }
 
 test.run()

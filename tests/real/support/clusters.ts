@@ -57,6 +57,7 @@ type Layout = { id: number; roles: 'broker' | 'controller' | 'broker,controller'
 export async function startProcesses(
   layout: Layout[],
   config: Record<string, string> = {},
+  { areVotersStatic = false } = {},
 ): Promise<ProcessCluster> {
   const folder = mkdtempSync(join(tmpdir(), 'samsa-real-'))
   const [natsPort, ...ports] = await freePorts(1 + 2 * layout.length)
@@ -83,6 +84,11 @@ export async function startProcesses(
       'controller.quorum.bootstrap.servers': voters
         .map((voter) => `127.0.0.1:${controllerPort(voter.id)}`)
         .join(','),
+      ...(areVotersStatic && {
+        'controller.quorum.voters': voters
+          .map((voter) => `${voter.id}@127.0.0.1:${controllerPort(voter.id)}`)
+          .join(','),
+      }),
       'log.dirs': join(folder, `data-${id}`),
       'nats.servers': `127.0.0.1:${natsPort}`,
       'group.initial.rebalance.delay.ms': '0',
@@ -112,7 +118,7 @@ export async function startProcesses(
   })
 
   const files = nodes.flatMap(({ file }) => ['-c', file])
-  const alone = nodes.length === 1 && !config['controller.quorum.voters'] ? ['--standalone'] : []
+  const alone = nodes.length === 1 && !areVotersStatic ? ['--standalone'] : []
   await run(process.execPath, [
     ...samsaArgs,
     ...['format', '-t', 'AAAAAAAAQACAAAAAAAAAAQ', ...alone, ...files],
