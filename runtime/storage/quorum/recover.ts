@@ -17,7 +17,7 @@ import { type Disk, joinPath } from '../../system/disk/disk.ts'
 import { systemRandom } from '../../system/random.ts'
 import { createOpenFiles } from '../files/open-files.ts'
 import { replaceFile } from '../files/small-files.ts'
-import { asideName, METADATA_PARTITION } from '../store/log-folders.ts'
+import { METADATA_PARTITION, uniqueName } from '../store/log-folders.ts'
 import { METADATA_FOLDER, storedEpoch } from './lost-votes.ts'
 import { writeQuorumState } from './quorum-state.ts'
 import { recoveredRecords } from './recovered-records.ts'
@@ -56,7 +56,7 @@ export type Recovery = {
 function keepCopy(disk: Disk, directory: string): string | undefined {
   const folder = joinPath(directory, METADATA_FOLDER)
   if (disk.stat(folder) === undefined) return undefined
-  const copy = joinPath(directory, asideName(METADATA_PARTITION, systemRandom.uuid(), 'stray'))
+  const copy = joinPath(directory, uniqueName(METADATA_PARTITION, systemRandom.uuid(), 'stray'))
   disk.mkdir(copy)
   for (const name of disk.readdir(folder)) {
     const path = joinPath(folder, name)
