@@ -45,10 +45,10 @@ export function bulkChanges(
       last = undefined
     }
     if (last?.topicName !== topicName) last = { topicName, rules: rulesOf(topicName) }
-    const { election, minIsr } = last.rules
+    const { election, minIsr, reportElection } = last.rules
     const known = decided.get(partition.replicas)
     const hasSameRules = known?.election === election && known.minIsr === minIsr
-    if (hasSameRules && isSameCase(known, partition, target)) {
+    if (hasSameRules && !reportElection && isSameCase(known, partition, target)) {
       return known.change && { ...known.change, topicId, partitionId: partition.partition }
     }
     const change = partitionChange(topicId, partition, target, last.rules)

@@ -1,9 +1,11 @@
 /** The state on which the active controller bases its decisions, and the type of a decision. */
+import { election as electionChart } from '../../machines/election.ts'
 import type { ErrorName } from '../../transport/protocol/errors.ts'
 import { errorCodes, refuse } from '../../transport/protocol/errors.ts'
 import type { MetadataRecord } from '../../transport/records/metadata.ts'
 import type { LayeredConfig } from '../config/config.ts'
 import { topicBool, topicInt } from '../config/topic-config.ts'
+import type { Transitions } from '../hosting/transitions.ts'
 import type { MutableImage } from '../metadata/create-image.ts'
 import { isOnlineDirectory, MIGRATING_DIRECTORY } from '../metadata/directory-ids.ts'
 import { clusterMinIsr, isElrEnabled, MIN_ISR } from '../metadata/elr-version.ts'
@@ -34,6 +36,7 @@ export type Cluster = {
   readonly withdrawing: Withdrawing
   readonly config: LayeredConfig
   readonly random: Random
+  readonly transitions?: Transitions | undefined
   /** The wall clock, in ms. */
   now(): number
   /** The offset of the next record. */
@@ -129,7 +132,16 @@ export function changeRules(cluster: Cluster, topicName: string, election: Elect
     minIsr: minIsrOf(cluster, topicName),
     isElrEnabled: isElrEnabled(cluster.image),
     directoryOf: directoryChooser(cluster),
+    reportElection: electionReporter(cluster, topicName),
   }
+}
+
+/** A large cluster decides one election for many partitions, so it reports none. */
+function electionReporter(cluster: Cluster, topic: string): ChangeRules['reportElection'] {
+  const { transitions, image, config } = cluster
+  if (!transitions?.hasListeners || isLarge(image, slicePartitions(config))) return undefined
+  return (partition, step) =>
+    transitions.report(electionChart, { entity: { topic, partition }, ...step })
 }
 
 /**

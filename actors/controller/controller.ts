@@ -22,6 +22,7 @@ import { NotLeaderError, type Quorum } from '../quorum/types.ts'
 import { tokenSecretOf } from '../security/tokens.ts'
 import { activationRecords } from './bootstrap.ts'
 import { trackProcesses } from './broker-processes.ts'
+import { openElections } from './choose-leader.ts'
 import {
   type Cluster,
   checkBrokerEpoch,
@@ -126,6 +127,7 @@ export function hostController(ports: ControllerPorts): Controller {
     withdrawing: jobs.withdrawing,
     config,
     random,
+    transitions,
     now: () => clock.now(),
     nextOffset: () => quorum.endOffset(),
   }
@@ -153,6 +155,9 @@ export function hostController(ports: ControllerPorts): Controller {
   })
   const periodic = createPeriodic({ writer, cluster, jobs, fail })
   let faulty = false
+  transitions?.census.offer('election', () =>
+    writer.epoch() === undefined ? [] : openElections(writer.image()),
+  )
 
   const charts = hostChart(ports, controllerChart, {
     actions: {

@@ -12,9 +12,9 @@ import type {
   PartitionState,
 } from '../metadata/image.ts'
 import { bulkChanges, type PartitionChange } from './bulk-changes.ts'
+import { NO_LEADER } from './choose-leader.ts'
 import { type Cluster, changeRules, ownRules, type Withdrawing } from './cluster.ts'
 import type { Job, Steps } from './jobs.ts'
-import { NO_LEADER } from './partition-change.ts'
 
 type Decide = (of: PartitionRef) => PartitionChange | undefined
 

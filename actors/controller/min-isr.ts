@@ -9,8 +9,9 @@ import type { LayeredConfig } from '../config/config.ts'
 import type { ConfigResource } from '../config/types.ts'
 import { clusterMinIsr, isElrEnabled, MIN_ISR } from '../metadata/elr-version.ts'
 import type { MetadataImage } from '../metadata/image.ts'
+import { NO_LEADER } from './choose-leader.ts'
 import { type Cluster, RECORDS_MAX } from './cluster.ts'
-import { NO_LEADER, unchangedPartition } from './partition-change.ts'
+import { unchangedPartition } from './partition-change.ts'
 
 const TOPIC_RESOURCE = 2
 const BROKER_RESOURCE = 4

@@ -10,6 +10,7 @@ import type { RecordOf } from '../../transport/records/metadata.ts'
 import { invariant } from '../common/invariant.ts'
 import { directoryOn } from '../metadata/directory-ids.ts'
 import type { PartitionState } from '../metadata/image.ts'
+import { chooseLeader, type Elected, type ElectionStep, NO_LEADER } from './choose-leader.ts'
 
 /**
  * preferred: the first replica instead of the current leader. unclean: any replica if the ISR has
@@ -19,7 +20,6 @@ export type Election = 'online' | 'preferred' | 'unclean'
 
 export const RECOVERED = 0
 export const RECOVERING = 1
-export const NO_LEADER = -1
 const UNCHANGED = -2
 
 export type PartitionTarget = {
@@ -48,6 +48,8 @@ export type ChangeRules = {
   isElrEnabled: boolean
   /** The log directory for a replica that is new in the partition. */
   directoryOf: (brokerId: number, partition: number) => string
+  /** Absent while nobody watches the charts. */
+  reportElection?: ((partition: number, step: ElectionStep) => void) | undefined
 }
 
 type Target = Required<
@@ -165,31 +167,25 @@ function eligibleReplicas(
     .sort((a, b) => a - b)
 }
 
-type Elected = { leader: number; unclean: boolean }
-
+/** A leader that may stay needs no election, unless the preferred replica can replace it. */
 function elect(
   before: PartitionState,
   { replicas, addingReplicas, isr, elr }: Target & { elr: readonly number[] },
   rules: ChangeRules,
 ): Elected {
-  const { election } = rules
-  const alive = replicas.filter((id) => mayLeadPartition(before, id, rules))
-  const complete = isr.length > 0 ? isr : elr
-  const candidates = alive.filter((id) => complete.includes(id))
-  const clean = (leader: number): Elected => ({ leader, unclean: false })
+  const { partition, leader, lastKnownElr } = before
+  const { election, reportElection } = rules
   const first = replicas[0]
-  invariant(first !== undefined, 'a partition has replicas', { partition: before.partition })
-  if (election === 'preferred' && candidates.includes(first)) return clean(first)
-  if (candidates.includes(before.leader)) return clean(before.leader)
-  const [candidate] = candidates
-  if (candidate !== undefined) return clean(candidate)
-  const last = alive.find((id) => equal([id], before.lastKnownElr))
-  if (complete.length === 0 && last !== undefined) return { leader: last, unclean: true }
-  if (election !== 'unclean') return clean(NO_LEADER)
-  // Unlike Kafka, prefer the other replicas, since one that is being added may have almost no data
-  // yet.
-  const any = alive.find((id) => !addingReplicas.includes(id)) ?? alive[0]
-  return any === undefined ? clean(NO_LEADER) : { leader: any, unclean: true }
+  invariant(first !== undefined, 'a partition has replicas', { partition })
+  const alive = replicas.filter((id) => mayLeadPartition(before, id, rules))
+  const isInSync = (id: number) => isr.includes(id) && alive.includes(id)
+  const isReplaced = election === 'preferred' && first !== leader && isInSync(first)
+  if (isInSync(leader) && !isReplaced) return { leader, unclean: false }
+  return chooseLeader(
+    { alive, addingReplicas, isr, elr, lastKnownElr },
+    election === 'unclean',
+    reportElection && ((step) => reportElection(partition, step)),
+  )
 }
 
 /** A leader from outside the ISR becomes its only member. */

@@ -80,7 +80,7 @@ groups:
         expr: max(increase(kafka_controller_controllerstats_uncleanleaderelections_total{job="samsa"}[15m])) > 0
         labels: { severity: critical }
         annotations:
-          summary: A replica outside the ISR became a leader.
+          summary: A replica outside the ISR and the ELR became a leader.
           description: Acknowledged records may be lost. The console's Timeline shows the partition.
 
   - name: samsa-groups

@@ -1,11 +1,14 @@
 /** `samsa topics`: lists, describes, creates, enlarges and deletes topics. */
+
 import type { Client } from '../../client/client.ts'
 import { describeConfigs } from '../../client/configs.ts'
+import { type Eligible, withEligible } from '../../client/eligible.ts'
 import {
   createTopics,
   deleteTopics,
   describeTopics,
   type Outcome,
+  type PartitionDescription,
   setPartitionCount,
   type TopicDescription,
 } from '../../client/topics.ts'
@@ -68,13 +71,23 @@ async function describe(client: Client, names: string[], options: ListOptions): 
     found.map(async (topic) => {
       const configs = await describeConfigs(client, { type: 'topic', name: topic.topic })
       const own = configs.filter(({ source }) => source === 'DYNAMIC_TOPIC_CONFIG')
-      return { ...topic, config: Object.fromEntries(own.map(({ name, value }) => [name, value])) }
+      const partitions = await withEligible(client, topic.topic, topic.partitions)
+      return {
+        ...topic,
+        partitions,
+        config: Object.fromEntries(own.map(({ name, value }) => [name, value])),
+      }
     }),
   )
   show(options, described, () => described.map(detailed).join('\n\n'))
 }
 
-function detailed(topic: TopicDescription & { config: Record<string, string | null> }): string {
+type Detailed = Omit<TopicDescription, 'partitions'> & {
+  partitions: (PartitionDescription & Eligible)[]
+  config: Record<string, string | null>
+}
+
+function detailed(topic: Detailed): string {
   const { partitions, config } = topic
   const records = recordCount(topic)
   const parts = [
@@ -82,15 +95,28 @@ function detailed(topic: TopicDescription & { config: Record<string, string | nu
     ...(records === null ? [] : [counted(records, 'record')]),
     ...Object.entries(config).map(([name, value]) => `${name}=${value}`),
   ]
-  const rows = partitions.map(({ partition, leader, replicas, isr, begin, end }) => [
-    partition,
-    leader,
-    replicas.join(','),
-    isr.join(','),
-    begin,
-    end,
-  ])
-  const head = ['PARTITION', 'LEADER', 'REPLICAS', 'ISR', 'FIRST OFFSET', 'END OFFSET']
+  const hasElr = partitions.some(({ elr, lastKnownElr }) => elr.length + lastKnownElr.length > 0)
+  const ifElr = (...cells: string[]) => (hasElr ? cells : [])
+  const rows = partitions.map(
+    ({ partition, leader, replicas, isr, elr, lastKnownElr, begin, end }) => [
+      partition,
+      leader,
+      replicas.join(','),
+      isr.join(',') || null,
+      ...ifElr(elr.join(',') || '-', lastKnownElr.join(',') || '-'),
+      begin,
+      end,
+    ],
+  )
+  const head = [
+    'PARTITION',
+    'LEADER',
+    'REPLICAS',
+    'ISR',
+    ...ifElr('ELR', 'LAST KNOWN ELR'),
+    'FIRST OFFSET',
+    'END OFFSET',
+  ]
   return `${printable(`${topic.topic}: ${parts.join(', ')}`)}\n${table(head, rows)}`
 }
 

@@ -15,6 +15,16 @@ function changed(last: TopicPartition | undefined, fields: PartitionFields): Top
     leader: leader === SAME_LEADER ? (last?.leader ?? null) : newLeader,
     replicas: replicas ?? last?.replicas ?? [],
     isr: isr ?? last?.isr ?? [],
+    elr: fields.eligibleLeaderReplicas ?? last?.elr ?? [],
+    lastKnownElr: fields.lastKnownElr ?? last?.lastKnownElr ?? [],
+  }
+}
+
+/** An empty name stands for all topics. */
+function clearElrs(topics: Map<string, TopicDetail>, name: string): void {
+  for (const [topic, { partitions }] of topics) {
+    if (name !== '' && name !== topic) continue
+    for (const partition of partitions) Object.assign(partition, { elr: [], lastKnownElr: [] })
   }
 }
 
@@ -23,6 +33,7 @@ export function replayedTopics(records: readonly LogRecord[]): Map<string, Topic
   const log = [...new Map(records.map((record) => [record.offset, record])).values()]
   const topics = new Map<string, TopicDetail>()
   for (const { type, topic, fields } of log.sort((a, b) => a.offset - b.offset)) {
+    if (type === 'ClearElrRecord') clearElrs(topics, String(fields['topicName']))
     if (topic === undefined) continue
     if (type === 'RemoveTopicRecord') topics.delete(topic)
     if (type === 'TopicRecord') {

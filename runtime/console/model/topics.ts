@@ -24,6 +24,8 @@ export type TopicPartition = {
   leader: number | null
   replicas: number[]
   isr: number[]
+  elr: number[]
+  lastKnownElr: number[]
   begin: number | null
   /** The last stable offset, at which `read_committed` consumers stop. */
   stable: number | null

@@ -13,8 +13,9 @@ export type MetadataChange = {
   what:
     | BrokerChange
     | ('leader' | 'offline' | 'isrShrunk' | 'isrExpanded' | 'isr' | 'reassigned')
+    | ('elrExpanded' | 'elrShrunk' | 'leaderFromElr' | 'uncleanLeader')
     | ('topicCreated' | 'topicDeleted')
-  /** The broker that has changed, or that has left or joined the ISR; -1 if none. */
+  /** The broker that has changed, or that has left or joined the ISR or the ELR; -1 if none. */
   broker: number
   /** The change of a broker that was committed in the same batch. */
   cause?: { what: BrokerChange; broker: number }
@@ -43,12 +44,15 @@ export type PartitionFields = {
   leader: number
   isr: number[] | null
   replicas: number[] | null
+  eligibleLeaderReplicas?: number[] | null
+  lastKnownElr?: number[] | null
 }
-type Known = { leader: number; isr: number[] }
+type Known = { leader: number; isr: number[]; elr: number[] }
 
 const CHANGES_MAX = 500
 const NAMES_MAX = 3
 const BURST_MS = 2_000
+const NO_BROKERS: number[] = []
 /** In a PartitionChangeRecord, this leader and lists that are null stand for no change. */
 export const SAME_LEADER = -2
 
@@ -62,22 +66,40 @@ function brokerChange({ type, fields }: LogRecord): BrokerChange | undefined {
   return fields['inControlledShutdown'] ? 'stopping' : undefined
 }
 
+function electionOf(
+  { leader, replicas }: PartitionFields,
+  before: Known | undefined,
+): Found['what'] {
+  if (leader < 0) return 'offline'
+  // At the end of a reassignment, the new leader may join the ISR with the same record.
+  if (before === undefined || before.isr.includes(leader) || replicas) return 'leader'
+  return before.elr.includes(leader) ? 'leaderFromElr' : 'uncleanLeader'
+}
+
 /** @param before absent if the partition's creation is no longer in the log */
-function partitionChanges({ leader, isr, replicas }: PartitionFields, before?: Known): Found[] {
+function partitionChanges(change: PartitionFields, before?: Known): Found[] {
+  const { leader, isr, replicas, eligibleLeaderReplicas: elr } = change
   const found: Found[] = []
   const note = (what: Found['what'], brokers: number[], broker = -1) =>
     found.push({ what, broker, brokers })
   if (replicas) note('reassigned', replicas)
   if (leader !== SAME_LEADER && leader !== before?.leader)
-    note(leader < 0 ? 'offline' : 'leader', leader < 0 ? [] : [leader])
+    note(electionOf(change, before), leader < 0 ? [] : [leader])
+  if (elr && before) {
+    for (const id of elr) if (!before.elr.includes(id)) note('elrExpanded', elr, id)
+    // A change of the ISR that clears the ELR is told by itself.
+    for (const id of isr ? [] : before.elr) if (!elr.includes(id)) note('elrShrunk', elr, id)
+  }
   if (isr === null) return found
   if (before === undefined) note('isr', isr)
   for (const id of before?.isr ?? []) if (!isr.includes(id)) note('isrShrunk', isr, id)
-  for (const id of isr) if (before?.isr.includes(id) === false) note('isrExpanded', isr, id)
+  // An election explains why the leader is in the ISR.
+  const joined = isr.filter((id) => before?.isr.includes(id) === false && id !== leader)
+  for (const id of joined) note('isrExpanded', isr, id)
   return found
 }
 
-/** Tells what each record changes. It remembers the leader and the ISR of each partition for that. */
+/** Tells what each record changes. It remembers the leader, the ISR and the ELR of each partition. */
 function findChanges(topics: Map<unknown, Known[]>, record: LogRecord): Found[] {
   const { type, fields, topic = String(fields['topicId']) } = record
   const ofTopic = { broker: -1, brokers: [], name: topic }
@@ -92,7 +114,8 @@ function findChanges(topics: Map<unknown, Known[]>, record: LogRecord): Found[] 
   const before = partitions[change.partitionId]
   const isr = change.isr ?? before?.isr
   const leader = change.leader === SAME_LEADER ? (before?.leader ?? SAME_LEADER) : change.leader
-  if (isr) partitions[change.partitionId] = { leader, isr }
+  const elr = change.eligibleLeaderReplicas ?? before?.elr ?? NO_BROKERS
+  if (isr) partitions[change.partitionId] = { leader, isr, elr }
   topics.set(fields['topicId'], partitions)
   if (type === 'PartitionRecord') return []
   const name = `${topic}-${change.partitionId}`
@@ -102,7 +125,7 @@ function findChanges(topics: Map<unknown, Known[]>, record: LogRecord): Found[] 
 function merge(into: MetadataChange, more: Pick<MetadataChange, 'count' | 'names' | 'brokers'>) {
   into.count += more.count
   if (into.names.length < NAMES_MAX) into.names = [...into.names, ...more.names].slice(0, NAMES_MAX)
-  if (into.what !== 'leader') return
+  if (!['leader', 'leaderFromElr', 'uncleanLeader'].includes(into.what)) return
   for (const id of more.brokers) if (!into.brokers.includes(id)) into.brokers.push(id)
 }
 

@@ -35,6 +35,8 @@ export type PartitionStatus = {
   leaderEpoch: number
   replicas: number[]
   isr: number[]
+  /** Eligible leader replicas. Nodes of older releases do not tell. */
+  elr?: number[]
 }
 
 /** The cluster, as the node's metadata image describes it. */

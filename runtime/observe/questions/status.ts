@@ -60,8 +60,8 @@ function metadataOf(image: MetadataImage): MetadataStatus {
     underReplicated,
     offline,
     outOfSync: outOfSync.map(({ topicName: topic, partition: state }) => {
-      const { partition, leader, leaderEpoch, replicas, isr } = state
-      return { topic, partition, leader, leaderEpoch, replicas, isr }
+      const { partition, leader, leaderEpoch, replicas, isr, elr } = state
+      return { topic, partition, leader, leaderEpoch, replicas, isr, elr }
     }),
   }
 }

@@ -301,6 +301,9 @@ export function checkMetadata(
           next = nextOffset
           events.committed(batch)
           for (const [at, record] of records.entries()) apply(record, baseOffset + at)
+          // A new min.insync.replicas must not leave an outdated ELR behind.
+          if (!records.some(({ type }) => type === 'ConfigRecord')) return
+          for (const partition of partitions.values()) elrs.changed(partition, undefined)
         }),
       handleLoadSnapshot: ({ lastContainedOffset }) => {
         nextOffset = lastContainedOffset + 1

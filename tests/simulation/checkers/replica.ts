@@ -382,7 +382,10 @@ export function checkReplicas(ports: ReplicaPorts): ReplicaChecker {
     },
     appended(view, entry) {
       if (view.name === METADATA || entry.producerId < 0) return
-      const watching = watched.get(cluster.node(view.nodeId))
+      const node = cluster.node(view.nodeId)
+      // After a power cut, the log is read again from its start.
+      if (node.parts === undefined) return
+      const watching = watched.get(node)
       const { topicId, name } = view
       const row = watching?.find(
         ({ row: each }) => each.topicId === topicId && nameOf(each) === name,

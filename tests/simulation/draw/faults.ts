@@ -40,6 +40,7 @@ export const faultNames = [
   'secondProcess',
   'namesake',
   'changeVoters',
+  'lastReplicaLoses',
 ] as const
 export type FaultName = (typeof faultNames)[number]
 
@@ -123,6 +124,8 @@ function drawFault(name: SingleName, draw: FaultDraw): Fault {
     case 'powerCut':
     case 'wipe':
       return { do: name, node: node(), forMs: restartMs() }
+    case 'lastReplicaLoses':
+      return { do: name, node: node(), forMs: between(1, 3_000) }
     case 'stop':
       return { do: name, node: node(), forMs: between(15_000, 25_000) }
     case 'pause':

@@ -38,7 +38,7 @@ type Drawn = {
 /** They would take records from a partition with one replica. */
 const losingData: readonly FaultName[] = [
   ...(['powerCut', 'wipe', 'replaceDirectory', 'oldCopy'] as const),
-  ...(['bitFlip', 'fileLost', 'diskError', 'staleRead'] as const),
+  ...(['bitFlip', 'fileLost', 'diskError', 'staleRead', 'lastReplicaLoses'] as const),
 ]
 
 /** It is deleted and created again while transactions name it. */

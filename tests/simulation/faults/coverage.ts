@@ -104,7 +104,7 @@ export const coverage: readonly Entry[] = [
   {
     id: 'FD6',
     what: 'a power cut loses unsynced data',
-    names: ['powerCut'],
+    names: ['powerCut', 'lastReplicaLoses'],
     note: 'on all nodes: scenario all-brokers-power-loss',
   },
   { id: 'FD7', what: 'a disk is read-only', names: ['diskError'] },

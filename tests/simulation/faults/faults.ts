@@ -4,8 +4,8 @@
  *
  * A disk loses data only in a calm moment, and only if an intact copy of each record remains in the
  * ISR. No other fault happens until its broker has registered again, which tells the controller of
- * the loss. Without eligible leader replicas (KIP-966), the ISR might otherwise shrink to the
- * replica that lost its data.
+ * the loss. The ISR might otherwise shrink to the replica that lost its data, and the eligible
+ * replicas be killed. `last-replica.ts` takes the data of an ISR's last member.
  */
 import type { Checker } from '../checkers/checker.ts'
 import type { Client } from '../clients/client.ts'
@@ -18,6 +18,7 @@ import type { Fault, Target } from '../world/script.ts'
 import type { Trace } from '../world/trace.ts'
 import { createClientFaults } from './client-faults.ts'
 import { createDiskFaults } from './disk-faults.ts'
+import { createLastReplicaFault } from './last-replica.ts'
 import { createLinkFaults } from './link-faults.ts'
 import { HEALED, markOfFault } from './marks.ts'
 import { createOperator } from './voter-faults.ts'
@@ -112,6 +113,15 @@ export function createFaults(ports: FaultPorts): Faults {
     return true
   }
 
+  const lastReplica = createLastReplicaFault({
+    ...ports,
+    find,
+    mayLose,
+    lasting,
+    startLater,
+    happened,
+  })
+
   const performed: Performed = {
     kill({ node: target, forMs }) {
       const node = find(target)
@@ -136,6 +146,7 @@ export function createFaults(ports: FaultPorts): Faults {
       isHealed: () => isHealed,
       happened,
     }),
+    lastReplicaLoses: lastReplica.perform,
     stop({ node: target, forMs }) {
       const node = find(target)
       if (node?.running === undefined) return false
@@ -236,7 +247,7 @@ export function createFaults(ports: FaultPorts): Faults {
       network.faults = { ...faults }
     },
     perform(fault) {
-      if (nodes.some(({ isSuspect }) => isSuspect)) return false
+      if (lastReplica.isRunning() || nodes.some(({ isSuspect }) => isSuspect)) return false
       // A fault may change who its target is, so the mark is made first.
       const mark = trace.detail && markOfFault(fault, (target) => find(target)?.id)
       if (!performed[fault.do](fault as never)) return false

@@ -1,6 +1,7 @@
-/** Mutants of the controller's work in a large cluster: slices, and brokers that resume. */
+/** Mutants of the controller's work in a large cluster, and of its eligible leader replicas. */
 import { instead, type Mutant } from './mutant.ts'
 
+const eligible = { scenario: 'eligible-replica-leads' }
 const resuming = { scenario: 'whole-cluster-resumes' }
 
 export const controllerMutants: Mutant[] = [
@@ -15,6 +16,47 @@ export const controllerMutants: Mutant[] = [
     rules: ['scenario'],
     patches: [instead('actors/controller/broker-processes.ts', 'isExpectedBack', '() => false')],
     run: resuming,
+  },
+  {
+    name: 'a replica that stopped uncleanly stays eligible',
+    rules: ['P26', 'P2', 'P3'],
+    patches: [instead('actors/controller/brokers.ts', 'isUncleanShutdown', '() => false')],
+    run: eligible,
+  },
+  {
+    name: 'the last leader is elected before an eligible replica',
+    rules: ['P2', 'P3'],
+    patches: [
+      instead(
+        'actors/controller/choose-leader.ts',
+        'chooseLeader',
+        `(all, ...rest) =>
+  original({ ...all, elr: all.lastKnownElr.length > 0 ? [] : all.elr }, ...rest)`,
+      ),
+    ],
+    run: eligible,
+  },
+  {
+    name: 'a replica becomes eligible although the ISR can commit without it',
+    rules: ['P25', 'P26'],
+    patches: [
+      instead('actors/controller/cluster.ts', 'minIsrOf', '(...all) => original(...all) + 1'),
+    ],
+    run: eligible,
+  },
+  {
+    name: 'a lower min.insync.replicas leaves the ELR in place',
+    rules: ['P25', 'P26'],
+    patches: [instead('actors/controller/min-isr.ts', 'clearingRecords', '() => []')],
+    run: { scenario: 'min-isr-lowered-under-an-elr' },
+  },
+  {
+    name: 'a last leader with an empty disk is elected',
+    rules: ['P10', 'P2', 'P3'],
+    patches: [
+      instead('actors/replica/local-logs.ts', 'isAwaited', '({ isr }, id) => isr.includes(id)'),
+    ],
+    run: { scenario: 'last-leader-on-a-new-disk' },
   },
   {
     name: 'a job ends with its first slice',

@@ -24,6 +24,8 @@ export type Fault = { as?: string } & (
       node: Target
       forMs: number
     }
+  /** The node becomes the last in-sync replica of its partitions, and then loses power. */
+  | { do: 'lastReplicaLoses'; node: Target; forMs: number }
   /** All nodes stop cleanly and hand nothing over, as those of a large embedded cluster do. */
   | { do: 'stopAll'; forMs: number }
   /** No message gets from the nodes in `from` to those in `to`. */

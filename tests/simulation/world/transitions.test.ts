@@ -25,6 +25,7 @@ test('every chart reports its changes of state, and names what it decides about'
     script.actions.push({ ...move, at: 200 * count, node: 1 + (count % 3) })
   }
   script.actions.sort((a, b) => a.at - b.at)
+  script.actions.push({ at: 3_999, do: 'kill', node: 'leader of first-0', forMs: 100 })
   await play(script, ({ what, chart, entity, from, to }) => {
     if (what !== 'chart' || from === null || JSON.stringify(from) === JSON.stringify(to)) return
     entities.set(chart, Object.keys(entity ?? {}).join(' '))

@@ -2,6 +2,7 @@
 import { KafkaError, refuse } from '../../../../transport/protocol/errors.ts'
 import { DescribeLogDirs } from '../../../../transport/schemas/35-describe-log-dirs.ts'
 import type { Client, ClusterMetadata } from '../../../client/client.ts'
+import { type Eligible, withEligible } from '../../../client/eligible.ts'
 import { check } from '../../../client/failures.ts'
 import { leadersOf } from '../../../client/leaders.ts'
 import { type ByPartition, listOffsets, setIn } from '../../../client/offsets.ts'
@@ -140,7 +141,7 @@ export async function figuresOfAll({ client, signal }: CallContext): Promise<Top
 
 export async function detailOf(client: Client, name: string): Promise<TopicDetail> {
   const topic = await topicNamed(client, name)
-  const partitions: TopicPartition[] = []
+  const partitions: Omit<TopicPartition, keyof Eligible>[] = []
   for (const portion of inPortions([topic], PARTITIONS_AT_ONCE)) {
     const measured = await measure(client, portion, await sizesOf(client, portion))
     // It is read after the end, so that it lies before the end only if a transaction is open.
@@ -154,8 +155,6 @@ export async function detailOf(client: Client, name: string): Promise<TopicDetai
       })
     }
   }
-  return {
-    isInternal: topic.isInternal,
-    partitions: partitions.sort((a, b) => a.partition - b.partition),
-  }
+  partitions.sort((a, b) => a.partition - b.partition)
+  return { isInternal: topic.isInternal, partitions: await withEligible(client, name, partitions) }
 }

@@ -96,7 +96,11 @@ for (let level = METADATA_VERSION_MIN; level <= METADATA_VERSION; level++) {
     const bootstrap: MetadataRecord[] = [
       { type: 'FeatureLevelRecord', name: 'metadata.version', featureLevel: level },
     ]
-    const [first] = activationRecords({ image: createImage(), config: it.config }, false, bootstrap)
+    const [first] = activationRecords(
+      { image: createImage(), config: it.host.config },
+      false,
+      bootstrap,
+    )
     assert.is(first?.type, level >= 13 ? 'BeginTransactionRecord' : 'FeatureLevelRecord')
   })
 }

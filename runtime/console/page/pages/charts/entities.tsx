@@ -20,6 +20,7 @@ const advice: Record<string, string> = {
   shareGroup: 'Start a share consumer.',
   sharePartition: 'Start a share consumer.',
   shareRecord: 'A record is listed from its delivery to a share consumer until it is finished.',
+  election: 'A partition is listed while it has no leader.',
   transaction: 'Start a producer with a transactional id.',
   coordinatorPartition: 'The first consumer group or transaction creates them.',
   voterChange: 'The leader of the metadata quorum runs it.',

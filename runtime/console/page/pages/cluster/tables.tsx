@@ -119,6 +119,7 @@ export function OutOfSync({ cluster }: { cluster: ClusterStatus }) {
             isNumber: true,
             cell: ({ isr, replicas }) => `${isr.length} of ${replicas.length}`,
           },
+          { title: 'Eligible leaders', cell: ({ elr }) => elr?.join(', ') || '–' },
         ]}
       />
     </Card>

@@ -51,11 +51,19 @@ const offsets: Column<TopicPartition>[] = [
   { title: 'Size', isNumber: true, cell: (row) => orNothing(row.bytes, bytes) },
 ]
 
-const columnsOf = (topic: string): Column<TopicPartition>[] => [
+const eligible: Column<TopicPartition>[] = [
+  { title: 'Eligible leaders', cell: ({ elr }) => elr.join(', ') || '–' },
+  { title: 'Last leader', cell: ({ lastKnownElr }) => lastKnownElr.join(', ') || '–' },
+]
+
+const hasEligible = ({ elr, lastKnownElr }: TopicPartition) => elr.length + lastKnownElr.length > 0
+
+const columnsOf = (topic: string, rows: readonly TopicPartition[]): Column<TopicPartition>[] => [
   { title: 'Partition', cell: ({ partition }) => partition },
   { title: 'Leader', cell: ({ leader }) => leader ?? <Badge tone="bad">offline</Badge> },
   { title: 'Replicas', cell: (row) => <Replicas topic={topic} row={row} /> },
   { title: 'ISR', cell: ({ isr }) => isr.join(', ') || '–' },
+  ...(rows.some(hasEligible) ? eligible : []),
   ...(isLive() ? offsets : []),
   {
     title: 'Show',
@@ -92,7 +100,7 @@ export function Partitions({ topic, detail: { isInternal, partitions }, onChange
     <Card title="Partitions" actions={isLive() && !isInternal && add} isFlush>
       <Table
         label="Partitions of the topic"
-        columns={columnsOf(topic)}
+        columns={columnsOf(topic, partitions)}
         rows={partitions}
         keyOf={({ partition }) => partition}
         empty="The topic has no partitions yet."

@@ -53,7 +53,35 @@ function tellPartitions(change: MetadataChange): Told {
         kind: 'leader',
         tone: 'leader',
         text: `Leadership of ${partitions} moves to ${ids}`,
-        why: why ?? 'of a preferred or unclean election, a reassignment, or a failed log directory',
+        why: why ?? 'of a preferred election, a reassignment, or a failed log directory',
+      }
+    case 'leaderFromElr':
+      return {
+        kind: 'leader',
+        tone: 'leader',
+        text: `Leadership of ${partitions} moves to ${ids}, from the eligible leader replicas`,
+        why: 'the ISR is empty, and these replicas have all committed records',
+      }
+    case 'uncleanLeader':
+      return {
+        kind: 'leader',
+        tone: 'bad',
+        text: `Leadership of ${partitions} moves to ${ids} in an unclean election`,
+        why: 'no replica that can lead is known to have all committed records',
+      }
+    case 'elrExpanded':
+      return {
+        kind: 'isr',
+        tone: 'pending',
+        text: `Broker ${broker} stays eligible to lead ${partitions}`,
+        why: 'no record is committed while the ISR is smaller than min.insync.replicas',
+      }
+    case 'elrShrunk':
+      return {
+        kind: 'isr',
+        tone: 'bad',
+        text: `Broker ${broker} is no longer eligible to lead ${partitions}`,
+        why: why && `${why} and may have lost records`,
       }
     case 'offline': {
       const text = `No broker leads ${partitions}`

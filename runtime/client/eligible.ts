@@ -1,0 +1,50 @@
+/** Reads the eligible leader replicas of a topic, which Metadata does not have (KIP-966). */
+import { KafkaError } from '../../transport/protocol/errors.ts'
+import { DescribeTopicPartitions } from '../../transport/schemas/75-describe-topic-partitions.ts'
+import type { Client } from './client.ts'
+
+export type Eligible = { elr: number[]; lastKnownElr: number[] }
+type Placed = { partition: number; leader: number | null; replicas: number[]; isr: number[] }
+
+const PAGE_PARTITIONS = 2_000
+
+/** Only partitions that are out of sync can have any, so a healthy topic needs no request. */
+export async function withEligible<T extends Placed>(
+  client: Client,
+  topicName: string,
+  partitions: readonly T[],
+): Promise<(T & Eligible)[]> {
+  const found = new Map<number, Eligible>()
+  let next = 0
+  for (const { partition, leader, replicas, isr } of partitions) {
+    if (partition < next || (leader !== null && isr.length >= replicas.length)) continue
+    const page = await pageFrom(client, topicName, partition)
+    if (page.length === 0) break
+    for (const { partitionIndex, eligibleLeaderReplicas, lastKnownElr } of page) {
+      found.set(partitionIndex, {
+        elr: eligibleLeaderReplicas ?? [],
+        lastKnownElr: lastKnownElr ?? [],
+      })
+      next = partitionIndex + 1
+    }
+  }
+  return partitions.map((one) => ({
+    ...one,
+    elr: [],
+    lastKnownElr: [],
+    ...found.get(one.partition),
+  }))
+}
+
+/** @returns nothing if the broker is too old to have the request, or ELRs */
+async function pageFrom(client: Client, topicName: string, partitionIndex: number) {
+  const cursor = { topicName, partitionIndex }
+  const body = { topics: [{ name: topicName }], cursor, responsePartitionLimit: PAGE_PARTITIONS }
+  try {
+    const { topics } = await client.retrying(() => client.request(DescribeTopicPartitions, body))
+    return topics[0]?.partitions ?? []
+  } catch (why) {
+    if (why instanceof KafkaError && why.code === 'UNSUPPORTED_VERSION') return []
+    throw why
+  }
+}
