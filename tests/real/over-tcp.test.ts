@@ -8,7 +8,6 @@ import { produce } from '../../runtime/client/produce.ts'
 import { records } from '../../runtime/client/records.ts'
 import { createTopic } from '../../runtime/client/topics.ts'
 import { nodeConfig } from '../../runtime/config/config.ts'
-import { nodeViews } from '../../runtime/console/page/pages/cluster/views.ts'
 import { createAuthority } from '../../runtime/embedded/kit/security/certificate.ts'
 import { type RunningNode, startNode } from '../../runtime/node/node.ts'
 import type { ClusterObserver } from '../../runtime/observe/cluster.ts'
@@ -129,9 +128,12 @@ test('four nodes replicate without NATS, and follow brokers to their new ports',
   await write('after', 4)
 
   const observer = observers.get(4)!
-  const roles = async () => nodeViews(await observer.watch()).map(({ role }) => role)
-  const expected = 'Active controller,Observer,Running,Running'
-  await eventually('the console has all roles', roles, (all) => `${all.sort()}` === expected)
+  const conditions = async () =>
+    (await observer.watch()).nodes.map(
+      ({ condition, isOverTcp }) => `${condition} ${isOverTcp === true}`,
+    )
+  const expected = 'running true,running true,running true,running false'
+  await eventually('the console shows all nodes', conditions, (all) => `${all}` === expected)
   await assert.rejects(observer.ask(1, 'status', {}), /node 1 is reached over TCP/)
 })
 

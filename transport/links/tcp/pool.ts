@@ -14,7 +14,7 @@ import { type Connection, type ConnectionPorts, openConnection } from './connect
 import { createHealth, type HealthPorts } from './health.ts'
 
 export const CONNECTIONS_OF_API_MAX = 16
-export const WAITING_OF_API_MAX = 10_000
+const WAITING_OF_API_MAX = 10_000
 
 type Waiter = { resolve(connection: Connection): void; reject(why: LinkError): void; timer: Timer }
 type Queue = { busy: number; waiting: Set<Waiter> }

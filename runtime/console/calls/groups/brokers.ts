@@ -21,6 +21,8 @@ export async function brokersOf(observer: ClusterObserver) {
   return {
     all,
     running,
+    /** They run, but cannot be asked. */
+    overTcp: running.filter(({ isOverTcp }) => isOverTcp).map(({ id }) => id),
     isRunning: (id: number) => ids.includes(id),
     /** Leaves out the brokers that do not answer. */
     async ask<Name extends Question>(name: Name, inputOf: (broker: number) => InputOf<Name>) {

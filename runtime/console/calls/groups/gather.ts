@@ -180,6 +180,12 @@ async function transactionsOf(brokers: Brokers, producerIds: number[], user: Req
 async function coordinatorOf(brokers: Brokers, group: string) {
   const answers = await brokers.ask('group', () => ({ group }))
   const [newest] = [...answers.values()].sort((a, b) => b.offset - a.offset)
+  const asked = newest === undefined ? brokers.overTcp[0] : newest.coordinator?.leader
+  if (asked !== undefined && brokers.overTcp.includes(asked)) {
+    throw new UserError(
+      `this console cannot ask broker ${asked} about the group, because it reaches it over TCP; open the console of that broker`,
+    )
+  }
   if (newest === undefined) throw new UserError('no broker runs; start one')
   const { coordinator } = newest
   const own = answers.get(coordinator?.leader ?? -1)
@@ -231,7 +237,7 @@ export async function gatherFacts(
     ...partitions.flatMap(({ at }) => at?.heldBy ?? []),
     ...(group?.pending ?? []).map(({ producerId }) => producerId),
   ])
-  const address = brokers.running[0]?.status?.listeners[0]
+  const address = brokers.running.find(({ status }) => status !== null)?.status?.listeners[0]
   return {
     ...coordination,
     ...{ groupId, group, partitions, hasHiddenTopics },
@@ -243,6 +249,7 @@ export async function gatherFacts(
     ),
     sharesClientId: [...readings.values()].some((each) => each.sharesClientId),
     conditions: new Map(brokers.all.map(({ id, condition }) => [id, condition])),
+    overTcp: brokers.overTcp,
     bootstrapServer: address === undefined ? 'HOST:PORT' : `${address.host}:${address.port}`,
     mayDescribeQuotas: maySee(user, 'Cluster:DescribeConfigs'),
   }

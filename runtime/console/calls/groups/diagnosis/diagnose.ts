@@ -59,6 +59,11 @@ export function diagnose(facts: Facts): Diagnosis {
       ...(hasHiddenTopics
         ? ['You may not describe some topics of this group, so they were not examined.']
         : []),
+      ...(facts.overTcp?.length
+        ? [
+            'Brokers that are reached over TCP cannot be asked, so their partitions were not examined.',
+          ]
+        : []),
       ...(group?.isCut ? ['The group is very large, so only a part of it was examined.'] : []),
     ],
   }

@@ -36,6 +36,8 @@ type Reading = {
 export type Facts = ObstacleFacts &
   Pick<CoordinatorAnswer, 'coordinator' | 'isServing' | 'shortage'> & {
     groupId: string
+    /** The brokers that run, but cannot be asked. */
+    overTcp?: readonly number[]
     /** The address for commands. */
     bootstrapServer: string
     conditions: ReadonlyMap<number, Condition>
