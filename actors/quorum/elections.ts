@@ -12,6 +12,7 @@ import { type ErrorName, errorName, KafkaError } from '../../transport/protocol/
 import { Vote } from '../../transport/schemas/52-vote.ts'
 import { BeginQuorumEpoch } from '../../transport/schemas/53-begin-quorum-epoch.ts'
 import { EndQuorumEpoch } from '../../transport/schemas/54-end-quorum-epoch.ts'
+import { FETCH_VERSION, fetchRequest, MetadataFetch } from './fetch-wire.ts'
 import { type Replica, TOPIC_NAME, voters } from './replica.ts'
 import type { ReplicaKey } from './types.ts'
 
@@ -32,7 +33,8 @@ const END_VERSION = 1
 /**
  * Sends one request of the quorum. A lost answer raises no error: the caller asks again if it needs
  * to.
- * @param more `nobodyThere` is called when nobody listens at the target, so no answer will come
+ * @param more `nobodyThere` is called when nobody listens at the target, so no answer will come,
+ * and `tooOld` when the target knows no version that can carry the request
  * @returns undefined if there is no answer, or one that cannot be decoded
  */
 export async function ask<A extends Api>(
@@ -42,9 +44,9 @@ export async function ask<A extends Api>(
   to: number,
   request: Request<A>,
   timeoutMs: number,
-  more: Partial<CallOptions> & { nobodyThere?: () => void } = {},
+  more: Partial<CallOptions> & { nobodyThere?: () => void; tooOld?: () => void } = {},
 ): Promise<Response<A> | undefined> {
-  const { nobodyThere, ...options } = more
+  const { nobodyThere, tooOld, ...options } = more
   try {
     return await link.call(api, version, to, request, { timeoutMs, lane: 'control', ...options })
   } catch (error) {
@@ -54,8 +56,33 @@ export async function ask<A extends Api>(
       'a node of the metadata quorum did not answer',
     )
     if (error instanceof LinkError && error.failure === 'noResponders') nobodyThere?.()
+    if (error instanceof KafkaError && error.code === 'UNSUPPORTED_VERSION') tooOld?.()
     return undefined
   }
+}
+
+/** Asks a node who leads. A fetch with a replica id would acknowledge everything below its offset. */
+export async function askWhoLeads(replica: Replica, to: number) {
+  const { requestTimeoutMs, electionTimeoutMs } = replica.config
+  const { epoch } = replica.role().context
+  const replicaState = { replicaId: -1, replicaEpoch: -1 }
+  const request = { ...fetchRequest(replica, { epoch, maxWaitMs: 0 }), replicaState }
+  const timeoutMs = Math.min(requestTimeoutMs, electionTimeoutMs)
+  const answer = await ask(replica, MetadataFetch, FETCH_VERSION, to, request, timeoutMs)
+  return replica.running() ? answer?.responses[0]?.partitions[0] : undefined
+}
+
+/**
+ * A voter of Kafka 3.9 knows no pre-votes. It counts as granting one unless it follows a leader.
+ * Kafka 4 starts a new epoch at once instead, which deposes a healthy leader.
+ */
+async function inferPreVote(replica: Replica, voter: ReplicaKey, epoch: number): Promise<void> {
+  const partition = await askWhoLeads(replica, voter.id)
+  if (partition === undefined || partition.currentLeader.leaderEpoch < 0) return
+  const { leaderId, leaderEpoch } = partition.currentLeader
+  replica.send({ type: 'learned', leaderId, epoch: leaderEpoch, fromId: voter.id })
+  const granted = leaderId < 0 || leaderEpoch < epoch
+  replica.send({ type: 'VoteResponse', from: voter, epoch, preVote: true, granted })
 }
 
 type AnyAnswer = {
@@ -127,7 +154,7 @@ const endRequest = (
   topics: onlyTopic({
     leaderId: self.id,
     leaderEpoch: epoch,
-    preferredSuccessors: [],
+    preferredSuccessors: successors.map(({ id }) => id),
     preferredCandidates: successors.map(({ id, directoryId }) => ({
       candidateId: id,
       candidateDirectoryId: directoryId,
@@ -168,9 +195,12 @@ export function createElections(replica: Replica): Elections {
       if (!preVote && replica.running())
         replica.send({ type: 'VoteResponse', from: voter, epoch, preVote, granted: false })
     }
+    let isTooOld = false
     const answer = await ask(replica, Vote, VOTE_VERSION, voter.id, request, voteTimeoutMs, {
       nobodyThere,
+      tooOld: () => (isTooOld = true),
     })
+    if (isTooOld && preVote && replica.running()) await inferPreVote(replica, voter, epoch)
     if (answer === undefined || !replica.running()) return false
     const { error, partition } = learn(replica, voter.id, answer)
     refused('Vote', voter.id, error)

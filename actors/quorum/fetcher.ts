@@ -8,7 +8,7 @@
 import type { Endpoint } from '../../transport/links/link.ts'
 import { errorName, KafkaError } from '../../transport/protocol/errors.ts'
 import { downloadSnapshot } from './download.ts'
-import { ask } from './elections.ts'
+import { ask, askWhoLeads } from './elections.ts'
 import {
   FETCH_MAX_WAIT_MS,
   FETCH_VERSION,
@@ -180,13 +180,7 @@ export function createFetcher(
     const others = idsToAsk().filter((id) => id !== self.id)
     const to = others[asked++ % Math.max(1, others.length)]
     if (to === undefined) return
-    const { epoch } = replica.role().context
-    // Ask without a replica id: a replica's fetch would acknowledge everything below its offset.
-    const replicaState = { replicaId: -1, replicaEpoch: -1 }
-    const request = { ...fetchRequest(replica, { epoch, maxWaitMs: 0 }), replicaState }
-    const timeoutMs = Math.min(config.requestTimeoutMs, config.electionTimeoutMs)
-    const answer = await ask(replica, MetadataFetch, FETCH_VERSION, to, request, timeoutMs)
-    const partition = answer?.responses[0]?.partitions[0]
+    const partition = await askWhoLeads(replica, to)
     if (partition === undefined || !replica.running()) return
     learn(to, partition)
     const { state, context } = replica.role()

@@ -210,4 +210,15 @@ test('a disk that fails ends the replica, and the others go on', async () => {
   await confirmed(world)
 })
 
+test('voters without pre-votes elect a leader, and a voter that starts later does not depose it', async () => {
+  const world = quorumWorld({ voters: [1, 2, 3], withoutPreVotes: [1, 2, 3] })
+  for (const id of [2, 3]) await world.start(id)
+  await confirmed(world)
+  const epoch = epochOf(world.leader()!)
+  await world.start(1)
+  const next = world.append('afterwards')
+  await world.until(() => told(world, next, [1, 2, 3]))
+  assert.is(epochOf(world.leader()!), epoch)
+})
+
 test.run()

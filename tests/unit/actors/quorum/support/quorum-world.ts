@@ -11,7 +11,9 @@ import { writeBootstrapSnapshot } from '../../../../../actors/quorum/snapshot-fi
 import type { Voter } from '../../../../../actors/quorum/types.ts'
 import { draw } from '../../../../../machines/quorum/votes.ts'
 import { silentLogger } from '../../../../../runtime/system/logging.ts'
+import type { Link } from '../../../../../transport/links/link.ts'
 import { linkOver } from '../../../../../transport/links/rpc.ts'
+import { KafkaError } from '../../../../../transport/protocol/errors.ts'
 import type { MetadataRecord } from '../../../../../transport/records/metadata.ts'
 import { ApiVersions } from '../../../../../transport/schemas/18-api-versions.ts'
 import { type FakeClock, fakeClock } from '../../../../support/clock.ts'
@@ -102,10 +104,20 @@ export type WorldOptions = {
   statics?: boolean
   /** The highest kraft.version that a node names in ApiVersions, if it is not 1. */
   kraftVersionsMax?: Record<number, number>
+  /** These voters cannot be asked for pre-votes, like those of Kafka 3.9. */
+  withoutPreVotes?: number[]
   config?: Partial<QuorumConfig>
   check?: (world: World) => void
   logger?: Logger
 }
+
+const withOlderVoters = (link: Link, older: number[] = []): Link => ({
+  ...link,
+  call: (api, version, to, request, options) =>
+    older.includes(to) && api.name === 'Vote' && JSON.stringify(request).includes('"preVote":true')
+      ? Promise.reject(new KafkaError('UNSUPPORTED_VERSION', 'Vote v1 has no preVote'))
+      : link.call(api, version, to, request, options),
+})
 
 export function quorumWorld(options: WorldOptions): World {
   const { voters, observers = [], seed = 1, statics = false } = options
@@ -161,7 +173,7 @@ export function quorumWorld(options: WorldOptions): World {
         bootstrapIds: () => [...nodes.keys()],
         store: of.disk.store,
         log: of.disk.log,
-        link: linkOver(link),
+        link: withOlderVoters(linkOver(link), options.withoutPreVotes),
         clock,
         random,
         logger: options.logger ?? silentLogger,
