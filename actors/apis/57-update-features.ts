@@ -12,7 +12,7 @@ import { UpdateFeatures } from '../../transport/schemas/57-update-features.ts'
 import { errorOf, noError } from '../controller/cluster.ts'
 import { updateFeatures as decide } from '../controller/features.ts'
 import type { QuorumHost } from '../quorum/rpc.ts'
-import { handler } from '../requests/handler.ts'
+import { type Caller, handler } from '../requests/handler.ts'
 import { forwarded } from './common/forwarded.ts'
 import type { ControllerHost } from './hosts/controller.ts'
 
@@ -55,9 +55,19 @@ export const updateFeatures = handler<typeof UpdateFeatures, ControllerHost>(
   failed,
 )
 
+const RESULTS_UNTIL = 1
+
+/** A controller of Kafka 3.9 tells its refusals only in the results, which v2 no longer has. */
+function withFirstError(answer: Response<typeof UpdateFeatures>, { apiVersion }: Caller) {
+  const refused = answer.results.find(({ errorCode }) => errorCode !== errorCodes.NONE)
+  if (apiVersion <= RESULTS_UNTIL || refused === undefined) return answer
+  return { ...answer, errorCode: refused.errorCode, errorMessage: refused.errorMessage }
+}
+
 export const forwardUpdateFeatures = forwarded(
   UpdateFeatures,
   versions,
   failed,
   (request) => request.timeoutMs,
+  withFirstError,
 )

@@ -177,6 +177,7 @@ export function createControllerChannel({ link, clock, leader }: Ports): Control
   }
 
   return {
+    mayReachKafka: !link.recognisesCopies,
     call<A extends Api>(
       api: A,
       version: number,

@@ -5,6 +5,8 @@ import type { Caller } from './handler.ts'
 
 /** Sends to the active controller, and finds a new one until the deadline. */
 export type ControllerChannel = {
+  /** The controller may be Kafka's, which knows this node only by the login of its connection. */
+  readonly mayReachKafka?: boolean
   /**
    * Sends as this broker itself: BrokerHeartbeat, AlterPartition, AllocateProducerIds, ...
    *

@@ -18,7 +18,10 @@ const untimed: ReadonlySet<number> = new Set([46, 57])
 const TIMEOUT_MS_MIN = 1_000
 const TIMEOUT_MS_DEFAULT = 30_000
 
-/** @param timeoutMs the timeout in the client's request; omitted if the api has none */
+/**
+ * @param timeoutMs the timeout in the client's request; omitted if the api has none
+ * @param adapt changes the answer of a controller that knows only older versions than the client
+ */
 export const forwarded = <A extends Api>(
   api: A,
   versions: Versions,
@@ -29,6 +32,7 @@ export const forwarded = <A extends Api>(
     caller: Caller,
   ) => Response<A>,
   timeoutMs: (request: Request<A>) => number = () => TIMEOUT_MS_DEFAULT,
+  adapt?: (answer: Response<A>, caller: Caller) => Response<A>,
 ): Handler<Forwarder> =>
   handler<A, Forwarder>(
     api,
@@ -40,7 +44,13 @@ export const forwarded = <A extends Api>(
           'REQUEST_TIMED_OUT',
           `the request allows only ${askedMs} ms; choose a longer timeout`,
         )
-      return host.controller.forward(api, request, caller, Math.max(TIMEOUT_MS_MIN, askedMs))
+      const answer = host.controller.forward(
+        api,
+        request,
+        caller,
+        Math.max(TIMEOUT_MS_MIN, askedMs),
+      )
+      return adapt === undefined ? answer : answer.then((given) => adapt(given, caller))
     },
     failed,
   )

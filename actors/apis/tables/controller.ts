@@ -107,7 +107,8 @@ export const controllerTable: HandlerTable<ControllerHost> = handlerTable<Contro
 /** Serves the requests of nodes. Call it before the link connects. */
 export function serveController(link: Link, host: ControllerHost, clock: Clock): void {
   const once = forwardedOnce(clock)
-  for (const handler of ofNodes) {
+  // A broker that may reach Kafka creates its internal topics without an Envelope.
+  for (const handler of [...ofNodes, createTopics]) {
     link.serve(handler.api, handler.versions, (request: Request<Api>, called) => {
       const decide = () => {
         const answer = handler.answer(request, nodeCaller(called, 'CONTROLLER'), host, host.log)

@@ -21,7 +21,7 @@ const creating = new WeakMap<Creator, Set<string>>()
 
 /** Asks the controller to create the topic, without waiting for it. */
 export function createInternalTopic(host: Creator, topic: NewTopic): void {
-  const { config, log } = host
+  const { config, log, controller } = host
   const { name } = topic
   const underWay = creating.get(host) ?? new Set()
   if (underWay.has(name)) return
@@ -29,9 +29,11 @@ export function createInternalTopic(host: Creator, topic: NewTopic): void {
   const timeoutMs = config.int('request.timeout.ms')
   const request = { topics: [topic], timeoutMs, validateOnly: false }
   // The broker needs the topic itself, so it does not act for the client that came first.
-  const itself = ownCaller(host.nodeId, CreateTopics.versions[1])
-  host.controller
-    .forward(CreateTopics, request, itself, timeoutMs)
+  const [, version] = CreateTopics.versions
+  const answer = controller.mayReachKafka
+    ? controller.call(CreateTopics, version, request, timeoutMs)
+    : controller.forward(CreateTopics, request, ownCaller(host.nodeId, version), timeoutMs)
+  answer
     .then(({ topics }) => {
       for (const { errorCode, errorMessage: why } of topics) {
         const error = errorName(errorCode)
