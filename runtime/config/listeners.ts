@@ -204,6 +204,9 @@ export function listenersOf(config: Config, roles: Roles): Listeners {
     broker,
     controller,
     advertisedBroker,
-    advertisedController: advertised(controller),
+    // As in Kafka, a controller that listens on all interfaces advertises the name of its machine.
+    advertisedController: advertised(controller).map((listener) =>
+      listener.host === '0.0.0.0' ? { ...listener, host: '' } : listener,
+    ),
   }
 }
