@@ -1,0 +1,225 @@
+import java.time.Duration;
+import java.util.*;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import org.apache.kafka.clients.consumer.*;
+import org.apache.kafka.clients.producer.*;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.serialization.*;
+import org.apache.kafka.common.utils.Utils;
+import org.apache.kafka.streams.KafkaStreams;
+import org.apache.kafka.streams.StreamsBuilder;
+import org.apache.kafka.streams.errors.StreamsUncaughtExceptionHandler.StreamThreadExceptionResponse;
+import org.apache.kafka.streams.kstream.Consumed;
+
+/**
+ * Writes numbers to the topic `numbers` with acks=all, and lets one group of each named type read them:
+ * java -cp LIBS Load.java CLIENT_PROPERTIES STATE_FOLDER TYPE...
+ *
+ * Classic, consumer and streams groups copy the numbers in transactions, to a topic with the name of
+ * their type. The share group accepts them. All print their progress. When standard input closes, the
+ * program reads all topics from their start, and prints the numbers that are lost or doubled.
+ */
+public final class Load {
+    private static final String NUMBERS = "numbers";
+    private static final int PARTITIONS = 3;
+    private static final Duration POLL = Duration.ofMillis(200);
+    private static final Duration CATCH_UP = Duration.ofMinutes(3);
+
+    private static final Map<String, AtomicLong> progress = new ConcurrentHashMap<>();
+    private static final Set<Long> acknowledged = ConcurrentHashMap.newKeySet();
+    private static final Set<Long> delivered = ConcurrentHashMap.newKeySet();
+    /** The share group got these numbers again after the broker had confirmed their acceptance. */
+    private static final Set<Long> deliveredAgain = ConcurrentHashMap.newKeySet();
+    private static Properties client;
+
+    interface Work { void run() throws Exception; }
+
+    public static void main(String[] args) throws Exception {
+        client = Utils.loadProps(args[0]);
+        List<String> types = List.of(args).subList(2, args.length);
+        progress.put(NUMBERS, new AtomicLong());
+        for (String type : types) progress.put(type, new AtomicLong());
+        for (String type : types) {
+            if (type.equals("share")) inBackground(Load::accept);
+            else if (type.equals("streams")) stream(args[1]);
+            else inBackground(() -> copy(type));
+        }
+        Thread input = inBackground(() -> System.in.readAllBytes());
+        inBackground(() -> {
+            for (; ; Thread.sleep(200)) System.out.println("progress " + json(progress));
+        });
+        write(input);
+        System.out.println("result " + json(audit(types)));
+        Runtime.getRuntime().halt(0);
+    }
+
+    private static Thread inBackground(Work work) {
+        Thread thread = new Thread(() -> {
+            try {
+                work.run();
+            } catch (Throwable failure) {
+                failure.printStackTrace();
+                Runtime.getRuntime().halt(1);
+            }
+        });
+        thread.setDaemon(true);
+        thread.start();
+        return thread;
+    }
+
+    private static Properties config(String... pairs) {
+        Properties config = new Properties();
+        config.putAll(client);
+        for (String pair : pairs) config.put(pair.split("=")[0], pair.split("=")[1]);
+        return config;
+    }
+
+    private static KafkaProducer<Long, Long> producer(String... pairs) {
+        return new KafkaProducer<>(config(pairs), new LongSerializer(), new LongSerializer());
+    }
+
+    private static KafkaConsumer<Long, Long> consumer(String... pairs) {
+        Properties config = config(pairs);
+        config.putAll(Map.of(
+            "isolation.level", "read_committed", "enable.auto.commit", "false", "auto.offset.reset", "earliest"));
+        return new KafkaConsumer<>(config, new LongDeserializer(), new LongDeserializer());
+    }
+
+    private static void write(Thread input) throws InterruptedException {
+        try (var producer = producer("acks=all", "delivery.timeout.ms=600000", "max.block.ms=600000", "linger.ms=50")) {
+            for (long next = 0; input.isAlive(); next++, Thread.sleep(10)) {
+                long number = next;
+                producer.send(new ProducerRecord<>(NUMBERS, (int) (number % PARTITIONS), number, number), (at, failure) -> {
+                    if (failure != null) System.err.println(number + " is not acknowledged: " + failure);
+                    else if (acknowledged.add(number)) progress.get(NUMBERS).incrementAndGet();
+                });
+            }
+        }
+    }
+
+    /** After a failure, a new producer ends the open transaction, and the group's offsets tell how it ended. */
+    private static void copy(String type) throws InterruptedException {
+        var consumer = consumer("group.id=" + type, "group.protocol=" + type);
+        consumer.subscribe(List.of(NUMBERS));
+        while (true) {
+            var producer = producer("transactional.id=" + type, "max.block.ms=20000");
+            try {
+                producer.initTransactions();
+                rewind(consumer);
+                for (int round = 1; ; round++, Thread.sleep(200)) transact(type, consumer, producer, round % 5 != 0);
+            } catch (KafkaException | IllegalStateException failure) {
+                System.err.println(type + " starts a new producer: " + failure);
+                producer.close(Duration.ZERO);
+                Thread.sleep(200);
+            }
+        }
+    }
+
+    private static void transact(String type, Consumer<Long, Long> consumer, Producer<Long, Long> producer, boolean commits) {
+        var records = consumer.poll(POLL);
+        if (records.isEmpty()) return;
+        producer.beginTransaction();
+        for (var record : records) producer.send(new ProducerRecord<>(type, record.partition(), record.key(), record.value()));
+        producer.sendOffsetsToTransaction(records.nextOffsets(), consumer.groupMetadata());
+        if (commits) {
+            producer.commitTransaction();
+            progress.get(type).addAndGet(records.count());
+        } else {
+            producer.flush();
+            producer.abortTransaction();
+            rewind(consumer);
+        }
+    }
+
+    private static void rewind(Consumer<Long, Long> consumer) {
+        var committed = consumer.committed(consumer.assignment());
+        for (var partition : consumer.assignment()) {
+            var offset = committed.get(partition);
+            consumer.seek(partition, offset == null ? 0 : offset.offset());
+        }
+    }
+
+    private static void stream(String stateFolder) {
+        StreamsBuilder builder = new StreamsBuilder();
+        builder.stream(NUMBERS, Consumed.with(Serdes.Long(), Serdes.Long()))
+            .peek((key, number) -> progress.get("streams").incrementAndGet())
+            .to("streams");
+        var streams = new KafkaStreams(builder.build(), config(
+            "application.id=streams", "group.protocol=streams", "processing.guarantee=exactly_once_v2",
+            "commit.interval.ms=500", "transaction.timeout.ms=60000", "state.dir=" + stateFolder));
+        streams.setUncaughtExceptionHandler(failure -> {
+            System.err.println("streams starts a new thread: " + failure);
+            return StreamThreadExceptionResponse.REPLACE_THREAD;
+        });
+        streams.start();
+    }
+
+    private static void accept() throws InterruptedException {
+        var member = new KafkaShareConsumer<>(config("group.id=share"), new LongDeserializer(), new LongDeserializer());
+        Set<Long> accepted = new HashSet<>();
+        member.subscribe(List.of(NUMBERS));
+        for (; ; Thread.sleep(200)) {
+            try {
+                var records = member.poll(POLL);
+                for (var record : records) {
+                    delivered.add(record.value());
+                    if (accepted.contains(record.value())) deliveredAgain.add(record.value());
+                }
+                if (records.isEmpty()) continue;
+                member.commitSync().forEach((partition, failure) -> {
+                    if (failure.isPresent()) return;
+                    for (var record : records.records(partition.topicPartition())) accepted.add(record.value());
+                });
+                progress.get("share").set(accepted.size());
+            } catch (KafkaException failure) {
+                System.err.println("share polls again: " + failure);
+            }
+        }
+    }
+
+    private static Map<String, Object> audit(List<String> types) throws InterruptedException {
+        long deadline = System.nanoTime() + CATCH_UP.toNanos();
+        Map<String, Object> result = new TreeMap<>();
+        List<String> topics = new ArrayList<>(List.of(NUMBERS));
+        topics.addAll(types);
+        if (topics.remove("share")) {
+            while (!delivered.containsAll(acknowledged) && System.nanoTime() < deadline) Thread.sleep(100);
+            result.put("share", findings(delivered, deliveredAgain));
+        }
+        for (String topic : topics) result.put(topic, auditTopic(topic, deadline));
+        return Map.of("acknowledged", acknowledged.size(), "findings", json(result));
+    }
+
+    /** Reads until all acknowledged numbers are there, and then to the end of the topic. */
+    private static String auditTopic(String topic, long deadline) {
+        Set<Long> seen = new HashSet<>();
+        Set<Long> doubled = new HashSet<>();
+        List<TopicPartition> partitions = new ArrayList<>();
+        for (int index = 0; index < PARTITIONS; index++) partitions.add(new TopicPartition(topic, index));
+        try (var reader = consumer("fetch.max.wait.ms=100", "max.poll.records=100000")) {
+            reader.assign(partitions);
+            do {
+                for (var record : reader.poll(POLL)) if (!seen.add(record.value())) doubled.add(record.value());
+            } while (!(seen.containsAll(acknowledged) && isAtEnd(reader)) && System.nanoTime() < deadline);
+        }
+        return findings(seen, doubled);
+    }
+
+    private static boolean isAtEnd(Consumer<Long, Long> reader) {
+        return reader.assignment().stream().allMatch(partition -> reader.currentLag(partition).orElse(1) == 0);
+    }
+
+    private static String findings(Set<Long> seen, Set<Long> doubled) {
+        return json(Map.of(
+            "lost", acknowledged.stream().filter(number -> !seen.contains(number)).sorted().limit(20).toList(),
+            "doubled", doubled.stream().sorted().limit(20).toList()));
+    }
+
+    private static String json(Map<String, ?> fields) {
+        StringJoiner text = new StringJoiner(",", "{", "}");
+        fields.forEach((name, value) -> text.add("\"" + name + "\":" + value));
+        return text.toString();
+    }
+}

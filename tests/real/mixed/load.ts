@@ -1,0 +1,74 @@
+/** Runs Load.java, which writes and reads all the time, and tells in the end what is lost or doubled. */
+import assert from 'node:assert/strict'
+import { appendFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { patternTypes, permissionTypes } from '../../../actors/metadata/acls.ts'
+import { operationCodes, resources } from '../../../actors/security/authorizer/rights.ts'
+import type { Client } from '../../../runtime/client/client.ts'
+import { alterConfigs } from '../../../runtime/client/configs.ts'
+import { createTopic } from '../../../runtime/client/topics.ts'
+import { CreateAcls } from '../../../transport/schemas/30-create-acls.ts'
+import { clientFolder } from '../../support/peers.ts'
+import { root, start } from '../support/processes.ts'
+import { type Nodes, SMALL_JVM } from './nodes.ts'
+import { VOTERS, writeProperties } from './properties.ts'
+
+export type Load = Awaited<ReturnType<typeof startLoad>>
+
+const RESULT_TIMEOUT_MS = 300_000
+
+const acls = (['Topic', 'Group', 'TransactionalId'] as const).map((resource) => ({
+  resourceType: resources[resource].code,
+  resourceName: '*',
+  resourcePatternType: patternTypes.literal,
+  principal: 'User:load',
+  host: '*',
+  operation: operationCodes.All,
+  permissionType: permissionTypes.allow,
+}))
+
+export async function startLoad(nodes: Nodes, client: Client) {
+  const { folder, release, security } = nodes
+  const types = release === '3.9' ? ['classic'] : ['classic', 'consumer', 'streams', 'share']
+  if (security) await client.request(CreateAcls, { creations: acls })
+  if (types.includes('share')) {
+    const fromStart = new Map([['share.auto.offset.reset', 'earliest']])
+    await alterConfigs(client, { type: 'group', name: 'share' }, fromStart)
+  }
+  for (const topic of ['numbers', ...types]) await createTopic(client, { topic })
+
+  const file = join(folder, 'load.properties')
+  writeProperties(file, {
+    'bootstrap.servers': VOTERS.map((id) => `127.0.0.1:${nodes.ports(id).broker}`).join(),
+    'reconnect.backoff.max.ms': 500,
+    'retry.backoff.max.ms': 500,
+    'enable.metrics.push': 'false',
+    ...security?.ofLoad,
+  })
+  const program = start('java', [
+    ...[...SMALL_JVM, '-cp', join(clientFolder('java_4'), '*')],
+    ...[join(root, 'tests/real/mixed/Load.java'), file, join(folder, 'streams'), ...types],
+  ])
+  program.child.stderr?.on('data', (text) => appendFileSync(join(folder, 'load.log'), text))
+  const parsed = (line: string) => JSON.parse(line.slice(line.indexOf(' ')))
+
+  return {
+    /** For the producer and each group, the count of numbers that it has finished. */
+    progress(): Record<string, number> {
+      if (program.child.exitCode !== null) {
+        throw new Error(`the load has ended:\n${program.errors.slice(-30).join('\n')}`)
+      }
+      const none = Object.fromEntries(['numbers', ...types].map((name) => [name, 0]))
+      return program.lines.length === 0 ? none : parsed(program.lines.at(-1)!)
+    },
+    /** @returns the count of acknowledged numbers. Each group must have got each of them once. */
+    async audit(): Promise<number> {
+      program.child.stdin?.end()
+      const { acknowledged, findings } = parsed(await program.line(/^result/, RESULT_TIMEOUT_MS))
+      const flawless = ['numbers', ...types].map((name) => [name, { lost: [], doubled: [] }])
+      assert.deepEqual(findings, Object.fromEntries(flawless))
+      return acknowledged
+    },
+    kill: () => void program.child.kill('SIGKILL'),
+  }
+}

@@ -1,0 +1,122 @@
+/** The processes of a mixed cluster. Each node keeps its folder and its file, whichever program runs it. */
+import { appendFileSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { delimiter, join } from 'node:path'
+import { kafkaLibs, olderKafkaLibs } from '../../support/peers.ts'
+import { freePorts } from '../../support/ports.ts'
+import { samsaArgs } from '../../support/samsa.ts'
+import { type Program, run, start } from '../support/processes.ts'
+import {
+  createSecurity,
+  PASSWORD,
+  type Properties,
+  propertiesOf,
+  type Release,
+  SCRAM,
+  VOTERS,
+  writeProperties,
+} from './properties.ts'
+
+export type Kind = 'kafka' | 'samsa'
+export type Nodes = Awaited<ReturnType<typeof formatNodes>>
+
+export const CLUSTER_ID = 'AAAAAAAAQACAAAAAAAAAAQ'
+/** The only line that Samsa needs beyond Kafka's. */
+const OVER_TCP: Properties = { 'inter.node.link': 'tcp' }
+/** A broker that is no voter. */
+export const GUEST = 4
+export const directoryOf = (id: number): string => `AAAAAAAAQACAAAAAAAAB${id}A`
+
+/** A JVM that lives for a minute spends most of its time on loading and compiling classes. */
+export const SMALL_JVM = [
+  ...['-Xmx320m', '-Xss512k', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1', '-XX:-UsePerfData'],
+  ...['-XX:+UnlockDiagnosticVMOptions', '-XX:-BytecodeVerificationRemote', '-Xlog:disable'],
+]
+
+function kafkaArgs(release: Release, ...args: string[]): string[] {
+  const logger = join(olderKafkaLibs, 'slf4j-simple-1.7.36.jar')
+  const libs = join(release === '3.9' ? olderKafkaLibs : kafkaLibs, '*')
+  return [
+    ...SMALL_JVM,
+    `-Dorg.slf4j.simpleLogger.defaultLogLevel=${process.env['KAFKA_LOG_LEVEL'] ?? 'warn'}`,
+    '-Dorg.slf4j.simpleLogger.showDateTime=true',
+    '-Dorg.slf4j.simpleLogger.dateTimeFormat=HH:mm:ss.SSS',
+    ...['-cp', logger + delimiter + libs, ...args],
+  ]
+}
+
+/** Kafka formats the folders of the voters, with its default features. */
+export async function formatNodes(release: Release, isSecured: boolean) {
+  const folder = mkdtempSync(join(tmpdir(), 'samsa-mixed-'))
+  const free = await freePorts(2 * GUEST)
+  const ports = (id: number) => ({ broker: free[2 * id - 2]!, controller: free[2 * id - 1]! })
+  const layout = { folder, release, ports, ...(isSecured && { security: createSecurity(folder) }) }
+  const running = new Map<number, { kind: Kind; program: Program }>()
+
+  function fileOf(id: number, more: Properties = {}): string {
+    const file = join(folder, `${id}.properties`)
+    writeProperties(file, { ...propertiesOf(id, layout), ...more })
+    return file
+  }
+
+  const voters = VOTERS.map((id) => `${id}@127.0.0.1:${ports(id).controller}:${directoryOf(id)}`)
+  const users = isSecured ? ['node', 'load'] : []
+  const options = [
+    ...(release === '3.9' ? [] : ['--initial-controllers', voters.join()]),
+    ...users.flatMap((name) => ['--add-scram', `${SCRAM}=[name=${name},password=${PASSWORD}]`]),
+  ]
+  const format = (file: string) => ['format', '-t', CLUSTER_ID, '-c', file]
+  await Promise.all([
+    ...VOTERS.map((id) =>
+      run('java', kafkaArgs(release, 'kafka.tools.StorageTool', ...format(fileOf(id)), ...options)),
+    ),
+    run(process.execPath, [...samsaArgs, ...format(fileOf(GUEST, OVER_TCP))]),
+  ])
+
+  async function end(id: number, signal: 'SIGTERM' | 'SIGKILL'): Promise<void> {
+    const { program } = running.get(id)!
+    running.delete(id)
+    const timer = setTimeout(() => program.child.kill('SIGKILL'), 120_000)
+    program.child.kill(signal)
+    await program.exited
+    clearTimeout(timer)
+  }
+
+  return {
+    ...layout,
+    ids: () => [...running.keys()].sort(),
+    kindOf: (id: number) => running.get(id)?.kind,
+    programOf: (id: number) => running.get(id)!.program,
+    start(id: number, kind: Kind, ofSamsa: Properties = OVER_TCP): void {
+      const program =
+        kind === 'kafka'
+          ? start('java', kafkaArgs(release, 'kafka.Kafka', fileOf(id)))
+          : start(process.execPath, [...samsaArgs, 'node', fileOf(id, ofSamsa)])
+      const log = join(folder, `${id}.log`)
+      appendFileSync(log, `--- ${kind} starts\n`)
+      for (const output of [program.child.stdout, program.child.stderr]) {
+        output?.on('data', (text) => appendFileSync(log, text))
+      }
+      running.set(id, { kind, program })
+    },
+    end,
+    /** @throws if a node has ended by itself */
+    checkAlive(): void {
+      for (const [id, { kind, program }] of running) {
+        if (program.child.exitCode === null && program.child.signalCode === null) continue
+        throw new Error(`${kind} ${id} has ended:\n${program.errors.slice(-30).join('\n')}`)
+      }
+    },
+    /** The offset of the oldest metadata snapshot. Samsa's log begins there. */
+    oldestSnapshot: (id: number): number =>
+      Math.min(
+        ...readdirSync(join(folder, `data-${id}`, '__cluster_metadata-0'))
+          .filter((name) => name.endsWith('.checkpoint'))
+          .map((name) => Number.parseInt(name, 10)),
+      ),
+    async close(keepsFolder: boolean): Promise<void> {
+      await Promise.all([...running.keys()].map((id) => end(id, 'SIGKILL')))
+      if (!keepsFolder) rmSync(folder, { recursive: true, force: true })
+    },
+  }
+}
