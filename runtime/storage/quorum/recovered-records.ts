@@ -4,7 +4,8 @@
  * The lost records may have raised epochs and given out producer ids, and partitions and clients
  * remember those. So all of them jump ahead, further than the lost records can have counted.
  */
-import { NO_LEADER, RECOVERING } from '../../../actors/controller/partition-change.ts'
+import { NO_LEADER } from '../../../actors/controller/choose-leader.ts'
+import { RECOVERING } from '../../../actors/controller/partition-change.ts'
 import type { MutableImage } from '../../../actors/metadata/create-image.ts'
 import { toRecords } from '../../../actors/metadata/snapshot.ts'
 import type { MetadataRecord, RecordOf } from '../../../transport/records/metadata.ts'
