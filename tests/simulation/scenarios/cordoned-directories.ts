@@ -1,5 +1,6 @@
 import { errorCodes } from '../../../transport/protocol/errors.ts'
 import { IncrementalAlterConfigs } from '../../../transport/schemas/44-incremental-alter-configs.ts'
+import { moveLog } from '../clients/log-moves.ts'
 import { type Harness, quietScript, type Scenario } from '../world/harness.ts'
 
 const BROKER = 4
@@ -74,6 +75,10 @@ export const scenario: Scenario = {
     await harness.until('scenario', 'the controller has the cordoned directories', 5_000, () =>
       areCordoned(second!.id),
     )
+    const move = { node: 1, topic: 'before', partition: 0, directory: 1 }
+    const asked = moveLog(admin, harness.cluster, move)
+    const error = await harness.within(9_000, 'the broker answers', asked)
+    harness.require(error === 'INVALID_REPLICA_ASSIGNMENT', 'no replica moves there', { error })
     const one = await create('one-left')
     harness.require([...one].join() === first!.id, 'new replicas go to the other directory', {
       one: [...one],

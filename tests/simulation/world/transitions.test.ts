@@ -3,7 +3,10 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { drawScript } from '../draw/draw.ts'
+import { scenario as logMove } from '../scenarios/log-move-cancelled-late.ts'
 import { play } from '../simulate.ts'
+import { playOnHarness } from './harness.ts'
+import type { TraceEvent } from './trace.ts'
 
 const machines = new URL('../../../machines/', import.meta.url)
 
@@ -18,18 +21,14 @@ const chartIds = (): string[] =>
 test('every chart reports its changes of state, and names what it decides about', async () => {
   const workload = ['groups', 'consumers', 'streams', 'shares', 'transactions'] as const
   const entities = new Map<unknown, string>()
-  const script = drawScript({ seed: 7, faultyMs: 4_000, workload })
-  script.shape.directories = Array(script.shape.brokers).fill(2)
-  for (let count = 0; count < 18; count++) {
-    const move = { do: 'moveLog', topic: 'first', partition: 0, directory: count } as const
-    script.actions.push({ ...move, at: 200 * count, node: 1 + (count % 3) })
-  }
-  script.actions.sort((a, b) => a.at - b.at)
-  script.actions.push({ at: 3_999, do: 'kill', node: 'leader of first-0', forMs: 100 })
-  await play(script, ({ what, chart, entity, from, to }) => {
+  function note({ what, chart, entity, from, to }: TraceEvent) {
     if (what !== 'chart' || from === null || JSON.stringify(from) === JSON.stringify(to)) return
     entities.set(chart, Object.keys(entity ?? {}).join(' '))
-  })
+  }
+  const script = drawScript({ seed: 7, faultyMs: 4_000, workload })
+  script.actions.push({ at: 3_999, do: 'kill', node: 'leader of first-0', forMs: 100 })
+  await play(script, note)
+  await playOnHarness(logMove, note)
   assert.equal([...entities.keys()].sort(), chartIds().sort())
   assert.is(entities.get('replica'), 'topic partition')
   assert.is(entities.get('consumerMember'), 'groupId memberId')
