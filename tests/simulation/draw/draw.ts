@@ -78,7 +78,9 @@ export function drawScript(options: DrawOptions): Script {
   const mix = options.mix ?? withRates(drawMix(random.fork('mix')), options.rates ?? {})
   const shape = drawShape(options, random.fork('shape'))
   const maxPayload = options.nats ?? (options.mix === undefined ? drawNats(random.fork('nats')) : 0)
-  if (maxPayload > 0) shape.nats = { maxPayload }
+  const mayBeTcp = options.nats === undefined && options.mix === undefined && maxPayload === 0
+  if (options.tcp ?? (mayBeTcp && random.fork('tcp').chance(1 / 3))) shape.link = 'tcp'
+  else if (maxPayload > 0) shape.nats = { maxPayload }
   const racks = random.fork('racks')
   const isRackAware = options.mix === undefined && racks.chance(1 / 3)
   if (isRackAware) shape.config['replica.selector.class'] = RACK_AWARE

@@ -13,6 +13,8 @@ export type ShapeOptions = {
    * is given.
    */
   nats?: number
+  /** Use the production link over simulated TCP. If absent, the seed decides, unless `nats` or the mix of faults is given. */
+  tcp?: boolean
   /** Replaces the configuration that the seed draws. */
   config?: Record<string, string>
 }

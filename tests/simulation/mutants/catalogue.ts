@@ -19,6 +19,7 @@ import { quotaMutants } from './quotas.ts'
 import { replicaMutants } from './replicas.ts'
 import { shareMutants } from './share-groups.ts'
 import { streamsMutants } from './streams.ts'
+import { tcpMutants } from './tcp.ts'
 import { transactionMutants } from './transactions.ts'
 import { unusedMutants } from './unused.ts'
 import { voterMutants } from './voters.ts'
@@ -28,6 +29,7 @@ export const mutants: readonly Mutant[] = [
   ...voterMutants,
   ...replicaMutants,
   ...nodeMutants,
+  ...tcpMutants,
   ...namedMutants,
   ...controllerMutants,
   ...groupMutants,

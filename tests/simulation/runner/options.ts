@@ -1,6 +1,6 @@
 /** The command line of `npm run simulate`. */
 import { availableParallelism } from 'node:os'
-import { Command, InvalidArgumentError } from 'commander'
+import { Command, InvalidArgumentError, Option } from 'commander'
 import type { DrawOptions, FaultRates } from '../draw/draw.ts'
 import { faultNames } from '../draw/faults.ts'
 import { type WorkloadName, workloadNames } from '../draw/workload.ts'
@@ -169,6 +169,12 @@ export function parseOptions(argv: readonly string[]): Options {
         'with 0, use simulated links (default: as the seed draws)',
       payload,
     )
+    .addOption(
+      new Option(
+        '--tcp',
+        'use the link for TCP, on simulated connections (default: as the seed draws)',
+      ).conflicts('nats'),
+    )
     .option(
       '--faulty <s>',
       'seconds with faults in each history, before all of them end',
@@ -212,6 +218,7 @@ export function parseOptions(argv: readonly string[]): Options {
     nodes?: number
     controllers?: number
     nats?: number
+    tcp?: boolean
     faulty: number
     faults?: FaultRates
     workload?: WorkloadName[]
@@ -253,6 +260,7 @@ export function parseOptions(argv: readonly string[]): Options {
     if (at < 0) return []
     return argv[at] === name ? [`${name} ${argv[at + 1]}`] : [argv[at]!]
   })
+  if (options.tcp) given.push('--tcp')
   return {
     seeds: options.seed === undefined ? options.seeds : { first: options.seed, last: options.seed },
     minutes: options.minutes,
@@ -261,6 +269,7 @@ export function parseOptions(argv: readonly string[]): Options {
       ...(options.nodes === undefined ? {} : { brokers: options.nodes }),
       ...(options.controllers === undefined ? {} : { controllers: options.controllers }),
       ...(options.nats === undefined ? {} : { nats: options.nats }),
+      ...(options.tcp && { tcp: true }),
       ...(options.faults === undefined ? {} : { rates: options.faults }),
       ...(options.workload === undefined ? {} : { workload: options.workload }),
       ...(options.sendEvery === undefined ? {} : { sendEveryMs: options.sendEvery }),

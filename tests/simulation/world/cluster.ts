@@ -30,6 +30,7 @@ import { createNetwork, type SimNetwork } from './network.ts'
 import type { SeededRandom } from './random.ts'
 import { createMachine, type Machine, type Scheduler } from './scheduler.ts'
 import { createSockets, type SimSockets } from './sockets.ts'
+import { createTcpNetwork, isForNodes, tcpProperties } from './tcp-network.ts'
 import type { Trace } from './trace.ts'
 import { tracedDisk } from './traced-disk.ts'
 import { loggerOf } from './traced-log.ts'
@@ -141,6 +142,8 @@ export type ClusterShape = {
   features?: string[]
   /** Use the production link over a simulated NATS server. If absent, use simulated links. */
   nats?: { maxPayload: number }
+  /** Use the production link over simulated TCP connections instead. */
+  link?: 'tcp'
 }
 
 export const WITHOUT_ELR = 'eligible.leader.replicas.version=0'
@@ -176,10 +179,12 @@ const pathOf = (index: number) => (index === 0 ? first : `${first}-${index + 1}`
 export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimCluster {
   const { scheduler, random, trace } = ports
   const chance = random.fork('network')
+  const tcp = shape.link && createTcpNetwork(scheduler, chance, trace)
   const network =
-    shape.nats === undefined
+    tcp ??
+    (shape.nats === undefined
       ? createNetwork(scheduler, chance, trace)
-      : createNatsNetwork(shape.nats.maxPayload, scheduler, chance, trace)
+      : createNatsNetwork(shape.nats.maxPayload, scheduler, chance, trace))
   const sockets = createSockets(scheduler, random.fork('sockets'), trace.detail)
   const ids = random.fork('ids')
   const clusterId = ids.uuid()
@@ -228,14 +233,16 @@ export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimClus
   ) => {
     const roles = [isBroker ? 'broker' : [], isController ? 'controller' : []].flat().join(',')
     const withLogins =
-      'sasl.enabled.mechanisms' in shape.config ? `,SASL_PLAINTEXT://${loginAddressOf(id)}` : ''
+      'sasl.enabled.mechanisms' in shape.config ? [`SASL_PLAINTEXT://${loginAddressOf(id)}`] : []
+    const listeners = isBroker ? [`PLAINTEXT://${address}`, ...withLogins] : []
     return nodeConfig(
       new Map([
         ['process.roles', roles],
         ['node.id', String(id)],
         ['controller.listener.names', 'CONTROLLER'],
         ['log.dirs', directories.map(({ path }) => path).join()],
-        ...(isBroker ? [['listeners', `PLAINTEXT://${address}${withLogins}`] as const] : []),
+        ...(isBroker ? [['listeners', listeners.join()] as const] : []),
+        ...(tcp ? tcpProperties({ id, isBroker, isController }, listeners, nodes) : []),
         ...('replica.selector.class' in shape.config ? [['broker.rack', rackOf(id)] as const] : []),
         ...(joins ? [['controller.quorum.auto.join.enable', 'true'] as const] : []),
         ...Object.entries(shape.config),
@@ -330,7 +337,14 @@ export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimClus
     }
     node.end = end
     const isCurrent = () => node.end === end
+    const overTcp = tcp?.portsOf({
+      id: node.id,
+      machine,
+      onEnd: life.onEnd,
+      self: () => (isCurrent() ? node.parts?.endpoint : undefined),
+    })
     const starting = startNode({
+      tcpCode: overTcp?.code,
       node: configOf(node, node.isController && shape.autoJoin),
       link(self, onHandlerError, onOlderProcess) {
         const link = network.link({ clusterId, self, machine, onHandlerError, onOlderProcess })
@@ -342,9 +356,13 @@ export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimClus
         clock: killableClock(machine, life),
         disk: killableDisk(detail ? tracedDisk(disk, detail, node.id) : disk, life),
         random: random.fork(`node ${node.id} life ${number}`),
-        dial: dialNobody,
+        dial: overTcp?.dial ?? dialNobody,
         openListener(listenerOptions, accept) {
-          const listener = sockets.listenerFor(node.id, machine)(listenerOptions, accept)
+          const open =
+            overTcp && isForNodes(listenerOptions)
+              ? overTcp.openListener
+              : sockets.listenerFor(node.id, machine)
+          const listener = open(listenerOptions, accept)
           life.onEnd(() => void listener.close())
           return listener
         },

@@ -70,6 +70,7 @@ type Shaped = {
   controllers?: number
   config?: Record<string, string>
   nats?: { maxPayload: number }
+  link?: 'tcp'
   features?: string[]
   partitions?: number
   /** The replicas of the topic `first`, which then has one partition. */
@@ -100,6 +101,7 @@ export function quietScript(seed: number, shaped: Shaped = {}): Script {
         ...config,
       },
       ...(nats && { nats }),
+      ...(shaped.link && { link: shaped.link }),
       ...(shaped.features && { features: shaped.features }),
     },
     workload: {

@@ -208,7 +208,9 @@ function overTcp(answers: ('timeout' | 'noResponders' | 'answer')[]) {
     ),
     recognisesCopies: false,
     async call(_api, _version, to, asked) {
-      const { requestData } = (asked as (agreed: Agreed) => Request<typeof Envelope>)(() => 4)
+      const { requestData } = (asked as (agreed: Agreed) => object)(() => 4) as Request<
+        typeof Envelope
+      >
       const { apiVersion: version } = peekRequestHeader(requestData)
       sent.push({ to, version })
       const outcome = answers.shift() ?? 'answer'

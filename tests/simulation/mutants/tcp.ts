@@ -1,0 +1,17 @@
+/** Mutants of what keeps the rules on a link with TCP's guarantees only. */
+import { instead, type Mutant } from './mutant.ts'
+
+export const tcpMutants: Mutant[] = [
+  {
+    name: 'a refusal withdraws an ISR change whose first copy is still under way',
+    rules: ['P1', 'P10'],
+    patches: [instead('actors/replica/alter-partition.ts', 'mayBeGrantedLater', '() => false')],
+    run: { scenario: 'late-isr-change-over-tcp' },
+  },
+  {
+    name: 'a forwarded change is sent again over TCP',
+    rules: ['scenario'],
+    patches: [instead('actors/broker/controller-channel.ts', 'isSentOnce', '() => false')],
+    run: { scenario: 'late-deletion-over-tcp' },
+  },
+]
