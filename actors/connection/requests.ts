@@ -44,7 +44,7 @@ import type { Login, SaslListener } from '../security/login.ts'
 import { noteRequest, type RequestTiming } from './drain.ts'
 import type { Intercept } from './intercept.ts'
 import { admits, noteLogin, takeBareToken } from './logging-in.ts'
-import type { Served } from './served.ts'
+import { isSentByNode, type Served } from './served.ts'
 import { awaitsLogin, type Hosted, isDraining, isLive, reportLoad } from './state.ts'
 import { limitByQuotas, meteredAnswers, type Throttled } from './throttle.ts'
 import type { Unread } from './unread.ts'
@@ -69,6 +69,8 @@ export type Service<Host> = {
   halt: (why: unknown) => void
   intercept?: Intercept
   served?: Tap<Served> | undefined
+  /** Gets the requests of nodes instead of `served`. */
+  servedToNodes?: Pick<Tap<Served>, 'hasListeners' | 'report'> | undefined
   /** Absent: clients have every right. */
   authorizer?: Authorizer | undefined
   /** Absent: clients need no login. */
@@ -142,7 +144,7 @@ export type Requests = {
 export function serveRequests<Host>(service: Service<Host>): Requests {
   const { table, host, listenerName, clock, log, requests, halt, unread, meters, intercept } =
     service
-  const { budgets = createBudgets(clock), served, servesNodes } = service
+  const { budgets = createBudgets(clock), servesNodes } = service
   const encodeMetered = meteredAnswers(clock, proceed)
 
   function receive(row: Row, frame: Buffer): void {
@@ -247,6 +249,8 @@ export function serveRequests<Host>(service: Service<Host>): Requests {
     }
     const logRequest = requestLogger(row, api.name, header)
     const caller = callerOf(row, header, budget)
+    const served =
+      servesNodes && isSentByNode(handler, request) ? service.servedToNodes : service.served
     const give = (answer: Response<typeof api> | undefined): void => {
       if (served?.hasListeners) {
         const { bytes: requestBytes, waitedFrom } = open

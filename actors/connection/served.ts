@@ -1,5 +1,5 @@
 import type { Api, Request } from '../../transport/protocol/api.ts'
-import type { Answer, Caller } from '../requests/handler.ts'
+import type { Answer, Caller, Handler } from '../requests/handler.ts'
 
 /**
  * A request of a client, at the moment when its answer is ready. The memory of records is used again
@@ -17,4 +17,18 @@ export type Served = {
   begunAt: number
   /** When the handler began to wait, for example for replicas; undefined if it answered at once. */
   waitedFrom: number | undefined
+}
+
+/** Nodes and clients both send some apis, and only a field tells them apart. */
+export function isSentByNode<Host>({ api, isOfNodes }: Handler<Host>, request: object): boolean {
+  const { replicaId = -1, replicaState, transactions }: Telling = request
+  if (isOfNodes || api.name === 'WriteTxnMarkers') return true
+  if (api.name === 'AddPartitionsToTxn') return transactions?.length !== 0
+  return Math.max(replicaId, replicaState?.replicaId ?? -1) >= 0
+}
+
+type Telling = {
+  replicaId?: number
+  replicaState?: { replicaId: number }
+  transactions?: unknown[]
 }

@@ -9,14 +9,13 @@ import type { Tap } from '../../actors/common/tap.ts'
 import type { LayeredConfig } from '../../actors/config/config.ts'
 import { hostConnections, type Queued } from '../../actors/connection/connection.ts'
 import type { Intercept } from '../../actors/connection/intercept.ts'
+import type { Service } from '../../actors/connection/requests.ts'
 import type { Served as ServedRequest } from '../../actors/connection/served.ts'
 import { createUnread, type Unread, unreadBytesMax } from '../../actors/connection/unread.ts'
 import type { Transitions } from '../../actors/hosting/transitions.ts'
 import type { Logger } from '../../actors/ports/logger.ts'
 import type { QuotaPorts } from '../../actors/quota/meter.ts'
 import { type Budgets, type ClusterSize, createBudgets } from '../../actors/requests/budget.ts'
-import type { HandlerTable } from '../../actors/requests/dispatch.ts'
-import type { Authorizer } from '../../actors/security/authorizer/rights.ts'
 import type { ScramPorts } from '../../actors/security/scram.ts'
 import { createReceiving, type Receiving } from '../../transport/tcp/receiving.ts'
 import type { Accept, Address, Socket, SocketEvents } from '../../transport/tcp/socket.ts'
@@ -29,7 +28,7 @@ import { renewedHandshakes } from './renewed-handshakes.ts'
 import { saslListener } from './security/sasl-listener.ts'
 import type { World } from './world.ts'
 
-type Served<Host> = { table: HandlerTable<Host>; host: Host; authorizer?: Authorizer | undefined }
+type Served<Host> = Pick<Service<Host>, 'table' | 'host' | 'authorizer' | 'servedToNodes'>
 
 export type BoundListener = {
   name: string
@@ -130,7 +129,7 @@ async function bind<Host>(
   },
   { name, host, port }: Named,
   advertised: Named,
-  { table, authorizer, host: served }: Served<Host>,
+  role: Served<Host>,
   isController: boolean,
 ): Promise<BoundListener> {
   const { clock, config, log, requests, halt, transitions, intercept, unread, nameOfMachine } =
@@ -141,9 +140,7 @@ async function bind<Host>(
     present(securityOf({ config, listeners }, name).tls, 'the protocol of a listener never changes')
   const { meters, admission } = ports.quotasOf(name)
   const connections = hostConnections({
-    table,
-    host: served,
-    authorizer,
+    ...role,
     listenerName: name,
     servesNodes: servesNodes(ports.node, name, isController),
     clock,

@@ -135,6 +135,7 @@ async function startParts(base: NodeBase, options: NodeOptions): Promise<Running
     broker: broker && {
       table: offer?.(brokerTable) ?? brokerTable,
       host: broker.host,
+      servedToNodes: broker.served,
       authorizer,
     },
     controller: controller && {

@@ -3,22 +3,11 @@
  * back. All the while, a producer and groups of all four types work, and lose or double nothing.
  */
 import * as assert from 'uvu/assert'
-import { UnregisterBroker } from '../../transport/schemas/64-unregister-broker.ts'
 import { skipUnless } from '../support/peers.ts'
 import { type Mixed, withMixedCluster } from './mixed/cluster.ts'
-import { GUEST } from './mixed/nodes.ts'
 import { realSuite } from './support/real-suite.ts'
 
 const test = realSuite('a mixed cluster with Kafka 4.4')
-
-/** Kafka sends its latest snapshot to a replica without a log. */
-async function joinAsBroker(cluster: Mixed) {
-  await cluster.start(GUEST, 'samsa')
-  const { errors, lines } = cluster.nodes.programOf(GUEST)
-  assert.match([...errors, ...lines].join('\n'), 'metadata snapshot installed')
-  await cluster.nodes.end(GUEST, 'SIGTERM')
-  await cluster.client.request(UnregisterBroker, { brokerId: GUEST })
-}
 
 /** The two Samsa nodes delete the records that the killed node lacks, so it needs their snapshot. */
 async function killAndLeaveBehind(cluster: Mixed, id: number) {
@@ -34,7 +23,8 @@ if (skipUnless('javac', 'openssl', 'kafka-jars', 'older-kafka', 'java-clients'))
   test('the nodes go from Kafka to Samsa and back, also after kill -9', async () => {
     const options = { release: '4.4', isSecured: true, report: console.log } as const
     await withMixedCluster(options, async (cluster) => {
-      await joinAsBroker(cluster)
+      // Kafka sends its latest snapshot to a replica without a log.
+      assert.match(await cluster.receiveGuest('samsa'), 'metadata snapshot installed')
       await cluster.replace(await cluster.standby('kafka'), 'stop', 'samsa')
       await cluster.replace(await cluster.standby('kafka'), 'stop', 'samsa')
 

@@ -11,7 +11,7 @@ import { DescribeQuorum } from '../../../transport/schemas/55-describe-quorum.ts
 import { dialBy } from '../../../transport/tcp/dial.ts'
 import { sleep } from '../support/processes.ts'
 import { type Load, startLoad } from './load.ts'
-import { formatNodes, type Kind, type Nodes } from './nodes.ts'
+import { formatNodes, GUEST, type Kind, type Nodes } from './nodes.ts'
 import { PASSWORD, type Properties, type Release, SCRAM, VOTERS } from './properties.ts'
 
 export type Mixed = ReturnType<typeof operate>
@@ -125,6 +125,13 @@ function operate(nodes: Nodes, client: Client, load: Load, { report = () => {} }
       const activeId = await active()
       const ids = nodes.ids().filter((id) => nodes.kindOf(id) === kind)
       return ids.find((id) => id !== activeId) ?? activeId
+    },
+    /** Lets a fourth node, which is only a broker, join and leave. @returns its output */
+    async receiveGuest(kind: Kind): Promise<string> {
+      await start(GUEST, kind)
+      const { errors, lines } = nodes.programOf(GUEST)
+      await nodes.end(GUEST, 'SIGTERM')
+      return [...errors, ...lines].join('\n')
     },
     /** Restarts the active controller until one of this kind has won the election. */
     async activate(kind: Kind): Promise<number> {

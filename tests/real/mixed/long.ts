@@ -97,7 +97,18 @@ async function visitNats(cluster: Mixed): Promise<void> {
   await server.stop()
 }
 
-const steps = { stop: replace('stop'), kill: replace('kill'), pause, moveLeaders, changeVoters }
+const guest: Step = async (cluster, pick) => {
+  await cluster.receiveGuest(pick(['kafka', 'samsa'] as const))
+}
+
+const steps = {
+  stop: replace('stop'),
+  kill: replace('kill'),
+  pause,
+  moveLeaders,
+  changeVoters,
+  guest,
+}
 
 const { values } = parseArgs({
   options: {
@@ -126,7 +137,7 @@ for (; performance.now() < endsAt; round++) {
   const { release, isSecured } = options
   const random = seededRandom(1 + seed * 1_000 + round)
   const pick: Pick = (among) => among[random.below(among.length)]!
-  const names = ['stop', 'stop', 'kill', 'kill', 'kill', 'pause', 'moveLeaders'] as const
+  const names = ['stop', 'stop', 'kill', 'kill', 'kill', 'pause', 'moveLeaders', 'guest'] as const
   const roundEndsAt = Math.min(endsAt, performance.now() + ROUND_MS)
   const left = Math.ceil((endsAt - performance.now()) / 60_000)
   const security = isSecured ? 'SASL_SSL and ACLs' : 'PLAINTEXT'

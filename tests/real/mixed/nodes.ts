@@ -45,7 +45,7 @@ function kafkaArgs(release: Release, ...args: string[]): string[] {
   ]
 }
 
-/** Kafka formats the folders of the voters, with its default features. */
+/** Kafka formats all folders, with its default features. */
 export async function formatNodes(release: Release, isSecured: boolean) {
   const folder = mkdtempSync(join(tmpdir(), 'samsa-mixed-'))
   const free = await freePorts(2 * GUEST)
@@ -61,17 +61,17 @@ export async function formatNodes(release: Release, isSecured: boolean) {
 
   const voters = VOTERS.map((id) => `${id}@127.0.0.1:${ports(id).controller}:${directoryOf(id)}`)
   const users = isSecured ? ['node', 'load'] : []
-  const options = [
-    ...(release === '3.9' ? [] : ['--initial-controllers', voters.join()]),
-    ...users.flatMap((name) => ['--add-scram', `${SCRAM}=[name=${name},password=${PASSWORD}]`]),
-  ]
-  const format = (file: string) => ['format', '-t', CLUSTER_ID, '-c', file]
-  await Promise.all([
-    ...VOTERS.map((id) =>
-      run('java', kafkaArgs(release, 'kafka.tools.StorageTool', ...format(fileOf(id)), ...options)),
-    ),
-    run(process.execPath, [...samsaArgs, ...format(fileOf(GUEST, OVER_TCP))]),
-  ])
+  const format = (id: number) =>
+    kafkaArgs(
+      release,
+      ...['kafka.tools.StorageTool', 'format', '-t', CLUSTER_ID, '-c', fileOf(id)],
+      ...(release === '3.9' || id === GUEST ? [] : ['--initial-controllers', voters.join()]),
+      ...(id === GUEST ? [] : users).flatMap((name) => [
+        '--add-scram',
+        `${SCRAM}=[name=${name},password=${PASSWORD}]`,
+      ]),
+    )
+  await Promise.all([...VOTERS, GUEST].map((id) => run('java', format(id))))
 
   async function end(id: number, signal: 'SIGTERM' | 'SIGKILL'): Promise<void> {
     const { program } = running.get(id)!
