@@ -57,13 +57,13 @@ if (skipUnless('javac', 'java-clients', 'kafka-jars')) {
     const before = await features('describe')
     assert.match(before, /metadata\.version.*FinalizedVersionLevel: 4\.3-IV0/)
     assert.match(before, /transaction\.version.*FinalizedVersionLevel: 0/)
-    const told = await features(...featuresCommand('upgrade'))
+    const told = await features(...featuresCommand())
     assert.match(told, 'metadata.version was upgraded to 33')
     assert.match(told, 'transaction.version was upgraded to 2')
     const after = await features('describe')
     assert.match(after, /metadata\.version.*FinalizedVersionLevel: 4\.4-IV2/)
     assert.match(after, /transaction\.version.*FinalizedVersionLevel: 2/)
-    for (const [kind, level] of Object.entries({ group: 1, share: 2, streams: 1 })) {
+    for (const [kind, level] of Object.entries({ replicas: 1, group: 1, share: 2, streams: 1 })) {
       assert.match(before, new RegExp(`${kind}\\.version.*FinalizedVersionLevel: 0`))
       assert.match(after, new RegExp(`${kind}\\.version.*FinalizedVersionLevel: ${level}`))
     }

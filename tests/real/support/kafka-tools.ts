@@ -31,13 +31,11 @@ export const java = (type: string, args: string[], options: Parameters<typeof ru
   run('java', javaArgs(type, args), options)
 
 /** The arguments of the `kafka-features` command in the docs, after `--bootstrap-server`. */
-export function featuresCommand(verb: 'upgrade'): string[] {
+export function featuresCommand(): string[] {
   const page = 'docs/upgrading.md'
-  const manual = readFileSync(join(root, page), 'utf8').replaceAll(/ \\\n +/g, ' ')
-  const found = new RegExp(`^\\$ kafka-features --bootstrap-server \\S+ (${verb} .*)$`, 'm').exec(
-    manual,
-  )
-  if (found?.[1] === undefined) throw new Error(`${page} has no command to ${verb}`)
+  const manual = readFileSync(join(root, page), 'utf8')
+  const found = /^\$ kafka-features --bootstrap-server \S+ (upgrade .*)$/m.exec(manual)
+  if (found?.[1] === undefined) throw new Error(`${page} has no command to upgrade`)
   return found[1].split(' ')
 }
 
