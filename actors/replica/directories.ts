@@ -1,7 +1,7 @@
 /**
  * Tells the controller in which log directory a replica lies, if the controller expects another one
- * (KIP-858). This happens when a replica was created in another directory because its own was
- * offline, when it moves, or when it is lost because the data on disk cannot be trusted (S2). The report is repeated until
+ * (KIP-858). This happens when a replica moves, was created in another directory because its own was
+ * offline, or is lost because the data on disk cannot be trusted (S2). The report is repeated until
  * it is accepted: a replica in an unknown directory may neither join an ISR nor lead.
  */
 import { errorName } from '../../transport/protocol/errors.ts'

@@ -38,7 +38,7 @@ export const scenario: Scenario = {
       await crashAndFinish(how, target)
     }
 
-    // The last record is synced in the old directory, but not yet in the new one.
+    // The syncs of the last record are still running when the logs are swapped.
     const last = next()
     let answer: (() => void) | undefined
     harness.intercept(({ what, deliver }) => {
@@ -47,14 +47,14 @@ export const scenario: Scenario = {
     })
     await replica.begin(last)
     await replica.until('the controller has answered', () => answer !== undefined)
-    const sent = replica.send('just before the swap')
-    const end = replica.log()!.endOffset()
-    await replica.until('the record is appended', () => replica.log()!.endOffset() > end)
     node.disk.faults.syncMs = 200
+    const sent = harness.send(['just before the swap'])
+    const end = replica.log()!.endOffset()
+    await harness.scheduler.run(() => replica.log()!.endOffset() > end, 5_000)
     answer!()
     await replica.until('the logs are swapped', () => replica.place() === last)
     node.disk.faults.syncMs = 0.3
-    await sent
+    await harness.within(20_000, 'the record is answered', sent)
     await crashAndFinish('power', last)
   },
 }
