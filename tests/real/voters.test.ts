@@ -3,6 +3,7 @@
  * because the simulation covers NATS. `LINKS='nats nats,tcp'` chooses other links.
  */
 import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:net'
 import { join } from 'node:path'
 import * as assert from 'uvu/assert'
 import { skipUnless } from '../support/peers.ts'
@@ -65,6 +66,17 @@ function toolsFor(cluster: ProcessCluster) {
   }
 }
 
+/** Runs `work` with a copy of a controller's file, whose address belongs to a web server. */
+async function withWrongAddress(file: string, work: (copy: string) => Promise<void>) {
+  const [port] = await freePorts(1)
+  const server = createServer((socket) => {
+    socket.on('error', () => {}).end('HTTP/1.1 400 Bad Request\r\n\r\n')
+  }).listen(port, '127.0.0.1')
+  const copy = `${file}.wrong`
+  writeFileSync(copy, `${readFileSync(file, 'utf8')}listeners=CONTROLLER://127.0.0.1:${port}\n`)
+  await work(copy).finally(() => server.close())
+}
+
 async function replaceAllVoters(link: string): Promise<void> {
   const cluster = await startProcesses(
     [...combined(1), { id: 9, roles: 'broker' }],
@@ -90,6 +102,12 @@ async function replaceAllVoters(link: string): Promise<void> {
     const add = async (at: string[], { file }: typeof two) =>
       assert.match(await quorum(...at, '--command-config', file, 'add-controller'), /^Added/m)
     const atController = ['--bootstrap-controller', two.address]
+    if (link === 'tcp') {
+      await withWrongAddress(two.file, async (copy) => {
+        await quorum(...atBroker, '--command-config', copy, 'add-controller')
+        assert.is((await voters()).length, 1)
+      })
+    }
     await add(atBroker, two)
     await add(atController, three)
     const before = await voters()

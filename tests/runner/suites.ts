@@ -149,6 +149,7 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/real/hostile.test.ts': { needs: 'alone', seconds: 15 },
   'tests/real/kill-layouts.test.ts': { needs: 'alone', seconds: 35 },
   'tests/real/kill-outages.test.ts': { needs: 'alone', seconds: 45 },
+  'tests/real/voters.test.ts': { needs: 'waits', seconds: 25 },
   'tests/real/kill.test.ts': { needs: 'alone', seconds: 45 },
   'tests/real/logins.test.ts': { seconds: 40 },
   'tests/real/over-tcp.test.ts': { needs: 'waits', seconds: 20 },

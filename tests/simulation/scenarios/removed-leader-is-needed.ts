@@ -2,7 +2,7 @@ import { quietScript, type Scenario } from '../world/harness.ts'
 
 export const scenario: Scenario = {
   lesson:
-    'Raft thesis, 4.2.2: the leader of two voters appends its own removal, and restarts before the ' +
+    'R22, Raft thesis 4.2.2: the leader of two voters appends its own removal, and restarts before the ' +
     'other one has it. That voter needs two votes and has the shorter log, so the removed one must ' +
     'lead again until its removal is committed.',
   script: quietScript(84, { controllers: 2 }),
