@@ -9,7 +9,9 @@ import type { Message } from '../world/network.ts'
 import type { DiskFaultPorts } from './disk-faults.ts'
 import type { Performed } from './faults.ts'
 
-type Ports = Omit<DiskFaultPorts, 'isHealed' | 'happened'> & { happened(name: string): void }
+type Ports = Omit<DiskFaultPorts, 'isHealed' | 'happened' | 'operator'> & {
+  happened(name: string): void
+}
 
 const LOOK_MS = 100
 /** Longer than a session, a restart and a registration. */

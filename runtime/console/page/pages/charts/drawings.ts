@@ -6,6 +6,7 @@ declare const DRAWINGS: Drawing[]
 /** The cluster comes first, then its clients. Other charts follow in the order of their files. */
 const FIRST = [
   'quorum',
+  'voterChange',
   'controller',
   'brokerLifecycle',
   'brokerRegistration',
