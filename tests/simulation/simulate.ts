@@ -182,6 +182,21 @@ export function perform(world: World, clients: Clients, action: Action): void {
   else world.faults.perform(action satisfies Fault)
 }
 
+/** A low rate would keep followers from catching up in time. A request may fail, so repeat it. */
+async function liftThrottles({ cluster, pass }: World, clients: Clients): Promise<void> {
+  for (let attempt = 0; attempt < 20; attempt++) {
+    const image = cluster.newestImage()
+    const lists = [...(image?.configResources() ?? [])].flatMap((resource) =>
+      [...image!.configs(resource)]
+        .filter(([key, value]) => key.endsWith('.throttled.replicas') && value !== '')
+        .map(([key]) => ({ topic: resource.name, key })),
+    )
+    if (lists.length === 0) return
+    for (const list of lists) clients.perform({ do: 'alterConfig', ...list, value: '' })
+    await pass(2_000)
+  }
+}
+
 /** Ends all faults. Then everything must recover in time. */
 export async function comeRight(world: World, clients: Clients): Promise<void> {
   const { cluster, checker, faults, scheduler, until } = world
@@ -194,6 +209,7 @@ export async function comeRight(world: World, clients: Clients): Promise<void> {
     return isReady(cluster) && cluster.nodes.every(({ isStopping }) => !isStopping)
   }
   await until('L1', 'all nodes run and know a leader', bounds.leaderMs, restarted)
+  await liftThrottles(world, clients)
   await until(
     'L2',
     'each partition has a leader and all replicas in its ISR',

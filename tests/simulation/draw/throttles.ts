@@ -1,4 +1,4 @@
-/** Draws reassignments under replication throttles. The throttles stay when the faults end. */
+/** Draws reassignments under replication throttles. */
 import type { ClusterShape } from '../world/cluster.ts'
 import { type SeededRandom, someOf } from '../world/random.ts'
 import type { Action, Timed, TopicSpec } from '../world/script.ts'
@@ -15,10 +15,11 @@ type Draw = {
 export function drawThrottledMoves({ topics, shape, faultyMs, random }: Draw): Timed<Action>[] {
   const sides = random.pick([['leader'], ['follower'], ['leader', 'follower']])
   for (const side of sides) {
-    shape.config[`${side}.replication.throttled.rate`] = String(random.pick([500, 2_000, 10_000]))
+    shape.config[`${side}.replication.throttled.rate`] = String(random.pick([200, 1_000, 3_000]))
   }
-  // A short window soon forgets the bytes above the rate, so that every follower catches up in time.
-  shape.config['replication.quota.window.num'] = '2'
+  // The logs are small, so a copy takes many reads only if these are small, too.
+  shape.config['replica.fetch.max.bytes'] = '500'
+  shape.config['replication.quota.window.num'] = String(random.pick([2, 11]))
   const brokers = Array.from({ length: shape.brokers }, (_, index) => index + 1)
   const factor = Number(shape.config['default.replication.factor'])
   return [...times({ faultyMs, meanMs: 3_000, random })].flatMap((at): Timed<Action>[] => {
