@@ -197,7 +197,7 @@ export function drawScript(options: DrawOptions): Script {
     ),
   ]
   const throttles = random.fork('throttles')
-  if (options.mix === undefined && options.workload === undefined && throttles.chance(0.2)) {
+  if (options.mix === undefined && options.workload === undefined && throttles.chance(0.25)) {
     const moved = topics.slice(0, 2)
     actions.push(...drawThrottledMoves({ topics: moved, shape, faultyMs, random: throttles }))
   }
