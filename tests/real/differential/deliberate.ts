@@ -9,12 +9,6 @@ const of = (scenario: RegExp, where: RegExp, why: string): Deliberate => ({ scen
 
 export const deliberate: Deliberate[] = [
   of(
-    /^ApiVersions$/,
-    /\.apiKeys\[\d+\]: \{.*\| "nothing"$/,
-    'Samsa does not list APIs that it does not have',
-  ),
-  of(/^ApiVersions$/, /supportedFeatures\[/, 'Samsa does not list features that it does not have'),
-  of(
     /^DescribeQuorum$/,
     /highWatermark|logEndOffset|leaderEpoch/,
     'the logs contain different records, and Kafka repeats elections on a busy machine',
