@@ -55,6 +55,8 @@ export type Client = {
   addressOf(brokerId: number): string
   anyAddress(): string
   sleep(ms: number): Promise<void>
+  /** Closes the connections on which no request waits. */
+  closeIdle(): void
 }
 
 export type ClientPorts = {
@@ -141,6 +143,10 @@ export function createClient(ports: ClientPorts): Client {
       const header = { correlationId: ++lastId, clientId: name }
       const frame = Buffer.concat(encodeRequest(api, version, header, message))
       connection(address).socket.send(frame)
+    },
+    closeIdle() {
+      for (const { waiting, end } of [...connections.values()])
+        if (waiting.size === 0) end('closed')
     },
     anyAddress: () => random.pick(addresses),
     addressOf: (brokerId) => addresses[brokerId - 1]!,

@@ -36,6 +36,7 @@ export type Transactions = {
 
 type Process = {
   id: string
+  client: Client
   producer: TransactionalProducer
   ready: Promise<void>
   isBusy: boolean
@@ -85,11 +86,17 @@ export function createTransactions(
     'read_committed',
   )
 
+  /** Otherwise the connections of former processes would use up `max.connections`. */
+  function closeFormer({ processes }: Transactor): void {
+    for (const { client: own, isBusy } of processes.slice(0, -1)) if (!isBusy) own.closeIdle()
+  }
+
   /** Starts a process, which fences the others with the same transactional id. */
   function start(transactor: Transactor): Process {
     const { name, protocol, processes } = transactor
     const id = transactor.changesId === true ? `${name}/${processes.length}` : name
-    const producer = createTransactionalProducer(client(`${name}/${processes.length}`), {
+    const own = client(`${name}/${processes.length}`)
+    const producer = createTransactionalProducer(own, {
       transactionalId: id,
       protocol,
       transactionTimeoutMs,
@@ -101,8 +108,9 @@ export function createTransactions(
       trace.note('transactional producer ready', { transactionalId: id, ...producer.name() })
       guarded(() => transactions.took(id, producer.name()))
     })
-    const process: Process = { id, producer, ready, isBusy: false }
+    const process: Process = { id, client: own, producer, ready, isBusy: false }
     processes.push(process)
+    closeFormer(transactor)
     return process
   }
 
@@ -161,6 +169,7 @@ export function createTransactions(
     }
     if (producer.isUsable()) await producer.perform(planned, events)
     process.isBusy = false
+    closeFormer(transactor)
     return outcome()
   }
 
