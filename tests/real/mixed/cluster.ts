@@ -10,7 +10,7 @@ import { ElectLeaders } from '../../../transport/schemas/43-elect-leaders.ts'
 import { DescribeQuorum } from '../../../transport/schemas/55-describe-quorum.ts'
 import { dialBy } from '../../../transport/tcp/dial.ts'
 import { sleep } from '../support/processes.ts'
-import { type Load, startLoad } from './load.ts'
+import { type Load, prepareLoad, startLoad } from './load.ts'
 import { formatNodes, GUEST, type Kind, type Nodes } from './nodes.ts'
 import { PASSWORD, type Properties, type Release, SCRAM, VOTERS } from './properties.ts'
 
@@ -138,7 +138,13 @@ function operate(nodes: Nodes, client: Client, load: Load, { report = () => {} }
       for (let id = await active(); ; id = await active()) {
         const other = nodes.kindOf(id)!
         if (other === kind) return id
-        await replace(id, 'stop', other)
+        // A rival that misses the records of the hand-over gets no vote.
+        const rivals = nodes.ids().filter((each) => each !== id && nodes.kindOf(each) === other)
+        for (const rival of rivals) nodes.programOf(rival).child.kill('SIGSTOP')
+        await nodes.end(id, 'SIGTERM')
+        for (const rival of rivals) nodes.programOf(rival).child.kill('SIGCONT')
+        await settle(`make ${kind} active`)
+        await start(id, other)
       }
     },
   }
@@ -158,7 +164,8 @@ export async function withMixedCluster(options: Options, work: (cluster: Mixed) 
   try {
     for (const id of VOTERS) nodes.start(id, 'kafka')
     await until(nodes, 'Kafka starts', () => isInSync(nodes, client))
-    load = await startLoad(nodes, client)
+    await until(nodes, 'the load is prepared', () => prepareLoad(nodes, client))
+    load = startLoad(nodes)
     const cluster = operate(nodes, client, load, options)
     await cluster.settle('start the load')
     await work(cluster)

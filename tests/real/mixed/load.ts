@@ -6,14 +6,14 @@ import { patternTypes, permissionTypes } from '../../../actors/metadata/acls.ts'
 import { operationCodes, resources } from '../../../actors/security/authorizer/rights.ts'
 import type { Client } from '../../../runtime/client/client.ts'
 import { alterConfigs } from '../../../runtime/client/configs.ts'
-import { createTopic } from '../../../runtime/client/topics.ts'
+import { createTopics } from '../../../runtime/client/topics.ts'
 import { CreateAcls } from '../../../transport/schemas/30-create-acls.ts'
 import { clientFolder } from '../../support/peers.ts'
 import { root, start } from '../support/processes.ts'
 import { type Nodes, SMALL_JVM } from './nodes.ts'
 import { VOTERS, writeProperties } from './properties.ts'
 
-export type Load = Awaited<ReturnType<typeof startLoad>>
+export type Load = ReturnType<typeof startLoad>
 
 const RESULT_TIMEOUT_MS = 300_000
 
@@ -27,16 +27,28 @@ const acls = (['Topic', 'Group', 'TransactionalId'] as const).map((resource) => 
   permissionType: permissionTypes.allow,
 }))
 
-export async function startLoad(nodes: Nodes, client: Client) {
-  const { folder, release, security } = nodes
-  const types = release === '3.9' ? ['classic'] : ['classic', 'consumer', 'streams', 'share']
-  if (security) await client.request(CreateAcls, { creations: acls })
+const typesOf = ({ release }: Nodes) =>
+  release === '3.9' ? ['classic'] : ['classic', 'consumer', 'streams', 'share']
+
+/** It may be repeated. @returns whether the topics and rights of the load exist */
+export async function prepareLoad(nodes: Nodes, client: Client): Promise<boolean> {
+  const types = typesOf(nodes)
+  if (nodes.security) {
+    const { results } = await client.request(CreateAcls, { creations: acls })
+    if (results.some(({ errorCode }) => errorCode !== 0)) return false
+  }
   if (types.includes('share')) {
     const fromStart = new Map([['share.auto.offset.reset', 'earliest']])
     await alterConfigs(client, { type: 'group', name: 'share' }, fromStart)
   }
-  for (const topic of ['numbers', ...types]) await createTopic(client, { topic })
+  const topics = ['numbers', ...types].map((topic) => ({ topic }))
+  const outcomes = await createTopics(client, topics)
+  return outcomes.every(({ failure }) => !failure || failure.code === 'TOPIC_ALREADY_EXISTS')
+}
 
+export function startLoad(nodes: Nodes) {
+  const { folder, security } = nodes
+  const types = typesOf(nodes)
   const file = join(folder, 'load.properties')
   writeProperties(file, {
     'bootstrap.servers': VOTERS.map((id) => `127.0.0.1:${nodes.ports(id).broker}`).join(),

@@ -14,7 +14,7 @@ import { type Mixed, withMixedCluster } from './cluster.ts'
 import { CLUSTER_ID, directoryOf } from './nodes.ts'
 import { VOTERS } from './properties.ts'
 
-const USAGE = 'usage: npm run mixed -- [--minutes 10] [--seed 1] [--first-round 0]'
+const USAGE = 'usage: npm run mixed -- [--minutes 10] [--seed 1] [--first-round 0] [--steps NAMES]'
 /** The rounds take turns. A round that fails can be repeated with --first-round. */
 const ROUNDS = [
   { release: '4.4', isSecured: false },
@@ -30,16 +30,22 @@ const PAUSE_MS = 7_000
 type Pick = <T>(among: readonly T[]) => T
 type Step = (cluster: Mixed, pick: Pick) => Promise<void>
 
+const isMixed = ({ nodes }: Mixed) => new Set(VOTERS.map(nodes.kindOf)).size > 1
+
+const otherKind = ({ nodes }: Mixed, id: number) =>
+  nodes.kindOf(id) === 'kafka' ? 'samsa' : 'kafka'
+
 const anyOrActive = async (cluster: Mixed, pick: Pick) =>
   pick([true, false]) ? pick(VOTERS) : cluster.active()
 
-/** A node mostly comes back as the other kind. */
+/** A node mostly comes back as the other kind, and always if the cluster has only one kind. */
 const replace =
   (how: 'stop' | 'kill'): Step =>
   async (cluster, pick) => {
     const id = await anyOrActive(cluster, pick)
-    const other = cluster.nodes.kindOf(id) === 'kafka' ? 'samsa' : 'kafka'
-    await cluster.replace(id, how, pick([other, 'kafka', 'samsa'] as const))
+    const other = otherKind(cluster, id)
+    const drawn = pick([other, 'kafka', 'samsa'] as const)
+    await cluster.replace(id, how, isMixed(cluster) ? drawn : other)
   }
 
 const pause: Step = async (cluster, pick) => {
@@ -101,31 +107,37 @@ const guest: Step = async (cluster, pick) => {
   await cluster.receiveGuest(pick(['kafka', 'samsa'] as const))
 }
 
-const steps = {
-  stop: replace('stop'),
-  kill: replace('kill'),
-  pause,
-  moveLeaders,
-  changeVoters,
-  guest,
+const changeController: Step = async (cluster) => {
+  await cluster.activate(otherKind(cluster, await cluster.active()))
 }
+
+const steps: Record<string, Step> = {
+  ...{ stop: replace('stop'), kill: replace('kill'), pause, guest },
+  ...{ moveLeaders, changeController, changeVoters },
+}
+/** A name that is repeated is drawn more often. `nats` comes once in each round without TLS. */
+const USUAL_STEPS = ['stop', 'kill', 'kill', ...Object.keys(steps), 'nats'].join()
 
 const { values } = parseArgs({
   options: {
     minutes: { type: 'string', default: '10' },
     seed: { type: 'string', default: '1' },
     'first-round': { type: 'string', default: '0' },
+    steps: { type: 'string', default: USUAL_STEPS },
     help: { type: 'boolean' },
   },
 })
 const [minutes, seed] = [Number(values.minutes), Number(values.seed)]
 let round = Number(values['first-round'])
+const wanted = values.steps.split(',')
+const drawn = wanted.filter((name) => name !== 'nats')
 if (
   values.help ||
+  !drawn.every((name) => name in steps) ||
   !(minutes > 0) ||
   ![seed, round].every((it) => Number.isInteger(it) && it >= 0)
 ) {
-  console.log(USAGE)
+  console.log(`${USAGE}\nThe default of --steps is ${USUAL_STEPS}`)
   process.exit(values.help ? 0 : 2)
 }
 
@@ -137,20 +149,20 @@ for (; performance.now() < endsAt; round++) {
   const { release, isSecured } = options
   const random = seededRandom(1 + seed * 1_000 + round)
   const pick: Pick = (among) => among[random.below(among.length)]!
-  const names = ['stop', 'stop', 'kill', 'kill', 'kill', 'pause', 'moveLeaders', 'guest'] as const
+  // The voters of Kafka 3.9 are static here.
+  const names = drawn.filter((name) => release === '4.4' || name !== 'changeVoters')
   const roundEndsAt = Math.min(endsAt, performance.now() + ROUND_MS)
   const left = Math.ceil((endsAt - performance.now()) / 60_000)
   const security = isSecured ? 'SASL_SSL and ACLs' : 'PLAINTEXT'
   console.log(`\nRound ${round} of seed ${seed}: Kafka ${release}, ${security}; ${left} min left`)
   const acknowledged = await withMixedCluster(options, async (cluster) => {
     for (let step = 0; step === 0 || performance.now() < roundEndsAt; step++) {
-      if (step === 3 && !isSecured) {
+      if (step === 3 && !isSecured && wanted.includes('nats')) {
         await visitNats(cluster)
-        count('visitNats')
+        count('nats')
       }
-      // The voters of Kafka 3.9 are static here.
-      const name = pick(release === '4.4' ? [...names, 'changeVoters' as const] : names)
-      await steps[name](cluster, pick)
+      const name = isMixed(cluster) && names.length > 0 ? pick(names) : pick(['stop', 'kill'])
+      await steps[name]!(cluster, pick)
       count(name)
     }
   })

@@ -34,7 +34,7 @@ const quick: Properties = {
   'broker.session.timeout.ms': 5_000,
   'initial.broker.registration.timeout.ms': 300_000,
   'group.initial.rebalance.delay.ms': 0,
-  'metadata.log.max.record.bytes.between.snapshots': 2_048,
+  'metadata.log.max.record.bytes.between.snapshots': 1_024,
   'metadata.max.retention.bytes': 1,
 }
 
