@@ -11,6 +11,7 @@ import { type LogLevel, streamLogger } from '../system/logging.ts'
 import { letHeapGrow } from './common/heap.ts'
 import { pairsOf } from './common/pairs.ts'
 import { type InspectArguments, inspected } from './inspect/option.ts'
+import { untilLeaderAnswers, warnWithoutLeader } from './no-leader.ts'
 import { untilStopped } from './until-stopped.ts'
 
 export type NodeOptions = InspectArguments & {
@@ -39,9 +40,12 @@ export async function node(file: string, options: NodeOptions): Promise<void> {
   const { openNodeConsole } = hasConsole ? await import('./node-console.ts') : {}
   const inspect = await inspected(options)
   let observe: (parts: NodeParts) => void = () => {}
+  let leaderHasAnswered = async () => {}
   const consoleUrls = new Promise<string[]>((resolve) => {
     observe = (parts) => {
       inspect?.(parts)
+      warnWithoutLeader(parts, log)
+      leaderHasAnswered = () => untilLeaderAnswers(parts)
       resolve(openNodeConsole?.(parts, log) ?? [])
     }
   })
@@ -54,7 +58,8 @@ export async function node(file: string, options: NodeOptions): Promise<void> {
     failed: running.failed,
     onStopping: () => console.log(pc.dim(`stopping node ${running.nodeId}`)),
   })
-  const ready = running.ready().then(() => {
+  const ready = running.ready().then(async () => {
+    await leaderHasAnswered()
     const where = running.listeners.map(({ name, host, port }) => `${name}://${host}:${port}`)
     if (urls.length > 0) where.push(`console=${urls.join()}`)
     console.log(`ready  node=${running.nodeId} pid=${process.pid} ${where.join(' ')}`.trimEnd())
