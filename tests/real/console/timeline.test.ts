@@ -124,6 +124,16 @@ test('the metadata log is filtered and paged, and a record leads to its moment',
   assert.match(page.url(), /#\/timeline\?at=\d+$/)
 })
 
+test('the timeline tells the changes of the voters', async () => {
+  await using own = await startCluster({ brokers: 1, console: true })
+  const { id } = await own.addController()
+  await own.removeController(id)
+  const page = await browser.open(`${own.consoleUrl}/#/timeline`)
+  await sentence(page, `Node 1 adds node ${id} to the voters.`).waitFor()
+  await sentence(page, `Node 1 removes node ${id} from the voters.`).waitFor()
+  await browser.closePages()
+})
+
 test('a trace has a timeline, a metadata log and records to follow, which its time takes back', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'samsa-timeline-'))
   const lines: string[] = []

@@ -1,4 +1,4 @@
-/** Tells the changes of the chart `quorum`, each with the event that caused it. */
+/** Tells the changes of the charts `quorum` and `voterChange`, each with the event that caused it. */
 import type { EventOf } from '../../../../../observe/model/events.ts'
 import { outerOf, stateName } from '../../../common/format.ts'
 import { causeOf, type Told } from './incident.ts'
@@ -93,3 +93,19 @@ export function tellElection(step: Step, reasons: Map<number, string>): Told | u
 
 const whyStand = (reason: string | undefined): string =>
   `${reason === undefined ? '' : `${reason}, and `}a majority granted its pre-vote`
+
+/** @param newcomers by leader: the node that it checks. This function keeps them. */
+export function tellVoterChange(
+  { node, event, to }: Step,
+  newcomers: Map<number, number>,
+): Told | undefined {
+  const named = (event['voter'] as { id: number } | undefined)?.id
+  if (event.type === 'AddRaftVoter' && named !== undefined) newcomers.set(node, named)
+  if (to !== 'committing') return undefined
+  const told = { kind: 'election', tone: 'neutral' } as const
+  if (event.type === 'RemoveRaftVoter')
+    return { ...told, text: `Node ${node} removes node ${named} from the voters` }
+  if (event.type !== 'caughtUp') return undefined
+  const newcomer = newcomers.has(node) ? `node ${newcomers.get(node)}` : 'a node'
+  return { ...told, text: `Node ${node} adds ${newcomer} to the voters` }
+}

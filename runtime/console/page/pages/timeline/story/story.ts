@@ -4,7 +4,7 @@ import { type EventOf, WHOLE_CLUSTER } from '../../../../../observe/model/events
 import type { MetadataChange } from '../../../../../observe/model/metadata-changes.ts'
 import { listed } from '../../../../model/words.ts'
 import { markTones } from '../../../components/tones.ts'
-import { tellElection } from './elections.ts'
+import { tellElection, tellVoterChange } from './elections.ts'
 import { type Incident, sentenceOf, type Told } from './incident.ts'
 import { tellChange } from './metadata.ts'
 import { GROUP_CHARTS, tellRebalance } from './rebalances.ts'
@@ -12,7 +12,13 @@ import { GROUP_CHARTS, tellRebalance } from './rebalances.ts'
 export type StoryEvent = EventOf<'transition' | 'mark'>
 type Step = EventOf<'transition'>
 
-export const STORY_CHARTS = ['quorum', 'probe', 'brokerRegistration', ...GROUP_CHARTS]
+export const STORY_CHARTS = [
+  'quorum',
+  'voterChange',
+  'probe',
+  'brokerRegistration',
+  ...GROUP_CHARTS,
+]
 export const REPLICA_CAUSES = ['diverged', 'goOffline', 'fellBehind']
 
 const BURST_MS = 5_000
@@ -61,12 +67,14 @@ function tellStart({ node, from }: Step, marked: ReadonlySet<number>): Told | un
 
 function tellEvents(events: readonly StoryEvent[]): Incident[] {
   const reasons = new Map<number, string>()
+  const newcomers = new Map<number, number>()
   const starts = events.filter((event) => event.kind === 'mark' && event.what === 'start')
   const marked = new Set(starts.map(({ node }) => node))
   const tell = (event: StoryEvent): (Told | undefined)[] => {
     if (event.kind === 'mark') return [tellMark(event)]
     if (event.status !== undefined) return []
     if (event.chart === 'quorum') return [tellStart(event, marked), tellElection(event, reasons)]
+    if (event.chart === 'voterChange') return [tellVoterChange(event, newcomers)]
     if (event.chart === 'probe') return [tellProbe(event)]
     if (event.chart === 'replica') return [tellReplica(event)]
     return GROUP_CHARTS.includes(event.chart) ? [tellRebalance(event)] : []
