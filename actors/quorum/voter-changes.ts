@@ -72,7 +72,8 @@ const refusals: Record<
   lastVoter: ['VOTER_NOT_FOUND', () => 'the last voter cannot be removed; add another one first'],
   unreachable: [
     'REQUEST_TIMED_OUT',
-    () => 'the new voter did not answer ApiVersions; start it as a controller, or upgrade it',
+    () =>
+      'the new voter did not answer ApiVersions; check that it runs as a controller, that the leader reaches it, and that its release can change voters',
   ],
   unsupported: [
     'INVALID_REQUEST',

@@ -25,7 +25,7 @@ export async function openNodeConsole(parts: NodeParts, log: Logger): Promise<st
   if (isLocked) {
     log.warn(
       {},
-      'the console and /metrics need a login, but no listener has SASL; set console.password',
+      'the console and /metrics need a login, but no listener for clients has SASL; set console.password',
     )
   }
   return urls

@@ -16,6 +16,9 @@ import {
   type Request,
   type Response,
 } from '../../transport/protocol/api.ts'
+import { KafkaError } from '../../transport/protocol/errors.ts'
+import { Metadata } from '../../transport/schemas/03-metadata.ts'
+import { DescribeQuorum } from '../../transport/schemas/55-describe-quorum.ts'
 import type { Address } from '../../transport/tcp/socket.ts'
 import type { LinkClock } from '../../transport/timers.ts'
 import { completed, type Sparse } from './message.ts'
@@ -43,6 +46,9 @@ export type Connection = Pick<Wire, 'isOpen' | 'answered' | 'waiting' | 'close'>
   send<A extends Api>(api: A, body: Sparse<Request<A>>, options?: SendOptions): Promise<Response<A>>
 }
 
+const isController = ({ ranges }: Offered): boolean =>
+  ranges.has(DescribeQuorum.key) && !ranges.has(Metadata.key)
+
 export function openConnection(address: Address, options: ConnectionOptions): Connection {
   const { requestTimeoutMs, credentials, random, clock } = options
   const wire = openWire(address, options)
@@ -66,7 +72,14 @@ export function openConnection(address: Address, options: ConnectionOptions): Co
         renewAt = Number.POSITIVE_INFINITY
         prepared = prepared.then(loggedIn)
       }
-      const version = commonVersion(api, await prepared, upTo)
+      const offered = await prepared
+      if (!offered.ranges.has(api.key) && isController(offered)) {
+        throw new KafkaError(
+          'UNSUPPORTED_VERSION',
+          `${offered.name} is the listener of a controller, which lacks ${api.name}; give the address of a broker`,
+        )
+      }
+      const version = commonVersion(api, offered, upTo)
       const request = completed(api.request.struct, body) as Request<typeof api>
       const frame = await wire.ask(api, version, request, isOneWay ? 0 : timeoutMs)
       return (frame && decodeResponse(api, version, frame)) as Response<typeof api>

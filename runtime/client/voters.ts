@@ -84,6 +84,7 @@ async function watchQuorum(client: Client, { timeoutMs, onWaiting }: VoterOption
 /** Repeats a request until its change is committed. An error may hide that it was carried out. */
 async function change(
   watch: Watch,
+  what: string,
   send: () => Promise<{ errorCode: number; errorMessage: string | null }>,
   isDone: (voters: readonly Key[]) => boolean,
 ): Promise<void> {
@@ -100,7 +101,7 @@ async function change(
       (why: Error) => (isRetriableError(why) ? why : Promise.reject(why)),
     )
     if (failure === undefined) return
-    await watch.waitFor('the leader to change the voters', failure.message)
+    await watch.waitFor(`the leader to ${what}`, failure.message)
   }
   const end = watch.quorum().leader.logEndOffset
   while (watch.quorum().highWatermark < end) await watch.waitFor('the new voters to be committed')
@@ -156,7 +157,8 @@ async function caughtUp(watch: Watch, { id, directoryId }: Newcomer): Promise<Qu
     if (live !== undefined) {
       await watch.waitFor(`controller ${id} to catch up, ${lagOf(quorum, live)} records behind`)
     } else {
-      const advice = "format it with the cluster's id and --no-initial-controllers, and start it"
+      const advice =
+        "format it with the cluster's id and --no-initial-controllers, and start it. If it runs, its log tells why it finds no leader"
       await watch.waitFor(`controller ${id} to fetch the metadata log`, advice)
     }
   }
@@ -186,7 +188,9 @@ export async function addVoter(
   const timeoutMs = Math.floor(client.requestTimeoutMs / 2)
   const body = { clusterId: null, timeoutMs, voterId: id, voterDirectoryId: directoryId, listeners }
   const send = () => client.request(AddRaftVoter, body)
-  if (!options.dryRun) await change(watch, send, (now) => now.some((each) => isSame(each, key)))
+  const at = listeners[0] === undefined ? '' : ` at ${listeners[0].host}:${listeners[0].port}`
+  const isAdded = (now: readonly Key[]) => now.some((each) => isSame(each, key))
+  if (!options.dryRun) await change(watch, `add controller ${id}${at}`, send, isAdded)
   return { ...result, voters: idsOf([...voters, key]), isChanged: true }
 }
 
@@ -224,6 +228,7 @@ export async function removeVoter(
   const { directoryId } = key
   const body = { clusterId: null, voterId: id, voterDirectoryId: directoryId }
   const send = () => client.request(RemoveRaftVoter, body)
-  if (!options.dryRun) await change(watch, send, (now) => !now.some((each) => isSame(each, key)))
+  const isRemoved = (now: readonly Key[]) => !now.some((each) => isSame(each, key))
+  if (!options.dryRun) await change(watch, `remove controller ${id}`, send, isRemoved)
   return { node: id, directoryId, voters: idsOf(rest), isChanged: true }
 }

@@ -49,7 +49,7 @@ async function startController(id: number) {
     program.child.kill('SIGKILL')
     return program.exited
   }
-  return { file, port, kill }
+  return { file, port, kill, program }
 }
 
 async function leaderListenerPort(): Promise<number | undefined> {
@@ -73,6 +73,11 @@ if (skipUnless('nats-server')) {
     assert.match(await refused(samsa('nodes add-controller 2 --listener C://:1')), 'needs the host')
 
     const second = await startController(2)
+    await second.program.line(/^ready/)
+    assert.match(
+      await refused(samsaOn(`127.0.0.1:${second.port}`)(['nodes'])),
+      'is the listener of a controller',
+    )
     assert.match(await said('nodes add-controller 2 --dry-run'), 'the voters would be 1, 2')
     assert.match(await said('nodes'), /2 .* controller +observer/)
     assert.match(await said('nodes add-controller 2'), /added controller 2 .* the voters are 1, 2/)

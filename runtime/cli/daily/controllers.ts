@@ -86,7 +86,10 @@ function summary(
   const { length } = voters
   return length % 2 === 1
     ? [line]
-    : [line, `${length} voters survive no more failures than ${length - 1}; prefer an odd number.`]
+    : [
+        line,
+        `A quorum of ${length} survives no more failures than a quorum of ${length - 1}; prefer an odd number.`,
+      ]
 }
 
 const newcomerOf = async (client: Client, controller: string): Promise<Newcomer> =>
@@ -109,7 +112,7 @@ export const add = (controller: string, options: Options): Promise<void> =>
 export const remove = (id: number, options: Options): Promise<void> =>
   withClient(options, async (client) => {
     const removed = await whileShown(options, (how) => removeVoter(client, id, how))
-    const note = 'If it runs with controller.quorum.auto.join.enable, it adds itself again.'
+    const note = `If controller ${id} runs with controller.quorum.auto.join.enable, it adds itself again.`
     show(options, removed, () =>
       lines(
         options.dryRun

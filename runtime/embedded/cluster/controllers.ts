@@ -37,7 +37,9 @@ export function controllersOf({ members, growth, upkeep, kit }: Ports) {
     const { id } = node
     if (!kit.voters.isListed(id)) {
       if (isBroker)
-        throw new UserError(`node ${id} is no voter; remove it with removeBroker(${id})`)
+        throw new UserError(
+          `node ${id} is no voter, only a broker; removeBroker(${id}) would remove that`,
+        )
       return
     }
     kit.voters.checkChange(id)

@@ -150,7 +150,7 @@ test('a listener that hangs up at the first request, or refuses the user, is log
   arrived[1]!.answer({ errorCode: errorCodes.CLUSTER_AUTHORIZATION_FAILED })
   await clock.settled()
   assert.match(logged[0]!.message, 'may expect TLS or SASL; check the protocol')
-  assert.match(logged.at(-1)!.message, 'add that user to super.users')
+  assert.match(logged.at(-1)!.message, /user to super.users .* inter.node.link=nats, restart/)
 })
 
 test('connections are replaced before their session ends, and closed when they are idle', async () => {
