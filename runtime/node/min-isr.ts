@@ -14,6 +14,6 @@ export const warnOfOverriddenMinIsr =
     log.warn(
       { own, inForce },
       `${MIN_ISR}=${own} of this broker has no effect, because the cluster's default is ${inForce}; ` +
-        `to change that, run kafka-configs --alter --entity-type brokers --entity-default --add-config ${MIN_ISR}=${own}`,
+        `to change that, run samsa configs broker ${MIN_ISR}=${own}`,
     )
   }
