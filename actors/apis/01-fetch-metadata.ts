@@ -82,7 +82,10 @@ function onlyPartition({ topics }: FetchRequest): Asked | undefined {
 function refusal(replica: Replica, { maxWaitMs }: FetchRequest, asked: Asked) {
   const { fetchOffset, lastFetchedEpoch, currentLeaderEpoch } = asked
   const { epoch } = replica.role().context
-  if (Math.min(maxWaitMs, fetchOffset, lastFetchedEpoch, currentLeaderEpoch) < 0) {
+  if (
+    Math.min(maxWaitMs, fetchOffset, lastFetchedEpoch) < 0 ||
+    lastFetchedEpoch > currentLeaderEpoch
+  ) {
     return 'INVALID_REQUEST'
   }
   if (currentLeaderEpoch < epoch) return 'FENCED_LEADER_EPOCH'

@@ -4,8 +4,8 @@ import type { Api, Request, Response } from '../../../transport/protocol/api.ts'
 import { type ErrorName, refuse } from '../../../transport/protocol/errors.ts'
 import { MetadataFetch } from '../../quorum/fetch-wire.ts'
 import type { QuorumHost } from '../../quorum/rpc.ts'
-import type { Caller, Handler } from '../../requests/handler.ts'
-import { ANONYMOUS, nodeCaller } from '../../requests/node-caller.ts'
+import type { Handler } from '../../requests/handler.ts'
+import { nodeCaller } from '../../requests/node-caller.ts'
 import { fetchMetadata } from '../01-fetch-metadata.ts'
 import { vote } from '../52-vote.ts'
 import { beginQuorumEpoch } from '../53-begin-quorum-epoch.ts'
@@ -25,18 +25,14 @@ const ofReplicas = [
 ]
 
 /**
- * If nodes use the listener, ClusterAction decides, as in Kafka. Otherwise the listener may be less
- * protected than the link, and the metadata log holds secrets. Then only a client that has logged in
- * and got that right from the authorizer counts as a node.
+ * If nodes use the listener, ClusterAction decides, as in Kafka. Otherwise all callers are clients:
+ * the listener may be less protected than the link, and the metadata log holds secrets.
  */
-const mayBeNode = ({ isOnListenerOfNodes, authorizer, principal }: Caller): boolean =>
-  isOnListenerOfNodes === true || (authorizer !== undefined && principal !== ANONYMOUS)
-
 const onlyForNodes = (of: Handler<QuorumHost>): Handler<QuorumHost> => ({
   ...of,
   answer(request, caller, host, log) {
     const refusal = (error: ErrorName) => of.refuse(request, error, null, caller)
-    if (!mayBeNode(caller)) return refusal('CLUSTER_AUTHORIZATION_FAILED')
+    if (!caller.isOnListenerOfNodes) return refusal('CLUSTER_AUTHORIZATION_FAILED')
     if (!host.quorum.rpc.replica.running()) return refusal('BROKER_NOT_AVAILABLE')
     return of.answer(request, caller, host, log)
   },

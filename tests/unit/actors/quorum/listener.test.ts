@@ -1,10 +1,17 @@
-/** The quorum's APIs at the listeners of a controller whose nodes do not talk over TCP. */
+/** The quorum's APIs at the listeners of a controller. */
 import assert from 'node:assert/strict'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { suite } from 'uvu'
 import { TOPIC_ID, TOPIC_NAME } from '../../../../actors/quorum/replica.ts'
 import { type Client, openClient } from '../../../../runtime/client/client.ts'
 import { STANDARD_AUTHORIZER } from '../../../../runtime/config/authorizer.ts'
+import { nodeConfig } from '../../../../runtime/config/config.ts'
 import { startCluster } from '../../../../runtime/index.ts'
+import { startNode } from '../../../../runtime/node/node.ts'
+import { formatNodes } from '../../../../runtime/storage/format/format.ts'
+import { silentLogger } from '../../../../runtime/system/logging.ts'
 import { errorName } from '../../../../transport/protocol/errors.ts'
 import { batches } from '../../../../transport/records/batch.ts'
 import { Fetch } from '../../../../transport/schemas/01-fetch.ts'
@@ -13,25 +20,37 @@ import { freePorts } from '../../../support/ports.ts'
 
 const test = suite('the quorum at a controller listener')
 const jaas = 'org.apache.kafka.common.security.plain.PlainLoginModule required user_node="secret";'
-const withAcls = {
-  'authorizer.class.name': STANDARD_AUTHORIZER,
-  'super.users': 'User:node;User:ANONYMOUS',
+const withAcls = { 'authorizer.class.name': STANDARD_AUTHORIZER, 'super.users': 'User:node' }
+
+/** Starts a controller that talks over TCP. */
+async function startAlone(config: Record<string, string>) {
+  const folder = mkdtempSync(join(tmpdir(), 'samsa-listener-'))
+  const own = { 'process.roles': 'controller', 'node.id': '1', 'log.dirs': folder }
+  const node = nodeConfig(new Map(Object.entries({ ...own, ...config })))
+  formatNodes([node], { standalone: true }, Date.now())
+  const running = await startNode({ node, log: silentLogger })
+  return { close: () => running.stop().then(() => rmSync(folder, { recursive: true })) }
 }
 
-async function startController(config: Record<string, string>) {
+async function startController(link: 'memory' | 'tcp', more: Record<string, string>) {
   const [plain, secured] = await freePorts(2)
-  const cluster = await startCluster({
-    brokers: 1,
-    config: {
-      listeners: `PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:${plain},NODES://127.0.0.1:${secured}`,
-      'controller.listener.names': 'CONTROLLER,NODES',
-      'listener.security.protocol.map':
-        'PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,NODES:SASL_PLAINTEXT',
-      'sasl.enabled.mechanisms': 'PLAIN',
-      'listener.name.nodes.plain.sasl.jaas.config': jaas,
-      ...config,
-    },
-  })
+  const listeners = `CONTROLLER://127.0.0.1:${plain},NODES://127.0.0.1:${secured}`
+  const config = {
+    listeners: link === 'tcp' ? listeners : `PLAINTEXT://127.0.0.1:0,${listeners}`,
+    'controller.listener.names': 'CONTROLLER,NODES',
+    'listener.security.protocol.map':
+      'PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,NODES:SASL_PLAINTEXT',
+    'sasl.enabled.mechanisms': 'PLAIN',
+    'listener.name.nodes.plain.sasl.jaas.config': jaas,
+    ...more,
+  }
+  const overTcp = {
+    'inter.node.link': 'tcp',
+    'controller.quorum.bootstrap.servers': `127.0.0.1:${plain}`,
+  }
+  const cluster = await (link === 'tcp'
+    ? startAlone({ ...config, ...overTcp })
+    : startCluster({ brokers: 1, config }))
   const anonymous = openClient({ bootstrapServers: `127.0.0.1:${plain}` })
   const node = openClient({
     bootstrapServers: `127.0.0.1:${secured}`,
@@ -48,8 +67,8 @@ async function startController(config: Record<string, string>) {
 }
 
 /** Asks as Kafka's replicas do, without a limit for the partition. */
-function fetchLog(client: Client, upTo: number, currentLeaderEpoch = 1) {
-  const lastFetchedEpoch = upTo < 12 ? -1 : 0
+function fetchLog(client: Client, upTo: number, currentLeaderEpoch = 1, lastEpoch = 0) {
+  const lastFetchedEpoch = upTo < 12 ? -1 : lastEpoch
   const partitions = [{ partition: 0, currentLeaderEpoch, fetchOffset: 0, lastFetchedEpoch }]
   const topics = [{ topic: TOPIC_NAME, topicId: TOPIC_ID, partitions }]
   return client.request(Fetch, { maxBytes: 1024 * 1024, topics }, { upTo })
@@ -61,9 +80,12 @@ function askVote(client: Client, upTo: number, replicaEpoch: number) {
   return client.request(Vote, { clusterId: null, topics }, { upTo })
 }
 
-test('a client cannot read the log or vote unless it has logged in and has ClusterAction', async () => {
-  await using open = await startController({})
-  await using guarded = await startController(withAcls)
+test('only a client with ClusterAction reads the log or votes, and only if nodes use TCP', async () => {
+  await using open = await startController('memory', {
+    ...withAcls,
+    'allow.everyone.if.no.acl.found': 'true',
+  })
+  await using guarded = await startController('tcp', withAcls)
   for (const client of [open.anonymous, open.node, guarded.anonymous]) {
     assert.equal(errorName((await fetchLog(client, 18)).errorCode), 'CLUSTER_AUTHORIZATION_FAILED')
     assert.equal(errorName((await askVote(client, 2, 9)).errorCode), 'CLUSTER_AUTHORIZATION_FAILED')
@@ -71,7 +93,7 @@ test('a client cannot read the log or vote unless it has logged in and has Clust
 })
 
 test('each version is answered as Kafka does, with the address of the same listener', async () => {
-  await using controller = await startController(withAcls)
+  await using controller = await startController('tcp', withAcls)
   const { node, port } = controller
   for (let version = 7; version <= 12; version++) {
     assert.equal(errorName((await fetchLog(node, version)).errorCode), 'INVALID_REQUEST')
@@ -87,6 +109,8 @@ test('each version is answered as Kafka does, with the address of the same liste
   const fenced = await fetchLog(node, 18, 0)
   assert.equal(errorName(fenced.responses[0]!.partitions[0]!.errorCode), 'FENCED_LEADER_EPOCH')
   assert.equal(fenced.nodeEndpoints.length, 1)
+  const ahead = await fetchLog(node, 18, 1, 2)
+  assert.equal(errorName(ahead.responses[0]!.partitions[0]!.errorCode), 'INVALID_REQUEST')
   for (const version of [0, 1, 2]) {
     const { topics, nodeEndpoints } = await askVote(node, version, 1)
     assert.equal(topics[0]!.partitions[0]!.voteGranted, false)
