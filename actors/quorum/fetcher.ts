@@ -5,6 +5,7 @@
  * its offset are durable, because a fetch acknowledges them (S4). Answers that arrive after the
  * chart has left the state that asked are ignored (X2).
  */
+import { mayCampaign } from '../../machines/quorum/rules.ts'
 import type { Endpoint } from '../../transport/links/link.ts'
 import { errorName, KafkaError } from '../../transport/protocol/errors.ts'
 import { downloadSnapshot } from './download.ts'
@@ -47,6 +48,7 @@ export function createFetcher(
   let asked = 0
   /** The value of `asked` when this replica last saw a commit. */
   let lastCommit = { highWatermark: -1, asked }
+  const successor = { asked: 0, isAsking: false }
   const updateVoter = createVoterUpdates(replica)
 
   const start = (loop: (isCurrent: () => boolean) => Promise<void>): void => {
@@ -164,8 +166,25 @@ export function createFetcher(
   ): Promise<void> {
     while (isCurrent()) {
       const outcome = await fetchOnce(leaderId, epoch, isCurrent)
-      if (outcome === 'failed' && isCurrent()) await replica.sleep(config.retryBackoffMs)
+      if (outcome !== 'failed' || !isCurrent()) continue
+      askForSuccessor(leaderId)
+      await replica.sleep(config.retryBackoffMs)
     }
+  }
+
+  /** A new leader announces itself only to voters. So an observer asks them while its fetches fail. */
+  function askForSuccessor(leaderId: number): void {
+    if (successor.isAsking || mayCampaign(replica.role().context)) return
+    const others = voters(replica).filter(({ id }) => id !== leaderId && id !== self.id)
+    const to = others[successor.asked++ % Math.max(1, others.length)]?.id
+    if (to === undefined) return
+    successor.isAsking = true
+    replica.spawn(async () => {
+      const partition = await askWhoLeads(replica, to)
+      if (partition !== undefined) learn(to, partition)
+      await replica.sleep(DISCOVERY_BACKOFF_MS)
+      successor.isAsking = false
+    })
   }
 
   function idsToAsk(): number[] {

@@ -6,7 +6,13 @@
  * Old fetches may arrive late, so the end offset of an incarnation never falls within an epoch. If the
  * incarnation is unknown, the last fetch counts, as in Kafka: a late one can only delay a commit.
  */
-import { includes, isSame, keyOf, majorityOf } from '../../machines/quorum/votes.ts'
+import {
+  includes,
+  isSame,
+  keyOf,
+  majorityOf,
+  unknownDirectory,
+} from '../../machines/quorum/votes.ts'
 import { invariant } from '../common/invariant.ts'
 import type { ReplicaKey, Voter } from './types.ts'
 
@@ -68,6 +74,10 @@ const isIntact = (last: ReplicaState | undefined, { incarnationId, offset }: Fet
   offset === undefined ||
   offset >= last.endOffset
 
+/** A fetch before v17 names no directory, so it may come from a wiped disk (R12). */
+const countsFor = (voter: ReplicaKey, { id, directoryId }: ReplicaKey): boolean =>
+  id === voter.id && (directoryId === voter.directoryId || voter.directoryId === unknownDirectory)
+
 /** The highest of these offsets that a majority of their replicas has reached. */
 function reachedByMajority(endOffsets: number[], majority: number): number {
   const offset = endOffsets.sort((a, b) => b - a)[majority - 1]
@@ -84,8 +94,10 @@ export function createProgress(self: ReplicaKey, epochStartOffset: number): Prog
   const stateOf = (replica: ReplicaKey): ReplicaState | undefined =>
     states.get(keyOf(replica)) ??
     [...states.values()]
-      .filter((state) => isSame(state.replica, replica))
+      .filter((state) => countsFor(replica, state.replica))
       .sort((a, b) => b.lastFetchMs - a.lastFetchMs)[0]
+
+  const wasHeard = (voter: ReplicaKey): boolean => heard.some((each) => countsFor(voter, each))
 
   const endOffsets = (voters: Voter[], ownEndOffset: number): number[] =>
     voters.map((voter) => (isSame(voter, self) ? ownEndOffset : (stateOf(voter)?.endOffset ?? 0)))
@@ -118,7 +130,7 @@ export function createProgress(self: ReplicaKey, epochStartOffset: number): Prog
             : (before?.lastCaughtUpWallMs ?? -1),
         leaderEndAtFetch: leaderEndOffset,
       })
-      if (!includes(heard, replica)) heard.push(replica)
+      if (!wasHeard(replica)) heard.push(replica)
       return before === last || former === undefined ? undefined : last?.endOffset
     },
     committed(voters, durableEndOffset) {
@@ -128,7 +140,7 @@ export function createProgress(self: ReplicaKey, epochStartOffset: number): Prog
       return hasEntryOfThisEpoch(offset) ? offset : undefined
     },
     majorityFetched(voters) {
-      const count = voters.filter((voter) => includes(heard, voter)).length
+      const count = voters.filter(wasHeard).length
       // A leader that is not a voter needs a majority of the others.
       if (count < majorityOf(voters)) return false
       heard = [self]

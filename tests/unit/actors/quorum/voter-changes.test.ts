@@ -3,6 +3,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { addRaftVoter } from '../../../../actors/apis/80-add-raft-voter.ts'
 import { removeRaftVoter } from '../../../../actors/apis/81-remove-raft-voter.ts'
+import { createProgress } from '../../../../actors/quorum/progress.ts'
 import type { QuorumHost } from '../../../../actors/quorum/rpc.ts'
 import type { Handler } from '../../../../actors/requests/handler.ts'
 import { ownCaller } from '../../../../actors/requests/node-caller.ts'
@@ -204,6 +205,38 @@ test('a node finds the quorum after all voters that it knows were replaced', asy
   await settled(world)
   assert.ok(world.node(3).quorum!.rpc.replica.log.startOffset() > 0, 'it got a snapshot')
   assert.equal(votersAt(world, 3), [2])
+})
+
+test('an observer follows the next leader before the fetch timeout, if its leader stops', async () => {
+  for (const isRemoved of [true, false]) {
+    const config = { fetchTimeoutMs: 60_000 }
+    const world = await started({ voters: [1, 2, 3], observers: [4], config })
+    const former = world.leader()!.id
+    if (isRemoved) assert.is(await remove(world, former), 'NONE')
+    await world.stop(former)
+    const followed = () => world.node(4).quorum!.leaderAndEpoch().leaderId
+    await world.until(() => followed() !== former && followed() === world.leader()?.id)
+  }
+})
+
+test('a fetch without a directory id does not count for a voter that has one', () => {
+  const voters = [1, 2, 3].map(voterOf)
+  const progress = createProgress(voterOf(1), 0)
+  const replica = { id: 2, directoryId: ZERO_UUID }
+  const times = { nowMs: 1, wallMs: 1 }
+  progress.fetched({
+    replica,
+    incarnationId: undefined,
+    offset: 5,
+    isValid: true,
+    leaderEndOffset: 5,
+    ...times,
+  })
+  assert.is(progress.committed(voters, 5), undefined)
+  assert.is(progress.majorityFetched(voters), false)
+  const statics = voters.map((voter) => ({ ...voter, directoryId: ZERO_UUID }))
+  assert.is(progress.committed(statics, 5), 5)
+  assert.is(progress.majorityFetched(statics), true)
 })
 
 test.run()
