@@ -7,7 +7,7 @@ import {
   type Request,
 } from '../protocol/api.ts'
 import { KafkaError } from '../protocol/errors.ts'
-import type { ClientSocketEvents, Dial } from '../tcp/dial.ts'
+import { type ClientSocketEvents, type Dial, failedSocket } from '../tcp/dial.ts'
 import { type FrameReader, frameReader } from '../tcp/frames.ts'
 import type { Address } from '../tcp/socket.ts'
 import type { Timer, Timers } from '../timers.ts'
@@ -121,7 +121,8 @@ export function openWire(address: Address, options: WireOptions): Wire {
     request.done(frame)
   }
 
-  const socket = dial(
+  const socket = tryDial(
+    dial,
     address,
     framesOf(reader, {
       take,
@@ -154,6 +155,15 @@ export function openWire(address: Address, options: WireOptions): Wire {
     answered: () => answered,
     waiting: () => open.size,
     close: () => end(broken('the client is closed')),
+  }
+}
+
+/** Node throws at once for some addresses, such as a port above 65,535 that a peer has named. */
+function tryDial(dial: Dial, address: Address, events: ClientSocketEvents) {
+  try {
+    return dial(address, events)
+  } catch (why) {
+    return failedSocket(events, why as Error)
   }
 }
 

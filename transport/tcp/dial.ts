@@ -66,12 +66,18 @@ export const dialBy =
 export const dialTcp: Dial = ({ host, port }, events) =>
   clientSocket(connect({ host, port, onread: events.into }), events)
 
-/** Fails as a connection to a broker that does not run, without trying: another program may have its port. */
-export const dialNobody: Dial = (_, events) => {
-  const why = Object.assign(new Error('the broker does not run'), { code: 'ECONNREFUSED' })
+/** A socket that has failed before it connected. */
+export function failedSocket(events: ClientSocketEvents, why: Error): ClientSocket {
   void Promise.resolve().then(() => events.closed(why))
   return { write() {}, setBusy() {}, destroy() {} }
 }
+
+/** Fails as a connection to a broker that does not run, without trying: another program may have its port. */
+export const dialNobody: Dial = (_, events) =>
+  failedSocket(
+    events,
+    Object.assign(new Error('the broker does not run'), { code: 'ECONNREFUSED' }),
+  )
 
 const loopbacks = new Map([
   ['', '127.0.0.1'],

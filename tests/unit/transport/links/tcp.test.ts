@@ -13,6 +13,7 @@ import { Fetch } from '../../../../transport/schemas/01-fetch.ts'
 import { Vote } from '../../../../transport/schemas/52-vote.ts'
 import { Envelope } from '../../../../transport/schemas/58-envelope.ts'
 import { BrokerHeartbeat } from '../../../../transport/schemas/63-broker-heartbeat.ts'
+import { dialTcp } from '../../../../transport/tcp/dial.ts'
 import { outcomeOf, tcpRig, whole } from './tcp-rig.ts'
 
 const test = suite('the link over TCP')
@@ -215,6 +216,17 @@ test('closing ends all requests, connections and timers', async () => {
   await link.close()
   for (const { outcome } of [sent, waiting, await send(Vote)]) assert.is(await outcome, 'closed')
   assert.equal([states(), clock.pendingTimers()], [['closed', 'closed'], 0])
+})
+
+test('an address that the system refuses fails like any other that cannot be reached', async () => {
+  const channel = { dial: dialTcp, advice: { address: '', protocol: '', login: '' } }
+  const addresses = { of: () => [{ host: '127.0.0.1', port: 70_000 }], note() {} }
+  const { send, clock } = tcpRig({ channels: { controller: channel }, addresses })
+  for (const _ of [1, 2]) {
+    const { outcome } = await send(Vote)
+    assert.is(await outcome, 'disconnected')
+    await clock.advance(1_000)
+  }
 })
 
 test.run()
