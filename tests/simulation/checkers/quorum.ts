@@ -14,7 +14,7 @@ import type { SimCluster, SimNode } from '../world/cluster.ts'
 import { imageDigest } from './image-digest.ts'
 import type { Entry, Logs, LogView } from './logs.ts'
 import { must } from './violation.ts'
-import { checkVoters, keyOfVoter } from './voters.ts'
+import { checkVoters, disksOf, keyOfVoter } from './voters.ts'
 
 export const METADATA = '__cluster_metadata-0'
 
@@ -283,7 +283,7 @@ export function checkQuorum(
     while (from > 0 && entries[from - 1]!.base >= committedEnd) from--
     for (const entry of entries.slice(from)) {
       if (entry.last >= highWatermark) continue
-      const holders = voters.filter(({ id, directoryId }) => {
+      const holders = disksOf(voters, cluster.founders).filter(({ id, directoryId }) => {
         const once = heldOnce.get(keyOfVoter({ id, directoryId }))?.get(entry.base)
         if (once !== undefined && isSame(once, entry)) return true
         if (cluster.node(id).directoryId !== directoryId) return false

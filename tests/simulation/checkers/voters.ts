@@ -2,6 +2,7 @@
 import type { Leadership } from '../../../actors/quorum/leadership.ts'
 import type { ReplicaKey } from '../../../actors/quorum/types.ts'
 import type { VoterSet } from '../../../actors/quorum/voter-sets.ts'
+import { isSame } from '../../../machines/quorum/votes.ts'
 import type { NodeParts } from '../../../runtime/observe/common/parts.ts'
 import type { SimCluster, SimNode } from '../world/cluster.ts'
 import type { Entry } from './logs.ts'
@@ -13,7 +14,9 @@ type Seen = { set: VoterSet; endOffset: number; led: Leadership | undefined }
 
 export const keyOfVoter = ({ id, directoryId }: ReplicaKey): string => `${id}/${directoryId}`
 
-const keysOf = (voters: readonly ReplicaKey[]): string[] => voters.map(keyOfVoter).sort()
+/** A static voter has no directory id, and stands for the disk that it was formatted with. */
+export const disksOf = (voters: readonly ReplicaKey[], founders: readonly ReplicaKey[]) =>
+  voters.map((voter) => founders.find((founder) => isSame(founder, voter)) ?? voter)
 
 /** @returns a function to call after each step that may have changed a node */
 export function checkVoters(
@@ -21,6 +24,7 @@ export function checkVoters(
   entriesOf: (node: SimNode) => readonly Entry[],
   isCommitted: (entry: Entry) => boolean,
 ): (node: SimNode) => void {
+  const keysOf = (voters: readonly ReplicaKey[]) => disksOf(voters, founders).map(keyOfVoter).sort()
   const first = keysOf(founders)
   const everVoted = new Set(first)
   /** The newest first. */

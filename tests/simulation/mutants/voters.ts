@@ -35,6 +35,14 @@ export const voterMutants: readonly Mutant[] = [
     run: { scenario: 'voter-change-is-truncated' },
   },
   {
+    name: 'a truncated kraft.version stays in force',
+    rules: ['scenario'],
+    patches: [
+      instead('actors/quorum/voter-sets.ts', 'truncateTo', '(end) => { sets = below(sets, end) }'),
+    ],
+    run: { scenario: 'kraft-upgrade-through-failovers' },
+  },
+  {
     name: 'a removed leader goes on leading',
     rules: ['R22'],
     patches: [instead(CHANGES, 'resign', '() => {}')],

@@ -30,7 +30,7 @@ import { createNetwork, type SimNetwork } from './network.ts'
 import type { SeededRandom } from './random.ts'
 import { createMachine, type Machine, type Scheduler } from './scheduler.ts'
 import { createSockets, type SimSockets } from './sockets.ts'
-import { createTcpNetwork, isForNodes, tcpProperties } from './tcp-network.ts'
+import { createTcpNetwork, isForNodes, NODE_PORTS, tcpProperties } from './tcp-network.ts'
 import type { Trace } from './trace.ts'
 import { tracedDisk } from './traced-disk.ts'
 import { loggerOf } from './traced-log.ts'
@@ -133,6 +133,8 @@ export type ClusterShape = {
   controllers: number
   /** So many controllers are voters at first. If absent, all are. */
   founders?: number
+  /** `controller.quorum.voters` names the founders, so kraft.version is 0. No disk may be wiped. */
+  areVotersStatic?: boolean
   /** Controllers have `controller.quorum.auto.join.enable`. */
   autoJoin?: boolean
   /** The number of log directories of each broker. If absent, each has one. */
@@ -227,6 +229,8 @@ export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimClus
     .slice(0, shape.founders)
     .map(({ id, directoryId }) => ({ id, directoryId }))
 
+  const statics = founders.map(({ id }) => `${id}@node-${id}:${NODE_PORTS.controller}`).join()
+
   const configOf = (
     { id, isBroker, isController, address, directories }: Formatted,
     joins = false,
@@ -245,6 +249,7 @@ export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimClus
         ...(tcp ? tcpProperties({ id, isBroker, isController }, listeners, nodes) : []),
         ...('replica.selector.class' in shape.config ? [['broker.rack', rackOf(id)] as const] : []),
         ...(joins ? [['controller.quorum.auto.join.enable', 'true'] as const] : []),
+        ...(shape.areVotersStatic ? [['controller.quorum.voters', statics] as const] : []),
         ...Object.entries(shape.config),
       ]),
     )
@@ -271,7 +276,7 @@ export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimClus
       founders.map(({ id, directoryId }) => voterOf(configOf(nodes[id - 1]!), directoryId)),
       nowMs,
     )
-    replaceFile(disk, metadataPartition, VOTERS_CHECKPOINT, content)
+    if (!shape.areVotersStatic) replaceFile(disk, metadataPartition, VOTERS_CHECKPOINT, content)
     for (const directory of directories) formatDirectory(node, directory)
   }
   for (const node of nodes) format(node)

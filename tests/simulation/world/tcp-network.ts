@@ -25,7 +25,7 @@ import type { Machine, Scheduler } from './scheduler.ts'
 import type { Trace } from './trace.ts'
 
 /** The listeners for other nodes. Clients use others, so that their faults leave these alone. */
-const NODE_PORTS = { broker: 9094, controller: 9095 }
+export const NODE_PORTS = { broker: 9094, controller: 9095 }
 
 export const isForNodes = ({ port }: ListenerOptions): boolean =>
   Object.values(NODE_PORTS).includes(port)
