@@ -6,7 +6,7 @@ import type { LayeredConfig } from '../../actors/config/config.ts'
 import { misconfigured } from './config-error.ts'
 import { loginModuleOf } from './jaas.ts'
 import { listOf, settingsOf } from './listener-settings.ts'
-import { protocolOfOthers, type SecurityProtocol } from './listeners.ts'
+import { protocolMapOf, protocolOfOthers, type SecurityProtocol } from './listeners.ts'
 import { kafkaClass } from './plug-ins.ts'
 import type { NodeConfig } from './types.ts'
 
@@ -81,6 +81,18 @@ export function controllerChannelOf(node: NodeConfig): NodeChannel {
     )
   }
   return channelAt(node, listener, 'sasl.mechanism.controller.protocol')
+}
+
+/**
+ * How a node without TCP asks `controller.quorum.bootstrap.servers`. It needs no controller listener.
+ *
+ * @throws ConfigError
+ */
+export function bootstrapChannelOf(node: NodeConfig): NodeChannel {
+  const listener = node.config.list(OF_CONTROLLERS)[0]?.toUpperCase() ?? ''
+  return protocolMapOf(node.config).has(listener)
+    ? channelAt(node, listener, 'sasl.mechanism.controller.protocol')
+    : { listener, protocol: 'PLAINTEXT' }
 }
 
 /** @throws ConfigError */

@@ -44,7 +44,13 @@ export async function linkOf(ports: LinkPorts): Promise<Link> {
   const busOf = () =>
     link?.(self, onHandlerError, onOlderProcess) ??
     natsBus(ports, self, onHandlerError, onOlderProcess)
-  if (!node.links.tcp) return linkOver(await busOf())
+  if (!node.links.tcp) {
+    return {
+      ...linkOver(await busOf()),
+      askBootstrapServer: async (address, ms) =>
+        (await import('./tcp/link.ts')).askBootstrapServer(ports, address, ms),
+    }
+  }
   const { tcpLinkOf, natsAndTcpLink } = ports.tcpCode ?? (await import('./tcp/link.ts'))
   const tcp = tcpLinkOf({ ...ports, onHandlerError })
   if (!node.links.nats) return tcp

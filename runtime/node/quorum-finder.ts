@@ -2,34 +2,22 @@
  * Finds the voters of the metadata quorum for a node whose disk does not name them yet, or names
  * only former ones. Any node knows the leader, and the leader knows all voters.
  *
- * A link over TCP asks the servers in Kafka's `controller.quorum.bootstrap.servers` itself, with its
- * TLS and login. Otherwise they are asked with DescribeQuorum (KIP-595, 853), and without either.
+ * It asks the servers in `controller.quorum.bootstrap.servers`, with TLS and login as configured.
  * Over NATS, a controller need not listen, so they may be unreachable. Therefore nodes are
  * also asked over the link. It has a subject for each node id, but none for all nodes, and reports
  * at once if nobody listens.
  */
-import { connect } from 'node:net'
 import type { Clock } from '../../actors/ports/clock.ts'
 import type { Logger } from '../../actors/ports/logger.ts'
 import type { Link } from '../../transport/links/link.ts'
-import {
-  decodeResponse,
-  encodeRequest,
-  framed,
-  type Response,
-} from '../../transport/protocol/api.ts'
-import { DescribeQuorum } from '../../transport/schemas/55-describe-quorum.ts'
-import { frameReader } from '../../transport/tcp/frames.ts'
 import type { Address } from '../../transport/tcp/socket.ts'
 
-const VERSION = 2
 const ATTEMPT_MS = 2_000
 const RETRY_MS = 200
 /** If the disk names voters, a missing leader more likely means that their majority is down. */
 const RETRY_WITH_VOTERS_MS = 5_000
 /** The nodes that were found may not know the leader either, so go on to higher ids after a while. */
 const ATTEMPTS_PER_ROUND = 5
-const ANSWER_BYTES_MAX = 1024 * 1024
 const LINK_ANSWER_MS = 1_000
 
 const ASKED_AT_ONCE = 256
@@ -46,8 +34,7 @@ export type QuorumFinder = { ids(): readonly number[]; stop(): void }
 type Ports = {
   clock: Clock
   log: Logger
-  /** If absent, only the servers are asked. */
-  link?: Pick<Link, 'self' | 'isUp' | 'inboxes' | 'leaderNamedAt'>
+  link: Pick<Link, 'self' | 'isUp' | 'inboxes' | 'askBootstrapServer'>
   /** If true, nothing is asked before the first call of `ids`, and then rarely. */
   knowsVoters?: boolean
 }
@@ -58,14 +45,13 @@ type Ports = {
  */
 export function findQuorum(servers: string[], ports: Ports): QuorumFinder {
   const { clock, log, link, knowsVoters } = ports
-  const isWanted = servers.length > 0 || link !== undefined
   let byAddress: readonly number[] = []
   /** By round. */
   const byLink: number[][] = []
   let attempts = 0
   let rounds = 0
   let successes = 0
-  let state: 'idle' | 'asking' | 'stopped' = isWanted ? 'idle' : 'stopped'
+  let state: 'idle' | 'asking' | 'stopped' = 'idle'
 
   const known = () => [...new Set([...byAddress, ...byLink.flat()])]
 
@@ -78,7 +64,7 @@ export function findQuorum(servers: string[], ports: Ports): QuorumFinder {
     if (server === undefined) return
     attempts++
     try {
-      const ids = await (link?.leaderNamedAt ?? askOnce)(addressOf(server), ATTEMPT_MS)
+      const ids = (await link.askBootstrapServer?.(addressOf(server), ATTEMPT_MS)) ?? []
       if (ids.length === 0) return
       found(ids)
       byAddress = ids
@@ -89,7 +75,7 @@ export function findQuorum(servers: string[], ports: Ports): QuorumFinder {
   }
 
   async function askLink(): Promise<void> {
-    if (link?.inboxes === undefined || !link.isUp()) return
+    if (link.inboxes === undefined || !link.isUp()) return
     const round = rounds++ % LINK_ROUNDS
     const ids = await nodesOver(link, idsBelow(round - 1), idsBelow(round))
     found(ids)
@@ -121,7 +107,7 @@ export function findQuorum(servers: string[], ports: Ports): QuorumFinder {
 }
 
 /** Returns those ids whose node is running. */
-async function nodesOver(link: NonNullable<Ports['link']>, from: number, below: number) {
+async function nodesOver(link: Ports['link'], from: number, below: number) {
   const found: number[] = []
   const ask = async (id: number) => {
     if (id === link.self.nodeId || link.inboxes === undefined) return
@@ -138,46 +124,4 @@ function addressOf(server: string): Address {
   const at = server.lastIndexOf(':')
   const host = server.slice(0, at).replace(/^(\w+:\/\/)?\[?|\]$/g, '')
   return { host, port: Number(server.slice(at + 1)) }
-}
-
-/** @throws the operating system's error, or that of a malformed answer */
-function askOnce({ host, port }: Address, timeout: number): Promise<number[]> {
-  const server = `${host}:${port}`
-  const header = { correlationId: 1, clientId: 'samsa' }
-  const topic = { topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0 }] }
-  return new Promise((resolve, reject) => {
-    const reader = frameReader(ANSWER_BYTES_MAX)
-    const socket = connect({ host, port, timeout })
-    const settle = (act: () => void) => {
-      socket.destroy()
-      act()
-    }
-    socket.on('error', (why) => settle(() => reject(why)))
-    socket.on('timeout', () => settle(() => reject(new Error(`${server} does not answer`))))
-    socket.on('close', () => reject(new Error(`${server} closed the connection`)))
-    socket.on('connect', () => {
-      const request = encodeRequest(DescribeQuorum, VERSION, header, { topics: [topic] })
-      for (const chunk of framed(request)) socket.write(chunk)
-    })
-    socket.on('data', (chunk) => {
-      try {
-        reader.push(chunk)
-        const frame = reader.next()
-        if (frame === undefined) return
-        const answer = decodeResponse(DescribeQuorum, VERSION, frame)
-        settle(() => resolve(idsIn(answer)))
-      } catch (why) {
-        settle(() => reject(why))
-      }
-    })
-  })
-}
-
-function idsIn({ topics }: Response<typeof DescribeQuorum>): number[] {
-  const partitions = topics.flatMap((topic) => topic.partitions)
-  const ids = partitions.flatMap(({ leaderId, currentVoters }) => [
-    leaderId,
-    ...currentVoters.map(({ replicaId }) => replicaId),
-  ])
-  return [...new Set(ids)].filter((id) => id >= 0)
 }

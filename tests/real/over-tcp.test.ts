@@ -10,6 +10,8 @@ import { createTopic } from '../../runtime/client/topics.ts'
 import { nodeConfig } from '../../runtime/config/config.ts'
 import { createAuthority } from '../../runtime/embedded/kit/security/certificate.ts'
 import { type RunningNode, startNode } from '../../runtime/node/node.ts'
+import { askBootstrapServer } from '../../runtime/node/tcp/link.ts'
+import { systemWorld } from '../../runtime/node/world.ts'
 import type { ClusterObserver } from '../../runtime/observe/cluster.ts'
 import { observeOverLink } from '../../runtime/observe/over-link.ts'
 import { type FormatOptions, formatNodes } from '../../runtime/storage/format/format.ts'
@@ -117,7 +119,7 @@ async function clusterOf(shared: Properties, options: FormatOptions & { isStatic
     )
   const beginAll = async (ids: number[]) =>
     Promise.all(ids.map(async (id) => (await begin(id)).ready(ids.length)))
-  return { begin, beginAll, write, hasLogged, nodes, observers }
+  return { begin, beginAll, write, hasLogged, nodes, observers, configOf, ports }
 }
 
 test('four nodes replicate without NATS, and follow brokers to their new ports', async () => {
@@ -181,6 +183,15 @@ test('nodes log in with TLS, PLAIN and SCRAM, and one that cannot is told why', 
   await (await begin(4)).ready(4)
   const credentials = { mechanism: 'SCRAM-SHA-256', username: 'node', password: 'secret' }
   await cluster.write('secured', 4, { credentials })
+
+  const nats = { 'nats.servers': 'tls://127.0.0.1:1', 'nats.token': 'secret' }
+  const node = cluster.configOf(4, { 'inter.node.link': 'nats', ...nats })
+  const ports = { ...systemWorld, node, log: loggedTo([]), known: () => undefined }
+  await eventually(
+    'a bootstrap server names the leader to a node that uses NATS',
+    () => askBootstrapServer(ports, { host: '127.0.0.1', port: cluster.ports[0]! }, 30_000),
+    (ids) => ids.length > 0,
+  )
 })
 
 if (skipOneUnless('nats,tcp', ['nats-server'])) {

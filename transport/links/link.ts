@@ -171,8 +171,8 @@ export type Link = {
     nodeId: number,
     endpoints: readonly { name: string; host: string; port: number }[],
   ): void
-  /** Asks the controller at this address for the leader's id, and learns the leader's address. Absent on a bus. */
-  leaderNamedAt?(address: { host: string; port: number }, timeoutMs: number): Promise<number[]>
+  /** Asks the controller at this address for ids of nodes that may lead, and learns the leader's address. */
+  askBootstrapServer?(address: { host: string; port: number }, timeoutMs: number): Promise<number[]>
   /** Which way requests to this node take, and when it last answered, in monotonic ms. Absent on a bus. */
   contactWith?(nodeId: number): { way: 'nats' | 'tcp'; answeredAt: number | undefined }
   /** Sets the one function that sees every `call`. */

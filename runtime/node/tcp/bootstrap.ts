@@ -1,15 +1,20 @@
-/** Asks a server of `controller.quorum.bootstrap.servers` for the leader, as Kafka's nodes do: by a Fetch. */
+/** Asks a server of `controller.quorum.bootstrap.servers` who leads the metadata quorum. */
 import { FETCH_VERSION, MetadataFetch } from '../../../actors/quorum/fetch-wire.ts'
-import { TOPIC_ID } from '../../../actors/quorum/replica.ts'
+import { TOPIC_ID, TOPIC_NAME } from '../../../actors/quorum/replica.ts'
 import type { Link } from '../../../transport/links/link.ts'
-import type { Request } from '../../../transport/protocol/api.ts'
+import { type Channel, openConnection } from '../../../transport/links/tcp/connection.ts'
+import { decodeResponse, type Request } from '../../../transport/protocol/api.ts'
+import { DescribeQuorum } from '../../../transport/schemas/55-describe-quorum.ts'
 import type { Address } from '../../../transport/tcp/socket.ts'
+import type { LinkClock } from '../../../transport/timers.ts'
 import { completed } from '../../client/message.ts'
 
 const NO_NODE = -1
+const DESCRIBE_VERSION = 2
+const ANSWER_BYTES_MAX = 1024 * 1024
 
 /**
- * The link takes the leader's address from the answer.
+ * Asks by a Fetch, as Kafka's nodes do. The link takes the leader's address from the answer.
  *
  * @returns the id of the leader, if the server knows one
  * @throws LinkError
@@ -25,4 +30,28 @@ export async function leaderNamedAt(link: Link, address: Address, timeoutMs: num
   const { responses } = await link.call(MetadataFetch, FETCH_VERSION, NO_NODE, request, options)
   const leaderId = responses[0]?.partitions[0]?.currentLeader.leaderId ?? NO_NODE
   return leaderId >= 0 ? [leaderId] : []
+}
+
+/**
+ * Asks by DescribeQuorum, because a controller without TCP refuses a Fetch at its listeners.
+ *
+ * @returns the id of the leader, and those of all voters if the server leads
+ * @throws LinkError, KafkaError
+ */
+export async function votersNamedAt(
+  channel: Channel,
+  clock: LinkClock,
+  address: Address,
+  timeoutMs: number,
+) {
+  const ports = { clock, clientId: 'samsa', channel, answerBytesMax: ANSWER_BYTES_MAX }
+  const { wire } = await openConnection(address, ports, { timeoutMs, onEnd() {} }).ready
+  const request = { topics: [{ topicName: TOPIC_NAME, partitions: [{ partitionIndex: 0 }] }] }
+  const frame = await wire
+    .ask(DescribeQuorum, DESCRIBE_VERSION, request, timeoutMs)
+    .finally(wire.close)
+  const { topics } = decodeResponse(DescribeQuorum, DESCRIBE_VERSION, frame ?? Buffer.alloc(0))
+  const { leaderId = NO_NODE, currentVoters = [] } = topics[0]?.partitions[0] ?? {}
+  const ids = [leaderId, ...currentVoters.map(({ replicaId }) => replicaId)]
+  return [...new Set(ids)].filter((id) => id >= 0)
 }

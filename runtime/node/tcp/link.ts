@@ -1,4 +1,4 @@
-/** Makes the link over TCP from the configuration of a node. Only nodes that use TCP load this folder. */
+/** Makes the link over TCP from the configuration of a node. Nodes load this folder only when they use TCP. */
 import type { LayeredConfig } from '../../../actors/config/config.ts'
 import type { MetadataImage } from '../../../actors/metadata/image.ts'
 import type { Clock } from '../../../actors/ports/clock.ts'
@@ -9,15 +9,17 @@ import type { Endpoint } from '../../../transport/links/link.ts'
 import type { Channel } from '../../../transport/links/tcp/connection.ts'
 import { type TcpLink, tcpLink } from '../../../transport/links/tcp/tcp.ts'
 import type { Dial } from '../../../transport/tcp/dial.ts'
+import type { Address } from '../../../transport/tcp/socket.ts'
 import { loginOf } from '../../client/sasl.ts'
 import {
+  bootstrapChannelOf,
   brokerChannelOf,
   controllerChannelOf,
   type NodeChannel,
 } from '../../config/node-channels.ts'
 import type { NodeConfig } from '../../config/types.ts'
 import { createAddresses } from './addresses.ts'
-import { leaderNamedAt } from './bootstrap.ts'
+import { leaderNamedAt, votersNamedAt } from './bootstrap.ts'
 import { renewedDial } from './tls.ts'
 
 export { natsAndTcpLink } from '../../../transport/links/tcp/with-nats.ts'
@@ -37,7 +39,9 @@ export type TcpPorts = {
   onHandlerError(api: string, error: unknown): void
 }
 
-function channelOf({ listener, protocol, login }: NodeChannel, ports: TcpPorts): Channel {
+type ChannelPorts = Pick<TcpPorts, 'node' | 'clock' | 'log' | 'random' | 'dial' | 'known'>
+
+function channelOf({ listener, protocol, login }: NodeChannel, ports: ChannelPorts): Channel {
   const { node, clock, log, random, known } = ports
   const config = () => known()?.config ?? node.config
   return {
@@ -50,6 +54,10 @@ function channelOf({ listener, protocol, login }: NodeChannel, ports: TcpPorts):
     },
   }
 }
+
+/** Asks a bootstrap server for a node whose link has no TCP. @throws ConfigError, LinkError, KafkaError */
+export const askBootstrapServer = (ports: ChannelPorts, address: Address, timeoutMs: number) =>
+  votersNamedAt(channelOf(bootstrapChannelOf(ports.node), ports), ports.clock, address, timeoutMs)
 
 /** @throws ConfigError */
 export function tcpLinkOf(ports: TcpPorts): TcpLink {
@@ -81,5 +89,5 @@ export function tcpLinkOf(ports: TcpPorts): TcpLink {
     setupTimeoutMs: config.int('socket.connection.setup.timeout.ms'),
     setupTimeoutMsMax: config.int('socket.connection.setup.timeout.max.ms'),
   })
-  return { ...link, leaderNamedAt: (address, ms) => leaderNamedAt(link, address, ms) }
+  return { ...link, askBootstrapServer: (address, ms) => leaderNamedAt(link, address, ms) }
 }

@@ -1,44 +1,18 @@
 /** A joining node finds the quorum by address, and can do so again. */
-import { once } from 'node:events'
-import { type AddressInfo, createServer } from 'node:net'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { findQuorum } from '../../../../runtime/node/quorum-finder.ts'
 import { systemClock } from '../../../../runtime/system/clock.ts'
 import { silentLogger } from '../../../../runtime/system/logging.ts'
 import { LinkError } from '../../../../transport/links/link.ts'
-import { encodeResponse, framed } from '../../../../transport/protocol/api.ts'
-import { DescribeQuorum } from '../../../../transport/schemas/55-describe-quorum.ts'
-
-/** A controller that does not lead: it only names the leader that it knows. */
-const told = (leaderId: number) => {
-  const partition = {
-    partitionIndex: 0,
-    errorCode: 6,
-    errorMessage: null,
-    leaderId,
-    leaderEpoch: 1,
-    highWatermark: -1,
-    currentVoters: [],
-    observers: [],
-  }
-  const topics = [{ topicName: '__cluster_metadata', partitions: [partition] }]
-  const answer = { errorCode: 0, errorMessage: null, topics, nodes: [] }
-  return framed(encodeResponse(DescribeQuorum, 2, 1, answer))
-}
 
 test('the finder asks again if the leader that it found has ended', async () => {
-  const leaders = [1, -1, 2]
-  const server = createServer((socket) => {
-    socket.on('error', () => {})
-    socket.once('data', () => {
-      for (const chunk of told(leaders.length > 1 ? leaders.shift()! : leaders[0]!))
-        socket.write(chunk)
-    })
-  })
-  await once(server.listen(0, '127.0.0.1'), 'listening')
-  const { port } = server.address() as AddressInfo
-  const finder = findQuorum([`127.0.0.1:${port}`], { clock: systemClock, log: silentLogger })
+  const answers = [[1], [], [2]]
+  const link = {
+    ...{ self: { nodeId: 3, incarnationId: '' }, isUp: () => true, inboxes: undefined },
+    askBootstrapServer: async () => answers.shift() ?? [2],
+  }
+  const finder = findQuorum(['127.0.0.1:1'], { clock: systemClock, log: silentLogger, link })
   const seen = new Set<string>()
   try {
     for (const until = Date.now() + 30_000; Date.now() < until && !seen.has('2'); ) {
@@ -48,7 +22,6 @@ test('the finder asks again if the leader that it found has ended', async () => 
     assert.equal([...seen], ['', '1', '2'])
   } finally {
     finder.stop()
-    server.close()
   }
 })
 
