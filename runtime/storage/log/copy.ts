@@ -4,7 +4,7 @@
  *
  * Source: Kafka's ReplicaAlterLogDirsThread and LocalLeaderEndPoint.
  */
-import { KafkaError } from '../../../transport/protocol/errors.ts'
+import { KafkaError, refuse } from '../../../transport/protocol/errors.ts'
 import { appendAsFollower } from './append.ts'
 import { endOffsetFor, latestEpoch } from './leader-epochs.ts'
 import { read } from './read.ts'
@@ -67,7 +67,12 @@ function appendNext(copy: LogState, log: LogState, upTo: number, maxBytes: numbe
   for (let reads = 1; ; reads++) {
     try {
       const records = read(log, { from: copy.endOffset, maxBytes, upTo, minOneBatch: true, room })
-      appendAsFollower(copy, records, ANY_EPOCH, mayHaveGaps(log))
+      if (records.length === 0) return 0
+      // A gap that every read shows is real: no checkpoint need say that a log was compacted once.
+      const gaps = mayHaveGaps(log) || reads === READS_MAX
+      if (appendAsFollower(copy, records, ANY_EPOCH, gaps) === undefined) {
+        refuse('CORRUPT_MESSAGE', `the batch at offset ${copy.endOffset} has a wrong length`)
+      }
       // The copy has no readers, so it need not remember the transactions that have ended.
       forgetCommitted(copy, copy.endOffset)
       return records.length

@@ -4,7 +4,7 @@
  * it like its partition. It is never closed while the node runs, and the list of logs leaves it out.
  */
 import { type FutureLog, StorageError } from '../../../actors/ports/partition-log.ts'
-import { KafkaError } from '../../../transport/protocol/errors.ts'
+import { KafkaError, refuse } from '../../../transport/protocol/errors.ts'
 import { joinPath } from '../../system/disk/disk.ts'
 import { ignoreOffline } from '../../system/disk/guarded-disk.ts'
 import { abortCleaning } from '../log/cleaning.ts'
@@ -81,6 +81,13 @@ export function attachFuture(logs: StoredLogs, log: StoredLog, copy: StoredLog):
     return total
   }
 
+  /** No CRC covers the offset of a batch. If it is damaged, the records behind it look like a gap. */
+  function checkSize() {
+    const bytesOf = (each: StoredLog) => each.bytesBetween(log.startOffset(), log.endOffset())
+    const missing = bytesOf(log) - bytesOf(copy)
+    if (missing > 0) refuse('CORRUPT_MESSAGE', `${missing} bytes of ${log.name} cannot be read`)
+  }
+
   log.future = {
     directoryId: copy.directoryId,
     sizeBytes: () => copy.sizeBytes(),
@@ -89,6 +96,7 @@ export function attachFuture(logs: StoredLogs, log: StoredLog, copy: StoredLog):
     copy: extend,
     mirror(listener) {
       onMirrored = listener
+      attempt(checkSize)
     },
     follow() {
       if (onMirrored === undefined) attempt(align)
@@ -103,6 +111,7 @@ export function attachFuture(logs: StoredLogs, log: StoredLog, copy: StoredLog):
     },
     replace() {
       complete()
+      attempt(checkSize)
       attempt(() => replaceLog(logs, log, copy))
       return log.place === copy.place
     },

@@ -29,12 +29,14 @@ import { keep, leave, renameFolder, type StoredLog, type StoredLogs } from './st
 export function replaceLog(logs: StoredLogs, log: StoredLog, copy: StoredLog) {
   const [old, next, source] = [use(log), use(copy), log.place]
   handOver(old, next)
+  // Compaction may have removed the first records of an epoch, or all of them.
+  next.epochs = old.epochs
   seal(next)
   // The copy may have its new name even if the renaming fails. So the old log must not grow any more.
   leave(log)
   Object.assign(log, { place: copy.place, directoryId: copy.directoryId })
   Object.assign(log, { future: undefined, listed: undefined })
-  log.form = { ...rename(copy), epochs: old.epochs }
+  log.form = rename(copy)
   log.place.logs.add(log)
   const state = reopen(log)
   handOver(old, state)

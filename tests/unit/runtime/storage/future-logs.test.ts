@@ -5,6 +5,7 @@ import type { Log, LogConfig, LogStore } from '../../../../actors/ports/partitio
 import { encodeBatch } from '../../../../transport/records/records.ts'
 import { calmCheck, DiskError } from '../../../simulation/world/disk.ts'
 import { seededRandom } from '../../../simulation/world/random.ts'
+import { bytesOf, oldLog } from './old-log.ts'
 import { simulatedStorage } from './simulated-storage.ts'
 import { append, batchOf, logConfig, of, readAll, topicId } from './support.ts'
 
@@ -183,6 +184,53 @@ test('the copy of a damaged log fails, and the log stays', async () => {
   copyAll(log)
   assert.match(String(future.failure()), /CRC|corrupt/i)
   assert.equal([future.replace(), log.directoryId], [false, source])
+})
+
+for (const policy of ['delete', 'compact'] as const) {
+  test(`no damaged byte makes the copy skip records (${policy})`, async () => {
+    // The CRC covers neither the offset of a batch (bytes 0 to 7) nor its length.
+    for (const [index, position] of [0, -1].flatMap((i) => [3, 7, 9, 11].map((at) => [i, at]))) {
+      const { storage, store, log, target, segments } = await begin({ cleanupPolicy: [policy] })
+      for (const _ of [1, 2]) await storage.until(store.closeIdle())
+      const [size, name] = [log.sizeBytes(), segments('/old/orders-0').at(index!)]
+      log.roll()
+      storage.disk.flip(`/old/orders-0/${name}`, keyed('key 0').length + position!, 6)
+      const future = store.createFuture(of, target, false)
+      copyAll(log)
+      assert.equal([future.replace(), log.sizeBytes()], [false, size], `${name} at ${position}`)
+    }
+  })
+}
+
+test('old formats move byte for byte, also with gaps that no checkpoint explains', async () => {
+  const written = oldLog()
+  for (const kept of [written, written.filter((_, at) => at !== 1 && at !== 6)]) {
+    const { storage, store, source, target, restart } = await begin({ segmentBytes: 1e6 })
+    store.remove(of)
+    const log = store.create(of, topicId, logConfig, source)
+    log.appendAsFollower(bytesOf(kept), 0, true)
+    await storage.until(store.closeCleanly(1, []))
+    await storage.kill()
+    storage.disk.unlink('/old/cleaner-offset-checkpoint')
+    const next = await restart(source)
+    const future = next.createFuture(of, target, false)
+    copyAll(next.get(of)!)
+    assert.equal([future.replace(), future.failure()], [true, undefined])
+    await storage.cutPower()
+    assert.equal(readAll((await restart(target)).get(of)!), bytesOf(kept))
+  }
+})
+
+test('a compacted log keeps the leader epochs whose records are gone', async () => {
+  const { storage, store, log, target, restart } = await begin({ cleanupPolicy: ['compact'] })
+  append(log, keyed('once'), 0)
+  for (const epoch of [1, 1, 2, 2, 2, 2, 2, 2]) append(log, keyed('again'), epoch)
+  await storage.until(log.clean(21, 1_700_000_000_000, limits))
+  assert.ok(store.createFuture(of, target, false).replace())
+  const ends = (found: Log) => [0, 1].map((epoch) => found.endOffsetFor(epoch)?.endOffset)
+  assert.equal(ends(log), [13, 15])
+  await storage.cutPower()
+  assert.equal(ends((await restart(target)).get(of)!), [13, 15])
 })
 
 for (const end of ['kill', 'cutPower'] as const) {
