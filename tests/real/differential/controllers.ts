@@ -1,4 +1,5 @@
 /** Requests of administration tools to a controller listener (`--bootstrap-controller`). */
+import { ApiVersions } from '../../../transport/schemas/18-api-versions.ts'
 import { CreateTopics } from '../../../transport/schemas/19-create-topics.ts'
 import { DeleteTopics } from '../../../transport/schemas/20-delete-topics.ts'
 import { DescribeConfigs } from '../../../transport/schemas/32-describe-configs.ts'
@@ -19,6 +20,13 @@ const SET = 0
 const timeoutMs = 10_000
 
 export const controllerScenarios: Scenario[] = [
+  scenario('a controller lists its APIs', ApiVersions, async (peer, v) => {
+    await peer.ask(ApiVersions, v, {
+      clientSoftwareName: 'differential',
+      clientSoftwareVersion: '1',
+    })
+  }),
+
   scenario('a controller describes its cluster', DescribeCluster, async (peer, v) => {
     for (const endpointType of v === 0 ? [1] : [1, 2]) {
       await peer.ask(DescribeCluster, v, { endpointType })
