@@ -2,7 +2,9 @@ import { askForVoter } from '../faults/voter-faults.ts'
 import type { SimNode } from '../world/cluster.ts'
 import { cutMetadata, quietScript, type Scenario } from '../world/harness.ts'
 
-const script = quietScript(85, { controllers: 3, config: cutMetadata })
+// The log must stay whole at first, or a snapshot would take the place of the truncation.
+const config = { ...cutMetadata, 'metadata.max.retention.bytes': '20000' }
+const script = quietScript(85, { controllers: 3, config })
 
 const levelAt = ({ parts }: SimNode) => parts?.quorum.rpc.replica.voterSets.kraftVersion()
 const changesAt = ({ parts }: SimNode) => parts?.quorum.rpc.leadership()?.voterChanges
@@ -30,7 +32,6 @@ export const scenario: Scenario = {
       changesAt(leader)!.upgrade(false)
       harness.require(levelAt(leader) === 1, 'the level is in force at the leader')
     }
-    const sending = harness.keepSending(200)
 
     const first = await leaderWithAllReports()
     harness.act({ do: 'isolate', node: first.id, forMs: 6_000 })
@@ -51,9 +52,8 @@ export const scenario: Scenario = {
     cluster.start(second)
     await untilLevel(1)
 
-    await harness.pass(20_000)
-    const hasCut = second.parts!.quorum.rpc.replica.log.startOffset() > offset
-    harness.require(hasCut, 'only snapshots have the level')
+    const hasCut = () => second.parts!.quorum.rpc.replica.log.startOffset() > offset
+    await harness.until('scenario', 'only snapshots have the level', 200_000, hasCut)
     for (const node of nodes) cluster.kill(node)
     for (const node of nodes) cluster.start(node)
     await untilLevel(1)
@@ -62,6 +62,5 @@ export const scenario: Scenario = {
     const asked = askForVoter(harness.client('operator'), 'remove', second, cluster.node(1).address)
     const error = await harness.within(10_000, 'the change is answered', asked)
     harness.require(error === 'NONE', 'a voter can be removed', { error })
-    sending.stop()
   },
 }
