@@ -6,7 +6,8 @@ import { play } from '../simulate.ts'
 import type { TraceEvent } from './trace.ts'
 import { lineOf } from './trace-lines.ts'
 
-const script = drawScript({ seed: 7, faultyMs: 4_000, workload: ['groups'] })
+// Over TCP, no chart of a probe would run.
+const script = drawScript({ seed: 7, faultyMs: 4_000, workload: ['groups'], tcp: false })
 
 async function traced(): Promise<{ events: TraceEvent[]; hash: string }> {
   const events: TraceEvent[] = []
@@ -52,6 +53,7 @@ test('a trace has messages, client frames, timers, disk calls and the transition
     'connection',
     'controller',
     'coordinatorPartition',
+    'election',
     'group',
     'probe',
     'quorum',
