@@ -35,9 +35,20 @@ type Move = {
   readonly actor: HostedActor<typeof logMove>
   /** The directory of the move that begins after this one was cancelled. */
   next: string | undefined
+  /** The size of the log at the last slice. */
+  sizeBytes?: number
 }
 
 const SLICE_BYTES = 1024 * 1024
+const SLICE_BYTES_MAX = 32 * SLICE_BYTES
+
+/** A slice also covers the appends since the last one. Otherwise busy producers would outrun the copy. */
+function nextSliceBytes(move: Move): number {
+  const sizeBytes = move.source.sizeBytes()
+  const appended = Math.max(0, sizeBytes - (move.sizeBytes ?? sizeBytes))
+  move.sizeBytes = sizeBytes
+  return Math.min(SLICE_BYTES + appended, SLICE_BYTES_MAX)
+}
 
 export type LogMoves = ReturnType<typeof createLogMoves>
 
@@ -134,7 +145,7 @@ export function createLogMoves(ports: Ports) {
     const { future } = move
     if (has(move, 'swapping')) return send(move, future.replace() ? 'swapped' : 'failed')
     if (!has(move, 'copying')) return
-    throttle.record(future.copy(Math.min(SLICE_BYTES, rate())))
+    throttle.record(future.copy(Math.min(nextSliceBytes(move), rate())))
     if (hasFailed(move)) return send(move, 'failed')
     if (future.lag() > 0) return
     copying.delete(move)

@@ -74,6 +74,22 @@ test('a replica moves, and the controller hears of it once', () =>
     assert.equal([await described(), rig.assignments], [['spare'], ['1: orders-0 spare-1']])
   }))
 
+test('a copy catches up although producers write more than a slice in each turn', () =>
+  withBroker(async ({ rig, spare, move, described, create, moved }) => {
+    await create(1)
+    const writeMuch = async () => {
+      for (const _ of [1, 2, 3]) await produceTo(rig, 1, 'orders', batchOf(['x'.repeat(500_000)]))
+    }
+    await writeMuch()
+    await move(spare)
+    for (let turn = 0; turn < 5; turn++) {
+      await writeMuch()
+      await rig.clock.step()
+    }
+    assert.not.match((await described()).join(), /lag [1-9]/)
+    await moved()
+  }))
+
 test('the throttle holds a move back, and naming the present directory cancels it', () =>
   withBroker(async ({ rig, own, spare, move, described, create }) => {
     await create(3)
