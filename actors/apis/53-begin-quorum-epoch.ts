@@ -2,7 +2,8 @@
  * BeginQuorumEpoch v0-1: a new leader announces itself to a voter that does not fetch (KIP-595,
  * 853).
  *
- * A leader of an older epoch gets FENCED_LEADER_EPOCH, with the current epoch.
+ * A leader of an older epoch gets FENCED_LEADER_EPOCH, with the current epoch. A node whose disk was
+ * replaced is not the voter that the leader means, but it follows that leader, as in Kafka.
  */
 import type { Request, Response } from '../../transport/protocol/api.ts'
 import { BeginQuorumEpoch } from '../../transport/schemas/53-begin-quorum-epoch.ts'
@@ -34,13 +35,16 @@ export const beginQuorumEpoch = handler<typeof BeginQuorumEpoch, QuorumHost>(
     if (epoch < replica.role().context.epoch) {
       return quorumAnswer(replica, caller, 'FENCED_LEADER_EPOCH', {})
     }
-    if (!isAddressee(replica, { id: request.voterId, directoryId: asked.voterDirectoryId })) {
-      return quorumAnswer(replica, caller, 'INVALID_VOTER_KEY', {})
-    }
     replica.link.noteEndpoints?.(leaderId, request.leaderEndpoints)
     replica.send({ type: 'BeginQuorumEpoch', leaderId, epoch })
     rpc.noteLeader(leaderId, epoch, caller.incarnationId)
-    return quorumAnswer(replica, caller, 'NONE', {})
+    const voter = { id: request.voterId, directoryId: asked.voterDirectoryId }
+    return quorumAnswer(
+      replica,
+      caller,
+      isAddressee(replica, voter) ? 'NONE' : 'INVALID_VOTER_KEY',
+      {},
+    )
   },
   (_, error) => quorumFailure(error),
 )

@@ -85,6 +85,22 @@ test('Vote: another cluster, an older epoch and another disk get different error
   assert.is(behind.topics[0]!.partitions[0]!.leaderEpoch, 2, 'the epoch is learned all the same')
 })
 
+test('BeginQuorumEpoch for another disk is refused, but its leader is followed', async () => {
+  const world = await started()
+  const partition = {
+    partitionIndex: 0,
+    voterDirectoryId: directoryOf(9),
+    leaderId: 3,
+    leaderEpoch: 7,
+  }
+  const answer = await asked(world, [3, 2], BeginQuorumEpoch, {
+    ...{ clusterId, voterId: 2, leaderEndpoints: [] },
+    topics: [{ topicName: '__cluster_metadata', partitions: [partition] }],
+  })
+  const { errorCode, leaderId, leaderEpoch } = answer.topics[0]!.partitions[0]!
+  assert.equal([errorName(errorCode), leaderId, leaderEpoch], ['INVALID_VOTER_KEY', 3, 7])
+})
+
 test('BeginQuorumEpoch of an older epoch is fenced, and the answer names the newer one', async () => {
   const world = await started()
   const answer = await asked(world, [3, 2], BeginQuorumEpoch, {
