@@ -72,7 +72,7 @@ export const namedMutants: Mutant[] = [
   },
   {
     name: 'a partition whose folder was lost counts as one that never had records',
-    rules: ['S18', 'P2'],
+    rules: ['S18', 'P2', 'P10'],
     patches: [instead('runtime/storage/store/load-logs.ts', 'isLost', '() => false')],
     run: { scenario: 'folder-of-a-partition-lost' },
   },
