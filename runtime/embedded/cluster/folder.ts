@@ -94,22 +94,28 @@ const UNCLEAN = 1
 /** The controller refuses more than 10,000 elections in one request. */
 const ELECTIONS_AT_ONCE = 2_500
 
+/** The controller elects one of these by itself, if it returns with its records. */
+const awaitedBy = ({ isr, elr, lastKnownElr }: PartitionState) => [...isr, ...elr, ...lastKnownElr]
+
 /**
- * The broker that stops last is alone in the ISR of its partitions. If its folder is lost, they get a
+ * A partition waits for the brokers that left its ISR last. If their folders are lost, it gets a
  * leader only by an unclean election.
  *
- * @param isConcerned needed unless all brokers serve: other partitions must wait for their last leader
- * @returns false if a partition has no replica that runs, so that the election is still due
+ * @param emptied the brokers that have lost their folders. Leave it out if all brokers serve.
+ * @returns false if the election is still due, because a partition waits for another broker
  */
 export async function electSurvivors(
   { client, image }: { client(): Client; image(): MetadataImage | undefined },
   folder: string,
-  isConcerned: (partition: PartitionState) => boolean = () => true,
+  emptied?: ReadonlySet<number>,
 ): Promise<boolean> {
-  const leaderless = [...(image()?.walkPartitions({ by: 'leader', brokerId: -1 }) ?? [])].filter(
-    ({ partition }) => isConcerned(partition),
+  const isEmptied = (id: number) => emptied?.has(id) ?? true
+  const concerned = [...(image()?.walkPartitions({ by: 'leader', brokerId: -1 }) ?? [])].filter(
+    ({ partition }) => emptied === undefined || awaitedBy(partition).some(isEmptied),
   )
-  let isComplete = true
+  const leaderless = concerned.filter(({ partition }) => awaitedBy(partition).every(isEmptied))
+  // An eligible replica that was killed leaves the ELR when it returns, and is not elected.
+  let isComplete = leaderless.length === concerned.length
   for (let from = 0; from < leaderless.length; from += ELECTIONS_AT_ONCE) {
     const some = leaderless.slice(from, from + ELECTIONS_AT_ONCE)
     const topicPartitions = [...grouped(some, ({ topicName }) => topicName)].map(
@@ -124,9 +130,10 @@ export async function electSurvivors(
         .every((result) => errorName(result.errorCode) !== 'ELIGIBLE_LEADERS_NOT_AVAILABLE')
     })
   }
+  if (!isComplete && emptied !== undefined) return false
   rmSync(join(folder, ELECTION_DUE), { force: true })
   nodeDisk.syncDirectory(folder)
-  return isComplete
+  return true
 }
 
 const several = (count: number, what: string): string => `${count} ${what}${count === 1 ? '' : 's'}`

@@ -3,7 +3,6 @@
  * and lost ones, and gives such a node its vote.
  */
 import { resolve } from 'node:path'
-import type { PartitionState } from '../../../actors/metadata/image.ts'
 import type { NodeConfig } from '../../config/types.ts'
 import { formatNodes } from '../../storage/format/format.ts'
 import { systemClock } from '../../system/clock.ts'
@@ -66,9 +65,6 @@ export function createUpkeep(ports: Ports): Upkeep {
     if (isOutdated || roster.joining.includes(id)) await giveVote(id)
   }
 
-  const hasLostItsLeader = ({ replicas, isr, elr }: PartitionState): boolean =>
-    replicas.some((id) => emptied.has(id)) && [...isr, ...elr].every((id) => emptied.has(id))
-
   return {
     ...{ format, note, giveVote, giveDueVote },
     beforeRestart(node) {
@@ -86,7 +82,7 @@ export function createUpkeep(ports: Ports): Upkeep {
         (each) => kit.image()?.brokers().get(each)?.fenced !== true,
       )
       if (emptied.size === 0 || serving.length < emptied.size) return
-      if (await electSurvivors(kit, folder, hasLostItsLeader)) {
+      if (await electSurvivors(kit, folder, emptied)) {
         for (const each of serving) emptied.delete(each)
       }
     },
