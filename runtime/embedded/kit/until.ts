@@ -92,6 +92,12 @@ function findPartition(topic: TopicView, test: (state: PartitionState) => boolea
   return undefined
 }
 
+/** With ELR, a partition may wait for a broker that is down although its last leader runs. */
+function whyLeaderless(topic: string, { partition, elr }: PartitionState): string {
+  const advice = `, and waits for an eligible replica: start node ${elr.join(' or ')}`
+  return `${topic}-${partition} has no leader${elr.length > 0 ? advice : ''}`
+}
+
 export function createUntil({ client, image, running, whyUnavailable, closed }: Ports): Until {
   /** @param look returns undefined while it is too early; asking may fail meanwhile */
   function wait<T>(
@@ -117,6 +123,11 @@ export function createUntil({ client, image, running, whyUnavailable, closed }: 
   const leaderOf = (topic: string, partition: number) =>
     topicNamed(topic)?.partition(partition)?.leader ?? -1
 
+  function firstLeaderless(name: string): PartitionState | undefined {
+    const topic = topicNamed(name)
+    return topic && findPartition(topic, ({ leader }) => leader < 0)
+  }
+
   /** @returns the first topic that is missing or not in sync, and the reason */
   async function firstLagging(names: string[]): Promise<{ name: string; why: string } | undefined> {
     let seen = 0
@@ -124,6 +135,7 @@ export function createUntil({ client, image, running, whyUnavailable, closed }: 
       const topic = topicNamed(name)
       if (topic === undefined) return { name, why: `there is no topic ${name}` }
       const found = findPartition(topic, ({ isr, replicas }) => isr.length < replicas.length)
+      if (found !== undefined && found.leader < 0) return { name, why: whyLeaderless(name, found) }
       if (found !== undefined)
         return { name, why: `${name}-${found.partition} has only ${found.isr.join(', ')} in sync` }
       seen += topic.partitionCount()
@@ -146,11 +158,12 @@ export function createUntil({ client, image, running, whyUnavailable, closed }: 
         waitOptions,
       ).then(() => {}),
     async topic(name, waitOptions) {
-      const look = () => {
-        const found = topicNamed(name)
-        return found && !findPartition(found, ({ leader }) => leader < 0) ? null : undefined
+      const look = () => (topicNamed(name) && !firstLeaderless(name) ? null : undefined)
+      const why = () => {
+        const found = firstLeaderless(name)
+        if (found?.elr.length) return whyLeaderless(name, found)
+        return `there is no topic ${name} with a leader for each partition`
       }
-      const why = () => `there is no topic ${name} with a leader for each partition`
       // A wait needs timers, and a cluster may start with a hundred thousand topics.
       if (look() === undefined) await wait(look, why, waitOptions)
     },
@@ -173,7 +186,11 @@ export function createUntil({ client, image, running, whyUnavailable, closed }: 
           const isWanted = leader >= 0 && leader !== not && (is ?? leader) === leader
           return isWanted ? leader : undefined
         },
-        () => `the leader of ${topic}-${partition} is ${leaderOf(topic, partition)}`,
+        () => {
+          const state = topicNamed(topic)?.partition(partition)
+          if (state !== undefined && state.leader < 0) return whyLeaderless(topic, state)
+          return `the leader of ${topic}-${partition} is ${leaderOf(topic, partition)}`
+        },
         waitOptions,
       )
     },

@@ -89,6 +89,58 @@ test('the option min.insync.replicas applies after a reset, and after a start wi
   }
 })
 
+/** Node 1 leads `orders` and has one record, like node 2. */
+async function withTwoReplicas(
+  scenario: (cluster: Cluster, wipe: (id: number) => void) => unknown,
+) {
+  const dataDir = mkdtempSync(join(tmpdir(), 'samsa-elr-'))
+  const topics = { orders: { replicas: [[1, 2]], config: { [MIN_ISR]: 2 } } }
+  try {
+    await withCluster({ brokers: 2, controllers: 1, dataDir, topics }, async (cluster) => {
+      await cluster.produce('orders', [{ value: 'a book' }])
+      await scenario(cluster, (id) => rmSync(join(dataDir, `node-${id}`), { recursive: true }))
+      await cluster.until.inSync('orders')
+      assert.equal((await cluster.records('orders')).length, 1)
+    })
+  } finally {
+    rmSync(dataDir, { recursive: true })
+  }
+}
+
+test('a killed replica leads if it returns after the last leader, which has lost its folder', () =>
+  withTwoReplicas(async ({ node, until }, wipe) => {
+    node(1).kill()
+    await until.leader('orders', 0, { is: 2 })
+    await node(2).stop()
+    wipe(2)
+    await node(2).start()
+    await node(1).start()
+  }))
+
+test('an eligible replica that has lost its folder does not lead in place of the last leader', () =>
+  withTwoReplicas(async ({ node }, wipe) => {
+    await node(2).stop()
+    node(1).kill()
+    await node(1).start()
+    await node(1).stop()
+    wipe(2)
+    await node(2).start()
+    await node(1).start()
+  }))
+
+test('a wait for a partition without a leader names the eligible replica', () =>
+  withTwoReplicas(async ({ node, until }) => {
+    await node(2).stop()
+    node(1).kill()
+    await node(1).start()
+    const briefly = { timeoutMs: 20 }
+    const why = /orders-0 has no leader, and waits for an eligible replica: start node 2/
+    await assert.rejects(until.leader('orders', 0, briefly), why)
+    await assert.rejects(until.inSync('orders', briefly), why)
+    await assert.rejects(until.topic('orders', briefly), why)
+    await node(2).start()
+  }))
+
 test('a cluster has ELR from kafkaVersion 4.1 on', async () => {
   await withCluster({ brokers: 1, kafkaVersion: '4.0' }, async (cluster) => {
     assert.equal(await minIsrOf(cluster, null), '1')
