@@ -9,6 +9,7 @@ import { records } from '../../runtime/client/records.ts'
 import { createTopic } from '../../runtime/client/topics.ts'
 import { nodeConfig } from '../../runtime/config/config.ts'
 import { createAuthority } from '../../runtime/embedded/kit/security/certificate.ts'
+import { linkFamilies } from '../../runtime/metrics/families/link.ts'
 import { type RunningNode, startNode } from '../../runtime/node/node.ts'
 import { askBootstrapServer } from '../../runtime/node/tcp/link.ts'
 import { systemWorld } from '../../runtime/node/world.ts'
@@ -213,6 +214,14 @@ if (skipOneUnless('nats,tcp', ['nats-server'])) {
     assert.equal((await observers.get(1)!.ask(2, 'status', {})).nodeId, 2)
     await (await begin(2, { 'inter.node.link': 'tcp' })).ready(3)
     await takes('tcp,nats')
+    const metric = linkFamilies.find(({ name }) => name === 'samsa_link_peer')!
+    const samples = metric.read(
+      observers.get(1)!.local()[0]!.observed as never,
+    ) as Iterable<unknown>
+    assert.deepEqual([...samples].sort(), [
+      ['peer="2",link="tcp"', 1],
+      ['peer="3",link="nats"', 1],
+    ])
     await write('mixed', 3)
     await nats.stop()
     await takes('tcp,tcp')
