@@ -60,6 +60,7 @@ const recordVersions = [
   [control.SnapshotHeaderRecord, 0],
   [control.VotersRecord, 0],
   [DefaultPrincipalData, 0],
+  [topics.ConfigRecord, 0],
   [topics.PartitionRecord, 2],
   [topics.TopicRecord, 0],
 ] as const
