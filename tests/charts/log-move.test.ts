@@ -32,7 +32,11 @@ async function open() {
     replace: () => true,
     drop: () => void lines.push('drop'),
   }
-  const row = { topic: 'orders', partition: 0, log: { directoryId: 'source' } } as Partition
+  const row = {
+    topic: 'orders',
+    partition: 0,
+    log: { directoryId: 'source', sizeBytes: () => 0 },
+  } as Partition
   const moves = createLogMoves({
     ...{ nodeId: 1, clock, config: layeredConfig(new Map()), log: loggedTo([]) },
     store: {

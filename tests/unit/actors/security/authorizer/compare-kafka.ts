@@ -36,7 +36,7 @@ if (skipUnless('java', 'kafka-jars')) {
     trials = await Promise.all([openTrials(ports), openTrials(samsa.ports)])
   })
   test.after(async () => {
-    await Promise.all([kafka?.stop(), samsa?.cluster.close()])
+    await Promise.all([kafka?.stop(), samsa?.close()])
   })
 
   for (const row of table) {

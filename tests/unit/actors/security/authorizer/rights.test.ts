@@ -17,7 +17,7 @@ test.before(async () => {
 })
 test.after(async () => {
   trials?.close()
-  await ours.cluster.close()
+  await ours.close()
 })
 
 function byApi(entries: [string, readonly string[]][]) {

@@ -2,6 +2,10 @@
  * Tries the rows of the table on a running cluster, ours or Kafka's. Each set of rights has a user
  * of its own, so all ACLs are created once, and no request waits for a change.
  */
+
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { brokerTable } from '../../../../../actors/apis/tables/broker.ts'
 import { controllerTable } from '../../../../../actors/apis/tables/controller.ts'
@@ -16,7 +20,10 @@ import {
 } from '../../../../../actors/security/authorizer/rights.ts'
 import { type Client, openClient } from '../../../../../runtime/client/client.ts'
 import { STANDARD_AUTHORIZER } from '../../../../../runtime/config/authorizer.ts'
-import { startCluster } from '../../../../../runtime/index.ts'
+import { nodeConfig } from '../../../../../runtime/config/config.ts'
+import { startNode } from '../../../../../runtime/node/node.ts'
+import { formatNodes } from '../../../../../runtime/storage/format/format.ts'
+import { silentLogger } from '../../../../../runtime/system/logging.ts'
 import { errorName } from '../../../../../transport/protocol/errors.ts'
 import { nodeOf } from '../../../../../transport/protocol/schema.ts'
 import { CreateTopics } from '../../../../../transport/schemas/19-create-topics.ts'
@@ -111,13 +118,29 @@ export async function trialListeners() {
   return { ports: { broker, controller }, listeners }
 }
 
+/** The node uses TCP as Kafka's does, because only then do its listeners serve the quorum's APIs. */
 export async function startOurs() {
-  const { ports, listeners: more } = await trialListeners()
-  const listeners = ['PLAINTEXT://127.0.0.1:0', 'CONTROLLER://127.0.0.1:0', ...more].join()
-  return {
-    ports,
-    cluster: await startCluster({ brokers: 1, config: { ...trialConfig, listeners } }),
+  const { ports, listeners } = await trialListeners()
+  const [port] = await freePorts(1)
+  const folder = mkdtempSync(join(tmpdir(), 'samsa-rights-'))
+  const properties = {
+    ...trialConfig,
+    'inter.node.link': 'tcp',
+    'node.id': '1',
+    'process.roles': 'broker,controller',
+    'log.dirs': folder,
+    listeners: ['PLAINTEXT://127.0.0.1:0', `CONTROLLER://127.0.0.1:${port}`, ...listeners].join(),
+    'controller.quorum.bootstrap.servers': `127.0.0.1:${port}`,
   }
+  const node = nodeConfig(new Map(Object.entries(properties)))
+  formatNodes([node], { standalone: true }, Date.now())
+  const running = await startNode({ node, log: silentLogger })
+  await running.ready()
+  async function close() {
+    await running.stop(0)
+    rmSync(folder, { recursive: true })
+  }
+  return { ports, close }
 }
 
 type Trial = { on: Listener; version: number; user: User }
