@@ -222,6 +222,11 @@ export async function comeRight(world: World, clients: Clients): Promise<void> {
   await until('S19', 'moves between log directories end', bounds.replicasMs, areInPlace, moving)
   await until('L5', 'groups settle', bounds.replicasMs, clients.areSettled)
   await until('L3', 'each operation ends', bounds.produceMs, () => clients.inFlight() === 0)
+  // The administrator may have begun a throttled reassignment since the check above.
+  if (!areMoved(cluster)) {
+    await liftThrottles(world, clients)
+    await until('P19', 'reassignments end', bounds.replicasMs, () => areMoved(cluster))
+  }
   async function probe(name: string): Promise<void> {
     const { missing } = clients.probe(name)
     const areTaken = () => missing().length === 0

@@ -117,6 +117,8 @@ export function checkTransactionLogs(cluster: SimCluster, logs: Logs): Transacti
       const committedEnd = view && transactional.get(view.key)?.committedEnd
       if (view === undefined || committedEnd === undefined) continue
       const { highWatermark, role, log } = row
+      // A stopping broker serves nothing, and its closed logs count markers as after a restart.
+      if (role === 'assigned') continue
       const least = leastStable(view, highWatermark)
       // A high watermark may fall after a restart. A marker that was committed stays committed.
       // As in Kafka, a producer snapshot knows only open transactions, so the markers before it count.
