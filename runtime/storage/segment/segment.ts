@@ -292,11 +292,15 @@ export function restoreTimestamps(segment: Segment, files: OpenFiles) {
   const from = lastIndexedOffset(segment.offsets, files)?.position ?? 0
   segment.bytesSinceIndexed = segment.sizeBytes - from
   let endOffset = segment.baseOffset
-  const position = walkBatches(segment, files, from, 'headers', (b, at) => {
+  function visit(b: Buffer, at: number): boolean {
     noteTimestamp(segment, latestTime(b, at), lastOffset(b, at))
     endOffset = nextOffset(b, at)
     return true
-  })
+  }
+  // No CRC covers the base offset, so zeros in its place need a second read, too.
+  const isOwn = (b: Buffer, at: number, start: number) =>
+    b.readBigInt64BE(at) !== 0n || (start === 0 && segment.baseOffset === 0)
+  const position = walkBatches(segment, files, from, 'headers', visit, isOwn)
   return { endOffset, position }
 }
 

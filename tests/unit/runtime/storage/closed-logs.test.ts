@@ -29,6 +29,19 @@ async function withLogs(count: number, more: Partial<LogConfig> = {}) {
 
 const openIn = (store: LogStore) => [...store.logs()].filter((log) => log.isOpen()).length
 
+test('a base offset that is read as zeros once does not fail the directory of a closed log', async () => {
+  const { disk, log, closeIdle } = await withLogs(1, { indexIntervalBytes: 1 })
+  for (const sequence of [1, 2]) append(log, fromProducer(sequence), 2)
+  await closeIdle()
+  let wrongReads = 0
+  disk.faults.alter = (bytes, path, position) => {
+    if (path.endsWith('.log') && position > 0 && wrongReads++ === 0) bytes.subarray(0, 8).fill(0)
+  }
+  assert.not.ok(log.isOpen())
+  append(log, fromProducer(3), 2)
+  assert.equal([log.endOffset(), wrongReads > 0], [4, true])
+})
+
 test('an idle log is closed, and its summary serves idle readers, elections and upkeep', async () => {
   const { storage, disk, store, log, calls, closeIdle } = await withLogs(1)
   const checkpointAll = () =>
