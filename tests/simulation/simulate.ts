@@ -222,11 +222,10 @@ export async function comeRight(world: World, clients: Clients): Promise<void> {
   await until('S19', 'moves between log directories end', bounds.replicasMs, areInPlace, moving)
   await until('L5', 'groups settle', bounds.replicasMs, clients.areSettled)
   await until('L3', 'each operation ends', bounds.produceMs, () => clients.inFlight() === 0)
-  // The administrator may have begun a throttled reassignment since the check above.
-  if (!areMoved(cluster)) {
-    await liftThrottles(world, clients)
-    await until('P19', 'reassignments end', bounds.replicasMs, () => areMoved(cluster))
-  }
+  // The administrator may have set a throttle or begun a reassignment since the checks above.
+  await liftThrottles(world, clients)
+  const isDone = () => areMoved(cluster) && isHealthy(cluster)
+  if (!isDone()) await until('L2', 'all replicas catch up again', bounds.replicasMs, isDone)
   async function probe(name: string): Promise<void> {
     const { missing } = clients.probe(name)
     const areTaken = () => missing().length === 0
