@@ -1,0 +1,59 @@
+/** A parsed schema of any format, as the registry and the serializers use it. */
+import { UserError } from '../../system/user-error.ts'
+
+export const schemaTypes = ['AVRO', 'PROTOBUF', 'JSON'] as const
+export type SchemaType = (typeof schemaTypes)[number]
+
+/** Schemas and values may nest this deeply. All walks are recursive, and the stack must hold them. */
+export const DEPTH_MAX = 100
+
+/** A schema that another one refers to by this name. */
+export type Referenced = { name: string; text: string }
+
+/** One reason why a reader cannot read the data of a writer. */
+export type Incompatibility = {
+  /** Confluent's name for it, such as READER_FIELD_MISSING_DEFAULT_VALUE. */
+  errorType: string
+  /** A sentence that names the field. */
+  description: string
+}
+
+/** Which of the two schemas is being registered, so that a description can say "old" and "new". */
+export type Comparison = { newer: 'reader' | 'writer'; isLenient?: boolean }
+
+export type Schema = {
+  readonly type: SchemaType
+  /** The schema, printed anew. Schemas that differ only in their layout have the same text. */
+  readonly text: string
+  /** The text for `normalize=true`. */
+  normalized(): string
+  /** The text for the parameter `format`, such as `serialized`. An unknown format gives `text`. */
+  formatted(format: string): string
+  /** @param writer a schema of the same type */
+  whyCannotRead(writer: Schema, comparison: Comparison): Incompatibility[]
+  /**
+   * Gives plain JSON. Integers beyond 2^53 become decimal strings.
+   *
+   * @param payload the bytes after the schema id. For Protobuf, they begin with the message's indexes
+   * @throws InvalidValue
+   */
+  decode(payload: Buffer): unknown
+  /**
+   * Takes all that `decode` gives.
+   *
+   * @param message the name of a Protobuf message. Absent: the first one
+   * @throws InvalidValue that names the field
+   */
+  encode(value: unknown, message?: string): Buffer
+}
+
+/**
+ * @param references direct and indirect ones, each after those that it needs
+ * @throws InvalidSchema
+ */
+export type ParseSchema = (text: string, references: readonly Referenced[]) => Schema
+
+export class InvalidSchema extends UserError {}
+
+/** A value or a payload does not match its schema. */
+export class InvalidValue extends UserError {}

@@ -1,0 +1,10 @@
+/** Loads the parser of a format when a schema needs it, since most users have only one format. */
+import type { ParseSchema, SchemaType } from './common/schema.ts'
+
+export async function parserOf(type: SchemaType): Promise<ParseSchema> {
+  switch (type) {
+    // Keep one line between the cases.
+    default:
+      throw new Error(`${type} schemas are not built`)
+  }
+}
