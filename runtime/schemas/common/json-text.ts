@@ -1,0 +1,145 @@
+/**
+ * Reads and prints the JSON of a schema. `JSON.parse` would round large numbers, move keys such as
+ * "1" to the front, and not say where an error is.
+ */
+import { DEPTH_MAX, InvalidSchema } from './schema.ts'
+
+/** A number as it was written. */
+export class JsonNumber {
+  constructor(readonly digits: string) {}
+
+  /** It has neither a fraction nor an exponent. */
+  get isInteger(): boolean {
+    return !/[.eE]/.test(this.digits)
+  }
+}
+
+export type JsonObject = Map<string, Json>
+export type Json = null | boolean | string | JsonNumber | Json[] | JsonObject
+
+/** A level of a schema takes up to four levels of JSON: a record, its fields, a field, a union. */
+const JSON_DEPTH_MAX = 4 * DEPTH_MAX
+
+const SPACE = /[ \t\r\n]+|\/\/[^\r\n]*|\/\*[\s\S]*?\*\//y
+const NUMBER = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y
+const WORD = /true|false|null/y
+// biome-ignore lint/suspicious/noControlCharactersInRegex: JSON forbids them in a string
+const STRING_PART = /[^"\\\x00-\x1f]+|\\["\\/bfnrt]|\\u[0-9a-fA-F]{4}/y
+
+type Cursor = { text: string; at: number }
+
+/**
+ * Skips a byte-order mark and comments. If a key appears twice, its last value counts.
+ *
+ * @throws InvalidSchema with line and column
+ */
+export function readJson(text: string): Json {
+  const cursor = { text: text.replace(/^\uFEFF/, ''), at: 0 }
+  const json = readValue(cursor, 0)
+  if (peek(cursor) !== undefined) throw unexpected(cursor, 'the end of the text')
+  return json
+}
+
+/** Prints without spaces. @param printNumber absent: the digits as they were written */
+export function printJson(
+  json: Json,
+  printNumber: (number: JsonNumber) => string = ({ digits }) => digits,
+): string {
+  if (json instanceof JsonNumber) return printNumber(json)
+  if (Array.isArray(json)) return `[${json.map((each) => printJson(each, printNumber)).join(',')}]`
+  if (!(json instanceof Map)) return JSON.stringify(json)
+  const members = [...json].map(
+    ([key, value]) => `${JSON.stringify(key)}:${printJson(value, printNumber)}`,
+  )
+  return `{${members.join(',')}}`
+}
+
+/** Sorts the keys at every level. */
+export function withSortedKeys(json: Json): Json {
+  if (Array.isArray(json)) return json.map(withSortedKeys)
+  if (!(json instanceof Map)) return json
+  return new Map([...json.keys()].sort().map((key) => [key, withSortedKeys(json.get(key) ?? null)]))
+}
+
+/** The value that `JSON.parse` would give. */
+export const plainJson = (json: Json): unknown => JSON.parse(printJson(json))
+
+function readValue(cursor: Cursor, depth: number): Json {
+  const first = peek(cursor)
+  if (first === '"') return readString(cursor)
+  if (first === '[' || first === '{') {
+    if (depth >= JSON_DEPTH_MAX) {
+      throw invalid(cursor, `it nests deeper than ${JSON_DEPTH_MAX} levels`)
+    }
+    return first === '[' ? readArray(cursor, depth + 1) : readObject(cursor, depth + 1)
+  }
+  const digits = take(cursor, NUMBER)
+  if (digits !== undefined) return new JsonNumber(digits)
+  const word = take(cursor, WORD)
+  if (word === undefined) throw unexpected(cursor, 'a value')
+  return word === 'null' ? null : word === 'true'
+}
+
+function readArray(cursor: Cursor, depth: number): Json[] {
+  const items: Json[] = []
+  readList(cursor, ']', () => items.push(readValue(cursor, depth)))
+  return items
+}
+
+function readObject(cursor: Cursor, depth: number): JsonObject {
+  const members: JsonObject = new Map()
+  readList(cursor, '}', () => {
+    if (peek(cursor) !== '"') throw unexpected(cursor, 'a key in double quotes')
+    const key = readString(cursor)
+    if (!skip(cursor, ':')) throw unexpected(cursor, 'a colon')
+    members.set(key, readValue(cursor, depth))
+  })
+  return members
+}
+
+function readList(cursor: Cursor, closing: string, readItem: () => void): void {
+  cursor.at++
+  if (skip(cursor, closing)) return
+  do readItem()
+  while (skip(cursor, ','))
+  if (!skip(cursor, closing)) throw unexpected(cursor, `a comma or ${closing}`)
+}
+
+function readString(cursor: Cursor): string {
+  const start = cursor.at++
+  while (take(cursor, STRING_PART) !== undefined);
+  if (cursor.text[cursor.at] === '\\') throw invalid(cursor, 'a backslash begins no valid escape')
+  if (cursor.text[cursor.at] !== '"') throw unexpected(cursor, 'the closing quote of the string')
+  return JSON.parse(cursor.text.slice(start, ++cursor.at))
+}
+
+function take(cursor: Cursor, pattern: RegExp): string | undefined {
+  pattern.lastIndex = cursor.at
+  const found = pattern.exec(cursor.text)?.[0]
+  cursor.at += found?.length ?? 0
+  return found
+}
+
+/** Moves to the next character that is no space and no comment. */
+function peek(cursor: Cursor): string | undefined {
+  while (take(cursor, SPACE) !== undefined);
+  return cursor.text[cursor.at]
+}
+
+function skip(cursor: Cursor, character: string): boolean {
+  const isNext = peek(cursor) === character
+  if (isNext) cursor.at++
+  return isNext
+}
+
+function unexpected(cursor: Cursor, expected: string): InvalidSchema {
+  const next = cursor.text[cursor.at]
+  const found = next === undefined ? 'the end of the text' : JSON.stringify(next)
+  return invalid(cursor, `expected ${expected}, but found ${found}`)
+}
+
+function invalid({ text, at }: Cursor, cause: string): InvalidSchema {
+  const lines = text.slice(0, at).split(/\r\n|\r|\n/)
+  const column = (lines.at(-1)?.length ?? 0) + 1
+  return new InvalidSchema(`Invalid JSON at line ${lines.length}, column ${column}: ${cause}`)
+}
