@@ -262,6 +262,7 @@ async function clusterOf(assembled: Assembled, openConsole: OpenConsole | undefi
     get consolePassword() {
       return served?.password
     },
+    schemaRegistryUrl: kit.registry?.urls[0],
     nodes,
     node: (id) => growth.memberOf(id).node,
     disk: (id) => kit.nodeKit(growth.memberOf(id).node.id).disk,

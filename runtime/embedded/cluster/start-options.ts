@@ -53,6 +53,8 @@ const logger = (): Shape<Logger> =>
     ),
   )
 
+const servedAt = () => either('true, a port or host:port', flag(), whole(0, 65_535), text())
+
 export const clusterFields = () => ({
   /**
    * How many brokers, with the ids 1, 2, 3 and so on. Without `controllers`, each is a controller, too.
@@ -140,7 +142,12 @@ export const clusterFields = () => ({
    * Serves the console and the metrics: `true` on a free port, or on this port, or on `host:port`.
    * `consoleUrl` of the cluster has the address.
    */
-  console: v.optional(either('true, a port or host:port', flag(), whole(0, 65_535), text())),
+  console: v.optional(servedAt()),
+  /**
+   * Serves a Schema Registry with Confluent's REST API: `true` on a free port, or on this port, or on
+   * `host:port`. `schemaRegistryUrl` of the cluster has the address.
+   */
+  schemaRegistry: v.optional(servedAt()),
   /** Gets the events of all statecharts, as `inspect` of XState's `createActor` does. */
   inspect: v.optional(callback<(event: InspectionEvent) => void>()),
   /**

@@ -37,6 +37,11 @@ export type Cluster = {
   readonly consoleUrl: string | undefined
   /** The password that the console has made up, if it needs a login and has neither users nor `console.password`. */
   readonly consolePassword: string | undefined
+  /**
+   * The address of the Schema Registry, if the cluster has the option `schemaRegistry`.
+   * @example new SchemaRegistry({ host: cluster.schemaRegistryUrl })
+   */
+  readonly schemaRegistryUrl: string | undefined
   readonly nodes: readonly ClusterNode[]
   /** The node with this `node.id`, to kill, stop, freeze or start it. */
   node(id: number): ClusterNode

@@ -14,6 +14,7 @@ import { type Client, openClient } from '../../client/client.ts'
 import type { World } from '../../node/world.ts'
 import { CONSOLE_CLIENT_ID, KIT_CLIENT_PREFIX } from '../../observe/common/console-client.ts'
 import type { NodeParts } from '../../observe/common/parts.ts'
+import type { LocalRegistry } from '../../schemas/common/rest.ts'
 import { backgroundClock } from '../../system/clock.ts'
 import { UserError } from '../../system/user-error.ts'
 import type { Operation, Report } from './common/operation.ts'
@@ -48,6 +49,8 @@ export type Kit = {
   /** Created when the node is first named. */
   nodeKit(id: number): NodeKit
   client(): Client
+  /** With the option `schemaRegistry`. It is there before the topics of the options are created. */
+  registry?: LocalRegistry
   faults: Faults
   requests: Requests
   network: NetworkFaults

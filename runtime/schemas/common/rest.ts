@@ -1,4 +1,5 @@
 /** A request of the registry's REST API, without HTTP. A client sends it over HTTP, or within the process. */
+import type { Requester } from '../../../actors/security/authorizer/rights.ts'
 
 export type RegistryRequest = {
   method: 'GET' | 'POST' | 'PUT' | 'DELETE'
@@ -11,3 +12,12 @@ export type RegistryRequest = {
 export type RegistryAnswer = { status: number; body: unknown }
 
 export type AskRegistry = (request: RegistryRequest) => Promise<RegistryAnswer>
+
+/** The registry that runs in this process. Its requests meet no faults. */
+export type LocalRegistry = {
+  urls: string[]
+  /** Has every right. */
+  ask: AskRegistry
+  /** Has the rights that the ACLs give to this user. */
+  askAs(user: Requester): AskRegistry
+}
