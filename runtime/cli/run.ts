@@ -64,6 +64,8 @@ export async function run([name, ...args]: string[], options: ClusterArguments):
       stdio: 'inherit',
       env: {
         ...process.env,
+        // Daily commands in the child must use this cluster.
+        SAMSA_PROFILE: undefined,
         KAFKA_BROKERS: servers,
         KAFKA_BOOTSTRAP_SERVERS: servers,
         ...(control && { SAMSA_CONTROL: control.url }),

@@ -98,7 +98,7 @@ function secureContextOf(properties: Properties) {
   }
 }
 
-function tlsOf(properties: Properties): ConnectionOptions {
+export function tlsOf(properties: Properties): ConnectionOptions {
   const check = properties.get('ssl.endpoint.identification.algorithm')
   return {
     secureContext: secureContextOf(properties),

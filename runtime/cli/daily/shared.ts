@@ -15,4 +15,12 @@ export const connecting = (command: Command): Command =>
       'host:port,host:port; default: $KAFKA_BOOTSTRAP_SERVERS, $KAFKA_BROKERS or 127.0.0.1:9092',
     )
     .option('--command-config <file>', "Kafka's client properties, for TLS and SASL")
+    .option('--profile <name>', 'a cluster that samsa profiles has saved; default: $SAMSA_PROFILE')
     .option('--json', 'print JSON, for scripts')
+
+/** The options of the commands that also talk to a Schema Registry. */
+export const connectingToRegistry = (command: Command): Command =>
+  connecting(command).option(
+    '--schema-registry <url>',
+    'default: schema.registry.url of the profile or the client file, or $SCHEMA_REGISTRY_URL',
+  )

@@ -5,34 +5,24 @@ import { KafkaError } from '../../../transport/protocol/errors.ts'
 import { type Client, openClient } from '../../client/client.ts'
 import { printable } from '../../system/printable.ts'
 import { UserError } from '../../system/user-error.ts'
+import { serversOf, type Target, type TargetOptions, targetOf } from './target.ts'
 
-export type CommonOptions = {
-  bootstrapServer?: string
-  /** A file with Kafka's client properties, for TLS and SASL. */
-  commandConfig?: string
-  json?: boolean
-}
+export type CommonOptions = TargetOptions & { json?: boolean }
 
-const DEFAULT_SERVER = '127.0.0.1:9092'
 /** How long a person waits for a broker that comes back. */
 const RETRY_TIMEOUT_MS = 20_000
 
 export type Properties = ReadonlyMap<string, string>
 
-async function clientFileOf({ commandConfig }: CommonOptions) {
-  if (commandConfig === undefined) return undefined
-  const file = (await import('../../client/client-file.ts')).readClientFile(commandConfig)
-  for (const warning of file.warnings) console.error(`samsa: ${warning}`)
-  return file
+/** As `targetOf`, and tells the user about the file and about a profile that is easy to forget. */
+export async function announcedTarget(options: TargetOptions): Promise<Target> {
+  const target = await targetOf(options)
+  for (const warning of target.file?.warnings ?? []) console.error(`samsa: ${warning}`)
+  if (target.profile?.isFromVariable && process.stderr.isTTY) {
+    console.error(`samsa: using the profile ${target.profile.name} of SAMSA_PROFILE`)
+  }
+  return target
 }
-
-/** `samsa run` sets both variables for the command that it runs. */
-const serversOf = ({ bootstrapServer }: CommonOptions, properties?: Properties): string =>
-  bootstrapServer ||
-  properties?.get('bootstrap.servers') ||
-  process.env['KAFKA_BOOTSTRAP_SERVERS'] ||
-  process.env['KAFKA_BROKERS'] ||
-  DEFAULT_SERVER
 
 /** A refusal by Kafka is no bug of the command. */
 export function explained(why: unknown): unknown {
@@ -44,17 +34,18 @@ export function explained(why: unknown): unknown {
 /** @throws UserError */
 export async function withClient(
   options: CommonOptions,
-  work: (client: Client, properties?: Properties) => Promise<void>,
+  work: (client: Client, properties: Properties | undefined, target: Target) => Promise<void>,
 ): Promise<void> {
-  const file = await clientFileOf(options)
+  const target = await announcedTarget(options)
+  const { file } = target
   const client = openClient({
     ...file?.security,
-    bootstrapServers: serversOf(options, file?.properties),
+    bootstrapServers: serversOf(target),
     clientId: 'samsa-cli',
     apiTimeoutMs: RETRY_TIMEOUT_MS,
   })
   try {
-    await work(client, file?.properties)
+    await work(client, file?.properties, target)
   } catch (why) {
     throw explained(why)
   } finally {

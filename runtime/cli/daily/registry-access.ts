@@ -1,0 +1,84 @@
+/** The address and the login of the Schema Registry that belongs to a command's cluster. */
+import type { ConnectionOptions } from 'node:tls'
+import { UserError } from '../../system/user-error.ts'
+import { refuseSecondCluster, type Target } from './target.ts'
+
+export type RegistryAccess = {
+  /** One or more addresses of one registry, without login and without a slash at the end. */
+  urls: string[]
+  /** For HTTP Basic. */
+  login?: { username: string; password: string }
+  /** From `schema.registry.ssl.*`. Absent: the trust of Node. */
+  tls?: ConnectionOptions
+}
+
+const PREFIX = 'schema.registry.'
+
+/** The messages do not repeat the text, which may hold a password. */
+export function registryUrlsOf(text: string, source: string): URL[] {
+  return text.split(',').map((each) => {
+    const url = URL.canParse(each.trim()) ? new URL(each.trim()) : undefined
+    if (url?.protocol === 'http:' || url?.protocol === 'https:') return url
+    throw new UserError(`${source} is no address of a Schema Registry; write http://host:port`)
+  })
+}
+
+const bare = ({ origin, pathname }: URL): string => origin + pathname.replace(/\/+$/, '')
+
+function loginIn({ username, password }: URL): RegistryAccess['login'] {
+  if (username === '') return undefined
+  try {
+    return { username: decodeURIComponent(username), password: decodeURIComponent(password) }
+  } catch {
+    throw new UserError('the login in the address of the Schema Registry has a %; write it as %25')
+  }
+}
+
+function loginOfFile({ file }: Target): RegistryAccess['login'] {
+  const setting = (name: string) =>
+    file?.properties.get(name) || file?.properties.get(PREFIX + name)
+  if (setting('basic.auth.credentials.source')?.toUpperCase() === 'SASL_INHERIT') {
+    const credentials = file?.security.credentials
+    return credentials && { username: credentials.username, password: credentials.password }
+  }
+  const info = setting('basic.auth.user.info')
+  if (!info) return undefined
+  const colon = info.indexOf(':')
+  if (colon < 0) throw new UserError('basic.auth.user.info: write user:password')
+  return { username: info.slice(0, colon), password: info.slice(colon + 1) }
+}
+
+async function tlsOfFile({ file }: Target): Promise<RegistryAccess['tls']> {
+  const own = [...(file?.properties ?? [])]
+    .filter(([name]) => name.startsWith(`${PREFIX}ssl.`))
+    .map(([name, value]) => [name.slice(PREFIX.length), value] as const)
+  if (own.length === 0) return undefined
+  return (await import('../../client/security.ts')).tlsOf(new Map(own))
+}
+
+/**
+ * Takes `--schema-registry`, or else `schema.registry.url` of the client file or the profile, or
+ * else `SCHEMA_REGISTRY_URL`. With a profile, that variable belongs to another cluster.
+ *
+ * @returns undefined if nothing names a registry
+ * @throws UserError
+ */
+export async function registryOf(target: Target): Promise<RegistryAccess | undefined> {
+  const { options, file, profile } = target
+  const written = file?.properties.get(`${PREFIX}url`)
+  const ofFile = written ? registryUrlsOf(written, `${PREFIX}url`) : undefined
+  const variable = profile === undefined && process.env['SCHEMA_REGISTRY_URL']
+  if (options.schemaRegistry === undefined) {
+    refuseSecondCluster(target, 'SCHEMA_REGISTRY_URL', written)
+  }
+  const urls = options.schemaRegistry
+    ? registryUrlsOf(options.schemaRegistry, '--schema-registry')
+    : (ofFile ?? (variable ? registryUrlsOf(variable, 'SCHEMA_REGISTRY_URL') : undefined))
+  if (urls === undefined) return undefined
+  // The login of a file must not go to another registry than the one that the file names.
+  const known = ofFile?.map(bare)
+  const fileApplies = known ? urls.every((url) => known.includes(bare(url))) : !profile
+  const login = urls.map(loginIn).find(Boolean) ?? (fileApplies ? loginOfFile(target) : undefined)
+  const tls = fileApplies ? await tlsOfFile(target) : undefined
+  return { urls: urls.map(bare), ...(login && { login }), ...(tls && { tls }) }
+}
