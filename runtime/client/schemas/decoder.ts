@@ -1,0 +1,118 @@
+/** Decodes keys and values in Confluent's wire format. The bytes of a record are never changed. */
+import type { Schema, SchemaType } from '../../schemas/common/schema.ts'
+import { UserError } from '../../system/user-error.ts'
+import { framed, type Part, type Parts, type SchemaId } from '../wire-format.ts'
+import { parsed } from './parsed.ts'
+import { type RegistryClient, RegistryError, unlessMissing } from './registry.ts'
+
+/** A key or value that names a schema: its content as JSON, or why it stays bytes. */
+export type Decoded =
+  | { schema: SchemaId & { type: SchemaType }; json: unknown; error?: undefined }
+  | { schema: SchemaId; json?: undefined; error: string }
+
+/** A part is undefined if its bytes name no schema. */
+export type DecodedParts = Record<Part, Decoded | undefined>
+
+/** It never throws for a record or a registry that is at fault. */
+export type Decode = (topic: string, record: Parts) => Promise<DecodedParts>
+
+type Known = { schema: Promise<Schema | string>; chars: number; expiresAt: number }
+
+const SCHEMAS_MAX = 1000
+const CHARS_MAX = 32 * 1024 * 1024
+/** A reader does not wait for a registry that is down at each of its records. */
+const FAILURE_MS = 10_000
+
+/** References are relative to the context of a schema, which older registries do not name. */
+async function subjectOf(registry: RegistryClient, name: SchemaId, hint: string): Promise<string> {
+  if ('guid' in name) {
+    const context = (await unlessMissing(registry.contextsOfGuid(name.guid)))?.[0]?.context ?? '.'
+    return context === '.' ? '' : `:${context}:`
+  }
+  return (await unlessMissing(registry.versionsOfId(name.id, hint)))?.[0]?.subject ?? hint
+}
+
+/** @param hint the usual subject of the topic, by which the registry finds the context of an id */
+async function load(registry: RegistryClient, name: SchemaId, hint: string) {
+  const found =
+    'guid' in name
+      ? await unlessMissing(registry.byGuid(name.guid))
+      : // Some registries find an id only under the subjects that have it.
+        ((await unlessMissing(registry.byId(name.id, hint))) ??
+        (await unlessMissing(registry.byId(name.id))))
+  if (found === undefined) return `the registry has no schema ${nameOf(name)}`
+  const isNeeded = found.references.length > 0
+  const subject = found.subject ?? (isNeeded ? await subjectOf(registry, name, hint) : hint)
+  return parsed(registry, found, subject)
+}
+
+const nameOf = (name: SchemaId): string => ('guid' in name ? name.guid : String(name.id))
+
+/** Schemas by topic and id. The one that was used longest ago leaves first. */
+function cacheOf(registry: RegistryClient, clock: { monotonic(): number }) {
+  const cache = new Map<string, Known>()
+  let outage: { problem: string; endsAt: number } | undefined
+  function trim(): void {
+    let chars = 0
+    for (const known of cache.values()) chars += known.chars
+    for (const [key, known] of cache) {
+      if (cache.size <= 1 || (cache.size <= SCHEMAS_MAX && chars <= CHARS_MAX)) return
+      cache.delete(key)
+      chars -= known.chars
+    }
+  }
+  async function fetched(name: SchemaId, hint: string): Promise<Schema | string> {
+    if (outage !== undefined && clock.monotonic() < outage.endsAt) return outage.problem
+    try {
+      return await load(registry, name, hint)
+    } catch (why) {
+      if (!(why instanceof UserError)) throw why
+      const isDown = why instanceof RegistryError && why.status === 0
+      if (!isDown) return `schema ${nameOf(name)}: ${why.message}`
+      outage = { problem: why.message, endsAt: clock.monotonic() + FAILURE_MS }
+      return why.message
+    }
+  }
+  function fresh(name: SchemaId, hint: string): Known {
+    const schema = fetched(name, hint).then((result) => {
+      if (typeof result === 'string') known.expiresAt = clock.monotonic() + FAILURE_MS
+      else known.chars = result.text.length
+      trim()
+      return result
+    })
+    const known: Known = { schema, chars: 0, expiresAt: Number.POSITIVE_INFINITY }
+    return known
+  }
+  return (name: SchemaId, hint: string): Known['schema'] => {
+    const key = `${nameOf(name)} ${hint}`
+    const old = cache.get(key)
+    const known = old !== undefined && clock.monotonic() < old.expiresAt ? old : fresh(name, hint)
+    cache.delete(key)
+    cache.set(key, known)
+    return known.schema
+  }
+}
+
+/**
+ * A decoder remembers schemas. Make one for each task, since `reset()` of a cluster gives ids anew.
+ */
+export function decoder(registry: RegistryClient, clock: { monotonic(): number }): Decode {
+  const schemaOf = cacheOf(registry, clock)
+  async function decode(topic: string, record: Parts, part: Part): Promise<Decoded | undefined> {
+    const frame = framed(record, part)
+    if (frame === undefined) return undefined
+    const schema = await schemaOf(frame.schema, `${topic}-${part}`)
+    if (typeof schema === 'string') return { schema: frame.schema, error: schema }
+    try {
+      return { schema: { ...frame.schema, type: schema.type }, json: schema.decode(frame.payload) }
+    } catch (why) {
+      if (!(why instanceof UserError)) throw why
+      const error = `the bytes do not match schema ${nameOf(frame.schema)}: ${why.message}`
+      return { schema: frame.schema, error }
+    }
+  }
+  return async (topic, record) => ({
+    key: await decode(topic, record, 'key'),
+    value: await decode(topic, record, 'value'),
+  })
+}

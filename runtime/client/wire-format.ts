@@ -1,0 +1,48 @@
+/**
+ * Confluent's wire format: byte 0 and a schema id before the payload, or a header with the id or
+ * with byte 1 and a GUID. This file is small, so that readers load the decoders only on demand.
+ */
+import type { ReceivedHeaders } from './content.ts'
+
+export type Part = 'key' | 'value'
+export type Parts = { key: Buffer | null; value: Buffer | null; headers: ReceivedHeaders }
+export type SchemaId = { id: number } | { guid: string }
+
+const ID_END = 5
+const GUID_END = 17
+const headerNames = { key: '__key_schema_id', value: '__value_schema_id' } as const
+
+/** Ids count from 1. Small numbers of eight bytes, which are common keys, begin like the id 0. */
+function idIn(bytes: Buffer): { schema: SchemaId; payload: Buffer } | undefined {
+  const id = bytes[0] === 0 && bytes.length >= ID_END ? bytes.readInt32BE(1) : 0
+  return id > 0 ? { schema: { id }, payload: bytes.subarray(ID_END) } : undefined
+}
+
+function guidIn(bytes: Buffer): ReturnType<typeof idIn> {
+  if (bytes[0] !== 1 || bytes.length < GUID_END) return undefined
+  const guid = bytes
+    .toString('hex', 1, GUID_END)
+    .replace(/(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-')
+  return { schema: { guid }, payload: bytes.subarray(GUID_END) }
+}
+
+/** @returns undefined unless the key or value looks like the wire format */
+export function framed(record: Parts, part: Part): ReturnType<typeof idIn> {
+  const bytes = record[part]
+  if (bytes === null) return undefined
+  const all = record.headers[headerNames[part]]
+  const header = Array.isArray(all) ? all.at(-1) : all
+  const named = header && (guidIn(header) ?? idIn(header))
+  // The indexes of a Protobuf message follow the id, also in a header.
+  return named ? { ...named, payload: Buffer.concat([named.payload, bytes]) } : idIn(bytes)
+}
+
+export const looksEncoded = (record: Parts): boolean =>
+  framed(record, 'value') !== undefined || framed(record, 'key') !== undefined
+
+export function withId(id: number, payload: Buffer): Buffer {
+  const bytes = Buffer.alloc(ID_END + payload.length)
+  bytes.writeInt32BE(id, 1)
+  payload.copy(bytes, ID_END)
+  return bytes
+}
