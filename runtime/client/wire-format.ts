@@ -2,11 +2,20 @@
  * Confluent's wire format: byte 0 and a schema id before the payload, or a header with the id or
  * with byte 1 and a GUID. This file is small, so that readers load the decoders only on demand.
  */
+import type { SchemaType } from '../schemas/common/schema.ts'
 import type { ReceivedHeaders } from './content.ts'
 
 export type Part = 'key' | 'value'
 export type Parts = { key: Buffer | null; value: Buffer | null; headers: ReceivedHeaders }
 export type SchemaId = { id: number } | { guid: string }
+
+/** A key or value that names a schema: its content as JSON, or why it stays bytes. */
+export type Decoded =
+  | { schema: SchemaId & { type: SchemaType }; json: unknown; error?: undefined }
+  | { schema: SchemaId; json?: undefined; error: string }
+
+/** A part is undefined if its bytes name no schema. */
+export type DecodedParts = Record<Part, Decoded | undefined>
 
 const ID_END = 5
 const GUID_END = 17

@@ -1,16 +1,7 @@
 /** The address and the login of the Schema Registry that belongs to a command's cluster. */
-import type { ConnectionOptions } from 'node:tls'
+import type { RegistryAccess } from '../../client/schemas/http.ts'
 import { UserError } from '../../system/user-error.ts'
 import { refuseSecondCluster, type Target } from './target.ts'
-
-export type RegistryAccess = {
-  /** One or more addresses of one registry, without login and without a slash at the end. */
-  urls: string[]
-  /** For HTTP Basic. */
-  login?: { username: string; password: string }
-  /** From `schema.registry.ssl.*`. Absent: the trust of Node. */
-  tls?: ConnectionOptions
-}
 
 const PREFIX = 'schema.registry.'
 
@@ -34,14 +25,15 @@ function loginIn({ username, password }: URL): RegistryAccess['login'] {
   }
 }
 
-function loginOfFile({ file }: Target): RegistryAccess['login'] {
-  const setting = (name: string) =>
-    file?.properties.get(name) || file?.properties.get(PREFIX + name)
-  if (setting('basic.auth.credentials.source')?.toUpperCase() === 'SASL_INHERIT') {
-    const credentials = file?.security.credentials
+const settingOf = ({ file }: Target, name: string): string | undefined =>
+  file?.properties.get(name) || file?.properties.get(PREFIX + name)
+
+function loginOfFile(target: Target): RegistryAccess['login'] {
+  if (settingOf(target, 'basic.auth.credentials.source')?.toUpperCase() === 'SASL_INHERIT') {
+    const credentials = target.file?.security.credentials
     return credentials && { username: credentials.username, password: credentials.password }
   }
-  const info = setting('basic.auth.user.info')
+  const info = settingOf(target, 'basic.auth.user.info')
   if (!info) return undefined
   const colon = info.indexOf(':')
   if (colon < 0) throw new UserError('basic.auth.user.info: write user:password')
@@ -80,5 +72,11 @@ export async function registryOf(target: Target): Promise<RegistryAccess | undef
   const fileApplies = known ? urls.every((url) => known.includes(bare(url))) : !profile
   const login = urls.map(loginIn).find(Boolean) ?? (fileApplies ? loginOfFile(target) : undefined)
   const tls = fileApplies ? await tlsOfFile(target) : undefined
-  return { urls: urls.map(bare), ...(login && { login }), ...(tls && { tls }) }
+  const token = fileApplies && settingOf(target, 'bearer.auth.token')?.trim()
+  return {
+    urls: urls.map(bare),
+    ...(login && { login }),
+    ...(token && { token }),
+    ...(tls && { tls }),
+  }
 }

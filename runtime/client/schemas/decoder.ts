@@ -1,17 +1,16 @@
 /** Decodes keys and values in Confluent's wire format. The bytes of a record are never changed. */
-import type { Schema, SchemaType } from '../../schemas/common/schema.ts'
+import type { Schema } from '../../schemas/common/schema.ts'
 import { UserError } from '../../system/user-error.ts'
-import { framed, type Part, type Parts, type SchemaId } from '../wire-format.ts'
+import {
+  type Decoded,
+  type DecodedParts,
+  framed,
+  type Part,
+  type Parts,
+  type SchemaId,
+} from '../wire-format.ts'
 import { parsed } from './parsed.ts'
 import { type RegistryClient, RegistryError, unlessMissing } from './registry.ts'
-
-/** A key or value that names a schema: its content as JSON, or why it stays bytes. */
-export type Decoded =
-  | { schema: SchemaId & { type: SchemaType }; json: unknown; error?: undefined }
-  | { schema: SchemaId; json?: undefined; error: string }
-
-/** A part is undefined if its bytes name no schema. */
-export type DecodedParts = Record<Part, Decoded | undefined>
 
 /** It never throws for a record or a registry that is at fault. */
 export type Decode = (topic: string, record: Parts) => Promise<DecodedParts>

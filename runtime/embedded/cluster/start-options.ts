@@ -24,6 +24,7 @@ import {
 import type { ApiLimits } from '../kit/releases/offering.ts'
 import type { KafkaVersion } from '../kit/releases/table.ts'
 import { apiName } from '../kit/requests/requests.ts'
+import { type SchemasToRegister, schemasShape } from '../kit/schemas/options.ts'
 import { type AclRule, ruleList } from '../kit/security/acl-rules.ts'
 import { belongsInConfig, configuration, type TopicsToCreate, topicOptions } from '../kit/topics.ts'
 
@@ -148,6 +149,12 @@ export const clusterFields = () => ({
    * `host:port`. `schemaRegistryUrl` of the cluster has the address.
    */
   schemaRegistry: v.optional(servedAt()),
+  /**
+   * Schemas that the registry has from the beginning, by subject. A list holds several versions.
+   * This option turns `schemaRegistry` on.
+   * @example { 'orders-value': { file: 'order.avsc' }, 'orders-key': 'string' }
+   */
+  schemas: v.optional(schemasShape()) as Optional<SchemasToRegister>,
   /** Gets the events of all statecharts, as `inspect` of XState's `createActor` does. */
   inspect: v.optional(callback<(event: InspectionEvent) => void>()),
   /**
@@ -175,6 +182,9 @@ function contradiction(given: ClusterOptions): string | undefined {
   }
   if (ephemeral === false && dataDir === undefined) {
     return 'ephemeral: false needs a folder that keeps the data; name it as dataDir'
+  }
+  if (given.schemas !== undefined && given.schemaRegistry === false) {
+    return 'schemas: with `schemaRegistry: false`, no registry holds them; leave one of them out'
   }
   if (given.saslMechanism !== undefined && !security?.startsWith('SASL')) {
     return `${given.saslMechanism} needs the security SASL_SSL or SASL_PLAINTEXT`
