@@ -1,0 +1,101 @@
+/**
+ * How a Schema Registry writes to `_schemas`. Any registry may try, but only one succeeds at each point of the
+ * log: all share one producer id, and a batch has the sequence number that follows the last batch that its
+ * registry has read. The partition's leader stores one batch with this number. A decision on an outdated state
+ * is therefore never stored, however late it arrives (SR1).
+ *
+ * Source: KIP-98 (sequence numbers).
+ * In:     the next write of the queue, and the outcomes of the work that the chart has asked for.
+ * Out:    work to do, which answers with one event, and the answer to the write.
+ */
+import { setup } from 'xstate'
+import { effect } from './effect.ts'
+
+/** The batch that the log has at the sequence number of this write. `unknown`: the log was read anew. */
+export type Found = 'own' | 'other' | 'none' | 'unknown'
+
+export type WriterEvent =
+  | { type: 'write' | 'caughtUp' | 'sent' | 'failed' | 'close' }
+  | { type: 'decided'; isOutdated: boolean; hasRecords: boolean }
+  | { type: 'checked'; found: Found }
+
+const RESEND_MS = 20
+
+export const schemaWriter = setup({
+  types: { events: {} as WriterEvent },
+  guards: {
+    isOutdated: ({ event }) => event.type === 'decided' && event.isOutdated,
+    hasRecords: ({ event }) => event.type === 'decided' && event.hasRecords,
+    isStored: ({ event }) => event.type === 'checked' && event.found === 'own',
+    anotherWasFirst: ({ event }) => event.type === 'checked' && event.found === 'other',
+    isStillFree: ({ event }) => event.type === 'checked' && event.found === 'none',
+  },
+  delays: { resendBackoff: RESEND_MS },
+  actions: {
+    readToEnd: effect(),
+    decide: effect(),
+    sendBatch: effect(),
+    findBatch: effect(),
+    answer: effect(),
+    answerUnknown: effect(),
+    takeNext: effect(),
+    unexpected: effect(),
+  },
+}).createMachine({
+  id: 'schemaWriter',
+  initial: 'idle',
+  on: { close: '.closed', '*': { actions: 'unexpected' } },
+  states: {
+    idle: {
+      entry: 'takeNext',
+      on: { write: 'writing' },
+    },
+    writing: {
+      initial: 'reading',
+      on: {
+        failed: {
+          description: 'The write has timed out or was refused, and has its answer.',
+          target: 'idle',
+        },
+      },
+      states: {
+        reading: {
+          entry: 'readToEnd',
+          on: { caughtUp: 'deciding' },
+        },
+        deciding: {
+          entry: 'decide',
+          on: {
+            decided: [
+              { guard: 'isOutdated', target: 'reading' },
+              { guard: 'hasRecords', target: 'appending' },
+              { target: '#schemaWriter.idle', actions: 'answer' },
+            ],
+          },
+        },
+        appending: {
+          entry: 'sendBatch',
+          on: { sent: 'checking' },
+        },
+        checking: {
+          description:
+            'Only the log tells who was first: the leader takes a rival batch for a repetition, and confirms it.',
+          entry: 'findBatch',
+          on: {
+            checked: [
+              { guard: 'isStored', target: '#schemaWriter.idle', actions: 'answer' },
+              { guard: 'anotherWasFirst', target: 'deciding' },
+              { guard: 'isStillFree', target: 'waiting' },
+              { target: '#schemaWriter.idle', actions: 'answerUnknown' },
+            ],
+          },
+        },
+        waiting: {
+          description: 'The batch was lost, or a batch with its number is not committed yet.',
+          after: { resendBackoff: 'appending' },
+        },
+      },
+    },
+    closed: { type: 'final' },
+  },
+})
