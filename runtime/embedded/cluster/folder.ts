@@ -3,7 +3,7 @@
  * start with other numbers would wait for voters that do not exist, so it is refused before anything is
  * written.
  */
-import { existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { MetadataImage, PartitionState } from '../../../actors/metadata/image.ts'
 import type { Voter } from '../../../actors/quorum/types.ts'
@@ -49,7 +49,10 @@ export function claimFolder(
   disk: Disk = nodeDisk,
 ): Claim {
   mkdirSync(folder, { recursive: true })
-  const formatted = readdirSync(folder)
+  const names = readdirSync(folder)
+  // In a folder with other files, this would hide those from git, too.
+  if (names.length === 0 && disk === nodeDisk) writeFileSync(join(folder, '.gitignore'), '*\n')
+  const formatted = names
     .flatMap((name) => /^node-(\d+)$/.exec(name)?.slice(1).map(Number) ?? [])
     .filter((id) => metaOfNode(folder, id) !== undefined)
   if (formatted.length === 0) {
