@@ -1,5 +1,5 @@
 /**
- * Writes the files that clients need to use a cluster that `samsa start --security` has started.
+ * Writes the files that clients need to use a cluster that `--security` has secured.
  */
 import { writeFileSync } from 'node:fs'
 import { resolve } from 'node:path'
@@ -11,6 +11,8 @@ export type ClientFiles = {
   java: string
   /** As `java`, for the user `admin`. */
   admin: string
+  /** For the command of `samsa run`: the names of the files, and the settings of the user `client`. */
+  env: Record<string, string>
   /** Called when the cluster is closed. Files beside the cluster's data stay. */
   remove(): void
 }
@@ -33,17 +35,48 @@ export function writeClientFiles(cluster: Cluster, folder: string | undefined): 
     writeFileSync(path, text, { mode: 0o600 })
     return path
   }
-  const properties = (name: string, values: Record<string, string>): string => {
-    const lines = Object.entries(values).map(([key, value]) => {
+  const withPemFiles = (values: Record<string, string>) =>
+    Object.entries(values).map(([key, value]): [string, string] => {
       const [property = key, file] = pemFiles[key] ?? []
-      return `${property}=${file ? write(file, value) : value.replaceAll('\n', '\\n')}\n`
+      return [property, file ? write(file, value) : value]
     })
-    return write(name, lines.join(''))
+  const properties = (name: string, values: Record<string, string>): string => {
+    // Java reads a backslash as an escape, and kcat takes a value as it is.
+    const escaped = (value: string) =>
+      name.endsWith('.conf')
+        ? value
+        : value
+            .replaceAll('\\', '\\\\')
+            .replaceAll('\n', '\\n')
+            .replace(/[^ -~]/g, unicodeEscape)
+    return write(
+      name,
+      withPemFiles(values)
+        .map(([key, value]) => `${key}=${escaped(value)}\n`)
+        .join(''),
+    )
   }
-  return {
+  const files = {
     kcat: properties('kcat.conf', access.librdkafka),
     java: properties('client.properties', access.java),
     admin: properties('admin.properties', cluster.access('admin').java),
-    remove,
   }
+  const variables = withPemFiles(access.librdkafka).map(([key, value]) => [variableOf(key), value])
+  const env = {
+    ...Object.fromEntries(variables),
+    KCAT_CONFIG: files.kcat,
+    SAMSA_COMMAND_CONFIG: files.java,
+    SAMSA_ADMIN_CONFIG: files.admin,
+  }
+  return { ...files, env, remove }
 }
+
+const unicodeEscape = (char: string): string =>
+  `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`
+
+/** librdkafka's name is `sasl.mechanisms`, but a client uses one. */
+const variableOf = (property: string): string =>
+  `KAFKA_${property
+    .replace(/mechanisms$/, 'mechanism')
+    .replaceAll('.', '_')
+    .toUpperCase()}`

@@ -7,6 +7,7 @@ import type { LogLevel } from '../system/logging.ts'
 import { UserError } from '../system/user-error.ts'
 import { pairsOf } from './common/pairs.ts'
 import type { InspectArguments } from './inspect/option.ts'
+import { withTopicFlags } from './setup/topic-flag.ts'
 
 export type ClusterArguments = InspectArguments & {
   brokers: number
@@ -28,6 +29,8 @@ export type ClusterArguments = InspectArguments & {
   security?: string
   acls?: boolean
   saslMechanism?: string
+  setup?: string
+  topic?: string[]
 }
 
 /** @throws UserError if there is no such release */
@@ -50,7 +53,9 @@ export async function clusterOptions(
 ): Promise<ClusterOptions> {
   const { brokers, controllers, port, racks, data, ephemeral, logLevel: level } = given
   const usage = { option: '--config', form: 'key=value, such as num.partitions=6' }
-  const config = Object.fromEntries(pairsOf(given.config ?? [], usage))
+  const setup =
+    given.setup === undefined ? {} : await (await import('./setup/setup.ts')).readSetup(given.setup)
+  const config = { ...setup.config, ...Object.fromEntries(pairsOf(given.config ?? [], usage)) }
   for (const [option, name] of replacedBy) {
     // Port 0 asks for no particular port, so any listener satisfies it.
     if (!given[option] || !(name in config)) continue
@@ -69,6 +74,9 @@ export async function clusterOptions(
   const release = given.kafkaVersion === undefined ? {} : await releaseNamed(given.kafkaVersion)
   const { streamLogger } = await import('../system/logging.ts')
   return {
+    ...(given.acls && { acls: [] }),
+    ...setup,
+    ...(given.topic && { topics: withTopicFlags(setup.topics, given.topic) }),
     brokers,
     controllers,
     ...('listeners' in config ? {} : { ports: port ?? defaultPort }),
@@ -79,7 +87,6 @@ export async function clusterOptions(
     ...(given.console && { console: given.console }),
     // `startCluster` names the protocols if it is none.
     ...(given.security && { security: given.security.toUpperCase() as SecurityProtocol }),
-    ...(given.acls && { acls: [] }),
     ...(given.saslMechanism && {
       saslMechanism: given.saslMechanism.toUpperCase() as SaslMechanism,
     }),

@@ -48,8 +48,9 @@ export async function run([name, ...args]: string[], options: ClusterArguments):
   for (const signal of signals) process.on(signal, pass)
   void launcherEnded().then(() => pass('SIGTERM'))
 
+  const given = await clusterOptions(options)
   const cluster = await startObservedCluster(
-    await clusterOptions(options),
+    given,
     await inspected(options),
     options.control !== undefined,
   )
@@ -58,6 +59,8 @@ export async function run([name, ...args]: string[], options: ClusterArguments):
     console.error(`console=${consoleUrl}${consolePassword ? `  password=${consolePassword}` : ''}`)
   }
   const control = await startControlServer(cluster, options)
+  const files =
+    given.security && (await import('./client-files.ts')).writeClientFiles(cluster, undefined)
   let outcome: Ended = { code: 0, signal: asked ?? null }
   if (asked === undefined) {
     child = spawn(name, args, {
@@ -66,6 +69,8 @@ export async function run([name, ...args]: string[], options: ClusterArguments):
         ...process.env,
         // Daily commands in the child must use this cluster.
         SAMSA_PROFILE: undefined,
+        SAMSA_COMMAND_CONFIG: undefined,
+        ...files?.env,
         KAFKA_BROKERS: servers,
         KAFKA_BOOTSTRAP_SERVERS: servers,
         ...(control && { SAMSA_CONTROL: control.url }),
@@ -77,6 +82,7 @@ export async function run([name, ...args]: string[], options: ClusterArguments):
   }
   await control?.close()
   await cluster.close()
+  files?.remove()
   const { code, signal } = outcome
   process.exitCode = signal === null ? code : 128 + constants.signals[signal]
 }

@@ -89,6 +89,11 @@ const clusterCommand = (command: Command, port: number): Command =>
     .option('--racks <names>', 'broker.rack of each broker in turn, such as a,b,c', (text) =>
       text.split(',').map((name) => name.trim()),
     )
+    .option('--topic <name:partitions>', 'create this topic, such as orders:6; repeatable', collect)
+    .option(
+      '--setup <file>',
+      'create the topics, records, schemas, users and ACLs of this JSON or YAML file',
+    )
     .option(
       '--config <key=value>',
       "a configuration by Kafka's name, for all nodes; repeatable",
@@ -106,6 +111,14 @@ const clusterCommand = (command: Command, port: number): Command =>
     .option(
       '--kafka-version <release>',
       'offer clients the APIs of an older Kafka release, from 2.8 on, such as 3.9',
+    )
+    .option(
+      '--security <protocol>',
+      'let clients in with TLS or a password only: SSL, SASL_PLAINTEXT or SASL_SSL',
+    )
+    .option(
+      '--sasl-mechanism <name>',
+      'how clients log in: PLAIN (default), SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER',
     )
     .option('--acls', 'let clients do only what ACLs allow; the user admin may do everything')
     .option('--inspect', 'show the running statecharts in the Stately inspector')
@@ -131,14 +144,6 @@ clusterCommand(program.command('start'), KAFKA_PORT)
     'serve the console and the metrics on this port, or on host:port; default: 9404, but a free port with --port',
   )
   .option('--no-console', 'serve no console and no metrics')
-  .option(
-    '--security <protocol>',
-    'let clients in with TLS or a password only: SSL, SASL_PLAINTEXT or SASL_SSL',
-  )
-  .option(
-    '--sasl-mechanism <name>',
-    'how clients log in: PLAIN (default), SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER',
-  )
   .option('--json', 'print one JSON object a line, for scripts')
   .addHelpText(
     'after',
@@ -146,6 +151,8 @@ clusterCommand(program.command('start'), KAFKA_PORT)
 Examples:
   $ samsa start --brokers 1                       one node
   $ samsa start --controllers 3 --brokers 5       dedicated controllers
+  $ samsa start --topic orders:6 --topic audit    with two topics
+  $ samsa start --setup kafka.yaml                with the contents of a file
   $ samsa start --config num.partitions=6 --config auto.create.topics.enable=false`,
   )
   .action((options) =>
@@ -166,6 +173,7 @@ clusterCommand(program.command('run'), 0)
     `
 The command finds the brokers in KAFKA_BROKERS and KAFKA_BOOTSTRAP_SERVERS, as host:port,host:port,
 the address of --control in SAMSA_CONTROL, and that of --console in SAMSA_CONSOLE.
+With --security, it finds its login in KAFKA_SASL_USERNAME and further variables; see docs/security.md.
 
 Examples:
   $ samsa run -- npm test

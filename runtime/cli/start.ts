@@ -6,6 +6,7 @@ import { resolve } from 'node:path'
 import pc from 'picocolors'
 import { described } from '../embedded/cluster/folder.ts'
 import type { ControlServer } from '../embedded/control/server.ts'
+import { ADMIN_PASSWORD } from '../embedded/kit/security/access.ts'
 import { backgroundClock } from '../system/clock.ts'
 import { printable } from '../system/printable.ts'
 import { type ClusterArguments, clusterOptions } from './cluster-arguments.ts'
@@ -76,21 +77,23 @@ export async function start(
     if (consolePassword !== undefined) {
       print('console', { password: consolePassword }, `console  password=${consolePassword}`)
     }
-    if (options.security !== undefined) {
+    if (given.security !== undefined) {
       const { writeClientFiles } = await import('./client-files.ts')
-      const { remove, ...files } = writeClientFiles(
-        cluster,
-        options.ephemeral ? undefined : options.data,
-      )
+      const {
+        remove,
+        env: _,
+        ...files
+      } = writeClientFiles(cluster, options.ephemeral ? undefined : options.data)
       removeFiles = remove
       print(
         'clients',
         files,
         `clients  kcat -F ${files.kcat}  --command-config ${files.java}\nadmin  --command-config ${files.admin}`,
       )
-      if (consoleUrl !== undefined && /^sasl/i.test(options.security)) {
-        const { passwords } = await import('../embedded/kit/security/access.ts')
-        const login = { user: 'admin', password: passwords.admin }
+      // A password that the user chose does not belong in a log.
+      const isKnown = given.users?.['admin'] === undefined
+      if (consoleUrl !== undefined && given.security.startsWith('SASL') && isKnown) {
+        const login = { user: 'admin', password: ADMIN_PASSWORD }
         print(
           'login',
           login,

@@ -243,12 +243,28 @@ function described({ path, issues, input, message }: Issue, before: string): str
     : `${where}: ${message}`
 }
 
+/** @returns the message of the first mistake, and the names and indexes that lead to it */
+export function firstMistake(shape: Shape, given: unknown) {
+  const [issue] = v.safeParse(shape, given, { abortEarly: true }).issues ?? []
+  if (issue === undefined) return undefined
+  const path: (string | number)[] = []
+  let deepest = issue
+  for (let at: Issue | undefined = issue; at; at = at.issues?.find((each) => each.path)) {
+    path.push(...(at.path ?? []).map(({ key }) => (typeof key === 'number' ? key : String(key))))
+    deepest = at
+  }
+  // An unknown field is a mistake of its object, and its name begins the message.
+  const [name = ''] = deepest.message.split(': ')
+  if (isObject(deepest.input) && Object.hasOwn(deepest.input, name)) path.push(name)
+  return { path, message: described(issue, '') }
+}
+
 /**
  * @param call stands before the message
  * @throws UserError that names the first mistake
  */
 export function check<T>(shape: Shape<T>, given: unknown, call?: string): asserts given is T {
-  const [issue] = v.safeParse(shape, given, { abortEarly: true }).issues ?? []
-  if (issue === undefined) return
-  throw new UserError(`${call === undefined ? '' : `${call}: `}${described(issue, '')}`)
+  const found = firstMistake(shape, given)
+  if (found === undefined) return
+  throw new UserError(`${call === undefined ? '' : `${call}: `}${found.message}`)
 }

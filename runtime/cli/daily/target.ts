@@ -32,8 +32,12 @@ export async function targetOf(options: TargetOptions): Promise<Target> {
     throw new UserError(`--profile and ${other} exclude each other; give one of them`)
   }
   const name = isNamed ? undefined : options.profile || process.env['SAMSA_PROFILE'] || undefined
+  // `samsa run --security` sets this variable. Its password must not go to other brokers.
+  const ofRun = isNamed ? undefined : process.env['SAMSA_COMMAND_CONFIG'] || undefined
   const path =
-    name === undefined ? commandConfig : (await import('./profile-folder.ts')).existingProfile(name)
+    name === undefined
+      ? (commandConfig ?? ofRun)
+      : (await import('./profile-folder.ts')).existingProfile(name)
   if (path === undefined) return { options }
   const file = (await import('../../client/client-file.ts')).readClientFile(path)
   if (name === undefined) return { options, file }

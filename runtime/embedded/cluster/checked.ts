@@ -163,7 +163,7 @@ const checkedUntil = (until: Until): Until =>
 
 /** `close` never refuses, because that would leave the cluster running. */
 const ofCluster: Signatures<Omit<Cluster, 'close'>> = {
-  access: sync(() => ({ user: v.optional(oneOf('user', ['admin', 'client'])) })),
+  access: sync(() => ({ user: v.optional(name('user')) })),
   node: sync(() => ({ id: whole() })),
   addBroker: async(),
   removeBroker: async(() => ({ id: whole() })),

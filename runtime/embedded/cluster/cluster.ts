@@ -28,12 +28,13 @@ import { addAcls, securityStateOf } from '../kit/security/restore.ts'
 import type { Secured } from '../kit/security/secured.ts'
 import { withSeededPlacement } from '../kit/seeded-placement.ts'
 import { splitmix32 } from '../kit/splitmix.ts'
-import { createTopics, type TopicsToCreate, withReplicas } from '../kit/topics.ts'
+import { type TopicsToCreate, withReplicas } from '../kit/topics.ts'
 import { checkedCluster } from './checked.ts'
 import { consoleOf, type OpenConsole } from './console-option.ts'
 import { controllersOf } from './controllers.ts'
 import { controlsOf, registerClient } from './controls.ts'
 import { clusterClosed } from './first-close.ts'
+import { createFirstTopics } from './first-topics.ts'
 import { claimFolder, electSurvivors } from './folder.ts'
 import { growthOf, type Role } from './growth.ts'
 import { hostMember, type Member } from './member.ts'
@@ -164,6 +165,8 @@ async function start(
       })
     members.push(...configs.map(host))
     const openConsole = await consoleOf(given, { clusterId, members, kit, warn })
+    // A client that asks for a topic too early would create it, with the defaults.
+    const resume = options.topics === undefined ? undefined : kit.pauseClients()
     // Wait until all nodes have started or failed, so that a failure leaves nothing of the others
     // behind.
     const launched = await Promise.allSettled(members.map((member) => member.launch()))
@@ -175,7 +178,8 @@ async function start(
     await applyChangedMinIsr(kit, disk, folder)
     if (acls.length > 0) await addAcls(kit, acls)
     await secured?.addUsers(kit)
-    await createTopics(kit.client(), options.topics ?? {}, kit.until)
+    await createFirstTopics(kit, options.topics ?? {}, { folder, disk, warn })
+    resume?.()
     const image = kit.image()
     const topics = image === undefined ? {} : withReplicas(options.topics ?? {}, image)
     const create = (id: number, role: Role): Member => {

@@ -46,6 +46,12 @@ function apiLimits(): Shape<ApiLimits> {
   return named(v.optional(limit), 'an object such as { Fetch: 11 }', apiName())
 }
 
+/** The message does not repeat the text, which may be a password. */
+function oneLine(what: string): Shape<string> {
+  const message = `a ${what} is a text of one line, with 1 to 1,000 characters`
+  return v.pipe(v.string(message), v.regex(/^\P{Cc}{1,1000}$/u, message))
+}
+
 /** Loggers may be functions with methods. */
 const logger = (): Shape<Logger> =>
   satisfying("a pino logger, or streamLogger(process.stderr, { level: 'info' })", (given) =>
@@ -112,7 +118,14 @@ export const clusterFields = () => ({
    */
   saslMechanism: v.optional(oneOf('SASL mechanism', saslMechanisms)),
   /**
-   * Topics that exist from the beginning, with their records.
+   * Passwords by user name, beside those of `admin` and `client`, or in their place. It needs a `security` with SASL.
+   * @example { billing: 'billing-secret' }
+   */
+  users: v.optional(
+    named(oneLine('password'), "an object such as { billing: 'secret' }", oneLine('user name')),
+  ),
+  /**
+   * Topics that exist from the beginning, with their records. Those that `dataDir` has already stay as they are.
    * @example { orders: { partitions: 6, records: [{ key: 'a', value: '1' }] }, audit: {} }
    */
   topics: v.optional(
@@ -188,6 +201,9 @@ function contradiction(given: ClusterOptions): string | undefined {
   }
   if (given.saslMechanism !== undefined && !security?.startsWith('SASL')) {
     return `${given.saslMechanism} needs the security SASL_SSL or SASL_PLAINTEXT`
+  }
+  if (given.users !== undefined && !security?.startsWith('SASL')) {
+    return 'users: passwords need the security SASL_PLAINTEXT or SASL_SSL'
   }
   return undefined
 }

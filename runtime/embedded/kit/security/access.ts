@@ -2,8 +2,18 @@
 import type { SaslMechanism } from '../../../config/listeners.ts'
 import type { OwnCertificate } from './certificate.ts'
 
-export const passwords = { admin: 'admin-secret', client: 'client-secret' } as const
-export type ClusterUser = keyof typeof passwords
+/** `admin`, `client`, or a name in the option `users`. */
+export type ClusterUser = 'admin' | 'client' | (string & {})
+export type Login = { username: string; password: string }
+
+export const ADMIN_PASSWORD = 'admin-secret'
+
+/** `admin` comes first, because the kit's own client logs in as the first user. */
+export const passwordsOf = (users: Record<string, string> = {}): ReadonlyMap<string, string> =>
+  new Map([['admin', ADMIN_PASSWORD], ['client', 'client-secret'], ...Object.entries(users)])
+
+/** A name or a value in a line of JAAS. */
+export const quoted = (text: string): string => `"${text.replace(/["\\]/g, '\\$&')}"`
 
 type WithPassword<Name> = Name extends string
   ? { mechanism: Name; username: string; password: string }
@@ -71,9 +81,8 @@ export const keyStoreOf = ({ key, certificate }: OwnCertificate) => ({
 
 export function byPassword(
   name: Exclude<SaslMechanism, 'OAUTHBEARER'>,
-  username: ClusterUser,
+  { username, password }: Login,
 ): AccessPart {
-  const password = passwords[username]
   const mechanism = name.toLowerCase() as Lowercase<typeof name>
   const module = name === 'PLAIN' ? PLAIN_MODULE : `${KAFKA}.scram.ScramLoginModule required`
   return {
@@ -81,12 +90,15 @@ export function byPassword(
     librdkafka: { 'sasl.mechanisms': name, 'sasl.username': username, 'sasl.password': password },
     java: {
       'sasl.mechanism': name,
-      'sasl.jaas.config': `${module} username="${username}" password="${password}";`,
+      'sasl.jaas.config': `${module} username=${quoted(username)} password=${quoted(password)};`,
     },
   }
 }
 
-export function byToken(provider: IdentityProvider, user: ClusterUser): AccessPart {
+export function byToken(
+  provider: IdentityProvider,
+  { username: user, password }: Login,
+): AccessPart {
   const { tokenEndpoint } = provider
   const token = (claims?: object) => provider.token({ sub: user, ...claims })
   const endpoint = { 'sasl.oauthbearer.token.endpoint.url': tokenEndpoint }
@@ -99,13 +111,13 @@ export function byToken(provider: IdentityProvider, user: ClusterUser): AccessPa
       'sasl.mechanisms': 'OAUTHBEARER',
       'sasl.oauthbearer.method': 'oidc',
       'sasl.oauthbearer.client.id': user,
-      'sasl.oauthbearer.client.secret': passwords[user],
+      'sasl.oauthbearer.client.secret': password,
       ...endpoint,
     },
     java: {
       'sasl.mechanism': 'OAUTHBEARER',
       'sasl.login.callback.handler.class': `${KAFKA}.oauthbearer.OAuthBearerLoginCallbackHandler`,
-      'sasl.jaas.config': `${KAFKA}.oauthbearer.OAuthBearerLoginModule required clientId="${user}" clientSecret="${passwords[user]}";`,
+      'sasl.jaas.config': `${KAFKA}.oauthbearer.OAuthBearerLoginModule required clientId=${quoted(user)} clientSecret=${quoted(password)};`,
       ...endpoint,
     },
   }

@@ -6,7 +6,9 @@ import { generateKeyPairSync, sign } from 'node:crypto'
 import { once } from 'node:events'
 import { createServer, type IncomingMessage } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { type IdentityProvider, passwords } from './access.ts'
+import type { IdentityProvider } from './access.ts'
+
+type Passwords = ReadonlyMap<string, string>
 
 const LIFETIME_SECONDS = 3_600
 const FORM_LENGTH_MAX = 16 * 1024
@@ -16,7 +18,10 @@ const fixedClaims = { iss: 'samsa', aud: 'kafka' }
 const encoded = (part: object): string => Buffer.from(JSON.stringify(part)).toString('base64url')
 
 /** @param now the date of the brokers, which a test may advance */
-export async function startIdentityProvider(now: () => number): Promise<IdentityProvider> {
+export async function startIdentityProvider(
+  passwords: Passwords,
+  now: () => number,
+): Promise<IdentityProvider> {
   const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'prime256v1' })
   const keys = JSON.stringify({ keys: [{ ...publicKey.export({ format: 'jwk' }), ...header }] })
 
@@ -32,7 +37,7 @@ export async function startIdentityProvider(now: () => number): Promise<Identity
   }
 
   const server = createServer(async (request, response) => {
-    const sub = await userOf(request).catch(() => undefined)
+    const sub = await userOf(request, passwords).catch(() => undefined)
     const answer = sub
       ? { access_token: token({ sub }), token_type: 'Bearer', expires_in: LIFETIME_SECONDS }
       : { error: 'invalid_client' }
@@ -54,7 +59,7 @@ export async function startIdentityProvider(now: () => number): Promise<Identity
 }
 
 /** Clients send their id and secret in a header or in the form. */
-async function userOf(request: IncomingMessage): Promise<string | undefined> {
+async function userOf(request: IncomingMessage, passwords: Passwords): Promise<string | undefined> {
   let body = ''
   for await (const chunk of request) body = (body + chunk).slice(0, FORM_LENGTH_MAX)
   const form = new URLSearchParams(body)
@@ -62,5 +67,5 @@ async function userOf(request: IncomingMessage): Promise<string | undefined> {
   const given = basic
     ? Buffer.from(basic, 'base64').toString()
     : `${form.get('client_id')}:${form.get('client_secret')}`
-  return Object.entries(passwords).find((pair) => pair.join(':') === given)?.[0]
+  return [...passwords].find((pair) => pair.join(':') === given)?.[0]
 }

@@ -1,9 +1,20 @@
 /** The options `security` and `saslMechanism` of a test cluster: listeners with TLS and logins, and their users. */
+
+import { credentialRecord } from '../../../../actors/controller/scram-credentials.ts'
+import type { Credentials } from '../../../../actors/metadata/credentials.ts'
 import type { Clock } from '../../../../actors/ports/clock.ts'
-import { scramNamed } from '../../../../actors/security/scram-keys.ts'
+import {
+  ITERATIONS_MIN,
+  keysOf,
+  type Scram,
+  saltPassword,
+  scramNamed,
+} from '../../../../actors/security/scram-keys.ts'
 import type { SaslMechanism, SecurityProtocol } from '../../../config/listeners.ts'
-import { scramUserRecord } from '../../../storage/format/scram-users.ts'
+import { noSuch } from '../../../config/shape.ts'
 import { systemClock } from '../../../system/clock.ts'
+import { systemRandom } from '../../../system/random.ts'
+import { UserError } from '../../../system/user-error.ts'
 import type { Kit } from '../kit.ts'
 import {
   type AccessPart,
@@ -13,14 +24,17 @@ import {
   type ClusterAccess,
   type ClusterUser,
   keyStoreOf,
+  type Login,
   PLAIN_MODULE,
-  passwords,
+  passwordsOf,
+  quoted,
   trustStoreOf,
 } from './access.ts'
 import { createAuthority } from './certificate.ts'
 
 type SecurityOptions = {
   saslMechanism?: SaslMechanism | undefined
+  users?: Record<string, string> | undefined
   config?: Record<string, unknown> | undefined
 }
 
@@ -29,13 +43,14 @@ export type Secured = {
   config: Record<string, string>
   /** Call it once the nodes run. Their folders may have been formatted without these users. */
   addUsers(kit: Kit): Promise<void>
+  /** @throws UserError if there is no such user */
   access(brokers: string[], user: ClusterUser): ClusterAccess
   close(): void
 }
 
 type Layer = {
   config: Record<string, string>
-  access(user: ClusterUser): AccessPart
+  access(login: Login): AccessPart
   close?(): void
 }
 
@@ -47,19 +62,22 @@ export async function secured(
   let clock: Pick<Clock, 'now'> = systemClock
   const now = () => clock.now()
   const sasl = protocol.startsWith('SASL') ? await saslLayer(protocol, options, now) : undefined
+  const passwords = passwordsOf(options.users)
   const scram = scramNamed(options.saslMechanism ?? '')
   return {
     config: { ...tls?.config, ...sasl?.config },
     async addUsers(kit) {
       clock = kit.clock.steady
       if (scram === undefined) return
-      const users = Object.entries(passwords).map(([name, password]) =>
-        scramUserRecord(`${scram.name}=[name=${name},password=${password}]`),
-      )
+      const users = missingCredentials(scram, passwords, kit.image()?.credentials())
       await kit.writeMetadata(() => users)
     },
-    access(brokers, user) {
-      const [ofTls, ofSasl] = [tls?.access(user), sasl?.access(user)]
+    access(brokers, username) {
+      const password = passwords.get(username)
+      if (password === undefined) {
+        throw new UserError(`access: user: ${noSuch(username, 'user', [...passwords.keys()])}`)
+      }
+      const [ofTls, ofSasl] = [tls, sasl].map((layer) => layer?.access({ username, password }))
       const shared = { 'bootstrap.servers': brokers.join(), 'security.protocol': protocol }
       return {
         ...ofSasl,
@@ -70,6 +88,24 @@ export async function secured(
     },
     close: () => sasl?.close?.(),
   }
+}
+
+/** A data folder may have the users from an earlier start. */
+function missingCredentials(
+  scram: Scram,
+  passwords: ReadonlyMap<string, string>,
+  stored: Credentials | undefined,
+) {
+  const known = [...(stored?.scram.values() ?? [])].filter(
+    ({ mechanism }) => mechanism === scram.code,
+  )
+  return [...passwords].flatMap(([name, password]) => {
+    const before = known.find((each) => each.name === name)
+    if (before?.storedKey.equals(keysOf(scram, saltPassword(scram, password, before)).storedKey))
+      return []
+    const user = { name, salt: Buffer.from(systemRandom.uuid()), iterations: ITERATIONS_MIN }
+    return credentialRecord(scram, { ...user, saltedPassword: saltPassword(scram, password, user) })
+  })
 }
 
 /** Without SASL, certificates name the users, unless the test has a trust store of its own. */
@@ -87,24 +123,30 @@ function tlsLayer(protocol: SecurityProtocol, { config = {} }: SecurityOptions):
         'ssl.principal.mapping.rules': 'RULE:^CN=(.*)$/$1/',
       }),
     },
-    access: (user) => byTls(ca, namesUsers ? issue(user) : undefined),
+    access: ({ username }) => byTls(ca, namesUsers ? issue(username) : undefined),
   }
 }
 
 /** PLAIN is always offered, because the kit's own client uses it. */
 async function saslLayer(
   protocol: SecurityProtocol,
-  { saslMechanism = 'PLAIN' }: SecurityOptions,
+  { saslMechanism = 'PLAIN', users: own }: SecurityOptions,
   now: () => number,
 ): Promise<Layer> {
-  const users = Object.entries(passwords).map(([user, password]) => `user_${user}="${password}"`)
+  const passwords = passwordsOf(own)
+  const users = [...passwords].map(
+    ([user, password]) => `${quoted(`user_${user}`)}=${quoted(password)}`,
+  )
   const config = {
     'sasl.enabled.mechanisms': [...new Set([saslMechanism, 'PLAIN'])].join(),
     [`listener.name.${protocol.toLowerCase()}.plain.sasl.jaas.config`]: `${PLAIN_MODULE} ${users.join(' ')};`,
   }
   if (saslMechanism !== 'OAUTHBEARER')
     return { config, access: (user) => byPassword(saslMechanism, user) }
-  const provider = await (await import('./identity-provider.ts')).startIdentityProvider(now)
+  const provider = await (await import('./identity-provider.ts')).startIdentityProvider(
+    passwords,
+    now,
+  )
   return {
     config: { ...config, ...provider.config },
     access: (user) => byToken(provider, user),

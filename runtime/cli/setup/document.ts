@@ -1,0 +1,106 @@
+/** Reads a JSON or YAML file, and finds the line of each of its values for messages. */
+import { readFileSync, statSync } from 'node:fs'
+import { stripComments } from 'jsonc-parser'
+import {
+  isCollection,
+  isMap,
+  isNode,
+  isPair,
+  isScalar,
+  LineCounter,
+  parseDocument,
+  visit,
+  type YAMLError,
+} from 'yaml'
+import { inexactNumberIn } from '../../client/input/json-members.ts'
+import { decodeText } from '../../config/file-text.ts'
+import { UserError } from '../../system/user-error.ts'
+
+export type Path = readonly (string | number)[]
+
+export type Document = {
+  value: unknown
+  /** @returns an error that names the file, and the line of this value or of the nearest one above it */
+  mistake(path: Path, why: string): UserError
+}
+
+/** The parser needs about a second and 100 MB for each MiB. */
+const BYTES_MAX = 8 * 1024 * 1024
+
+/** @throws UserError */
+export function sizeOfFile(file: string): number {
+  const found = statSync(file, { throwIfNoEntry: false })
+  if (found === undefined) throw new UserError(`${file}: no such file`)
+  // Docker mounts an empty folder in the place of a file that the host lacks.
+  if (found.isDirectory()) throw new UserError(`${file} is a folder; name a file`)
+  return found.size
+}
+
+function textOf(file: string): string {
+  if (sizeOfFile(file) > BYTES_MAX) {
+    throw new UserError(`${file} is larger than 8 MiB; put its records into a .jsonl file`)
+  }
+  const { text, isLatin1 } = decodeText(readFileSync(file))
+  if (isLatin1) {
+    const line = text.slice(0, text.search(/[^\0-\x7f]/)).split('\n').length
+    throw new UserError(`${file}:${line}: this is not UTF-8; save the file as UTF-8`)
+  }
+  return text.replace(/\r(?!\n)/g, '\n')
+}
+
+const causes: Partial<Record<YAMLError['code'], string>> = {
+  TAB_AS_INDENT: 'YAML allows no tabs for indentation; use spaces',
+  DUPLICATE_KEY: 'this name is given twice; remove one of them',
+  MULTIPLE_DOCS: 'a second document begins here; remove the ---',
+  BLOCK_AS_IMPLICIT_KEY: 'correct the indentation, or put a text that contains ": " in quotes',
+}
+
+function causeOf({ code, message }: YAMLError, isJson: boolean): string {
+  if (isJson && code === 'TAG_RESOLVE_FAILED') return 'this is no JSON; put a text in double quotes'
+  return causes[code] ?? message
+}
+
+/**
+ * @param isText tells the places where a number stands for its own digits, as in `key: 007`
+ * @throws UserError with the line and the cause
+ */
+export function readDocument(file: string, isText: (path: Path) => boolean): Document {
+  const isJson = /\.jsonc?$/i.test(file)
+  const text = isJson ? stripComments(textOf(file), ' ').replaceAll('\t', ' ') : textOf(file)
+  const lineCounter = new LineCounter()
+  const at = (offset: number, why: string) =>
+    new UserError(`${file}:${lineCounter.linePos(offset).line}: ${why}`)
+  const parsed = parseDocument(text, {
+    ...{ lineCounter, prettyErrors: false, stringKeys: true },
+    ...(isJson ? { schema: 'json' } : { merge: true }),
+  })
+  const [error] = [...parsed.errors, ...parsed.warnings]
+  if (error !== undefined) throw at(error.pos[0], causeOf(error, isJson))
+  visit(parsed, {
+    Scalar(index, scalar, above) {
+      const { value, source = '', range } = scalar
+      if (typeof value !== 'number') return
+      const names = above.flatMap((node) => (isPair(node) ? String(node.key) : []))
+      if (isText(typeof index === 'number' ? [...names, index] : names)) scalar.value = source
+      else if (/^[+-]?0\d/.test(source) || (/^-?[\d.]+$/.test(source) && inexactNumberIn(source))) {
+        throw at(range?.[0] ?? 0, `${source} would be read as ${value}; put it in quotes`)
+      }
+    },
+  })
+
+  function offsetOf(path: Path): number {
+    const parent = path.length > 1 ? parsed.getIn(path.slice(0, -1), true) : parsed.contents
+    const name = path.at(-1)
+    if (name === undefined) return parsed.contents?.range[0] ?? 0
+    const node = isMap(parent)
+      ? parent.items.find(({ key }) => isScalar(key) && key.value === name)?.key
+      : isCollection(parent) && parent.get(name, true)
+    return (isNode(node) ? node.range?.[0] : undefined) ?? offsetOf(path.slice(0, -1))
+  }
+
+  try {
+    return { value: parsed.toJS(), mistake: (path, why) => at(offsetOf(path), why) }
+  } catch (cause) {
+    throw new UserError(`${file}: ${Object(cause).message}`, { cause })
+  }
+}

@@ -1,0 +1,102 @@
+/** `--setup FILE`: what a cluster contains from its start, as the options of `startCluster` in JSON or YAML. */
+import { existsSync } from 'node:fs'
+import { dirname, isAbsolute, join } from 'node:path'
+import { firstMistake, isObject, options } from '../../config/shape.ts'
+import { type ClusterOptions, clusterFields } from '../../embedded/cluster/start-options.ts'
+import { aclsOf } from '../../embedded/kit/security/acl-rules.ts'
+import { belongsInConfig } from '../../embedded/kit/topics.ts'
+import { UserError } from '../../system/user-error.ts'
+import { type Document, type Path, readDocument } from './document.ts'
+import { isRecordText, recordsInFile } from './record-files.ts'
+
+const contents = ['topics', 'users', 'acls', 'security', 'saslMechanism', 'config'] as const
+export type Setup = Pick<ClusterOptions, (typeof contents)[number]>
+
+/** The options of `startCluster` that describe where a cluster runs, and not what it contains. */
+const flags = new Map([
+  ['brokers', '--brokers'],
+  ['controllers', '--controllers'],
+  ['ports', '--port'],
+  ['racks', '--racks'],
+  ['dataDir', '--data'],
+  ['ephemeral', '--ephemeral'],
+  ['kafkaVersion', '--kafka-version'],
+  ['console', '--console'],
+  ['schemaRegistry', '--schema-registry'],
+])
+
+function setupShape() {
+  const fields = clusterFields()
+  return options(Object.fromEntries(contents.map((name) => [name, fields[name]])), {
+    expected: 'an object, such as { "topics": { "orders": {} } }',
+    hint: (key) =>
+      flags.has(key) ? `${key}: give ${flags.get(key)} on the command line` : belongsInConfig(key),
+  })
+}
+
+function isText([first, second, field, ...rest]: Path): boolean {
+  if (
+    first === 'users' ||
+    first === 'acls' ||
+    first === 'config' ||
+    (second === 'config' && first !== 'topics')
+  )
+    return true
+  return first === 'topics' && (field === 'config' || (field === 'records' && isRecordText(rest)))
+}
+
+/** Turns the forms that only a file has into those of `startCluster`. */
+async function topicOf(name: string, given: unknown, { file, mistake }: Source): Promise<unknown> {
+  // This is `orders:` with nothing behind it.
+  if (given === null) return {}
+  if (!isObject(given)) return given
+  const { values, ...topic } = given
+  const field = values === undefined ? 'records' : 'values'
+  const refusal = (why: string) =>
+    mistake(['topics', name, field], `topics.${name}.${field}: ${why}`)
+  if (values !== undefined && 'records' in topic) throw refusal('give records or values, not both')
+  const source = given[field]
+  if (typeof source === 'string') {
+    const path = isAbsolute(source) ? source : join(dirname(file), source)
+    if (!existsSync(path)) throw refusal(`there is no file ${path}; name one, or write a list`)
+    return { ...topic, records: await recordsInFile(path, field, name) }
+  }
+  if (isObject(source) || (values !== undefined && !Array.isArray(values))) {
+    throw refusal('write a list, or the name of a file')
+  }
+  return Array.isArray(values) ? { ...topic, records: values.map((value) => ({ value })) } : topic
+}
+
+type Source = Pick<Document, 'mistake'> & { file: string }
+
+/** @throws UserError with the line and the cause */
+export async function readSetup(file: string): Promise<Setup> {
+  const { value, mistake } = readDocument(file, isText)
+  const setup = value ?? {}
+  if (isObject(setup)) {
+    for (const [key, each] of Object.entries(setup)) {
+      // As in Compose files, names with `x-` hold the anchors that other entries repeat.
+      if (each === null || key.startsWith('x-')) delete setup[key]
+      else if (/^(security|saslMechanism)$/.test(key)) setup[key] = String(each).toUpperCase()
+    }
+    const { topics } = setup
+    if (isObject(topics)) {
+      const read: [string, unknown][] = []
+      for (const [name, topic] of Object.entries(topics)) {
+        read.push([name, await topicOf(name, topic, { file, mistake })])
+      }
+      setup['topics'] = Object.fromEntries(read)
+    }
+  }
+  const found = firstMistake(setupShape(), setup)
+  if (found !== undefined) throw mistake(found.path, found.message)
+  const checked: Setup = setup
+  for (const [index, rule] of (checked.acls ?? []).entries()) {
+    try {
+      aclsOf([rule])
+    } catch (why) {
+      throw why instanceof UserError ? mistake(['acls', index], why.message) : why
+    }
+  }
+  return checked
+}

@@ -1,0 +1,60 @@
+/** Creates the topics of the options at a start. A data folder may have them from an earlier one. */
+import { existsSync, readFileSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import type { MetadataImage } from '../../../actors/metadata/image.ts'
+import type { Disk } from '../../system/disk/disk.ts'
+import type { Kit } from '../kit/kit.ts'
+import {
+  createTopics,
+  deleteTopics,
+  type TopicOptions,
+  type TopicsToCreate,
+} from '../kit/topics.ts'
+
+/**
+ * Names the topics that a start is creating, one on each line. If that start fails or is killed, they
+ * may lack records. No client has used them, so the next start deletes them and begins again.
+ */
+const UNFINISHED = 'unfinished-topics'
+
+type Place = { folder: string; disk: Disk; warn(text: string): void }
+
+/** Call it while clients are paused. */
+export async function createFirstTopics(
+  kit: Kit,
+  topics: TopicsToCreate,
+  { folder, disk, warn }: Place,
+): Promise<void> {
+  const file = join(folder, UNFINISHED)
+  const exists = (name: string) => kit.image()?.topicByName(name) !== undefined
+  const unfinished = new Set(existsSync(file) ? readFileSync(file, 'utf8').split('\n') : [])
+  const missing = Object.entries(topics).filter(([name]) => unfinished.has(name) || !exists(name))
+  for (const [name, wanted] of Object.entries(topics)) {
+    const difference = unfinished.has(name) ? undefined : differenceOf(name, wanted, kit.image())
+    if (difference === undefined) continue
+    warn(
+      `the topic ${name} stays as it is, with ${difference}; delete it, and the next start creates it anew`,
+    )
+  }
+  if (missing.length + unfinished.size === 0) return
+  await deleteTopics(kit.client(), [...unfinished].filter(exists))
+  disk.writeFile(file, Buffer.from(missing.map(([name]) => name).join('\n')))
+  await createTopics(kit.client(), Object.fromEntries(missing), kit.until)
+  rmSync(file)
+  disk.syncDirectory(folder)
+}
+
+function differenceOf(name: string, wanted: TopicOptions, image: MetadataImage | undefined) {
+  const topic = image?.topicByName(name)
+  if (topic === undefined) return undefined
+  const { replicas, partitions = replicas?.length, replicationFactor, config = {} } = wanted
+  const configs = image?.configs({ type: 'topic', name })
+  const compared: [what: string, found: unknown, given: unknown][] = [
+    ['partitions', topic.partitionCount(), partitions],
+    ['replicationFactor', topic.partition(0)?.replicas.length, replicationFactor],
+  ]
+  const all = compared.filter(([, , given]) => given !== undefined && given !== -1)
+  for (const [key, value] of Object.entries(config)) all.push([key, configs?.get(key), value])
+  const [what, found, given] = all.find((each) => String(each[1]) !== String(each[2])) ?? []
+  return what && `${what}=${found ?? 'the default'} and not ${given}`
+}
