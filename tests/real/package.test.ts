@@ -2,9 +2,9 @@
  * The npm package, installed as users do: from git, from a folder and as a packed file. It is used
  * from CommonJS and ES modules, and with old and new TypeScript.
  */
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import * as assert from 'uvu/assert'
 import { isBuildCurrent } from '../../build/sources.js'
 import { startCluster } from '../../runtime/index.ts'
@@ -224,11 +224,25 @@ test('publint and Are the Types Wrong report no problems', async () => {
   await project.npx('attw', await pack(), '--include-entrypoints', 'machines/quorum')
 })
 
-test('npm installs the packed file without running scripts, as npm 12 does', async () => {
-  const other = createProject(join(scratch, 'packed'))
-  await other.npm('install', '--ignore-scripts', await pack())
+test('a colleague installs the committed file with npm ci, without scripts as in npm 12', async () => {
+  const command = /^\$ npm (install .*\.tgz)$/m.exec(readFileSync(join(root, 'README.md'), 'utf8'))
+  const own = createProject(join(scratch, 'packed'))
+  const file = await pack()
+  cpSync(file, join(own.folder, basename(file)))
+  await own.npm(...command![1]!.split(' '), '--package-lock-only')
+  const other = createProject(join(scratch, 'elsewhere/colleague'))
+  cpSync(own.folder, other.folder, { recursive: true })
+  for (const path of [own.folder, file]) rmSync(path, { recursive: true })
+  await other.npm('ci', '--ignore-scripts')
   other.write('try.cjs', `const { startCluster } = require('samsa')${startsOne}`)
   assert.is((await other.node('try.cjs')).length, 1)
+})
+
+test('the links of the installed README lead to files of the package', () => {
+  const readme = readFileSync(join(installed, 'README.md'), 'utf8')
+  const paths = [...readme.matchAll(/\]\((?!https?:)([^)#]+)/g)].map(([, path]) => path!)
+  assert.ok(paths.length > 30)
+  for (const path of paths) assert.ok(existsSync(join(installed, path)), path)
 })
 
 const vitest = 'node_modules/vitest/vitest.mjs'
