@@ -4,11 +4,14 @@
  * since it runs before tsx is there.
  */
 import { spawnSync } from 'node:child_process'
-import { existsSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 
 const root = fileURLToPath(new URL('..', import.meta.url))
-const needed = ['elkjs', 'esbuild', 'preact', 'tsx', 'typescript', 'valibot', 'xstate']
+const { dependencies } = JSON.parse(
+  readFileSync(new URL('../package.json', import.meta.url), 'utf8'),
+)
+const needed = ['elkjs', 'esbuild', 'preact', 'tsx', 'typescript', ...Object.keys(dependencies)]
 
 if (needed.some((name) => !existsSync(new URL(`../node_modules/${name}`, import.meta.url)))) {
   console.error('samsa: installing the dependencies of the build')
