@@ -4,6 +4,8 @@ import type { ParseSchema, SchemaType } from './common/schema.ts'
 export async function parserOf(type: SchemaType): Promise<ParseSchema> {
   switch (type) {
     // Keep one line between the cases.
+    case 'JSON':
+      return (await import('./json/schema.ts')).parseJsonSchema
     default:
       throw new Error(`${type} schemas are not built`)
   }

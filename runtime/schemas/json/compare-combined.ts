@@ -1,0 +1,96 @@
+/** Compares schemas of which one or both are `allOf`, `anyOf` or `oneOf`. */
+import { printJson } from '../common/json-text.ts'
+import { type Comparer, type Finding, found } from './findings.ts'
+import { type Shape, shapeOf } from './shapes.ts'
+
+type Combined = Extract<Shape, { kind: 'combined' }>
+
+/** Whether one part of the combined schema is enough to match the other schema, which is simple. */
+export function matchesByPart({ compare }: Comparer, writer: Shape, reader: Shape): boolean {
+  if (reader.kind === 'combined' && (reader.parts.length === 1 || reader.combiner !== 'allOf')) {
+    return reader.parts.some((part) => compare(writer, part).length === 0)
+  }
+  if (writer.kind === 'combined' && (writer.parts.length === 1 || writer.combiner === 'allOf')) {
+    return writer.parts.some((part) => compare(part, reader).length === 0)
+  }
+  return false
+}
+
+const distinct = new WeakMap<Combined, Shape[]>()
+
+/** A part that is written twice counts once. */
+function partsOf({ work }: Comparer, shape: Combined): Shape[] {
+  const known = distinct.get(shape)
+  if (known !== undefined) return known
+  const byText = new Map<unknown, Shape>()
+  for (const part of shape.parts) {
+    const text = 'kind' in part ? '' : printJson(part.source)
+    work.read(text.length)
+    byText.set(text || part, shapeOf(part))
+  }
+  const parts = [...new Set(byText.values())]
+  distinct.set(shape, parts)
+  return parts
+}
+
+/** Pairs as many parts as possible, each at most once. @returns the writer's part for each reader's */
+function pairsOf({ work, compare }: Comparer, written: Shape[], read: Shape[]): Map<Shape, Shape> {
+  const pairs = new Map<Shape, Shape>()
+  function place(part: Shape, tried: Set<Shape>): boolean {
+    work.read(read.length)
+    const fits = (other: Shape) => !tried.has(other) && compare(part, other).length === 0
+    const chosen =
+      read.find((other) => !pairs.has(other) && fits(other)) ??
+      read.find((other) => {
+        const holder = pairs.get(other)
+        return holder && fits(other) && work.deeper(() => place(holder, tried.add(other)))
+      })
+    if (chosen !== undefined) pairs.set(chosen, part)
+    return chosen !== undefined
+  }
+  for (const part of written) place(part, new Set())
+  return pairs
+}
+
+/** Confluent's registry reports only that parts differ. The closest pair also names the property. */
+function causesOf(
+  { compare }: Comparer,
+  written: Shape[],
+  read: Shape[],
+  pairs: Map<Shape, Shape>,
+) {
+  const paired = new Set(pairs.values())
+  const part = written.find((each) => !paired.has(each))
+  const candidates = read
+    .flatMap((other) => (part && !pairs.has(other) ? [compare(part, other)] : []))
+    .filter(([first]) => !(first?.errorType === 'TYPE_CHANGED' && first.path === ''))
+  return candidates.sort((a, b) => a.length - b.length)[0] ?? []
+}
+
+export function compareCombined(comparer: Comparer, writer: Combined, reader: Combined): Finding[] {
+  const { writerName } = comparer
+  const [from, to] = [writer.combiner, reader.combiner]
+  const [written, read] = [partsOf(comparer, writer), partsOf(comparer, reader)]
+  const isWider =
+    to === 'anyOf' ||
+    (written.length === 1 && (read.length === 1 || to === 'oneOf')) ||
+    (read.length === 1 && from === 'allOf')
+  if (from !== to && !isWider) {
+    return found('COMBINED_TYPE_CHANGED', '', `has ${to} where ${writerName} has ${from}`)
+  }
+  const findings: Finding[] = []
+  if (read.length > written.length && to === 'allOf') {
+    findings.push(...found('PRODUCT_TYPE_EXTENDED', '', `has more conditions than ${writerName}`))
+  }
+  if (read.length < written.length && from !== 'allOf') {
+    findings.push(...found('SUM_TYPE_NARROWED', '', `has fewer alternatives than ${writerName}`))
+  }
+  const pairs = pairsOf(comparer, written, read)
+  if (pairs.size === Math.min(written.length, read.length)) return findings
+  const says = `does not accept all values of one part of ${writerName}`
+  return [
+    ...findings,
+    ...found('COMBINED_TYPE_SUBSCHEMAS_CHANGED', '', says),
+    ...causesOf(comparer, written, read, pairs),
+  ]
+}

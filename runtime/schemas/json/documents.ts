@@ -1,0 +1,148 @@
+/** Finds the target of a `$ref` in a schema and its references. No address is ever fetched. */
+import { type Json, type JsonObject, readJson } from '../common/json-text.ts'
+import { InvalidSchema, type Referenced } from '../common/schema.ts'
+import { shortened } from './values.ts'
+
+export type Draft = 4 | 6 | 7 | 2019 | 2020
+
+/** A schema with all that it inherits from those around it. `path` is for errors. */
+export type Located = { json: Json; base: string; draft: Draft; path: string }
+
+export type Documents = {
+  root: Located
+  /** @throws InvalidSchema */
+  resolve(ref: string, from: Located, isDynamic: boolean): Located
+}
+
+/** Relative names need a base, also if the schema has no `$id`. */
+const DEFAULT_BASE = 'schema://registry/'
+const ADDRESS_LENGTH_MAX = 2_000
+const METASCHEMA = /^https?:\/\/json-schema\.org\/(?:draft-0([467])\/|draft\/(2019|2020)-\d\d\/)/
+const drafts: readonly Draft[] = [4, 6, 7, 2019, 2020]
+const holdsValues = new Set(['enum', 'const', 'default', 'examples'])
+const holdsNames = new Set(['properties', 'patternProperties', 'definitions', '$defs'])
+
+function draftOf(json: Json, otherwise: Draft): Draft {
+  const address = json instanceof Map ? json.get('$schema') : undefined
+  const [, old, recent] = (typeof address === 'string' && METASCHEMA.exec(address)) || []
+  return drafts.find((draft) => String(draft) === (old ?? recent)) ?? otherwise
+}
+
+function split(address: string): [document: string, fragment: string] {
+  const at = address.indexOf('#')
+  return at < 0 ? [address, ''] : [address.slice(0, at), address.slice(at + 1)]
+}
+
+function absolute(document: string, base: string): string {
+  if (document === '') return base
+  const address = URL.canParse(document, base) ? new URL(document, base).href : document
+  if (address.length <= ADDRESS_LENGTH_MAX) return address
+  throw new InvalidSchema(`${shortened(address)} has more than ${ADDRESS_LENGTH_MAX} characters`)
+}
+
+function idOf(json: Json, draft: Draft): string {
+  const id = json instanceof Map ? json.get(draft === 4 ? 'id' : '$id') : undefined
+  return typeof id === 'string' ? id : ''
+}
+
+/** @param key one or more steps of a path */
+export const below = ({ base, draft, path }: Located, key: string, json: Json): Located => ({
+  json,
+  draft,
+  base: absolute(split(idOf(json, draft))[0], base),
+  path: path.endsWith('…') ? path : shortened(`${path}/${key}`),
+})
+
+function documentOf(json: Json, name: string, around: Pick<Located, 'base' | 'draft'>): Located {
+  const draft = draftOf(json, around.draft)
+  const base = absolute(split(idOf(json, draft))[0], absolute(split(name)[0], around.base))
+  return { json, draft, base, path: `${name}#` }
+}
+
+/** Enters the schemas that have an `$id` or an anchor. The first one of a name counts. */
+function index(schema: Located, named: Map<string, Located>): void {
+  const { json, base, draft } = schema
+  const visit = (key: string, child: Json) => index(below(schema, key, child), named)
+  if (Array.isArray(json)) for (const [at, child] of json.entries()) visit(String(at), child)
+  if (!(json instanceof Map)) return
+  const anchors = [split(idOf(json, draft))[1], json.get('$anchor'), json.get('$dynamicAnchor')]
+  for (const anchor of ['', ...anchors]) {
+    const name = typeof anchor === 'string' && anchor !== '' ? `${base}#${anchor}` : base
+    if (!named.has(name)) named.set(name, schema)
+  }
+  for (const [key, child] of json) {
+    if (holdsValues.has(key) || typeof child !== 'object') continue
+    if (!(holdsNames.has(key) && child instanceof Map)) visit(key, child)
+    else for (const [name, each] of child) visit(`${key}/${name}`, each)
+  }
+}
+
+function decoded(fragment: string): string {
+  try {
+    return decodeURIComponent(fragment)
+  } catch {
+    return fragment
+  }
+}
+
+function follow(start: Located, pointer: string): Located | undefined {
+  let here = start
+  for (const step of pointer.split('/').slice(1)) {
+    const key = step.replaceAll('~1', '/').replaceAll('~0', '~')
+    const { json } = here
+    const next = json instanceof Map ? json.get(key) : Array.isArray(json) && json[Number(key)]
+    if (next === undefined || !(json instanceof Map || Array.isArray(json))) return undefined
+    here = below(here, key, next)
+  }
+  return here
+}
+
+/** `$dynamicRef` and `$recursiveRef` lead to the root if it has their anchor. */
+const hasDynamicAnchor = (json: JsonObject, fragment: string): boolean =>
+  fragment === '' ? json.get('$recursiveAnchor') === true : json.get('$dynamicAnchor') === fragment
+
+function readReference({ name, text }: Referenced): Json {
+  try {
+    return readJson(text)
+  } catch (why) {
+    if (!(why instanceof InvalidSchema)) throw why
+    throw new InvalidSchema(`The reference ${shortened(name)} is no JSON Schema. ${why.message}`)
+  }
+}
+
+export function documentsOf(json: Json, references: readonly Referenced[]): Documents {
+  const root = documentOf(json, '', { base: DEFAULT_BASE, draft: 7 })
+  const named = new Map<string, Located>()
+  const byReference = new Map<string, Located>()
+  index(root, named)
+  for (const reference of references) {
+    const document = documentOf(readReference(reference), reference.name, root)
+    const [name] = split(reference.name)
+    byReference.set(name, document).set(absolute(name, root.base), document)
+    index(document, named)
+  }
+  function find(ref: string, from: Located, isDynamic: boolean): Located | undefined {
+    const [name, written] = split(ref)
+    const fragment = decoded(written)
+    if (isDynamic && json instanceof Map && hasDynamicAnchor(json, fragment)) return root
+    const address = absolute(name, from.base)
+    const document = named.get(address) ?? byReference.get(address) ?? byReference.get(name)
+    if (document === undefined) return METASCHEMA.test(name) ? { ...from, json: true } : undefined
+    if (fragment === '' || fragment === '/') return document
+    if (!fragment.startsWith('/')) return named.get(`${document.base}#${fragment}`)
+    // Confluent's registry also finds `definitions` under their newer name.
+    const older = fragment.replace(/^\/\$defs\//, '/definitions/')
+    return follow(document, fragment) ?? follow(document, older)
+  }
+  return {
+    root,
+    resolve(ref, from, isDynamic) {
+      const found = find(ref, from, isDynamic)
+      if (found !== undefined) return found
+      const advice = ref.startsWith('#')
+        ? ''
+        : '. No address is fetched: register that schema, and name it in "references"'
+      throw new InvalidSchema(`The $ref ${shortened(ref)} at ${from.path} leads nowhere${advice}`)
+    },
+  }
+}

@@ -1,0 +1,28 @@
+/** The terms that the parts of a comparison share. */
+import type { Rules } from './rules.ts'
+import type { Shape } from './shapes.ts'
+import type { Work } from './work.ts'
+
+/** A difference that keeps the reader from reading the writer's data. */
+export type Finding = {
+  errorType: string
+  /** Relative to the two schemas that were compared. @example '/properties/id' */
+  path: string
+  /** Continues a sentence that begins with "the new schema" or "the old schema". */
+  says: string
+}
+
+export type Comparer = {
+  work: Work
+  isLenient: boolean
+  /** "the old schema" or "the new schema" */
+  writerName: string
+  /** @param path is put before those of the findings */
+  compare(writer: Shape | Rules, reader: Shape | Rules, path?: string): Finding[]
+}
+
+export type Compare = (comparer: Comparer, writer: Rules, reader: Rules) => Finding[]
+
+export const found = (errorType: string, path: string, says: string): Finding[] => [
+  { errorType, path, says },
+]

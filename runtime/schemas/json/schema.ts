@@ -1,0 +1,42 @@
+/** JSON Schema, drafts 4 to 2020-12. Draft 7 applies if `$schema` names no other. */
+import { isUtf8 } from 'node:buffer'
+import { printJson, readJson, withSortedKeys } from '../common/json-text.ts'
+import { InvalidSchema, InvalidValue, type ParseSchema, type Schema } from '../common/schema.ts'
+import { incompatibilities } from './compare.ts'
+import { documentsOf } from './documents.ts'
+import { type Rules, rulesOf } from './rules.ts'
+import { validated } from './validate.ts'
+import { jsonOf, plainOf } from './values.ts'
+
+const rulesBySchema = new WeakMap<Schema, Rules>()
+
+/** Like Confluent's deserializers by default, it does not validate. */
+function decode(payload: Buffer): unknown {
+  if (!isUtf8(payload)) throw new InvalidValue('The payload is not JSON, since it is not UTF-8')
+  try {
+    return plainOf(readJson(payload.toString()))
+  } catch (why) {
+    throw why instanceof InvalidSchema ? new InvalidValue(why.message) : why
+  }
+}
+
+export const parseJsonSchema: ParseSchema = (given, references) => {
+  const json = readJson(given)
+  const rules = rulesOf(documentsOf(json, references))
+  const text = printJson(json)
+  const schema: Schema = {
+    type: 'JSON',
+    text,
+    normalized: () => printJson(withSortedKeys(json)),
+    formatted: () => text,
+    whyCannotRead(writer, comparison) {
+      const written = rulesBySchema.get(writer)
+      if (written === undefined) throw new Error(`a ${writer.type} schema is no JSON Schema`)
+      return incompatibilities(written, rules, comparison)
+    },
+    decode,
+    encode: (value) => Buffer.from(printJson(validated(rules, jsonOf(value)))),
+  }
+  rulesBySchema.set(schema, rules)
+  return schema
+}

@@ -1,0 +1,317 @@
+/** Checks a value against a schema, and names the first field that is wrong. */
+import { format as formats } from '@cfworker/json-schema'
+import { type Json, JsonNumber, type JsonObject, printJson } from '../common/json-text.ts'
+import { InvalidValue } from '../common/schema.ts'
+import { isUpper, type Limit, limitsOf, type Rules } from './rules.ts'
+import {
+  compareNumbers,
+  integerIn,
+  isMultiple,
+  keyOf,
+  nameOf,
+  pathTo,
+  shortened,
+  typeOf,
+} from './values.ts'
+import { GaveUp, startWork, type Work } from './work.ts'
+
+/** The formats that Confluent's serializer checks. Longer texts pass, as the checks backtrack. */
+const checkedFormats = new Set([
+  ...['date', 'time', 'date-time', 'duration', 'email', 'hostname', 'ipv4', 'ipv6', 'uuid'],
+  ...['uri', 'uri-reference', 'json-pointer'],
+])
+const FORMAT_LENGTH_MAX = 2_000
+const SHOWN_MAX = 10
+
+/** A value within the whole one. */
+type Place = { json: Json; key: string | number; above?: Place }
+/** The text is a function, because most faults belong to branches that do not count. */
+type Fault = { place: Place; says(): string; isOfType?: true }
+type Run = {
+  work: Work
+  /** Strings that stand for integers beyond 2^53. */
+  integers: Place[]
+}
+/** The properties or items that a schema has checked, for `unevaluatedProperties` and its like. */
+type Seen = (string | number)[]
+type Check = (run: Run, rules: Rules, place: Place, seen: Seen) => Fault | undefined
+
+const pathOf = ({ above, key }: Place): string => (above ? pathTo(pathOf(above), key) : '')
+const depthOf = ({ above }: Place): number => (above ? depthOf(above) + 1 : 0)
+const shown = (json: Json): string => shortened(printJson(json))
+const within = (above: Place, key: string | number, json: Json): Place => ({ json, key, above })
+
+function firstFault<Item>(items: Iterable<Item>, test: (item: Item) => Fault | undefined) {
+  for (const item of items) {
+    const fault = test(item)
+    if (fault !== undefined) return fault
+  }
+  return undefined
+}
+
+const check: Check = (run, rules, given, seen) =>
+  run.work.deeper(() => {
+    if (rules.source === false) return { place: given, says: () => 'is not allowed' }
+    const { types } = rules
+    const wantsNumber =
+      types && !types.has('string') && (types.has('integer') || types.has('number'))
+    const integer = wantsNumber ? integerIn(given.json) : undefined
+    const place = integer ? { ...given, json: integer } : given
+    if (integer) run.integers.push(place)
+    const own: Seen = []
+    const fault = firstFault(checks, (each) => each(run, rules, place, own))
+    run.work.read(own.length)
+    if (fault === undefined) for (const key of own) seen.push(key)
+    return fault
+  })
+
+/** Checks a schema that need not match. */
+const attempt: Check = (run, rules, place, seen) => {
+  const { length } = run.integers
+  const fault = check(run, rules, place, seen)
+  if (fault !== undefined) run.integers.length = length
+  return fault
+}
+
+const checkType: Check = ({ work }, { types }, place) => {
+  const { json } = place
+  if (json instanceof JsonNumber) work.read(json.digits.length)
+  const type = typeOf(json)
+  if (!types || types.has(type) || (type === 'integer' && types.has('number'))) return undefined
+  const says = () => `must be of type ${[...types].join(' or ')}, but is ${shown(json)}`
+  return { place, says, isOfType: true }
+}
+
+const checkValue: Check = ({ work }, rules, place) => {
+  if (rules.enum === undefined && rules.const === undefined) return undefined
+  const key = keyOf(place.json)
+  work.spend(key.length / 2)
+  const differs = rules.const !== undefined && rules.const !== key
+  if (!differs && rules.enum?.has(key) !== false) return undefined
+  const says = () => {
+    const keys = differs ? [rules.const] : [...(rules.enum ?? [])]
+    const listed = keys.slice(0, SHOWN_MAX).join(', ') + (keys.length > SHOWN_MAX ? ', …' : '')
+    return `must be ${keys.length > 1 ? 'one of ' : ''}${shortened(listed)}, but is ${shortened(key)}`
+  }
+  return { place, says }
+}
+
+const checkNumber: Check = ({ work }, rules, place) => {
+  const { json } = place
+  if (!(json instanceof JsonNumber)) return undefined
+  const fault = (wanted: string, { digits }: JsonNumber): Fault => ({
+    place,
+    says: () => `must be ${wanted} ${shortened(digits)}, but is ${shown(json)}`,
+  })
+  for (const name of limitsOf.number) {
+    const limit = rules[name]
+    if (limit === undefined) continue
+    work.read(limit.digits.length)
+    const beyond = compareNumbers(json, limit) * (isUpper(name) ? 1 : -1)
+    if (name.startsWith('exclusive')) {
+      if (beyond >= 0) return fault(isUpper(name) ? 'less than' : 'more than', limit)
+    } else if (beyond > 0) return fault(isUpper(name) ? 'at most' : 'at least', limit)
+  }
+  const { multipleOf } = rules
+  if (multipleOf === undefined) return undefined
+  work.spend(10 + multipleOf.digits.length)
+  return isMultiple(json, multipleOf) ? undefined : fault('a multiple of', multipleOf)
+}
+
+function checkCount(
+  rules: Rules,
+  names: readonly Limit[],
+  place: Place,
+  count: number,
+  unit: string,
+) {
+  return firstFault(names, (name) => {
+    const limit = Number(rules[name]?.digits)
+    if (!(isUpper(name) ? count > limit : count < limit)) return undefined
+    const says = () => `must have at ${isUpper(name) ? 'most' : 'least'} ${limit} ${unit}`
+    return { place, says: () => `${says()}, but has ${count}` }
+  })
+}
+
+const checkString: Check = ({ work }, rules, place) => {
+  const { json } = place
+  const { pattern, format = '', minLength, maxLength } = rules
+  if (typeof json !== 'string') return undefined
+  if (pattern !== undefined && !work.matches(pattern, json)) {
+    return { place, says: () => `must match ${shortened(pattern)}, but is ${shown(json)}` }
+  }
+  if (checkedFormats.has(format) && json.length <= FORMAT_LENGTH_MAX) {
+    work.read(json.length)
+    if (formats[format]?.(json) === false) {
+      return { place, says: () => `must have the format ${format}, but is ${shown(json)}` }
+    }
+  }
+  if (minLength === undefined && maxLength === undefined) return undefined
+  work.read(json.length)
+  return checkCount(rules, limitsOf.string, place, Array.from(json).length, 'characters')
+}
+
+function checkContains(run: Run, rules: Rules, place: Place, items: Place[], seen: Seen) {
+  const { contains, minContains = new JsonNumber('1') } = rules
+  if (contains === undefined) return undefined
+  const found = items.filter((item) => attempt(run, contains, item, []) === undefined)
+  for (const { key } of found) seen.push(key)
+  const names = ['minContains', 'maxContains'] as const
+  const unit = 'items that match "contains"'
+  return checkCount({ ...rules, minContains }, names, place, found.length, unit)
+}
+
+function checkUnique({ work }: Run, items: Place[]) {
+  const keys = new Set<string>()
+  return firstFault(items, (place) => {
+    const key = keyOf(place.json)
+    work.spend(key.length / 2)
+    if (keys.has(key)) return { place, says: () => 'repeats an earlier item' }
+    return void keys.add(key)
+  })
+}
+
+function childrenOf({ work }: Run, place: Place): Place[] {
+  const { json } = place
+  const entries = json instanceof Map || Array.isArray(json) ? [...json.entries()] : []
+  work.spend(entries.length)
+  return entries.map(([key, each]) => within(place, key, each))
+}
+
+const checkArray: Check = (run, rules, place, seen) => {
+  if (!Array.isArray(place.json)) return undefined
+  const { tuple, additionalItems } = rules
+  const items = childrenOf(run, place)
+  return (
+    checkCount(rules, ['minItems', 'maxItems'], place, items.length, 'items') ??
+    firstFault(items, (item) => {
+      const own = tuple ? (tuple[Number(item.key)] ?? additionalItems) : rules.items
+      if (own !== undefined) seen.push(item.key)
+      return own && check(run, own, item, [])
+    }) ??
+    checkContains(run, rules, place, items, seen) ??
+    (rules.uniqueItems ? checkUnique(run, items) : undefined)
+  )
+}
+
+const checkProperty: Check = (run, rules, place, seen) => {
+  const name = String(place.key)
+  const { properties, patternProperties = [], additionalProperties, propertyNames } = rules
+  const ofName = propertyNames && attempt(run, propertyNames, { ...place, json: name }, [])
+  if (ofName) return { place, says: () => `has a name that ${ofName.says()}` }
+  const own = [properties?.get(name) ?? []].flat()
+  for (const [pattern, each] of patternProperties) {
+    if (run.work.matches(pattern, name)) own.push(each)
+  }
+  if (own.length === 0 && additionalProperties !== undefined) own.push(additionalProperties)
+  if (own.length > 0) seen.push(name)
+  return firstFault(own, (each) => check(run, each, place, []))
+}
+
+function checkRequired({ work }: Run, rules: Rules, place: Place, json: JsonObject) {
+  const lacking = (names: Set<string>, reason: string) =>
+    firstFault(names, (name) => {
+      work.spend(1)
+      if (json.has(name)) return undefined
+      return { place: within(place, name, null), says: () => `is required${reason}` }
+    })
+  work.spend((rules.dependentRequired?.size ?? 0) + (rules.dependentSchemas?.size ?? 0))
+  return (
+    (rules.required && lacking(rules.required, '')) ??
+    firstFault(rules.dependentRequired ?? [], ([name, names]) =>
+      json.has(name) ? lacking(names, ` together with ${shortened(name)}`) : undefined,
+    )
+  )
+}
+
+const checkObject: Check = (run, rules, place, seen) => {
+  const { json } = place
+  if (!(json instanceof Map)) return undefined
+  return (
+    firstFault(childrenOf(run, place), (child) => checkProperty(run, rules, child, seen)) ??
+    checkRequired(run, rules, place, json) ??
+    checkCount(rules, limitsOf.object, place, json.size, 'properties') ??
+    firstFault(rules.dependentSchemas ?? [], ([name, each]) =>
+      json.has(name) ? check(run, each, place, seen) : undefined,
+    )
+  )
+}
+
+/** The branch that came furthest is most likely the one that the user meant. */
+function closestFault(faults: Fault[], place: Place, keyword: string): Fault {
+  const rank = (fault: Fault) => depthOf(fault.place) * 2 + Number(!fault.isOfType)
+  const best = faults.reduce<Fault | undefined>(
+    (a, b) => (a && rank(a) >= rank(b) ? a : b),
+    undefined,
+  )
+  if (best === undefined || (best.isOfType && depthOf(best.place) === depthOf(place))) {
+    return { place, says: () => `is ${shown(place.json)}, which matches no schema of ${keyword}` }
+  }
+  return { ...best, says: () => `${best.says()} (in the closest schema of ${keyword})` }
+}
+
+const checkUnions: Check = (run, rules, place, seen) =>
+  firstFault(['anyOf', 'oneOf'] as const, (keyword) => {
+    const branches = rules[keyword]
+    if (branches === undefined) return undefined
+    const { length } = run.integers
+    // A string stays a string if a branch takes it as one.
+    let isTakenAsItIs = false
+    const faults = branches.flatMap((branch) => {
+      const before = run.integers.length
+      const fault = attempt(run, branch, place, seen)
+      isTakenAsItIs ||= fault === undefined && run.integers.length === before
+      return fault ?? []
+    })
+    const conversions = isTakenAsItIs ? run.integers.splice(length).length : 0
+    const matches = branches.length - faults.length
+    if (matches === 0) return closestFault(faults, place, keyword)
+    if (keyword === 'anyOf' || matches - conversions <= 1) return undefined
+    return { place, says: () => `must match only one schema of oneOf, but matches ${matches}` }
+  })
+
+const checkOthers: Check = (run, rules, place, seen) => {
+  const { ref, allOf = [], not } = rules
+  if (not !== undefined && attempt({ ...run, integers: [] }, not, place, []) === undefined) {
+    return { place, says: () => 'must not match the schema of "not"' }
+  }
+  const chosen = rules.if && (attempt(run, rules.if, place, seen) ? rules.else : rules.then)
+  return firstFault([ref, chosen, ...allOf], (each) => each && check(run, each, place, seen))
+}
+
+const checkUnevaluated: Check = (run, rules, place, seen) => {
+  const own = Array.isArray(place.json) ? rules.unevaluatedItems : rules.unevaluatedProperties
+  if (own === undefined) return undefined
+  const evaluated = new Set(seen)
+  return firstFault(childrenOf(run, place), (child) => {
+    if (evaluated.has(child.key)) return undefined
+    seen.push(child.key)
+    return check(run, own, child, [])
+  })
+}
+
+const checks = [
+  ...[checkType, checkValue, checkNumber, checkString, checkArray, checkObject],
+  ...[checkUnions, checkOthers, checkUnevaluated],
+]
+
+/**
+ * @returns the value, with numbers in place of the strings that stand for large integers
+ * @throws InvalidValue
+ */
+export function validated(rules: Rules, json: Json): Json {
+  const run: Run = { work: startWork(), integers: [] }
+  try {
+    const fault = check(run, rules, { json, key: '' }, [])
+    if (fault) throw new InvalidValue(`${nameOf(pathOf(fault.place))} ${fault.says()}`)
+  } catch (why) {
+    if (!(why instanceof GaveUp)) throw why
+    throw new InvalidValue(`The value cannot be checked, because ${why.message}`)
+  }
+  for (const { above, key, json: integer } of run.integers) {
+    if (above === undefined) return integer
+    if (above.json instanceof Map) above.json.set(String(key), integer)
+    else if (Array.isArray(above.json)) above.json[Number(key)] = integer
+  }
+  return json
+}

@@ -1,0 +1,105 @@
+/** JSON values: their types, their equality, exact arithmetic, and their form in JavaScript. */
+import { type Json, JsonNumber, printJson, withSortedKeys } from '../common/json-text.ts'
+import { DEPTH_MAX, InvalidValue } from '../common/schema.ts'
+
+export const jsonTypes = ['null', 'boolean', 'integer', 'number', 'string', 'array', 'object']
+
+/** Longer numbers are compared as doubles, since the time of BigInt grows quickly. */
+const DIGITS_MAX = 400
+
+/** @example 1.50 is `{ units: 150n, exponent: -2 }` */
+function decimalOf({ digits }: JsonNumber) {
+  const [mantissa = '', power = '0'] = digits.split(/e/i)
+  const [whole = '', fraction = ''] = mantissa.split('.')
+  const exponent = Number(power) - fraction.length
+  const isShort = mantissa.length <= DIGITS_MAX && Math.abs(exponent) <= DIGITS_MAX
+  return isShort ? { units: BigInt(whole + fraction), exponent } : undefined
+}
+
+/** Both numbers as integers of the same unit. */
+function aligned(a: JsonNumber, b: JsonNumber): [bigint, bigint] | undefined {
+  const [x, y] = [decimalOf(a), decimalOf(b)]
+  if (x === undefined || y === undefined) return undefined
+  const least = Math.min(x.exponent, y.exponent)
+  return [x.units * 10n ** BigInt(x.exponent - least), y.units * 10n ** BigInt(y.exponent - least)]
+}
+
+/** @returns -1, 0 or 1 */
+export function compareNumbers(a: JsonNumber, b: JsonNumber): number {
+  const doubles = [Number(a.digits), Number(b.digits)] as const
+  const [x, y] = (doubles[0] === doubles[1] && aligned(a, b)) || doubles
+  return x < y ? -1 : Number(x > y)
+}
+
+export function isMultiple(number: JsonNumber, factor: JsonNumber): boolean {
+  const both = aligned(number, factor)
+  return both !== undefined && both[1] !== 0n && both[0] % both[1] === 0n
+}
+
+const isUnsafeInteger = (digits: string): boolean =>
+  /^-?[1-9]\d{15,}$/.test(digits) && !Number.isSafeInteger(Number(digits))
+
+/** The integer for which `plainOf` gives this string, if there is one. */
+export const integerIn = (json: Json): JsonNumber | undefined =>
+  typeof json === 'string' && isUnsafeInteger(json) ? new JsonNumber(json) : undefined
+
+export function typeOf(json: Json): string {
+  if (json === null) return 'null'
+  if (json instanceof Map) return 'object'
+  if (Array.isArray(json)) return 'array'
+  if (!(json instanceof JsonNumber)) return typeof json
+  return json.isInteger || Number.isInteger(Number(json.digits)) ? 'integer' : 'number'
+}
+
+/** Equal values have the same key, such as 1 and 1.0, or objects in another order. */
+export const keyOf = (json: Json): string =>
+  printJson(withSortedKeys(json), ({ digits }) =>
+    isUnsafeInteger(digits) ? digits : String(Number(digits)),
+  )
+
+export const shortened = (text: string): string =>
+  text.length > 200 ? `${text.slice(0, 200)}…` : text
+
+/** @example `customer.phones[0]` */
+export const pathTo = (path: string, key: string | number): string =>
+  typeof key === 'number' ? `${path}[${key}]` : path === '' ? key : `${path}.${key}`
+
+export const nameOf = (path: string): string =>
+  path === '' ? 'The value' : `The field ${shortened(path)}`
+
+function checkDepth(depth: number): void {
+  if (depth > DEPTH_MAX) throw new InvalidValue(`The value nests deeper than ${DEPTH_MAX} levels`)
+}
+
+/** Integers beyond 2^53 become strings. */
+export function plainOf(json: Json, depth = 0): unknown {
+  checkDepth(depth)
+  if (json instanceof JsonNumber) {
+    return isUnsafeInteger(json.digits) ? json.digits : Number(json.digits)
+  }
+  if (Array.isArray(json)) return json.map((each) => plainOf(each, depth + 1))
+  if (!(json instanceof Map)) return json
+  return Object.fromEntries(Array.from(json, ([key, each]) => [key, plainOf(each, depth + 1)]))
+}
+
+/** Follows `JSON.stringify`, but takes a bigint, and refuses values that it would turn into null. */
+export function jsonOf(value: unknown, path = '', depth = 0): Json {
+  checkDepth(depth)
+  if (value === null || typeof value === 'string' || typeof value === 'boolean') return value
+  if (typeof value === 'bigint' || Number.isFinite(value)) return new JsonNumber(String(value))
+  if (typeof value !== 'object') {
+    const found = typeof value === 'number' ? value : typeof value
+    throw new InvalidValue(`${nameOf(path)} is ${found}, which JSON cannot hold`)
+  }
+  if ('toJSON' in value && typeof value.toJSON === 'function') {
+    return jsonOf(value.toJSON(), path, depth + 1)
+  }
+  if (Array.isArray(value)) {
+    return Array.from(value, (each, index) => jsonOf(each, pathTo(path, index), depth + 1))
+  }
+  return new Map(
+    (value instanceof Map ? [...value] : Object.entries(value))
+      .filter(([, each]) => each !== undefined)
+      .map(([key, each]) => [String(key), jsonOf(each, pathTo(path, String(key)), depth + 1)]),
+  )
+}
