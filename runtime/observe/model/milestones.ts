@@ -24,6 +24,7 @@ export function isMilestone(chart: string, step: Step): boolean {
     case 'connection':
     case 'transaction':
     case 'shareRecord':
+    case 'schemaWriter':
       return false
     case 'quorum':
       return changesOuterState(step) || STEPS_OF_ELECTIONS.has(type)

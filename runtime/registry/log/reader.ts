@@ -10,6 +10,7 @@ import {
 } from '../../../transport/records/batch.ts'
 import type { RecordEntry } from '../../../transport/records/entry.ts'
 import { records } from '../../../transport/records/records.ts'
+import { noLeader } from '../../client/failures.ts'
 import { sequenceAfter } from './batch.ts'
 import {
   confirmHighWatermark,
@@ -18,7 +19,7 @@ import {
   startOffset,
   type Target,
 } from './requests.ts'
-import { findLeader, type Leader, type TopicOptions } from './topic.ts'
+import { findLeader, isDeposed, type Leader, type TopicOptions } from './topic.ts'
 
 export type ReaderOptions = TopicOptions & { take(record: RecordEntry): void; clear(): void }
 
@@ -38,8 +39,6 @@ export type Reader = {
   position(): Position | undefined
   /** The last one that was found. */
   leader(): Leader | undefined
-  /** Makes the next read ask for the leader. One that was deposed without knowing it still answers reads. */
-  doubtLeader(): void
 }
 
 export function createReader(options: ReaderOptions): Reader {
@@ -59,6 +58,7 @@ export function createReader(options: ReaderOptions): Reader {
     const found = await findLeader(options, leader)
     if (found.topicId !== leader?.topicId) forget('the topic was created again')
     leader = found
+    if (leader.node < 0) throw noLeader(topic, 0)
     const fresh = { client, topic, leader }
     await confirmHighWatermark(fresh)
     const { leaderEpoch = -1, offset = 0 } = position ?? {}
@@ -92,13 +92,12 @@ export function createReader(options: ReaderOptions): Reader {
   return {
     position: () => position,
     leader: () => leader,
-    doubtLeader() {
-      target = undefined
-    },
     async readToEnd() {
       try {
         target ??= await connect()
+        const deposed = isDeposed(options, target.leader)
         await read(target)
+        if (await deposed) refuse('FENCED_LEADER_EPOCH', `${topic}-0 has another leader`)
       } catch (why) {
         target = undefined
         if (!(why instanceof KafkaError && why.code === 'OFFSET_OUT_OF_RANGE')) throw why

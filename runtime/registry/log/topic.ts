@@ -1,9 +1,10 @@
 /** Finds the leader of `_schemas`. Creates the topic if it is missing, and refuses one that would lose schemas. */
 import type { Logger } from '../../../actors/ports/logger.ts'
 import { errorCodes, refuse } from '../../../transport/protocol/errors.ts'
-import type { Client } from '../../client/client.ts'
+import { Metadata } from '../../../transport/schemas/03-metadata.ts'
+import type { Client, ClusterMetadata } from '../../client/client.ts'
 import { describeConfigs } from '../../client/configs.ts'
-import { check, noLeader } from '../../client/failures.ts'
+import { check } from '../../client/failures.ts'
 import { createTopics } from '../../client/topics.ts'
 import { SchemaLogError, STORE_FAILED } from './failure.ts'
 
@@ -15,10 +16,18 @@ export type TopicOptions = {
   minReplicas?: number | undefined
 }
 
-export type Leader = { topicId: string; node: number; epoch: number }
+/** `node` is -1 while the partition has no leader. */
+export type Leader = { topicId: string; node: number; epoch: number; replicas: number[] }
 
 const REPLICAS = 3
-const CONFIG = { 'cleanup.policy': 'compact', 'unclean.leader.election.enable': 'false' }
+/** Reads go on without a replica that is silent for so long. */
+const SILENCE_MS = 500
+/** A lost record would free its id for another schema, so even a single broker must keep it through a power cut. */
+const CONFIG = {
+  'cleanup.policy': 'compact',
+  'flush.messages': '1',
+  'unclean.leader.election.enable': 'false',
+}
 
 /**
  * @param known the result of the last call
@@ -40,12 +49,44 @@ export async function findLeader(options: TopicOptions, known?: Leader): Promise
       `${topic} has ${partitions.length} partitions, but schemas need a single order; delete the topic, or copy its records into a new ${topic} with one partition`,
     )
   }
-  const { leaderId: node = -1, leaderEpoch: epoch = -1 } = partitions[0] ?? {}
-  if (topicId !== known?.topicId) await checkPolicy(options)
-  else if (epoch < known.epoch) refuse('FENCED_LEADER_EPOCH', `the metadata of ${topic} is old`)
-  if (node < 0) throw noLeader(topic, 0)
-  return { topicId, node, epoch }
+  const told = leaderIn(found)
+  if (topicId === known?.topicId) {
+    const newer = newerOf(known, told)
+    return newestAt(options, newer, newer.replicas)
+  }
+  await checkPolicy(options)
+  return told
 }
+
+/** A leader that is cut off from the controller still answers reads. Only its successor can tell that they are old. */
+export async function isDeposed(options: TopicOptions, leader: Leader): Promise<boolean> {
+  const others = leader.replicas.filter((node) => node !== leader.node)
+  return (await newestAt(options, leader, others)).epoch > leader.epoch
+}
+
+async function newestAt(options: TopicOptions, known: Leader, nodes: number[]): Promise<Leader> {
+  const { client, topic } = options
+  const body = { topics: [{ name: topic }], allowAutoTopicCreation: false }
+  let newest = known
+  const asking = nodes.map(async (node) => {
+    const [found] = (await client.request(Metadata, body, { node })).topics
+    if (found?.topicId === known.topicId) newest = newerOf(newest, leaderIn(found))
+  })
+  await new Promise<void>((resolve) => {
+    const timer = client.clock.setTimeout(resolve, SILENCE_MS)
+    void Promise.allSettled(asking).then(() => resolve(client.clock.clearTimeout(timer)))
+  })
+  return newest
+}
+
+function leaderIn({ topicId, partitions }: ClusterMetadata['topics'][number]): Leader {
+  const { leaderId = -1, leaderEpoch = -1, replicaNodes = [] } = partitions[0] ?? {}
+  return { topicId, node: leaderId, epoch: leaderEpoch, replicas: replicaNodes }
+}
+
+/** A broker also reports no leader if it lacks the leader's address, so prefer the answer that names one. */
+const newerOf = (a: Leader, b: Leader): Leader =>
+  b.epoch > a.epoch || (b.epoch === a.epoch && b.node >= 0) ? b : a
 
 async function create(options: TopicOptions, brokers: number): Promise<void> {
   const { client, log, topic, minReplicas = 1 } = options

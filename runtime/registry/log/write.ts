@@ -67,7 +67,6 @@ export async function send(ports: WritePorts, write: Write): Promise<WriterEvent
   } catch (why) {
     if (!mayPass(why)) throw refusal(topic, why)
     write.obstacle = why
-    reader.doubtLeader()
   }
   return { type: 'sent' }
 }

@@ -26,6 +26,7 @@ const advice: Record<string, string> = {
   voterChange: 'The leader of the metadata quorum runs it.',
   logMove: 'Move a replica to another log directory, with kafka-reassign-partitions.',
   probe: 'The nodes probe each other if there are several.',
+  schemaWriter: 'A node with a Schema Registry runs it.',
   connection: 'Connect a client.',
 }
 
