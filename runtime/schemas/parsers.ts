@@ -3,6 +3,8 @@ import type { ParseSchema, SchemaType } from './common/schema.ts'
 
 export async function parserOf(type: SchemaType): Promise<ParseSchema> {
   switch (type) {
+    case 'AVRO':
+      return (await import('./avro/avro-schema.ts')).parseAvro
     // Keep one line between the cases.
     case 'JSON':
       return (await import('./json/schema.ts')).parseJsonSchema

@@ -39,6 +39,7 @@ export const peersFolder = join(root, '.cache/peers')
 export const node24 = join(peersFolder, 'node_modules/node/bin/node')
 
 type Installed =
+  | 'avro'
   | 'confluent_node'
   | 'connect'
   | 'go'
@@ -86,6 +87,7 @@ const found = {
     existsSync(join(peersFolder, 'node_modules/@platformatic/kafka/package.json')),
   javac: () => inPath('javac'),
   'java-clients': () => existsSync(clientFolder('java_2')) && existsSync(clientFolder('java_4')),
+  'avro-java': () => existsSync(clientFolder('avro')),
   'kafka-connect': () => existsSync(clientFolder('connect')),
   'confluent-node': () => existsSync(clientFolder('confluent_node')),
   librdkafka: () => existsSync(clientFolder('librdkafka')),

@@ -25,6 +25,13 @@ export type Schema = {
   readonly type: SchemaType
   /** The schema, printed anew. Schemas that differ only in their layout have the same text. */
   readonly text: string
+  /**
+   * Applies the rules that hold only for a schema that is being registered, and not for a stored or
+   * an imported one. Confluent's setting `validateNewSchemas` turns them off.
+   *
+   * @throws InvalidSchema
+   */
+  checkAsNew?(): void
   /** The text for `normalize=true`. */
   normalized(): string
   /** The text for the parameter `format`, such as `serialized`. An unknown format gives `text`. */

@@ -98,6 +98,7 @@ install_junit() {
   local console=junit-platform-console-standalone
   install_java "$1" 6.0.1 "$console" -Dgroup=org.junit.platform -DincludeArtifactIds="$console"
 }
+install_avro() { install_java "$1" '[1.12,1.13)' avro -Dgroup=org.apache.avro; }
 # The newest release that Maven Central has the file connectors of.
 install_connect() {
   install_java "$1/libs" 4.3.1 connect-runtime
@@ -109,7 +110,7 @@ if ! go_sources | cmp -s - "$clients/go/built-from"; then rm -rf "$clients/go"; 
 
 # Its makefiles work with one job only, so the others are installed meanwhile.
 install_client confluent_node &
-for name in python kafka_python pytest java_2 java_4 junit connect go; do install_client "$name"; done
+for name in python kafka_python pytest java_2 java_4 junit connect avro go; do install_client "$name"; done
 wait $!
 
 # TLS and SCRAM need OpenSSL. The librdkafka of the Python client contains one that it keeps to itself, so the

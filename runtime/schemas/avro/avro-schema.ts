@@ -1,0 +1,72 @@
+/** An Avro schema, as the registry and the serializers use it. */
+import { readJson } from '../common/json-text.ts'
+import {
+  type Comparison,
+  type Incompatibility,
+  InvalidSchema,
+  type ParseSchema,
+  type Referenced,
+  type Schema,
+} from '../common/schema.ts'
+import { whyCannotRead } from './compatibility.ts'
+import { decode } from './decode.ts'
+import { encode } from './encode.ts'
+import { type Names, parseTypes } from './parse.ts'
+import { printType } from './print.ts'
+import { checkAsNew } from './rules-for-new.ts'
+import { type AvroType, isNamed, type NamedType } from './types.ts'
+
+export const parseAvro: ParseSchema = (text, references) => new AvroSchema(text, references)
+
+class AvroSchema implements Schema {
+  readonly type = 'AVRO'
+  readonly text: string
+  readonly #root: AvroType
+  /** The names of the references' top-level types. As in Java, the text defines their other types again. */
+  readonly #referenced: string[]
+  readonly #ownTypes: NamedType[]
+
+  constructor(text: string, references: readonly Referenced[]) {
+    const names: Names = new Map()
+    const roots = references.map((reference) => parseReference(reference, names))
+    const referencedCount = names.size
+    this.#referenced = roots.filter(isNamed).map(({ name }) => name)
+    this.#root = parseTypes(readJson(text), names)
+    this.#ownTypes = [...names.values()].slice(referencedCount)
+    this.text = printType(this.#root, this.#referenced, 'canonical')
+  }
+
+  checkAsNew(): void {
+    for (const type of this.#ownTypes) checkAsNew(type)
+  }
+
+  normalized(): string {
+    return printType(this.#root, this.#referenced, 'normalized')
+  }
+
+  formatted(format: string): string {
+    return format.toLowerCase() === 'resolved' ? printType(this.#root, [], 'canonical') : this.text
+  }
+
+  whyCannotRead(writer: Schema, comparison: Comparison): Incompatibility[] {
+    if (!(writer instanceof AvroSchema)) throw new TypeError(`${writer.type} is not Avro`)
+    return whyCannotRead(this.#root, writer.#root, comparison)
+  }
+
+  decode(payload: Buffer): unknown {
+    return decode(payload, this.#root)
+  }
+
+  encode(value: unknown): Buffer {
+    return encode(value, this.#root)
+  }
+}
+
+function parseReference({ name, text }: Referenced, names: Names): AvroType {
+  try {
+    return parseTypes(readJson(text), names)
+  } catch (error) {
+    if (!(error instanceof InvalidSchema)) throw error
+    throw new InvalidSchema(`Reference '${name}': ${error.message}`)
+  }
+}

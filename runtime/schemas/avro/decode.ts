@@ -1,0 +1,148 @@
+/** Reads Avro's binary encoding into plain JSON. */
+import { isUtf8 } from 'node:buffer'
+import { DEPTH_MAX } from '../common/schema.ts'
+import { decimalOf, decimalText } from './logical-types.ts'
+import { invalidAt, type Path } from './path.ts'
+import type { AvroType, Collection } from './types.ts'
+import { wrappedIfAmbiguous } from './unions.ts'
+
+/** A null and an empty record take no bytes, so a short payload could ask for billions of them. */
+const VALUES_PER_BYTE = 8
+const VALUES_FREE = 100_000
+const VALUES_MAX = 5_000_000
+
+type Input = { bytes: Buffer; at: number; path: Path; valuesLeft: number }
+
+/** @throws InvalidValue */
+export function decode(bytes: Buffer, type: AvroType): unknown {
+  const valuesLeft = Math.min(VALUES_FREE + VALUES_PER_BYTE * bytes.length, VALUES_MAX)
+  const input: Input = { bytes, at: 0, path: [], valuesLeft }
+  // Confluent's serializers write no length if the whole schema is "bytes".
+  if (type.kind === 'bytes') return bytesAsJson(bytes, type, input)
+  const value = read(type, input)
+  if (input.at === bytes.length) return value
+  throw invalidAt([], `ends after ${input.at} of ${bytes.length} bytes, so it has another schema`)
+}
+
+function read(type: AvroType, input: Input): unknown {
+  if (--input.valuesLeft < 0)
+    throw invalidAt(input.path, 'is beyond the limit on the number of values')
+  switch (type.kind) {
+    case 'null':
+      return null
+    case 'boolean':
+      return choose([false, true], take(1, input).readUInt8(), 'boolean', input)
+    case 'int': {
+      const integer = readInteger(input)
+      if (typeof integer === 'number' && (integer | 0) === integer) return integer
+      throw invalidAt(input.path, `is ${integer}, which is too large for an int`)
+    }
+    case 'long':
+      return readInteger(input)
+    case 'float':
+      return floatingAsJson(shortestFloat(take(4, input).readFloatLE()))
+    case 'double':
+      return floatingAsJson(take(8, input).readDoubleLE())
+    case 'string':
+      return readString(input)
+    case 'bytes':
+      return bytesAsJson(take(Number(readInteger(input)), input), type, input)
+    case 'fixed':
+      return bytesAsJson(take(type.size, input), type, input)
+    case 'enum':
+      return choose(type.symbols, readInteger(input), 'symbol', input)
+    case 'array':
+    case 'map':
+      return readCollection(type, input)
+    case 'record':
+      return Object.fromEntries(
+        Array.from(type.fields, ([name, field]) => [name, readPart(name, field.type, input)]),
+      )
+    case 'union': {
+      const branch = choose(type.branches, readInteger(input), 'branch', input)
+      return wrappedIfAmbiguous(read(branch, input), branch, type)
+    }
+  }
+}
+
+function readPart(step: Path[number], type: AvroType, input: Input): unknown {
+  if (input.path.push(step) > DEPTH_MAX)
+    throw invalidAt([], `nests deeper than ${DEPTH_MAX} levels`)
+  const value = read(type, input)
+  input.path.pop()
+  return value
+}
+
+function readCollection({ kind, element }: Collection, input: Input): unknown {
+  const items: unknown[] = []
+  const keys: string[] = []
+  for (let count = Number(readInteger(input)); count !== 0; count = Number(readInteger(input))) {
+    // The size of the block in bytes follows a negative count.
+    if (count < 0) readInteger(input)
+    for (let left = Math.abs(count); left > 0; left--) {
+      if (kind === 'map') keys.push(readString(input))
+      items.push(readPart(keys.at(-1) ?? items.length, element, input))
+    }
+  }
+  return kind === 'array' ? items : Object.fromEntries(keys.map((key, at) => [key, items[at]]))
+}
+
+/** A zigzag varint. Beyond 2^53, it is a decimal string. */
+function readInteger(input: Input): number | string {
+  const start = input.at
+  let zigzag = 0
+  for (let weight = 1, byte = 0x80; byte >= 0x80; weight *= 128) {
+    const next = input.bytes[input.at]
+    if (next === undefined) throw endsEarly(input)
+    if (input.at++ === start + 9 && next > 1) throw invalidAt(input.path, 'has more than 64 bits')
+    byte = next
+    zigzag += (byte & 0x7f) * weight
+  }
+  if (Number.isSafeInteger(zigzag)) return zigzag % 2 === 0 ? zigzag / 2 : -(zigzag + 1) / 2
+  const bytes = input.bytes.subarray(start, input.at)
+  const exact = bytes.reduceRight((sum, byte) => (sum << 7n) | BigInt(byte & 0x7f), 0n)
+  const integer = (exact >> 1n) ^ -(exact & 1n)
+  return Number.isSafeInteger(Number(integer)) ? Number(integer) : String(integer)
+}
+
+function readString(input: Input): string {
+  const bytes = take(Number(readInteger(input)), input)
+  if (!isUtf8(bytes)) throw invalidAt(input.path, 'is no valid UTF-8')
+  return bytes.toString()
+}
+
+function take(length: number, input: Input): Buffer {
+  if (length < 0) throw invalidAt(input.path, `has the negative length ${length}`)
+  if (length > input.bytes.length - input.at) throw endsEarly(input)
+  input.at += length
+  return input.bytes.subarray(input.at - length, input.at)
+}
+
+function choose<Choice>(all: Choice[], index: number | string, noun: string, input: Input): Choice {
+  const choice = all[Number(index)]
+  if (choice !== undefined) return choice
+  throw invalidAt(input.path, `has the ${noun} number ${index}, which the schema lacks`)
+}
+
+/** Avro's JSON encoding has one character for each byte. */
+function bytesAsJson(bytes: Buffer, type: AvroType, { path }: Input): string {
+  const decimal = decimalOf(type)
+  const text = decimal ? decimalText(bytes, decimal) : bytes.toString('latin1')
+  if (text === undefined) throw invalidAt(path, `has more than ${decimal?.precision} digits`)
+  return text
+}
+
+/** Gives 0.1 in place of 0.10000000149011612. */
+function shortestFloat(float: number): number {
+  for (let digits = 1; digits <= 9 && float !== 0; digits++) {
+    const shorter = Number(float.toPrecision(digits))
+    if (Math.fround(shorter) === float) return shorter
+  }
+  return float
+}
+
+/** JSON has no NaN and no infinity. */
+const floatingAsJson = (number: number): number | string =>
+  Number.isFinite(number) ? number : String(number)
+
+const endsEarly = ({ path }: Input) => invalidAt(path, 'is cut off by the end of the data')

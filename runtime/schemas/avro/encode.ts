@@ -1,0 +1,253 @@
+/** Writes a value in Avro's binary encoding. It takes all that the decoder gives, and Avro's JSON encoding. */
+import { inspect, types } from 'node:util'
+import { DEPTH_MAX } from '../common/schema.ts'
+import { decimalBytes, decimalOf, logicalTypeOf, timeAsInteger } from './logical-types.ts'
+import { invalidAt, type Path } from './path.ts'
+import {
+  type AvroType,
+  type Collection,
+  isInRange,
+  nameOf,
+  type RecordType,
+  type Union,
+} from './types.ts'
+import { isObject, readingsOf } from './unions.ts'
+
+/** Defaults within defaults, and the search in unions of similar records, can grow exponentially. */
+const STEPS_MAX = 20_000_000
+const BYTES_MAX = 128 * 1024 * 1024
+const SYMBOLS_SHOWN = 20
+const NOT_FINITE: unknown[] = ['NaN', 'Infinity', '-Infinity']
+
+type Output = { bytes: Buffer; length: number; steps: number; depth: number }
+
+/** It is returned, not thrown, and its text is made later, because a union tries its branches in turn. */
+type Mismatch = { path: Path; problem: () => string; isWrongType?: boolean }
+
+/** @throws InvalidValue */
+export function encode(value: unknown, type: AvroType): Buffer {
+  const output: Output = { bytes: Buffer.alloc(256), length: 0, steps: 0, depth: 0 }
+  // Confluent's serializers write no length if the whole schema is "bytes".
+  const bare = type.kind === 'bytes' ? bytesOf(value, type) : undefined
+  if (bare) return bare
+  const mismatch = write(value, type, output)
+  if (mismatch) throw invalidAt(mismatch.path, mismatch.problem())
+  return output.bytes.subarray(0, output.length)
+}
+
+function write(value: unknown, type: AvroType, output: Output): Mismatch | undefined {
+  spend(1, output)
+  if (type.kind === 'union') return writeUnion(value, type, output)
+  if (type.kind === 'record' && isObject(value)) return writeRecord(value, type, output)
+  if (type.kind === 'map' && isObject(value)) {
+    return writeCollection(Object.entries(value), type, output)
+  }
+  if (type.kind === 'array' && Array.isArray(value)) {
+    return writeCollection([...value.entries()], type, output)
+  }
+  return writeSimple(value, type, output) ? undefined : wrongType(value, type)
+}
+
+/** @returns whether the value has the type */
+function writeSimple(value: unknown, type: AvroType, output: Output): boolean {
+  switch (type.kind) {
+    case 'null':
+      return value === null
+    case 'boolean':
+      if (typeof value === 'boolean') writeBytes(Buffer.of(Number(value)), output)
+      return typeof value === 'boolean'
+    case 'int':
+    case 'long': {
+      const integer = integerOf(value, type.kind) ?? timeAsInteger(value, type)
+      if (integer === undefined || !isInRange(integer, type.kind)) return false
+      writeInteger(integer, output)
+      return true
+    }
+    case 'float':
+    case 'double':
+      return writeFloating(value, type.kind, output)
+    case 'string':
+      if (typeof value === 'string') writeWithLength(Buffer.from(value), output)
+      return typeof value === 'string'
+    case 'bytes':
+    case 'fixed': {
+      const bytes = bytesOf(value, type)
+      if (!bytes || (type.kind === 'fixed' && bytes.length !== type.size)) return false
+      if (type.kind === 'fixed') writeBytes(bytes, output)
+      else writeWithLength(bytes, output)
+      return true
+    }
+    case 'enum': {
+      const index = typeof value === 'string' ? type.symbols.indexOf(value) : -1
+      if (index >= 0) writeInteger(index, output)
+      return index >= 0
+    }
+    default:
+      return false
+  }
+}
+
+function writeRecord(
+  value: Record<string, unknown>,
+  type: RecordType,
+  output: Output,
+): Mismatch | undefined {
+  const keys = Object.keys(value)
+  spend(keys.length, output)
+  const unknown = keys.find((key) => !type.fields.has(key) && value[key] !== undefined)
+  if (unknown !== undefined) {
+    const known = () => [...type.fields.keys()].slice(0, SYMBOLS_SHOWN).join(', ')
+    return { path: [unknown], problem: () => `is not in '${type.name}', which has: ${known()}` }
+  }
+  for (const [name, field] of type.fields) {
+    const given = Object.hasOwn(value, name) ? value[name] : undefined
+    if (given === undefined && field.defaultValue === undefined) {
+      const lack = field.default === undefined ? 'it has no default' : 'its default is invalid'
+      return { path: [name], problem: () => `is missing, and ${lack}` }
+    }
+    const mismatch = writePart(
+      name,
+      given === undefined ? field.defaultValue : given,
+      field.type,
+      output,
+    )
+    if (mismatch) return mismatch
+  }
+  return undefined
+}
+
+function writeCollection(
+  entries: [string | number, unknown][],
+  { element }: Collection,
+  output: Output,
+): Mismatch | undefined {
+  spend(entries.length, output)
+  if (entries.length > 0) writeInteger(entries.length, output)
+  for (const [key, item] of entries) {
+    if (typeof key === 'string') writeWithLength(Buffer.from(key), output)
+    const mismatch = writePart(key, item, element, output)
+    if (mismatch) return mismatch
+  }
+  writeInteger(0, output)
+  return undefined
+}
+
+function writePart(step: Path[number], value: unknown, type: AvroType, output: Output) {
+  if (++output.depth > DEPTH_MAX) throw invalidAt([], `nests deeper than ${DEPTH_MAX} levels`)
+  const mismatch = write(value, type, output)
+  output.depth--
+  mismatch?.path.unshift(step)
+  return mismatch
+}
+
+function writeUnion(value: unknown, union: Union, output: Output): Mismatch | undefined {
+  const start = output.length
+  let closest: Mismatch | undefined
+  const readings = readingsOf(value, union)
+  for (const [branch, content] of readings) {
+    writeInteger(union.branches.indexOf(branch), output)
+    const mismatch = write(content, branch, output)
+    if (!mismatch) return undefined
+    output.length = start
+    if (closeness(mismatch) > closeness(closest)) closest = mismatch
+  }
+  return closest ?? wrongType(value, union)
+}
+
+/** The branch that got furthest into the value is probably the one that the user meant. */
+const closeness = (mismatch: Mismatch | undefined): number =>
+  mismatch?.path.length ? mismatch.path.length + (mismatch.isWrongType ? 0.5 : 0) : 0
+
+function writeFloating(value: unknown, kind: 'float' | 'double', output: Output): boolean {
+  if (typeof value !== 'number' && !NOT_FINITE.includes(value)) return false
+  const number = Number(value)
+  const bytes = Buffer.alloc(kind === 'float' ? 4 : 8)
+  if (kind === 'double') bytes.writeDoubleLE(number)
+  else if (Number.isFinite(Math.fround(number)) === Number.isFinite(number))
+    bytes.writeFloatLE(number)
+  else return false
+  writeBytes(bytes, output)
+  return true
+}
+
+function writeInteger(integer: number | bigint, output: Output): void {
+  makeRoom(10, output)
+  let rest = (BigInt(integer) << 1n) ^ (BigInt(integer) >> 63n)
+  for (; rest > 0x7fn; rest >>= 7n) output.bytes[output.length++] = Number(rest & 0x7fn) | 0x80
+  output.bytes[output.length++] = Number(rest)
+}
+
+function writeWithLength(bytes: Buffer, output: Output): void {
+  writeInteger(bytes.length, output)
+  writeBytes(bytes, output)
+}
+
+function writeBytes(bytes: Buffer, output: Output): void {
+  spend(bytes.length >> 6, output)
+  makeRoom(bytes.length, output)
+  output.length += bytes.copy(output.bytes, output.length)
+}
+
+function makeRoom(more: number, output: Output): void {
+  const needed = output.length + more
+  if (needed > BYTES_MAX) throw invalidAt([], `takes more than ${BYTES_MAX} bytes`)
+  if (needed > output.bytes.length) output.bytes = Buffer.concat([output.bytes], 2 * needed)
+}
+
+function spend(steps: number, output: Output): void {
+  output.steps += steps
+  if (output.steps > STEPS_MAX) throw invalidAt([], 'is too large or too complex to encode')
+}
+
+/** A number beyond 2^53 is refused, because it has already lost digits. */
+function integerOf(value: unknown, kind: 'int' | 'long'): bigint | undefined {
+  if (typeof value === 'bigint') return value
+  if (typeof value === 'number') return Number.isSafeInteger(value) ? BigInt(value) : undefined
+  const isLong = kind === 'long' && typeof value === 'string' && /^-?\d{1,19}$/.test(value)
+  return isLong ? BigInt(value) : undefined
+}
+
+function bytesOf(value: unknown, type: AvroType): Buffer | undefined {
+  if (types.isUint8Array(value)) return Buffer.from(value)
+  const decimal = decimalOf(type)
+  if (decimal && ['string', 'number', 'bigint'].includes(typeof value)) {
+    return decimalBytes(String(value), decimal, type.kind === 'fixed' ? type.size : undefined)
+  }
+  const isBytes = typeof value === 'string' && !/[\u0100-\uffff]/.test(value)
+  return isBytes ? Buffer.from(value, 'latin1') : undefined
+}
+
+function wrongType(value: unknown, type: AvroType): Mismatch {
+  const limits = { depth: 0, maxArrayLength: 5, maxStringLength: 60, breakLength: Infinity }
+  const problem = () => `must be ${expected(type)}, but is ${inspect(value, limits).slice(0, 200)}`
+  return { path: [], problem, isWrongType: true }
+}
+
+function expected(type: AvroType): string {
+  const decimal = decimalOf(type)
+  if (decimal) {
+    return `a decimal with at most ${decimal.precision - decimal.scale} digits before the point and ${decimal.scale} after it`
+  }
+  const time = /^date$|timestamp-/.test(logicalTypeOf(type)) ? ' or an ISO 8601 time' : ''
+  switch (type.kind) {
+    case 'null':
+      return 'null'
+    case 'int':
+      return `an int${time}`
+    case 'long':
+      return `a long (as a string beyond 2^53)${time}`
+    case 'array':
+      return 'an array'
+    case 'bytes':
+    case 'fixed':
+      return `${type.kind === 'fixed' ? `${type.size} ` : ''}bytes (a string with one character up to U+00FF for each)`
+    case 'enum':
+      return `one of [${type.symbols.slice(0, SYMBOLS_SHOWN).join(', ')}]`
+    case 'record':
+      return `a record '${type.name}'`
+    case 'union':
+      return type.branches.slice(0, SYMBOLS_SHOWN).map(expected).join(' or ') || 'in an empty union'
+    default:
+      return `a ${nameOf(type)}`
+  }
+}

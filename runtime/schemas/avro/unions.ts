@@ -1,0 +1,85 @@
+/**
+ * The JSON of a union's value. It is plain, such as `"a"`, if that tells the branch. Otherwise it is
+ * wrapped as in Avro's JSON encoding: `{ "string": "a" }`.
+ */
+import { types } from 'node:util'
+import { type AvroType, nameOf, type Union } from './types.ts'
+
+type Shape = 'null' | 'boolean' | 'number' | 'string' | 'array' | 'object'
+type Index = { byName: Map<string, AvroType>; byShape: Map<Shape, AvroType[]> }
+
+const SHAPES: Record<AvroType['kind'], Shape> = {
+  null: 'null',
+  boolean: 'boolean',
+  int: 'number',
+  long: 'number',
+  float: 'number',
+  double: 'number',
+  string: 'string',
+  bytes: 'string',
+  fixed: 'string',
+  enum: 'string',
+  array: 'array',
+  map: 'object',
+  record: 'object',
+  union: 'object',
+}
+
+const INDEXES = new WeakMap<Union, Index>()
+
+/** Also true for the objects of another realm, such as a test in Jest. */
+export const isObject = (value: unknown): value is Record<string, unknown> =>
+  Object.prototype.toString.call(value) === '[object Object]'
+
+export function wrappedIfAmbiguous(value: unknown, branch: AvroType, union: Union): unknown {
+  const { byShape } = indexOf(union)
+  // The shapes differ for a large long and for NaN, which are strings.
+  const hasRival = (shape: Shape) => byShape.get(shape)?.some((other) => other !== branch)
+  const isAmbiguous =
+    hasRival(SHAPES[branch.kind]) || hasRival(shapeOf(value)) || unwrapped(value, union)
+  return isAmbiguous ? { [nameOf(branch)]: value } : value
+}
+
+/** The ways to read a value as one of the branches, the likeliest first. */
+export function readingsOf(value: unknown, union: Union): [AvroType, unknown][] {
+  const { byShape } = indexOf(union)
+  const shape = shapeOf(value)
+  // A string may be a long or a time, and a number may be a decimal.
+  const other = shape === 'string' ? 'number' : shape === 'number' ? 'string' : undefined
+  const branches = [...(byShape.get(shape) ?? []), ...((other && byShape.get(other)) ?? [])]
+  const plain = branches.map((branch): [AvroType, unknown] => [branch, value])
+  const wrapped = unwrapped(value, union)
+  return wrapped ? [wrapped, ...plain] : plain
+}
+
+function unwrapped(value: unknown, union: Union): [AvroType, unknown] | undefined {
+  if (!isObject(value)) return undefined
+  const [name, another] = Object.keys(value)
+  if (name === undefined || another !== undefined) return undefined
+  const branch = indexOf(union).byName.get(name)
+  return branch && [branch, value[name]]
+}
+
+function shapeOf(value: unknown): Shape {
+  if (value === null || value === undefined) return 'null'
+  if (typeof value === 'boolean') return 'boolean'
+  if (typeof value === 'string' || types.isUint8Array(value)) return 'string'
+  if (typeof value === 'number' || typeof value === 'bigint' || types.isDate(value)) return 'number'
+  return Array.isArray(value) ? 'array' : 'object'
+}
+
+function indexOf(union: Union): Index {
+  const known = INDEXES.get(union)
+  if (known) return known
+  const index: Index = { byName: new Map(), byShape: new Map() }
+  for (const branch of union.branches) index.byName.set(nameOf(branch), branch)
+  // A float rounds most, so it is the last choice for a number.
+  const isFloat = (type: AvroType) => Number(type.kind === 'float')
+  for (const branch of [...union.branches].sort((a, b) => isFloat(a) - isFloat(b))) {
+    const alike = index.byShape.get(SHAPES[branch.kind]) ?? []
+    alike.push(branch)
+    index.byShape.set(SHAPES[branch.kind], alike)
+  }
+  INDEXES.set(union, index)
+  return index
+}
