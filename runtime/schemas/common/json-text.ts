@@ -6,7 +6,11 @@ import { DEPTH_MAX, InvalidSchema } from './schema.ts'
 
 /** A number as it was written. */
 export class JsonNumber {
-  constructor(readonly digits: string) {}
+  readonly digits: string
+
+  constructor(digits: string) {
+    this.digits = digits
+  }
 
   /** It has neither a fraction nor an exponent. */
   get isInteger(): boolean {
