@@ -5,10 +5,9 @@ export async function parserOf(type: SchemaType): Promise<ParseSchema> {
   switch (type) {
     case 'AVRO':
       return (await import('./avro/avro-schema.ts')).parseAvro
-    // Keep one line between the cases.
+    case 'PROTOBUF':
+      return (await import('./protobuf/schema.ts')).parseProtobuf
     case 'JSON':
       return (await import('./json/schema.ts')).parseJsonSchema
-    default:
-      throw new Error(`${type} schemas are not built`)
   }
 }

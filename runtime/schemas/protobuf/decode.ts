@@ -1,0 +1,97 @@
+/** Turns the bytes of a message into Protobuf's JSON form. */
+import { fromBinary, toJson } from '@bufbuild/protobuf'
+import { AnySchema, FieldDescriptorProto_Type as Type } from '@bufbuild/protobuf/wkt'
+import { DEPTH_MAX, InvalidValue } from '../common/schema.ts'
+import { type Field, hasPresence, isRepeated, type Message, mapOf } from './model.ts'
+import type { Scalar } from './scalars.ts'
+import {
+  AS_JSON,
+  AS_STRING,
+  hasOwnForm,
+  isAny,
+  isNullValue,
+  typeAt,
+  wrappedBy,
+} from './well-known.ts'
+import { bufferOf, bytesOf, type Fields, readFields, zeroOf } from './wire.ts'
+
+export type Decoding = {
+  /** An empty message takes two bytes, but gives all its fields. This limits their number. */
+  fieldsLeft: number
+  /** Is called for each field that the schema lacks. */
+  onUnknown?: () => void
+}
+
+/** @param parts one message, whose parts are merged */
+export function decodeMessage(type: Message, parts: Scalar[], d: Decoding, depth = 1): unknown {
+  try {
+    if (depth > DEPTH_MAX) throw new Error(`the record nests deeper than ${DEPTH_MAX} levels`)
+    d.fieldsLeft -= type.fields.length
+    if (d.fieldsLeft < 0) throw new Error('the record has too many fields for its size')
+    const fields = readFields(type, parts, d.onUnknown)
+    const special = hasOwnForm(type) ? ownForm(type, parts, fields, d, depth) : undefined
+    return special === undefined ? objectOf(type, fields, d, depth) : special
+  } catch (error) {
+    if (error instanceof InvalidValue || !(error instanceof Error)) throw error
+    const cause = error instanceof RangeError ? 'the record ends too early' : error.message
+    throw new InvalidValue(`cannot read the message ${type.fullName}: ${cause}`)
+  }
+}
+
+function objectOf(type: Message, fields: Fields, d: Decoding, depth: number): object {
+  const missing = type.required.find((field) => !fields.has(field))
+  if (missing) throw new Error(`the required field ${missing.proto.name} is missing`)
+  const own = type.fields.filter((field) => fields.has(field) || !hasPresence(field))
+  const extensions = [...fields.keys()].filter((field) => field.extendee)
+  return Object.fromEntries(
+    [...own, ...extensions].map((field) => {
+      const values = fields.get(field) ?? []
+      const map = mapOf(field)
+      if (!isRepeated(field)) return [field.key, single(field, values, d, depth)]
+      if (!map) return [field.key, values.map((value) => single(field, [value], d, depth))]
+      const entries = values.map((bytes) => {
+        const entry = readFields(field.message ?? type, [bytes], d.onUnknown)
+        return [map.key, map.value].map((one) => single(one, entry.get(one) ?? [], d, depth))
+      })
+      return [field.key, Object.fromEntries(entries)]
+    }),
+  )
+}
+
+/** @param values all that the record has for one value. Of several scalars, the last one counts */
+function single(field: Field, values: Scalar[], d: Decoding, depth: number): unknown {
+  if (field.message) return decodeMessage(field.message, values, d, depth + 1)
+  const value = values.at(-1) ?? zeroOf(field)
+  if (typeof value === 'boolean') return value
+  if (typeof value === 'number') return Number.isFinite(value) ? value : String(value)
+  if (typeof value !== 'bigint') {
+    return value.toString(field.proto.type === Type.STRING ? 'utf8' : 'base64')
+  }
+  if (isNullValue(field)) return null
+  const number = Number(value)
+  return field.enum?.names.get(number) ?? (Number.isSafeInteger(number) ? number : String(value))
+}
+
+/** Gives undefined if the message must be shown field by field. */
+function ownForm(type: Message, parts: Scalar[], fields: Fields, d: Decoding, depth: number) {
+  const wrapped = wrappedBy(type)
+  if (wrapped) return single(wrapped, fields.get(wrapped) ?? [], d, depth)
+  const bytes = Buffer.concat(parts.map(bytesOf))
+  if (isAny(type)) {
+    const { typeUrl, value } = fromBinary(AnySchema, bytes)
+    if (typeUrl === '' && value.length === 0) return {}
+    const held = typeAt(type, typeUrl)
+    if (!held) return { '@type': typeUrl, value: bufferOf(value).toString('base64') }
+    const json = decodeMessage(held, [bufferOf(value)], d, depth + 1)
+    return { '@type': typeUrl, ...(hasOwnForm(held) ? { value: json } : Object(json)) }
+  }
+  const schema = AS_STRING.get(type.fullName) ?? AS_JSON.get(type.fullName)
+  try {
+    // Each level of an object takes three messages.
+    return schema && toJson(schema, fromBinary(schema, bytes, { recursionLimit: 3 * DEPTH_MAX }))
+  } catch (error) {
+    // A timestamp after the year 9999, for example, has no string.
+    if (AS_STRING.has(type.fullName)) return undefined
+    throw error
+  }
+}

@@ -1,0 +1,210 @@
+/** Turns Protobuf's JSON form into the bytes of a message. */
+import { create, fromJson, type JsonValue, toBinary } from '@bufbuild/protobuf'
+import { BinaryWriter } from '@bufbuild/protobuf/wire'
+import { AnySchema, FieldDescriptorProto_Type as Type, ValueSchema } from '@bufbuild/protobuf/wkt'
+import { DEPTH_MAX, InvalidValue } from '../common/schema.ts'
+import {
+  type Field,
+  hasPresence,
+  isOpen,
+  isRepeated,
+  type Message,
+  mapOf,
+  oneofOf,
+  shortened,
+  typeWord,
+} from './model.ts'
+import { isInRange, type Scalar } from './scalars.ts'
+import {
+  AS_JSON,
+  AS_STRING,
+  hasOwnForm,
+  isAny,
+  isNullValue,
+  typeAt,
+  wrappedBy,
+} from './well-known.ts'
+import { bufferOf, byNumber, type Fields, isZero, writeField } from './wire.ts'
+
+/** The place of a value, such as `Order.items[2].price`. */
+type At = { path: string; depth: number }
+
+const inside = (at: At, step: string): At => ({ ...at, path: at.path + step })
+const refused = (at: At, cause: string) => new InvalidValue(`${at.path} ${cause}`)
+
+function mismatch(at: At, wanted: string, value: unknown): InvalidValue {
+  const kind = Array.isArray(value) ? 'an array' : 'an object'
+  const text = typeof value === 'string' ? JSON.stringify(shortened(value)) : undefined
+  const found = typeof value === 'object' && value !== null ? kind : (text ?? String(value))
+  return refused(at, `must be ${wanted}, but is ${shortened(found)}`)
+}
+
+const isObject = (value: unknown): value is Record<string, unknown> =>
+  Object.prototype.toString.call(value) === '[object Object]'
+
+export const encodeMessage = (type: Message, value: unknown): Buffer =>
+  messageOf(type, value, { path: type.proto.name, depth: 0 })
+
+function messageOf(type: Message, value: unknown, outer: At): Buffer {
+  const at = { ...outer, depth: outer.depth + 1 }
+  if (at.depth > DEPTH_MAX) {
+    throw new InvalidValue(`${shortened(at.path)} nests deeper than ${DEPTH_MAX} levels`)
+  }
+  const special = hasOwnForm(type) ? ownForm(type, value, at) : undefined
+  if (special) return special
+  if (!isObject(value)) throw mismatch(at, 'an object', value)
+  const fields: Fields = new Map()
+  const chosen: string[] = []
+  for (const [key, inner] of Object.entries(value)) {
+    if (inner === undefined) continue
+    const field = type.byName.get(key)
+    if (field === undefined) {
+      const known = shortened(type.fields.map((one) => one.key).join(', ')) || 'none'
+      throw refused(at, `has no field ${JSON.stringify(shortened(key))}. Its fields are: ${known}`)
+    }
+    if (inner === null && !takesNull(field)) continue
+    const place = inside(at, `.${key}`)
+    if (fields.has(field)) throw refused(place, 'is given in both spellings')
+    const oneof = oneofOf(field)
+    if (oneof !== undefined) {
+      if (chosen[oneof])
+        throw refused(place, `and ${chosen[oneof]} are in one oneof. Give only one`)
+      chosen[oneof] = key
+    }
+    fields.set(field, valuesOf(field, inner, place))
+  }
+  const missing = type.required.find((field) => !fields.has(field))
+  if (missing) throw refused(inside(at, `.${missing.key}`), 'is required')
+  return written([...fields].sort(([a], [b]) => byNumber(a, b)))
+}
+
+function written(fields: [Field, Scalar[]][]): Buffer {
+  const writer = new BinaryWriter()
+  for (const [field, values] of fields) writeField(writer, field, values)
+  return bufferOf(writer.finish())
+}
+
+const takesNull = (field: Field): boolean =>
+  !isRepeated(field) && (isNullValue(field) || field.message?.fullName === ValueSchema.typeName)
+
+function valuesOf(field: Field, value: unknown, at: At): Scalar[] {
+  const map = mapOf(field)
+  if (map) {
+    const entries = value instanceof Map ? [...value] : isObject(value) && Object.entries(value)
+    if (!entries) throw mismatch(at, 'an object', value)
+    return entries.map(([key, inner]) => {
+      const place = inside(at, `[${JSON.stringify(shortened(String(key)))}]`)
+      const isFlag = map.key.proto.type === Type.BOOL && (key === 'true' || key === 'false')
+      return written([
+        [map.key, [single(map.key, isFlag ? key === 'true' : key, inside(place, "'s key"))]],
+        [map.value, [single(map.value, inner, place)]],
+      ])
+    })
+  }
+  if (isRepeated(field)) {
+    if (!Array.isArray(value)) throw mismatch(at, 'an array', value)
+    return Array.from(value, (item, i) => single(field, item, inside(at, `[${i}]`)))
+  }
+  const scalar = single(field, value, at)
+  return isZero(scalar) && !hasPresence(field) ? [] : [scalar]
+}
+
+function single(field: Field, value: unknown, at: At): Scalar {
+  if (field.message) return messageOf(field.message, value, at)
+  switch (field.proto.type) {
+    case Type.STRING:
+      if (typeof value === 'string') return Buffer.from(value)
+      throw mismatch(at, 'a string', value)
+    case Type.BYTES:
+      return binaryOf(value, at)
+    case Type.BOOL:
+      if (typeof value === 'boolean') return value
+      throw mismatch(at, 'true or false', value)
+    case Type.FLOAT:
+    case Type.DOUBLE:
+      return floatOf(field, value, at)
+    case Type.ENUM:
+      return enumOf(field, value, at)
+    default:
+      return integerOf(field, value, at)
+  }
+}
+
+function binaryOf(value: unknown, at: At): Buffer {
+  if (value instanceof Uint8Array) return bufferOf(value)
+  const digits = typeof value === 'string' ? /^([\w+/-]*)={0,2}$/.exec(value)?.[1] : undefined
+  if (digits !== undefined && digits.length % 4 !== 1) return Buffer.from(digits, 'base64')
+  throw mismatch(at, 'a string in base64', value)
+}
+
+function floatOf(field: Field, value: unknown, at: At): number {
+  const isText = typeof value === 'string' && /^(NaN|-?Infinity|-?\d[\d.eE+-]*)$/.test(value)
+  const number = Number(
+    isText || typeof value === 'number' || typeof value === 'bigint' ? value : '?',
+  )
+  if (Number.isNaN(number) && value !== 'NaN' && typeof value !== 'number') {
+    throw mismatch(at, 'a number', value)
+  }
+  const overflows = Number.isFinite(number) && !Number.isFinite(Math.fround(number))
+  if (field.proto.type === Type.FLOAT && overflows)
+    throw mismatch(at, 'in the range of float', value)
+  return number
+}
+
+function integerOf({ proto }: Field, value: unknown, at: At): bigint {
+  const isText = typeof value === 'string' && /^-?\d{1,30}$/.test(value)
+  const isWhole = typeof value === 'number' && Number.isInteger(value)
+  if (!isText && !isWhole && typeof value !== 'bigint') throw mismatch(at, 'a whole number', value)
+  const integer = BigInt(value)
+  if (!isInRange(proto.type, integer)) {
+    throw mismatch(at, `in the range of ${typeWord(proto.type)}`, value)
+  }
+  if (isWhole && !Number.isSafeInteger(value)) {
+    throw refused(at, 'is beyond 2^53, where numbers lose digits. Give it as a string')
+  }
+  return integer
+}
+
+function enumOf(field: Field, value: unknown, at: At): bigint {
+  if (value === null && isNullValue(field)) return 0n
+  const type = field.enum
+  const number = typeof value === 'string' ? type?.numbers.get(value) : value
+  if (type && typeof number === 'number' && (type.names.has(number) || isOpen(type))) {
+    return integerOf(field, number, at)
+  }
+  throw mismatch(at, `one of ${shortened([...(type?.numbers.keys() ?? [])].join(', '))}`, value)
+}
+
+/** Gives undefined if the value has the form of an ordinary message. */
+function ownForm(type: Message, value: unknown, at: At): Buffer | undefined {
+  if (isObject(value) && !AS_JSON.has(type.fullName)) {
+    return isAny(type) && '@type' in value ? anyOf(type, value, at) : undefined
+  }
+  const wrapped = wrappedBy(type)
+  if (wrapped) return written([[wrapped, valuesOf(wrapped, value, at)]])
+  const schema = AS_STRING.get(type.fullName) ?? AS_JSON.get(type.fullName)
+  if (schema === undefined) return undefined
+  try {
+    // Buf checks the value. The detour gives a Date its string, and drops `undefined`.
+    const json: JsonValue = JSON.parse(JSON.stringify(value))
+    return bufferOf(toBinary(schema, fromJson(schema, json)))
+  } catch (error) {
+    const cause =
+      error instanceof Error ? error.message.replace(/^cannot decode .*?JSON: /, '') : ''
+    throw refused(at, `is no valid ${type.fullName}: ${shortened(cause.split('\n', 1).join())}`)
+  }
+}
+
+function anyOf(type: Message, any: Record<string, unknown>, at: At): Buffer {
+  const { '@type': typeUrl, ...rest } = any
+  if (typeof typeUrl !== 'string') throw mismatch(inside(at, '.@type'), 'a string', typeUrl)
+  const held = typeAt(type, typeUrl)
+  if (!held && Object.keys(rest).join() !== 'value') {
+    const name = JSON.stringify(shortened(typeUrl))
+    throw refused(at, `has the unknown type ${name}. Import it, or give only "value", in base64`)
+  }
+  const value = held
+    ? messageOf(held, hasOwnForm(held) ? rest['value'] : rest, at)
+    : binaryOf(rest['value'], inside(at, '.value'))
+  return bufferOf(toBinary(AnySchema, create(AnySchema, { typeUrl, value })))
+}

@@ -1,0 +1,126 @@
+/** Turns a text or a descriptor, and all files that it imports, into checked declarations. */
+import { clone, create, fromBinary } from '@bufbuild/protobuf'
+import { type FileDescriptorProto, FileDescriptorProtoSchema } from '@bufbuild/protobuf/wkt'
+import { DEPTH_MAX, InvalidSchema, type Referenced } from '../common/schema.ts'
+import { builtIn } from './built-in.ts'
+import { check } from './check.ts'
+import { link } from './link.ts'
+import {
+  FILE_SIZE_MAX,
+  type File,
+  invalidAt,
+  isRequired,
+  type Package,
+  type Source,
+  shortened,
+} from './model.ts'
+import { interpretOptions } from './options.ts'
+import { EDITIONS, parseText } from './parse.ts'
+import { defaultOf, literalOf, scalarOf, setDefault } from './scalars.ts'
+
+const FILES_MAX = 1000
+const TOTAL_SIZE_MAX = 4 * FILE_SIZE_MAX
+
+/** Each statement of a text has a character that base64 lacks. */
+export const isDescriptor = (text: string): boolean =>
+  /^[A-Za-z\d+][A-Za-z\d+/\r\n]*={0,2}$/.test(text.trim())
+
+let standardRoot: Package | undefined
+
+/** The declarations of the standard options. */
+export function standard(): Package {
+  standardRoot ??= load('import "google/protobuf/descriptor.proto";', []).root
+  return standardRoot
+}
+
+export function load(text: string, references: readonly Referenced[]): File {
+  const size = references.reduce((sum, one) => sum + one.text.length, text.length)
+  if (references.length > FILES_MAX || size > TOTAL_SIZE_MAX) {
+    throw new InvalidSchema(
+      `a schema may have ${FILES_MAX} references, and ${TOTAL_SIZE_MAX} characters with them`,
+    )
+  }
+  const texts = new Map(references.map((one) => [one.name, one.text]))
+  const root: Package = { kind: 'package', fullName: '', children: new Map() }
+  const files = new Map<string, File>()
+
+  /** @param importers the names of the files that wait for this one */
+  function loadFile(source: Source, importers: string[]): File {
+    const imports = new Map<string, File>()
+    for (const name of [...source.proto.dependency, ...source.proto.optionDependency]) {
+      const refuse = (cause: string) =>
+        invalidAt(source, source.importLines.get(name), `the import "${shortened(name)}" ${cause}`)
+      let file = files.get(name)
+      if (file === undefined) {
+        if (importers.includes(name)) throw refuse('leads back to this file')
+        if (importers.length >= DEPTH_MAX) throw refuse(`nests deeper than ${DEPTH_MAX} levels`)
+        const content = texts.get(name) ?? builtIn(name)
+        if (content === undefined) throw refuse('is unknown. Add a reference with this name')
+        file = loadFile(sourceOf(content, name), [...importers, name])
+        files.set(name, file)
+      }
+      imports.set(name, file)
+    }
+    return complete(link(source, root, imports))
+  }
+
+  return loadFile(sourceOf(text), [])
+}
+
+function complete(file: File): File {
+  interpretOptions(file, standard)
+  check(file)
+  for (const field of file.declared) {
+    if (field.kind !== 'field') continue
+    if (field.parent.kind === 'message' && !field.extendee && isRequired(field)) {
+      field.parent.required.push(field)
+    }
+    // 0x10 and 16 are one default. An enum's alias stays as it is.
+    const written = field.enum ? undefined : defaultOf(field)
+    const value = written && scalarOf(field, written)
+    if (value !== undefined) setDefault(field, literalOf(field, value))
+  }
+  return file
+}
+
+function sourceOf(content: string | FileDescriptorProto, importedAs?: string): Source {
+  const source: Source = {
+    proto: create(FileDescriptorProtoSchema),
+    importedAs,
+    lines: new Map(),
+    importLines: new Map(),
+    written: [],
+  }
+  if (typeof content !== 'string') source.proto = clone(FileDescriptorProtoSchema, content)
+  else if (content.length > FILE_SIZE_MAX) {
+    throw invalidAt(source, undefined, `the schema has more than ${FILE_SIZE_MAX} characters`)
+  } else if (isDescriptor(content)) source.proto = readDescriptor(content, source)
+  else parseText(content, source)
+  return source
+}
+
+function readDescriptor(base64: string, source: Source): FileDescriptorProto {
+  const refuse = (cause: string) => invalidAt(source, undefined, cause)
+  let proto: FileDescriptorProto | undefined
+  try {
+    // The file, a field and its options lie around the nested messages.
+    const limits = { recursionLimit: DEPTH_MAX + 5 }
+    proto = fromBinary(FileDescriptorProtoSchema, Buffer.from(base64, 'base64'), limits)
+  } catch {
+    // The message below fits all causes.
+  }
+  const hasContent = proto?.name || proto?.syntax || proto?.messageType[0] || proto?.enumType[0]
+  if (proto === undefined || !hasContent) {
+    throw refuse('the schema is neither a .proto text nor a FileDescriptorProto in base64')
+  }
+  if (proto.syntax === 'proto2') proto.syntax = ''
+  const isKnown =
+    proto.syntax === 'editions'
+      ? [...EDITIONS.values()].includes(proto.edition)
+      : proto.syntax === '' || proto.syntax === 'proto3'
+  if (isKnown) return proto
+  const editions = [...EDITIONS.keys()].join(' or ')
+  throw refuse(
+    `the descriptor's syntax is not supported. Use proto2, proto3 or edition ${editions}`,
+  )
+}

@@ -1,0 +1,178 @@
+/**
+ * Converts between the options of a text and those of a descriptor. The canonical text is printed
+ * from the latter, so all spellings of an option give one text.
+ */
+import { fromBinary, toBinary } from '@bufbuild/protobuf'
+import { BinaryWriter } from '@bufbuild/protobuf/wire'
+import * as pb from '@bufbuild/protobuf/wkt'
+import { DEPTH_MAX } from '../common/schema.ts'
+import { isMessageType, lookUp } from './link.ts'
+import {
+  type Declaration,
+  type Element,
+  type Field,
+  type File,
+  hasPresence,
+  invalid,
+  isMapEntry,
+  isRepeated,
+  type Literal,
+  type Message,
+  type Option,
+  type Package,
+  type Scope,
+  shortened,
+  typeWord,
+} from './model.ts'
+import { literalOf, type Scalar, scalarOf } from './scalars.ts'
+import { isAny, typeAt } from './well-known.ts'
+import { bufferOf, byNumber, isZero, readFields, writeField } from './wire.ts'
+
+/** Gives the declarations of `descriptor.proto`, for files that do not import it. */
+export type Standard = () => Package
+
+type Place = { file: File; scope: Scope }
+
+const SCHEMAS = new Map(
+  pb.file_google_protobuf_descriptor.messages.map((schema) => [schema.typeName, schema]),
+)
+
+const optionsType = (file: File, name: string, standard: Standard): Message | undefined =>
+  lookUp(file.root, name, isMessageType) ?? lookUp(standard(), name, isMessageType)
+
+/** Moves the options of the text into the descriptor. */
+export function interpretOptions(file: File, standard: Standard): void {
+  for (const { elements, schema, options } of file.written) {
+    const type = optionsType(file, schema.typeName, standard)
+    const place = { file, scope: file.scopes.get(elements[0] ?? file.proto) ?? file.package }
+    const writer = new BinaryWriter()
+    const undeclared: Option[] = []
+    for (const option of options) {
+      const [first = '', ...rest] = option.path
+      const field = type && first !== 'uninterpreted_option' && fieldOf(place, type, first)
+      const value = rest.reduceRight<Literal>(
+        (inner, key) => ({ kind: 'message', entries: [[key, inner]] }),
+        option.value,
+      )
+      // Confluent's registry takes options that nothing declares.
+      if (!field) undeclared.push(option)
+      else within(file, option, () => writeLiteral(place, writer, field, value))
+    }
+    const bytes = writer.finish()
+    const interpreted = within(file, options[0] ?? file.proto, () => fromBinary(schema, bytes))
+    for (const element of elements) {
+      if (bytes.length > 0) element.options = interpreted
+      file.undeclared.set(element, undeclared)
+    }
+  }
+}
+
+/** Gives the errors of `work` the line of an option or an element. */
+function within<T>(file: File, part: object, work: () => T): T {
+  try {
+    return work()
+  } catch (error) {
+    throw invalid(file, part, `invalid option: ${error instanceof Error ? error.message : error}`)
+  }
+}
+
+function fieldOf({ file, scope }: Place, type: Message, key: string): Field | undefined {
+  if (key.startsWith('(') || key.startsWith('[')) {
+    const fits = (found: Declaration): found is Field =>
+      found.kind === 'field' && found.extendee === type && file.visible.has(found.file)
+    return lookUp(scope, key.slice(1, -1), fits)
+  }
+  const field = type.byName.get(key) ?? type.byName.get(key.toLowerCase())
+  const isGroup = field?.message?.proto.name === key
+  return field?.proto.name === key || isGroup ? field : undefined
+}
+
+function writeLiteral(place: Place, writer: BinaryWriter, field: Field, literal: Literal): void {
+  const items = literal.kind === 'list' && isRepeated(field) ? literal.items : [literal]
+  const values = items.map((item) => {
+    if (field.message && item.kind === 'message') return messageOf(place, field.message, item)
+    const value = scalarOf(field, item)
+    if (value !== undefined && (!field.enum || field.enum.names.has(Number(value)))) return value
+    const type = field.enum?.fullName ?? field.message?.fullName ?? typeWord(field.proto.type)
+    throw new Error(`${field.proto.name} takes a value of the type ${type}`)
+  })
+  writeField(writer, field, values)
+}
+
+function messageOf(place: Place, type: Message, literal: Literal): Buffer {
+  if (literal.kind !== 'message') throw new Error(`${type.fullName} needs a value in braces`)
+  const writer = new BinaryWriter()
+  for (const [key, value] of literal.entries) {
+    const field = fieldOf(place, type, key)
+    const typeUrl = key.slice(1, -1)
+    const held = isAny(type) && key.includes('/') && typeAt(type, typeUrl)
+    if (field) writeLiteral(place, writer, field, value)
+    else if (held) {
+      const any = {
+        $typeName: pb.AnySchema.typeName,
+        typeUrl,
+        value: messageOf(place, held, value),
+      }
+      writer.raw(toBinary(pb.AnySchema, any))
+    } else throw new Error(`${type.fullName} has no field ${shortened(key)}`)
+  }
+  return bufferOf(writer.finish())
+}
+
+/** The options of an element, in the order of their numbers. Undeclared ones follow. */
+export function optionsOf(file: File, element: Element, standard: Standard): Option[] {
+  const undeclared = file.undeclared.get(element) ?? []
+  const { options } = element
+  const schema = options && SCHEMAS.get(options.$typeName)
+  const type = schema && optionsType(file, schema.typeName, standard)
+  if (!type) return undeclared
+  const entries = within(file, element, () =>
+    entriesOf(file, type, [bufferOf(toBinary(schema, options))], 1),
+  )
+  const nameOf = (key: string) => key.replace(/^\[(.*)]$/, '($1)')
+  const declared = entries.flatMap(([key, value]): Option[] => {
+    if (key === 'uninterpreted_option') return []
+    if (key === 'features' && value.kind === 'message') {
+      return value.entries.map(([name, inner]) => ({ path: [key, nameOf(name)], value: inner }))
+    }
+    const items = value.kind === 'list' ? value.items : [value]
+    return items.map((item) => ({ path: [nameOf(key)], value: item }))
+  })
+  return [...declared, ...undeclared]
+}
+
+function entriesOf(file: File, type: Message, parts: Scalar[], depth: number): [string, Literal][] {
+  if (depth > DEPTH_MAX) throw new Error(`it nests deeper than ${DEPTH_MAX} levels`)
+  const fields = [...readFields(type, parts)].sort(([a], [b]) => byNumber(a, b))
+  return fields.flatMap(([field, values]): [string, Literal][] => {
+    const { message, extendee, proto } = field
+    if (extendee && !file.visible.has(field.file)) return []
+    const toLiteral = (some: Scalar[]): Literal =>
+      message
+        ? { kind: 'message', entries: entriesOf(file, message, some, depth + 1) }
+        : literalOf(field, some.at(-1) ?? 0)
+    const isGroup = proto.type === pb.FieldDescriptorProto_Type.GROUP
+    const key = extendee ? field.key : ((isGroup ? message : field)?.proto.name ?? '')
+    if (isRepeated(field)) {
+      const items = values.map((value) => toLiteral([value]))
+      return [[key, { kind: 'list', items: isMapEntry(message) ? inKeyOrder(items) : items }]]
+    }
+    return hasPresence(field) || !isZero(values.at(-1) ?? 0) ? [[key, toLiteral(values)]] : []
+  })
+}
+
+/** Compilers write the entries of a map in any order. */
+function inKeyOrder(entries: Literal[]): Literal[] {
+  const keyOf = (entry: Literal) => {
+    const [name, key] = (entry.kind === 'message' && entry.entries[0]) || []
+    if (name !== 'key') return ''
+    return key?.kind === 'string' ? key.bytes.toString() : key?.kind === 'word' ? key.text : ''
+  }
+  return sortedBy(entries, keyOf)
+}
+
+export const sortedBy = <T>(items: readonly T[], keyOf: (item: T) => string | number): T[] =>
+  items
+    .map((item) => ({ item, key: keyOf(item) }))
+    .sort((a, b) => (a.key < b.key ? -1 : a.key > b.key ? 1 : 0))
+    .map(({ item }) => item)

@@ -1,0 +1,279 @@
+/**
+ * Prints a file in the layout of Confluent's registry. The text depends only on the descriptor, so a
+ * schema has one text, whether it came as a text or as a descriptor.
+ */
+import { SymbolVisibility, FieldDescriptorProto_Type as Type } from '@bufbuild/protobuf/wkt'
+import { standard } from './load.ts'
+import {
+  type Element,
+  ENUM_NUMBER_MAX,
+  type Enum,
+  FIELD_NUMBER_MAX,
+  type Field,
+  type File,
+  isMapEntry,
+  isOpen,
+  jsonNameOf,
+  labelOf,
+  type Message,
+  mapOf,
+  type Option,
+  oneofOf,
+  type Scope,
+  type Service,
+  typeWord,
+} from './model.ts'
+import { optionsOf, sortedBy } from './options.ts'
+import { Output, printOptionList, printOptionStatement, quoted } from './output.ts'
+import { EDITIONS, isScalarName } from './parse.ts'
+import { defaultOf } from './scalars.ts'
+
+export type Style = 'canonical' | 'normalized' | 'without extensions'
+
+type Printing = {
+  file: File
+  out: Output
+  style: Style
+  /** How many types of the file have each simple name. */
+  namesakes: Map<string, number>
+  /** Groups are printed with their fields. */
+  groups: Set<Message | undefined>
+}
+
+/** A type name that begins with one of these words would be read as the keyword. */
+const KEYWORDS =
+  /^(message|enum|extend|extensions|reserved|option|oneof|optional|required|repeated|group|map|stream|export|local)$/
+
+export function print(file: File, style: Style): string {
+  const out = new Output()
+  const p: Printing = { file, out, style, namesakes: new Map(), groups: new Set() }
+  for (const one of file.declared) {
+    const { name } = one.proto
+    if (one.kind !== 'field') p.namesakes.set(name, (p.namesakes.get(name) ?? 0) + 1)
+    else if (one.proto.type === Type.GROUP) p.groups.add(one.message)
+  }
+  const { proto } = file
+  const [edition] = [...EDITIONS].find(([, number]) => number === proto.edition) ?? []
+  if (proto.syntax === 'editions') out.add(`edition = "${edition}";\n`)
+  else if (proto.syntax !== '' || style !== 'normalized') {
+    out.add(`syntax = "${proto.syntax || 'proto2'}";\n`)
+  }
+  if (proto.package !== '') out.add(`package ${proto.package};\n`)
+  out.section(importsOf(p), (line) => out.add(line), '')
+  out.section(options(p, proto), (option) => printOptionStatement(out, option), '')
+  out.section(typesOf(p, file), (type) => printType(p, type), '')
+  out.section(extendsOf(p, file.extensions), (block) => printExtend(p, block), '')
+  out.section(file.services, (service) => printService(p, service), '')
+  return out.text
+}
+
+/** Sorts only for the normalized text. */
+const ordered = <T>(p: Printing, items: readonly T[], keyOf: (item: T) => string | number) =>
+  p.style === 'normalized' ? sortedBy(items, keyOf) : items
+
+const options = (p: Printing, element: Element, more: Option[] = []): Option[] => [
+  ...ordered(p, [...optionsOf(p.file, element, standard), ...more], ({ path }) =>
+    path.join('.').replace(/[()]/g, ''),
+  ),
+]
+
+function grouped<T, K>(items: readonly T[], keyOf: (item: T) => K): Map<K, T[]> {
+  const groups = new Map<K, T[]>()
+  for (const item of items) {
+    if (groups.get(keyOf(item))?.push(item) === undefined) groups.set(keyOf(item), [item])
+  }
+  return groups
+}
+
+function importsOf(p: Printing): string[] {
+  const { dependency, publicDependency, weakDependency, optionDependency } = p.file.proto
+  const kinds = new Map(dependency.map((name) => [name, '']))
+  for (const index of weakDependency) kinds.set(dependency[index] ?? '', 'weak ')
+  for (const index of publicDependency) kinds.set(dependency[index] ?? '', 'public ')
+  for (const name of optionDependency) if (!kinds.has(name)) kinds.set(name, 'option ')
+  return ['', 'public ', 'weak ', 'option '].flatMap((kind) =>
+    ordered(p, [...kinds], ([name]) => name)
+      .filter((one) => one[1] === kind)
+      .map(([name]) => `import ${kind}${quoted(name)};\n`),
+  )
+}
+
+/** The name as people write it: short in the own package, and with its package elsewhere. */
+function nameOf(p: Printing, type: Message | Enum, scope: Scope): string {
+  const absolute = `.${type.fullName}`
+  if (p.style === 'normalized') return absolute
+  const around = new Set<Scope>()
+  for (let one: Scope | undefined = type.parent; one; one = one.parent) around.add(one)
+  const isNear = type.file.package === p.file.package
+  const passed: Scope[] = []
+  let base = scope
+  for (; base.parent && !(isNear && around.has(base)); base = base.parent) passed.push(base)
+  const name = type.fullName.slice(base.parent ? base.fullName.length + 1 : 0)
+  const [head = ''] = name.split('.', 1)
+  const isHidden = passed.some(({ children }) => (children.get(head)?.kind ?? 'field') !== 'field')
+  // protobufjs also searches the nested types of each scope, so it could find a namesake first.
+  const own = type.file === p.file ? 1 : 0
+  const hasNamesake = passed.length > 0 && (p.namesakes.get(head) ?? 0) > own
+  return isHidden || hasNamesake || KEYWORDS.test(head) || isScalarName(head) ? absolute : name
+}
+
+const typesOf = (p: Printing, { messages, enums }: File | Message): (Message | Enum)[] => [
+  ...messages.filter((one) => !isMapEntry(one) && !p.groups.has(one)),
+  ...enums,
+]
+
+const extendsOf = (p: Printing, fields: Field[]): Field[][] =>
+  p.style === 'without extensions' ? [] : [...grouped(fields, (one) => one.extendee).values()]
+
+const inOrder = (p: Printing, fields: Field[]) => ordered(p, fields, (one) => one.proto.number)
+
+function printType(p: Printing, type: Message | Enum): void {
+  const { visibility, name } = type.proto
+  if (visibility === SymbolVisibility.VISIBILITY_EXPORT) p.out.add('export ')
+  if (visibility === SymbolVisibility.VISIBILITY_LOCAL) p.out.add('local ')
+  p.out.add(`${type.kind} ${name}`)
+  if (type.kind === 'message') printBody(p, type)
+  else printValues(p, type)
+}
+
+function rangeText(start: number, end: number, max: number): string {
+  return start === end ? `${start}` : `${start} to ${end >= max ? 'max' : end}`
+}
+
+function reservedOf(p: Printing, { kind, proto }: Message | Enum): string[] {
+  const ranges = ordered<{ start: number; end: number }>(p, proto.reservedRange, (one) => one.start)
+  const numbers = ranges.map(({ start, end }) =>
+    kind === 'enum'
+      ? rangeText(start, end, ENUM_NUMBER_MAX)
+      : rangeText(start, end - 1, FIELD_NUMBER_MAX),
+  )
+  const names = ordered(p, proto.reservedName, (name) => name).map((name) =>
+    p.file.proto.syntax === 'editions' ? name : quoted(name),
+  )
+  return [...numbers, ...names].map((text) => `reserved ${text};\n`)
+}
+
+function printBody(p: Printing, message: Message): void {
+  const { out } = p
+  const { proto } = message
+  const oneofs = grouped(inOrder(p, message.fields), oneofOf)
+  const { members, types } = arranged(p, message, oneofs.get(undefined) ?? [])
+  const ranges = p.style === 'without extensions' ? [] : proto.extensionRange
+  out.add(' {')
+  out.section(reservedOf(p, message), (line) => out.add(line))
+  out.section(options(p, proto), (option) => printOptionStatement(out, option))
+  out.section(members, (one) => (one.kind === 'field' ? printField(p, one) : printType(p, one)))
+  out.section(
+    [...oneofs].flatMap(([index, fields]) => {
+      const oneof = proto.oneofDecl[index ?? -1]
+      return oneof ? [{ oneof, fields }] : []
+    }),
+    ({ oneof, fields }) => {
+      out.add(`oneof ${oneof.name} {`)
+      out.section(options(p, oneof), (option) => printOptionStatement(out, option))
+      out.section(fields, (field) => printField(p, field))
+      out.add('}\n')
+    },
+  )
+  out.section(
+    ordered(p, ranges, (range) => range.start),
+    (range) => {
+      out.add(`extensions ${rangeText(range.start, range.end - 1, FIELD_NUMBER_MAX)}`)
+      printOptionList(out, options(p, range))
+      out.add(';\n')
+    },
+  )
+  out.section(extendsOf(p, message.extensions), (block) => printExtend(p, block))
+  out.section(types, (type) => printType(p, type))
+  out.add('}\n')
+}
+
+/**
+ * Nested messages follow the fields, unless they were declared before a map. A map declares a hidden
+ * message, and records name a message by its position among all of them.
+ */
+function arranged(p: Printing, message: Message, fields: Field[]) {
+  const hidden = new Set(
+    fields.map((field) => field.message).filter((one) => isMapEntry(one) || p.groups.has(one)),
+  )
+  const printed = new Set(typesOf(p, message))
+  const members: (Field | Message)[] = []
+  let position = 0
+  for (const field of fields) {
+    while (hidden.has(field.message) && position < message.messages.length) {
+      const nested = message.messages[position++]
+      if (nested === undefined || hidden.has(nested)) break
+      if (printed.delete(nested)) members.push(nested)
+    }
+    members.push(field)
+  }
+  return { members, types: [...printed] }
+}
+
+function typeText(p: Printing, field: Field, scope: Scope): string {
+  const type = field.message ?? field.enum
+  return type ? nameOf(p, type, scope) : typeWord(field.proto.type)
+}
+
+function printField(p: Printing, field: Field): void {
+  const { proto, parent } = field
+  const map = mapOf(field)
+  const group = proto.type === Type.GROUP ? field.message : undefined
+  const label = map ? undefined : labelOf(field)
+  const type = map
+    ? `map<${typeText(p, map.key, parent)}, ${typeText(p, map.value, parent)}>`
+    : typeText(p, field, parent)
+  const head = group ? `group ${group.proto.name}` : `${type} ${proto.name}`
+  p.out.add(`${label ? `${label} ` : ''}${head} = ${proto.number}`)
+  const more: Option[] = []
+  const value = defaultOf(field)
+  if (value) more.push({ path: ['default'], value })
+  if (proto.jsonName !== jsonNameOf(proto.name) && !field.extendee) {
+    more.push({ path: ['json_name'], value: { kind: 'word', text: quoted(proto.jsonName) } })
+  }
+  printOptionList(p.out, options(p, proto, more))
+  if (group) printBody(p, group)
+  else p.out.add(';\n')
+}
+
+function printExtend(p: Printing, fields: Field[]): void {
+  const [first] = fields
+  if (!first?.extendee) return
+  p.out.add(`extend ${nameOf(p, first.extendee, first.parent)} {`)
+  p.out.section(inOrder(p, fields), (field) => printField(p, field))
+  p.out.add('}\n')
+}
+
+function printValues(p: Printing, type: Enum): void {
+  const { out } = p
+  const byName = ordered(p, type.proto.value, ({ name }) => name)
+  // An open enum must begin with 0, also if it has negative values.
+  const values = ordered(p, byName, ({ number }) => (isOpen(type) ? number || -Infinity : number))
+  out.add(' {')
+  out.section([...reservedOf(p, type), ...options(p, type.proto), ...values], (one) => {
+    if (typeof one === 'string') out.add(one)
+    else if ('path' in one) printOptionStatement(out, one)
+    else {
+      out.add(`${one.name} = ${one.number}`)
+      printOptionList(out, options(p, one))
+      out.add(';\n')
+    }
+  })
+  out.add('}\n')
+}
+
+function printService(p: Printing, service: Service): void {
+  const { out } = p
+  const side = (isStream: boolean, type: Message) =>
+    `(${isStream ? 'stream ' : ''}${nameOf(p, type, service.parent)})`
+  out.add(`service ${service.proto.name} {`)
+  out.section(options(p, service.proto), (option) => printOptionStatement(out, option))
+  out.section(service.methods, ({ proto, input, output }) => {
+    const own = options(p, proto)
+    out.add(`rpc ${proto.name} ${side(proto.clientStreaming, input)}`)
+    out.add(` returns ${side(proto.serverStreaming, output)}${own.length > 0 ? ' {' : ''}`)
+    out.section(own, (option) => printOptionStatement(out, option))
+    out.add(own.length > 0 ? '};\n' : ';\n')
+  })
+  out.add('}\n')
+}

@@ -1,0 +1,111 @@
+/**
+ * The payload of a record: the path to its message, and then the message. The path is a count and
+ * that many indexes, all as zigzag varints. The path [0] is a single zero byte.
+ */
+import { BinaryReader, BinaryWriter } from '@bufbuild/protobuf/wire'
+import { DEPTH_MAX, InvalidValue } from '../common/schema.ts'
+import { decodeMessage } from './decode.ts'
+import { encodeMessage } from './encode.ts'
+import { type File, isMapEntry, type Message, shortened } from './model.ts'
+
+/** A record without a path is tried with this many messages. */
+const GUESSES_MAX = 8
+const FIELDS_PER_RECORD = 500_000
+const FIELDS_PER_BYTE = 4
+/** A field's tag is at least this, since fields count from 1. */
+const TAG_MIN = 8
+
+type Reading = { type: Message; bytes: Buffer }
+
+/** A file that only passes on a public import stands for that import. */
+const messagesOf = (file: File): Message[] =>
+  [...file.exported].find((one) => one.messages.length > 0)?.messages ?? []
+
+const withoutEntries = (messages: Message[]) => messages.filter((one) => !isMapEntry(one))
+
+export function decodeRecord(file: File, payload: Buffer): unknown {
+  const readings = readingsOf(file, payload)
+  const decode = ({ type, bytes }: Reading, onUnknown?: () => void) =>
+    decodeMessage(type, [bytes], {
+      fieldsLeft: FIELDS_PER_RECORD + FIELDS_PER_BYTE * payload.length,
+      onUnknown,
+    })
+  for (const reading of readings.length > 1 ? readings : []) {
+    try {
+      return decode(reading, () => {
+        throw new InvalidValue('the record has a field that the message lacks')
+      })
+    } catch (error) {
+      if (!(error instanceof InvalidValue)) throw error
+    }
+  }
+  if (readings[0]) return decode(readings[0])
+  throw new InvalidValue('the record names a message that its schema does not have')
+}
+
+/** The ways to read a payload, with the likeliest one first. */
+function readingsOf(file: File, payload: Buffer): Reading[] {
+  const messages = messagesOf(file)
+  const path = readPath(payload)
+  // The clients for Java, Python and Go count the entries of maps. The one for Node does not.
+  const types = [(all: Message[]) => all, withoutEntries].flatMap((counted) => {
+    let type: Message | undefined
+    let choices = messages
+    for (const index of path?.indexes ?? []) {
+      type = counted(choices)[index]
+      choices = type?.messages ?? []
+    }
+    return type && !isMapEntry(type) ? [type] : []
+  })
+  const withPath = [...new Set(types)].map((type) => ({ type, bytes: payload.subarray(path?.end) }))
+  // The kafkajs client writes no path. A path of up to three indexes cannot be taken for a field.
+  if ((payload[0] ?? TAG_MIN) < TAG_MIN) return withPath
+  return [...withPath, ...messages.slice(0, GUESSES_MAX).map((type) => ({ type, bytes: payload }))]
+}
+
+function readPath(payload: Buffer): { indexes: number[]; end: number } | undefined {
+  const reader = new BinaryReader(payload)
+  try {
+    const length = reader.sint32()
+    if (length < 0 || length > DEPTH_MAX) return undefined
+    const indexes = length === 0 ? [0] : Array.from({ length }, () => reader.sint32())
+    return { indexes, end: reader.pos }
+  } catch {
+    return undefined
+  }
+}
+
+export function encodeRecord(file: File, value: unknown, name: string | undefined): Buffer {
+  const type = messageNamed(file, name)
+  const indexes: number[] = []
+  for (let one: Message | undefined = type; one; ) {
+    const outer: Message | undefined = one.parent.kind === 'message' ? one.parent : undefined
+    indexes.unshift(withoutEntries((outer ?? one.file).messages).indexOf(one))
+    one = outer
+  }
+  const path = new BinaryWriter()
+  for (const number of indexes.join() === '0' ? [0] : [indexes.length, ...indexes]) {
+    path.sint32(number)
+  }
+  return Buffer.concat([path.finish(), encodeMessage(type, value)])
+}
+
+/** Takes a full name, or its end if only one message has that. */
+function messageNamed(file: File, name: string | undefined): Message {
+  const [first] = messagesOf(file)
+  if (first === undefined) throw new InvalidValue('the schema has no message')
+  if (name === undefined) return first
+  const all = withoutEntries(first.file.declared.filter((one) => one.kind === 'message'))
+  const { package: prefix } = first.file.proto
+  const spellings = [name, name.replace(/^\./, ''), `${prefix}.${name}`]
+  const ending = all.filter(({ fullName }) => fullName.endsWith(`.${name}`))
+  const found =
+    all.find(({ fullName }) => spellings.includes(fullName)) ?? (ending[1] ? undefined : ending[0])
+  if (found) return found
+  const choices = (ending[1] ? ending : all).slice(0, 20).map(({ fullName }) => fullName)
+  const fault = ending[1] ? 'several messages' : 'no message'
+  const quoted = JSON.stringify(shortened(name))
+  throw new InvalidValue(
+    `the schema has ${fault} named ${quoted}. Use one of ${choices.join(', ')}`,
+  )
+}

@@ -1,0 +1,32 @@
+/** The messages of `google/protobuf` that have a JSON form of their own. */
+import type { DescMessage } from '@bufbuild/protobuf'
+import * as pb from '@bufbuild/protobuf/wkt'
+import { isMessageType, lookUp } from './link.ts'
+import type { Field, Message } from './model.ts'
+
+const byName = (schemas: DescMessage[]) => new Map(schemas.map((one) => [one.typeName, one]))
+
+/** These are strings in JSON. They also have the form of an ordinary message, as in protobufjs. */
+export const AS_STRING = byName([pb.TimestampSchema, pb.DurationSchema, pb.FieldMaskSchema])
+
+/** These hold any JSON. */
+export const AS_JSON = byName([pb.StructSchema, pb.ValueSchema, pb.ListValueSchema])
+
+const WRAPPERS = byName(pb.file_google_protobuf_wrappers.messages)
+
+/** The only field of a message such as `StringValue`, which stands for the message in JSON. */
+export const wrappedBy = (type: Message): Field | undefined =>
+  WRAPPERS.has(type.fullName) ? type.byNumber.get(1) : undefined
+
+export const isAny = (type: Message): boolean => type.fullName === pb.AnySchema.typeName
+
+export const isNullValue = (field: Field): boolean =>
+  field.enum?.fullName === pb.NullValueSchema.typeName
+
+/** The message that an `Any` names. Undefined if the schema and its imports lack it. */
+export const typeAt = (any: Message, url: string): Message | undefined =>
+  lookUp(any.file.root, url.slice(url.lastIndexOf('/') + 1), isMessageType)
+
+/** An `Any` holds such a message under the key `value`, and others field by field. */
+export const hasOwnForm = (type: Message): boolean =>
+  isAny(type) || [AS_STRING, AS_JSON, WRAPPERS].some((types) => types.has(type.fullName))

@@ -1,0 +1,165 @@
+/**
+ * Reads and writes the fields of one message in Protobuf's binary format.
+ *
+ * Buf's `fromBinary` cannot serve for records: it ignores wire types, so it turns a record of another
+ * schema into wrong values, and its work is not bounded by the size of the record.
+ */
+import { BinaryReader, type BinaryWriter, WireType } from '@bufbuild/protobuf/wire'
+import { FieldDescriptorProto_Type as Type } from '@bufbuild/protobuf/wkt'
+import { DEPTH_MAX } from '../common/schema.ts'
+import {
+  type Field,
+  isDelimited,
+  isOpen,
+  isPackable,
+  isPacked,
+  type Message,
+  oneofOf,
+} from './model.ts'
+import { type Scalar, shortFloat } from './scalars.ts'
+
+/** The values of each field, in the order of the record. A nested message stays in its bytes. */
+export type Fields = Map<Field, Scalar[]>
+
+type Codec = {
+  wireType: WireType
+  read(reader: BinaryReader): Scalar
+  write(writer: BinaryWriter, value: Scalar): void
+}
+
+const { Varint, Bit32, Bit64, LengthDelimited, StartGroup, EndGroup } = WireType
+const NO_BYTES = Buffer.alloc(0)
+
+export const bufferOf = (bytes: Uint8Array): Buffer =>
+  Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
+
+export const bytesOf = (value: Scalar | undefined): Buffer =>
+  Buffer.isBuffer(value) ? value : NO_BYTES
+
+const integer = (
+  name: `${'int' | 'uint' | 'sint' | 'fixed' | 'sfixed'}${32 | 64}`,
+  wireType: WireType,
+): Codec => ({
+  wireType,
+  read: (reader) => BigInt(reader[name]()),
+  // All of these methods take a decimal string.
+  write: (writer, value) => writer[name](String(value) as never),
+})
+
+const BYTES: Codec = {
+  wireType: LengthDelimited,
+  read: (reader) => bufferOf(reader.bytes()),
+  write: (writer, value) => writer.bytes(bytesOf(value)),
+}
+
+const CODECS: Record<Type, Codec> = {
+  [Type.INT32]: integer('int32', Varint),
+  [Type.INT64]: integer('int64', Varint),
+  [Type.UINT32]: integer('uint32', Varint),
+  [Type.UINT64]: integer('uint64', Varint),
+  [Type.SINT32]: integer('sint32', Varint),
+  [Type.SINT64]: integer('sint64', Varint),
+  [Type.FIXED32]: integer('fixed32', Bit32),
+  [Type.FIXED64]: integer('fixed64', Bit64),
+  [Type.SFIXED32]: integer('sfixed32', Bit32),
+  [Type.SFIXED64]: integer('sfixed64', Bit64),
+  [Type.ENUM]: integer('int32', Varint),
+  [Type.BOOL]: {
+    wireType: Varint,
+    read: (reader) => reader.bool(),
+    write: (writer, value) => writer.bool(value === true),
+  },
+  [Type.FLOAT]: {
+    wireType: Bit32,
+    read: (reader) => shortFloat(reader.float()),
+    write: (writer, value) => writer.float(Math.fround(Number(value))),
+  },
+  [Type.DOUBLE]: {
+    wireType: Bit64,
+    read: (reader) => reader.double(),
+    write: (writer, value) => writer.double(Number(value)),
+  },
+  [Type.STRING]: BYTES,
+  [Type.BYTES]: BYTES,
+  [Type.MESSAGE]: BYTES,
+  [Type.GROUP]: BYTES,
+}
+
+/** The value of a field that a record leaves out. */
+export function zeroOf(field: Field): Scalar {
+  const { type } = field.proto
+  if (CODECS[type] === BYTES) return NO_BYTES
+  if (type === Type.FLOAT || type === Type.DOUBLE) return 0
+  return type === Type.BOOL ? false : BigInt(field.enum?.proto.value[0]?.number ?? 0)
+}
+
+export const isZero = (value: Scalar): boolean =>
+  Buffer.isBuffer(value) ? value.length === 0 : Object.is(Number(value), 0)
+
+/**
+ * @param parts one message. A record may hold a message in several parts, which are merged
+ * @param onUnknown is called for each field or enum value that the schema lacks, and that is skipped
+ * @throws Error if the bytes are malformed
+ */
+export function readFields(message: Message, parts: Scalar[], onUnknown?: () => void): Fields {
+  const fields: Fields = new Map()
+  const chosen: Field[] = []
+  const add = (field: Field, value: Scalar) => {
+    if (field.enum && !field.enum.names.has(Number(value)) && !isOpen(field.enum)) {
+      return onUnknown?.()
+    }
+    const oneof = oneofOf(field)
+    if (oneof !== undefined) {
+      const before = chosen[oneof]
+      if (before !== undefined && before !== field) fields.delete(before)
+      chosen[oneof] = field
+    }
+    if (fields.get(field)?.push(value) === undefined) fields.set(field, [value])
+  }
+  for (const part of parts) {
+    const reader = new BinaryReader(bytesOf(part))
+    while (reader.pos < reader.len) {
+      const [number, wireType] = reader.tag()
+      const field = message.byNumber.get(number)
+      if (field === undefined) {
+        reader.skip(wireType, number, DEPTH_MAX)
+        onUnknown?.()
+      } else readValues(reader, field, wireType, add)
+    }
+  }
+  return fields
+}
+
+function readValues(
+  reader: BinaryReader,
+  field: Field,
+  wireType: WireType,
+  add: (field: Field, value: Scalar) => void,
+): void {
+  const { number, type } = field.proto
+  const codec = CODECS[type]
+  if (wireType === StartGroup && field.message) {
+    const endTagLength = Math.ceil((32 - Math.clz32(number) + 3) / 7)
+    add(field, bufferOf(reader.skip(wireType, number, DEPTH_MAX).subarray(0, -endTagLength)))
+  } else if (wireType === codec.wireType) add(field, codec.read(reader))
+  else if (wireType === LengthDelimited && isPackable(field)) {
+    const packed = new BinaryReader(reader.bytes())
+    while (packed.pos < packed.len) add(field, codec.read(packed))
+  } else throw new Error(`the record has another type for the field ${field.proto.name}`)
+}
+
+export function writeField(writer: BinaryWriter, field: Field, values: Scalar[]): void {
+  const { number, type } = field.proto
+  const codec = CODECS[type]
+  if (isPacked(field) && values.length > 0) {
+    writer.tag(number, LengthDelimited).fork()
+    for (const value of values) codec.write(writer, value)
+    writer.join()
+  } else if (isDelimited(field)) {
+    for (const value of values) {
+      writer.tag(number, StartGroup).raw(bytesOf(value)).tag(number, EndGroup)
+    }
+  } else for (const value of values) codec.write(writer.tag(number, codec.wireType), value)
+}
+
+export const byNumber = (a: Field, b: Field): number => a.proto.number - b.proto.number
