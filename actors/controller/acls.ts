@@ -6,51 +6,17 @@ import type { Response } from '../../transport/protocol/api.ts'
 import { refuse } from '../../transport/protocol/errors.ts'
 import type { CreateAcls } from '../../transport/schemas/30-create-acls.ts'
 import type { DeleteAcls } from '../../transport/schemas/31-delete-acls.ts'
-import { rangeBits } from '../common/addresses.ts'
-import {
-  type Acl,
-  type AclRecord,
-  aclKey,
-  patternTypes,
-  permissionTypes,
-} from '../metadata/acls.ts'
+import { type Acl, type AclRecord, aclKey } from '../metadata/acls.ts'
 import { knowsAddressRanges } from '../metadata/metadata-version.ts'
-import { type AclFilter, ANY, aclSelector } from '../security/authorizer/filter.ts'
-import { CLUSTER_NAME, operationCodes, resources } from '../security/authorizer/rights.ts'
+import { aclFault, filterFault } from '../security/authorizer/faults.ts'
+import { type AclFilter, aclSelector } from '../security/authorizer/filter.ts'
 import { type Cluster, type Decision, errorOf, noError, RECORDS_MAX } from './cluster.ts'
 
 type Created = Response<typeof CreateAcls>['results'][number]
 type Deleted = Response<typeof DeleteAcls>['filterResults'][number]
 
-const codeFields = ['resourceType', 'patternType', 'operation', 'permissionType'] as const
-const validCodes: Record<(typeof codeFields)[number], number[]> = {
-  resourceType: Object.values(resources).map(({ code }) => code),
-  patternType: [patternTypes.literal, patternTypes.prefixed],
-  operation: Object.values(operationCodes),
-  permissionType: Object.values(permissionTypes),
-}
-
 /** Filters may overlap, so the limit for records alone does not bound the answer. */
 const LISTED_MAX = 100 * RECORDS_MAX
-
-/** Says why this is not a valid ACL, if it is not. */
-export function aclFault(acl: Acl): string | undefined {
-  const { resourceType, resourceName, principal, host } = acl
-  if (resourceType === resources.Cluster.code && resourceName !== CLUSTER_NAME) {
-    return `The only valid name for the CLUSTER resource is ${CLUSTER_NAME}`
-  }
-  if (resourceName === '') return 'Invalid empty resource name'
-  const wrong = codeFields.find((field) => !validCodes[field].includes(acl[field]))
-  if (wrong !== undefined) return `Invalid ${wrong} ${acl[wrong]}`
-  if (!principal.includes(':')) {
-    return `Could not parse principal from \`${principal}\`; write User:${principal}`
-  }
-  if (host === '') return 'Host pattern cannot be null or empty'
-  if (host.includes('/') && rangeBits(host) === undefined) {
-    return `Invalid CIDR notation '${host}': write a range such as 10.0.0.0/8`
-  }
-  return undefined
-}
 
 /** Creating an ACL that exists succeeds and writes nothing. */
 export function createAcls({ image, random }: Cluster, acls: readonly Acl[]): Decision<Created[]> {
@@ -69,17 +35,6 @@ export function createAcls({ image, random }: Cluster, acls: readonly Acl[]): De
     return noError
   })
   return { records: [...added.values()], answer }
-}
-
-function filterFault(filter: AclFilter): string | undefined {
-  const { resourceTypeFilter: resourceType, patternTypeFilter } = filter
-  const patternType = patternTypeFilter === patternTypes.match ? ANY : patternTypeFilter
-  const { operation, permissionType } = filter
-  const codes = { resourceType, patternType, operation, permissionType }
-  const wrong = codeFields.find(
-    (field) => codes[field] !== ANY && !validCodes[field].includes(codes[field]),
-  )
-  return wrong && `Unknown ${wrong} ${codes[wrong]} in the filter`
 }
 
 /**

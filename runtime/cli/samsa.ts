@@ -125,6 +125,8 @@ const clusterCommand = (command: Command, port: number): Command =>
     .addOption(inspectPort())
     .addOption(logLevel().default('warn'))
 
+program.commandsGroup('Run a cluster in one process:')
+
 clusterCommand(program.command('start'), KAFKA_PORT)
   .description('start a whole cluster in this process')
   .addOption(
@@ -183,6 +185,8 @@ Examples:
   .action((command, options) =>
     running(false, async () => (await import('./run.ts')).run(command, options)),
   )
+
+program.commandsGroup('Run one process per node:')
 
 program
   .command('node')
@@ -324,6 +328,8 @@ To add a node, run it again in the same folder, which keeps the password of the 
 
 addDailyCommands(program, { running: (work) => running(false, work) })
 
+program.commandsGroup('Other tools:')
+
 program
   .command('replay')
   .description('watch the trace of a simulation in the console, without a cluster')
@@ -408,6 +414,9 @@ function hintAfterErrors(command: Command, path: string): void {
   for (const each of command.commands) hintAfterErrors(each, `${path} ${each.name()}`)
 }
 for (const command of program.commands) hintAfterErrors(command, `samsa ${command.name()}`)
+
+// Arguments would leave little room for the descriptions. The help of each command has them.
+program.configureHelp({ subcommandTerm: (command) => command.name() })
 
 refuseIgnoredOptions(program)
 void program.parseAsync()

@@ -17,6 +17,7 @@ export type GroupListing = { group: string; type: GroupType; state: string; prot
 
 /** FindCoordinator in the form for a single key. */
 const SINGLE_KEY_UP_TO = 3
+const keyTypes = { group: 0, 'transactional id': 1 }
 /** The console's client lives long, and groups come and go. */
 const COORDINATORS_KEPT_MAX = 10_000
 
@@ -47,6 +48,8 @@ export async function listGroups(client: Client): Promise<GroupListing[]> {
 }
 
 export type ToCoordinator<A extends Api> = SendOptions & {
+  /** The key is a transactional id, not a group. */
+  isTransactional?: boolean
   /** @throws KafkaError for an error code within the answer, so that retriable ones are repeated */
   checked(answer: Response<A>): void
 }
@@ -54,31 +57,38 @@ export type ToCoordinator<A extends Api> = SendOptions & {
 /** The brokers that coordinate the groups, as far as each client knows. */
 const coordinators = new WeakMap<Client, Map<string, number>>()
 
-async function findCoordinator(client: Client, group: string): Promise<number> {
-  const found = await client.request(FindCoordinator, { key: group }, { upTo: SINGLE_KEY_UP_TO })
-  check(found.errorCode, `coordinator of group ${group}`, found.errorMessage)
+async function findCoordinator(
+  client: Client,
+  kind: keyof typeof keyTypes,
+  key: string,
+): Promise<number> {
+  const body = { key, keyType: keyTypes[kind] }
+  const found = await client.request(FindCoordinator, body, { upTo: SINGLE_KEY_UP_TO })
+  check(found.errorCode, `coordinator of ${kind} ${key}`, found.errorMessage)
   return found.nodeId
 }
 
 /** Asks the coordinator of a group. After a failure it may be another broker, so look for it again. */
 export function askCoordinator<A extends Api>(
   client: Client,
-  group: string,
+  key: string,
   request: { api: A; body: Sparse<Request<A>> },
-  { checked, ...sending }: ToCoordinator<A>,
+  { checked, isTransactional, ...sending }: ToCoordinator<A>,
 ): Promise<Response<A>> {
+  const kind = isTransactional ? 'transactional id' : 'group'
+  const name = `${kind} ${key}`
   const known = coordinators.get(client) ?? new Map<string, number>()
   coordinators.set(client, known)
   if (known.size > COORDINATORS_KEPT_MAX) known.clear()
   return client.retrying(async () => {
-    const node = known.get(group) ?? (await findCoordinator(client, group))
-    known.set(group, node)
+    const node = known.get(name) ?? (await findCoordinator(client, kind, key))
+    known.set(name, node)
     try {
       const answer = await client.request(request.api, request.body, { ...sending, node })
       checked(answer)
       return answer
     } catch (why) {
-      known.delete(group)
+      known.delete(name)
       throw why
     }
   })

@@ -5,7 +5,20 @@
  */
 import { createRequire } from 'node:module'
 
-const daily = ['configs', 'consume', 'groups', 'lag', 'nodes', 'produce', 'topics']
+const daily = [
+  '__complete',
+  'acls',
+  'quotas',
+  'transactions',
+  'users',
+  'configs',
+  'consume',
+  'groups',
+  'lag',
+  'nodes',
+  'produce',
+  'topics',
+]
 
 if (daily.includes(process.argv[2] ?? '')) createRequire(import.meta.url)('./load-daily.cjs')
 else await import(new URL('./program.js', import.meta.url).href)

@@ -40,12 +40,12 @@ const takeLaterValue = ['start', 'run', 'node', 'raft-perf']
 
 const fail = (command: Command, message: string): never => command.error(`error: ${message}`)
 
-type Given = { option: Option; text: string | undefined }
+type Given = { command: Command; option: Option; text: string | undefined }
 
 const shown = ({ option, text }: Given): string =>
   text === undefined ? `${option.long}` : `${option.long} ${text}`
 
-function checkValue(command: Command, { option, text }: Given): void {
+function checkValue({ command, option, text }: Given): void {
   if (text === undefined) return
   if (text === '' && !mayBeEmpty.includes(option.name())) {
     fail(command, `${option.long} is empty; give it a value, or leave it out`)
@@ -69,8 +69,9 @@ export function refuseIgnoredOptions(program: Command): void {
   /** Options before and after a subcommand count together. */
   const given = new Map<string, Given>()
 
-  function note(command: Command, now: Given): void {
-    checkValue(command, now)
+  function note(now: Given): void {
+    const { command } = now
+    checkValue(now)
     const name = now.option.attributeName()
     const before = given.get(name)
     if (before !== undefined && !isRepeatable(now.option) && shown(before) !== shown(now)) {
@@ -79,12 +80,16 @@ export function refuseIgnoredOptions(program: Command): void {
       }
       console.error(`warning: ${printable(shown(now))} replaces ${printable(shown(before))}`)
     }
+    // The list before a subcommand would replace the list after it.
+    if (before !== undefined && isRepeatable(now.option) && before.command !== command) {
+      fail(command, `write ${shown(before)} after ${command.name()}`)
+    }
     given.set(name, now)
   }
 
   function watch(command: Command): void {
     for (const option of command.options) {
-      command.on(`option:${option.name()}`, (text?: string) => note(command, { option, text }))
+      command.on(`option:${option.name()}`, (text?: string) => note({ command, option, text }))
     }
     for (const each of command.commands) watch(each)
   }

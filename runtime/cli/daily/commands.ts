@@ -4,33 +4,36 @@
  */
 import { type Command, Option } from 'commander'
 import { collect, count, repeatable } from '../common/options.ts'
+import { addAcls } from './acl-commands.ts'
+import { addCompletion } from './completion-commands.ts'
 import { addNodes } from './node-commands.ts'
 import { PLACES } from './position-help.ts'
-import { connecting, type Shared } from './shared.ts'
+import { addProfiles } from './profile-commands.ts'
+import { addQuotas } from './quota-commands.ts'
+import { alsoByVerb, connecting, type Shared } from './shared.ts'
+import { addTransactions } from './transaction-commands.ts'
+import { addUsers } from './user-commands.ts'
 import type { CommonOptions } from './with-client.ts'
 
 const PARTITIONS_MAX = 1_000_000
 
-/** The verbs of Kafka's own tools work, too, although a command without a verb does the same. */
-function alsoByVerb(
-  command: Command,
-  show: (names: string[], options: CommonOptions) => Promise<void>,
-) {
-  for (const verb of ['list', 'describe']) {
-    const same = command.command(verb, { hidden: true }).argument('[names...]')
-    for (const { flags, description } of command.options) same.option(flags, description)
-    same.action((names, _, self) => show(names, self.optsWithGlobals()))
-  }
-}
-
 export function addDailyCommands(program: Command, shared: Shared): void {
+  program.commandsGroup('Work with any Kafka cluster:')
   addTopics(program, shared)
   addProduce(program, shared)
   addConsume(program, shared)
   addGroups(program, shared)
   addLag(program, shared)
+  program.commandsGroup('Administer any Kafka cluster:')
   addConfigs(program, shared)
+  addAcls(program, shared)
+  addUsers(program, shared)
+  addQuotas(program, shared)
+  addTransactions(program, shared)
   addNodes(program, shared)
+  program.commandsGroup('Set up your shell:')
+  addProfiles(program, shared)
+  addCompletion(program, shared)
 }
 
 function addTopics(program: Command, { running }: Shared): void {

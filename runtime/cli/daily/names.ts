@@ -21,6 +21,8 @@ export function closest(name: string, all: readonly string[]): string | undefine
 export type Kind = {
   /** `topic` or `group`. */
   what: string
+  /** The command that lists them, if that is not the plural of `what`. */
+  command?: string
   /** The subcommands of `samsa topics` or `samsa groups`: a misspelt one looks like a name. */
   verbs: readonly string[]
   /** Patterns do not match these names, unless they begin with the same character. */
@@ -45,9 +47,9 @@ export function chosen(asked: readonly string[], all: readonly string[], kind: K
 const isHidden = (name: string, pattern: string, { hidden = [] }: Kind): boolean =>
   hidden.includes(name) && name[0] !== pattern[0]
 
-function missing(name: string, all: readonly string[], { what, verbs }: Kind): never {
+function missing(name: string, all: readonly string[], kind: Kind): never {
+  const { what, verbs, command = `samsa ${what}s` } = kind
   if (isPattern(name)) throw new UserError(`no ${what} matches ${name}`)
-  const command = `samsa ${what}s`
   const verb = closest(name, verbs)
   const similar = closest(name, all) ?? (verb && `${command} ${verb}`)
   const hint = similar === undefined ? `${command} lists them` : `did you mean ${similar}?`

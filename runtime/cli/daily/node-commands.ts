@@ -1,16 +1,14 @@
 /** `samsa nodes` and its subcommands, with their options. */
 import { type Command, InvalidArgumentError } from 'commander'
 import { collect, count, repeatable } from '../common/options.ts'
+import { parseRate } from './rates.ts'
 import { connecting, type Shared } from './shared.ts'
 
 const nodeId = count(0, 2 ** 31 - 1)
 
 function bytesPerSecond(text: string): number {
-  const [, number, prefix = '', binary] =
-    /^(\d+(?:\.\d+)?) ?(?:([kKMG])(i)?)?B?(?:\/s)?$/.exec(text) ?? []
-  const exponent = ['', 'K', 'M', 'G'].indexOf(prefix.toUpperCase())
-  const bytes = Math.round(Number(number) * (binary ? 1_024 : 1_000) ** exponent)
-  if (Number.isSafeInteger(bytes) && bytes >= 1_000) return bytes
+  const bytes = parseRate(text)
+  if (bytes !== undefined && bytes >= 1_000) return bytes
   throw new InvalidArgumentError('Give at least 1000 bytes per second, such as 50MB or 50000000.')
 }
 

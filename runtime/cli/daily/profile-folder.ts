@@ -2,7 +2,7 @@
  * Each profile is a file of client properties in the user's configuration folder. Kafka's own
  * tools can read it, and no command rewrites it, so changes by hand stay.
  */
-import { existsSync, readdirSync } from 'node:fs'
+import { existsSync, readdirSync, statSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { isAbsolute, join } from 'node:path'
 import { UserError } from '../../system/user-error.ts'
@@ -26,6 +26,12 @@ export function profileNames(): string[] {
     .filter((name) => NAME.test(name))
     .sort()
 }
+
+/** Some editors and copies lose the mode of a file. */
+export const modeWarnings = (path: string): string[] =>
+  process.platform !== 'win32' && (statSync(path).mode & 0o077) !== 0
+    ? [`other users have access to ${path}; set its mode with chmod 600`]
+    : []
 
 /** @throws UserError */
 export function profilePath(name: string): string {

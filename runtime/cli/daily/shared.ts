@@ -24,3 +24,16 @@ export const connectingToRegistry = (command: Command): Command =>
     '--schema-registry <url>',
     'default: schema.registry.url of the profile or the client file, or $SCHEMA_REGISTRY_URL',
   )
+
+/** The verbs of Kafka's own tools work, too, although a command without a verb does the same. */
+export function alsoByVerb<Options extends object>(
+  command: Command,
+  show: (names: string[], options: Options) => Promise<void>,
+): void {
+  for (const verb of ['list', 'describe']) {
+    const same = command.command(verb, { hidden: true })
+    for (const argument of command.registeredArguments) same.addArgument(argument)
+    for (const option of command.options) same.addOption(option)
+    same.action(() => show(same.args, same.optsWithGlobals<Options>()))
+  }
+}

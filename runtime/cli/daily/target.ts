@@ -34,15 +34,19 @@ export async function targetOf(options: TargetOptions): Promise<Target> {
   const name = isNamed ? undefined : options.profile || process.env['SAMSA_PROFILE'] || undefined
   // `samsa run --security` sets this variable. Its password must not go to other brokers.
   const ofRun = isNamed ? undefined : process.env['SAMSA_COMMAND_CONFIG'] || undefined
-  const path =
-    name === undefined
-      ? (commandConfig ?? ofRun)
-      : (await import('./profile-folder.ts')).existingProfile(name)
-  if (path === undefined) return { options }
-  const file = (await import('../../client/client-file.ts')).readClientFile(path)
-  if (name === undefined) return { options, file }
+  if (name === undefined) {
+    const path = commandConfig ?? ofRun
+    return path === undefined ? { options } : { options, file: await read(path) }
+  }
+  const { existingProfile, modeWarnings } = await import('./profile-folder.ts')
+  const path = existingProfile(name)
+  const file = await read(path)
+  file.warnings.push(...modeWarnings(path))
   return { options, file, profile: { name, isFromVariable: options.profile === undefined } }
 }
+
+const read = async (path: string): Promise<ClientFile> =>
+  (await import('../../client/client-file.ts')).readClientFile(path)
 
 const sorted = (list: string): string =>
   String(

@@ -1,13 +1,13 @@
 /** The short form in which a test writes ACLs, and its translation into Kafka's. */
 
 import * as v from 'valibot'
-import { aclFault } from '../../../../actors/controller/acls.ts'
 import {
   type Acl,
   patternTypes,
   permissionTypes,
   WILDCARD,
 } from '../../../../actors/metadata/acls.ts'
+import { aclFault } from '../../../../actors/security/authorizer/faults.ts'
 import {
   CLUSTER_NAME,
   type Operation,

@@ -1,0 +1,39 @@
+/** Lists and changes client quotas (KIP-546). */
+import { DescribeClientQuotas } from '../../transport/schemas/48-describe-client-quotas.ts'
+import { AlterClientQuotas } from '../../transport/schemas/49-alter-client-quotas.ts'
+import type { Client } from './client.ts'
+import { check } from './failures.ts'
+
+export const entityTypes = ['user', 'client-id', 'ip'] as const
+
+/** A name for each part. Null stands for the default. */
+export type Entity = { [Type in (typeof entityTypes)[number]]?: string | null }
+export type Quota = { entity: Entity; name: string; value: number }
+
+export const listQuotas = (client: Client): Promise<Quota[]> =>
+  client.retrying(async () => {
+    const answer = await client.request(DescribeClientQuotas, { components: [], strict: false })
+    check(answer.errorCode, 'quotas', answer.errorMessage)
+    return (answer.entries ?? []).flatMap(({ entity: parts, values }) => {
+      const entity = Object.fromEntries(parts.map((part) => [part.entityType, part.entityName]))
+      return values.map(({ key, value }) => ({ entity, name: key, value }))
+    })
+  })
+
+/** @param changes null removes a quota */
+export function alterQuotas(
+  client: Client,
+  of: Entity,
+  changes: ReadonlyMap<string, number | null>,
+): Promise<void> {
+  const entity = Object.entries(of).map(([entityType, entityName]) => ({ entityType, entityName }))
+  const ops = [...changes].map(([key, value]) => ({
+    key,
+    value: value ?? 0,
+    remove: value === null,
+  }))
+  return client.retrying(async () => {
+    const { entries } = await client.request(AlterClientQuotas, { entries: [{ entity, ops }] })
+    for (const { errorCode, errorMessage } of entries) check(errorCode, 'quotas', errorMessage)
+  })
+}

@@ -1,0 +1,231 @@
+/** Shows transactions and producers, finds hanging transactions, and ends them (KIP-664). */
+import { errorCodes, refuse } from '../../transport/protocol/errors.ts'
+import { InitProducerId } from '../../transport/schemas/22-init-producer-id.ts'
+import { WriteTxnMarkers } from '../../transport/schemas/27-write-txn-markers.ts'
+import { DescribeProducers } from '../../transport/schemas/61-describe-producers.ts'
+import { DescribeTransactions } from '../../transport/schemas/65-describe-transactions.ts'
+import { ListTransactions } from '../../transport/schemas/66-list-transactions.ts'
+import type { Client } from './client.ts'
+import { check, noLeader } from './failures.ts'
+import { grouped } from './grouped.ts'
+import { askCoordinator } from './groups.ts'
+import { leadersOf } from './leaders.ts'
+
+export type TransactionListing = {
+  transactionalId: string
+  /** One of Kafka's, such as Ongoing or CompleteCommit. */
+  state: string
+  producerId: number
+  coordinator: number
+}
+
+export type Transaction = TransactionListing & {
+  producerEpoch: number
+  timeoutMs: number
+  startTime: number | null
+  /** The partitions that still need a marker. */
+  topics: { topic: string; partitions: number[] }[]
+}
+
+export type Partition = { topic: string; partition: number }
+
+export type Producer = Partition & {
+  producerId: number
+  producerEpoch: number
+  coordinatorEpoch: number
+  lastSequence: number
+  lastTimestamp: number
+  /** The first offset of its open transaction. */
+  startOffset: number | null
+}
+
+const STATE_TOPIC = '__transaction_state'
+/** Partitions in one request, so that it does not hold a broker up. */
+const PORTION = 2_000
+/** Version 6 is not stable. */
+const INIT_UP_TO = 5
+
+/** @param producerIds absent: those of all producers */
+export async function listTransactions(
+  client: Client,
+  producerIds: number[] = [],
+): Promise<TransactionListing[]> {
+  async function at(node: number): Promise<TransactionListing[]> {
+    const body = { producerIdFilters: producerIds }
+    const { errorCode, transactionStates } = await client.request(ListTransactions, body, { node })
+    check(errorCode, `transactions of broker ${node}`)
+    return transactionStates.map(({ transactionalId, transactionState: state, producerId }) => ({
+      transactionalId,
+      state,
+      producerId,
+      coordinator: node,
+    }))
+  }
+  const lists = await client.retrying(async () => {
+    const { brokers } = await client.metadata([])
+    return Promise.all(brokers.map(({ nodeId }) => at(nodeId)))
+  })
+  return lists.flat().sort((a, b) => (a.transactionalId < b.transactionalId ? -1 : 1))
+}
+
+/** Ids that have expired since they were listed are left out. */
+export async function describeTransactions(
+  client: Client,
+  listings: readonly TransactionListing[],
+): Promise<Transaction[]> {
+  const expired = errorCodes.TRANSACTIONAL_ID_NOT_FOUND
+  const all: Transaction[] = []
+  for (const listing of listings) {
+    const id = listing.transactionalId
+    const request = { api: DescribeTransactions, body: { transactionalIds: [id] } }
+    const { transactionStates } = await askCoordinator(client, id, request, {
+      isTransactional: true,
+      checked({ transactionStates: [first] }) {
+        if (first?.errorCode !== expired) check(first?.errorCode ?? 0, `transactional id ${id}`)
+      },
+    })
+    const [found] = transactionStates
+    if (found === undefined || found.errorCode === expired) continue
+    all.push({
+      ...listing,
+      state: found.transactionState,
+      producerId: found.producerId,
+      producerEpoch: found.producerEpoch,
+      timeoutMs: found.transactionTimeoutMs,
+      startTime: found.transactionStartTimeMs < 0 ? null : found.transactionStartTimeMs,
+      topics: found.topics,
+    })
+  }
+  return all
+}
+
+async function producersAt(client: Client, node: number, of: Partition[]): Promise<Producer[]> {
+  const topics = [...grouped(of, ({ topic }) => topic)].map(([name, parts]) => ({
+    name,
+    partitionIndexes: parts.map(({ partition }) => partition),
+  }))
+  const answer = await client.request(DescribeProducers, { topics }, { node })
+  return answer.topics.flatMap(({ name: topic, partitions }) =>
+    partitions.flatMap(
+      ({ partitionIndex: partition, errorCode, errorMessage, activeProducers }) => {
+        check(errorCode, `partition ${topic}-${partition}`, errorMessage)
+        return activeProducers.map(({ currentTxnStartOffset: start, ...producer }) => ({
+          topic,
+          partition,
+          ...producer,
+          startOffset: start < 0 ? null : start,
+        }))
+      },
+    ),
+  )
+}
+
+/**
+ * The producers that the leaders of partitions remember.
+ *
+ * @param topics absent: all topics
+ * @param only absent: all partitions
+ */
+export const describeProducers = (
+  client: Client,
+  topics?: readonly string[],
+  only?: readonly number[],
+): Promise<Producer[]> =>
+  client.retrying(async () => {
+    const led = (await client.metadata(topics)).topics.flatMap(
+      ({ name, errorCode, partitions }) => {
+        const topic = name ?? ''
+        check(errorCode, `topic ${topic}`)
+        return partitions
+          .filter(({ partitionIndex }) => only?.includes(partitionIndex) ?? true)
+          .map(({ partitionIndex: partition, leaderId }) => {
+            if (leaderId < 0) throw noLeader(topic, partition)
+            return { topic, partition, leaderId }
+          })
+      },
+    )
+    const portions: Producer[][] = []
+    for (const [node, all] of grouped(led, ({ leaderId }) => leaderId)) {
+      for (let at = 0; at < all.length; at += PORTION) {
+        portions.push(await producersAt(client, node, all.slice(at, at + PORTION)))
+      }
+    }
+    return portions
+      .flat()
+      .sort(
+        (a, b) =>
+          a.topic.localeCompare(b.topic) ||
+          a.partition - b.partition ||
+          a.producerId - b.producerId,
+      )
+  })
+
+/**
+ * @returns a function that finds the transaction whose coordinator will still write a marker for
+ *   one of these producers
+ */
+export async function coordinatedAmong(client: Client, producers: readonly Producer[]) {
+  const { topics } = await client.metadata([STATE_TOPIC])
+  if (topics[0]?.partitions.some(({ leaderId }) => leaderId < 0)) {
+    refuse(
+      'COORDINATOR_NOT_AVAILABLE',
+      'a transaction coordinator is down, so its transactions would seem to hang; start its broker first',
+    )
+  }
+  const listings = await listTransactions(client, [...new Set(producers.map((p) => p.producerId))])
+  const byId = new Map((await describeTransactions(client, listings)).map((t) => [t.producerId, t]))
+  return ({ producerId, topic, partition }: Producer): Transaction | undefined => {
+    const found = byId.get(producerId)
+    const has = found?.topics.some((of) => of.topic === topic && of.partitions.includes(partition))
+    return has ? found : undefined
+  }
+}
+
+/**
+ * The open transactions of partitions that no coordinator will end.
+ *
+ * @param topics absent: all topics
+ */
+export async function findHanging(client: Client, topics?: readonly string[]): Promise<Producer[]> {
+  const open = (await describeProducers(client, topics)).filter((p) => p.startOffset !== null)
+  if (open.length === 0) return []
+  const transactionOf = await coordinatedAmong(client, open)
+  const suspects = open.filter((producer) => transactionOf(producer) === undefined)
+  if (suspects.length === 0) return []
+  // A transaction that has ended meanwhile is unknown to its coordinator, too.
+  const keyOf = (p: Producer) => `${p.topic} ${p.partition} ${p.producerId} ${p.startOffset}`
+  const keys = new Set(suspects.map(keyOf))
+  const again = await describeProducers(client, [...new Set(suspects.map(({ topic }) => topic))])
+  return again.filter((producer) => keys.has(keyOf(producer)))
+}
+
+/** Writes an abort marker into one partition, without the coordinator. */
+export async function abortTransaction(client: Client, producer: Producer): Promise<void> {
+  const { topic, partition, producerId, producerEpoch } = producer
+  const marker = {
+    producerId,
+    producerEpoch,
+    transactionResult: false,
+    topics: [{ name: topic, partitionIndexes: [partition] }],
+    // It is -1 before the producer's first marker.
+    coordinatorEpoch: Math.max(0, producer.coordinatorEpoch),
+  }
+  await client.retrying(async () => {
+    const node = (await leadersOf(client, topic)).get(partition) ?? -1
+    if (node < 0) throw noLeader(topic, partition)
+    const { markers } = await client.request(WriteTxnMarkers, { markers: [marker] }, { node })
+    const results = markers.flatMap(({ topics }) => topics).flatMap(({ partitions }) => partitions)
+    for (const { errorCode } of results) check(errorCode, `partition ${topic}-${partition}`)
+  })
+}
+
+/** Takes over the id as a new producer does. The coordinator then aborts an ongoing transaction. */
+export async function fenceProducer(client: Client, transaction: Transaction): Promise<void> {
+  const { transactionalId, timeoutMs: transactionTimeoutMs } = transaction
+  const request = { api: InitProducerId, body: { transactionalId, transactionTimeoutMs } }
+  await askCoordinator(client, transactionalId, request, {
+    isTransactional: true,
+    upTo: INIT_UP_TO,
+    checked: ({ errorCode }) => check(errorCode, `transactional id ${transactionalId}`),
+  })
+}

@@ -1,0 +1,49 @@
+/** Lists, sets and deletes the SCRAM credentials of users (KIP-554). */
+import type { Random } from '../../actors/ports/random.ts'
+import { type Scram, saltPassword, scramMechanisms } from '../../actors/security/scram-keys.ts'
+import type { Request } from '../../transport/protocol/api.ts'
+import { DescribeUserScramCredentials } from '../../transport/schemas/50-describe-user-scram-credentials.ts'
+import { AlterUserScramCredentials } from '../../transport/schemas/51-alter-user-scram-credentials.ts'
+import type { Client } from './client.ts'
+import { check } from './failures.ts'
+
+export type Credential = { user: string; scram: Scram; iterations: number }
+
+export const listCredentials = (client: Client): Promise<Credential[]> =>
+  client.retrying(async () => {
+    const answer = await client.request(DescribeUserScramCredentials, { users: null })
+    check(answer.errorCode, 'users', answer.errorMessage)
+    return answer.results
+      .sort((a, b) => (a.user < b.user ? -1 : 1))
+      .flatMap(({ user, credentialInfos }) =>
+        scramMechanisms.flatMap((scram) =>
+          credentialInfos
+            .filter(({ mechanism }) => mechanism === scram.code)
+            .map(({ iterations }) => ({ user, scram, iterations })),
+        ),
+      )
+  })
+
+/** Kafka accepts only one change of a user in each request. */
+const alter = (client: Client, change: Partial<Request<typeof AlterUserScramCredentials>>) =>
+  client.retrying(async () => {
+    const { results } = await client.request(AlterUserScramCredentials, change)
+    for (const { user, errorCode, errorMessage } of results) {
+      check(errorCode, `user ${user}`, errorMessage)
+    }
+  })
+
+/** The password itself is not sent. */
+export function setCredential(
+  client: Client,
+  { user, scram, iterations }: Credential,
+  { password, random }: { password: string; random: Random },
+): Promise<void> {
+  const salt = Buffer.from(random.uuid())
+  const saltedPassword = saltPassword(scram, password, { salt, iterations })
+  const upsertion = { name: user, mechanism: scram.code, iterations, salt, saltedPassword }
+  return alter(client, { upsertions: [upsertion] })
+}
+
+export const deleteCredential = (client: Client, { user, scram }: Credential): Promise<void> =>
+  alter(client, { deletions: [{ name: user, mechanism: scram.code }] })
