@@ -1,6 +1,7 @@
 /** The rules of Confluent's registry for whether one Protobuf schema reads the data of another. */
 import { FieldDescriptorProto_Type as Type } from '@bufbuild/protobuf/wkt'
 import type { Comparison, Incompatibility } from '../common/schema.ts'
+import { grouped } from './lists.ts'
 import {
   type Field,
   type File,
@@ -143,14 +144,11 @@ function compareTypes(check: Check, subject: string, read: Field, written: Field
   }
 }
 
-function oneofsOf({ fields, proto }: Message): Map<string, Field[]> {
-  const oneofs = new Map<string, Field[]>()
-  for (const field of fields) {
-    const name = proto.oneofDecl[oneofOf(field) ?? -1]?.name
-    if (name && oneofs.get(name)?.push(field) === undefined) oneofs.set(name, [field])
-  }
-  return oneofs
-}
+const oneofsOf = ({ fields, proto }: Message): Map<string, Field[]> =>
+  grouped(
+    fields.filter((field) => oneofOf(field) !== undefined),
+    (field) => proto.oneofDecl[field.proto.oneofIndex]?.name ?? '',
+  )
 
 function compareOneofs(check: Check, reader: Message, writer: Message): void {
   const readOneofs = oneofsOf(reader)

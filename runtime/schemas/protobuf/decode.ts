@@ -10,6 +10,7 @@ import {
   hasOwnForm,
   isAny,
   isNullValue,
+  JSON_LIMITS,
   typeAt,
   wrappedBy,
 } from './well-known.ts'
@@ -87,8 +88,7 @@ function ownForm(type: Message, parts: Scalar[], fields: Fields, d: Decoding, de
   }
   const schema = AS_STRING.get(type.fullName) ?? AS_JSON.get(type.fullName)
   try {
-    // Each level of an object takes three messages.
-    return schema && toJson(schema, fromBinary(schema, bytes, { recursionLimit: 3 * DEPTH_MAX }))
+    return schema && toJson(schema, fromBinary(schema, bytes, JSON_LIMITS))
   } catch (error) {
     // A timestamp after the year 9999, for example, has no string.
     if (AS_STRING.has(type.fullName)) return undefined

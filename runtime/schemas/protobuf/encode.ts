@@ -21,6 +21,7 @@ import {
   hasOwnForm,
   isAny,
   isNullValue,
+  JSON_LIMITS,
   typeAt,
   wrappedBy,
 } from './well-known.ts'
@@ -187,7 +188,7 @@ function ownForm(type: Message, value: unknown, at: At): Buffer | undefined {
   try {
     // Buf checks the value. The detour gives a Date its string, and drops `undefined`.
     const json: JsonValue = JSON.parse(JSON.stringify(value))
-    return bufferOf(toBinary(schema, fromJson(schema, json)))
+    return bufferOf(toBinary(schema, fromJson(schema, json, JSON_LIMITS)))
   } catch (error) {
     const cause =
       error instanceof Error ? error.message.replace(/^cannot decode .*?JSON: /, '') : ''

@@ -7,6 +7,7 @@ import { BinaryWriter } from '@bufbuild/protobuf/wire'
 import * as pb from '@bufbuild/protobuf/wkt'
 import { DEPTH_MAX } from '../common/schema.ts'
 import { isMessageType, lookUp } from './link.ts'
+import { sortedBy } from './lists.ts'
 import {
   type Declaration,
   type Element,
@@ -170,9 +171,3 @@ function inKeyOrder(entries: Literal[]): Literal[] {
   }
   return sortedBy(entries, keyOf)
 }
-
-export const sortedBy = <T>(items: readonly T[], keyOf: (item: T) => string | number): T[] =>
-  items
-    .map((item) => ({ item, key: keyOf(item) }))
-    .sort((a, b) => (a.key < b.key ? -1 : a.key > b.key ? 1 : 0))
-    .map(({ item }) => item)

@@ -3,6 +3,7 @@
  * schema has one text, whether it came as a text or as a descriptor.
  */
 import { SymbolVisibility, FieldDescriptorProto_Type as Type } from '@bufbuild/protobuf/wkt'
+import { grouped, sortedBy } from './lists.ts'
 import { standard } from './load.ts'
 import {
   type Element,
@@ -23,7 +24,7 @@ import {
   type Service,
   typeWord,
 } from './model.ts'
-import { optionsOf, sortedBy } from './options.ts'
+import { optionsOf } from './options.ts'
 import { Output, printOptionList, printOptionStatement, quoted } from './output.ts'
 import { EDITIONS, isScalarName } from './parse.ts'
 import { defaultOf } from './scalars.ts'
@@ -68,22 +69,13 @@ export function print(file: File, style: Style): string {
 }
 
 /** Sorts only for the normalized text. */
-const ordered = <T>(p: Printing, items: readonly T[], keyOf: (item: T) => string | number) =>
+const ordered = <T>(p: Printing, items: T[], keyOf: (item: T) => string | number) =>
   p.style === 'normalized' ? sortedBy(items, keyOf) : items
 
-const options = (p: Printing, element: Element, more: Option[] = []): Option[] => [
-  ...ordered(p, [...optionsOf(p.file, element, standard), ...more], ({ path }) =>
+const options = (p: Printing, element: Element, more: Option[] = []): Option[] =>
+  ordered(p, [...optionsOf(p.file, element, standard), ...more], ({ path }) =>
     path.join('.').replace(/[()]/g, ''),
-  ),
-]
-
-function grouped<T, K>(items: readonly T[], keyOf: (item: T) => K): Map<K, T[]> {
-  const groups = new Map<K, T[]>()
-  for (const item of items) {
-    if (groups.get(keyOf(item))?.push(item) === undefined) groups.set(keyOf(item), [item])
-  }
-  return groups
-}
+  )
 
 function importsOf(p: Printing): string[] {
   const { dependency, publicDependency, weakDependency, optionDependency } = p.file.proto

@@ -10,8 +10,8 @@ import { type File, isMapEntry, type Message, shortened } from './model.ts'
 
 /** A record without a path is tried with this many messages. */
 const GUESSES_MAX = 8
+/** A record may give this many fields, and one more for each of its bytes. */
 const FIELDS_PER_RECORD = 500_000
-const FIELDS_PER_BYTE = 4
 /** A field's tag is at least this, since fields count from 1. */
 const TAG_MIN = 8
 
@@ -25,21 +25,23 @@ const withoutEntries = (messages: Message[]) => messages.filter((one) => !isMapE
 
 export function decodeRecord(file: File, payload: Buffer): unknown {
   const readings = readingsOf(file, payload)
-  const decode = ({ type, bytes }: Reading, onUnknown?: () => void) =>
-    decodeMessage(type, [bytes], {
-      fieldsLeft: FIELDS_PER_RECORD + FIELDS_PER_BYTE * payload.length,
-      onUnknown,
-    })
-  for (const reading of readings.length > 1 ? readings : []) {
+  const fieldsLeft = FIELDS_PER_RECORD + payload.length
+  const exactly = {
+    fieldsLeft,
+    onUnknown() {
+      throw new InvalidValue('the record has a field that the message lacks')
+    },
+  }
+  // Of several readings, take the first one that explains every byte.
+  for (const { type, bytes } of readings.length > 1 ? readings : []) {
     try {
-      return decode(reading, () => {
-        throw new InvalidValue('the record has a field that the message lacks')
-      })
+      return decodeMessage(type, [bytes], exactly)
     } catch (error) {
       if (!(error instanceof InvalidValue)) throw error
     }
   }
-  if (readings[0]) return decode(readings[0])
+  const [first] = readings
+  if (first) return decodeMessage(first.type, [first.bytes], { fieldsLeft })
   throw new InvalidValue('the record names a message that its schema does not have')
 }
 

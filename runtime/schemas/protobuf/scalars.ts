@@ -9,7 +9,8 @@ export type Scalar = bigint | number | boolean | Buffer
 const ESCAPES = new Map(
   Array.from('abfnrtv\\\'"', (letter, i) => [letter, '\x07\b\f\n\r\t\v\\\'"'.charAt(i)]),
 )
-const LETTERS = new Map(Array.from(ESCAPES, ([letter, character]) => [character, letter]))
+/** protoc writes other control characters in octal. */
+const LETTERS = new Map(Array.from('nrt\\\'"', (letter) => [ESCAPES.get(letter), letter]))
 
 /** Gives undefined if an escape sequence is invalid. */
 export function unquoted(text: string): Buffer | undefined {

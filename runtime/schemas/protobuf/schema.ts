@@ -3,7 +3,7 @@ import { toBinary } from '@bufbuild/protobuf'
 import { FileDescriptorProtoSchema } from '@bufbuild/protobuf/wkt'
 import type { ParseSchema, Schema } from '../common/schema.ts'
 import { whyCannotRead } from './compatibility.ts'
-import { isDescriptor, load } from './load.ts'
+import { load } from './load.ts'
 import type { File } from './model.ts'
 import { print } from './print.ts'
 import { decodeRecord, encodeRecord } from './records.ts'
@@ -15,17 +15,18 @@ const FILE_NAME = 'default'
 const files = new WeakMap<Schema, File>()
 
 export const parseProtobuf: ParseSchema = (given, references) => {
-  // The registry stores the text, so a descriptor is valid only if its text can be read again.
-  const text = isDescriptor(given) ? print(load(given, references), 'canonical') : given
-  const file = load(text, references)
+  const asGiven = load(given, references)
+  const text = print(asGiven, 'canonical')
+  // The registry stores only the canonical text, so everything else must follow from that text.
+  const file = text === given ? asGiven : load(text, references)
   file.proto.name = FILE_NAME
   const schema: Schema = {
     type: 'PROTOBUF',
-    text: print(file, 'canonical'),
+    text,
     normalized: () => print(file, 'normalized'),
     formatted(format) {
       if (format === 'ignore_extensions') return print(file, 'without extensions')
-      if (format !== 'serialized') return schema.text
+      if (format !== 'serialized') return text
       return bufferOf(toBinary(FileDescriptorProtoSchema, file.proto)).toString('base64')
     },
     whyCannotRead(writer, comparison) {

@@ -1,6 +1,7 @@
 /** The messages of `google/protobuf` that have a JSON form of their own. */
 import type { DescMessage } from '@bufbuild/protobuf'
 import * as pb from '@bufbuild/protobuf/wkt'
+import { DEPTH_MAX } from '../common/schema.ts'
 import { isMessageType, lookUp } from './link.ts'
 import type { Field, Message } from './model.ts'
 
@@ -11,6 +12,9 @@ export const AS_STRING = byName([pb.TimestampSchema, pb.DurationSchema, pb.Field
 
 /** These hold any JSON. */
 export const AS_JSON = byName([pb.StructSchema, pb.ValueSchema, pb.ListValueSchema])
+
+/** Each level of an object in them takes up to three messages. */
+export const JSON_LIMITS = { recursionLimit: 3 * DEPTH_MAX }
 
 const WRAPPERS = byName(pb.file_google_protobuf_wrappers.messages)
 

@@ -1,0 +1,261 @@
+import assert from 'node:assert/strict'
+import { create, createFileRegistry, fromBinary, toBinary } from '@bufbuild/protobuf'
+import * as pb from '@bufbuild/protobuf/wkt'
+import { test } from 'uvu'
+import { InvalidSchema, type Referenced } from '../../../../../runtime/schemas/common/schema.ts'
+import { parserOf } from '../../../../../runtime/schemas/parsers.ts'
+
+const parser = await parserOf('PROTOBUF')
+const parse = (text: string, references: Referenced[] = []) => parser(text, references)
+const proto3 = (body: string, references: Referenced[] = []) =>
+  parse(`syntax = "proto3";\n${body}`, references)
+const descriptorOf = (text: string) =>
+  fromBinary(
+    pb.FileDescriptorProtoSchema,
+    Buffer.from(parse(text).formatted('serialized'), 'base64'),
+  )
+
+function refused(work: () => unknown, message: RegExp): void {
+  assert.throws(work, (error) => {
+    assert.ok(error instanceof InvalidSchema, String(error))
+    assert.match(error.message, message)
+    return true
+  })
+}
+
+const ORDER = `syntax = "proto3";
+package shop;
+
+import "google/protobuf/timestamp.proto";
+
+option java_package = "com.shop";
+
+message Order {
+  reserved 7;
+  reserved 20 to max;
+  reserved "total";
+
+  int64 order_id = 1;
+  optional string note = 2 [json_name = "remark"];
+  map<string, Line> lines = 3;
+  google.protobuf.Timestamp placed_at = 4 [deprecated = true];
+  repeated State states = 8;
+
+  oneof payment {
+    string card = 5;
+    bytes voucher = 6;
+  }
+
+  message Line {
+    uint32 count = 1;
+  }
+}
+enum State {
+  option allow_alias = true;
+  NEW = 0;
+  FRESH = 0;
+  LOST = -1;
+}
+
+service Orders {
+  rpc Watch (Order.Line) returns (stream Order);
+}
+`
+
+const LEGACY = `syntax = "proto2";
+
+import "google/protobuf/descriptor.proto";
+
+message Limit {
+  optional uint64 max = 1 [default = 18446744073709551615];
+  optional bytes mark = 2 [default = "\\000\\377\\""];
+  repeated group Step = 3 {
+    required float size = 1 [
+      (limit) = {
+        max: 9007199254740993
+      },
+      (tags) = "a",
+      (tags) = "é",
+      default = -inf
+    ];
+  }
+
+  extensions 100 to max;
+}
+
+extend google.protobuf.FieldOptions {
+  optional Limit limit = 50000;
+  repeated string tags = 50001;
+}
+`
+
+const EDITION = `edition = "2024";
+
+option features.field_presence = IMPLICIT;
+
+local message Note {
+  reserved old;
+
+  string text = 1 [features.field_presence = EXPLICIT];
+}
+`
+
+test('a canonical text stays as it is, also on the way through its descriptor', () => {
+  for (const text of [ORDER, LEGACY, EDITION]) {
+    assert.equal(parse(text).text, text)
+    assert.equal(parse(parse(text).formatted('serialized')).text, text)
+  }
+})
+
+test('layout, comments and the spelling of names do not change the text', () => {
+  const saved = `\uFEFF// orders\n${ORDER}`
+    .replace('map<string, Line>', '/* by article */ map < string , .shop.Order.Line >')
+    .replace('"com.shop"', `'com.' "\\x73hop"`)
+    .replace('count = 1', 'count = 0x1 [json_name = "count"]')
+    .replaceAll('  ', '\t')
+    .replaceAll('\n', '\r\n')
+  assert.equal(parse(saved).text, ORDER)
+  assert.equal(
+    parse(LEGACY.replace(/\(limit\) = \{\s+max: (\d+)\s+\}/, '(limit).max = $1')).text,
+    LEGACY,
+  )
+})
+
+test("Buf's library reads the descriptor, and a descriptor of Buf's is read", () => {
+  const file = [pb.file_google_protobuf_timestamp.proto, descriptorOf(ORDER)]
+  const registry = createFileRegistry(create(pb.FileDescriptorSetSchema, { file }))
+  const order = registry.getMessage('shop.Order')!
+  assert.equal(order.field['lines']!.fieldKind, 'map')
+  assert.equal(order.field['lines']!.message!.typeName, 'shop.Order.Line')
+  assert.equal(order.field['note']!.proto.proto3Optional, true)
+  assert.equal(order.oneofs.map(({ name }) => name).join(), 'payment')
+  const bytes = toBinary(pb.FileDescriptorProtoSchema, pb.file_google_protobuf_struct.proto)
+  assert.match(parse(Buffer.from(bytes).toString('base64')).text, /map<string, Value> fields = 1;/)
+})
+
+test("a map that Confluent's Java client spells out is a map", () => {
+  const spelled = proto3(`message A { repeated .A.TagsEntry tags = 1;
+    message TagsEntry { option map_entry = true; string key = 1; int32 value = 2; } }`)
+  assert.equal(spelled.text, proto3('message A { map<string, int32> tags = 1; }').text)
+})
+
+test('nested messages keep their positions among the entries of maps', () => {
+  const text = `syntax = "proto3";
+    message A { message B {} map<int32, B> x = 1; message C {} map<int32, C> y = 2; message D {} }`
+  const names = descriptorOf(text).messageType[0]!.nestedType.map(({ name }) => name)
+  assert.deepEqual(names, ['B', 'XEntry', 'C', 'YEntry', 'D'])
+})
+
+test('a type that another one hides keeps its full name', () => {
+  const { text } = proto3('package p; message B {} message A { message B {} .p.B x = 1; B y = 2; }')
+  assert.match(text, / \.p\.B x = 1;\n {2}B y = 2;/)
+})
+
+test('the normalized text sorts imports, fields and values, and has full names', () => {
+  const schema =
+    proto3(`package p; import "google/type/money.proto"; import "google/type/date.proto";
+    enum E { Z = 0; B = 2; A = -1; } message M { E e = 2; google.type.Date d = 1; }`)
+  const normalized = `syntax = "proto3";
+package p;
+
+import "google/type/date.proto";
+import "google/type/money.proto";
+
+message M {
+  .google.type.Date d = 1;
+  .p.E e = 2;
+}
+enum E {
+  Z = 0;
+  A = -1;
+  B = 2;
+}
+`
+  assert.equal(schema.normalized(), normalized)
+  assert.equal(parse(normalized).normalized(), normalized)
+})
+
+test('the formats leave out extensions, or give the text', () => {
+  assert.doesNotMatch(parse(LEGACY).formatted('ignore_extensions'), /exten/)
+  assert.equal(parse(LEGACY).formatted('other'), LEGACY)
+})
+
+test("Confluent's options need no reference, and options that nothing declares are kept", () => {
+  const meta = (params: string) =>
+    proto3(`import "confluent/meta.proto"; import "confluent/type/decimal.proto";
+      message A { confluent.type.Decimal a = 1 [(confluent.field_meta) = { params: [${params}] }]; }`)
+  const [scale, precision] = ['{ key: "scale" value: "2" }', '{ key: "precision", value: "8" }']
+  assert.equal(meta(`${scale}, ${precision}`).text, meta(`${precision}, ${scale}`).text)
+  assert.match(parse(meta(scale).formatted('serialized')).text, /key: "scale",\s+value: "2"/)
+  assert.match(
+    proto3('message A { int32 a = 1 [(my.rule).min = 3]; }').text,
+    /\[\(my.rule\).min = 3]/,
+  )
+})
+
+test('imports resolve through references of both forms, and through public imports only', () => {
+  const money = { name: 'money.proto', text: proto3('message Money {}').formatted('serialized') }
+  const all = (kind: string) => ({ name: 'all.proto', text: `import ${kind} "money.proto";` })
+  const body = 'import "all.proto"; message A { Money price = 1; }'
+  assert.match(proto3(body, [money, all('public')]).text, /Money price/)
+  refused(
+    () => proto3(body, [money, all('')]),
+    /^line 2: the type Money is unknown. Import "money.proto"/,
+  )
+  refused(() => proto3(body, [all('')]), /^all.proto, line 1: the import "money.proto" is unknown/)
+  const circle = { name: 'money.proto', text: 'import "all.proto";' }
+  refused(() => proto3(body, [circle, all('')]), /leads back/)
+})
+
+test('an invalid text is refused with its line and the cause', () => {
+  const cases: [string, RegExp][] = [
+    ['int32 a = 1\n\n}', /expected ";", but found "}"/],
+    ['int32 a = 1; string b = 1; }', /A.b has the number 1, which A.a already has/],
+    ['int32 a = 1; string a = 2; }', /A.a is already declared/],
+    ['int32 a_b = 1; string aB = 2; }', /A.a_b has the JSON name of A.aB/],
+    ['Missing a = 1; }', /the type Missing is unknown/],
+    ['int32 a = 0; }', /Use 1 to 536870911/],
+    ['int32 a = 19000; }', /except 19000 to 19999/],
+    ['reserved 2 to 4; int32 a = 3; }', /A.a has the reserved number 3/],
+    ['reserved "a"; int32 a = 3; }', /A.a has a reserved name/],
+    ['reserved 2 to 4, 4; }', /overlaps/],
+    ['required int32 a = 1; }', /needs proto2/],
+    ['int32 a = 1 [default = 2]; }', /proto3 does not allow/],
+    ['int32 a = 1 [deprecated = "yes"]; }', /deprecated takes a value of the type bool/],
+    ['repeated string a = 1 [packed = true]; }', /cannot be packed/],
+    ['map<float, A> a = 1; }', /keys of the type float/],
+    ['oneof o { repeated int32 a = 1; } }', /takes no label/],
+    ['oneof o {} }', /the oneof A.o is empty/],
+    ['enum E { X = 1; } }', /must be 0/],
+    ['enum E { X = 0; Y = 0; } }', /allow_alias/],
+    ['extend A { int32 x = 5; } }', /in no extension range of A/],
+    ['option x = "\\q"; }', /invalid escape/],
+    ['option x = "open; }', /string does not end/],
+    ['/* open }', /comment does not end/],
+    ['int32 a = 1;', /expected "}", but found the end/],
+  ]
+  for (const [body, cause] of cases) {
+    refused(() => proto3(`message A {\r\n${body}`), new RegExp(`^line 3: .*${cause.source}`))
+  }
+  refused(() => parse('message A { int32 a = 1; }'), /begin the text with syntax = "proto3";/)
+  refused(() => parse('edition = "2099";'), /not supported. Use 2023 or 2024/)
+  refused(() => parse('nonsense'), /neither a .proto text nor a FileDescriptorProto/)
+})
+
+test('a descriptor cannot bring statements into the text through its names', () => {
+  const proto = descriptorOf('message A {}')
+  proto.messageType[0]!.name = 'A {} message B'
+  const text = Buffer.from(toBinary(pb.FileDescriptorProtoSchema, proto)).toString('base64')
+  refused(() => parse(text), /is no valid name/)
+})
+
+test('depth and size have limits', () => {
+  const nested = (depth: number) => proto3('message A {'.repeat(depth) + '}'.repeat(depth))
+  assert.equal(parse(nested(100).formatted('serialized')).text, nested(100).text)
+  refused(() => nested(101), /nest deeper than 100/)
+  refused(() => proto3(`option x = ${'{ a '.repeat(10_000)}`), /nests deeper than 100/)
+  refused(() => proto3(`message ${'A'.repeat(513)} {}`), /longer than 512/)
+  refused(() => proto3(' '.repeat(2 ** 21)), /more than 2097152 characters/)
+})
+
+test.run()
