@@ -24,6 +24,8 @@ export type ClusterArguments = InspectArguments & {
   control?: string
   /** Where to serve the console: a port, or host:port. False after `--no-console`. */
   console?: string | false
+  /** Where to serve the Schema Registry: a port, or host:port. */
+  schemaRegistry?: string
   allowHost?: string[]
   kafkaVersion?: string
   security?: string
@@ -63,14 +65,17 @@ export async function clusterOptions(
     throw new UserError(`--${flag} and --config ${name} exclude each other; give one of them`)
   }
   if (given.allowHost !== undefined) {
-    if (!given.console && given.control === undefined) {
+    const hasRegistry = given.schemaRegistry !== undefined || 'schemas' in setup
+    if (!given.console && given.control === undefined && !hasRegistry) {
       throw new UserError(
-        '--allow-host has no effect without --console or --control; add one of them',
+        '--allow-host has no effect without --console, --control or --schema-registry; add one of them',
       )
     }
     config['console.allowed.hosts'] = hostNamesOf('--allow-host', given.allowHost).join()
   }
   if (given.console) httpAddressOf('--console', given.console)
+  const { schemaRegistry } = given
+  if (schemaRegistry !== undefined) httpAddressOf('--schema-registry', schemaRegistry)
   const release = given.kafkaVersion === undefined ? {} : await releaseNamed(given.kafkaVersion)
   const { streamLogger } = await import('../system/logging.ts')
   return {
@@ -85,6 +90,7 @@ export async function clusterOptions(
     config,
     ...release,
     ...(given.console && { console: given.console }),
+    ...(schemaRegistry && { schemaRegistry }),
     // `startCluster` names the protocols if it is none.
     ...(given.security && { security: given.security.toUpperCase() as SecurityProtocol }),
     ...(given.saslMechanism && {

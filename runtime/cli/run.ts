@@ -73,6 +73,7 @@ export async function run([name, ...args]: string[], options: ClusterArguments):
         ...files?.env,
         KAFKA_BROKERS: servers,
         KAFKA_BOOTSTRAP_SERVERS: servers,
+        ...(cluster.schemaRegistryUrl && { SCHEMA_REGISTRY_URL: cluster.schemaRegistryUrl }),
         ...(control && { SAMSA_CONTROL: control.url }),
         ...(consoleUrl && { SAMSA_CONSOLE: consoleUrl }),
       },

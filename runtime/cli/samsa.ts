@@ -100,12 +100,16 @@ const clusterCommand = (command: Command, port: number): Command =>
       collect,
     )
     .option(
+      '--schema-registry <port>',
+      "serve a Schema Registry with Confluent's API on this port, or on host:port; 0: a free port",
+    )
+    .option(
       '--control <port>',
       'let tests in any language inject faults over HTTP on this port; 0: a free port',
     )
     .option(
       '--allow-host <name>',
-      'accept this host name at the console and the control port, such as a Compose service; repeatable',
+      'accept this host name at the console, the control port and the Schema Registry, such as a Compose service; repeatable',
       collect,
     )
     .option(
@@ -154,6 +158,7 @@ Examples:
   $ samsa start --brokers 1                       one node
   $ samsa start --controllers 3 --brokers 5       dedicated controllers
   $ samsa start --topic orders:6 --topic audit    with two topics
+  $ samsa start --schema-registry 8081            with a Schema Registry
   $ samsa start --setup kafka.yaml                with the contents of a file
   $ samsa start --config num.partitions=6 --config auto.create.topics.enable=false`,
   )
@@ -174,7 +179,8 @@ clusterCommand(program.command('run'), 0)
     'after',
     `
 The command finds the brokers in KAFKA_BROKERS and KAFKA_BOOTSTRAP_SERVERS, as host:port,host:port,
-the address of --control in SAMSA_CONTROL, and that of --console in SAMSA_CONSOLE.
+the address of --schema-registry in SCHEMA_REGISTRY_URL, that of --control in SAMSA_CONTROL,
+and that of --console in SAMSA_CONSOLE.
 With --security, it finds its login in KAFKA_SASL_USERNAME and further variables; see docs/security.md.
 
 Examples:

@@ -65,10 +65,11 @@ export async function start(
   let control: ControlServer | undefined
   let removeFiles = () => {}
   const ready = starting.then(async (cluster) => {
-    const { bootstrapServers: servers, consoleUrl, consolePassword } = cluster
+    const { bootstrapServers: servers, schemaRegistryUrl, consoleUrl, consolePassword } = cluster
     control = await startControlServer(cluster, options)
     const addresses = {
       'bootstrap.servers': servers,
+      ...(schemaRegistryUrl && { 'schema.registry.url': schemaRegistryUrl }),
       ...(control && { control: control.url }),
       ...(consoleUrl && { console: consoleUrl }),
     }

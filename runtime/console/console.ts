@@ -1,5 +1,5 @@
 /** Opens the console of a node or of an embedded cluster. Before its first request, it only listens. */
-import { contextOf } from '../../transport/tcp/tls.ts'
+import type { TlsSettings } from '../../transport/tcp/tls.ts'
 import { hostNamesOf } from '../config/console.ts'
 import { ownCertificate } from '../config/listener-security.ts'
 import { protocolsAndSuites, settingsOf } from '../config/listener-settings.ts'
@@ -30,9 +30,9 @@ export type RunningConsole = {
 /** The name under which `listener.name.console.ssl.*` gives the console a certificate of its own. */
 const LISTENER = 'CONSOLE'
 
-function tlsOf({ config }: NodeParts) {
+function tlsOf({ config }: NodeParts): TlsSettings {
   const settings = settingsOf(config, LISTENER)
-  return contextOf({ ...ownCertificate(settings), ...protocolsAndSuites(settings.of) })
+  return { ...ownCertificate(settings), ...protocolsAndSuites(settings.of), clientAuth: 'none' }
 }
 
 /** @throws UserError */

@@ -3,9 +3,10 @@ import { createReadStream } from 'node:fs'
 import { basename } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { LOOPBACK } from '../config/console.ts'
+import type { Listening } from '../http/listen.ts'
 import type { SessionInfo } from './model/session.ts'
 import { serveAsset } from './server/assets.ts'
-import { checkMethod, type Listening, listenHttp, sendJson } from './server/http.ts'
+import { checkMethod, listenHttp, sendJson } from './server/http.ts'
 
 export function openReplay(
   file: string,

@@ -92,7 +92,10 @@ export async function readBody(
 }
 
 /** Fields that are null count as absent, since generated clients send them. @throws HttpError */
-export function parseBody({ chunks, bytes }: RawBody): Record<string, unknown> {
+export function parseBody(
+  { chunks, bytes }: RawBody,
+  { keepsNull = false } = {},
+): Record<string, unknown> {
   if (bytes === 0) return {}
   const whole = Buffer.concat(chunks.splice(0))
   if (!isUtf8(whole))
@@ -104,5 +107,6 @@ export function parseBody({ chunks, bytes }: RawBody): Record<string, unknown> {
     throw new HttpError(400, `the body is no JSON object: ${why instanceof Error && why.message}`)
   }
   if (!isObject(parsed)) throw new HttpError(400, 'the body is no JSON object')
+  if (keepsNull) return parsed
   return Object.fromEntries(Object.entries(parsed).filter(([, value]) => value !== null))
 }

@@ -22,13 +22,13 @@ export function checkHost(
 }
 
 /** A link from another site may open the page. Scripts, images and forms of another site get nothing. */
-export function checkOrigin({ method, headers }: IncomingMessage): void {
+export function checkOrigin({ method, headers }: IncomingMessage, server: string): void {
   const { origin, host = '', 'sec-fetch-site': site = 'none', 'sec-fetch-dest': use } = headers
   // The scheme may differ, if a proxy ends TLS.
   const isOwn = origin === undefined || origin.replace(/^https?:\/\//, '') === host.toLowerCase()
   const isLink = method === 'GET' && use === 'document'
   if (isOwn && (site === 'none' || site === 'same-origin' || isLink)) return
-  throw new HttpError(403, 'pages of other sites may not use the console')
+  throw new HttpError(403, `pages of other sites may not use ${server}`)
 }
 
 export const isLoopback = (address: string): boolean => /^((::ffff:)?127\.|::1$)/.test(address)

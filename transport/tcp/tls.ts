@@ -69,7 +69,7 @@ const clientAuthOf = ({ clientAuth }: TlsSettings) => ({
  * Java trusts each certificate of a trust store, but OpenSSL by default only those that signed themselves.
  * Node has `allowPartialTrustChain` since 20.18, and its servers do not pass that option on.
  */
-function trustWithoutRoots(
+export function trustWithoutRoots(
   server: Server & { _sharedCreds?: { context: { setAllowPartialTrustChain?(): void } } },
   { ca }: TlsSettings,
 ): void {
@@ -103,7 +103,10 @@ const addressOf = (socket: TLSSocket & { _parent?: Socket }): string =>
 const nameOf = ({ remoteAddress, remotePort }: Socket): string => `${remoteAddress} ${remotePort}`
 
 /** @throws Error if the client must not get in with its certificate */
-function certifiedNameOf(socket: TLSSocket, nameOfSubject: NameOfSubject): string | undefined {
+export function certifiedNameOf(
+  socket: TLSSocket,
+  nameOfSubject: NameOfSubject,
+): string | undefined {
   const certificate = socket.getPeerX509Certificate()
   if (certificate === undefined) return undefined
   if (!socket.authorized) throw new Error(refusalOf(socket))

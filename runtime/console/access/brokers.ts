@@ -61,6 +61,17 @@ export const authenticates = (parts: NodeParts): boolean =>
     authenticatesAt(parts, listener),
   )
 
+/** Whether some listener for clients refuses those who show no login. @throws HttpError 503 if none is known */
+export function demandsLogin(parts: NodeParts): boolean {
+  const listeners = listenersOf(parts)
+  if (listeners.length === 0) throw new HttpError(503, 'No broker has registered yet.')
+  const mayOmitCertificate = (listener: Listener) =>
+    !hasSasl(listener) &&
+    isOwn(parts, listener) &&
+    clientAuthOf(settingsOf(parts.config, listener.name), 'SSL') === 'requested'
+  return listeners.some((each) => authenticatesAt(parts, each) && !mayOmitCertificate(each))
+}
+
 /** Users log in at a listener with SASL. All others need one without it. */
 function listenerFor(parts: NodeParts, withSasl: boolean): Listener | undefined {
   const chosen = parts.node.config.text('console.broker.listener.name')?.toUpperCase()

@@ -1,4 +1,5 @@
 /** The rights of a user of the console, by the node's ACLs. */
+import { present } from '../../../actors/common/invariant.ts'
 import { WILDCARD } from '../../../actors/metadata/acls.ts'
 import type { Requester } from '../../../actors/security/authorizer/rights.ts'
 import { HttpError } from '../../http/budget.ts'
@@ -9,9 +10,15 @@ import type { Login } from './logins.ts'
 const ANONYMOUS = 'User:ANONYMOUS'
 
 /** A broker must not decide by ACLs that are older than its start (A3). A controller's authorizer sees to that itself. */
-export const hasCurrentAcls = ({ broker, loader, endpoint }: NodeParts): boolean =>
+const hasCurrentAcls = ({ broker, loader, endpoint }: NodeParts): boolean =>
   broker === undefined ||
   loader.image().brokers().get(endpoint.nodeId)?.incarnationId === endpoint.incarnationId
+
+/** The node that has the newest metadata, of those in one process. */
+export function newestOf(nodes: readonly NodeParts[]): NodeParts {
+  const rankOf = (parts: NodeParts) => (hasCurrentAcls(parts) ? parts.loader.image().offset : -2)
+  return present(nodes.toSorted((a, b) => rankOf(b) - rankOf(a))[0], 'a node has started')
+}
 
 /** @param address of the browser. @throws HttpError */
 export function requesterOf(

@@ -29,7 +29,10 @@ const RECHECK_MS = 60_000
 const FAILURE_DELAY_MS = 500
 const ATTEMPTS_MAX = { ofAddress: 4, inAll: 64 }
 
-function sessionOf(ports: LoginPorts, login: Login | undefined): Kept {
+type SessionPorts = LoginPorts & { recheckMs?: number }
+
+function sessionOf(ports: SessionPorts, login: Login | undefined): Kept {
+  const { recheckMs = RECHECK_MS } = ports
   let opened: Client | undefined
   let isOver = false
   const begunAt = clock.monotonic()
@@ -49,7 +52,7 @@ function sessionOf(ports: LoginPorts, login: Login | undefined): Kept {
     async isValid() {
       const now = clock.monotonic()
       if (login !== undefined && now - begunAt > SESSION_MS) end()
-      if (!isOver && login?.credentials !== undefined && now - check.at > RECHECK_MS) {
+      if (!isOver && login?.credentials !== undefined && now - check.at > recheckMs) {
         // While all brokers are down, the console is needed most, so only a refusal counts.
         const accepted = isAccepted(ports, login.credentials).catch(() => true)
         check = { at: now, done: accepted.then((is) => (is ? undefined : end())) }
@@ -90,7 +93,7 @@ function createLoginChecks(ports: LoginPorts) {
 
 export type Sessions = ReturnType<typeof createSessions>
 
-export function createSessions(ports: LoginPorts) {
+export function createSessions(ports: SessionPorts) {
   /** By the hash of the header, in the order of their last use. */
   const kept = new Map<string, Kept>()
   const { checkRoom, verified } = createLoginChecks(ports)
@@ -121,6 +124,23 @@ export function createSessions(ports: LoginPorts) {
     return undefined
   }
 
+  /** A program that sends many requests at once has its login checked once. */
+  const checking = new Map<string, Promise<Session>>()
+
+  function check(header: string, address: string): Promise<Session> {
+    // Otherwise the answer to a remembered login would tell a right guess from a wrong one at once.
+    checkRoom(address)
+    const session = find(header)
+      .then(async (found) => found ?? keep(header, await verified(header, address)))
+      .finally(() => checking.delete(header))
+    checking.set(header, session)
+    return session
+  }
+
+  function endAll(): void {
+    for (const key of [...kept.keys()]) end(key)
+  }
+
   return {
     /** @returns the token of a new session. @throws HttpError */
     async logIn(header: string, address: string): Promise<string> {
@@ -133,13 +153,12 @@ export function createSessions(ports: LoginPorts) {
     async of(header: string | undefined, address: string): Promise<Session> {
       if (header === undefined) return anonymous
       if (header.startsWith(`${SESSION_SCHEME} `)) return (await find(header)) ?? anonymous
-      // Otherwise the answer to a remembered login would tell a right guess from a wrong one at once.
-      checkRoom(address)
-      return (await find(header)) ?? keep(header, await verified(header, address))
+      return checking.get(header) ?? check(header, address)
     },
+    endAll,
     close(): void {
       anonymous.end()
-      for (const key of [...kept.keys()]) end(key)
+      endAll()
     },
   }
 }

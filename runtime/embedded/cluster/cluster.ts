@@ -165,8 +165,11 @@ async function start(
       })
     members.push(...configs.map(host))
     const openConsole = await consoleOf(given, { clusterId, members, kit, warn })
-    // A client that asks for a topic too early would create it, with the defaults.
-    const resume = options.topics === undefined ? undefined : kit.pauseClients()
+    const hasRegistry = (given.schemaRegistry ?? given.schemas ?? false) !== false
+    const registry = hasRegistry ? await import('./registry.ts') : undefined
+    const openRegistry = registry?.prepareRegistry(given, { kit, log, warn })
+    // A client that comes too early would create a topic with the defaults, or take the id of a schema.
+    const resume = (options.topics ?? options.schemas) && kit.pauseClients()
     // Wait until all nodes have started or failed, so that a failure leaves nothing of the others
     // behind.
     const launched = await Promise.allSettled(members.map((member) => member.launch()))
@@ -178,6 +181,7 @@ async function start(
     await applyChangedMinIsr(kit, disk, folder)
     if (acls.length > 0) await addAcls(kit, acls)
     await secured?.addUsers(kit)
+    await openRegistry?.()
     await createFirstTopics(kit, options.topics ?? {}, { folder, disk, warn })
     resume?.()
     const image = kit.image()
@@ -257,7 +261,8 @@ async function clusterOf(assembled: Assembled, openConsole: OpenConsole | undefi
       return addressesOf(members)
     },
     access(user = 'client') {
-      if (secured !== undefined) return secured.access(addressesOf(members), user)
+      if (secured !== undefined)
+        return secured.access(addressesOf(members), user, kit.registry?.urls[0])
       throw new UserError("access: start the cluster with a `security`, such as 'SASL_SSL'")
     },
     get consoleUrl() {

@@ -1,11 +1,9 @@
 /** The console of an embedded cluster. It is loaded only if the cluster has the option `console`. */
-import { present } from '../../../actors/common/invariant.ts'
 import { httpAddressOf } from '../../config/console.ts'
-import { hasCurrentAcls } from '../../console/access/rights.ts'
+import { newestOf } from '../../console/access/rights.ts'
 import { openConsole, type RunningConsole } from '../../console/console.ts'
 import { metricsEndpoints } from '../../metrics/endpoints.ts'
 import { type LocalObserver, observeLocalNodes } from '../../observe/cluster.ts'
-import type { NodeParts } from '../../observe/common/parts.ts'
 import type { Condition } from '../../observe/model/status.ts'
 import type { Kit } from '../kit/kit.ts'
 import { followOperations } from './in-force.ts'
@@ -46,11 +44,7 @@ export function prepareConsole(
   const inForce = followOperations(observer.mark, (id) => conditionOf(id) !== 'stopped')
   kit.operations.listen(inForce.note)
   kit.starts.listen(observer.add)
-  const started = new Map<number, NodeParts>()
-  kit.starts.listen((parts) => started.set(parts.node.nodeId, parts))
-  const rankOf = (parts: NodeParts) => (hasCurrentAcls(parts) ? parts.loader.image().offset : -2)
-  const node = () =>
-    present([...started.values()].sort((a, b) => rankOf(b) - rankOf(a))[0], 'a node has started')
+  const node = () => newestOf(kit.nodes())
 
   const embedded = {
     ids: () => members.map(({ node }) => node.id).sort((a, b) => a - b),

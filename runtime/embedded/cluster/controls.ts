@@ -90,7 +90,13 @@ export function controlsOf(kit: Kit): Controls {
       await replaceAcls(kit, aclsOf(rules))
     },
     until,
-    fault: faults.add,
+    fault(match, effect) {
+      if (match.registry === undefined || kit.registry !== undefined)
+        return faults.add(match, effect)
+      throw new UserError(
+        'fault: registry: start the cluster with the option schemaRegistry, or with --schema-registry',
+      )
+    },
     clearFaults: faults.clear,
     requests: Object.assign(requests.find, { clear: requests.clear }),
     network,

@@ -69,6 +69,8 @@ async function renew(kit: Kit, topics: TopicsToCreate): Promise<void> {
   const image = kit.image()
   const hadGroups = image?.topicByName(OFFSETS_TOPIC) !== undefined
   const kept = image ? await untouchedTopics(topics, image, kit.brokers()) : new Set<string>()
+  // The registry clears its topic itself, because that must keep the highest ids.
+  if (kit.registry !== undefined) kept.add('_schemas')
   if (image !== undefined) {
     // Quotas go first, because they could throttle the other steps.
     await resetQuotas(kit, image)
@@ -80,6 +82,7 @@ async function renew(kit: Kit, topics: TopicsToCreate): Promise<void> {
     )
     await resetConfigs(kit, image)
   }
+  await kit.registry?.reset()
   const missing = Object.entries(topics).filter(([name]) => !kept.has(name))
   await createTopics(kit.client(), Object.fromEntries(missing), kit.until)
   if (!hadGroups) return

@@ -48,6 +48,8 @@ const match = aboutAll(jsonMatch, {
   clientId: 'Requests of this client; a pattern between slashes fits several: `/^billing/`',
   transactionalId: 'Requests about this transactional id',
   node: 'Requests to this broker',
+  registry:
+    'Requests to the Schema Registry instead: `true` for all, or a method and a path, such as `GET /schemas/ids/*`',
   times: 'How many requests meet the fault, or `"always"`; 1 if absent',
   nth: 'Begins with this request: 3 lets two of them pass',
   chance: 'How likely a request meets the fault, from 0 to 1',
@@ -58,6 +60,8 @@ const effect = aboutAll(effectFields(), {
     "Answers with Kafka's error, and does not carry out the request",
     'NOT_LEADER_OR_FOLLOWER',
   ],
+  httpError:
+    'The Schema Registry answers with this HTTP status, or with this error code of its API',
   disconnect:
     '`"before"`: the connection ends, and the broker does nothing. `"after"`: the broker does what was asked, but the answer is lost',
   hold: 'The request waits until it is released',

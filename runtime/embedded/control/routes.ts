@@ -16,11 +16,13 @@ export const routes: readonly Route[] = [
     returns: {
       clusterId: 'MkU3OEVBNTcwNTJENDM2Qg',
       bootstrapServers: '127.0.0.1:9092',
+      schemaRegistryUrl: 'http://127.0.0.1:8081',
       nodes: [{ id: 1, running: true }],
     },
-    run: ({ cluster: { clusterId, bootstrapServers, nodes } }) => ({
+    run: ({ cluster: { clusterId, bootstrapServers, schemaRegistryUrl, nodes } }) => ({
       clusterId,
       bootstrapServers,
+      schemaRegistryUrl,
       nodes: nodes.map((node) => ({ id: node.id, running: node.isRunning() })),
     }),
   }),

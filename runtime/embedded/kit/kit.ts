@@ -50,13 +50,15 @@ export type Kit = {
   nodeKit(id: number): NodeKit
   client(): Client
   /** With the option `schemaRegistry`. It is there before the topics of the options are created. */
-  registry?: LocalRegistry
+  registry?: LocalRegistry & { reset(): Promise<void>; close(): void }
   faults: Faults
   requests: Requests
   network: NetworkFaults
   clock: ShiftedClock
   /** Lets new requests of clients wait, except the kit's own. @returns a function that ends this */
   pauseClients(): () => void
+  /** Resolves when clients are not paused. */
+  whenResumed(): Promise<void>
   /** Hears of each node that starts, after its parts are created and before they start. */
   readonly starts: Tap<NodeParts>
   /** Hears of everything that is done to the cluster, before it takes effect. */
@@ -66,6 +68,8 @@ export type Kit = {
    * `cluster.failed`, because that would end `samsa start` and the console with it.
    */
   readonly mayFail: Set<number>
+  /** The latest incarnation of each node, running or not. */
+  nodes(): NodeParts[]
   /** The image of each node. */
   images(): MetadataImage[]
   /** The newest image of all nodes. */
@@ -229,6 +233,7 @@ export function createKit({ world, network, log, chance, ...cluster }: Ports): K
         resume()
       }
     },
+    whenResumed: async () => pause,
     faults,
     requests,
     network: networkFaults({ network, sockets, report }),
@@ -236,6 +241,7 @@ export function createKit({ world, network, log, chance, ...cluster }: Ports): K
     starts,
     operations,
     mayFail: new Set(),
+    nodes: () => [...observed.values()],
     images,
     image,
     brokers,
@@ -251,6 +257,7 @@ export function createKit({ world, network, log, chance, ...cluster }: Ports): K
     close() {
       isClosed = true
       endWaiting()
+      this.registry?.close()
       opened?.close()
     },
   }

@@ -63,7 +63,11 @@ function checkEffect(effect: FaultEffect): void {
   const [cause, prevented] = disconnect
     ? [
         `disconnect: '${disconnect}'`,
-        [...ofAnswer, 'silent', ...(disconnect === 'before' ? ['error', 'after'] : [])],
+        [
+          ...ofAnswer,
+          'silent',
+          ...(disconnect === 'before' ? ['error', 'httpError', 'after'] : []),
+        ],
       ]
     : ['silent', silent ? ofAnswer : []]
   const lost = given.find((name) => prevented.includes(name))
@@ -71,13 +75,35 @@ function checkEffect(effect: FaultEffect): void {
     refuse(`${lost} has no effect together with ${cause}; leave one of them out`)
 }
 
+const FIELDS_FOR_REGISTRY = [
+  ...['registry', 'times', 'nth', 'chance'],
+  ...['httpError', 'disconnect', 'hold', 'delayMs', 'silent', 'after'],
+]
+
+function checkForRegistry(match: FaultMatch, effect: FaultEffect): void {
+  for (const [name, value] of Object.entries({ ...match, ...effect })) {
+    if (value === undefined || FIELDS_FOR_REGISTRY.includes(name)) continue
+    const advice = name === 'error' ? 'use httpError' : 'leave it out'
+    refuse(`${name} has no meaning for the Schema Registry; ${advice}`)
+  }
+}
+
 /** Call it with fields that have the right types. @throws UserError that names the field */
 export function checkFault(match: FaultMatch, effect: FaultEffect): void {
-  const { api, partition, topic } = match
+  const { partition, topic } = match
   if (partition !== undefined && topic === undefined) {
     refuse(`partition: ${partition}: name its topic, too`)
   }
   checkEffect(effect)
+  if (match.registry === undefined) checkForBrokers(match, effect)
+  else checkForRegistry(match, effect)
+}
+
+function checkForBrokers(match: FaultMatch, effect: FaultEffect): void {
+  const { api } = match
+  if (effect.httpError !== undefined) {
+    refuse('httpError is for the Schema Registry; add registry: true to the match, or use error')
+  }
   const names: readonly string[] | undefined = api && [api].flat()
   const apis = Array.from(brokerTable.values(), (handler) => handler.api).filter(
     ({ name }) => names?.includes(name) ?? true,

@@ -72,6 +72,7 @@ export type Faults = ReturnType<typeof createFaults>
 export function createFaults(ports: Ports) {
   const { clock, log, chance, nameOf, requests, closed, report, onObstacle, onHit } = ports
   let active: Active[] = []
+  let lastOfRegistry: string | undefined
   const fetched = fetchedPartitions()
   const refuse = refusals(nameOf, fetched)
 
@@ -80,6 +81,7 @@ export function createFaults(ports: Ports) {
     const fields = fieldsOf(asked.request)
     const named = isFetch(asked) ? { topics: fetched.of(asked) } : fields
     return (
+      match.registry === undefined &&
       (match.node === undefined || match.node === node) &&
       (api === undefined || [api].flat().some((each) => each === asked.handler.api.name)) &&
       (clientId === undefined || fitsClient(asked.caller.clientId, clientId)) &&
@@ -91,10 +93,10 @@ export function createFaults(ports: Ports) {
   }
 
   /** Counts the request for each fault that fits, until one takes it. */
-  function take(asked: Intercepted, node: number): Active | undefined {
+  function take(isMeant: (fault: Active) => boolean): Active | undefined {
     for (const each of active) {
       const { nth = 1, chance: rate = 1 } = each.match
-      if (isUsedUp(each) || !fits(each, asked, node)) continue
+      if (isUsedUp(each) || !isMeant(each)) continue
       each.seen++
       if (each.seen >= nth && (rate >= 1 || chance() < rate)) return each
     }
@@ -162,7 +164,12 @@ export function createFaults(ports: Ports) {
   }
 
   /** The error message if no request meets the fault in time. */
-  function timeoutMessage({ match: { api, topic, clientId } }: Active): string {
+  function timeoutMessage({ match: { api, topic, clientId, registry } }: Active): string {
+    if (registry !== undefined) {
+      const last =
+        lastOfRegistry === undefined ? 'it got none' : `its last one was ${lastOfRegistry}`
+      return `no request to the Schema Registry met the fault; ${last}`
+    }
     const asked = new Map<string, number>()
     for (const each of requests.find()) asked.set(each.api, (asked.get(each.api) ?? 0) + 1)
     const meant = [[api].flat().join(' or '), topic, clientId].filter(Boolean).join(', ')
@@ -176,11 +183,22 @@ export function createFaults(ports: Ports) {
       (asked) => {
         requests.note(asked, node)
         if (isFetch(asked)) fetched.note(asked)
-        const fault = active.length === 0 ? undefined : take(asked, node)
+        const fault = active.length === 0 ? undefined : take((each) => fits(each, asked, node))
         return fault === undefined
           ? asked.handle(asked.request)
           : applyAndReport(fault, asked, node)
       },
+    /** @param asked the method and the path. @returns the fault that this request meets */
+    takeForRegistry(asked: string, fitsPattern: (pattern: string) => boolean) {
+      lastOfRegistry = asked
+      const fault = take(
+        ({ match: { registry } }) => registry === true || (!!registry && fitsPattern(registry)),
+      )
+      if (fault === undefined) return undefined
+      log.info({ fault: fault.effect, request: asked }, 'injected fault')
+      fault.met.note()
+      return { effect: fault.effect, wait: () => waitFor(fault) }
+    },
     add(match: FaultMatch, effect: FaultEffect): Fault {
       let release = () => {}
       const released = new Promise<void>((resolve) => {

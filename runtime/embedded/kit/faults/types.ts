@@ -17,12 +17,26 @@ import {
   oneOrList,
   ruled,
   type Shape,
+  text,
   tolerating,
   whole,
 } from '../../../config/shape.ts'
 import type { Fields, PartitionFilter } from '../../../observe/common/subjects.ts'
 import type { TimeoutOptions } from '../common/timeout.ts'
 import { apiName, type ClientRequest, clientPattern } from '../requests/requests.ts'
+
+function registryPattern(): Shape<true | string> {
+  const expected = "true, or a method and a path such as 'GET /schemas/ids/*'"
+  const form = /^((GET|POST|PUT|DELETE)( [/*][^?]*)?|[/*][^?]*)$/
+  return either(expected, v.literal(true), v.pipe(text(), v.regex(form, `give ${expected}`)))
+}
+
+const httpError = (): Shape<number> =>
+  ruled(whole(), (code) =>
+    /^[45]\d\d(\d\d)?$/.test(String(code))
+      ? undefined
+      : "give a status from 400 to 599, or one of Confluent's codes, such as 50001",
+  )
 
 export const matchFields = () => ({
   /** @example 'Produce' */
@@ -39,6 +53,12 @@ export const matchFields = () => ({
   transactionalId: v.optional(name('transactional id')),
   /** The broker that gets the request. */
   node: v.optional(whole()),
+  /**
+   * Requests to the Schema Registry instead of the brokers: all, or those with a method, a path or both.
+   * @example 'POST /subjects/orders-value/versions'
+   * @example 'GET /schemas/ids/*'
+   */
+  registry: v.optional(registryPattern()),
   /** Decides by the whole request. */
   when: v.optional(
     ruled(callback<(request: ClientRequest) => boolean>(), (decide) =>
@@ -96,6 +116,8 @@ const answer = (): Shape<Fields | ((answer: Fields, request: ClientRequest) => F
 export const effectFields = () => ({
   /** Answers with Kafka's error, such as 'NOT_LEADER_OR_FOLLOWER'. The broker does nothing of the request. */
   error: v.optional(errorName()),
+  /** The Schema Registry answers with this HTTP status, or with this error code of its API, such as 50001. */
+  httpError: v.optional(httpError()),
   /**
    * 'before': the connection ends, and the broker does nothing of the request.
    * 'after': the broker has done what was asked, but the client never learns of it.

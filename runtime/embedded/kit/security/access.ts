@@ -32,6 +32,18 @@ export type ClusterAccess = {
   librdkafka: Record<string, string>
   /** The properties of Kafka's own clients and tools. */
   java: Record<string, string>
+  /** With the option `schemaRegistry`. */
+  schemaRegistry?: {
+    url: string
+    /** With passwords. @example new SchemaRegistry({ host: url, auth }) */
+    auth?: Login
+    /** With OAUTHBEARER: a token that is valid for an hour. */
+    token?: string
+    /** The login as a header. @example fetch(`${url}/subjects`, { headers }) */
+    headers: Record<string, string>
+    /** With https. @example new https.Agent(ssl) */
+    ssl?: NonNullable<ClusterAccess['kafkajs']['ssl']>
+  }
   /** With OAUTHBEARER. */
   oauth?: {
     /** Gives out tokens. The client id is the name of the user, the client secret its password. */
@@ -121,4 +133,19 @@ export function byToken(
       ...endpoint,
     },
   }
+}
+
+export function toRegistry(
+  url: string,
+  auth: Login,
+  ofTls: AccessPart | undefined,
+  ofSasl: AccessPart | undefined,
+): NonNullable<ClusterAccess['schemaRegistry']> {
+  const ssl = url.startsWith('https:') ? ofTls?.kafkajs.ssl : undefined
+  const place = { url, ...(ssl && { ssl }) }
+  if (ofSasl === undefined) return { ...place, headers: {} }
+  const token = ofSasl.oauth?.token()
+  if (token !== undefined) return { ...place, token, headers: { authorization: `Bearer ${token}` } }
+  const pair = Buffer.from(`${auth.username}:${auth.password}`).toString('base64')
+  return { ...place, auth, headers: { authorization: `Basic ${pair}` } }
 }

@@ -28,6 +28,7 @@ import {
   PLAIN_MODULE,
   passwordsOf,
   quoted,
+  toRegistry,
   trustStoreOf,
 } from './access.ts'
 import { createAuthority } from './certificate.ts'
@@ -44,7 +45,7 @@ export type Secured = {
   /** Call it once the nodes run. Their folders may have been formatted without these users. */
   addUsers(kit: Kit): Promise<void>
   /** @throws UserError if there is no such user */
-  access(brokers: string[], user: ClusterUser): ClusterAccess
+  access(brokers: string[], user: ClusterUser, registryUrl?: string): ClusterAccess
   close(): void
 }
 
@@ -72,7 +73,7 @@ export async function secured(
       const users = missingCredentials(scram, passwords, kit.image()?.credentials())
       await kit.writeMetadata(() => users)
     },
-    access(brokers, username) {
+    access(brokers, username, url) {
       const password = passwords.get(username)
       if (password === undefined) {
         throw new UserError(`access: user: ${noSuch(username, 'user', [...passwords.keys()])}`)
@@ -81,6 +82,7 @@ export async function secured(
       const shared = { 'bootstrap.servers': brokers.join(), 'security.protocol': protocol }
       return {
         ...ofSasl,
+        ...(url && { schemaRegistry: toRegistry(url, { username, password }, ofTls, ofSasl) }),
         kafkajs: { brokers, ...ofTls?.kafkajs, ...ofSasl?.kafkajs },
         librdkafka: { ...shared, ...ofTls?.librdkafka, ...ofSasl?.librdkafka },
         java: { ...shared, ...ofTls?.java, ...ofSasl?.java },

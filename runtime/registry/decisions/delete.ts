@@ -1,0 +1,125 @@
+/** Decides deletions. A soft one hides a version, but its id still resolves. A permanent one follows it. */
+import { refuse } from '../common/errors.ts'
+import { inContext, isWithin } from '../common/subjects.ts'
+import type { SchemaRecord } from '../log/batch.ts'
+import { keys, recordOf } from '../state/records.ts'
+import { removalOf, type State, tombstonesOf } from '../state/state.ts'
+import type { Version } from '../state/versions.ts'
+import { checkWritable, type Decision, LATEST, noSubject, noVersion, versionAt } from './common.ts'
+
+/** A soft-deleted schema still needs its references, since its id resolves. */
+function checkUnreferenced({ versions }: State, going: readonly Version[], isPermanent: boolean) {
+  const all = new Set(going)
+  for (const version of going) {
+    const from = versions
+      .referringTo(version)
+      .find((each) => !all.has(each) && (isPermanent || !each.deleted))
+    if (from === undefined) continue
+    refuse(
+      'STILL_REFERENCED',
+      `Version ${from.version} of subject '${from.subject}' refers to version ${version.version} of subject '${version.subject}'. Delete the former${isPermanent ? ' permanently' : ''} first.`,
+    )
+  }
+}
+
+/** The newest goes first, since it may refer to older ones. */
+export function removalOfVersions(state: State, going: readonly Version[]): SchemaRecord[] {
+  checkUnreferenced(state, going, true)
+  return tombstonesOf(state, going.toReversed())
+}
+
+const removalOfSettings = (state: State, scope: string): SchemaRecord[] => [
+  ...(state.configs.has(scope) ? removalOf(state, keys.config(scope)) : []),
+  ...(state.modes.has(scope) ? removalOf(state, keys.mode(scope)) : []),
+]
+
+export function deleteVersion(
+  state: State,
+  wanted: { subject: string; version: number },
+  isPermanent: boolean,
+): Decision<number> {
+  const { subject } = wanted
+  const all = state.versions.of(subject, true)
+  const isNewest = isPermanent && wanted.version === LATEST
+  const found =
+    (isNewest ? all.at(-1) : versionAt(state, wanted, true)) ?? noVersion(state, wanted, true)
+  const { version } = found
+  const named = `Version ${version} of subject '${subject}'`
+  if (found.deleted && !isPermanent) {
+    refuse('VERSION_SOFT_DELETED', `${named} is soft-deleted. Add ?permanent=true to remove it.`)
+  }
+  checkWritable(state, subject)
+  checkUnreferenced(state, [found], isPermanent)
+  if (!isPermanent) {
+    const record = recordOf(keys.schema(subject, version), { ...found.stored, deleted: true })
+    return { records: [record], result: version }
+  }
+  if (!found.deleted) {
+    refuse('VERSION_NOT_SOFT_DELETED', `${named} must be deleted without ?permanent=true first.`)
+  }
+  const settings = all.length === 1 ? removalOfSettings(state, subject) : []
+  return { records: [...removalOfVersions(state, [found]), ...settings], result: version }
+}
+
+export function deleteSubject(
+  state: State,
+  subject: string,
+  isPermanent: boolean,
+): Decision<number[]> {
+  const [all, live] = [state.versions.of(subject, true), state.versions.of(subject)]
+  const newest = all.at(-1) ?? noSubject(subject)
+  const named = `Subject '${subject}'`
+  if (live.length === 0 && !isPermanent) {
+    refuse('SUBJECT_SOFT_DELETED', `${named} is soft-deleted. Add ?permanent=true to remove it.`)
+  }
+  checkWritable(state, subject)
+  if (!isPermanent) {
+    checkUnreferenced(state, live, false)
+    // It replaces the previous record of this key, so it must cover the versions of that one, too.
+    const record = recordOf(keys.deleteSubject(subject), { subject, version: newest.version })
+    return { records: [record], result: live.map(({ version }) => version) }
+  }
+  if (live.length > 0) {
+    refuse('SUBJECT_NOT_SOFT_DELETED', `${named} must be deleted without ?permanent=true first.`)
+  }
+  return {
+    records: [
+      ...removalOfVersions(state, all),
+      ...removalOf(state, keys.deleteSubject(subject)),
+      ...removalOfSettings(state, subject),
+    ],
+    result: all.map(({ version }) => version),
+  }
+}
+
+export function deleteContext(state: State, context: string): Decision<undefined> {
+  const inside = state.versions.subjects().find((each) => isWithin(each, inContext(context)))
+  if (inside !== undefined) {
+    refuse(
+      'CONTEXT_NOT_EMPTY',
+      `Delete all subjects of ${context} permanently first, such as '${inside}'.`,
+    )
+  }
+  const records = state.contexts.has(context) ? removalOf(state, keys.context(context)) : []
+  return { records, result: undefined }
+}
+
+/** A batch must stay below Kafka's limit, also with the longest subjects. */
+const REMOVALS_MAX = 100
+
+/** The next step towards an empty registry, for `reset()`. */
+export function removalOfSome(state: State): Decision<{ going: Version[]; isLast: boolean }> {
+  const { versions, configs, modes, contexts } = state
+  const all = versions.subjects().flatMap((subject) => versions.of(subject, true))
+  const others = [
+    ...Array.from(configs.keys(), keys.config),
+    ...Array.from(modes.keys(), keys.mode),
+    ...Array.from(contexts, keys.context),
+  ]
+  const going = all.slice(0, REMOVALS_MAX)
+  const removals = others.slice(0, REMOVALS_MAX).flatMap((key) => removalOf(state, key))
+  return {
+    records: [...tombstonesOf(state, going), ...removals],
+    result: { going, isLast: Math.max(all.length, others.length) <= REMOVALS_MAX },
+  }
+}

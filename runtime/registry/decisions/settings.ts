@@ -1,0 +1,120 @@
+/** Decides the changes of configs and modes. */
+import { refuse } from '../common/errors.ts'
+import { type Fields, textOf, withoutAbsent } from '../common/fields.ts'
+import { checkScope, GLOBAL_SCOPE, isWithin } from '../common/subjects.ts'
+import { checkRules } from '../state/contract.ts'
+import { keys, recordOf } from '../state/records.ts'
+import {
+  type Config,
+  configIn,
+  configOf,
+  DEFAULT_MODE,
+  isConfigField,
+  levels,
+  modeIn,
+  modes,
+} from '../state/settings.ts'
+import { removalOf, type State } from '../state/state.ts'
+import { checkWritable, type Decision, noSubject } from './common.ts'
+import { removalOfVersions } from './delete.ts'
+
+const policies = ['STRICT', 'LENIENT']
+
+/** These scopes always have a config and a mode. */
+const isTop = (scope: string): boolean => scope === '' || scope === GLOBAL_SCOPE
+
+/** The config that is set for this scope itself. It always names a level, since clients expect one. */
+export function ownConfig(state: State, scope: string): Config | undefined {
+  const own = state.configs.get(scope)?.config
+  if (own === undefined && !isTop(scope)) return undefined
+  return { ...own, compatibilityLevel: configIn(state, scope).compatibilityLevel }
+}
+
+export const ownMode = (state: State, scope: string): string | undefined =>
+  state.modes.get(scope) ?? (isTop(scope) ? DEFAULT_MODE : undefined)
+
+/** A request calls the level `compatibility`. The answer of a GET may be sent back as well. */
+export function configChangeOf({ compatibility, ...body }: Fields): Fields {
+  const all = { ...body, ...(compatibility !== undefined && { compatibilityLevel: compatibility }) }
+  return Object.fromEntries(Object.entries(all).filter(([name]) => isConfigField(name)))
+}
+
+/** @param change its fields replace the stored ones, and null removes one */
+export function updateConfig(state: State, scope: string, change: Fields): Decision<Config> {
+  checkScope(scope)
+  const given = configOf(change)
+  const { compatibilityLevel: level, compatibilityPolicy: policy } = given
+  if (level !== undefined && !levels.includes(level)) {
+    refuse('INVALID_LEVEL', `Invalid compatibility level. Give one of ${levels.join(', ')}.`)
+  }
+  if (policy !== undefined && !policies.includes(policy)) {
+    refuse('INVALID_LEVEL', `Invalid compatibilityPolicy. Give ${policies.join(' or ')}.`)
+  }
+  if (Object.keys(change).length === 0) {
+    refuse(
+      'INVALID_LEVEL',
+      'The body sets nothing. Send a field such as {"compatibility": "FULL"}.',
+    )
+  }
+  checkRules(given.defaultRuleSet)
+  checkRules(given.overrideRuleSet)
+  checkWritable(state, scope)
+  const stored = state.configs.get(scope)?.stored
+  const value = withoutAbsent({ subject: scope || null, ...stored, ...change, ...given })
+  const isSame = JSON.stringify(value) === JSON.stringify(stored)
+  return { records: isSame ? [] : [recordOf(keys.config(scope), value)], result: configOf(value) }
+}
+
+export function deleteConfig(state: State, scope: string): Decision<Config> {
+  const result = ownConfig(state, scope) ?? noSubject(scope)
+  checkWritable(state, scope)
+  return { records: removalOf(state, keys.config(scope)), result }
+}
+
+/** Imported ids and versions could collide with existing ones, so an import begins with nothing. */
+function removalBeforeImport(state: State, scope: string) {
+  const { versions } = state
+  const subjects = versions.subjects().filter((subject) => isWithin(subject, scope))
+  const all = subjects.flatMap((subject) => versions.of(subject, true))
+  const live = all.find(({ deleted }) => !deleted)
+  if (live !== undefined) {
+    refuse(
+      'NOT_PERMITTED',
+      `Cannot import, because subject '${live.subject}' has schemas. Delete them, or add ?force=true.`,
+    )
+  }
+  return removalOfVersions(state, all)
+}
+
+export function updateMode(
+  state: State,
+  scope: string,
+  { body, force }: { body: Fields; force: boolean },
+): Decision<{ mode: string }> {
+  checkScope(scope)
+  const mode = textOf(body.mode, 'mode')?.toUpperCase() ?? ''
+  if (!modes.includes(mode))
+    refuse('INVALID_MODE', `Invalid mode. Give one of ${modes.join(', ')}.`)
+  if (mode === 'FORWARD' && scope !== GLOBAL_SCOPE) {
+    refuse('INVALID_MODE', `The mode FORWARD can be set only for ${GLOBAL_SCOPE}.`)
+  }
+  const beginsImport = mode === 'IMPORT' && modeIn(state, scope) !== mode && !force
+  const record = recordOf(keys.mode(scope), withoutAbsent({ subject: scope || null, mode }))
+  return {
+    records: [...(beginsImport ? removalBeforeImport(state, scope) : []), record],
+    result: { mode },
+  }
+}
+
+/** @param isRecursive also deletes the modes of the subjects in a context */
+export function deleteMode(state: State, scope: string, isRecursive: boolean): Decision<Fields> {
+  const mode = ownMode(state, scope)
+  if (mode === undefined && !isRecursive) noSubject(scope)
+  const scopes = [...state.modes.keys()].filter((each) =>
+    isRecursive ? isWithin(each, scope) : each === scope,
+  )
+  return {
+    records: scopes.flatMap((each) => removalOf(state, keys.mode(each))),
+    result: withoutAbsent({ mode }),
+  }
+}

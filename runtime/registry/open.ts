@@ -1,0 +1,114 @@
+/** Opens a Schema Registry with its HTTP listeners, for a node or for an embedded cluster. */
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import { hostname } from 'node:os'
+import type { TlsSettings } from '../../transport/tcp/tls.ts'
+import { type HttpAddress, hostNamesOf } from '../config/console.ts'
+import { ownCertificate } from '../config/listener-security.ts'
+import { protocolsAndSuites, settingsOf } from '../config/listener-settings.ts'
+import type { BrokerPorts } from '../console/access/brokers.ts'
+import { type Share, sharedBudget } from '../http/budget.ts'
+import { checkOrigin } from '../http/hosts.ts'
+import { listen } from '../http/listen.ts'
+import type { LocalRegistry, RegistryAnswer, RegistryRequest } from '../schemas/common/rest.ts'
+import { createRegistry, type RegistryPorts } from './registry.ts'
+import { certifyingListener, createAccess } from './server/access.ts'
+import { refusalOf, requestOf, send } from './server/exchange.ts'
+
+/** Stands before each request over HTTP. @returns undefined to close the connection without an answer */
+export type InterceptRegistry = (
+  request: RegistryRequest,
+  handle: () => Promise<RegistryAnswer>,
+) => Promise<RegistryAnswer | undefined>
+
+export type OpenPorts = RegistryPorts & {
+  addresses: readonly HttpAddress[]
+  brokers: BrokerPorts
+  warn(text: string): void
+  intercept?: InterceptRegistry
+}
+
+export type RunningRegistry = LocalRegistry & {
+  /** Creates `_schemas` if it is missing, and reads it. @throws SchemaLogError */
+  caughtUp(): Promise<void>
+  /** Deletes all subjects and settings, and checks each login anew. */
+  reset(): Promise<void>
+  close(): void
+}
+
+const NAME = 'the Schema Registry'
+/** The name under which `listener.name.schema_registry.ssl.*` gives the registry its own certificate. */
+const LISTENER = 'SCHEMA_REGISTRY'
+const CONNECTIONS_MAX = 4_096
+
+function guardsOf({ addresses, brokers }: OpenPorts) {
+  const parts = brokers.node()
+  const certifying = addresses.some(({ isTls }) => isTls) ? certifyingListener(parts) : undefined
+  const allowed = parts.node.config.list('console.allowed.hosts')
+  const own = [hostname(), ...addresses.map(({ host }) => host)].filter(Boolean)
+  const access = createAccess({
+    ...{ brokers, certifying },
+    allowedHosts: [...hostNamesOf('console.allowed.hosts', allowed), ...own].map((each) =>
+      each.toLowerCase(),
+    ),
+    hostAdvice: (name) =>
+      `add ${name} to console.allowed.hosts${brokers.isEmbedded ? ` (--allow-host ${name})` : ''}`,
+  })
+  function tls(): TlsSettings {
+    const settings = settingsOf(parts.config, LISTENER)
+    return {
+      ...{ ...ownCertificate(settings), ...protocolsAndSuites(settings.of) },
+      ca: certifying?.tls?.ca,
+      // A client without a certificate may have a password, or gets an answer that says why not.
+      clientAuth: certifying === undefined ? 'none' : 'requested',
+    }
+  }
+  return { ...access, tls }
+}
+
+/** It does not wait for the brokers, and never keeps the process alive. @throws UserError */
+export async function openRegistry(ports: OpenPorts): Promise<RunningRegistry> {
+  const { addresses, warn, intercept = (_request, handle) => handle() } = ports
+  const { userOf, forgetLogins, tls } = guardsOf(ports)
+  const registry = createRegistry({ clusterId: ports.brokers.node().clusterId, ...ports })
+  const newShare = sharedBudget()
+
+  async function answer(http: IncomingMessage, share: Share) {
+    checkOrigin(http, NAME)
+    const user = await userOf(http)
+    const request = await requestOf(http, share)
+    const takesNewFields = /^true$/i.test(`${http.headers['confluent-accept-unknown-properties']}`)
+    return intercept(request, () => registry.ask(request, { user, takesNewFields }))
+  }
+
+  function serve(request: IncomingMessage, response: ServerResponse): void {
+    const share = newShare()
+    const isClosed = new Promise((resolve) => response.once('close', resolve))
+    void answer(request, share)
+      .then((given) => (given ? send(response, given, share) : void response.destroy()))
+      .catch((why) => send(response, refusalOf(why), share))
+      .catch(() => response.destroy())
+      .then(() => isClosed)
+      .then(share.release)
+  }
+
+  const options = { name: NAME, addresses, tls, warn, connectionsMax: CONNECTIONS_MAX }
+  const listening = await listen(options, serve).catch((why) => {
+    registry.close()
+    throw why
+  })
+  return {
+    urls: listening.urls,
+    ask: (request) => registry.ask(request),
+    askAs: (user) => (request) => registry.ask(request, { user }),
+    caughtUp: registry.caughtUp,
+    reset() {
+      forgetLogins()
+      return registry.clear()
+    },
+    close() {
+      listening.close()
+      forgetLogins()
+      registry.close()
+    },
+  }
+}

@@ -1,0 +1,114 @@
+/** A Schema Registry without HTTP: its state, its log, and the function that answers its requests. */
+import type { Requester } from '../../actors/security/authorizer/rights.ts'
+import type { Timer } from '../../transport/timers.ts'
+import { isObject } from '../config/shape.ts'
+import type { RegistryAnswer, RegistryRequest } from '../schemas/common/rest.ts'
+import { parserOf } from '../schemas/parsers.ts'
+import { errorAnswer, RegistryError, refuse } from './common/errors.ts'
+import { removalOfSome } from './decisions/delete.ts'
+import { createParser } from './decisions/parser.ts'
+import { rightsOf } from './decisions/rights.ts'
+import { SchemaLogError } from './log/failure.ts'
+import { openSchemaLog, type SchemaLogPorts } from './log/schema-log.ts'
+import type { Call } from './routes/call.ts'
+import { routeOf } from './routes/router.ts'
+import { applyRecord, clearState, createState } from './state/state.ts'
+
+export type RegistryPorts = SchemaLogPorts & {
+  clusterId?: string
+  /** No other registry writes to the topic, so the state stays current while the topic cannot be read. */
+  isOnlyWriter?: boolean
+  /** The simulation brings parsers that are loaded already, since an import takes real time. */
+  parserOf?: typeof parserOf
+}
+
+export type Asker = {
+  /** Absent: the request has every right. */
+  user?: Requester | undefined
+  /** @default true */
+  takesNewFields?: boolean
+}
+
+export type SchemaRegistry = {
+  ask(request: RegistryRequest, asker?: Asker): Promise<RegistryAnswer>
+  /** Creates `_schemas` if it is missing, and reads it. @throws SchemaLogError */
+  caughtUp(): Promise<void>
+  /** Deletes all subjects and settings. Their ids still resolve in this registry. @throws SchemaLogError */
+  clear(): Promise<void>
+  close(): void
+}
+
+/** After this time without an answer from `_schemas`, a read takes the state as it is, if it may. */
+const PATIENCE_MS = 1_000
+
+function openStore(ports: RegistryPorts) {
+  const { isOnlyWriter = false, clock = ports.client.clock } = ports
+  const state = createState()
+  let isComplete = false
+  const log = openSchemaLog({
+    ...ports,
+    apply: (key, value) => applyRecord(state, { key, value }),
+    clear() {
+      isComplete = false
+      clearState(state)
+    },
+  })
+
+  async function caughtUp(): Promise<void> {
+    await log.caughtUp()
+    isComplete = true
+  }
+
+  const read: Call['read'] = async (look, isLasting = false) => {
+    const reading = caughtUp()
+    let timer: Timer | undefined
+    const isLate = await new Promise<boolean>((resolve, reject) => {
+      reading.then(() => resolve(false), reject)
+      if (isOnlyWriter || isLasting) timer = clock.setTimeout(() => resolve(true), PATIENCE_MS)
+    }).finally(() => timer && clock.clearTimeout(timer))
+    if (!isLate || (isOnlyWriter && isComplete)) return look()
+    const again = () => reading.then(look)
+    // The old state may lack the schema that is asked for.
+    return isLasting ? Promise.resolve().then(look).catch(again) : again()
+  }
+
+  const write: Call['write'] = (decide) => log.write(async () => decide())
+  const parse = createParser(state, { clock, parserOf: ports.parserOf ?? parserOf })
+  return { state, parse, read, write, caughtUp, close: log.close }
+}
+
+export function createRegistry(ports: RegistryPorts): SchemaRegistry {
+  const { caughtUp, close, ...store } = openStore(ports)
+  const { state, write } = store
+  const { clusterId } = ports
+
+  async function answer(request: RegistryRequest, { user, takesNewFields = true }: Asker) {
+    const { handle, ...route } = routeOf(request)
+    const { body = {} } = request
+    if (!isObject(body)) refuse('BAD_REQUEST', 'The body must be a JSON object.')
+    const rights = rightsOf(state, user)
+    const result = await handle({ ...store, ...route, body, rights, clusterId, takesNewFields })
+    // A caller in this process must not be able to change the state through the answer.
+    return { status: result === undefined ? 204 : 200, body: structuredClone(result) }
+  }
+
+  return {
+    ask: (request, asker = {}) =>
+      answer(request, asker).catch((err: unknown) => {
+        if (err instanceof RegistryError || err instanceof SchemaLogError) {
+          return errorAnswer(err.code, err.message)
+        }
+        ports.log.error({ err, path: request.path }, 'a request to the Schema Registry has failed')
+        return errorAnswer(500, err instanceof Error ? err.message : String(err))
+      }),
+    caughtUp,
+    async clear() {
+      for (let isDone = false; !isDone; ) {
+        const { going, isLast } = await write(() => removalOfSome(state))
+        for (const version of going) state.former.keep(version)
+        isDone = isLast
+      }
+    },
+    close,
+  }
+}

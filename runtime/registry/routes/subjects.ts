@@ -1,0 +1,203 @@
+/** The routes under `/subjects` and `/compatibility`. */
+import { RegistryError, refuse } from '../common/errors.ts'
+import { textOf as fieldText, wholeOf } from '../common/fields.ts'
+import { ANY_CONTEXT, fitsPrefix, qualified } from '../common/subjects.ts'
+import { LATEST, noSubject, noVersion, versionAt } from '../decisions/common.ts'
+import { checkAsNew, whyIncompatible } from '../decisions/compatibility.ts'
+import { deleteSubject, deleteVersion } from '../decisions/delete.ts'
+import { canonicalOf, lookUp, type Offer } from '../decisions/lookup.ts'
+import { invalid } from '../decisions/parser.ts'
+import { alreadyRegistered, type Registration, register } from '../decisions/register.ts'
+import { contentOf } from '../state/content.ts'
+import { configIn } from '../state/settings.ts'
+import { targetOf, type Version } from '../state/versions.ts'
+import { schemaAnswer, textOf, versionAnswer } from './answers.ts'
+import {
+  type Call,
+  inAllContexts,
+  isSet,
+  pageOf,
+  type Routes,
+  reading,
+  subjectOf,
+  versionOf,
+} from './call.ts'
+
+function readableSubject(call: Call): string {
+  const subject = subjectOf(call)
+  call.rights.demandRead(subject)
+  return subject
+}
+
+function offerOf(call: Call, subject: string): Offer {
+  const { state, body, rights } = call
+  if (typeof body.schema === 'object' && body.schema !== null) {
+    invalid('the field "schema" must be a string; apply JSON.stringify to the schema')
+  }
+  const content = contentOf(body)
+  // A reference gives the readers of a subject the right to read its target.
+  for (const each of content.references) rights.demandRead(targetOf(each, subject))
+  const normalize = isSet(call, 'normalize') || configIn(state, subject).normalize === true
+  return { subject, content, normalize }
+}
+
+function registrationOf(call: Call): Registration {
+  const id = wholeOf(call.body.id, 'id') ?? -1
+  const version = wholeOf(call.body.version, 'version') ?? 0
+  if (version < LATEST) refuse('INVALID_VERSION', `${version} is not a version.`)
+  return {
+    ...offerOf(call, subjectOf(call)),
+    // Some clients send 0 for "no id".
+    id: id > 0 ? id : undefined,
+    guid: fieldText(call.body.guid, 'guid'),
+    version,
+    force: isSet(call, 'force'),
+  }
+}
+
+async function registerSchema(call: Call) {
+  const known = await call.read(() => {
+    const request = registrationOf(call)
+    return call.rights.mayRead(request.subject) ? alreadyRegistered(call, request) : undefined
+  })
+  const found =
+    known ??
+    (await call.write(() => {
+      const request = registrationOf(call)
+      call.rights.demandRegister(request.subject)
+      if (request.force) call.rights.demandAll('skip the check of compatibility')
+      if (request.id !== undefined) call.rights.demandAll('import schemas')
+      return register(call, request)
+    }))
+  const { id, version } = found
+  return call.takesNewFields ? { id, version, ...(await schemaAnswer(call, found)) } : { id }
+}
+
+function noSchema(call: Call, subject: string): never {
+  if (call.state.versions.of(subject, isSet(call, 'deleted')).length === 0) noSubject(subject)
+  refuse('SCHEMA_NOT_FOUND', 'Schema not found')
+}
+
+async function findSchema(call: Call) {
+  const subject = readableSubject(call)
+  const withDeleted = isSet(call, 'deleted')
+  for (const each of inAllContexts(call, subject).filter(call.rights.mayRead)) {
+    const versions = call.state.versions.of(each, withDeleted)
+    if (versions.length === 0) continue
+    const found = await lookUp(call, { ...offerOf(call, each), withDeleted }, versions).catch(
+      // The references of the request may not exist in another context.
+      (why) => (each !== subject && why instanceof RegistryError ? undefined : Promise.reject(why)),
+    )
+    if (found !== undefined) return versionAnswer(call, found)
+  }
+  return noSchema(call, subject)
+}
+
+function findByMetadata(call: Call) {
+  const subject = readableSubject(call)
+  const values = call.query.getAll('value')
+  const wanted = call.query.getAll('key').slice(0, values.length)
+  const found = call.state.versions
+    .of(subject, isSet(call, 'deleted'))
+    .findLast(({ metadata }) =>
+      wanted.every((key, at) => metadata?.properties?.[key] === values[at]),
+    )
+  return versionAnswer(call, found ?? noSchema(call, subject))
+}
+
+function versionIn(call: Call, withDeleted = isSet(call, 'deleted')): Version {
+  const version = versionOf(call)
+  const named = readableSubject(call)
+  for (const subject of inAllContexts(call, named)) {
+    const found = versionAt(call.state, { subject, version }, withDeleted)
+    if (found !== undefined && call.rights.mayRead(subject)) return found
+  }
+  return noVersion(call.state, { subject: named, version }, withDeleted)
+}
+
+function listSubjects(call: Call): string[] {
+  const { state, query, context, rights } = call
+  const given = query.get('subjectPrefix') ?? (context === undefined ? ANY_CONTEXT : '')
+  const prefix = qualified(given, context)
+  const isListed = (subject: string): boolean => {
+    const isLive = state.versions.of(subject).length > 0
+    return isSet(call, 'deletedOnly') ? !isLive : isLive || isSet(call, 'deleted')
+  }
+  const all = state.versions.subjects().filter((each) => fitsPrefix(each, prefix))
+  return pageOf(call, all.filter(isListed).filter(rights.mayRead))
+}
+
+function listVersions(call: Call): number[] {
+  const subject = readableSubject(call)
+  const [isOnly, asNegative] = [isSet(call, 'deletedOnly'), isSet(call, 'deletedAsNegative')]
+  const all = call.state.versions.of(subject, isOnly || asNegative || isSet(call, 'deleted'))
+  if (all.length === 0) noSubject(subject)
+  const listed = isOnly && !asNegative ? all.filter(({ deleted }) => deleted) : all
+  return pageOf(call, listed).map(({ version, deleted }) =>
+    asNegative && deleted ? -version : version,
+  )
+}
+
+function listReferrers(call: Call): number[] {
+  const ids = call.state.versions
+    .referringTo(versionIn(call, true))
+    .filter(
+      ({ deleted, subject }) =>
+        (!deleted || isSet(call, 'deleted')) && call.rights.mayRead(subject),
+    )
+    .map(({ id }) => id)
+  return pageOf(
+    call,
+    [...new Set(ids)].sort((a, b) => a - b),
+  )
+}
+
+/** A subject without versions is compatible with everything, also if the path says `latest`. */
+function versionsToCheck(call: Call, subject: string): Version[] {
+  if (call.args.length === 1) return call.state.versions.of(subject)
+  const version = versionOf(call)
+  const found = versionAt(call.state, { subject, version })
+  if (found !== undefined) return [found]
+  return version === LATEST ? [] : refuse('VERSION_NOT_FOUND', `Version ${version} not found.`)
+}
+
+async function checkCompatibility(call: Call) {
+  const subject = readableSubject(call)
+  const earlier = versionsToCheck(call, subject)
+  const isVerbose = isSet(call, 'verbose')
+  const config = configIn(call.state, subject)
+  const offer = offerOf(call, subject)
+  const messages = await canonicalOf(call, offer)
+    .then((candidate) => {
+      checkAsNew(candidate, config)
+      return whyIncompatible(call.parse, candidate, earlier, config)
+    })
+    .catch((why) =>
+      isVerbose && why instanceof RegistryError ? [why.message] : Promise.reject(why),
+    )
+  return { is_compatible: messages.length === 0, ...(isVerbose && { messages }) }
+}
+
+export const subjectRoutes: Routes = {
+  'GET /subjects': reading(listSubjects),
+  'POST /subjects/*': reading(findSchema),
+  'DELETE /subjects/*'(call) {
+    call.rights.demandAll('delete subjects')
+    return call.write(() => deleteSubject(call.state, subjectOf(call), isSet(call, 'permanent')))
+  },
+  'GET /subjects/*/metadata': reading(findByMetadata),
+  'GET /subjects/*/versions': reading(listVersions),
+  'POST /subjects/*/versions': registerSchema,
+  'GET /subjects/*/versions/*': reading((call) => versionAnswer(call, versionIn(call))),
+  'DELETE /subjects/*/versions/*'(call) {
+    call.rights.demandAll('delete versions')
+    const version = versionOf(call)
+    return call.write(() =>
+      deleteVersion(call.state, { subject: subjectOf(call), version }, isSet(call, 'permanent')),
+    )
+  },
+  'GET /subjects/*/versions/*/schema': reading((call) => textOf(call, versionIn(call))),
+  'GET /subjects/*/versions/*/referencedby': reading(listReferrers),
+  'POST /compatibility/subjects/*/versions': reading(checkCompatibility),
+  'POST /compatibility/subjects/*/versions/*': reading(checkCompatibility),
+}

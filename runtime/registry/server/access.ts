@@ -1,0 +1,76 @@
+/** Finds the user of an HTTP request. The registry lets in nobody whom the brokers would refuse. */
+import type { IncomingMessage } from 'node:http'
+import { TLSSocket } from 'node:tls'
+import type { Requester } from '../../../actors/security/authorizer/rights.ts'
+import { certifiedNameOf } from '../../../transport/tcp/tls.ts'
+import { type ListenerSecurity, securityOf } from '../../config/listener-security.ts'
+import { type BrokerPorts, demandsLogin, mechanismsOf } from '../../console/access/brokers.ts'
+import type { Login } from '../../console/access/logins.ts'
+import { requesterOf } from '../../console/access/rights.ts'
+import { createSessions } from '../../console/access/sessions.ts'
+import { HttpError } from '../../http/budget.ts'
+import { checkHost } from '../../http/hosts.ts'
+import type { NodeParts } from '../../observe/common/parts.ts'
+
+/** A user who was deleted, or whose token has expired, is refused within this time. */
+const RECHECK_MS = 5_000
+
+/** The node's own listener that knows its users by their certificates. The registry trusts the same. */
+export const certifyingListener = ({ config, node: { listeners } }: NodeParts) =>
+  listeners.broker
+    .filter(({ name }) => listeners.protocols.get(name) === 'SSL')
+    .map(({ name }) => securityOf({ config, listeners }, name))
+    .find(({ tls }) => tls?.clientAuth !== 'none')
+
+/** No web page can come from such a name, since nobody can register it: `kafka`, `registry.default.svc`. */
+const PRIVATE_NAME =
+  /^[\w-]+(\.([\w-]+\.)*(localhost|local|localdomain|internal|svc|test|home\.arpa))?\.?(:\d+)?$/i
+
+type Ports = {
+  brokers: BrokerPorts
+  certifying: ListenerSecurity | undefined
+  allowedHosts: readonly string[]
+  hostAdvice(name: string): string
+}
+
+export function createAccess({ brokers, certifying, allowedHosts, hostAdvice }: Ports) {
+  const { node } = brokers
+  const sessions = createSessions({ ...brokers, password: () => undefined, recheckMs: RECHECK_MS })
+
+  function byCertificate({ socket }: IncomingMessage): Login | undefined {
+    if (!(socket instanceof TLSSocket) || certifying?.nameOfSubject === undefined) return undefined
+    try {
+      const name = certifiedNameOf(socket, certifying.nameOfSubject)
+      return name === undefined ? undefined : { principal: `User:${name}` }
+    } catch (why) {
+      throw new HttpError(401, (why as Error).message)
+    }
+  }
+
+  /** @throws HttpError */
+  async function userOf(request: IncomingMessage): Promise<Requester> {
+    const { headers, socket } = request
+    const address = socket.remoteAddress ?? ''
+    const hasUsers = mechanismsOf(node()).length > 0
+    // Programs keep the login of their production registry, and a cluster without users ignores it.
+    const header = hasUsers ? headers.authorization : undefined
+    const { login: byHeader } = await sessions.of(header, address)
+    const login = byHeader ?? byCertificate(request)
+    if (login === undefined && demandsLogin(node())) {
+      const how = hasUsers
+        ? 'Send a user of the cluster by Basic authentication, or an OAuth token as Bearer.'
+        : 'Show a client certificate, over https.'
+      throw new HttpError(401, `The Schema Registry needs a login. ${how}`)
+    }
+    // A foreign page has no password, but a browser may show it a certificate.
+    if (byHeader === undefined && !PRIVATE_NAME.test(headers.host ?? 'localhost')) {
+      const advertised = node().node.listeners.advertisedBroker.map(({ host }) =>
+        host.toLowerCase(),
+      )
+      checkHost(request, [...allowedHosts, ...advertised], hostAdvice)
+    }
+    return requesterOf(node(), login, address)
+  }
+
+  return { userOf, forgetLogins: sessions.endAll }
+}

@@ -1,0 +1,164 @@
+/** The registry's state, built from the records of `_schemas`. Nothing else changes it. */
+import { type Fields, flagOf, objectOf, textOf, wholeOf } from '../common/fields.ts'
+import { contextOf, DEFAULT_CONTEXT, inContext, isWithin, qualified } from '../common/subjects.ts'
+import type { SchemaRecord } from '../log/batch.ts'
+import { asUuid, contentOf, guidOf, identityOf } from './content.ts'
+import { createFormer } from './former.ts'
+import { HIGHEST_ID, keys, recordOf } from './records.ts'
+import { configOf, levels, modes, type Settings } from './settings.ts'
+import { createVersions, type Version, type Versions } from './versions.ts'
+
+type Stored = Settings & {
+  versions: Versions
+  /** All but the default one. */
+  contexts: Set<string>
+  /** Other writers may spell a key differently. By our spelling. */
+  spellings: Map<string, Set<string>>
+}
+
+export type State = Stored & {
+  /** By context. It never falls, so that an id is not given twice. */
+  readonly highestIds: Map<string, number>
+  readonly former: ReturnType<typeof createFormer>
+}
+
+const nothingStored = (): Stored => ({
+  versions: createVersions(),
+  configs: new Map(),
+  modes: new Map(),
+  contexts: new Set(),
+  spellings: new Map(),
+})
+
+export const createState = (): State => ({
+  ...nothingStored(),
+  highestIds: new Map(),
+  former: createFormer(),
+})
+
+/** Call it before the topic is read from its beginning. */
+export const clearState = (state: State): void => void Object.assign(state, nothingStored())
+
+/** Deletes a key in all its spellings. Otherwise compaction would bring its old value back. */
+export const removalOf = ({ spellings }: State, key: string): SchemaRecord[] =>
+  [...(spellings.get(key) ?? []), key].map((each) => ({ key: each, value: null }))
+
+/** Compaction removes the ids of these versions, so a record that stays tells the highest id. */
+export function tombstonesOf(state: State, going: readonly Version[]): SchemaRecord[] {
+  const contexts = new Set(going.map(({ subject }) => contextOf(subject)))
+  return [
+    ...Array.from(contexts, (each) =>
+      recordOf(keys.highestId(each), { id: state.highestIds.get(each) }),
+    ),
+    ...going.flatMap(({ subject, version }) => removalOf(state, keys.schema(subject, version))),
+  ]
+}
+
+function needed<T>(value: T | undefined, name: string): T {
+  if (value === undefined) throw new Error(`${name} is missing`)
+  return value
+}
+
+function known(name: string, names: readonly string[]): string {
+  if (!names.includes(name)) throw new Error(`${name} is none of ${names.join(', ')}`)
+  return name
+}
+
+function noteId({ highestIds }: State, context: string, id: number): void {
+  if (id > (highestIds.get(context) ?? 0)) highestIds.set(context, id)
+}
+
+function putSchema(state: State, subject: string, version: number, stored: Fields): void {
+  const id = needed(wholeOf(stored.id, 'id'), 'id')
+  const context = contextOf(subject)
+  // Records may carry this id even if the rest is damaged.
+  noteId(state, context, id)
+  const content = contentOf(stored)
+  needed(content.schema || undefined, 'schema')
+  const replaced = state.versions.at(subject, version)
+  const other = state.versions.withId(context, id).find((each) => each !== replaced)
+  if (other !== undefined && other.schema !== content.schema) {
+    throw new Error(`the id ${id} belongs to another schema, in ${other.subject}`)
+  }
+  // Confluent stores the hash if it has encrypted a part of the metadata.
+  const md5 = Buffer.from(textOf(stored.md5, 'md5') ?? '', 'base64')
+  const entry = {
+    ...{ ...content, subject, version, id, stored },
+    guid: md5.length === 16 ? asUuid(md5) : guidOf(content),
+    identity: identityOf(content),
+    deleted: flagOf(stored.deleted, 'deleted') ?? false,
+  }
+  state.versions.put(entry)
+  state.former.forget(entry)
+  if (context !== DEFAULT_CONTEXT) state.contexts.add(context)
+}
+
+type Parsed = { subject: string; key: Fields; value: Fields | undefined }
+
+/** Each returns our spelling of the key, if the registry may have to delete that key. */
+const appliers: Record<string, (state: State, record: Parsed) => string | undefined> = {
+  SCHEMA(state, { subject, key, value }) {
+    const version = needed(wholeOf(key.version, 'version'), 'version')
+    if (value === undefined) state.versions.remove(subject, version)
+    else putSchema(state, subject, version, value)
+    return keys.schema(subject, version)
+  },
+  CONFIG({ configs }, { subject, value }) {
+    if (value === undefined) configs.delete(subject)
+    else {
+      const config = configOf(value)
+      if (config.compatibilityLevel !== undefined) known(config.compatibilityLevel, levels)
+      configs.set(subject, { config, stored: value })
+    }
+    return keys.config(subject)
+  },
+  MODE(state, { subject, value }) {
+    if (value === undefined) state.modes.delete(subject)
+    else state.modes.set(subject, known(needed(textOf(value.mode, 'mode'), 'mode'), modes))
+    return keys.mode(subject)
+  },
+  CONTEXT({ contexts }, { key, value }) {
+    const context = needed(textOf(key.context, 'context'), 'context')
+    if (value === undefined) contexts.delete(context)
+    else if (context !== DEFAULT_CONTEXT) contexts.add(context)
+    return keys.context(context)
+  },
+  DELETE_SUBJECT({ versions }, { subject, value }) {
+    const highest = wholeOf(value?.version, 'version') ?? 0
+    for (const each of versions.of(subject)) each.deleted = each.version <= highest
+    return undefined
+  },
+  CLEAR_SUBJECT({ versions }, { subject, value }) {
+    const within = value ? versions.subjects().filter((each) => isWithin(each, subject)) : []
+    for (const each of within.flatMap((name) => versions.of(name, true))) {
+      if (each.deleted) versions.remove(each.subject, each.version)
+    }
+    return undefined
+  },
+  NOOP(state, { subject, value }) {
+    const context = contextOf(subject)
+    if (subject !== inContext(context, HIGHEST_ID)) return undefined
+    noteId(state, context, wholeOf(value?.id, 'id') ?? 0)
+    return undefined
+  },
+}
+
+/**
+ * Skips the types of records that it does not know.
+ *
+ * @throws Error if the record is damaged
+ */
+export function applyRecord(state: State, record: SchemaRecord): void {
+  const key = objectOf(JSON.parse(record.key), 'the key') ?? {}
+  const type = needed(textOf(key.keytype, 'keytype'), 'keytype')
+  if (!Object.hasOwn(appliers, type)) return
+  const value = record.value ? objectOf(JSON.parse(record.value), 'the value') : undefined
+  const subject = qualified(textOf(key.subject, 'subject') ?? '')
+  const own = appliers[type]?.(state, { subject, key, value })
+  if (own === undefined || own === record.key) return
+  const spellings = state.spellings.get(own) ?? new Set()
+  if (value === undefined) spellings.delete(record.key)
+  else spellings.add(record.key)
+  if (spellings.size === 0) state.spellings.delete(own)
+  else state.spellings.set(own, spellings)
+}

@@ -1,0 +1,104 @@
+/** The versions of all subjects, with the indexes that find them. */
+
+import type { Fields } from '../common/fields.ts'
+import { contextOf, qualified } from '../common/subjects.ts'
+import type { Content, Reference } from './content.ts'
+
+export type Version = Content & {
+  readonly subject: string
+  readonly version: number
+  readonly id: number
+  readonly guid: string
+  readonly identity: string
+  /** The value of its record, with the fields of newer releases, which a soft delete must keep. */
+  readonly stored: Fields
+  deleted: boolean
+}
+
+/** A reference that names no context means that of the schema that has it. */
+export const targetOf = (reference: Reference, from: string): string =>
+  qualified(reference.subject, contextOf(from))
+
+function multiMap() {
+  const sets = new Map<string, Set<Version>>()
+  return {
+    get: (key: string): Version[] => [...(sets.get(key) ?? [])],
+    add: (key: string, value: Version) => sets.set(key, (sets.get(key) ?? new Set()).add(value)),
+    remove(key: string, value: Version): void {
+      const set = sets.get(key)
+      if (set?.delete(value) && set.size === 0) sets.delete(key)
+    },
+  }
+}
+
+/** Finds schemas by their ids and their contents. Each context has its own ids. */
+export function createIds() {
+  const index = multiMap()
+  const keysOf = ({ subject, id, identity, guid }: Version) => [
+    `id ${id} ${contextOf(subject)}`,
+    `identity ${identity} ${contextOf(subject)}`,
+    `guid ${guid}`,
+  ]
+  return {
+    withId: (context: string, id: number) => index.get(`id ${id} ${context}`),
+    withIdentity: (context: string, identity: string) =>
+      index.get(`identity ${identity} ${context}`),
+    withGuid: (guid: string) => index.get(`guid ${guid}`),
+    add(version: Version): void {
+      for (const key of keysOf(version)) index.add(key, version)
+    },
+    remove(version: Version): void {
+      for (const key of keysOf(version)) index.remove(key, version)
+    },
+  }
+}
+
+export type Versions = ReturnType<typeof createVersions>
+
+export function createVersions() {
+  const subjects = new Map<string, Map<number, Version>>()
+  const ids = createIds()
+  /** By the subject that they refer to. */
+  const referrers = multiMap()
+  const at = (subject: string, number: number) => subjects.get(subject)?.get(number)
+
+  function remove(subject: string, number: number): void {
+    const version = at(subject, number)
+    if (version === undefined) return
+    subjects.get(subject)?.delete(number)
+    if (subjects.get(subject)?.size === 0) subjects.delete(subject)
+    ids.remove(version)
+    for (const each of version.references) referrers.remove(targetOf(each, subject), version)
+  }
+
+  function put(version: Version): void {
+    const { subject } = version
+    remove(subject, version.version)
+    subjects.set(subject, (subjects.get(subject) ?? new Map()).set(version.version, version))
+    ids.add(version)
+    for (const each of version.references) referrers.add(targetOf(each, subject), version)
+  }
+
+  /** The oldest comes first. */
+  const of = (subject: string, withDeleted = false): Version[] =>
+    [...(subjects.get(subject)?.values() ?? [])]
+      .filter(({ deleted }) => withDeleted || !deleted)
+      .sort((a, b) => a.version - b.version)
+
+  const { withId, withIdentity, withGuid } = ids
+  return {
+    ...{ at, of, put, remove, withId, withIdentity, withGuid },
+    /** Also those that are soft-deleted. */
+    subjects: (): string[] => [...subjects.keys()].sort(),
+    referringToSubject: referrers.get,
+    /** Also those that are soft-deleted. */
+    referringTo: ({ subject, version }: Version): Version[] =>
+      referrers
+        .get(subject)
+        .filter((from) =>
+          from.references.some(
+            (each) => each.version === version && targetOf(each, from.subject) === subject,
+          ),
+        ),
+  }
+}
