@@ -112,7 +112,9 @@ const TEXTS = new Map([
 
 /** Gives a text or a descriptor. The caller must not change the descriptor. */
 export function builtIn(name: string): string | pb.FileDescriptorProto | undefined {
-  const text = TEXTS.get(name)
-  if (text === undefined) return DESCRIPTORS.get(name)
-  return `syntax = "proto3"; package ${name.split('/').slice(0, -1).join('.')}; ${text}`
+  // Confluent's clients for Node and Python have this folder under a second name.
+  const path = name.replace(/^confluent\/types\//, 'confluent/type/')
+  const text = TEXTS.get(path)
+  if (text === undefined) return DESCRIPTORS.get(path)
+  return `syntax = "proto3"; package ${path.split('/').slice(0, -1).join('.')}; ${text}`
 }

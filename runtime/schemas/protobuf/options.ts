@@ -156,7 +156,9 @@ function entriesOf(file: File, type: Message, parts: Scalar[], depth: number): [
     const key = extendee ? field.key : ((isGroup ? message : field)?.proto.name ?? '')
     if (isRepeated(field)) {
       const items = values.map((value) => toLiteral([value]))
-      return [[key, { kind: 'list', items: isMapEntry(message) ? inKeyOrder(items) : items }]]
+      if (!message) return [[key, { kind: 'list', items }]]
+      // The kafkajs client cannot parse a list of messages, but it can parse a repeated key.
+      return (isMapEntry(message) ? inKeyOrder(items) : items).map((item) => [key, item])
     }
     return hasPresence(field) || !isZero(values.at(-1) ?? 0) ? [[key, toLiteral(values)]] : []
   })

@@ -186,7 +186,8 @@ test("Confluent's options need no reference, and options that nothing declares a
       message A { confluent.type.Decimal a = 1 [(confluent.field_meta) = { params: [${params}] }]; }`)
   const [scale, precision] = ['{ key: "scale" value: "2" }', '{ key: "precision", value: "8" }']
   assert.equal(meta(`${scale}, ${precision}`).text, meta(`${precision}, ${scale}`).text)
-  assert.match(parse(meta(scale).formatted('serialized')).text, /key: "scale",\s+value: "2"/)
+  assert.match(parse(meta(scale).formatted('serialized')).text, /params: {\s+key: "scale",/)
+  proto3('import "confluent/types/decimal.proto"; message A { confluent.type.Decimal a = 1; }')
   assert.match(
     proto3('message A { int32 a = 1 [(my.rule).min = 3]; }').text,
     /\[\(my.rule\).min = 3]/,
