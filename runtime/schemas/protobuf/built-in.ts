@@ -107,14 +107,14 @@ const TEXTS = new Map([
     'confluent/type/decimal.proto',
     message('Decimal', 'bytes value, uint32 precision, int32 scale'),
   ],
+  // Confluent's clients for Node and Python also know the file by this name.
+  ['confluent/types/decimal.proto', 'import public "confluent/type/decimal.proto";'],
   ['confluent/type/variant.proto', message('Variant', 'bytes metadata, value')],
 ])
 
 /** Gives a text or a descriptor. The caller must not change the descriptor. */
 export function builtIn(name: string): string | pb.FileDescriptorProto | undefined {
-  // Confluent's clients for Node and Python have this folder under a second name.
-  const path = name.replace(/^confluent\/types\//, 'confluent/type/')
-  const text = TEXTS.get(path)
-  if (text === undefined) return DESCRIPTORS.get(path)
-  return `syntax = "proto3"; package ${path.split('/').slice(0, -1).join('.')}; ${text}`
+  const text = TEXTS.get(name)
+  if (text === undefined) return DESCRIPTORS.get(name)
+  return `syntax = "proto3"; package ${name.split('/').slice(0, -1).join('.')}; ${text}`
 }
