@@ -3,13 +3,14 @@ import { existsSync } from 'node:fs'
 import { dirname, isAbsolute, join } from 'node:path'
 import { firstMistake, isObject, options } from '../../config/shape.ts'
 import { type ClusterOptions, clusterFields } from '../../embedded/cluster/start-options.ts'
+import { withFilesIn } from '../../embedded/kit/schemas/options.ts'
 import { aclsOf } from '../../embedded/kit/security/acl-rules.ts'
 import { belongsInConfig } from '../../embedded/kit/topics.ts'
 import { UserError } from '../../system/user-error.ts'
 import { type Document, type Path, readDocument } from './document.ts'
 import { isRecordText, recordsInFile } from './record-files.ts'
 
-const contents = ['topics', 'users', 'acls', 'security', 'saslMechanism', 'config'] as const
+const contents = ['topics', 'schemas', 'users', 'acls', 'security', 'saslMechanism', 'config'] as const
 export type Setup = Pick<ClusterOptions, (typeof contents)[number]>
 
 /** The options of `startCluster` that describe where a cluster runs, and not what it contains. */
@@ -98,5 +99,6 @@ export async function readSetup(file: string): Promise<Setup> {
       throw why instanceof UserError ? mistake(['acls', index], why.message) : why
     }
   }
-  return checked
+  const { schemas } = checked
+  return schemas ? { ...checked, schemas: withFilesIn(dirname(file), schemas) } : checked
 }
