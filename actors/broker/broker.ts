@@ -20,6 +20,7 @@ import { createShareCoordinator } from '../coordinators/share-state/coordinator.
 import { createShareStateTopic } from '../coordinators/share-state/state-topic.ts'
 import type { Persister } from '../coordinators/share-state/types.ts'
 import { createTransactionCoordinator } from '../coordinators/transaction/coordinator.ts'
+import { isLateCopyHarmless } from '../coordinators/transaction/markers.ts'
 import { createProducerIds } from '../coordinators/transaction/producer-ids.ts'
 import type { Transitions } from '../hosting/transitions.ts'
 import { UNUSED_REPLICAS } from '../metadata/features.ts'
@@ -164,7 +165,10 @@ export function hostBroker(ports: BrokerPorts): Broker {
   const transactions = createTransactionCoordinator({
     ...{ nodeId, config, log, replicas, producerIds, image, halt },
     clock: ports.dataClock ?? clock,
-    writeMarkers: (leader, request, ms) => brokers.ask(leader, WriteTxnMarkers, request, ms),
+    writeMarkers: (leader, request, ms) => {
+      const mayRepeatSoon = link.recognisesCopies || isLateCopyHarmless(request)
+      return brokers.ask(leader, WriteTxnMarkers, request, mayRepeatSoon ? ms : undefined)
+    },
     transitions,
   })
   const shares = createShares({

@@ -61,6 +61,15 @@ const final: ReadonlySet<ErrorName> = new Set([
   'TRANSACTION_COORDINATOR_FENCED',
 ])
 
+/**
+ * Before KIP-890, the next transaction of a producer has the same epoch, so a late copy of a marker would
+ * end it. A bus drops a request after its deadline. TCP does not, but it reports a loss, so there the
+ * first copy gets the whole `request.timeout.ms`, as in Kafka.
+ */
+export function isLateCopyHarmless({ markers }: MarkersRequest): boolean {
+  return markers.every(({ transactionVersion }) => transactionVersion >= 2)
+}
+
 type Sending = { job: MarkerJob; left: Set<TopicPartition>; timeoutMs: number }
 type Part = { sending: Sending; partitions: TopicPartition[] }
 

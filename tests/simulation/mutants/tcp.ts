@@ -14,4 +14,12 @@ export const tcpMutants: Mutant[] = [
     patches: [instead('actors/broker/controller-channel.ts', 'isSentOnce', '() => false')],
     run: { scenario: 'late-deletion-over-tcp' },
   },
+  {
+    name: 'a marker without an epoch of its own is sent again over TCP after two seconds',
+    rules: ['scenario'],
+    patches: [
+      instead('actors/coordinators/transaction/markers.ts', 'isLateCopyHarmless', '() => true'),
+    ],
+    run: { scenario: 'late-marker-over-tcp' },
+  },
 ]
