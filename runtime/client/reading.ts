@@ -152,7 +152,8 @@ function taken({ asked, answers, why }: Fetched, { positions, ends }: Reading) {
     const end = ends?.get(partition) ?? Number.POSITIVE_INFINITY
     const within = entries.filter((entry) => entry.offset < end)
     if (within.length > 0) chunks.push({ partition, entries: within })
-    positions.set(partition, next)
+    // The records beyond the end were not given out, so a group must not commit them.
+    positions.set(partition, Math.min(next, end))
     hasMoved ||= next > offset
   }
   return { chunks, hasMoved, failure }
