@@ -4,6 +4,7 @@
  * - Any node describes topics, groups and the cluster-wide defaults. A node describes its own
  *   configuration only; for another node's, it answers INVALID_REQUEST.
  * - The same holds for the levels of a node's loggers (KIP-412).
+ * - A broker with a Schema Registry tells its address, but only if asked for `schema.registry.url`.
  * - The documentation is loaded when a client first asks for it.
  */
 import type { Request, Response } from '../../transport/protocol/api.ts'
@@ -11,6 +12,7 @@ import { errorCodes, KafkaError, refuse } from '../../transport/protocol/errors.
 import { DescribeConfigs } from '../../transport/schemas/32-describe-configs.ts'
 import type { LayeredConfig } from '../config/config.ts'
 import {
+  configSources,
   type DescribedConfig,
   describeBrokerConfigs,
   describeClientMetrics,
@@ -31,6 +33,7 @@ import { configRight } from './common/config-rights.ts'
 
 type Host = LoggersHost & {
   readonly config: LayeredConfig
+  registryUrl?: () => string | undefined
   image(): MetadataImage
 }
 /** They look up the node's own values once for a request. */
@@ -127,9 +130,22 @@ const failure = (
   configs: [],
 })
 
+const REGISTRY_URL = 'schema.registry.url'
+const STRING_TYPE = 2
+
+function withRegistryUrl(configs: DescribedConfig[], host: Host): DescribedConfig[] {
+  const value = host.registryUrl?.()
+  if (value === undefined) return configs
+  const told = {
+    ...{ name: REGISTRY_URL, value, readOnly: true, isSensitive: false, synonyms: [] },
+    ...{ configSource: configSources.staticBroker, configType: STRING_TYPE },
+  }
+  return [...configs.filter(({ name }) => name !== REGISTRY_URL), told]
+}
+
 function configsOf(
   host: Host,
-  { resourceType, resourceName: name }: Resource,
+  { resourceType, resourceName: name, configurationKeys: keys }: Resource,
   { ofTopic, ofBroker }: Describers,
 ): DescribedConfig[] {
   if (resourceType === BROKER_LOGGER) return describeLoggers(host, name)
@@ -154,7 +170,7 @@ function configsOf(
           `Unexpected broker id, expected ${host.nodeId} or empty string, but received ${name}`,
         )
       }
-      return ofBroker()
+      return keys?.includes(REGISTRY_URL) ? withRegistryUrl(ofBroker(), host) : ofBroker()
     case 'group':
       if (name === '') refuse('INVALID_REQUEST', 'Group name must not be empty')
       return describeGroupConfigs(host.config, image.configs({ type, name }))

@@ -16,8 +16,6 @@ export type GroupReading = Omit<StreamOptions, 'partition'> & {
   group: string
   /** Ends after so many records. */
   max?: number | undefined
-  /** Ends soon after this has become true. */
-  isStopped?: (() => boolean) | undefined
 }
 
 const RESERVE_MS = 200

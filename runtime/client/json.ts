@@ -7,6 +7,7 @@ import { UserError } from '../system/user-error.ts'
 import type { HeadersToSend, ReceivedHeaders } from './content.ts'
 import type { RecordToSend } from './produce.ts'
 import type { ReceivedRecord } from './records.ts'
+import { type Decoded, type Part, parts } from './wire-format.ts'
 
 type Encoding = 'utf8' | 'base64'
 type HeaderValue = ReceivedHeaders[string]
@@ -32,7 +33,12 @@ function headerParts(headers: ReceivedHeaders): Record<string, Record<string, Js
   }
 }
 
-export type JsonRecord = {
+/** These stand beside the bytes of a key or value that names a schema. */
+type DecodedFields = { [Name in `${Part}Schema`]?: Decoded['schema'] } & {
+  [Name in `${Part}Json`]?: unknown
+} & { [Name in `${Part}Error`]?: string }
+
+export type JsonRecord = DecodedFields & {
   partition?: number
   offset?: number
   timestamp?: number
@@ -51,11 +57,18 @@ export function asJson(record: ReceivedRecord): JsonRecord {
   else json.keyBase64 = key?.toString('base64') ?? ''
   if (isText(value)) json.value = value?.toString() ?? null
   else json.valueBase64 = value?.toString('base64') ?? ''
+  for (const part of record.decoded ? parts : []) {
+    const decoded = record.decoded?.[part]
+    if (decoded === undefined) continue
+    json[`${part}Schema`] = decoded.schema
+    if (decoded.error === undefined) json[`${part}Json`] = decoded.json
+    else json[`${part}Error`] = decoded.error
+  }
   return Object.assign(json, headerParts(record.headers))
 }
 
 /** People also write values that are no text, such as objects. */
-type GivenRecord = RecordToSend & Pick<JsonRecord, 'keyBase64' | 'valueBase64' | 'headersBase64'>
+type GivenRecord = RecordToSend & Pick<JsonRecord, `${Part}${'Base64' | 'Json'}` | 'headersBase64'>
 
 const bytesOf = (base64: string | null): Buffer | null =>
   base64 === null ? null : Buffer.from(String(base64), 'base64')
@@ -63,8 +76,15 @@ const bytesOf = (base64: string | null): Buffer | null =>
 const bytesIn = (header: JsonHeader): HeadersToSend[string] =>
   Array.isArray(header) ? header.map(bytesOf) : bytesOf(header)
 
-/** Accepts what `asJson` writes. @throws UserError unless it is an object */
-export function fromJson(parsed: unknown): RecordToSend {
+/** The subjects by which a record will be encoded. */
+export type Subjects = { subject?: string | undefined; keySubject?: string | undefined }
+
+/**
+ * Accepts what `asJson` writes. It takes the bytes, but the decoded content of a part that has a subject.
+ *
+ * @throws UserError unless it is an object
+ */
+export function fromJson(parsed: unknown, { subject, keySubject }: Subjects = {}): RecordToSend {
   if (typeof parsed !== 'object' || parsed === null || Array.isArray(parsed)) {
     throw new UserError(`${JSON.stringify(parsed)} is no record such as {"key":"a","value":"1"}`)
   }
@@ -76,6 +96,8 @@ export function fromJson(parsed: unknown): RecordToSend {
     headers: headers ?? undefined,
     partition,
   }
+  if (keySubject !== undefined) record.key = given.keyJson ?? record.key
+  if (subject !== undefined) record.value = given.valueJson ?? record.value
   if (timestamp !== undefined) record.timestamp = timestamp
   if (headersBase64) {
     const binary = Object.entries(headersBase64).map(([name, each]) => [name, bytesIn(each)])

@@ -6,6 +6,7 @@ import { headersByName, type ReceivedHeaders } from './content.ts'
 import { type Leaders, leadersOf } from './leaders.ts'
 import { type Isolation, offsetsOf } from './offsets.ts'
 import { read } from './reading.ts'
+import type { DecodedParts, Part } from './wire-format.ts'
 
 export type ReceivedRecord = {
   partition: number
@@ -19,8 +20,18 @@ export type ReceivedRecord = {
   headers: ReceivedHeaders
   /** The value as text; '' for a tombstone. */
   text(): string
-  /** The value, parsed as JSON. */
+  /** The value, parsed as JSON. If it names a schema of the cluster's registry, it is decoded by that. */
   json<T = unknown>(): T
+  /** The key as text; '' if there is none. */
+  keyText(): string
+  /** The key, in the way of `json()`. */
+  keyJson<T = unknown>(): T
+  /** The last header of this name as text; '' if its value is null. */
+  header(name: string): string | undefined
+  /** All headers in the way of `header()`. */
+  textHeaders(): Record<string, string>
+  /** If key or value is in Confluent's wire format: its schema, and its content or why it has none. */
+  readonly decoded?: DecodedParts
 }
 
 /**
@@ -34,6 +45,8 @@ export type RecordsOptions = {
   partition?: number | readonly number[] | undefined
   /** @default 'earliest' */
   from?: From | undefined
+  /** The first place that is not read any more. @default 'latest' */
+  to?: From | undefined
   /** `read_committed` hides records of transactions that are open or aborted. @default 'read_uncommitted' */
   isolation?: Isolation | undefined
 }
@@ -41,15 +54,47 @@ export type RecordsOptions = {
 export type StreamOptions = RecordsOptions & {
   /** Waits for new records, and never ends. @default false */
   follow?: boolean
+  /** Ends soon after this has become true. */
+  isStopped?: (() => boolean) | undefined
 }
 
+function jsonIn(record: ReceivedRecord, part: Part) {
+  const decoded = record.decoded?.[part]
+  if (decoded !== undefined && decoded.error === undefined) return decoded.json
+  try {
+    return JSON.parse(record[part]?.toString() ?? '')
+  } catch (cause) {
+    if (decoded === undefined) throw cause
+    throw new UserError(`the ${part} at offset ${record.offset}: ${decoded.error}`, { cause })
+  }
+}
+
+const lastText = (values: ReceivedHeaders[string]): string =>
+  [values].flat().at(-1)?.toString() ?? ''
+
+type Methods = 'text' | 'json' | 'keyText' | 'keyJson' | 'header' | 'textHeaders'
+
 /** All records share their methods as a prototype. */
-const methods: Pick<ReceivedRecord, 'text' | 'json'> & ThisType<ReceivedRecord> = {
+const methods: Pick<ReceivedRecord, Methods> & ThisType<ReceivedRecord> = {
   text() {
     return this.value?.toString() ?? ''
   },
   json() {
-    return JSON.parse(this.text())
+    return jsonIn(this, 'value')
+  },
+  keyText() {
+    return this.key?.toString() ?? ''
+  },
+  keyJson() {
+    return jsonIn(this, 'key')
+  },
+  header(name) {
+    return Object.hasOwn(this.headers, name) ? lastText(this.headers[name] ?? null) : undefined
+  },
+  textHeaders() {
+    return Object.fromEntries(
+      Object.entries(this.headers).map(([name, values]) => [name, lastText(values)]),
+    )
   },
 }
 
@@ -63,7 +108,7 @@ export function received(partition: number, entry: RecordEntry): ReceivedRecord 
 export type Range = {
   /** The offset of the place in each chosen partition. */
   positions: Map<number, number>
-  /** The end of each partition now. */
+  /** The end of each partition now, or the offset of `to`. */
   ends: Map<number, number>
   leaders: Leaders
 }
@@ -86,42 +131,47 @@ function chosenOf(
 export async function rangeOf(
   client: Client,
   topic: string,
-  { partition, from = 'earliest', isolation = 'read_uncommitted' }: RecordsOptions,
+  { partition, from = 'earliest', to, isolation = 'read_uncommitted' }: RecordsOptions,
 ): Promise<Range> {
   const leaders = await leadersOf(client, topic)
   const chosen = chosenOf(topic, partition, leaders)
-  const [begins, ends, times] = await Promise.all([
+  const timesOf = (place?: From) =>
+    place instanceof Date ? offsetsOf(client, topic, { at: place.getTime() }) : undefined
+  const [begins, ends, fromTimes, toTimes] = await Promise.all([
     offsetsOf(client, topic, { at: 'earliest' }),
     offsetsOf(client, topic, { at: 'latest', isolation }),
-    from instanceof Date ? offsetsOf(client, topic, { at: from.getTime() }) : undefined,
+    timesOf(from),
+    timesOf(to),
   ])
-  const position = (each: number): number => {
+  const position = (each: number, place: From, times?: Map<number, number>): number => {
     const begin = begins.get(each) ?? 0
     const end = ends.get(each) ?? 0
-    if (from === 'earliest') return begin
-    if (from === 'latest') return end
-    if (typeof from === 'number') {
-      return Math.max(begin, Math.min(end, from < 0 ? end + from : from))
+    if (place === 'earliest') return begin
+    if (place === 'latest') return end
+    if (typeof place === 'number') {
+      return Math.max(begin, Math.min(end, place < 0 ? end + place : place))
     }
     const later = times?.get(each) ?? -1
-    return later < 0 ? end : later
+    return later < 0 ? end : Math.min(later, end)
   }
-  const positions = new Map(chosen.map((each) => [each, position(each)]))
-  return { positions, ends, leaders }
+  const offsets = (place: From, times?: Map<number, number>) =>
+    new Map(chosen.map((each) => [each, position(each, place, times)]))
+  const positions = offsets(from, fromTimes)
+  return { positions, ends: to === undefined ? ends : offsets(to, toTimes), leaders }
 }
 
 /** Pieces of the topic as they arrive: those that it has now, or also those that come later. */
 export async function* arrivals(
   client: Client,
   topic: string,
-  { follow = false, ...options }: StreamOptions = {},
+  { follow = false, isStopped, ...options }: StreamOptions = {},
 ): AsyncGenerator<ReceivedRecord[], void> {
   const { isolation = 'read_uncommitted' } = options
   const { positions, ends, leaders } = await rangeOf(client, topic, options)
   const reading = { topic, positions, ends: follow ? undefined : ends, leaders, isolation }
   const reader = follow ? client.fork() : client
   try {
-    for await (const { partition, entries } of read(reader, reading)) {
+    for await (const { partition, entries } of read(reader, { ...reading, isStopped })) {
       yield entries.map((entry) => received(partition, entry))
     }
   } finally {

@@ -5,7 +5,8 @@
 import type { SchemaType } from '../schemas/common/schema.ts'
 import type { ReceivedHeaders } from './content.ts'
 
-export type Part = 'key' | 'value'
+export const parts = ['key', 'value'] as const
+export type Part = (typeof parts)[number]
 export type Parts = { key: Buffer | null; value: Buffer | null; headers: ReceivedHeaders }
 export type SchemaId = { id: number } | { guid: string }
 
@@ -54,4 +55,10 @@ export function withId(id: number, payload: Buffer): Buffer {
   bytes.writeInt32BE(id, 1)
   payload.copy(bytes, ID_END)
   return bytes
+}
+
+/** The JSON of a key or value that was decoded, or else its bytes. */
+export function contentOf(record: Parts & { decoded?: DecodedParts }, part: Part): Buffer | null {
+  const json = record.decoded?.[part]?.json
+  return json === undefined ? record[part] : Buffer.from(JSON.stringify(json))
 }

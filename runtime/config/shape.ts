@@ -26,7 +26,7 @@ type Issue = v.BaseIssue<unknown>
 
 export const INT32_MAX = 2 ** 31 - 1
 const CHARACTERS_SHOWN = 80
-const NAMES_SHOWN = 20
+const NAMES_SHOWN = 30
 const MISSING = 'is missing'
 
 const shortened = (text: string): string =>

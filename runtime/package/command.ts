@@ -17,6 +17,7 @@ const daily = [
   'lag',
   'nodes',
   'produce',
+  'schemas',
   'topics',
 ]
 

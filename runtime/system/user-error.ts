@@ -8,3 +8,7 @@ export class UserError extends Error {
     this.name = 'UserError'
   }
 }
+
+/** Tells where a user's mistake is. Other errors stay as they are. */
+export const prefixed = (place: string, why: unknown): unknown =>
+  why instanceof UserError ? new UserError(`${place}: ${why.message}`, { cause: why }) : why

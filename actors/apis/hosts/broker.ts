@@ -33,6 +33,8 @@ export type BrokerHost = Features & {
   readonly log: Logger
   /** If absent, the node has no loggers whose levels can change. */
   readonly logLevels?: LogLevels
+  /** The address of the Schema Registry in this process, which starts after the broker. */
+  registryUrl?: () => string | undefined
   image(): MetadataImage
   readonly encodedTopics: EncodedTopics
   /** -1 before the registration. */

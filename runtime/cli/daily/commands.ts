@@ -10,7 +10,8 @@ import { addNodes } from './node-commands.ts'
 import { PLACES } from './position-help.ts'
 import { addProfiles } from './profile-commands.ts'
 import { addQuotas } from './quota-commands.ts'
-import { alsoByVerb, connecting, type Shared } from './shared.ts'
+import { addSchemas, schemaVersion } from './schema-commands.ts'
+import { alsoByVerb, connecting, connectingToRegistry, type Shared } from './shared.ts'
 import { addTransactions } from './transaction-commands.ts'
 import { addUsers } from './user-commands.ts'
 import type { CommonOptions } from './with-client.ts'
@@ -24,6 +25,7 @@ export function addDailyCommands(program: Command, shared: Shared): void {
   addConsume(program, shared)
   addGroups(program, shared)
   addLag(program, shared)
+  addSchemas(program, shared)
   program.commandsGroup('Administer any Kafka cluster:')
   addConfigs(program, shared)
   addAcls(program, shared)
@@ -93,8 +95,20 @@ Examples:
     })
 }
 
+const encodingBySubject = (command: Command): Command =>
+  command
+    .option(
+      '-s, --subject <name>',
+      'the values are JSON; encode them by this subject of the registry',
+    )
+    .option('--schema-version <n>', 'of --subject; default: latest', schemaVersion)
+    .option('--message <name>', 'of a Protobuf --subject; default: the first one')
+    .option('--key-subject <name>', 'encode the keys by this subject')
+    .option('--key-schema-version <n>', 'of --key-subject; default: latest', schemaVersion)
+    .option('--key-message <name>', 'of a Protobuf --key-subject; default: the first one')
+
 function addProduce(program: Command, { running }: Shared): void {
-  connecting(program.command('produce'))
+  const command = connectingToRegistry(program.command('produce'))
     .description('write records to a topic')
     .argument('<topic>')
     .argument('[values...]', 'one record each; default: the lines of standard input')
@@ -136,6 +150,7 @@ function addProduce(program: Command, { running }: Shared): void {
     .addOption(
       new Option('-z, --compression <codec>').choices(['none', 'gzip', 'snappy', 'lz4', 'zstd']),
     )
+  encodingBySubject(command)
     .addHelpText(
       'after',
       `
@@ -144,6 +159,7 @@ A line of --from-json needs a value, and may have key, headers and timestamp. On
 Examples:
   $ samsa produce orders hello world                   two records
   $ samsa produce orders --key a --header source=test '{"total":5}'
+  $ samsa produce orders --subject orders-value '{"total":5}'
   $ samsa produce orders --key-separator : < orders.txt
   $ samsa produce orders --from-json '{"key":"a","value":{"total":5}}'
   $ samsa consume orders --json | samsa produce copy --from-json
@@ -155,11 +171,15 @@ Examples:
 }
 
 function addConsume(program: Command, { running }: Shared): void {
-  connecting(program.command('consume'))
-    .description('print the records of a topic')
-    .argument('<topic>')
+  connectingToRegistry(program.command('consume'))
+    .description('print the records of topics')
+    .argument('<topics...>', 'also as patterns such as "order*"')
     .option('-f, --follow', 'wait for new records, until Ctrl-C')
     .option('--from <place>', `${PLACES}; default: beginning`)
+    .addOption(
+      new Option('--to <place>', 'stop before this place; default: end').conflicts('follow'),
+    )
+    .addOption(new Option('--raw', 'do not decode by schemas').conflicts('schemaRegistry'))
     .addOption(
       new Option('--from-beginning', "as Kafka's console consumer").hideHelp().conflicts('from'),
     )
@@ -199,17 +219,20 @@ function addConsume(program: Command, { running }: Shared): void {
 Letters of --format: %s value, %k key, %S and %K their sizes, %t topic, %p partition, %o offset,
 %T timestamp in ms, %h headers; \\n, \\t and \\x1f as usual.
 
-A terminal shows the control characters of records as escapes. Pipes and files get the exact bytes.
+Avro, Protobuf and JSON Schema records are printed as JSON, if the Schema Registry is known.
+A terminal shows the control characters of other records as escapes. Pipes and files get the exact bytes.
 
 Examples:
   $ samsa consume orders                           all existing records
   $ samsa consume orders --from -10 --follow       the last ten of each partition, and new ones
   $ samsa consume orders --from 2h --json          since two hours ago, one JSON object a line
+  $ samsa consume orders --from 2h --to 1h         the hour before the last
+  $ samsa consume orders invoices --follow --json  several topics
   $ samsa consume orders --group billing --follow  as a member of the group billing
   $ samsa consume orders --format '%p %o %k: %s\\n'`,
     )
-    .action((topic, options) =>
-      running(async () => (await import('./consume.ts')).run(topic, options)),
+    .action((topics, options) =>
+      running(async () => (await import('./consume.ts')).run(topics, options)),
     )
 }
 

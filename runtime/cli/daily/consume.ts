@@ -1,21 +1,28 @@
-/** `samsa consume`: prints the records of a topic. */
+/** `samsa consume`: prints the records of topics. */
 import { constants } from 'node:os'
 import type { Client } from '../../client/client.ts'
 import { committedOffsets } from '../../client/committed.ts'
 import { readAsMember } from '../../client/group-reading.ts'
 import { asJson } from '../../client/json.ts'
+import { merged } from '../../client/merged.ts'
 import type { Isolation } from '../../client/offsets.ts'
 import { arrivals, type ReceivedRecord } from '../../client/records.ts'
+import { contentOf, looksEncoded, type Part } from '../../client/wire-format.ts'
 import { printable } from '../../system/printable.ts'
 import { UserError } from '../../system/user-error.ts'
+import type { DecodeRecords } from './decoding.ts'
 import { unescaped } from './escapes.ts'
+import { isPattern } from './names.ts'
 import { checkReached, fromOf } from './position.ts'
 import { progress } from './progress.ts'
 import { formatter } from './record-format.ts'
+import type { Target } from './target.ts'
 import { type CommonOptions, type Properties, warn, withClient } from './with-client.ts'
 
 export type ConsumeCommand = CommonOptions & {
   from?: string
+  to?: string
+  raw?: boolean
   fromBeginning?: boolean
   partition?: number[]
   maxMessages?: number
@@ -45,9 +52,10 @@ function printerOf({ json, format, keySeparator }: ConsumeCommand): Print {
     ]
   }
   if (format !== undefined) return formatter(format, shown)
-  if (keySeparator === undefined) return (_, { value }) => [shown(value ?? nothing), newline]
+  const part = (record: ReceivedRecord, which: Part) => shown(contentOf(record, which) ?? nothing)
+  if (keySeparator === undefined) return (_, record) => [part(record, 'value'), newline]
   const separator = unescaped(keySeparator)
-  return (_, { key, value }) => [shown(key ?? nothing), separator, shown(value ?? nothing), newline]
+  return (_, record) => [part(record, 'key'), separator, part(record, 'value'), newline]
 }
 
 /** @returns false if nobody reads the output any more, as behind `| head` */
@@ -75,15 +83,64 @@ async function warnIfCommitted(client: Client, topic: string, command: ConsumeCo
   warn(`group ${group} continues at its committed offsets, not at ${from}; ${reset} moves it`)
 }
 
-async function arriving(client: Client, topic: string, command: ConsumeCommand) {
-  const { group, partition, maxMessages: max, follow } = command
-  const from = fromOf(command.from ?? 'beginning', Date.now())
-  await checkReached(client, topic, { from, partition })
-  await warnIfCommitted(client, topic, command)
-  const options = { from, isolation: command.isolationLevel, follow }
-  if (group === undefined) return arrivals(client, topic, { ...options, partition })
-  return readAsMember(client, topic, { ...options, group, max, isStopped: stopping() })
+/** @throws UserError if nothing can lie between them */
+function placesOf(command: ConsumeCommand) {
+  const now = Date.now()
+  const from = fromOf(command.from ?? 'beginning', now)
+  const to = command.to === undefined ? undefined : fromOf(command.to, now)
+  const isAlike = typeof from === typeof to && Number(from) < 0 === Number(to) < 0
+  if (isAlike && Number(to) < Number(from)) {
+    throw new UserError(`--to ${command.to} is before --from ${command.from}; exchange them`)
+  }
+  return { from, to }
 }
+
+type Piece = { topic: string; records: ReceivedRecord[] }
+
+/** Without `--follow`, one topic comes after the other. */
+async function* arriving(client: Client, topics: string[], command: ConsumeCommand) {
+  const { group, partition, maxMessages: max, follow } = command
+  if (group !== undefined && topics.length > 1) {
+    throw new UserError('--group reads one topic; run a command for each of them')
+  }
+  const { from, to } = placesOf(command)
+  for (const topic of topics) {
+    await checkReached(client, topic, { from, partition })
+    await warnIfCommitted(client, topic, command)
+  }
+  const options = { from, to, isolation: command.isolationLevel, follow }
+  let isOver = false
+  async function* piecesOf(topic: string): AsyncGenerator<Piece> {
+    const pieces =
+      group === undefined
+        ? arrivals(client, topic, { ...options, partition, isStopped: () => isOver })
+        : readAsMember(client, topic, { ...options, group, max, isStopped: stopping() })
+    for await (const records of pieces) yield { topic, records }
+  }
+  try {
+    if (follow && topics.length > 1) yield* merged(topics.map(piecesOf))
+    else for (const topic of topics) yield* piecesOf(topic)
+  } finally {
+    isOver = true
+  }
+}
+
+/** The decoders load, and the registry is looked for, when the first record seems to need them. */
+async function decodingOnDemand(client: Client, target: Target): Promise<DecodeRecords> {
+  const load = async () => (await import('./decoding.ts')).decoding(client, target)
+  // A wrong address is refused before anything is printed.
+  let decode = target.options.schemaRegistry === undefined ? undefined : await load()
+  return async (topic, records) => {
+    if (!records.some(looksEncoded)) return
+    decode ??= await load()
+    await decode(topic, records)
+  }
+}
+
+const topicsOf = async (client: Client, names: string[]): Promise<string[]> =>
+  names.length > 1 || names.some(isPattern)
+    ? (await import('./topics.ts')).namedTopics(client, names)
+    : names
 
 /** The file may be that of an application, whose group a look at the topic must not move. */
 function withProperties(command: ConsumeCommand, properties?: Properties): ConsumeCommand {
@@ -101,17 +158,20 @@ function withProperties(command: ConsumeCommand, properties?: Properties): Consu
   )
 }
 
-export const run = (topic: string, given: ConsumeCommand): Promise<void> =>
-  withClient(given, async (client, properties) => {
+export const run = (names: string[], given: ConsumeCommand): Promise<void> =>
+  withClient(given, async (client, properties, target) => {
     const command = withProperties(given, properties)
     const print = printerOf(command)
+    const decode = command.raw ? undefined : await decodingOnDemand(client, target)
+    const topics = await topicsOf(client, names)
     const shown = progress('read')
     let left = command.maxMessages ?? Number.POSITIVE_INFINITY
     try {
-      for await (const records of await arriving(client, topic, command)) {
+      for await (const { topic, records } of arriving(client, topics, command)) {
         const some = records.slice(0, left)
         left -= some.length
         shown.add(some.length)
+        await decode?.(topic, some)
         const output = Buffer.concat(some.flatMap((record) => print(topic, record)))
         if (!(await written(output))) return
         // A group ends by itself, after it has committed what was printed.

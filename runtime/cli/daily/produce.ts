@@ -1,32 +1,36 @@
 /** `samsa produce`: writes records from arguments, standard input or files. */
 import { createReadStream, readFileSync, statSync } from 'node:fs'
+import type { Readable } from 'node:stream'
 import type { Compression } from '../../../transport/records/compression.ts'
 import type { Client } from '../../client/client.ts'
 import { grouped } from '../../client/grouped.ts'
 import { linesOf } from '../../client/input/lines.ts'
+import type { EncodingOptions } from '../../client/input/record-options.ts'
 import { type ProduceOptions, produce, type RecordToSend } from '../../client/produce.ts'
 import type { Written } from '../../client/sending.ts'
 import { printable } from '../../system/printable.ts'
-import { UserError } from '../../system/user-error.ts'
+import { prefixed, UserError } from '../../system/user-error.ts'
 import { pairOf } from '../common/pairs.ts'
+import type { Encoding } from './encoding.ts'
 import { unescaped } from './escapes.ts'
 import { progress } from './progress.ts'
 import { counted } from './table.ts'
 import { type CommonOptions, warn, withClient } from './with-client.ts'
 
-export type ProduceCommand = CommonOptions & {
-  key?: string
-  keySeparator?: string
-  header?: string[]
-  partition?: number
-  file?: string[]
-  whole?: boolean
-  fromJson?: boolean
-  keepPartitions?: boolean
-  tombstone?: boolean
-  acks?: 'all' | '1' | '0'
-  compression?: Compression
-}
+export type ProduceCommand = CommonOptions &
+  EncodingOptions & {
+    key?: string
+    keySeparator?: string
+    header?: string[]
+    partition?: number
+    file?: string[]
+    whole?: boolean
+    fromJson?: boolean
+    keepPartitions?: boolean
+    tombstone?: boolean
+    acks?: 'all' | '1' | '0'
+    compression?: Compression
+  }
 
 /** So many calls may wait for their answers while further input is read. */
 const CALLS_MAX = 8
@@ -49,15 +53,13 @@ const keyed =
     return { key: line.subarray(0, at), value: line.subarray(at + separator.length) }
   }
 
-const prefixed = (place: string, why: unknown): unknown =>
-  why instanceof UserError ? new UserError(`${place}: ${why.message}`, { cause: why }) : why
-
-async function parserOf(topic: string, command: ProduceCommand): Promise<Parse> {
-  const { keySeparator, fromJson, keepPartitions = false, partition } = command
+async function plainParserOf(topic: string, command: ProduceCommand): Promise<Parse> {
+  const { keySeparator, fromJson, keepPartitions = false, partition, subject, keySubject } = command
   if (keySeparator !== undefined) return keyed(unescaped(keySeparator))
   if (!fromJson) return (line) => ({ value: line })
   const { recordOf } = await import('../../client/input/record-lines.ts')
-  const target = { topic, isPartitionDecided: keepPartitions || partition !== undefined }
+  const isPartitionDecided = keepPartitions || partition !== undefined
+  const target = { topic, isPartitionDecided, subject, keySubject }
   return (line, number) => {
     try {
       return recordOf(line, target)
@@ -67,12 +69,51 @@ async function parserOf(topic: string, command: ProduceCommand): Promise<Parse> 
   }
 }
 
-async function* recordsIn(batches: AsyncIterable<Buffer[]> | Buffer[][], parse: Parse) {
-  let number = 0
-  for await (const lines of batches) {
-    yield lines.map((line) => parse(line, ++number)).filter((record) => record !== undefined)
+async function parserOf(
+  topic: string,
+  command: ProduceCommand,
+  encoding?: Encoding,
+): Promise<Parse> {
+  const parse = await plainParserOf(topic, command)
+  if (encoding === undefined) return parse
+  const encode = command.fromJson ? encoding.record : encoding.line
+  return (line, number) => {
+    const record = parse(line, number)
+    try {
+      return record && encode(record)
+    } catch (why) {
+      throw command.whole ? why : prefixed(`line ${number}`, why)
+    }
   }
 }
+
+const isEncoded = ({ subject, keySubject }: ProduceCommand): boolean =>
+  (subject ?? keySubject) !== undefined
+
+/** @param upToMistake all lines before a wrong one are written, so the user can continue at that line */
+async function* recordsIn(
+  batches: AsyncIterable<Buffer[]> | Buffer[][],
+  parse: Parse,
+  upToMistake = false,
+) {
+  let number = 0
+  for await (const lines of batches) {
+    const records: RecordToSend[] = []
+    try {
+      for (const line of lines) {
+        const record = parse(line, ++number)
+        if (record !== undefined) records.push(record)
+      }
+    } catch (why) {
+      if (upToMistake) yield records
+      throw why
+    }
+    yield records
+  }
+}
+
+const recordsOfStream = (stream: Readable, command: ProduceCommand, parse: Parse) =>
+  recordsIn(linesOf(stream, returnsOnly(command)), parse, isEncoded(command))
 
 /** @throws UserError, before anything is written */
 function checkFile(path: string): void {
@@ -93,8 +134,8 @@ const returnsOnly =
 async function* recordsOfFiles(files: readonly string[], command: ProduceCommand, parse: Parse) {
   for (const path of files) {
     try {
-      if (command.whole) yield [{ value: readFileSync(path) }]
-      else yield* recordsIn(linesOf(createReadStream(path), returnsOnly(command)), parse)
+      if (command.whole) yield* recordsIn([[readFileSync(path)]], parse)
+      else yield* recordsOfStream(createReadStream(path), command, parse)
     } catch (why) {
       throw prefixed(path, why)
     }
@@ -104,10 +145,10 @@ async function* recordsOfFiles(files: readonly string[], command: ProduceCommand
 async function* recordsOfInput(command: ProduceCommand, parse: Parse) {
   const { whole } = command
   if (process.stdin.isTTY) console.error(`one record${whole ? '' : ' a line'}; Ctrl-D ends`)
-  if (!whole) return yield* recordsIn(linesOf(process.stdin, returnsOnly(command)), parse)
+  if (!whole) return yield* recordsOfStream(process.stdin, command, parse)
   const chunks: Buffer[] = []
   for await (const chunk of process.stdin) chunks.push(chunk)
-  yield [{ value: Buffer.concat(chunks) }]
+  yield* recordsIn([[Buffer.concat(chunks)]], parse)
 }
 
 /** @throws UserError for the mistakes that the declaration of the options cannot express */
@@ -122,6 +163,19 @@ function checkCommand(values: readonly string[], command: ProduceCommand): void 
   }
   if (keepPartitions && !fromJson) {
     throw new UserError('--keep-partitions needs --from-json, whose lines name partitions')
+  }
+  const { subject, schemaVersion, message, keySubject, keySchemaVersion, keyMessage } = command
+  if (subject === undefined && (schemaVersion ?? message) !== undefined) {
+    throw new UserError('--schema-version and --message need --subject')
+  }
+  if (keySubject === undefined && (keySchemaVersion ?? keyMessage) !== undefined) {
+    throw new UserError('--key-schema-version and --key-message need --key-subject')
+  }
+  if (keySubject !== undefined && (key ?? command.keySeparator ?? fromJson) === undefined) {
+    throw new UserError('--key-subject needs keys; add --key, --key-separator or --from-json')
+  }
+  if (command.schemaRegistry !== undefined && !isEncoded(command)) {
+    throw new UserError('--schema-registry needs a subject to encode by; add --subject')
   }
   // Node has already replaced the bytes of an argument that are not UTF-8.
   const damaged = [...values, ...header, key].find((text) => text?.includes('\ufffd'))
@@ -140,8 +194,12 @@ function sourcesOf(values: readonly string[], command: ProduceCommand, parse: Pa
 }
 
 /** Adds what the options say about all records. */
-function completed(command: ProduceCommand): (record: RecordToSend) => RecordToSend {
-  const { key, partition, header, keepPartitions } = command
+function completed(
+  command: ProduceCommand,
+  encoding?: Encoding,
+): (record: RecordToSend) => RecordToSend {
+  const { partition, header, keepPartitions } = command
+  const key = encoding && command.key !== undefined ? encoding.key(command.key) : command.key
   const usage = { option: '--header', form: 'name=value, such as source=test' }
   const byName = grouped(header?.map((text) => pairOf(text, usage)) ?? [], ([name]) => name)
   const headers = Object.fromEntries(
@@ -183,11 +241,14 @@ async function sendAll(
 }
 
 export const run = (topic: string, values: string[], command: ProduceCommand): Promise<void> =>
-  withClient(command, async (client) => {
+  withClient(command, async (client, _, target) => {
     const { acks = 'all', compression } = command
     checkCommand(values, command)
-    const complete = completed(command)
-    const sources = sourcesOf(values, command, await parserOf(topic, command))
+    const encoding = isEncoded(command)
+      ? await (await import('./encoding.ts')).encoding(client, target, command)
+      : undefined
+    const complete = completed(command, encoding)
+    const sources = sourcesOf(values, command, await parserOf(topic, command, encoding))
     async function* records() {
       for await (const batch of sources) yield batch.map(complete)
     }

@@ -11,7 +11,7 @@ export type Progress = { add(count: number): void; end(): void }
  *
  * @param doing such as `read` or `written`
  */
-export function progress(doing: string): Progress {
+export function progress(doing: string, noun = 'record'): Progress {
   const isShown = process.stderr.isTTY === true
   let count = 0
   let next = performance.now() + FIRST_MS
@@ -22,7 +22,7 @@ export function progress(doing: string): Progress {
       if (!isShown || performance.now() < next) return
       next = performance.now() + EVERY_MS
       hasWritten = true
-      process.stderr.write(`\r${counted(count, 'record')} ${doing}`)
+      process.stderr.write(`\r${counted(count, noun)} ${doing}`)
     },
     end() {
       if (hasWritten) process.stderr.write('\r\x1b[K')

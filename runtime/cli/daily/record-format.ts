@@ -1,5 +1,6 @@
 /** Prints a record by a template with the letters of kcat, such as `%p %o %k: %s\n`. */
 import type { ReceivedRecord } from '../../client/records.ts'
+import { contentOf } from '../../client/wire-format.ts'
 import { UserError } from '../../system/user-error.ts'
 import { unescaped } from './escapes.ts'
 
@@ -16,9 +17,9 @@ const headerBytes = ({ headers }: ReceivedRecord): Buffer =>
   ).subarray(1)
 
 const letters: Record<string, Part> = {
-  s: (_, { value }) => value ?? NULL,
+  s: (_, record) => contentOf(record, 'value') ?? NULL,
   S: (_, { value }) => digits(value?.length ?? -1),
-  k: (_, { key }) => key ?? NULL,
+  k: (_, record) => contentOf(record, 'key') ?? NULL,
   K: (_, { key }) => digits(key?.length ?? -1),
   t: (topic) => Buffer.from(topic),
   p: (_, { partition }) => digits(partition),

@@ -21,7 +21,11 @@ import { type CommonOptions, show, withClient } from './with-client.ts'
 const topicKind = { what: 'topic', verbs: ['create', 'alter', 'delete'] }
 
 /** `delete "*"` must not take the offsets of all groups with it. */
-async function namedTopics(client: Client, names: string[], internal = false): Promise<string[]> {
+export async function namedTopics(
+  client: Client,
+  names: string[],
+  internal = false,
+): Promise<string[]> {
   // The list of all topics may be long. Only patterns and the hint for a wrong name need it.
   if (!names.some(isPattern)) {
     const named = await client.metadata(names)

@@ -31,12 +31,14 @@ export function explained(why: unknown): unknown {
   return new UserError(named, { cause: why })
 }
 
+type Work<T> = (client: Client, properties: Properties | undefined, target: Target) => Promise<T>
+
 /** @throws UserError */
-export async function withClient(
-  options: CommonOptions,
-  work: (client: Client, properties: Properties | undefined, target: Target) => Promise<void>,
-): Promise<void> {
-  const target = await announcedTarget(options)
+export const withClient = async (options: CommonOptions, work: Work<void>): Promise<void> =>
+  withClientOf(await announcedTarget(options), work)
+
+/** @throws UserError */
+export async function withClientOf<T>(target: Target, work: Work<T>): Promise<T> {
   const { file } = target
   const client = openClient({
     ...file?.security,
@@ -45,7 +47,7 @@ export async function withClient(
     apiTimeoutMs: RETRY_TIMEOUT_MS,
   })
   try {
-    await work(client, file?.properties, target)
+    return await work(client, file?.properties, target)
   } catch (why) {
     throw explained(why)
   } finally {

@@ -12,6 +12,7 @@ import {
   text,
   tolerating,
 } from '../../config/shape.ts'
+import { parts } from '../wire-format.ts'
 import { content, type RecordToSend, record, recordFields } from './record-options.ts'
 
 type Rule = (value: unknown) => string | undefined
@@ -55,10 +56,20 @@ function givenTwice(given: Record<string, unknown>): string | undefined {
   return header === undefined ? undefined : `give ${header} in headers or headersBase64, not both`
 }
 
+/** Decoded content only accompanies the bytes. Alone, it would leave a tombstone. */
+function withoutBytes(given: Record<string, unknown>): string | undefined {
+  const has = (name: string) => given[name] !== undefined
+  const part = parts.find((each) => has(`${each}Json`) && !has(each) && !has(`${each}Base64`))
+  return (
+    part && `${part}Json is only for records that were read; name it ${part}, and give a subject`
+  )
+}
+
 /** @param more further fields */
 export function jsonRecord(more: Entries = {}): Shape<RecordToSend> {
   const whole = v.optional(ruled(content(), halfCharacter))
   const base64 = v.optional(ruled(tolerating(text(), v.null()), noBase64))
+  const decoded = parts.flatMap((part) => ['Schema', 'Json', 'Error'].map((each) => part + each))
   const fields = {
     ...recordFields(),
     key: whole,
@@ -67,7 +78,8 @@ export function jsonRecord(more: Entries = {}): Shape<RecordToSend> {
     keyBase64: base64,
     valueBase64: base64,
     headersBase64: headers(noBase64),
+    ...Object.fromEntries(decoded.map((name) => [name, v.optional(v.unknown())])),
     ...more,
   }
-  return ruled(record(fields), givenTwice)
+  return ruled(record(fields), (given) => givenTwice(given) ?? withoutBytes(given))
 }

@@ -3,7 +3,7 @@ import { isUtf8 } from 'node:buffer'
 import * as v from 'valibot'
 import { check, isObject, name } from '../../config/shape.ts'
 import { UserError } from '../../system/user-error.ts'
-import { fromJson } from '../json.ts'
+import { fromJson, type Subjects } from '../json.ts'
 import type { RecordToSend } from '../produce.ts'
 import { inexactNumberIn, membersOf } from './json-members.ts'
 import { jsonRecord } from './json-record.ts'
@@ -11,7 +11,7 @@ import { jsonRecord } from './json-record.ts'
 type Fields = Record<string, unknown>
 
 /** Where the command writes. */
-export type Target = {
+export type Target = Subjects & {
   topic: string
   /** An option says what happens to the partitions that lines name. */
   isPartitionDecided: boolean
@@ -106,7 +106,7 @@ export function recordOf(line: Buffer, target: Target): RecordToSend | undefined
   if (!hasOnlyTexts(fields)) keepDigits(fields, text)
   const own = 'payload' in fields ? fromKcat(fields) : fields
   check(lineShape, own)
-  const record = fromJson(own)
+  const record = fromJson(own, target)
   if (record.value === undefined) {
     throw new UserError('value is missing; for a tombstone, write "value":null')
   }

@@ -5,6 +5,7 @@ import {
   type Entries,
   either,
   list,
+  name,
   named,
   numeral,
   type OptionsOf,
@@ -76,6 +77,39 @@ const chosenOffset = (given: RecordToSend): string | undefined =>
 export const recordList = (each = record()): Shape<readonly RecordToSend[]> =>
   list(ruled(each, chosenOffset), "a list; give records, such as [{ key: 'a', value: '1' }]")
 
+const schemaVersion = () => either("a version or 'latest'", whole(1), v.literal('latest'))
+
+export const encodingFields = () => ({
+  /**
+   * Encodes the values by this subject of the cluster's registry, in Confluent's wire format.
+   * Buffers and tombstones stay as they are.
+   */
+  subject: v.optional(name('subject')),
+  /** The version of `subject`. @default 'latest' */
+  schemaVersion: v.optional(schemaVersion()),
+  /** The name of a message, if `subject` is Protobuf. Absent: the first one. */
+  message: v.optional(name('message')),
+  /** Encodes the keys by this subject. */
+  keySubject: v.optional(name('subject')),
+  /** The version of `keySubject`. @default 'latest' */
+  keySchemaVersion: v.optional(schemaVersion()),
+  /** The name of a message, if `keySubject` is Protobuf. Absent: the first one. */
+  keyMessage: v.optional(name('message')),
+})
+export type EncodingOptions = OptionsOf<typeof encodingFields>
+
+export const hasSubject = ({ subject, keySubject }: EncodingOptions): boolean =>
+  subject !== undefined || keySubject !== undefined
+
+export function withoutSubject(given: EncodingOptions): string | undefined {
+  const { subject, schemaVersion, message, keySubject, keySchemaVersion, keyMessage } = given
+  if (subject === undefined && (schemaVersion ?? message) !== undefined) {
+    return 'schemaVersion and message need a subject'
+  }
+  const isLost = keySubject === undefined && (keySchemaVersion ?? keyMessage) !== undefined
+  return isLost ? 'keySchemaVersion and keyMessage need a keySubject' : undefined
+}
+
 export const produceFields = () => ({
   /** For all records that name no partition themselves. Absent: the partition of the key. */
   partition: v.optional(partition()),
@@ -83,6 +117,7 @@ export const produceFields = () => ({
   acks: v.optional(oneOf('value of acks', ['all', -1, 0, 1])),
   /** @default 'none' */
   compression: v.optional(oneOf('compression', ['none', 'gzip', 'snappy', 'lz4', 'zstd'])),
+  ...encodingFields(),
 })
 export type ProduceOptions = OptionsOf<typeof produceFields>
 

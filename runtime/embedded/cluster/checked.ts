@@ -9,9 +9,11 @@ import {
   produceFields,
   recordList,
   recordsFields,
+  withoutSubject,
 } from '../../client/input/record-options.ts'
 import {
   amount,
+  callback,
   check,
   type Entries,
   either,
@@ -20,6 +22,7 @@ import {
   numeral,
   oneOf,
   options,
+  ruled,
   type Shape,
   shown,
   text,
@@ -35,7 +38,7 @@ import { delayFields, type NetworkFaults, peerGroups, peerList } from '../kit/ne
 import { filterFields } from '../kit/requests/requests.ts'
 import { ruleList } from '../kit/security/acl-rules.ts'
 import { topicOptions } from '../kit/topics.ts'
-import { groupStates, leaderFields, type Until } from '../kit/until.ts'
+import { groupStates, leaderFields, type Until, untilRecordsFields } from '../kit/until.ts'
 import type { ClusterNode } from './member.ts'
 import type { Cluster } from './type.ts'
 
@@ -141,6 +144,11 @@ const checkedNetwork = (network: NetworkFaults): NetworkFaults =>
 
 const checkedUntil = (until: Until): Until =>
   checked(until, 'until.', {
+    records: async(() => ({
+      topic: topic(),
+      wanted: either('a number of records from 1 on, or a function', whole(1), callback()),
+      options: v.optional(options(untilRecordsFields())),
+    })),
     ready: async(() => ({ options: waitOptions() })),
     topic: async(() => ({ name: topic(), options: waitOptions() })),
     inSync: async(() => ({ topic: v.optional(topic()), options: waitOptions() })),
@@ -174,7 +182,7 @@ const ofCluster: Signatures<Omit<Cluster, 'close'>> = {
   produce: async(() => ({
     topic: topic(),
     records: recordList(),
-    options: v.optional(options(produceFields())),
+    options: v.optional(ruled(options(produceFields()), withoutSubject)),
   })),
   records: async(() => ({ topic: topic(), options: v.optional(options(recordsFields())) })),
   deleteRecords: async(() => ({

@@ -23,6 +23,7 @@ import { UserError } from '../../system/user-error.ts'
 import { holdingProcess, isWithinTest } from '../kit/common/hold.ts'
 import { createKit, type Kit } from '../kit/kit.ts'
 import type { OwnLogin } from '../kit/own-login.ts'
+import type { RegisterSeeds } from '../kit/schemas/seeds.ts'
 import { aclsOf } from '../kit/security/acl-rules.ts'
 import { addAcls, securityStateOf } from '../kit/security/restore.ts'
 import type { Secured } from '../kit/security/secured.ts'
@@ -32,7 +33,7 @@ import { type TopicsToCreate, withReplicas } from '../kit/topics.ts'
 import { checkedCluster } from './checked.ts'
 import { consoleOf, type OpenConsole } from './console-option.ts'
 import { controllersOf } from './controllers.ts'
-import { controlsOf, registerClient } from './controls.ts'
+import { controlsOf, registerKit } from './controls.ts'
 import { clusterClosed } from './first-close.ts'
 import { createFirstTopics } from './first-topics.ts'
 import { claimFolder, electSurvivors } from './folder.ts'
@@ -78,7 +79,9 @@ export async function startObservedCluster(
   if (isFaked) {
     throw new UserError('timers were faked before samsa was imported; import it first')
   }
-  return holdingProcess(start(options, observe, keepsRequests)).catch((why: unknown) =>
+  const { schemas, schemaRegistry = schemas !== undefined } = options
+  const given = schemaRegistry === false ? options : { ...options, schemaRegistry }
+  return holdingProcess(start(given, observe, keepsRequests)).catch((why: unknown) =>
     Promise.reject(explained(why)),
   )
 }
@@ -88,6 +91,7 @@ async function start(
   observe: NodeOptions['observe'],
   keepsRequests: boolean,
 ): Promise<Cluster> {
+  const seeds = given.schemas && (await import('../kit/schemas/seeds.ts')).readSeeds(given.schemas)
   const secured =
     given.security === undefined
       ? undefined
@@ -182,6 +186,7 @@ async function start(
     if (acls.length > 0) await addAcls(kit, acls)
     await secured?.addUsers(kit)
     await openRegistry?.()
+    if (kit.registry) await seeds?.(kit.registry.ask)
     await createFirstTopics(kit, options.topics ?? {}, { folder, disk, warn })
     resume?.()
     const image = kit.image()
@@ -192,7 +197,7 @@ async function start(
       return host(config)
     }
     const assembled = { clusterId, members, create, upkeep, kit, topics, failed, temporary }
-    return await clusterOf({ ...assembled, secured }, openConsole)
+    return await clusterOf({ ...assembled, secured, seeds }, openConsole)
   } catch (why) {
     secured?.close()
     kit.close()
@@ -224,6 +229,7 @@ type Assembled = {
   failed: Promise<Error>
   temporary: TemporaryFolder | undefined
   secured: Secured | undefined
+  seeds: RegisterSeeds | undefined
 }
 
 async function clusterOf(assembled: Assembled, openConsole: OpenConsole | undefined) {
@@ -247,7 +253,7 @@ async function clusterOf(assembled: Assembled, openConsole: OpenConsole | undefi
   const renew = async () => {
     kit.checkOpen()
     await growth.restore()
-    await resetCluster(kit, nodes, { topics, security })
+    await resetCluster(kit, nodes, { topics, security, seeds: assembled.seeds })
     await controllers.restore()
   }
   let resetting = Promise.resolve()
@@ -294,7 +300,7 @@ async function clusterOf(assembled: Assembled, openConsole: OpenConsole | undefi
     close,
     [Symbol.asyncDispose]: close,
   }
-  registerClient(cluster, kit)
+  registerKit(cluster, kit)
   const checked = checkedCluster(cluster, growth.checkKnown)
   served = await openConsole?.(checked)
   return checked

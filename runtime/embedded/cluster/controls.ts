@@ -6,8 +6,7 @@ import { OFFSETS_TOPIC } from '../../../actors/coordinators/group/types.ts'
 import type { TopicView } from '../../../actors/metadata/image.ts'
 import { refuse } from '../../../transport/protocol/errors.ts'
 import { FindCoordinator } from '../../../transport/schemas/10-find-coordinator.ts'
-import type { Client } from '../../client/client.ts'
-import { readingOf } from '../../client/input/record-options.ts'
+import { hasSubject, readingOf } from '../../client/input/record-options.ts'
 import { produce } from '../../client/produce.ts'
 import { records } from '../../client/records.ts'
 import { UserError } from '../../system/user-error.ts'
@@ -16,6 +15,7 @@ import { holdingProcess } from '../kit/common/hold.ts'
 import type { Kit } from '../kit/kit.ts'
 import { aclsOf } from '../kit/security/acl-rules.ts'
 import { replaceAcls } from '../kit/security/restore.ts'
+import { decoding, encoded, withEncodedRecords } from '../kit/serializers.ts'
 import { createTopics, deleteRecords, deleteTopics, moveLeader } from '../kit/topics.ts'
 import type { Cluster } from './type.ts'
 
@@ -44,14 +44,12 @@ type Controls = Pick<
 >
 
 /** The control port reads records in pieces, which `records` does not offer. */
-const clients = new WeakMap<Cluster, () => Client>()
+const kits = new WeakMap<Cluster, Kit>()
 
-export function clientOfCluster(cluster: Cluster): Client {
-  return present(clients.get(cluster), 'a cluster comes from startCluster')()
-}
+export const kitOfCluster = (cluster: Cluster): Kit =>
+  present(kits.get(cluster), 'a cluster comes from startCluster')
 
-export const registerClient = (cluster: Cluster, kit: Kit): void =>
-  void clients.set(cluster, kit.client)
+export const registerKit = (cluster: Cluster, kit: Kit): void => void kits.set(cluster, kit)
 
 export function controlsOf(kit: Kit): Controls {
   const { client, image, until, faults, requests, network, clock } = kit
@@ -64,18 +62,27 @@ export function controlsOf(kit: Kit): Controls {
     await until.topic(OFFSETS_TOPIC)
     return offsetsTopic() ?? refuse('COORDINATOR_NOT_AVAILABLE', `${OFFSETS_TOPIC} was deleted`)
   }
+  let encoding: Promise<unknown> = Promise.resolve()
   return {
     async createTopic(name, options = {}) {
-      await holdingProcess(createTopics(client(), { [name]: options }, until))
+      const topics = await holdingProcess(withEncodedRecords(kit.registry, { [name]: options }))
+      await holdingProcess(createTopics(client(), topics, until))
     },
     async deleteTopic(name) {
       await holdingProcess(deleteTopics(client(), [name]))
     },
-    async produce(topic, all, options) {
-      return holdingProcess(produce(client(), topic, all, options))
+    async produce(topic, all, options = {}) {
+      if (!hasSubject(options)) return holdingProcess(produce(client(), topic, all, options))
+      // Calls that are not awaited keep their order.
+      const bytes = encoding.then(() => encoded(kit.registry, all, options))
+      const written = bytes.then((ready) => produce(client(), topic, ready, options))
+      encoding = bytes.catch(() => {})
+      return holdingProcess(written)
     },
     async records(topic, options = {}) {
-      return holdingProcess(records(client(), topic, readingOf(options)))
+      const found = await holdingProcess(records(client(), topic, readingOf(options)))
+      await holdingProcess(decoding(kit.registry, topic)(found))
+      return found
     },
     deleteRecords: (topic, partition, before) =>
       holdingProcess(deleteRecords(client(), { topic, partition, before: Number(before) })),

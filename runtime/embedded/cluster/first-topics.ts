@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import type { MetadataImage } from '../../../actors/metadata/image.ts'
 import type { Disk } from '../../system/disk/disk.ts'
 import type { Kit } from '../kit/kit.ts'
+import { withEncodedRecords } from '../kit/serializers.ts'
 import {
   createTopics,
   deleteTopics,
@@ -37,9 +38,10 @@ export async function createFirstTopics(
     )
   }
   if (missing.length + unfinished.size === 0) return
+  const encoded = await withEncodedRecords(kit.registry, Object.fromEntries(missing))
   await deleteTopics(kit.client(), [...unfinished].filter(exists))
   disk.writeFile(file, Buffer.from(missing.map(([name]) => name).join('\n')))
-  await createTopics(kit.client(), Object.fromEntries(missing), kit.until)
+  await createTopics(kit.client(), encoded, kit.until)
   rmSync(file)
   disk.syncDirectory(folder)
 }

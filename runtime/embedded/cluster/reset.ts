@@ -9,7 +9,9 @@ import { alterConfigs } from '../../client/configs.ts'
 import { check } from '../../client/failures.ts'
 import { listGroups } from '../../client/groups.ts'
 import type { Kit } from '../kit/kit.ts'
+import type { RegisterSeeds } from '../kit/schemas/seeds.ts'
 import { restoreSecurity, type SecurityState } from '../kit/security/restore.ts'
+import { withEncodedRecords } from '../kit/serializers.ts'
 import { createTopics, deleteTopics, type TopicsToCreate } from '../kit/topics.ts'
 import { untouchedTopics } from '../kit/untouched.ts'
 import type { ClusterNode } from './member.ts'
@@ -39,10 +41,16 @@ async function resetQuotas(kit: Kit, image: MetadataImage): Promise<void> {
   })
 }
 
+type Beginning = {
+  topics: TopicsToCreate
+  security: SecurityState
+  seeds: RegisterSeeds | undefined
+}
+
 export async function resetCluster(
   kit: Kit,
   nodes: readonly ClusterNode[],
-  { topics, security }: { topics: TopicsToCreate; security: SecurityState },
+  beginning: Beginning,
 ): Promise<void> {
   kit.operations.report({ call: 'reset' })
   kit.faults.clear()
@@ -57,15 +65,15 @@ export async function resetCluster(
   // A client that is still connected may create a topic by asking for it.
   const resume = kit.pauseClients()
   try {
-    await restoreSecurity(kit, security)
-    await renew(kit, topics)
+    await restoreSecurity(kit, beginning.security)
+    await renew(kit, beginning)
   } finally {
     resume()
   }
   kit.requests.clear()
 }
 
-async function renew(kit: Kit, topics: TopicsToCreate): Promise<void> {
+async function renew(kit: Kit, { topics, seeds }: Beginning): Promise<void> {
   const image = kit.image()
   const hadGroups = image?.topicByName(OFFSETS_TOPIC) !== undefined
   const kept = image ? await untouchedTopics(topics, image, kit.brokers()) : new Set<string>()
@@ -84,7 +92,9 @@ async function renew(kit: Kit, topics: TopicsToCreate): Promise<void> {
   }
   await kit.registry?.reset()
   const missing = Object.entries(topics).filter(([name]) => !kept.has(name))
-  await createTopics(kit.client(), Object.fromEntries(missing), kit.until)
+  if (kit.registry) await seeds?.(kit.registry.ask)
+  const encoded = await withEncodedRecords(kit.registry, Object.fromEntries(missing))
+  await createTopics(kit.client(), encoded, kit.until)
   if (!hadGroups) return
   // A coordinator forgets its groups only after its broker has deleted the replicas.
   for (const { group } of await listGroups(kit.client())) await kit.until.group(group, 'Dead')

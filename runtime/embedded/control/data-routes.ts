@@ -1,25 +1,36 @@
 /** Topics, records and groups over HTTP. */
 import * as v from 'valibot'
 import { firstOffset, produceFields, recordsFields } from '../../client/input/record-options.ts'
-import { check, tolerating, whole } from '../../config/shape.ts'
+import { whole } from '../../config/shape.ts'
 import { limits, recordsBody } from '../../http/budget.ts'
-import { clientOfCluster } from '../cluster/controls.ts'
+import { kitOfCluster } from '../cluster/controls.ts'
 import { filterFields } from '../kit/requests/requests.ts'
 import { topicFields } from '../kit/topics.ts'
 import { clientOf } from './client-pattern.ts'
 import { type Listing, slicesOf } from './listing.ts'
-import { ASK_FOR_LESS, fromJsonRecords, jsonRecords, jsonRecordsOf } from './records.ts'
+import {
+  ASK_FOR_LESS,
+  fromField,
+  fromJsonRecords,
+  jsonRecords,
+  jsonRecordsOf,
+  placeOf,
+} from './records.ts'
 import { about, aboutAll, atMost, clientIdField, type Route, route } from './route.ts'
 
 const node = about(whole(), 'The id of the node', 2)
 
 const { records: _, replicas, config, ...ofTopic } = topicFields()
-const { from, ...ofReading } = recordsFields()
+const { from: __, ...ofReading } = recordsFields()
 
-/** In a URL, the `+` of a zone arrives as a blank. */
-const ISO_TIME = /^\d{4}-\d\d-\d\d([T ]\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[ +-]\d\d:?\d\d))?$/
-const NO_PLACE =
-  'write earliest, latest, an offset, or a time with its zone, such as 2026-12-31T12:00:00Z'
+const encodingTexts = {
+  subject: 'Encodes the values by this subject of the Schema Registry',
+  schemaVersion: 'The version of that subject; "latest" if absent',
+  message: 'The name of a Protobuf message; the first one if absent',
+  keySubject: 'Encodes the keys by this subject',
+  keySchemaVersion: 'The version of that subject; "latest" if absent',
+  keyMessage: 'The name of a Protobuf message; the first one if absent',
+}
 
 export const dataRoutes: Route[] = [
   route({
@@ -44,10 +55,11 @@ export const dataRoutes: Route[] = [
         ],
         config: ["Kafka's configurations of topics", { 'retention.ms': 3_600_000 }],
         records: 'The records that it begins with',
+        ...encodingTexts,
       },
     ),
     run: async ({ cluster }, { topic, records = [], ...options }) =>
-      cluster.createTopic(topic, { ...options, records: await fromJsonRecords(records) }),
+      cluster.createTopic(topic, { ...options, records: await fromJsonRecords(records, options) }),
   }),
   route({
     method: 'DELETE',
@@ -66,11 +78,12 @@ export const dataRoutes: Route[] = [
         partition: 'For all records that name no partition themselves',
         acks: 'How many replicas must have the records; "all" if absent',
         compression: ['"none" if absent', 'zstd'],
+        ...encodingTexts,
       }),
     },
     returns: { stored: [{ partition: 0, offset: 0, timestamp: 1_790_000_000_000 }] },
     async run({ cluster }, { topic, records, ...options }): Promise<Listing> {
-      const stored = await cluster.produce(topic, await fromJsonRecords(records), options)
+      const stored = await cluster.produce(topic, await fromJsonRecords(records, options), options)
       return { field: 'stored', pieces: slicesOf(stored), advice: 'send fewer records' }
     },
   }),
@@ -78,7 +91,7 @@ export const dataRoutes: Route[] = [
     method: 'GET',
     path: '/topics/{topic}/records',
     summary:
-      'All records of a topic. Bytes that are not text are in `keyBase64`, `valueBase64` and `headersBase64`',
+      'All records of a topic. Bytes that are not text are in `keyBase64`, `valueBase64` and `headersBase64`, and decoded content is in `keyJson` and `valueJson`',
     query: {
       ...aboutAll(ofReading, {
         partition: 'Only this partition; it may be given several times',
@@ -87,23 +100,15 @@ export const dataRoutes: Route[] = [
           'read_committed',
         ],
       }),
-      from: about(
-        v.optional(
-          tolerating<string | number | Date>(
-            from.wrapped,
-            v.pipe(v.string(), v.regex(ISO_TIME, NO_PLACE)),
-          ),
-        ),
-        'Where to begin in each partition: earliest, latest, an offset, so many records before the end (negative), or a time such as 2026-12-31T12:00:00Z',
-      ),
+      from: fromField,
       limit: about(v.optional(whole(1)), 'At most so many records'),
     },
     returns: { records: [{ partition: 0, offset: 0, key: 'a', value: '1', headers: {} }] },
-    run({ cluster }, { topic, from: given, ...options }): Listing {
-      const isTime = typeof given === 'string' && ISO_TIME.test(given)
-      const place = isTime ? new Date(given.replace(/ (?=[\d:]+$)/, '+')) : given
-      check(from, place, 'from')
-      const pieces = jsonRecordsOf(clientOfCluster(cluster), topic, { ...options, from: place })
+    run({ cluster }, { topic, from, ...options }): Listing {
+      const pieces = jsonRecordsOf(kitOfCluster(cluster), topic, {
+        ...options,
+        from: placeOf(from),
+      })
       return { field: 'records', pieces, advice: ASK_FOR_LESS }
     },
   }),

@@ -1,6 +1,13 @@
 /** Operations that wait for a state of the cluster. */
-import { leaderFields } from '../kit/until.ts'
+
+import { UserError } from '../../system/user-error.ts'
+import { leaderFields, untilRecordsFields } from '../kit/until.ts'
+import { type Listing, slicesOf } from './listing.ts'
+import { filterOf, filterQuery } from './record-filter.ts'
+import { fromField, jsonOf, placeOf } from './records.ts'
 import { aboutAll, type Route, route, timeoutQuery, waitText } from './route.ts'
+
+const { from: _, count: __, ...ofRecords } = untilRecordsFields()
 
 export const untilRoutes: Route[] = [
   route({
@@ -37,6 +44,37 @@ export const untilRoutes: Route[] = [
     run: async ({ cluster }, { topic, partition, ...wanted }) => ({
       leader: await cluster.until.leader(topic, partition, wanted),
     }),
+  }),
+  route({
+    method: 'GET',
+    path: '/until/topics/{topic}/records/{records}',
+    summary:
+      'Answers with the committed records of a topic that fit the query, when there are at least this many',
+    query: {
+      ...filterQuery,
+      ...aboutAll(ofRecords, {
+        partition: 'Only this partition; it may be given several times',
+        isolation: 'read_committed if absent',
+        ...waitText,
+      }),
+      from: fromField,
+    },
+    returns: { records: [{ partition: 0, offset: 0, key: 'a', value: '1', headers: {} }] },
+    async run({ cluster }, input): Promise<Listing> {
+      const { topic, records: count, key, contains, header, field, from, ...rest } = input
+      if (count === 0) throw new UserError('records: wait for 1 at least')
+      const test = filterOf({ key, contains, header, field })
+      const options = { ...rest, from: placeOf(from), count: test && count }
+      const found = await cluster.until.records(topic, test ?? count, options)
+      async function* pieces() {
+        for await (const slice of slicesOf(found)) yield slice.map(jsonOf)
+      }
+      return {
+        field: 'records',
+        pieces: pieces(),
+        advice: 'ask for a part, with partition and from',
+      }
+    },
   }),
   route({
     method: 'GET',

@@ -199,6 +199,7 @@ export function createKit({ world, network, log, chance, ...cluster }: Ports): K
       intercept: guarded(id, (asked) => intercept(awaitCoordinator(asked))),
       observe(parts) {
         observed.set(id, parts)
+        if (parts.broker) parts.broker.host.registryUrl = () => kit.registry?.urls[0]
         starts.report(parts)
       },
       gate,
@@ -216,7 +217,8 @@ export function createKit({ world, network, log, chance, ...cluster }: Ports): K
     }
   }
 
-  return {
+  const registry = () => kit.registry
+  const kit: Kit = {
     nodeKit(id) {
       const known = nodes.get(id) ?? create(id)
       nodes.set(id, known)
@@ -251,7 +253,14 @@ export function createKit({ world, network, log, chance, ...cluster }: Ports): K
       ),
     writeMetadata: metadataWriter({ nodes: observed, running: cluster.running, closed }),
     voters: createVoters({ nodes: observed, canTalk: network.canTalk, closed }),
-    until: createUntil({ client, image, running: cluster.running, whyUnavailable, closed }),
+    until: createUntil({
+      client,
+      image,
+      registry,
+      running: cluster.running,
+      whyUnavailable,
+      closed,
+    }),
     closed,
     checkOpen,
     close() {
@@ -261,4 +270,5 @@ export function createKit({ world, network, log, chance, ...cluster }: Ports): K
       opened?.close()
     },
   }
+  return kit
 }

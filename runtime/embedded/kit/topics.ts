@@ -8,7 +8,12 @@ import { DeleteRecords } from '../../../transport/schemas/21-delete-records.ts'
 import { ElectLeaders } from '../../../transport/schemas/43-elect-leaders.ts'
 import { AlterPartitionReassignments } from '../../../transport/schemas/45-alter-partition-reassignments.ts'
 import type { Client } from '../../client/client.ts'
-import { type RecordToSend, recordList } from '../../client/input/record-options.ts'
+import {
+  encodingFields,
+  type RecordToSend,
+  recordList,
+  withoutSubject,
+} from '../../client/input/record-options.ts'
 import { produce } from '../../client/produce.ts'
 import {
   either,
@@ -66,11 +71,12 @@ export const topicFields = () => ({
   config: v.optional(configuration()),
   /** The records that the topic contains from the beginning. */
   records: v.optional(recordList()) as Optional<readonly RecordToSend[]>,
+  ...encodingFields(),
 })
 
 export const topicOptions = (): Shape<TopicOptions> =>
   ruled(
-    options(topicFields(), { hint: belongsInConfig }),
+    ruled(options(topicFields(), { hint: belongsInConfig }), withoutSubject),
     ({ replicas, partitions = DEFAULT, replicationFactor = DEFAULT }) =>
       replicas !== undefined && (partitions !== DEFAULT || replicationFactor !== DEFAULT)
         ? 'replicas decides partitions and replicationFactor; leave those two out'
@@ -116,11 +122,11 @@ function placement({ partitions, replicationFactor, replicas }: TopicOptions) {
  */
 export const withReplicas = (topics: TopicsToCreate, image: MetadataImage): TopicsToCreate =>
   Object.fromEntries(
-    Object.entries(topics).map(([name, { records = [], config = {} }]) => {
+    Object.entries(topics).map(([name, { partitions: _, replicationFactor: __, ...rest }]) => {
       const found = image.topicByName(name)
       const replicasAt = (_: unknown, index: number) => found?.partition(index)?.replicas ?? []
       const replicas = found && Array.from({ length: found.partitionCount() }, replicasAt)
-      return [name, { records, config, ...(replicas && { replicas }) }]
+      return [name, { ...rest, ...(replicas && { replicas }) }]
     }),
   )
 

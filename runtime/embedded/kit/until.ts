@@ -7,12 +7,17 @@ import { KafkaError } from '../../../transport/protocol/errors.ts'
 import { sleep } from '../../../transport/timers.ts'
 import type { Client } from '../../client/client.ts'
 import { describeGroup } from '../../client/group-members.ts'
+import { recordsFields } from '../../client/input/record-options.ts'
 import { groupLag } from '../../client/lag.ts'
+import type { ReceivedRecord } from '../../client/records.ts'
 import { type OptionsOf, whole } from '../../config/shape.ts'
+import type { LocalRegistry } from '../../schemas/common/rest.ts'
 import { backgroundClock, nextTurn } from '../../system/clock.ts'
+import { UserError } from '../../system/user-error.ts'
 import { type TimeoutOptions, timeoutFields, withTimeout } from './common/timeout.ts'
 import { coordinatorOf } from './group-coordinator.ts'
 import { whyLagging } from './lag.ts'
+import { followRecords } from './until-records.ts'
 
 export const leaderFields = () => ({
   /** This node must be the leader. */
@@ -22,7 +27,26 @@ export const leaderFields = () => ({
   ...timeoutFields(),
 })
 
+export const untilRecordsFields = () => ({
+  ...recordsFields(),
+  /** `read_uncommitted` also counts records of open and aborted transactions. @default 'read_committed' */
+  isolation: recordsFields().isolation,
+  /** With a function: how many records must pass it. @default 1 */
+  count: v.optional(whole(1)),
+  ...timeoutFields(),
+})
+
 export type Until = {
+  /**
+   * The topic has at least so many committed records, or one that passes this function. It need not exist yet.
+   * @returns all its records, or all that pass, in the order of their partitions and offsets
+   * @example const [invoice] = await cluster.until.records('invoices', (record) => record.keyText() === 'a')
+   */
+  records(
+    topic: string,
+    wanted: number | ((record: ReceivedRecord) => unknown),
+    options?: OptionsOf<typeof untilRecordsFields>,
+  ): Promise<ReceivedRecord[]>
   /** Clients can use all running brokers: the controller has unfenced them. */
   ready(waitOptions?: TimeoutOptions): Promise<void>
   /** The topic exists, and each of its partitions has a leader. */
@@ -70,6 +94,7 @@ type Ports = {
   client(): Client
   /** The newest image of all nodes. */
   image(): MetadataImage | undefined
+  registry(): LocalRegistry | undefined
   /** The brokers that run. */
   running(): readonly number[]
   /** Why clients cannot use this broker, such as 'is dead'. */
@@ -98,7 +123,8 @@ function whyLeaderless(topic: string, { partition, elr }: PartitionState): strin
   return `${topic}-${partition} has no leader${elr.length > 0 ? advice : ''}`
 }
 
-export function createUntil({ client, image, running, whyUnavailable, closed }: Ports): Until {
+export function createUntil(ports: Ports): Until {
+  const { client, image, running, whyUnavailable, closed } = ports
   /** @param look returns undefined while it is too early; asking may fail meanwhile */
   function wait<T>(
     look: () => T | undefined | Promise<T | undefined>,
@@ -151,6 +177,17 @@ export function createUntil({ client, image, running, whyUnavailable, closed }: 
   const fenced = () => running().filter((id) => image()?.brokers().get(id)?.fenced !== false)
 
   return {
+    async records(topic, wanted, { count, timeoutMs, ...reading } = {}) {
+      if (typeof wanted === 'number' && count !== undefined) {
+        throw new UserError('until.records: count goes with a function; leave it out')
+      }
+      const goal =
+        typeof wanted === 'number'
+          ? { count: wanted, test: undefined }
+          : { count: count ?? 1, test: wanted }
+      const { look, why } = followRecords(ports, topic, { ...reading, ...goal })
+      return wait(look, why, timeoutMs === undefined ? {} : { timeoutMs })
+    },
     ready: (waitOptions) =>
       wait(
         () => (fenced().length === 0 ? null : undefined),

@@ -17,8 +17,15 @@ export async function inProcess(words: string | string[], env: Record<string, st
     .configureOutput({ writeErr() {} })
   addDailyCommands(program, { running: (work) => work() })
   refuseIgnoredOptions(program)
-  const [{ log, error }, variables] = [console, process.env]
+  const [{ log, error }, { env: variables, exitCode }] = [console, process]
+  process.exitCode = undefined
   console.log = (text: string) => ended.lines.push(...text.split('\n'))
+  const { write } = process.stdout
+  const writeLines = (chunk: Buffer, done: () => void) => {
+    ended.lines.push(...chunk.toString('latin1').split('\n').slice(0, -1))
+    done()
+  }
+  Object.assign(process.stdout, { write: writeLines })
   console.error = (text: string) => ended.errors.push(text)
   process.env = { NO_COLOR: '1', ...env }
   try {
@@ -29,6 +36,9 @@ export async function inProcess(words: string | string[], env: Record<string, st
     ended.errors.push(why.message)
   } finally {
     Object.assign(console, { log, error })
+    Object.assign(process.stdout, { write })
+    ended.code ||= Number(process.exitCode ?? 0)
+    process.exitCode = exitCode
     process.env = variables
   }
   return ended

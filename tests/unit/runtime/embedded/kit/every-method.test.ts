@@ -37,6 +37,7 @@ const calls: Record<string, unknown[]> = {
   fault: [{ api: ['Produce'] }, { hold: true }],
   requests: [{}],
   partition: [[[1], [2]]],
+  'until.records': ['orders', 1, {}],
   'until.ready': [{}],
   'until.topic': ['orders', {}],
   'until.inSync': ['orders', {}],

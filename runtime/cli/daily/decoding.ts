@@ -1,0 +1,49 @@
+/** Decodes records for `samsa consume`. Bytes that cannot be decoded are printed, with a warning. */
+import type { Client } from '../../client/client.ts'
+import type { ReceivedRecord } from '../../client/records.ts'
+import { decoder } from '../../client/schemas/decoder.ts'
+import { addDecoded } from '../../client/schemas/records.ts'
+import { framed, parts } from '../../client/wire-format.ts'
+import { UserError } from '../../system/user-error.ts'
+import { namedRegistry, registryOfBrokers } from './find-registry.ts'
+import type { Target } from './target.ts'
+import { warn } from './with-client.ts'
+
+export type DecodeRecords = (topic: string, records: readonly ReceivedRecord[]) => Promise<void>
+
+const WARNINGS_MAX = 10
+
+/** Numbers and UUIDs, as keys often are, may look like the wire format. So only values count. */
+function advising(problem: string): DecodeRecords {
+  let isTold = false
+  return async (topic, records) => {
+    if (isTold || !records.some((record) => framed(record, 'value'))) return
+    isTold = true
+    warn(`the values of ${topic} seem to have a schema, but ${problem}; --raw hides this warning`)
+  }
+}
+
+/** @throws UserError if the address of the registry is wrong */
+export async function decoding(client: Client, target: Target): Promise<DecodeRecords> {
+  const registry =
+    (await namedRegistry(target)) ??
+    (await registryOfBrokers(client).catch((why: unknown) => {
+      if (why instanceof UserError) return why.message
+      throw why
+    }))
+  if (typeof registry === 'string') return advising(registry)
+  const decode = decoder(registry, client.clock)
+  const told = new Set<string>()
+  return async (topic, records) => {
+    await addDecoded(decode, topic, records)
+    for (const { decoded, partition, offset } of records) {
+      for (const part of parts) {
+        const error = decoded?.[part]?.error
+        if (error === undefined || told.has(error) || told.size >= WARNINGS_MAX) continue
+        told.add(error)
+        const more = told.size === WARNINGS_MAX ? '; only --json shows further problems' : ''
+        warn(`${topic}-${partition}, offset ${offset}: the ${part} stays bytes: ${error}${more}`)
+      }
+    }
+  }
+}

@@ -1,0 +1,162 @@
+/** The client of Schema Registries, against servers that answer as other registries and proxies do. */
+import assert from 'node:assert/strict'
+import { createServer, type RequestListener } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { suite } from 'uvu'
+import { changes, linesOf } from '../../../../runtime/client/schemas/changes.ts'
+import { decoder } from '../../../../runtime/client/schemas/decoder.ts'
+import { askByHttp } from '../../../../runtime/client/schemas/http.ts'
+import { RegistryError, registryClient } from '../../../../runtime/client/schemas/registry.ts'
+import { sourceIn, sourceOf } from '../../../../runtime/client/schemas/source.ts'
+import { withId } from '../../../../runtime/client/wire-format.ts'
+
+const test = suite('the client of Schema Registries')
+
+async function serving(listener: RequestListener, work: (url: string) => Promise<void>) {
+  const server = createServer(listener)
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
+  try {
+    await work(`http://127.0.0.1:${(server.address() as AddressInfo).port}`)
+  } finally {
+    server.closeAllConnections()
+    server.close()
+  }
+}
+
+/** A registry with these answers by path, and a clock that the test moves. */
+function known(answers: Record<string, unknown>) {
+  const state = { asked: [] as string[], now: 0, isDown: false }
+  const registry = registryClient(async ({ path }) => {
+    state.asked.push(path)
+    if (state.isDown) throw new RegistryError('it is down', 0, 0)
+    const body = answers[decodeURIComponent(path)]
+    return body ? { status: 200, body } : { status: 404, body: { message: 'not found' } }
+  })
+  const decode = decoder(registry, { monotonic: () => state.now })
+  const decodeValue = async (value: Buffer, headers = {}) =>
+    (await decode('t', { key: null, value, headers })).value
+  return { state, decodeValue }
+}
+
+const seven = Buffer.from([14])
+const ints = { '/schemas/ids/1?subject=t-value': { schema: '"int"' } }
+
+test('it sends Basic and Bearer logins, below the path of the URL', async () => {
+  const echo: RequestListener = ({ url, headers }, response) =>
+    response.end(JSON.stringify([url, headers.authorization]))
+  await serving(echo, async (url) => {
+    const login = { username: 'ann', password: 'a:b' }
+    const basic = registryClient(askByHttp({ urls: [`${url}/ccompat`], login }))
+    assert.deepEqual(await basic.subjects(), ['/ccompat/subjects', `Basic ${btoa('ann:a:b')}`])
+    const bearer = registryClient(askByHttp({ urls: [url], token: 'abc' }))
+    assert.deepEqual(await bearer.subjects(), ['/subjects', 'Bearer abc'])
+  })
+})
+
+test('a silent address is left for the next one, and no error tells the password', async () => {
+  const listener: RequestListener = ({ url }, response) => {
+    if (url?.startsWith('/web')) response.writeHead(302, { location: '/subjects' }).end('<html>')
+    else if (!url?.startsWith('/silent')) response.end('["a"]')
+  }
+  await serving(listener, async (url) => {
+    const login = { username: 'ann', password: 'secret' }
+    const at = (timeoutMs: number, ...paths: string[]) =>
+      registryClient(askByHttp({ urls: paths.map((path) => url + path), login, timeoutMs }))
+    const message = `cannot ask the Schema Registry at ${url}/silent (no answer in 20 ms)`
+    await assert.rejects(at(20, '/silent').subjects(), { message, status: 0 })
+    assert.deepEqual(await at(3_000, '/silent', '').subjects(), ['a'])
+    await assert.rejects(at(30_000, '/web').subjects(), /\(HTTP 302\) is not one of a Schema Reg/)
+  })
+})
+
+test('an endless answer is cut off', async () => {
+  const chunk = Buffer.alloc(1024 * 1024, ' ')
+  const endless: RequestListener = (_, response) => {
+    const more = () => response.write(chunk)
+    response.on('drain', more)
+    more()
+  }
+  await serving(endless, (url) =>
+    assert.rejects(registryClient(askByHttp({ urls: [url] })).subjects(), /the answer exceeds/),
+  )
+})
+
+test('a schema is fetched once, and bytes that only look like the wire format stay', async () => {
+  const { state, decodeValue } = known(ints)
+  for (let round = 0; round < 3; round++) {
+    assert.deepEqual(await decodeValue(withId(1, seven)), {
+      schema: { id: 1, type: 'AVRO' },
+      json: 7,
+    })
+    assert.match((await decodeValue(withId(1, Buffer.from([14, 1]))))?.error ?? '', /do not match/)
+    assert.equal((await decodeValue(withId(9, seven)))?.error, 'the registry has no schema 9')
+    assert.equal(await decodeValue(Buffer.from('0000000000000005', 'hex')), undefined)
+    assert.equal(await decodeValue(Buffer.from([0, 0, 0, 1])), undefined)
+  }
+  assert.equal(state.asked.length, 3)
+})
+
+test('a registry that is down is asked again later, but not for each record', async () => {
+  const { state, decodeValue } = known(ints)
+  state.isDown = true
+  for (const id of [1, 2, 3])
+    assert.equal((await decodeValue(withId(id, seven)))?.error, 'it is down')
+  assert.equal(state.asked.length, 1)
+  Object.assign(state, { isDown: false, now: 60_000 })
+  assert.equal((await decodeValue(withId(1, seven)))?.json, 7)
+})
+
+test('the cache forgets the schemas that were used longest ago', async () => {
+  const { state, decodeValue } = known(ints)
+  for (let id = 1; id <= 1_001; id++) await decodeValue(withId(id, seven))
+  state.asked.length = 0
+  await decodeValue(withId(1_001, seven))
+  await decodeValue(withId(1, seven))
+  assert.deepEqual(state.asked, ['/schemas/ids/1?subject=t-value'])
+})
+
+test('a header names the schema by its GUID, and references stay in its context', async () => {
+  const guid = '00112233-4455-6677-8899-aabbccddeeff'
+  const part = { type: 'record', name: 'Part', fields: [{ name: 'n', type: 'int' }] }
+  const place = { subject: 'part', version: 1 }
+  const { decodeValue } = known({
+    [`/schemas/guids/${guid}`]: { schema: '["Part"]', references: [{ name: 'Part', ...place }] },
+    [`/schemas/guids/${guid}/ids`]: [{ context: '.eu', id: 2 }],
+    '/subjects/:.eu:part/versions/1?deleted=true': {
+      ...place,
+      id: 1,
+      schema: JSON.stringify(part),
+    },
+  })
+  const header = Buffer.from(`01${guid.replaceAll('-', '')}`, 'hex')
+  const decoded = await decodeValue(Buffer.from([0, 14]), { __value_schema_id: header })
+  assert.deepEqual(decoded?.schema, { guid, type: 'AVRO' })
+  assert.match(JSON.stringify(decoded?.json), /\{"n":7\}/)
+})
+
+test('the content tells the type of a schema, however its file was saved', () => {
+  const typeOf = (given: string | object) => sourceOf(given).schemaType
+  const avro = ['string', '"long"', ['null', 'int'], { type: 'array', items: 'int' }]
+  for (const each of [...avro, '// a note\n{"type":"string"}']) assert.equal(typeOf(each), 'AVRO')
+  const json = [{ type: 'object' }, { oneOf: [] }, { type: 'array', items: { type: 'integer' } }]
+  for (const each of json) assert.equal(typeOf(each), 'JSON')
+  assert.equal(typeOf('/* {\n */ syntax = "proto3";'), 'PROTOBUF')
+  assert.throws(() => typeOf('{\n"type" "record"}'), /line 2/)
+  const saved = sourceIn(Buffer.from('\ufeff{\r\n"type":"int"}', 'utf16le'))
+  assert.deepEqual(saved, { schema: '{\n"type":"int"}', schemaType: 'AVRO' })
+  assert.throws(() => sourceIn(Buffer.from('{"doc":"é"}', 'latin1')), /not UTF-8/)
+})
+
+test('the changes between versions keep long numbers, and ignore a new comma', () => {
+  const lines = (schema: string) => linesOf({ schema, schemaType: 'JSON', references: [] })
+  const found = changes(lines('{"a":1,"b":"{,}"}'), lines('{"b":"{,}","c":9007199254740993}'))
+  assert.deepEqual(
+    found.filter(({ kind }) => kind !== 'same'),
+    [
+      { kind: 'removed', text: '  "a": 1,' },
+      { kind: 'added', text: '  "c": 9007199254740993' },
+    ],
+  )
+})
+
+test.run()
