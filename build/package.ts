@@ -20,8 +20,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { type BuildOptions, build, type Metafile, type Plugin } from 'esbuild'
+import { buildApart } from './apart.ts'
 import { dailyCodecs, startCodecs } from './codecs.ts'
-import { buildConsoleApart } from './console/apart.ts'
 import { buildPage } from './console/page.ts'
 import { describeSources, noteBuilt } from './sources.js'
 import { copyTypes } from './types.ts'
@@ -113,8 +113,7 @@ function writeLicenses(inputs: Metafile['inputs']): void {
     const text = file === undefined ? '' : readFileSync(join(folder, file), 'utf8')
     return `${name} ${version} (${license})\n\n${text.trim()}\n`
   })
-  const heading =
-    'runtime/library.cjs, runtime/console.cjs, runtime/cli/daily.cjs and console/ contain these packages:\n'
+  const heading = 'The .cjs files in runtime/, and console/, contain these packages:\n'
   writeFileSync(join(dist, 'licenses.txt'), [heading, ...texts].join(`\n${'-'.repeat(72)}\n\n`))
 }
 
@@ -146,18 +145,20 @@ function writeTypes(): void {
 const sources = describeSources(root)
 if (existsSync(dist)) rmSync(dist, { recursive: true })
 const LIBRARY = { in: 'runtime/package/library.ts', out: 'runtime/library' }
-const consoleApart = await buildConsoleApart(cached, LIBRARY)
+const apart = await buildApart(cached, LIBRARY)
 const [page, library, daily] = await Promise.all([
   buildPage(join(dist, 'console')),
   build({
     ...cached,
     entryPoints: [LIBRARY],
     external: ['nats'],
-    plugins: [documentationApart, consoleApart.plugin, lazyCharts, startCodecs],
+    plugins: [documentationApart, ...apart.plugins, lazyCharts, startCodecs],
   }),
   build({
     ...cached,
     entryPoints: { 'runtime/cli/daily': 'runtime/cli/samsa.ts' },
+    // Few commands need these, and all would read them.
+    external: ['@bufbuild/protobuf', '@cfworker/json-schema', 're2js'],
     plugins: [dailyOnly, dailyCodecs],
   }),
   build({
@@ -186,7 +187,7 @@ const [page, library, daily] = await Promise.all([
 ])
 writeLicenses({
   ...page.inputs,
-  ...consoleApart.inputs,
+  ...apart.inputs,
   ...library.metafile.inputs,
   ...daily.metafile.inputs,
 })

@@ -331,6 +331,36 @@ test('the console and the metrics are served from ES modules and in Jest', async
   await project.npx('jest', '--runTestsByPath', 'console.test.js')
 })
 
+const usesSchemas = `
+  async function useSchemas() {
+    const schemas = {
+      avro: { type: 'record', name: 'Order', fields: [{ name: 'item', type: 'string' }] },
+      protobuf: 'syntax = "proto3"; message Order { string item = 1; }',
+      json: { type: 'object', properties: { item: { type: 'string', pattern: 'book' } } },
+    }
+    const cluster = await startCluster({ brokers: 1, schemas })
+    for (const subject of Object.keys(schemas)) {
+      await cluster.produce(subject, [{ value: { item: 'a book' } }], { subject })
+      const [record] = await cluster.records(subject)
+      if (record.value[0] !== 0 || record.json().item !== 'a book') throw new Error(subject)
+    }
+    const post = { method: 'POST', headers: { 'content-type': 'application/json' }, body: '{"schema":"{"}' }
+    const { status } = await fetch(cluster.schemaRegistryUrl + '/subjects/broken/versions', post)
+    if (status !== 422) throw new Error('a broken schema gives ' + status)
+    await cluster.close()
+  }
+`
+
+test('the Schema Registry and its formats work from ES modules and in Jest', async () => {
+  project.write('schemas.mjs', `import { startCluster } from 'samsa'${usesSchemas}useSchemas()`)
+  project.write(
+    'schemas.test.js',
+    `const { startCluster } = require('samsa')${usesSchemas}test('schemas', useSchemas, 60000)`,
+  )
+  await project.node('schemas.mjs')
+  await project.npx('jest', '--runTestsByPath', 'schemas.test.js')
+})
+
 test('ts-jest needs no settings either', async () => {
   project.write('typed.test.ts', byTsJest)
   await project.npx('jest', '--preset', 'ts-jest', '--runTestsByPath', 'typed.test.ts')
