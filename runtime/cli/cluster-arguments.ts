@@ -42,6 +42,8 @@ async function releaseNamed(name: string): Promise<Pick<ClusterOptions, 'kafkaVe
   return { kafkaVersion: name }
 }
 
+const REGISTRY_PORT = '8081'
+
 /** Options that do nothing but set a configuration, which `--config` would replace. */
 const replacedBy = [
   ['port', 'listeners'],
@@ -74,7 +76,9 @@ export async function clusterOptions(
     config['console.allowed.hosts'] = hostNamesOf('--allow-host', given.allowHost).join()
   }
   if (given.console) httpAddressOf('--console', given.console)
-  const { schemaRegistry } = given
+  // A cluster on Kafka's usual port gets the registry's usual port, too.
+  const isUsual = 'schemas' in setup && port === undefined && defaultPort !== 0
+  const { schemaRegistry = isUsual ? REGISTRY_PORT : undefined } = given
   if (schemaRegistry !== undefined) httpAddressOf('--schema-registry', schemaRegistry)
   const release = given.kafkaVersion === undefined ? {} : await releaseNamed(given.kafkaVersion)
   const { streamLogger } = await import('../system/logging.ts')

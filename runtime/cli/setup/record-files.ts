@@ -1,4 +1,5 @@
 /** The files that a setup file names as the `records` or `values` of a topic. */
+import { isUtf8 } from 'node:buffer'
 import { createReadStream } from 'node:fs'
 import { linesOf } from '../../client/input/lines.ts'
 import { recordOf } from '../../client/input/record-lines.ts'
@@ -32,6 +33,14 @@ function recordsInList(file: string, field: Field): readonly RecordToSend[] {
 const withHint = (why: string): string =>
   /no such field|is not a record|value is missing/.test(why) ? `${why}; ${HINT}` : why
 
+/** A topic's `subject` encodes a text, but would leave bytes as they are. */
+function textOf(line: Buffer): string {
+  if (isUtf8(line)) return line.toString()
+  throw new UserError(
+    'this is not UTF-8; save the file as UTF-8, or write it with samsa produce --file',
+  )
+}
+
 async function recordsInLines(file: string, field: Field, topic: string): Promise<RecordToSend[]> {
   if (sizeOfFile(file) > BYTES_MAX) {
     throw new UserError(`${file} is larger than 256 MiB; write it with samsa produce --file`)
@@ -45,7 +54,9 @@ async function recordsInLines(file: string, field: Field, topic: string): Promis
     for await (const lines of linesOf(createReadStream(file), onReturnsOnly)) {
       for (const line of lines) {
         const record =
-          field === 'values' ? { value: line } : recordOf(line, { topic, isPartitionDecided: true })
+          field === 'values'
+            ? { value: textOf(line) }
+            : recordOf(line, { topic, isPartitionDecided: true })
         if (line.length > 0 && record !== undefined) records.push(record)
         number++
       }

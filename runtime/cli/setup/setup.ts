@@ -10,7 +10,15 @@ import { UserError } from '../../system/user-error.ts'
 import { type Document, type Path, readDocument } from './document.ts'
 import { isRecordText, recordsInFile } from './record-files.ts'
 
-const contents = ['topics', 'schemas', 'users', 'acls', 'security', 'saslMechanism', 'config'] as const
+const contents = [
+  'topics',
+  'schemas',
+  'users',
+  'acls',
+  'security',
+  'saslMechanism',
+  'config',
+] as const
 export type Setup = Pick<ClusterOptions, (typeof contents)[number]>
 
 /** The options of `startCluster` that describe where a cluster runs, and not what it contains. */
@@ -68,6 +76,16 @@ async function topicOf(name: string, given: unknown, { file, mistake }: Source):
   return Array.isArray(values) ? { ...topic, records: values.map((value) => ({ value })) } : topic
 }
 
+/** In a setup file, `order.avsc` is short for `{ file: order.avsc }`. */
+function withFiles(given: unknown): unknown {
+  if (Array.isArray(given)) return given.map(withFiles)
+  if (isObject(given) && 'versions' in given)
+    return { ...given, versions: withFiles(given['versions']) }
+  return typeof given === 'string' && /^[^{\n]+\.(avsc|proto|json)$/i.test(given)
+    ? { file: given }
+    : given
+}
+
 type Source = Pick<Document, 'mistake'> & { file: string }
 
 /** @throws UserError with the line and the cause */
@@ -80,7 +98,11 @@ export async function readSetup(file: string): Promise<Setup> {
       if (each === null || key.startsWith('x-')) delete setup[key]
       else if (/^(security|saslMechanism)$/.test(key)) setup[key] = String(each).toUpperCase()
     }
-    const { topics } = setup
+    const { topics, schemas } = setup
+    if (isObject(schemas)) {
+      const entries = Object.entries(schemas).map(([subject, each]) => [subject, withFiles(each)])
+      setup['schemas'] = Object.fromEntries(entries)
+    }
     if (isObject(topics)) {
       const read: [string, unknown][] = []
       for (const [name, topic] of Object.entries(topics)) {

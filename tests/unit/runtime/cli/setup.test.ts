@@ -35,17 +35,24 @@ const shown = (language: string) => new RegExp(`\`\`\`${language}\n([^]*?)\`\`\`
 
 test('samsa run gives its command the cluster of the manual’s file, and a login', async () => {
   saved('customers.jsonl', shown('jsonl'))
+  saved(
+    'invoice.avsc',
+    '{"type":"record","name":"Invoice","fields":[{"name":"total","type":"int"}]}',
+  )
+  saved('invoices.jsonl', '{ "total": 5 }\r\n')
   const file = saved('kafka.yaml', shown('yaml'))
   const script = `
     echo "$KAFKA_SECURITY_PROTOCOL $KAFKA_SASL_MECHANISM $KAFKA_SASL_USERNAME $KAFKA_SASL_PASSWORD"
     "$@" topics --json
-    for topic in orders customers greetings; do "$@" consume $topic --json --command-config "$SAMSA_ADMIN_CONFIG"; done`
+    for topic in orders customers greetings; do "$@" consume $topic --json --command-config "$SAMSA_ADMIN_CONFIG"; done
+    "$@" consume invoices --command-config "$SAMSA_ADMIN_CONFIG"`
   const command = ['sh', '-c', script, 'sh', process.execPath, ...samsaArgs]
   const flags = ['--brokers', '1', '--setup', file, '--sasl-mechanism', 'SCRAM-SHA-512']
   const program = start(process.execPath, [...samsaArgs, 'run', ...flags, '--', ...command])
   assert.is(await program.exited, 0, program.errors.join('\n'))
   const [login, topicsOfClient, ...lines] = program.lines
   assert.is(login, 'SASL_PLAINTEXT SCRAM-SHA-512 client client-secret')
+  assert.is(lines.pop(), '{"total":5}')
   assert.is(topicsOfClient, '[]')
   assert.equal(
     lines
