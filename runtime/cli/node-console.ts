@@ -5,19 +5,25 @@ import { openConsole } from '../console/console.ts'
 import { metricsEndpoints } from '../metrics/endpoints.ts'
 import type { NodeParts } from '../observe/common/parts.ts'
 import { observeOverLink } from '../observe/over-link.ts'
+import type { LocalRegistry } from '../schemas/common/rest.ts'
 
 /**
  * Call it in the `observe` hook of `startNode`, so that `/health` answers while the node waits for NATS.
  *
  * @returns the addresses of the console
  */
-export async function openNodeConsole(parts: NodeParts, log: Logger): Promise<string[]> {
+export async function openNodeConsole(
+  parts: NodeParts,
+  log: Logger,
+  registry: () => LocalRegistry | undefined = () => undefined,
+): Promise<string[]> {
   const observer = observeOverLink(parts)
   const { urls, isLocked } = await openConsole({
     addresses: consoleAddressesOf(parts.node.config),
     observer,
     node: () => parts,
     isEmbedded: false,
+    registry,
     endpointAt: metricsEndpoints({ observer }),
     hostAdvice: (name) => `add ${name} to console.allowed.hosts`,
     warn: (text) => log.warn({}, text),

@@ -3,6 +3,7 @@ import type { ServerResponse } from 'node:http'
 import { demand, maySee, type Requester } from '../../actors/security/authorizer/rights.ts'
 import { HttpError } from '../http/budget.ts'
 import type { ClusterObserver } from '../observe/cluster.ts'
+import type { LocalRegistry } from '../schemas/common/rest.ts'
 import { authenticates } from './access/brokers.ts'
 import { type LoginPorts, loginKindsOf } from './access/logins.ts'
 import { checkHostAcls, requesterOf } from './access/rights.ts'
@@ -26,6 +27,7 @@ export type RoutePorts = {
   warn(text: string): void
   /** Called with the first call of a page. */
   moreCalls?(): Promise<CallTable>
+  registry(): LocalRegistry | undefined
   endpointAt?(path: string): Endpoint | undefined
 }
 
@@ -97,7 +99,8 @@ export function routesOf(ports: RoutePorts, logins: LoginPorts) {
       checkHostAcls(node(), user)
       return session.client()
     }
-    await (await calling)(exchange, { observer, user, client })
+    const registry = ports.registry()?.askAs(user)
+    await (await calling)(exchange, { observer, user, client, registry })
   }
 
   async function serveEndpoint(exchange: Exchange, endpoint: Endpoint): Promise<void> {

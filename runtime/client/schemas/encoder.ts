@@ -1,4 +1,5 @@
 /** Encodes JSON by a version of a subject, in Confluent's wire format. */
+import { readJson } from '../../schemas/common/json-text.ts'
 import { InvalidValue } from '../../schemas/common/schema.ts'
 import { UserError } from '../../system/user-error.ts'
 import { withLongsQuoted } from '../input/json-members.ts'
@@ -43,10 +44,7 @@ export async function encoder(
   const encode = (value: unknown) => withId(version.id, schema.encode(value, message))
   function encodeText(json: string): Buffer {
     const value = jsonIn(json)
-    if (schema.type === 'JSON') {
-      schema.encode(value)
-      return withId(version.id, Buffer.from(json.trim()))
-    }
+    if (schema.type === 'JSON') return encode(readJson(json))
     const exact = withLongsQuoted(json)
     return encode(exact === json ? value : JSON.parse(exact))
   }

@@ -39,12 +39,15 @@ const answers = {
   version: v.looseObject({ ...place, id: v.number(), ...text }),
   schema: v.object({ subject: v.nullish(v.string()), ...text }),
   places: v.array(v.object(place)),
-  contexts: v.array(v.object({ context: v.string() })),
+  contexts: v.array(v.object({ context: v.string(), id: v.nullish(v.number()) })),
   names: v.array(v.string()),
   numbers: v.array(v.number()),
   id: v.object({ id: v.number() }),
   verdict: v.object({ is_compatible: v.boolean(), messages: v.nullish(v.array(v.string())) }),
-  config: v.object({ compatibilityLevel: v.nullish(v.string()) }),
+  config: v.object({
+    compatibilityLevel: v.nullish(v.string()),
+    compatibilityPolicy: v.nullish(v.string()),
+  }),
   error: v.object({ error_code: v.optional(v.number()), message: v.string() }),
 }
 
@@ -129,6 +132,9 @@ export function registryClient(ask: AskRegistry) {
     /** @returns the level of the registry, or that of a subject if it has its own */
     level: async (subject?: string): Promise<string | undefined> =>
       (await unlessMissing(get(answers.config, config(subject))))?.compatibilityLevel ?? undefined,
+    /** The settings of a subject, or else those that it inherits. */
+    effectiveConfig: (subject: string) =>
+      get(answers.config, config(subject), { defaultToGlobal: true }),
     setLevel: (subject: string | undefined, compatibility: string) =>
       call(v.unknown(), 'PUT', pathOf(config(subject)), { compatibility }),
     deleteConfig: (subject?: string) => call(v.unknown(), 'DELETE', pathOf(config(subject))),

@@ -6,6 +6,7 @@ import { groupCalls } from './groups/calls.ts'
 import { kitCalls } from './kit.ts'
 import { metadataLogCalls } from './metadata-log.ts'
 import { requestCalls } from './requests.ts'
+import { schemaCalls } from './schemas/calls.ts'
 import { topicCalls } from './topics/topics.ts'
 
 /** The calls of every console. An embedded cluster adds those that inject faults. */
@@ -17,5 +18,6 @@ export const calls: CallTable = {
   ...chartCalls,
   ...groupCalls,
   ...requestCalls,
+  ...schemaCalls,
   ...kitCalls,
 }

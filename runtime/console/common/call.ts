@@ -5,6 +5,7 @@ import type { Client } from '../../client/client.ts'
 import type { Shape } from '../../config/shape.ts'
 import type { BodyBudget } from '../../http/budget.ts'
 import type { ClusterObserver } from '../../observe/cluster.ts'
+import type { AskRegistry } from '../../schemas/common/rest.ts'
 import type { CallAnswer, CallInput, CallName } from '../model/calls.ts'
 
 export type CallContext = {
@@ -12,6 +13,8 @@ export type CallContext = {
   observer: ClusterObserver
   /** Is logged in as the user, so the brokers check the user's rights. Fork it for requests that wait. */
   client: Client
+  /** Asks with the user's rights. Undefined if this process has no Schema Registry. */
+  registry: AskRegistry | undefined
   /** For pauses and durations. A call that only observes must not need the client's. */
   clock: Clock
   /** For `may` and `demand` of `rights.ts`. */

@@ -7,6 +7,7 @@ import type { ChartCalls } from './charts.ts'
 import type { FaultCalls } from './faults.ts'
 import type { GroupCalls } from './groups.ts'
 import type { RequestCalls } from './requests.ts'
+import type { SchemaCalls } from './schemas.ts'
 import type { TimelineCalls } from './timeline.ts'
 import type { TopicCalls } from './topics.ts'
 
@@ -14,6 +15,7 @@ export type Calls = GroupCalls &
   ChartCalls &
   FaultCalls &
   RequestCalls &
+  SchemaCalls &
   TimelineCalls &
   TopicCalls & {
     events: { input: EventQuery; answer: Recorded[] }

@@ -1,4 +1,5 @@
 /** The calls that search, read and write records. Their contents travel as text or as base64. */
+import type { SchemaPlace } from './schemas.ts'
 
 export const textOperators = [
   'contains',
@@ -77,8 +78,24 @@ export type SearchInput = Search & {
 /** `ended`: the transaction is over, but its marker lies too far ahead to tell how. */
 export type Outcome = 'committed' | 'aborted' | 'open' | 'ended'
 
+/** The schema that a key or value names. `place` is null if the user sees no subject that has it. */
+export type SchemaMark = { format: string; id: number | null; place: SchemaPlace | null }
+
+type Encoded =
+  | { mark: SchemaMark; json: string; problem?: undefined }
+  | { mark?: undefined; json?: undefined; problem: string }
+
+/** Has the key or the value if it names a schema, and the process has a Schema Registry. */
+export type BySchema = { key?: Encoded | undefined; value?: Encoded | undefined }
+
 /** The beginning of a key or value; binary data is in hex. Null stands for null. */
-export type Preview = { text: string; isBinary: boolean; isCut: boolean; bytes: number } | null
+export type Preview = {
+  text: string
+  isBinary: boolean
+  isCut: boolean
+  bytes: number
+  mark?: SchemaMark | undefined
+} | null
 
 type RecordFacts = Place & {
   timestamp: number
@@ -113,6 +130,7 @@ export type WholeRecord = RecordFacts & {
   headers: { name: string; value: string | null }[]
   /** Key and value as JSON, for markers and for the records of internal topics. */
   decoded: { key: string; value: string | null } | null
+  bySchema: BySchema
   timestampType: string
   compression: string
   producerEpoch: number

@@ -6,6 +6,7 @@ import { FollowPage } from './pages/follow/follow.tsx'
 import { GroupsPage } from './pages/groups/groups.tsx'
 import { ReplayPage } from './pages/replay/replay.tsx'
 import { RequestsPage } from './pages/requests/requests.tsx'
+import { SchemasPage } from './pages/schemas/schemas.tsx'
 import { TimelinePage } from './pages/timeline/timeline.tsx'
 import { TopicsPage } from './pages/topics/topics.tsx'
 
@@ -15,6 +16,7 @@ export const pages: Record<string, FunctionComponent> = {
   timeline: TimelinePage,
   follow: FollowPage,
   topics: TopicsPage,
+  schemas: SchemasPage,
   charts: ChartsPage,
   groups: GroupsPage,
   replay: ReplayPage,

@@ -19,6 +19,7 @@ const navigation: [name: IconName, title: string][] = [
   ['charts', 'Charts'],
   ['timeline', 'Timeline'],
   ['topics', 'Topics'],
+  ['schemas', 'Schemas'],
   ['follow', 'Follow a record'],
   ['groups', 'Groups'],
   ['requests', 'Requests'],
@@ -69,8 +70,12 @@ const Brand = () => (
   </span>
 )
 
-/** These pages ask only the brokers, or a file. */
-const needNoStatus = ['topics', 'groups', 'replay']
+/** These pages ask only the brokers, the registry, or a file. */
+const needNoStatus = ['topics', 'schemas', 'groups', 'replay']
+
+/** A trace holds no schemas. */
+const isOffered = (name: string, { trace }: SessionInfo): boolean =>
+  name !== 'schemas' || (trace === undefined && source.value?.isLive !== false)
 
 const NoStatus = () => (
   <Page title="Not allowed">
@@ -109,12 +114,14 @@ const Sidebar = ({ current, info }: { current: string; info: SessionInfo }) => (
       </button>
       <Brand />
       <nav aria-label="Pages">
-        {navigation.map(([name, title]) => (
-          <a key={name} href={href([name])} aria-current={name === current ? 'page' : undefined}>
-            <Icon name={name} />
-            {title}
-          </a>
-        ))}
+        {navigation
+          .filter(([name]) => isOffered(name, info))
+          .map(([name, title]) => (
+            <a key={name} href={href([name])} aria-current={name === current ? 'page' : undefined}>
+              <Icon name={name} />
+              {title}
+            </a>
+          ))}
       </nav>
       <div class="sidebar-end">
         <Account {...info} />
@@ -148,7 +155,8 @@ export function Shell() {
   // `samsa replay` has no cluster, so its pages have nothing to show until the trace is read.
   const [current = 'cluster'] = isLive && info.trace !== undefined ? ['replay'] : route.value.path
   const isDenied = isLive && !info.seesStatus && !needNoStatus.includes(current)
-  const page = (Object.hasOwn(pages, current) && pages[current]) || NoSuchPage
+  const page =
+    (Object.hasOwn(pages, current) && isOffered(current, info) && pages[current]) || NoSuchPage
   return (
     <div class="shell">
       <Sidebar current={current} info={info} />

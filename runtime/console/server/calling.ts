@@ -10,7 +10,9 @@ import type { Call, CallContext, CallTable } from '../common/call.ts'
 import type { CallName } from '../model/calls.ts'
 import { checkMethod, type Exchange, sendJson } from './http.ts'
 
-type Caller = Pick<CallContext, 'observer' | 'user'> & { client(): CallContext['client'] }
+type Caller = Pick<CallContext, 'observer' | 'user' | 'registry'> & {
+  client(): CallContext['client']
+}
 
 const HOLDING_MAX = 32
 
@@ -26,7 +28,7 @@ export function serveCalls(moreCalls: CallTable) {
     return work().finally(() => holding--)
   }
 
-  return async (exchange: Exchange, { observer, user, client }: Caller): Promise<void> => {
+  return async (exchange: Exchange, { client, ...caller }: Caller): Promise<void> => {
     const { request, response, path } = exchange
     const name = path.slice('/api/'.length)
     if (!Object.hasOwn(table, name)) throw new HttpError(404, `this console has no call ${name}`)
@@ -36,12 +38,12 @@ export function serveCalls(moreCalls: CallTable) {
       throw new HttpError(415, 'send the body as application/json')
     }
     const call = table[name as CallName] as Call<CallName>
-    for (const right of call.needs) demand(user, right)
+    for (const right of call.needs) demand(caller.user, right)
     const share = shareOf()
     const left = new AbortController()
     response.once('close', () => left.abort())
     const context: CallContext = {
-      ...{ observer, user, clock: backgroundClock, signal: left.signal },
+      ...{ ...caller, clock: backgroundClock, signal: left.signal },
       // Calls that only observe must work while no broker can be reached.
       get client() {
         return client()

@@ -55,6 +55,7 @@ export function prepareConsole(
     openConsole({
       ...{ addresses, observer, node, warn },
       isEmbedded: true,
+      registry: () => kit.registry,
       async moreCalls() {
         const { faultCalls } = await import('./fault-calls.ts')
         const nodes = () => observer.local().map(({ observed }) => observed)

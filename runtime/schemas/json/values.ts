@@ -82,9 +82,13 @@ export function plainOf(json: Json, depth = 0): unknown {
   return Object.fromEntries(Array.from(json, ([key, each]) => [key, plainOf(each, depth + 1)]))
 }
 
-/** Follows `JSON.stringify`, but takes a bigint, and refuses values that it would turn into null. */
+/**
+ * Follows `JSON.stringify`, but refuses the values that it would turn into null. It also takes a bigint,
+ * and all that `readJson` gives.
+ */
 export function jsonOf(value: unknown, path = '', depth = 0): Json {
   checkDepth(depth)
+  if (value instanceof JsonNumber) return value
   if (value === null || typeof value === 'string' || typeof value === 'boolean') return value
   if (typeof value === 'bigint' || Number.isFinite(value)) return new JsonNumber(String(value))
   if (typeof value !== 'object') {

@@ -61,6 +61,7 @@ test('samsa replay opens at the failure, and the pages follow the time in both d
   await page.getByRole('alert').getByText(`scenario: ${RULE}`).waitFor()
   await assertAccessible(page)
   assert.equal(await bar.getByRole('button', { name: 'Back to live' }).count(), 0)
+  assert.equal(await page.getByRole('link', { name: 'Schemas' }).count(), 0)
 
   const killed = `Node ${leaders[0]} is killed.`
   await page.getByRole('table', { name: 'Faults and restarts' }).getByText(killed).click()

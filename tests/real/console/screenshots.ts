@@ -75,6 +75,8 @@ const views: Record<string, View> = {
   timeline: { address: 'timeline', isInDocs: true },
   topics: { address: 'topics' },
   records: { address: 'topics/payments', isInDocs: true },
+  subjects: { address: 'schemas' },
+  schemas: { address: 'schemas/invoices-value', isInDocs: true },
   follow: {
     address: 'follow?topic=orders&partition=0',
     prepare: (page) => page.getByRole('button', { name: /next record/i }).click(),
@@ -113,7 +115,17 @@ const topics = {
   payments: { partitions: 2 },
   invoices: { partitions: 3 },
 }
-const cluster = await startCluster({ console: true, topics })
+const invoice = (...fields: object[]) => ({
+  ...{ type: 'record', name: 'Invoice', namespace: 'shop' },
+  fields: [{ name: 'id', type: 'long' }, { name: 'customer', type: 'string' }, ...fields],
+})
+const schemas = {
+  'invoices-value': [
+    invoice({ name: 'cents', type: 'int' }),
+    invoice({ name: 'cents', type: 'long' }, { name: 'currency', type: 'string', default: 'EUR' }),
+  ],
+}
+const cluster = await startCluster({ console: true, topics, schemas })
 const browser = await openBrowser()
 await runShop(cluster)
 // The plots begin when the page opens, so one page stays open through all views.

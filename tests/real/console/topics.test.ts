@@ -12,12 +12,18 @@ import { skipUnless } from '../../support/peers.ts'
 const SCRIPT = '<script>alert(1)</script>'
 const LONG = '9007199254740993'
 
+const id = { name: 'id', type: 'long' }
+const invoice = (...fields: object[]) => ({ type: 'record', name: 'Invoice', fields })
+const schemas = {
+  'invoices-value': [invoice(id), invoice({ name: 'payer', type: 'string', default: SCRIPT })],
+}
+
 let cluster: Cluster
 let browser: Browser
 
 test.before(async () => {
   ;[cluster, browser] = await Promise.all([
-    startCluster({ brokers: 1, console: true }),
+    startCluster({ brokers: 1, console: true, schemas }),
     openBrowser(),
   ])
 })
@@ -154,6 +160,38 @@ test('a topic is created, filled from a file, paged, exported, configured and de
   await page.keyboard.press('Enter')
   await page.getByRole('link', { name: 'orders' }).waitFor()
   await row(page, 'imported').waitFor({ state: 'detached' })
+})
+
+test('JSON is encoded by a subject and shown decoded, and leads to the changes of its schema', async () => {
+  await cluster.createTopic('invoices', { partitions: 1 })
+  const page = await open('/invoices')
+  await press(page, 'Produce…')
+  await page.getByLabel('Form of value').selectOption('By schema')
+  await fill(page, 'Value', '{"payer":1}')
+  await press(page, 'Send')
+  await page
+    .getByRole('alert')
+    .getByText(/value cannot be encoded by invoices-value.*payer/)
+    .waitFor()
+  await fill(page, 'Value', '{"payer":"Ada"}')
+  await press(page, 'Send')
+  await page.getByRole('link', { name: 'partition 0, offset 0' }).press('Enter')
+  await row(page, /v2 · id 2.*"payer":"Ada"/).waitFor()
+
+  await press(page, 'Send again')
+  await fill(page, 'Value', '{"payer":"Grace"}')
+  await press(page, 'Send')
+  await row(page, /v2 · id 2.*"payer":"Grace"/).waitFor()
+  await assertAccessible(page)
+  await page.keyboard.press('Escape')
+
+  await page.getByRole('link', { name: 'invoices-value, version 2' }).press('Enter')
+  await page.locator('ins').getByText(SCRIPT).waitFor()
+  await page.getByText('Backward compatible', { exact: true }).waitFor()
+  await page.getByText('Not forward compatible').waitFor()
+  await assertAccessible(page)
+  await page.getByRole('link', { name: '‹ Schemas' }).press('Enter')
+  await row(page, /invoices-value.*Avro.*BACKWARD/).waitFor()
 })
 
 test('the list of 1,000 topics renders only the visible ones, and is filtered', async () => {

@@ -5,6 +5,7 @@ import type { RecordEntry } from '../../../../transport/records/entry.ts'
 import { UserError } from '../../../system/user-error.ts'
 import { valuesAt } from '../../model/json-text.ts'
 import {
+  type BySchema,
   type Filter,
   hasControlCharacter,
   type Operator,
@@ -14,7 +15,8 @@ import type { Decoded } from './internal.ts'
 
 type Text = string | null
 type Warn = (warning: string) => void
-export type RecordTest = (entry: RecordEntry, decoded: Decoded) => boolean
+export type Searched = RecordEntry & { decoded: Decoded; bySchema: BySchema }
+export type RecordTest = (entry: Searched) => boolean
 
 /** Matching cannot pause, so a pattern gets this many steps for one text. */
 const PATTERN_STEPS = 500_000
@@ -70,14 +72,20 @@ function textTest(operator: Operator, value: string, warn: Warn): (text: string)
   return operator === 'matches' ? patternTest(value, warn) : () => true
 }
 
+function part(which: 'key' | 'value', entry: Searched): Text[] {
+  if (entry.decoded !== null) return [entry.decoded[which]]
+  const json = entry.bySchema[which]?.json
+  if (json === undefined) return textsOf(entry[which])
+  // Many keys are plain strings in Avro, and people search them without quotes.
+  return /^"[^\\]*"$/.test(json) ? [json.slice(1, -1), json] : [json]
+}
+
 function reader({ field, name }: Filter, warn: Warn) {
-  const part = (which: 'key' | 'value', entry: RecordEntry, decoded: Decoded): Text[] =>
-    decoded === null ? textsOf(entry[which]) : [decoded[which]]
-  return (entry: RecordEntry, decoded: Decoded): Text[] => {
+  return (entry: Searched): Text[] => {
     if (field === 'offset') return [String(entry.offset)]
     if (field === 'time') return [String(entry.timestamp)]
     if (field === 'key' || field === 'value') {
-      const texts = part(field, entry, decoded)
+      const texts = part(field, entry)
       if (!name) return texts
       const json = texts[0] ?? ''
       if (json.length <= JSON_CHARACTERS) return valuesAt(json, name)
@@ -88,7 +96,7 @@ function reader({ field, name }: Filter, warn: Warn) {
       ? entry.headers.flatMap(({ key, value }) => (key === name ? textsOf(value) : []))
       : entry.headers.flatMap(({ key, value }) => [key, ...textsOf(value)])
     if (field === 'header') return headers
-    return [...part('key', entry, decoded), ...part('value', entry, decoded), ...headers]
+    return [...part('key', entry), ...part('value', entry), ...headers]
   }
 }
 
@@ -117,10 +125,9 @@ export function recordTest(filters: readonly Filter[], warn: Warn): RecordTest {
       const value = filter.field === 'offset' ? String(Number(filter.value)) : filter.value
       const test = textTest(opposite ?? filter.operator, value, warn)
       const read = reader(filter, warn)
-      return (entry, decoded) =>
-        read(entry, decoded).some((text) => text !== null && test(text)) === !opposite
+      return (entry) => read(entry).some((text) => text !== null && test(text)) === !opposite
     })
-  return (entry, decoded) => tests.every((test) => test(entry, decoded))
+  return (entry) => tests.every((test) => test(entry))
 }
 
 export const isChosen = (filters: readonly Filter[], partition: number): boolean =>

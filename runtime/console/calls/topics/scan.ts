@@ -8,16 +8,17 @@ import {
 } from '../../../../transport/records/batch.ts'
 import type { RecordEntry } from '../../../../transport/records/entry.ts'
 import { records } from '../../../../transport/records/records.ts'
+import { headersByName } from '../../../client/content.ts'
 import { offsetsOf } from '../../../client/offsets.ts'
-import type { Outcome, Remainder, SearchInput } from '../../model/records.ts'
+import { looksEncoded, type Parts } from '../../../client/wire-format.ts'
+import type { BySchema, Outcome, Remainder, SearchInput } from '../../model/records.ts'
 import { FETCH_BYTES, type Fetched, fetchAt, outcomesOf, type Source } from './fetching.ts'
-import type { RecordTest } from './filters.ts'
-import { type Decoded, decodedOf } from './internal.ts'
+import type { RecordTest, Searched } from './filters.ts'
+import { decodedOf } from './internal.ts'
 import type { Pace } from './pace.ts'
 
-export type Match = RecordEntry & {
+export type Match = Searched & {
   partition: number
-  decoded: Decoded
   outcome: Outcome | null
   batch: Buffer
 }
@@ -29,8 +30,10 @@ export type Scan = {
   source: Source
   search: SearchInput
   test: RecordTest
+  /** Undefined without a Schema Registry. */
+  decode: ((record: Parts) => Promise<BySchema>) | undefined
   pace: Pace
-  /** The fetched bytes, or the decompressed ones where those are more. */
+  /** The fetched bytes, or the decompressed and decoded ones where those are more. */
   bytes: number
   isSpent(): boolean
   warn(warning: string): void
@@ -80,6 +83,18 @@ async function entriesOf(scan: Scan, lane: Lane, batch: Buffer): Promise<RecordE
   return scan.search.order === 'oldest' ? entries : entries.reverse()
 }
 
+/** @returns undefined, at once, unless the key or the value names a schema */
+function decodeBySchema(scan: Scan, { key, value, headers }: RecordEntry) {
+  if (scan.decode === undefined) return undefined
+  const parts = { key, value, headers: headersByName(headers) }
+  if (!looksEncoded(parts)) return undefined
+  return scan.decode(parts).then((found) => {
+    const characters = (found.key?.json?.length ?? 0) + (found.value?.json?.length ?? 0)
+    scan.bytes += Math.max(0, characters - (key?.length ?? 0) - (value?.length ?? 0))
+    return found
+  })
+}
+
 /** @returns whether all fetched records were searched */
 async function scanBatches(scan: Scan, lane: Lane, fetched: Fetched): Promise<boolean> {
   const { topic, order, limit, showsMarkers, hidesAborted } = scan.search
@@ -94,10 +109,12 @@ async function scanBatches(scan: Scan, lane: Lane, fetched: Fetched): Promise<bo
     let outcome: Outcome | null | undefined
     for (const entry of await entriesOf(scan, lane, batch)) {
       const decoded = decodedOf(topic, entry, isMarker)
-      if (scan.test(entry, decoded)) {
+      const decoding = decoded === null ? decodeBySchema(scan, entry) : undefined
+      const searched = { ...entry, decoded, bySchema: decoding ? await decoding : {} }
+      if (scan.test(searched)) {
         if (outcome === undefined) outcome = await outcomeAt(at)
         const isHidden = hidesAborted && outcome === 'aborted' && !isMarker
-        if (!isHidden) lane.matches.push({ ...entry, partition, decoded, outcome, batch })
+        if (!isHidden) lane.matches.push({ ...searched, partition, outcome, batch })
       }
       if (isForwards) lane.from = entry.offset + 1
       else lane.to = entry.offset

@@ -86,6 +86,15 @@ function remainderOf({ matches: [next], ...lane }: Lane, { order }: SearchInput)
 const offsetsIn = (rest: readonly Remainder[]): number =>
   rest.reduce((sum, { from, to }) => sum + to - from, 0)
 
+function decoderOf({ registry, clock }: CallContext, topic: string): Scan['decode'] {
+  if (registry === undefined) return undefined
+  let loading: Promise<NonNullable<Scan['decode']>> | undefined
+  return async (record) => {
+    loading ??= import('./by-schema.ts').then((each) => each.schemaDecoder(registry, clock, topic))
+    return (await loading)(record)
+  }
+}
+
 export async function searchSlice<Item>(
   context: CallContext,
   search: SearchInput,
@@ -105,7 +114,8 @@ export async function searchSlice<Item>(
     endMs ??= pace.elapsedMs() + SLICE_MS
     return scan.bytes > SLICE_BYTES || pace.elapsedMs() > endMs
   }
-  const scan: Scan = { source, search, test, pace, bytes: 0, isSpent, warn }
+  const decode = decoderOf(context, search.topic)
+  const scan: Scan = { source, search, test, decode, pace, bytes: 0, isSpent, warn }
   const { rest: before, ends } = search.rest
     ? { rest: search.rest, ends: [] }
     : await rangesOf(scan, topic)

@@ -11,6 +11,7 @@ import {
 import { asJson } from '../../../client/json.ts'
 import { received } from '../../../client/records.ts'
 import {
+  type BySchema,
   hasControlCharacter,
   type ListedRecord,
   type Preview,
@@ -21,8 +22,13 @@ import type { Match } from './scan.ts'
 const PREVIEW_BYTES = 240
 const PREVIEW_HEX_BYTES = 48
 
-function previewOf(stored: Buffer | null, decoded: string | null | undefined): Preview {
+function previewOf(
+  stored: Buffer | null,
+  internal: string | null | undefined,
+  encoded: BySchema['key'],
+): Preview {
   if (stored === null) return null
+  const decoded = internal ?? encoded?.json
   const bytes = decoded ? Buffer.from(decoded) : stored
   // Streaming leaves out a character that the cut has split.
   const head = bytes.subarray(0, PREVIEW_BYTES)
@@ -33,6 +39,7 @@ function previewOf(stored: Buffer | null, decoded: string | null | undefined): P
     isBinary,
     isCut: bytes.length > (isBinary ? PREVIEW_HEX_BYTES : PREVIEW_BYTES),
     bytes: stored.length,
+    mark: encoded?.mark,
   }
 }
 
@@ -50,8 +57,8 @@ const factsOf = ({ partition, offset, timestamp, outcome, batch }: Match) => ({
 
 export const listed = (match: Match): ListedRecord => ({
   ...factsOf(match),
-  key: previewOf(match.key, match.decoded && wordsOf(match.decoded.key)),
-  value: previewOf(match.value, match.decoded?.value),
+  key: previewOf(match.key, match.decoded && wordsOf(match.decoded.key), match.bySchema.key),
+  value: previewOf(match.value, match.decoded?.value, match.bySchema.value),
 })
 
 const base64 = (bytes: Buffer | null) => bytes?.toString('base64') ?? null
@@ -62,6 +69,7 @@ export const whole = (match: Match): WholeRecord => ({
   value: base64(match.value),
   headers: match.headers.map(({ key, value }) => ({ name: key, value: base64(value) })),
   decoded: match.decoded,
+  bySchema: match.bySchema,
   timestampType: timestampType(match.batch, 0),
   compression: compression(match.batch, 0),
   producerEpoch: producerEpoch(match.batch, 0),

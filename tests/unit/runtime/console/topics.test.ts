@@ -276,6 +276,11 @@ test('a user with few rights gets the list, and the brokers refuse the rest', ()
     await assert.rejects(ask('writeRecords', { topic: 'seen', records, ...flags }), denied)
   }))
 
+test('without a registry, there are no subjects and nothing is encoded', async () => {
+  assert.deepEqual(await call('subjectList', { contains: '' }), { list: null })
+  await assert.rejects(call('encodeJson', { subject: 'a', json: '1' }), /no Schema Registry/)
+})
+
 test('a replay builds the partitions from the records that any node has replayed', () => {
   const log = [
     ['TopicRecord', {}],

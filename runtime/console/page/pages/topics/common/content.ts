@@ -46,8 +46,17 @@ export function hexDump(bytes: Uint8Array): string {
   return lines.join('\n')
 }
 
-/** A key, value or header in a form. */
-export type Draft = { form: 'text' | 'hex' | 'base64' | 'null'; text: string }
+/** An empty field stands for the topic's subject, the latest version, or the first message. */
+export type Encoding = { subject?: string; version?: string; message?: string }
+
+/** A key, value or header in a form. With the form `schema`, its text is JSON. */
+export type Draft = {
+  form: 'text' | 'hex' | 'base64' | 'null' | 'schema'
+  text: string
+  encoding?: Encoding
+  /** The bytes, in base64, from which the JSON was decoded. The first edit drops them. */
+  unedited?: string | null
+}
 
 export function draftOf(base64: string | null): Draft {
   if (base64 === null) return { form: 'null', text: '' }

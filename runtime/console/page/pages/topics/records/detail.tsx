@@ -1,8 +1,8 @@
 /** One record, complete. */
 import { useEffect, useRef, useState } from 'preact/hooks'
-import type { Outcome, Place, WholeRecord } from '../../../../model/records.ts'
-import { count } from '../../../common/format.ts'
-import { setQuery } from '../../../common/route.ts'
+import type { Outcome, Place, SchemaMark, WholeRecord } from '../../../../model/records.ts'
+import { count, sentence } from '../../../common/format.ts'
+import { href, setQuery } from '../../../common/route.ts'
 import { useCall } from '../../../common/use-call.ts'
 import { Badge, Button, Card, Loaded, type Tone } from '../../../components/parts.tsx'
 import { keyOf } from '../common/address.ts'
@@ -87,14 +87,39 @@ function Headers({ headers }: Pick<WholeRecord, 'headers'>) {
   )
 }
 
+const Origin = ({ format, id, place }: SchemaMark) => (
+  <p class="muted topics-origin">
+    {format}
+    {place && (
+      <>
+        ,{' '}
+        <a href={href(['schemas', place.subject], { version: place.version })}>
+          {place.subject}, version {place.version}
+        </a>
+      </>
+    )}
+    {id !== null && `, id ${id}`}
+  </p>
+)
+
 type PartProps = { topic: string; record: WholeRecord; part: 'key' | 'value' }
 
 function Part({ topic, record, part }: PartProps) {
   const title = part === 'key' ? 'Key' : 'Value'
   const base64 = record[part]
-  if (base64) {
+  const { mark, json, problem } = record.bySchema[part] ?? {}
+  if (base64 !== null && (base64 !== '' || mark)) {
     const fileName = `${topic}-${keyOf(record)}.${part}`
-    return <Viewer {...{ title, base64, fileName }} decoded={record.decoded?.[part]} />
+    return (
+      <Viewer {...{ title, base64, fileName }} decoded={json ?? record.decoded?.[part]}>
+        {mark && <Origin {...mark} />}
+        {problem && (
+          <p class="muted topics-origin">
+            {sentence(`It seems to name a schema, but was not decoded: ${problem}`)}
+          </p>
+        )}
+      </Viewer>
+    )
   }
   return (
     <div class="row">

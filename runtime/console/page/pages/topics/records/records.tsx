@@ -1,6 +1,6 @@
 /** The records of a topic: the search, its results, and the chosen record beside them. */
 import { useState } from 'preact/hooks'
-import type { ListedRecord, Preview, Search } from '../../../../model/records.ts'
+import type { ListedRecord, Preview, SchemaMark, Search } from '../../../../model/records.ts'
 import { bytes, count, counted } from '../../../common/format.ts'
 import { parameter, setQuery } from '../../../common/route.ts'
 import { Button, Card, Notice, Problem } from '../../../components/parts.tsx'
@@ -12,12 +12,22 @@ import { ExportRecords } from './export.tsx'
 import { FilterBar } from './filter-bar.tsx'
 import { type Searching, useSearch } from './searching.ts'
 
+function Mark({ format, id, place }: SchemaMark) {
+  const words = [place && `v${place.version}`, id !== null && `id ${id}`].filter(Boolean)
+  return (
+    <span class="topics-tag" title={place ? `${place.subject} (${format})` : format}>
+      {words.join(' · ') || format}
+    </span>
+  )
+}
+
 function Cell({ preview, ifNull }: { preview: Preview; ifNull: string }) {
   if (preview === null) return <i class="muted">{ifNull}</i>
-  const { text, isBinary, isCut } = preview
-  if (preview.bytes === 0) return <i class="muted">empty</i>
+  const { text, isBinary, isCut, mark } = preview
+  if (text === '') return <i class="muted">empty</i>
   return (
     <code>
+      {mark && <Mark {...mark} />}
       {isBinary && <span class="topics-tag">hex</span>}
       {isBinary ? text.replace(/../g, '$& ') : text}
       {isCut && '…'}

@@ -8,15 +8,22 @@ import { Button, Dialog, Field, Notice } from '../../../components/parts.tsx'
 import { keyOf } from '../common/address.ts'
 import { base64Of, type Draft, draftOf } from '../common/content.ts'
 import { Choice, type Fields, Form } from '../common/parts.tsx'
+import { draftLikePart, EncodingInputs, encoded } from './encoding.tsx'
 
 type Header = { name: string; value: Draft }
 type RecordDraft = { key: Draft; value: Draft; headers: Header[] }
 
 const emptyText: Draft = { form: 'text', text: '' }
 
-type DraftProps = { label: string; draft: Draft; rows?: number; onChange(draft: Draft): void }
+type DraftProps = {
+  label: string
+  draft: Draft
+  rows?: number
+  offersSchema?: boolean
+  onChange(draft: Draft): void
+}
 
-function DraftInput({ label, draft, rows = 1, onChange }: DraftProps) {
+function DraftInput({ label, draft, rows = 1, offersSchema, onChange }: DraftProps) {
   const isNull = draft.form === 'null'
   const ofNull = label === 'Value' ? 'Tombstone' : 'Null'
   return (
@@ -26,10 +33,15 @@ function DraftInput({ label, draft, rows = 1, onChange }: DraftProps) {
         aria-label={label}
         rows={rows}
         spellcheck={false}
-        placeholder={isNull ? 'null' : 'empty'}
+        placeholder={isNull ? 'null' : draft.form === 'schema' ? 'JSON' : 'empty'}
         value={isNull ? '' : draft.text}
         onInput={({ currentTarget }) =>
-          onChange({ form: isNull ? 'text' : draft.form, text: currentTarget.value })
+          onChange({
+            ...draft,
+            form: isNull ? 'text' : draft.form,
+            unedited: null,
+            text: currentTarget.value,
+          })
         }
       />
       <Choice
@@ -39,10 +51,31 @@ function DraftInput({ label, draft, rows = 1, onChange }: DraftProps) {
           ['text', 'Text'],
           ['hex', 'Hex'],
           ['base64', 'Base64'],
+          ...(offersSchema ? [['schema', 'By schema'] as const] : []),
           ['null', ofNull],
         ]}
         onChange={(form) => onChange({ ...draft, form })}
       />
+    </div>
+  )
+}
+
+type PartProps = DraftProps & { label: 'Key' | 'Value'; topic: string }
+
+function PartInput({ topic, ...input }: PartProps) {
+  const { label, draft, onChange } = input
+  return (
+    <div class="field">
+      <span>{label}</span>
+      <DraftInput {...input} />
+      {draft.form === 'schema' && (
+        <EncodingInputs
+          part={label === 'Key' ? 'key' : 'value'}
+          topic={topic}
+          encoding={draft.encoding ?? {}}
+          onChange={(encoding) => onChange({ ...draft, encoding, unedited: null })}
+        />
+      )}
     </div>
   )
 }
@@ -83,32 +116,39 @@ function HeaderInputs({ headers, onChange }: { headers: Header[]; onChange(all: 
 }
 
 /** The line that `samsa produce --from-json` would read. */
-function lineOf({ key, value, headers }: RecordDraft, partition: string): string {
+async function lineOf({ key, value, headers }: RecordDraft, topic: string, partition: string) {
   const byName = new Map<string, (string | null)[]>()
   for (const header of headers) {
     const content = base64Of(header.value, `The header ${header.name}`)
     byName.set(header.name, [...(byName.get(header.name) ?? []), content])
   }
   return JSON.stringify({
-    keyBase64: base64Of(key, 'The key'),
-    valueBase64: base64Of(value, 'The value'),
+    keyBase64: await encoded(key, 'key', topic),
+    valueBase64: await encoded(value, 'value', topic),
     headersBase64: Object.fromEntries(byName),
     partition: partition === '' ? undefined : Number(partition),
   })
 }
 
 const draftLike = (record: WholeRecord | undefined): RecordDraft => ({
-  key: draftOf(record?.key ?? null),
-  value: record ? draftOf(record.value) : emptyText,
+  key: record ? draftLikePart(record, 'key') : draftOf(null),
+  value: record ? draftLikePart(record, 'value') : emptyText,
   headers: record?.headers.map(({ name, value }) => ({ name, value: draftOf(value) })) ?? [],
 })
 
-function Destination({ topic }: { topic: string }) {
+function Destination({ topic, onChange }: { topic: string; onChange(topic: string): void }) {
   const { answer: topics = [] } = useCall('topicList', {})
   return (
     <div class="topics-pair">
       <Field label="Topic">
-        <input name="topic" list="topics-names" required autocomplete="off" defaultValue={topic} />
+        <input
+          name="topic"
+          list="topics-names"
+          required
+          autocomplete="off"
+          value={topic}
+          onInput={({ currentTarget }) => onChange(currentTarget.value)}
+        />
       </Field>
       <Field label="Partition">
         <input name="partition" type="number" min={0} placeholder="chosen by the key" />
@@ -125,13 +165,16 @@ type Props = { topic: string; like?: WholeRecord | undefined; onClose(): void }
 export function SendRecord({ topic, like, onClose }: Props) {
   const [draft, setDraft] = useState(() => draftLike(like))
   const [sent, setSent] = useState<Place & { topic: string }>()
+  const [typed, setTyped] = useState(topic)
+  const target = typed.trim()
+  const subjects = useCall('subjectNames', {}).answer?.names
+  const shared = { topic: target, offersSchema: Array.isArray(subjects) }
   const change = (changes: Partial<RecordDraft>) => setDraft((last) => ({ ...last, ...changes }))
   const send = useAction(async (field: Fields) => {
     setSent(undefined)
-    const target = field('topic').trim()
     const { last } = await call('writeRecords', {
       topic: target,
-      records: [{ text: lineOf(draft, field('partition')) }],
+      records: [{ text: await lineOf(draft, target, field('partition')) }],
       keepsPartitions: true,
       keepsTimestamps: false,
       onlyChecks: false,
@@ -141,20 +184,20 @@ export function SendRecord({ topic, like, onClose }: Props) {
   return (
     <Dialog title={like ? 'Send the record again' : 'Produce a record'} onClose={onClose}>
       <Form submit="Send" action={send}>
-        <Destination topic={topic} />
-        <div class="field">
-          <span>Key</span>
-          <DraftInput label="Key" draft={draft.key} onChange={(key) => change({ key })} />
-        </div>
-        <div class="field">
-          <span>Value</span>
-          <DraftInput
-            label="Value"
-            rows={7}
-            draft={draft.value}
-            onChange={(value) => change({ value })}
-          />
-        </div>
+        <Destination topic={typed} onChange={setTyped} />
+        <PartInput {...shared} label="Key" draft={draft.key} onChange={(key) => change({ key })} />
+        <PartInput
+          {...shared}
+          label="Value"
+          rows={7}
+          draft={draft.value}
+          onChange={(value) => change({ value })}
+        />
+        <datalist id="topics-subjects">
+          {subjects?.map((subject) => (
+            <option key={subject} value={subject} />
+          ))}
+        </datalist>
         <HeaderInputs headers={draft.headers} onChange={(headers) => change({ headers })} />
         {sent && (
           <Notice tone="good">

@@ -31,12 +31,14 @@ function rendered(view: View, bytes: Uint8Array, json: string, limit: number): C
 type Props = {
   title: string
   base64: string
-  /** The JSON of a record that Kafka itself has written. */
+  /** The JSON of a record that has a schema, or that Kafka itself has written. */
   decoded: string | null | undefined
   fileName: string
+  /** Stands between the title and the content. */
+  children?: ComponentChildren
 }
 
-export function Viewer({ title, base64, decoded, fileName }: Props) {
+export function Viewer({ title, base64, decoded, fileName, children }: Props) {
   const { bytes, json, views } = useMemo(() => {
     const bytes = fromBase64(base64)
     const text = textIn(bytes)
@@ -61,6 +63,7 @@ export function Viewer({ title, base64, decoded, fileName }: Props) {
           Save
         </Button>
       </div>
+      {children}
       {/* biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard must be able to scroll it */}
       <figure class={`fields mono topics-${view.toLowerCase()}`} aria-label={title} tabIndex={0}>
         {content}

@@ -1,0 +1,73 @@
+/** The calls of the page Schemas, and of the form that encodes JSON. */
+
+export type SchemaPlace = { subject: string; version: number }
+
+export type SubjectSummary = SchemaPlace & {
+  /** These three are of the latest version. */
+  id: number
+  format: string
+  references: (SchemaPlace & { name: string })[]
+  versions: number[]
+  /** Null if the user may not see it. */
+  level: string | null
+  /** The subject has no level of its own, so that of the registry applies. */
+  isLevelInherited: boolean
+}
+
+/** `matching` counts the subjects that pass the filter, of which only the first are described. */
+export type SubjectList = { total: number; matching: number; subjects: SubjectSummary[] }
+
+export type SchemaLine = { kind: 'same' | 'added' | 'removed'; text: string }
+
+/** Why one version cannot read the data of another. */
+export type Reason = { errorType: string; description: string }
+
+export type VersionComparison = {
+  older: number
+  newer: number
+  /** Why the newer version cannot read the data of the older one. */
+  backward: Reason[]
+  forward: Reason[]
+}
+
+/** Its `version`, `id`, `format` and `references` are of the chosen version. */
+export type SubjectDetail = SubjectSummary & {
+  comparison: VersionComparison | null
+  /** The printed schema. With a comparison, they include the lines of both versions. */
+  lines: SchemaLine[]
+  isCut: boolean
+}
+
+export type SubjectQuery = {
+  subject: string
+  /** Absent: the latest one. */
+  version?: number | undefined
+  /** Absent: the one before. 0: none. */
+  comparedWith?: number | undefined
+}
+
+export type EncodeInput = {
+  subject: string
+  version?: number | undefined
+  /** The name of a Protobuf message. Absent: the first one. */
+  message?: string | undefined
+  json: string
+}
+
+type Nothing = Record<string, never>
+
+export type SchemaCalls = {
+  /** Both lists are null without a registry. */
+  subjectList: { input: { contains: string }; answer: { list: SubjectList | null } }
+  subjectNames: { input: Nothing; answer: { names: string[] | null } }
+  subjectDetail: { input: SubjectQuery; answer: SubjectDetail }
+  encodeJson: { input: EncodeInput; answer: { base64: string } }
+}
+
+const formatNames: Record<string, string> = {
+  AVRO: 'Avro',
+  PROTOBUF: 'Protobuf',
+  JSON: 'JSON Schema',
+}
+
+export const formatOf = (schemaType: string): string => formatNames[schemaType] ?? schemaType

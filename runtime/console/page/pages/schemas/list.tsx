@@ -1,0 +1,103 @@
+/** The subjects of the registry, or how to get a registry. */
+import { useRef } from 'preact/hooks'
+import type { SubjectSummary } from '../../../model/schemas.ts'
+import { count, counted, NOTHING } from '../../common/format.ts'
+import { href, parameter } from '../../common/route.ts'
+import { Badge, Card, Loaded, Page } from '../../components/parts.tsx'
+import { type Column, Table } from '../../components/table.tsx'
+import { NameFilter } from '../topics/common/parts.tsx'
+import { usePacedCall } from '../topics/common/use-paced-call.ts'
+import { References } from './references.tsx'
+
+const columns: Column<SubjectSummary>[] = [
+  {
+    title: 'Subject',
+    cell: ({ subject }) => (
+      <a class="topics-name" href={href(['schemas', subject])}>
+        {subject}
+      </a>
+    ),
+  },
+  { title: 'Format', cell: ({ format }) => <Badge>{format}</Badge> },
+  { title: 'Versions', isNumber: true, cell: ({ versions }) => count(versions.length) },
+  { title: 'Latest version', isNumber: true, cell: ({ version }) => version },
+  { title: 'Latest id', isNumber: true, cell: ({ id }) => id },
+  {
+    title: 'Compatibility',
+    cell: ({ level, isLevelInherited }) => (
+      <>
+        {level ?? NOTHING} {level && isLevelInherited && <span class="muted">default</span>}
+      </>
+    ),
+  },
+  { title: 'References', cell: ({ references }) => <References references={references} /> },
+]
+
+const waysToStart = [
+  ['samsa start', '--schema-registry 8081'],
+  ['samsa run', '--schema-registry 0'],
+  ['startCluster', 'schemaRegistry: true'],
+  ['samsa node', 'schema.registry.listeners=http://127.0.0.1:8081'],
+]
+
+const NoRegistry = () => (
+  <Card title="The Schema Registry is off">
+    <div class="stack">
+      <p>
+        With a registry, this page shows your schemas, and Topics decodes Avro, Protobuf and JSON
+        Schema. Start the process of this console with one more option:
+      </p>
+      <dl class="topics-facts">
+        {waysToStart.map(([way, option]) => [
+          <dt class="mono">{way}</dt>,
+          <dd class="mono">{option}</dd>,
+        ])}
+      </dl>
+    </div>
+  </Card>
+)
+
+export function SubjectList() {
+  const asked = usePacedCall(
+    'subjectList',
+    { contains: parameter('q') },
+    ({ list }) => 8 * (list?.subjects.length ?? 0),
+  )
+  // The last list stays while the user types into the filter.
+  const last = useRef(asked.answer)
+  if (asked.answer !== undefined) last.current = asked.answer
+  return (
+    <Page title="Schemas" about="The subjects of the Schema Registry, with their versions.">
+      <Loaded asked={{ ...asked, answer: last.current }}>
+        {({ list }) =>
+          list === null ? (
+            <NoRegistry />
+          ) : (
+            <Card
+              title={
+                list.subjects.length < list.total
+                  ? `${count(list.subjects.length)} of ${counted(list.total, 'subject')}`
+                  : 'All subjects'
+              }
+              hint={list.subjects.length < list.matching && 'Use the filter to find the others.'}
+              actions={<NameFilter label="Filter subjects" />}
+              isFlush
+            >
+              <Table
+                label="Subjects"
+                columns={columns}
+                rows={list.subjects}
+                keyOf={({ subject }) => subject}
+                empty={
+                  list.total > 0
+                    ? 'No subject has such a name.'
+                    : 'There are no subjects yet. Your serializer registers its schema with its first record.'
+                }
+              />
+            </Card>
+          )
+        }
+      </Loaded>
+    </Page>
+  )
+}

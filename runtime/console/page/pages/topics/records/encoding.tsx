@@ -1,0 +1,57 @@
+/** A key or value that the user writes as JSON, and that the server encodes by a subject. */
+
+import { indented } from '../../../../model/json-text.ts'
+import type { WholeRecord } from '../../../../model/records.ts'
+import { call } from '../../../common/source.ts'
+import { Field } from '../../../components/parts.tsx'
+import { base64Of, type Draft, draftOf, type Encoding } from '../common/content.ts'
+
+type Part = 'key' | 'value'
+
+/** A decoded record is edited as JSON. With its schema in a header, only its bytes fit that header. */
+export function draftLikePart(record: WholeRecord, part: Part): Draft {
+  const { mark, json } = record.bySchema[part] ?? {}
+  const hasHeader = record.headers.some(({ name }) => name === `__${part}_schema_id`)
+  if (!mark?.place || json === undefined || hasHeader) return draftOf(record[part])
+  const text = Array.from(indented(json), (token) => token.space + token.text).join('')
+  const encoding = { subject: mark.place.subject, version: String(mark.place.version) }
+  return { form: 'schema', text, encoding, unedited: record[part] }
+}
+
+export async function encoded(draft: Draft, part: Part, topic: string): Promise<string | null> {
+  const { form, text: json, encoding = {}, unedited } = draft
+  if (form !== 'schema') return base64Of(draft, `The ${part}`)
+  if (unedited) return unedited
+  const subject = encoding.subject?.trim() || `${topic}-${part}`
+  const version = encoding.version ? Number(encoding.version) : undefined
+  const message = encoding.message?.trim() || undefined
+  const { base64 } = await call('encodeJson', { subject, version, message, json }).catch(
+    (why: Error) => {
+      throw new Error(`The ${part} cannot be encoded by ${subject}: ${why.message}`)
+    },
+  )
+  return base64
+}
+
+type Props = { part: Part; topic: string; encoding: Encoding; onChange(encoding: Encoding): void }
+
+export function EncodingInputs({ part, topic, encoding, onChange }: Props) {
+  const bound = (name: keyof Encoding) => ({
+    value: encoding[name] ?? '',
+    onInput: ({ currentTarget }: { currentTarget: HTMLInputElement }) =>
+      onChange({ ...encoding, [name]: currentTarget.value }),
+  })
+  return (
+    <div class="topics-encoding">
+      <Field label={`Subject of the ${part}`}>
+        <input list="topics-subjects" placeholder={`${topic}-${part}`} {...bound('subject')} />
+      </Field>
+      <Field label="Version">
+        <input type="number" min={1} placeholder="latest" {...bound('version')} />
+      </Field>
+      <Field label="Protobuf message">
+        <input placeholder="the first" {...bound('message')} />
+      </Field>
+    </div>
+  )
+}
