@@ -5,8 +5,16 @@ import { shortened } from './values.ts'
 
 export type Draft = 4 | 6 | 7 | 2019 | 2020
 
-/** A schema with all that it inherits from those around it. `path` is for errors. */
-export type Located = { json: Json; base: string; draft: Draft; path: string }
+/** A schema with all that it inherits from those around it. */
+export type Located = {
+  json: Json
+  base: string
+  /** The base at the top of its text. */
+  outerBase: string
+  draft: Draft
+  /** For errors. */
+  path: string
+}
 
 export type Documents = {
   root: Located
@@ -46,9 +54,14 @@ function idOf(json: Json, draft: Draft): string {
 }
 
 /** @param key one or more steps of a path */
-export const below = ({ base, draft, path }: Located, key: string, json: Json): Located => ({
+export const below = (
+  { base, outerBase, draft, path }: Located,
+  key: string,
+  json: Json,
+): Located => ({
   json,
   draft,
+  outerBase,
   base: absolute(split(idOf(json, draft))[0], base),
   path: path.endsWith('…') ? path : shortened(`${path}/${key}`),
 })
@@ -56,7 +69,7 @@ export const below = ({ base, draft, path }: Located, key: string, json: Json): 
 function documentOf(json: Json, name: string, around: Pick<Located, 'base' | 'draft'>): Located {
   const draft = draftOf(json, around.draft)
   const base = absolute(split(idOf(json, draft))[0], absolute(split(name)[0], around.base))
-  return { json, draft, base, path: `${name}#` }
+  return { json, draft, base, outerBase: base, path: `${name}#` }
 }
 
 /** Enters the schemas that have an `$id` or an anchor. The first one of a name counts. */
@@ -137,7 +150,9 @@ export function documentsOf(json: Json, references: readonly Referenced[]): Docu
   return {
     root,
     resolve(ref, from, isDynamic) {
-      const found = find(ref, from, isDynamic)
+      // Some generators give each schema an id, and still write pointers from the top.
+      const found =
+        find(ref, from, isDynamic) ?? find(ref, { ...from, base: from.outerBase }, isDynamic)
       if (found !== undefined) return found
       const advice = ref.startsWith('#')
         ? ''

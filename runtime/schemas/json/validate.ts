@@ -24,7 +24,7 @@ const FORMAT_LENGTH_MAX = 2_000
 const SHOWN_MAX = 10
 
 /** A value within the whole one. */
-type Place = { json: Json; key: string | number; above?: Place }
+type Place = { json: Json; key: string | number; depth: number; above?: Place }
 /** The text is a function, because most faults belong to branches that do not count. */
 type Fault = { place: Place; says(): string; isOfType?: true }
 type Run = {
@@ -37,9 +37,13 @@ type Seen = (string | number)[]
 type Check = (run: Run, rules: Rules, place: Place, seen: Seen) => Fault | undefined
 
 const pathOf = ({ above, key }: Place): string => (above ? pathTo(pathOf(above), key) : '')
-const depthOf = ({ above }: Place): number => (above ? depthOf(above) + 1 : 0)
 const shown = (json: Json): string => shortened(printJson(json))
-const within = (above: Place, key: string | number, json: Json): Place => ({ json, key, above })
+const within = (above: Place, key: string | number, json: Json): Place => ({
+  json,
+  key,
+  above,
+  depth: above.depth + 1,
+})
 
 function firstFault<Item>(items: Iterable<Item>, test: (item: Item) => Fault | undefined) {
   for (const item of items) {
@@ -197,7 +201,8 @@ const checkArray: Check = (run, rules, place, seen) => {
 const checkProperty: Check = (run, rules, place, seen) => {
   const name = String(place.key)
   const { properties, patternProperties = [], additionalProperties, propertyNames } = rules
-  const ofName = propertyNames && attempt(run, propertyNames, { ...place, json: name }, [])
+  const ofName =
+    propertyNames && attempt({ ...run, integers: [] }, propertyNames, { ...place, json: name }, [])
   if (ofName) return { place, says: () => `has a name that ${ofName.says()}` }
   const own = [properties?.get(name) ?? []].flat()
   for (const [pattern, each] of patternProperties) {
@@ -239,12 +244,12 @@ const checkObject: Check = (run, rules, place, seen) => {
 
 /** The branch that came furthest is most likely the one that the user meant. */
 function closestFault(faults: Fault[], place: Place, keyword: string): Fault {
-  const rank = (fault: Fault) => depthOf(fault.place) * 2 + Number(!fault.isOfType)
+  const rank = (fault: Fault) => fault.place.depth * 2 + Number(!fault.isOfType)
   const best = faults.reduce<Fault | undefined>(
     (a, b) => (a && rank(a) >= rank(b) ? a : b),
     undefined,
   )
-  if (best === undefined || (best.isOfType && depthOf(best.place) === depthOf(place))) {
+  if (best === undefined || (best.isOfType && best.place.depth === place.depth)) {
     return { place, says: () => `is ${shown(place.json)}, which matches no schema of ${keyword}` }
   }
   return { ...best, says: () => `${best.says()} (in the closest schema of ${keyword})` }
@@ -302,7 +307,7 @@ const checks = [
 export function validated(rules: Rules, json: Json): Json {
   const run: Run = { work: startWork(), integers: [] }
   try {
-    const fault = check(run, rules, { json, key: '' }, [])
+    const fault = check(run, rules, { json, key: '', depth: 0 }, [])
     if (fault) throw new InvalidValue(`${nameOf(pathOf(fault.place))} ${fault.says()}`)
   } catch (why) {
     if (!(why instanceof GaveUp)) throw why

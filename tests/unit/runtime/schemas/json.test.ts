@@ -39,6 +39,7 @@ test('unknown keywords, unknown drafts and unused definitions are accepted', () 
   parsed({ $schema: 'urn:mine', javaType: 1, definitions: { unused: { type: 'text' } } })
   parsed({ pattern: '(?i)a++(?<=a)', format: 'money' })
   parsed({ $ref: 'http://json-schema.org/draft-07/schema#' })
+  parsed({ definitions: { a: string }, items: { $id: 'item', items: { $ref: '#/definitions/a' } } })
   parsed(true)
 })
 
