@@ -5,7 +5,7 @@ import { compileRegex, type Regex } from '../../../actors/common/regex.ts'
 import { KafkaError } from '../../../transport/protocol/errors.ts'
 import { shortened } from './values.ts'
 
-/** Enough for a record of a megabyte. A step takes about as long as the check of one keyword. */
+/** Enough for about a megabyte of small fields. A step takes about as long as the check of one keyword. */
 const STEPS_MAX = 1_000_000
 /** `$ref` can lead much deeper than the text nests. The stack must hold this many schemas. */
 const LEVELS_MAX = 400
