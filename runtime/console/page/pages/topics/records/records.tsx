@@ -15,7 +15,7 @@ import { type Searching, useSearch } from './searching.ts'
 function Mark({ format, id, place }: SchemaMark) {
   const words = [place && `v${place.version}`, id !== null && `id ${id}`].filter(Boolean)
   return (
-    <span class="topics-tag" title={place ? `${place.subject} (${format})` : format}>
+    <span class="topics-tag topics-mark" title={place ? `${place.subject} (${format})` : format}>
       {words.join(' · ') || format}
     </span>
   )
