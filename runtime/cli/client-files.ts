@@ -4,6 +4,7 @@
 import { writeFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import type { Cluster } from '../embedded/cluster/type.ts'
+import type { ClusterAccess } from '../embedded/kit/security/access.ts'
 import { temporaryFolder } from '../system/temporary-folder.ts'
 
 export type ClientFiles = {
@@ -23,6 +24,23 @@ const pemFiles: Partial<Record<string, [property: string, file: string]>> = {
   'ssl.key.pem': ['ssl.key.location', 'client.key'],
   'ssl.certificate.pem': ['ssl.certificate.location', 'client.pem'],
   'ssl.truststore.certificates': ['ssl.truststore.location', 'ca.pem'],
+}
+
+/** Confluent's serializers read these names, and so do the daily commands. */
+function withRegistry({ java, schemaRegistry }: ClusterAccess): Record<string, string> {
+  if (schemaRegistry === undefined) return java
+  const { url, auth, token, ssl } = schemaRegistry
+  const ofTls = Object.entries(java).filter(([key]) => ssl && key.startsWith('ssl.'))
+  return {
+    ...java,
+    'schema.registry.url': url,
+    ...Object.fromEntries(ofTls.map(([key, value]) => [`schema.registry.${key}`, value])),
+    ...(auth && {
+      'basic.auth.credentials.source': 'USER_INFO',
+      'basic.auth.user.info': `${auth.username}:${auth.password}`,
+    }),
+    ...(token && { 'bearer.auth.credentials.source': 'STATIC_TOKEN', 'bearer.auth.token': token }),
+  }
 }
 
 /** @param folder of the cluster; absent if that is temporary */
@@ -58,8 +76,8 @@ export function writeClientFiles(cluster: Cluster, folder: string | undefined): 
   }
   const files = {
     kcat: properties('kcat.conf', access.librdkafka),
-    java: properties('client.properties', access.java),
-    admin: properties('admin.properties', cluster.access('admin').java),
+    java: properties('client.properties', withRegistry(access)),
+    admin: properties('admin.properties', withRegistry(cluster.access('admin'))),
   }
   const variables = withPemFiles(access.librdkafka).map(([key, value]) => [variableOf(key), value])
   const env = {
