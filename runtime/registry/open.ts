@@ -82,7 +82,8 @@ export async function openRegistry(ports: OpenPorts): Promise<RunningRegistry> {
 
   function serve(request: IncomingMessage, response: ServerResponse): void {
     const share = newShare()
-    const isClosed = new Promise((resolve) => response.once('close', resolve))
+    // The client may go before the answer is ready, or before it is sent.
+    const isClosed = new Promise((resolve) => response.once('close', resolve)).then(share.release)
     void answer(request, share)
       .then((given) => (given ? send(response, given, share) : void response.destroy()))
       .catch((why) => send(response, refusalOf(why), share))
@@ -96,6 +97,11 @@ export async function openRegistry(ports: OpenPorts): Promise<RunningRegistry> {
     registry.close()
     throw why
   })
+  const { broker, protocols } = ports.brokers.node().node.listeners
+  const isEncrypted = broker.some(({ name }) => protocols.get(name) === 'SASL_SSL')
+  if (listening.isExposed && isEncrypted && addresses.every(({ isTls }) => !isTls)) {
+    warn(`${NAME} gets passwords without TLS; begin its address with https://`)
+  }
   return {
     urls: listening.urls,
     ask: (request) => registry.ask(request),

@@ -49,7 +49,7 @@ const withFaults =
     const given = httpError === undefined || after ? await handle() : undefined
     if (after) await fault.wait()
     if (disconnect === 'after') return undefined
-    if (silent) return kit.closed.then(() => undefined)
+    if (silent) return new Promise(() => {})
     return httpError === undefined ? given : errorAnswer(httpError, 'injected fault')
   }
 

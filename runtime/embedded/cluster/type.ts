@@ -125,7 +125,7 @@ export type Cluster = {
 
   /**
    * Makes the cluster as it was after `startCluster`, for the next test: all nodes run on the same ports,
-   * without faults or quotas, and with the topics, ACLs and users of the options only.
+   * without faults or quotas, and with the topics, schemas, ACLs and users of the options only.
    */
   reset(): Promise<void>
   /** Resolves with the reason if a node ends by itself. */

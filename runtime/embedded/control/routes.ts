@@ -12,7 +12,7 @@ export const routes: readonly Route[] = [
   route({
     method: 'GET',
     path: '/cluster',
-    summary: 'The cluster and its nodes',
+    summary: 'The cluster, its nodes, and the address of its Schema Registry',
     returns: {
       clusterId: 'MkU3OEVBNTcwNTJENDM2Qg',
       bootstrapServers: '127.0.0.1:9092',

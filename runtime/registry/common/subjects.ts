@@ -41,6 +41,7 @@ export function fitsPrefix(subject: string, prefix: string): boolean {
 
 /** Call it before a config or a mode is stored under this name. */
 export function checkScope(scope: string): void {
+  // A name that began like a context could be read as another subject.
   const { name } = partsOf(scope)
   if (scope.length > SUBJECT_LENGTH_MAX) {
     refuse('INVALID_SUBJECT', `A subject may have at most ${SUBJECT_LENGTH_MAX} characters.`)
@@ -48,7 +49,7 @@ export function checkScope(scope: string): void {
   if (/\p{Cc}/u.test(scope)) {
     refuse('INVALID_SUBJECT', `The subject ${JSON.stringify(scope)} has a control character.`)
   }
-  if (name === '__GLOBAL' || name === '__EMPTY' || scope.startsWith(ANY_CONTEXT)) {
+  if (/^(__GLOBAL$|__EMPTY$|:[.*])/.test(name) || qualified(scope) !== scope) {
     refuse('INVALID_SUBJECT', `The subject '${scope}' is reserved. Choose another name.`)
   }
 }

@@ -81,11 +81,12 @@ function withoutVersion({ properties, ...metadata }: Metadata = {}): Metadata {
 }
 
 function hasSameContract(wanted: Content, stored: Version): boolean {
-  const named = wanted.metadata?.properties?.[VERSION_PROPERTY]
-  const own = stored.metadata?.properties?.[VERSION_PROPERTY] ?? String(stored.version)
+  const [named, own] = [wanted, stored].map((each) => each.metadata?.properties?.[VERSION_PROPERTY])
+  if (named !== undefined && named !== (own ?? String(stored.version))) return false
+  // Empty metadata or rules differ from absent ones, because they end the inheritance.
   const digest = ({ metadata, ruleSet }: Content) =>
-    digestOf([withoutVersion(metadata), ruleSet ?? {}])
-  return (named === undefined || named === own) && digest(wanted) === digest(stored)
+    digestOf([(named ?? own) === undefined ? metadata : withoutVersion(metadata), ruleSet])
+  return digest(wanted) === digest(stored)
 }
 
 /** The hashes of a stored schema as Samsa prints it, and with its references written out. */
@@ -140,6 +141,6 @@ export async function lookUp(
   if (exact !== undefined) return exact
   const completed = withContract(state, offer.subject, content)
   // The inherited metadata may name the latest version, but the schema may be an older one.
-  const metadata = content.metadata ? completed.metadata : withoutVersion(completed.metadata)
-  return findAmong(parse, versions, { ...completed, metadata })
+  if (!content.metadata) completed.metadata &&= withoutVersion(completed.metadata)
+  return findAmong(parse, versions, completed)
 }

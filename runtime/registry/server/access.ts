@@ -24,7 +24,12 @@ export const certifyingListener = ({ config, node: { listeners } }: NodeParts) =
 
 /** No web page can come from such a name, since nobody can register it: `kafka`, `registry.default.svc`. */
 const PRIVATE_NAME =
-  /^[\w-]+(\.([\w-]+\.)*(localhost|local|localdomain|internal|svc|test|home\.arpa))?\.?(:\d+)?$/i
+  /^[\w-]+(\.([\w-]+\.)*(localhost|local|localdomain|internal|svc|test|home\.arpa)\.?)?(:\d+)?$/i
+
+/** A page can change these headers, but cannot make its browser leave out all of them. */
+const mayBeBrowser = ({ headers }: IncomingMessage): boolean =>
+  ['accept-language', 'origin', 'referer'].some((name) => name in headers) ||
+  /^Mozilla/.test(headers['user-agent'] ?? '')
 
 type Ports = {
   brokers: BrokerPorts
@@ -62,8 +67,8 @@ export function createAccess({ brokers, certifying, allowedHosts, hostAdvice }: 
         : 'Show a client certificate, over https.'
       throw new HttpError(401, `The Schema Registry needs a login. ${how}`)
     }
-    // A foreign page has no password, but a browser may show it a certificate.
-    if (byHeader === undefined && !PRIVATE_NAME.test(headers.host ?? 'localhost')) {
+    // A foreign page has no password, but its browser may show a certificate for it.
+    if (byHeader === undefined && mayBeBrowser(request) && !PRIVATE_NAME.test(headers.host ?? '')) {
       const advertised = node().node.listeners.advertisedBroker.map(({ host }) =>
         host.toLowerCase(),
       )

@@ -52,6 +52,21 @@ test('with --acls, a client may do only what POST /acls has allowed', async () =
   assert.equal(program.lines, ['before:', 'after: orders'])
 })
 
+test('with --schema-registry, the command finds it, and the control port can break it', async () => {
+  const script = `
+    const { SCHEMA_REGISTRY_URL, SAMSA_CONTROL } = process.env
+    const { schemaRegistryUrl } = await (await fetch(SAMSA_CONTROL + '/cluster')).json()
+    const fault = { match: { registry: 'GET /subjects' }, effect: { httpError: 503 } }
+    await fetch(SAMSA_CONTROL + '/faults', { method: 'POST', body: JSON.stringify(fault) })
+    const status = async () => (await fetch(SCHEMA_REGISTRY_URL + '/subjects')).status
+    console.log(schemaRegistryUrl === SCHEMA_REGISTRY_URL, await status(), await status())`
+  const command = [process.execPath, '--input-type=module', '-e', script]
+  const options = ['--brokers', '1', '--schema-registry', '0', '--control', '0']
+  const program = samsa(...options, '--', ...command)
+  assert.is(await program.exited, 0, program.errors.join('\n'))
+  assert.equal(program.lines, ['true 503 200'])
+})
+
 test('a signal is forwarded to the command, and a killed command gives the exit code that shells use', async () => {
   const trap = `trap 'echo told; exit 3' TERM; echo waits; while :; do sleep 0.1; done`
   const program = samsa('--brokers', '1', '--', 'sh', '-c', trap)

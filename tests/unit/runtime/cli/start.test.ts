@@ -73,10 +73,14 @@ test('the ready line names the console, and a port that is taken does not stop t
     '0',
     '--allow-host',
     'kafka',
+    '--schema-registry',
+    '0',
   )
-  const [, control, url] = /control=(\S+) {2}console=(\S+)$/.exec(
-    await program.line(/^ready/, 60_000),
-  )!
+  const [, registry, control, url] =
+    /schema.registry.url=(\S+) {2}control=(\S+) {2}console=(\S+)$/.exec(
+      await program.line(/^ready/, 60_000),
+    )!
+  assert.equal(await (await fetch(`${registry}/subjects`)).json(), [])
   taken.close()
   await eventually(
     'a warning',

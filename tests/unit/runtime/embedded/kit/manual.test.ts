@@ -14,6 +14,7 @@ function between(page: string, from: string, to: string): string {
 
 const tables =
   between('faults.md', 'What a test can make happen', 'Faults of requests') +
+  between('faults.md', 'Faults of the Schema Registry', 'Brokers') +
   between('testing.md', 'Records without a client', 'What clients have asked')
 /** A row may need several calls, such as `kill` and `start`. */
 const rows = tables
@@ -30,7 +31,11 @@ let cluster: Cluster
 test.before(async () => {
   const records = Array.from({ length: 100 }, (_, at) => ({ value: String(at) }))
   const config = { 'broker.session.timeout.ms': 3_000, 'broker.heartbeat.interval.ms': 300 }
-  cluster = await startCluster({ config, topics: { orders: { partitions: 1, records } } })
+  cluster = await startCluster({
+    config,
+    schemaRegistry: true,
+    topics: { orders: { partitions: 1, records } },
+  })
 })
 test.before.each(async () => {
   await cluster.reset()

@@ -1,0 +1,161 @@
+/** The records of `_schemas`: those that the registry writes, and those that it finds there. */
+import assert from 'node:assert/strict'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { suite } from 'uvu'
+import { type Cluster, type ClusterOptions, startCluster } from '../../../../runtime/index.ts'
+import { type LogLine, loggedTo } from '../../../support/logger.ts'
+import { apiAt, order } from './support.ts'
+
+const test = suite('the stored schemas')
+let cluster: Cluster
+const { ok, refused, register, gives } = apiAt(() => cluster.schemaRegistryUrl)
+test.after.each(() => cluster.close())
+
+type Pair = [key: string, value: string | null]
+
+const stored = async (): Promise<Pair[]> =>
+  (await cluster.records('_schemas')).map(({ key, value }) => [`${key}`, value?.toString() ?? null])
+
+async function startWith(pairs: Pair[], options: ClusterOptions = {}): Promise<void> {
+  cluster = await startCluster({ brokers: 1, schemaRegistry: true, ...options })
+  const records = pairs.map(([key, value]) => ({ key, value }))
+  if (records.length > 0) await cluster.produce('_schemas', records)
+}
+
+/** Starts a new cluster on that part of the topic which compaction leaves. */
+async function startCompacted(): Promise<void> {
+  const all = await stored()
+  await cluster.close()
+  await startWith(
+    all.filter(
+      ([key, value], at) => value !== null && at === all.findLastIndex(([each]) => each === key),
+    ),
+  )
+}
+
+const schemaRecord = (subject: string, version: number, value: object, magic = 1): Pair => [
+  JSON.stringify({ keytype: 'SCHEMA', subject, version, magic }),
+  JSON.stringify({ subject, version, deleted: false, ...value }),
+]
+
+test("the records have the form of Confluent's", async () => {
+  await startWith([])
+  await register(':.eu:a', { schemaType: 'JSON', schema: '{ }' })
+  await register('a', { schema: '"int"' })
+  await ok('PUT /config', { compatibility: 'FULL' })
+  await ok('PUT /mode/a', { mode: 'READWRITE' })
+  await ok('DELETE /subjects/a')
+  assert.deepEqual(
+    (await stored()).map((pair) => pair.join(' ')),
+    [
+      '{"keytype":"CONTEXT","tenant":"default","context":".eu","magic":0} {"tenant":"default","context":".eu"}',
+      '{"keytype":"SCHEMA","subject":":.eu:a","version":1,"magic":1} {"subject":":.eu:a","version":1,"id":1,"schemaType":"JSON","schema":"{}","deleted":false}',
+      '{"keytype":"SCHEMA","subject":"a","version":1,"magic":1} {"subject":"a","version":1,"id":1,"schema":"\\"int\\"","deleted":false}',
+      '{"keytype":"CONFIG","subject":null,"magic":0} {"compatibilityLevel":"FULL"}',
+      '{"keytype":"MODE","subject":"a","magic":0} {"subject":"a","mode":"READWRITE"}',
+      '{"keytype":"DELETE_SUBJECT","subject":"a","magic":0} {"subject":"a","version":1}',
+    ],
+  )
+})
+
+test('damaged and unknown records are skipped, and their ids stay taken', async () => {
+  const lines: LogLine[] = []
+  const pairs: Pair[] = [
+    ['no JSON', '{}'],
+    ['{"keytype":"ASSOC","magic":0}', 'anything'],
+    ['{"keytype":"constructor"}', '{}'],
+    ['{"keytype":"MODE","subject":null,"magic":0}', '{"mode":"ASLEEP"}'],
+    schemaRecord('a', 1, { id: 3, schema: '{ "type": "int" }' }),
+    schemaRecord('same id', 1, { id: 3, schema: '"long"' }),
+    schemaRecord('no text', 1, { id: 8 }),
+    schemaRecord('invalid', 1, { id: 4, schema: '{' }),
+  ]
+  await startWith(pairs, { log: loggedTo(lines) })
+  await gives('GET /subjects', ['a', 'invalid'])
+  assert.equal(lines.filter(({ message }) => message.startsWith('skipped a record')).length, 4)
+  assert.equal(await register('a', { schema: '"int"' }), 3)
+  assert.equal(await register('b', order()), 9)
+  await gives('GET /schemas/ids/4', { schema: '{' })
+  assert.match(await refused(409, 'POST /subjects/invalid/versions', order()), /level NONE/)
+})
+
+test('a change keeps the fields of newer releases', async () => {
+  await startWith([
+    schemaRecord('a', 1, { id: 1, schema: '"int"', later: [1] }),
+    ['{"keytype":"CONFIG","subject":"a","magic":0}', '{"compatibilityLevel":"NONE","later":[1]}'],
+  ])
+  await ok('PUT /config/a', { normalize: true })
+  await ok('DELETE /subjects/a/versions/1')
+  const values = (await stored()).map(([, value]) => JSON.parse(value ?? '').later)
+  assert.deepEqual(values, [[1], [1], [1], [1]])
+})
+
+test('compaction frees no id, and brings back nothing that was deleted', async () => {
+  await startWith([schemaRecord('old key', 1, { id: 1, schema: '"int"' }, 0)])
+  for (const subject of ['soft', 'hard', ':.eu:hard'])
+    await register(subject, order(subject.slice(-4)))
+  await ok('DELETE /subjects/soft')
+  for (const subject of ['old%20key', 'hard', ':.eu:hard']) {
+    for (const query of ['', '?permanent=true']) await ok(`DELETE /subjects/${subject}${query}`)
+  }
+  await startCompacted()
+  await gives('GET /subjects', [])
+  await gives('GET /subjects?deleted=true', ['soft'])
+  assert.deepEqual([await register('new', order()), await register(':.eu:new', order())], [4, 2])
+})
+
+test('a data folder keeps the schemas, and the highest id of a reset', async () => {
+  const dataDir = mkdtempSync(join(tmpdir(), 'registry-'))
+  try {
+    await startWith([], { dataDir })
+    for (const name of ['first', 'second']) await register(name, order(name))
+    await cluster.reset()
+    await register('first', order('first'))
+    await cluster.close()
+    await startWith([], { dataDir })
+    await gives('GET /subjects', ['first'])
+    assert.equal(await register('third', order('third')), 3)
+  } finally {
+    await cluster.close()
+    rmSync(dataDir, { recursive: true })
+  }
+})
+
+test('after a reset, the ids that clients have cached stay right', async () => {
+  const many = Array.from({ length: 250 }, (_, at) =>
+    schemaRecord('many', at + 1, { id: at + 1, ...order(`field${at}`) }),
+  )
+  await startWith(many)
+  const id = await register('a', order('id'))
+  await ok('PUT /config', { compatibility: 'NONE' })
+  await ok('PUT /mode/:.eu:', { mode: 'READONLY' })
+  await cluster.reset()
+  await gives('GET /subjects?deleted=true', [])
+  await gives('GET /config', { compatibilityLevel: 'BACKWARD' })
+  await refused(40409, 'GET /mode/:.eu:')
+  await gives(`GET /schemas/ids/${id}`, order('id'))
+  assert.deepEqual([await register('b', order()), await register('c', order('id'))], [id + 1, id])
+  for (const query of ['', '?permanent=true']) await ok(`DELETE /subjects/c${query}`)
+  await refused(40403, `GET /schemas/ids/${id}`)
+})
+
+test('it works while any one node is dead, and answers known schemas while all are', async () => {
+  await startWith([], { brokers: 3 })
+  for (const node of cluster.nodes) {
+    node.kill()
+    assert.equal(await register(`without-${node.id}`, order(`field${node.id}`)), node.id)
+    await node.start()
+    await cluster.until.inSync()
+  }
+  for (const node of cluster.nodes) node.kill()
+  const [id] = await Promise.all([
+    register('without-2', order('field2')),
+    gives('GET /schemas/ids/1', order('field1')),
+    refused(40401, 'GET /subjects/none/versions'),
+  ])
+  assert.equal(id, 2)
+})
+
+test.run()
