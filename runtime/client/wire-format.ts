@@ -59,6 +59,9 @@ export function withId(id: number, payload: Buffer): Buffer {
 
 /** The JSON of a key or value that was decoded, or else its bytes. */
 export function contentOf(record: Parts & { decoded?: DecodedParts }, part: Part): Buffer | null {
-  const json = record.decoded?.[part]?.json
-  return json === undefined ? record[part] : Buffer.from(JSON.stringify(json))
+  const decoded = record.decoded?.[part]
+  if (decoded === undefined || decoded.error !== undefined) return record[part]
+  // JSON is given as it was written, with its long numbers.
+  const written = decoded.schema.type === 'JSON' ? framed(record, part)?.payload : undefined
+  return written ?? Buffer.from(JSON.stringify(decoded.json))
 }

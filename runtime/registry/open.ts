@@ -104,6 +104,9 @@ export async function openRegistry(ports: OpenPorts): Promise<RunningRegistry> {
   }
   return {
     urls: listening.urls,
+    toldUrl: listening.urls[0]?.replace(/\/\/127\.0\.0\.1:/, (own) =>
+      listening.isExposed ? '//0.0.0.0:' : own,
+    ),
     ask: (request) => registry.ask(request),
     askAs: (user) => (request) => registry.ask(request, { user }),
     caughtUp: registry.caughtUp,

@@ -5,7 +5,7 @@ import { decoder } from '../../client/schemas/decoder.ts'
 import { addDecoded } from '../../client/schemas/records.ts'
 import { framed, parts } from '../../client/wire-format.ts'
 import { UserError } from '../../system/user-error.ts'
-import { namedRegistry, registryOfBrokers } from './find-registry.ts'
+import { findRegistry } from './find-registry.ts'
 import type { Target } from './target.ts'
 import { warn } from './with-client.ts'
 
@@ -23,14 +23,13 @@ function advising(problem: string): DecodeRecords {
   }
 }
 
-/** @throws UserError if the address of the registry is wrong */
+/** @throws UserError if the address of `--schema-registry` is wrong */
 export async function decoding(client: Client, target: Target): Promise<DecodeRecords> {
-  const registry =
-    (await namedRegistry(target)) ??
-    (await registryOfBrokers(client).catch((why: unknown) => {
-      if (why instanceof UserError) return why.message
-      throw why
-    }))
+  const registry = await findRegistry(target, client).catch((why: unknown) => {
+    // A variable that was set for another program must not keep the bytes from being printed.
+    if (why instanceof UserError && target.options.schemaRegistry === undefined) return why.message
+    throw why
+  })
   if (typeof registry === 'string') return advising(registry)
   const decode = decoder(registry, client.clock)
   const told = new Set<string>()

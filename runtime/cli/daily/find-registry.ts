@@ -33,17 +33,15 @@ async function toldBy(client: Client, node: number, host: string): Promise<strin
 }
 
 /** A container's ports may be mapped to others, so the registry must confirm its cluster. */
-async function ofBrokers(client: Client): Promise<RegistryAccess | undefined> {
+async function ofBrokers(client: Client) {
   const { brokers, clusterId } = await client.metadata([])
   for (const { nodeId, host } of brokers.slice(0, 3)) {
     const url = await toldBy(client, nodeId, host)
     if (url === undefined) continue
     const ask = askByHttp({ urls: [url], timeoutMs: PROBE_MS })
     const { status, body } = await ask({ method: 'GET', path: '/v1/metadata/id' })
-    if (Object(body).scope?.clusters?.['kafka-cluster'] === clusterId) return { urls: [url] }
-    if (status !== 401) continue
-    const withLogin = url.replace('//', '//USER:PASSWORD@')
-    throw new UserError(`the Schema Registry needs a login; add --schema-registry ${withLogin}`)
+    const isConfirmed = Object(body).scope?.clusters?.['kafka-cluster'] === clusterId
+    if (isConfirmed || status === 401) return { url, needsLogin: !isConfirmed }
   }
   return undefined
 }
@@ -69,11 +67,13 @@ export async function namedRegistry(target: Target): Promise<RegistryClient | un
 
 /** @throws UserError that tells how to name one */
 export async function registryOfBrokers(client: Client): Promise<RegistryClient> {
-  const access = await ofBrokers(client).catch((why: unknown) => {
-    throw why instanceof RegistryError ? new UserError(`${why.message}; ${NAME_IT}`) : why
+  const found = await ofBrokers(client).catch((why: unknown) => {
+    throw why instanceof UserError ? new UserError(`${why.message}; or ${NAME_IT}`) : why
   })
-  if (access !== undefined) return clientOf(access)
-  throw new UserError(`the brokers know no Schema Registry; ${NAME_IT}`)
+  if (found === undefined) throw new UserError(`the brokers know no Schema Registry; ${NAME_IT}`)
+  if (!found.needsLogin) return clientOf({ urls: [found.url] })
+  const withLogin = found.url.replace('//', '//USER:PASSWORD@')
+  throw new UserError(`the Schema Registry needs a login; add --schema-registry ${withLogin}`)
 }
 
 /** @throws UserError */

@@ -9,6 +9,10 @@ const PREFIX = 'schema.registry.'
 export function registryUrlsOf(text: string, source: string): URL[] {
   return text.split(',').map((each) => {
     const url = URL.canParse(each.trim()) ? new URL(each.trim()) : undefined
+    // Such a character ends the host early, so a part of the password would be printed as the path.
+    if (/\/\/.*[/?#\\].*@/.test(each)) {
+      throw new UserError(`${source}: in a password, write / ? # \\ as %2F %3F %23 %5C`)
+    }
     if (url?.protocol === 'http:' || url?.protocol === 'https:') return url
     throw new UserError(`${source} is no address of a Schema Registry; write http://host:port`)
   })

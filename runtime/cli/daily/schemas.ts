@@ -193,6 +193,11 @@ export const register = (
     )
   })
 
+/** Registries wrap each sentence as `{errorType:'...', description:'...'}`. */
+const plainly = (message: string): string =>
+  /^\{errorType:.*?description:['"](.*?)['"](, additionalInfo:.*)?\}$/s.exec(message)?.[1] ??
+  message
+
 export const check = (
   subject: string,
   file: string,
@@ -204,11 +209,11 @@ export const check = (
     // A misspelt subject is compatible with everything.
     const isNew = (await unlessMissing(registry.versions(subject))) === undefined
     if (!verdict.isCompatible) process.exitCode = 1
-    const head = `${file} is ${verdict.isCompatible ? '' : 'not '}compatible with ${subject}`
+    const head = `the schema is ${verdict.isCompatible ? '' : 'not '}compatible with ${subject}`
     show(options, { subject, ...verdict, isNew }, () =>
       lines([
         isNew ? `${head}, which has no versions yet` : head,
-        ...verdict.messages.map((message) => `  ${message}`),
+        ...verdict.messages.map((message) => `  ${plainly(message)}`),
       ]),
     )
   })

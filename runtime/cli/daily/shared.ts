@@ -22,7 +22,7 @@ export const connecting = (command: Command): Command =>
 export const connectingToRegistry = (command: Command): Command =>
   connecting(command).option(
     '--schema-registry <url>',
-    'default: schema.registry.url of the profile or the client file, or $SCHEMA_REGISTRY_URL',
+    "default: schema.registry.url of the profile or the client file, $SCHEMA_REGISTRY_URL, or that of Samsa's brokers",
   )
 
 /** The verbs of Kafka's own tools work, too, although a command without a verb does the same. */

@@ -199,7 +199,7 @@ export function createKit({ world, network, log, chance, ...cluster }: Ports): K
       intercept: guarded(id, (asked) => intercept(awaitCoordinator(asked))),
       observe(parts) {
         observed.set(id, parts)
-        if (parts.broker) parts.broker.host.registryUrl = () => kit.registry?.urls[0]
+        if (parts.broker) parts.broker.host.registryUrl = () => kit.registry?.toldUrl
         starts.report(parts)
       },
       gate,

@@ -16,6 +16,8 @@ export type AskRegistry = (request: RegistryRequest) => Promise<RegistryAnswer>
 /** The registry that runs in this process. Its requests meet no faults. */
 export type LocalRegistry = {
   urls: string[]
+  /** The address that brokers tell. Its host is 0.0.0.0 if other machines can reach the registry. */
+  toldUrl?: string | undefined
   /** Has every right. */
   ask: AskRegistry
   /** Has the rights that the ACLs give to this user. */

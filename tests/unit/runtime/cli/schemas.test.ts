@@ -58,7 +58,7 @@ test('a schema is checked, registered, listed and compared, in the registry of t
   const breaking = saved('breaking.json', order(total, note))
   const checked = await samsa(`schemas check orders-value ${breaking}`)
   assert.equal(checked.code, 1)
-  assert.match(String(checked.lines), /is not compatible with orders-value,.*note/)
+  assert.match(String(checked.lines), /is not compatible with orders-value, {2}[^{]*note/)
   await refused(`schemas register orders-value ${breaking}`, /incompatible.*note/)
   const second = saved('second.avsc', order(total, { ...note, default: '' }))
   await printed(`schemas register orders-value ${second}`)
@@ -116,6 +116,8 @@ test('a cluster without a registry gets advice, which works', async () => {
   assert.match(String(errors), /^warning: [^\n]* --schema-registry URL or SCHEMA_REGISTRY_URL/)
   const named = `consume orders -n 1 --schema-registry ${cluster.schemaRegistryUrl}`
   assert.deepEqual(await printed(named, plain), ['{"total":1}'])
+  const env = { KAFKA_BROKERS: plain.bootstrapServers, SCHEMA_REGISTRY_URL: 'no address' }
+  assert.deepEqual((await inProcess('consume orders', env)).lines, lines)
   await refused('schemas', /the brokers know no Schema Registry/, plain)
 })
 
@@ -124,6 +126,31 @@ test('the registry of another cluster is not used, even if a broker points to it
     host.registryUrl = () => cluster.schemaRegistryUrl
   }
   await refused('schemas delete orders-value', /the brokers know no Schema Registry/, plain)
+})
+
+test('a registry with logins says how to log in, and no error tells the password', async () => {
+  const users = { ann: 'open/sesame' }
+  const options = { brokers: 1, security: 'SASL_PLAINTEXT', users, schemas: { a: 'int' } } as const
+  const secured = await startCluster(options)
+  try {
+    const login = 'security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.username=ann\n'
+    const file = saved('client.properties', `${login}sasl.password=${users.ann}`)
+    const { errors } = await samsa(`schemas --command-config ${file}`, secured)
+    const [, advice = ''] = /needs a login; add (.*)$/.exec(String(errors)) ?? []
+    const as = (password: string) =>
+      `schemas show a ${advice.replace('USER:PASSWORD', `ann:${password}`)}`
+    assert.deepEqual(await printed(as('open%2Fsesame')), ['"int"'])
+    await refused(as('sesame'), /^the Schema Registry at http:..[\d.:]+ refuses the login$/)
+    await refused(as('open/sesame'), /^--schema-registry: in a password, write [^a-z]+ as [^a-z]+$/)
+  } finally {
+    await secured.close()
+  }
+})
+
+test('the numbers of a JSON Schema record stay as they are written', async () => {
+  await printed(`schemas register ids-value ${saved('ids.json', { type: 'object' })}`)
+  await printed('produce ids -s ids-value {"id":9007199254740993}')
+  assert.deepEqual(await printed('consume ids'), ['{"id":9007199254740993}'])
 })
 
 test('Protobuf with a reference, in a context, goes through a pipe', async () => {
