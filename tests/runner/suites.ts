@@ -87,6 +87,7 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
     node24: 'no',
   },
   'tests/unit/runtime/cli/run.test.ts': { run: 'all', seconds: 10 },
+  'tests/unit/runtime/cli/schemas.test.ts': { seconds: 5, node24: 'no' },
   'tests/unit/runtime/cli/start.test.ts': { seconds: 15 },
   'tests/unit/runtime/client/client-file.test.ts': { run: 'all' },
   'tests/unit/runtime/client/group.test.ts': { needs: 'waits', seconds: 10 },
