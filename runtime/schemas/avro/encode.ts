@@ -16,8 +16,9 @@ import { isObject, readingsOf } from './unions.ts'
 /** Defaults within defaults, and the search in unions of similar records, can grow exponentially. */
 const STEPS_MAX = 20_000_000
 const BYTES_MAX = 128 * 1024 * 1024
-const SYMBOLS_SHOWN = 20
-const NOT_FINITE: unknown[] = ['NaN', 'Infinity', '-Infinity']
+const CHOICES_SHOWN = 20
+/** Readers of JSON texts put large integers in quotes, because they may be longs. */
+const FLOATING_AS_TEXT = /^(?:NaN|-?Infinity|-?\d{16,308})$/
 
 type Output = { bytes: Buffer; length: number; steps: number; depth: number }
 
@@ -79,6 +80,7 @@ function writeSimple(value: unknown, type: AvroType, output: Output): boolean {
     }
     case 'enum': {
       const index = typeof value === 'string' ? type.symbols.indexOf(value) : -1
+      spend(type.symbols.length >> 6, output)
       if (index >= 0) writeInteger(index, output)
       return index >= 0
     }
@@ -96,7 +98,7 @@ function writeRecord(
   spend(keys.length, output)
   const unknown = keys.find((key) => !type.fields.has(key) && value[key] !== undefined)
   if (unknown !== undefined) {
-    const known = () => [...type.fields.keys()].slice(0, SYMBOLS_SHOWN).join(', ')
+    const known = () => [...type.fields.keys()].slice(0, CHOICES_SHOWN).join(', ')
     return { path: [unknown], problem: () => `is not in '${type.name}', which has: ${known()}` }
   }
   for (const [name, field] of type.fields) {
@@ -143,8 +145,8 @@ function writePart(step: Path[number], value: unknown, type: AvroType, output: O
 function writeUnion(value: unknown, union: Union, output: Output): Mismatch | undefined {
   const start = output.length
   let closest: Mismatch | undefined
-  const readings = readingsOf(value, union)
-  for (const [branch, content] of readings) {
+  for (const [branch, content] of readingsOf(value, union)) {
+    spend(union.branches.length >> 2, output)
     writeInteger(union.branches.indexOf(branch), output)
     const mismatch = write(content, branch, output)
     if (!mismatch) return undefined
@@ -159,7 +161,8 @@ const closeness = (mismatch: Mismatch | undefined): number =>
   mismatch?.path.length ? mismatch.path.length + (mismatch.isWrongType ? 0.5 : 0) : 0
 
 function writeFloating(value: unknown, kind: 'float' | 'double', output: Output): boolean {
-  if (typeof value !== 'number' && !NOT_FINITE.includes(value)) return false
+  const isText = typeof value === 'string' && FLOATING_AS_TEXT.test(value)
+  if (typeof value !== 'number' && !isText) return false
   const number = Number(value)
   const bytes = Buffer.alloc(kind === 'float' ? 4 : 8)
   if (kind === 'double') bytes.writeDoubleLE(number)
@@ -242,11 +245,11 @@ function expected(type: AvroType): string {
     case 'fixed':
       return `${type.kind === 'fixed' ? `${type.size} ` : ''}bytes (a string with one character up to U+00FF for each)`
     case 'enum':
-      return `one of [${type.symbols.slice(0, SYMBOLS_SHOWN).join(', ')}]`
+      return `one of [${type.symbols.slice(0, CHOICES_SHOWN).join(', ')}]`
     case 'record':
       return `a record '${type.name}'`
     case 'union':
-      return type.branches.slice(0, SYMBOLS_SHOWN).map(expected).join(' or ') || 'in an empty union'
+      return type.branches.slice(0, CHOICES_SHOWN).map(expected).join(' or ') || 'in an empty union'
     default:
       return `a ${nameOf(type)}`
   }

@@ -15,11 +15,11 @@ import {
   type Field,
   intOf,
   isNamed,
+  isPrimitive,
   type NamedType,
   type Naming,
   nameOf,
   namespaceOf,
-  PRIMITIVES,
   type RecordType,
   shortName,
   type Union,
@@ -41,6 +41,8 @@ type Scope = {
 const TYPE_KEYS = 'type name namespace doc aliases fields symbols items values size'.split(' ')
 const FIELD_KEYS = ['name', 'type', 'doc', 'default', 'order', 'aliases']
 const ORDERS = ['ascending', 'descending', 'ignore']
+/** Every type repeats its namespace, so a long one would multiply the size of a schema. */
+const NAMESPACE_LENGTH_MAX = 1000
 const NAME = /^[\p{L}_][\p{L}\p{Nd}_]*$/u
 const NUMBER_AS_TEXT = /^[+-]?(?:NaN|Infinity|(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][+-]?\d+)?[fFdD]?)$/
 
@@ -79,8 +81,7 @@ function parseType(json: Json | undefined, outer: Scope): AvroType {
   if (Array.isArray(json)) return parseUnion(json, scope)
   if (!(json instanceof Map)) throw invalid(scope, `${excerpt(json ?? null)} is no Avro type`)
   const kind = requiredText(json, 'type', scope)
-  const primitive = PRIMITIVES.find((each) => each === kind)
-  if (primitive) return { kind: primitive, properties: without(json, TYPE_KEYS) }
+  if (isPrimitive(kind)) return { kind, properties: without(json, TYPE_KEYS) }
   if (kind === 'array' || kind === 'map') {
     const element = parseType(required(json, kind === 'array' ? 'items' : 'values', scope), scope)
     return held({ kind, element, properties: without(json, TYPE_KEYS) }, scope)
@@ -95,8 +96,7 @@ function parseType(json: Json | undefined, outer: Scope): AvroType {
 
 function typeNamed(name: string, { names, namespace }: Scope): AvroType {
   const properties: JsonObject = new Map()
-  const kind = PRIMITIVES.find((each) => each === name)
-  if (kind) return { kind, properties }
+  if (isPrimitive(name)) return { kind: name, properties }
   const full = namespace && !name.includes('.') ? `${namespace}.${name}` : name
   const known = names.get(full) ?? names.get(name)
   // Only the name of this stand-in counts: `link` replaces it.
@@ -164,7 +164,7 @@ function parseEnum(json: JsonObject, scope: Scope): EnumType {
 function parseNaming(json: JsonObject, scope: Scope): Naming {
   const namespace = optionalText(json, 'namespace') ?? scope.namespace
   const name = fullName(requiredText(json, 'name', scope), namespace, scope)
-  if (PRIMITIVES.some((each) => each === name)) {
+  if (isPrimitive(name)) {
     throw invalid(scope, `'${name}' is the name of a primitive type`)
   }
   const aliases = aliasesIn(json, scope).map((each) => fullName(each, namespaceOf(name), scope))
@@ -175,6 +175,9 @@ function parseNaming(json: JsonObject, scope: Scope): Naming {
 function fullName(given: string, outerNamespace: string, scope: Scope): string {
   const name = validName(shortName(given), scope)
   const namespace = given.includes('.') ? namespaceOf(given) : outerNamespace
+  if (namespace.length > NAMESPACE_LENGTH_MAX) {
+    throw invalid(scope, `A namespace has more than ${NAMESPACE_LENGTH_MAX} characters`)
+  }
   return namespace ? `${namespace}.${name}` : name
 }
 

@@ -12,10 +12,11 @@ import {
   type AvroType,
   type Field,
   isNamed,
+  isPrimitive,
   type NamedType,
   namespaceOf,
-  PRIMITIVES,
   shortName,
+  type Union,
 } from './types.ts'
 
 type Printer = {
@@ -27,7 +28,7 @@ type Printer = {
 type Place = { namespace: string; depth: number }
 type Members = [string, Json | undefined][]
 
-const KEYWORDS = new Set([...PRIMITIVES, 'record', 'enum', 'fixed', 'array', 'map', 'union'])
+const KEYWORDS = ['record', 'enum', 'fixed', 'array', 'map', 'union']
 const LOGICAL_TYPE = /^(?:date|uuid|duration|big-decimal|(?:local-)?time(?:stamp)?-\w+)$/
 const EXCERPT_LENGTH = 80
 const TOP: Place = { namespace: '', depth: 0 }
@@ -39,8 +40,13 @@ export function printType(
   style: 'canonical' | 'normalized',
 ): string {
   const known = new Set(referenced)
-  const isKnown = (name: string) => known.size === known.add(name).size
+  function isKnown(name: string): boolean {
+    const wasKnown = known.has(name)
+    known.add(name)
+    return wasKnown
+  }
   const text = printJson(typeJson(type, { isKnown, style }, TOP), javaNumber)
+  // Java writes the escapes of control characters in upper case.
   return text.replace(/\\(?:u(00..)|.)/g, (all, hex?: string) =>
     hex ? `\\u${hex.toUpperCase()}` : all,
   )
@@ -60,8 +66,8 @@ export function excerpt(json: Json): string {
 
 function typeJson(type: AvroType, printer: Printer, outer: Place): Json {
   if (isNamed(type) && printer.isKnown(type.name)) return relativeName(type.name, outer.namespace)
-  const isBare = PRIMITIVES.some((each) => each === type.kind)
-  if (isBare && type.kind !== 'union' && type.properties.size === 0) return type.kind
+  if (type.kind !== 'union' && isPrimitive(type.kind) && type.properties.size === 0)
+    return type.kind
   // A type is defined where it is first used, which may be deeper than where it was written.
   if (outer.depth > DEPTH_MAX) throw new InvalidSchema(`Types nest deeper than ${DEPTH_MAX} levels`)
   const place = { ...outer, depth: outer.depth + 1 }
@@ -127,8 +133,7 @@ function aliasesOf({ aliases }: NamedType | Field, { style }: Printer): string[]
 }
 
 /** Normalization sorts the properties, but begins with those of a logical type. */
-function propertiesOf(type: AvroType, { style }: Printer): Members {
-  if (type.kind === 'union') return []
+function propertiesOf(type: Exclude<AvroType, Union>, { style }: Printer): Members {
   if (style !== 'normalized') return [...type.properties]
   const decimal = decimalOf(type)
   const first = decimal
@@ -144,7 +149,8 @@ const sorted = (properties: JsonObject): Members =>
 
 function relativeName(name: string, namespace: string): string {
   const short = shortName(name)
-  return namespaceOf(name) === namespace && !KEYWORDS.has(short) ? short : name
+  const isKeyword = isPrimitive(short) || KEYWORDS.includes(short)
+  return namespaceOf(name) === namespace && !isKeyword ? short : name
 }
 
 /** A repeated key keeps its first position and gets its last value. */

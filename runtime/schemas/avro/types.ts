@@ -1,16 +1,7 @@
 /** The types of an Avro schema. They form a graph, since a record may contain itself. */
 import { type Json, JsonNumber, type JsonObject } from '../common/json-text.ts'
 
-export const PRIMITIVES = [
-  'null',
-  'boolean',
-  'int',
-  'long',
-  'float',
-  'double',
-  'bytes',
-  'string',
-] as const
+const PRIMITIVES = ['null', 'boolean', 'int', 'long', 'float', 'double', 'bytes', 'string'] as const
 
 /** `properties` are the keys that have no meaning to the parser, such as `logicalType`. */
 export type Primitive = { kind: (typeof PRIMITIVES)[number]; properties: JsonObject }
@@ -37,6 +28,9 @@ export type Field = {
   aliases: string[]
   properties: JsonObject
 }
+
+export const isPrimitive = (name: string): name is Primitive['kind'] =>
+  PRIMITIVES.some((each) => each === name)
 
 export const isNamed = (type: AvroType): type is NamedType => 'name' in type
 

@@ -33,10 +33,11 @@ export const isObject = (value: unknown): value is Record<string, unknown> =>
 
 export function wrappedIfAmbiguous(value: unknown, branch: AvroType, union: Union): unknown {
   const { byShape } = indexOf(union)
-  // The shapes differ for a large long and for NaN, which are strings.
+  // A large long and NaN are strings. A large double becomes one when its JSON text is read again.
+  const isLarge = typeof value === 'number' && Math.abs(value) > Number.MAX_SAFE_INTEGER
+  const shapes = [SHAPES[branch.kind], isLarge ? 'string' : shapeOf(value)] as const
   const hasRival = (shape: Shape) => byShape.get(shape)?.some((other) => other !== branch)
-  const isAmbiguous =
-    hasRival(SHAPES[branch.kind]) || hasRival(shapeOf(value)) || unwrapped(value, union)
+  const isAmbiguous = shapes.some(hasRival) || unwrapped(value, union)
   return isAmbiguous ? { [nameOf(branch)]: value } : value
 }
 

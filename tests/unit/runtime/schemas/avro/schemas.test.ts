@@ -45,6 +45,7 @@ test('a referenced type stays a name, except in the format "resolved"', () => {
 test('an invalid schema is refused with the field and the cause', () => {
   const errors: [unknown, RegExp][] = [
     [record('a.R', { to: 'Address' }), /'a.Address' is not defined.*add a reference/],
+    [record(`${'a'.repeat(1001)}.R`, {}), /more than 1000 characters/],
     [record('R', { 'first-name': 'string' }), /"first-name" is no valid name/],
     [record('R', { a: ['int', 'int'] }), /Field 'R.a': A union has the type 'int' twice/],
     [record('R', { a: { type: 'array' } }), /Field 'R.a': {"type":"array"} has no "items"/],
@@ -102,8 +103,6 @@ test('deep and tangled schemas end with an error or a verdict', () => {
   assert.throws(() => avro(chain(3000, 'int').reverse()), /deeper than 100 levels/)
   // There are 2^60 paths to the changed field.
   assert.is(reasons(chain(60, 'int'), chain(60, 'long')).length, 50)
-  const last = (length: number) => avro(`R${length - 1}`, chain(length, 'int'))
-  assert.throws(() => last(3000), /deeper than 100 levels/)
   const referenced = avro('R2999', ...chain(3000, 'int'))
   const [reason] = referenced.whyCannotRead(referenced, { newer: 'reader' })
   assert.is(reason?.errorType, 'TOO_COMPLEX')

@@ -23,6 +23,8 @@ test('a union is plain unless two branches look alike', () => {
     [['float', 'double'], 0.1, { double: 0.1 }],
     [[record('A', { a: 'int' }), record('B', { b: 'int' })], { b: 1 }, { B: { b: 1 } }],
     [['string', 'long'], 7, 7],
+    [['string', 'double'], 1e20, { double: 1e20 }],
+    [['null', 'double'], '100000000000000000000', 1e20],
     [['string', 'long'], 2n ** 60n, { long: '1152921504606846976' }],
     [['null', 'long'], '1152921504606846976', '1152921504606846976'],
     [['string', mapOf('string')], { map: { string: 'a' } }, { map: { string: 'a' } }],
