@@ -20,7 +20,7 @@ type Verdict = {
   failure?: string
 }
 
-const PROGRAM = fileURLToPath(new URL('./clients/AvroVerdicts.java', import.meta.url))
+const PROGRAM = fileURLToPath(new URL('./clients/schemas/AvroVerdicts.java', import.meta.url))
 const [FIRST = 0, LAST = 0] = (process.env['AVRO_SEEDS'] ?? '1..3000').split('..').map(Number)
 
 /**

@@ -161,6 +161,8 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/real/quotas.test.ts': { needs: 'waits', seconds: 20 },
   'tests/real/releases.test.ts': { needs: 'waits', seconds: 35 },
   'tests/real/runbooks.test.ts': { needs: 'waits', seconds: 50 },
+  'tests/real/schema-avro-java.test.ts': { seconds: 5 },
+  'tests/real/schema-clients.test.ts': { seconds: 10 },
   'tests/real/tools.test.ts': { seconds: 65 },
   'tests/real/transfers.test.ts': { needs: 'alone', seconds: 35 },
 }

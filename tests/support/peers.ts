@@ -50,6 +50,9 @@ type Installed =
   | 'librdkafka'
   | 'pytest'
   | 'python'
+  | 'schemas_go'
+  | 'schemas_node'
+  | 'schemas_python'
 
 /** Where `tests/support/peers/clients.sh` installs the clients of the client matrix. */
 export const clientFolder = (name: Installed): string =>
@@ -95,6 +98,8 @@ const found = {
   'kafka-python': () => existsSync(clientFolder('kafka_python')),
   pytest: () => existsSync(clientFolder('pytest')),
   junit: () => existsSync(clientFolder('junit')),
+  'schema-clients': () =>
+    (['schemas_go', 'schemas_node', 'schemas_python'] as const).map(clientFolder).every(existsSync),
   'go-control': () => existsSync(join(clientFolder('go'), 'control-of-docs')),
   'go-clients': () => existsSync(join(clientFolder('go'), 'hello-of-docs')),
 }

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The clients that tests/real/client-matrix.test.ts tries: each in the newest release of its major
+# The clients that tests/real/client-matrix-* and schema-* try: each in the newest release of its major
 # version, below .cache/clients. install.sh calls this, after it has installed the Debian packages.
 #
 #   clients.sh            installs what is missing; takes a second when all is here
@@ -10,6 +10,7 @@ set -euo pipefail
 
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../../.." && pwd)
 programs="$root/tests/real/clients/matrix"
+schema_programs="$root/tests/real/clients/schemas"
 clients="${KAFKA_CLIENTS:-$root/.cache/clients}"
 mkdir -p "$clients"
 clients=$(cd "$clients" && pwd)
@@ -43,6 +44,12 @@ install_confluent_node() {
   CKJS_LINKING=dynamic npm_config_build_from_source=true npm rebuild --prefix "$1" --loglevel=error
 }
 
+install_schemas_node() {
+  echo '{ "private": true }' > "$1/package.json"
+  npm install --prefix "$1" --no-audit --no-fund --loglevel=error --ignore-scripts \
+    @kafkajs/confluent-schema-registry@4 @confluentinc/schemaregistry@1
+}
+
 # A virtual environment holds absolute paths, so the packages go to a plain folder.
 install_packages() {
   python3 -m venv "$1/venv"
@@ -53,6 +60,7 @@ install_python() {
   install_packages "$1" 'confluent-kafka>=2,<3' 'aiokafka[lz4,snappy,zstd]>=0.12,<1'
 }
 install_kafka_python() { install_packages "$1" 'kafka-python[lz4,snappy,zstd]>=3,<4'; }
+install_schemas_python() { install_packages "$1" 'confluent-kafka[avro,protobuf,json]>=2,<3'; }
 install_pytest() { install_packages "$1" 'pytest>=9,<10'; }
 
 # Go before 1.21, such as Debian 12's, does not fetch the release that a module asks for by itself.
@@ -88,6 +96,18 @@ install_go() {
   go_sources > "$1/built-from"
 }
 
+install_schemas_go() {
+  cp "$schema_programs"/go/* "$1"
+  (
+    use_newer_go
+    cd "$1"
+    go get github.com/twmb/franz-go@latest github.com/twmb/franz-go/pkg/sr@latest ||
+      echo "the newest releases need a newer Go: taking those that go.mod names"
+    go build -o schemas .
+  )
+  cat "$schema_programs"/go/* > "$1/built-from"
+}
+
 install_java() {
   mvn --quiet --file "$root/tests/support/peers/java-clients.xml" dependency:copy-dependencies \
     -Drelease="$2" -Dclient="$3" -DoutputDirectory="$1" "${@:4}"
@@ -107,10 +127,12 @@ install_connect() {
 
 # Our part of these programs may have changed since they were built.
 if ! go_sources | cmp -s - "$clients/go/built-from"; then rm -rf "$clients/go"; fi
+if ! cat "$schema_programs"/go/* | cmp -s - "$clients/schemas_go/built-from"; then rm -rf "$clients/schemas_go"; fi
 
 # Its makefiles work with one job only, so the others are installed meanwhile.
 install_client confluent_node &
-for name in python kafka_python pytest java_2 java_4 junit connect avro go; do install_client "$name"; done
+for name in python kafka_python pytest java_2 java_4 junit connect go; do install_client "$name"; done
+for name in avro schemas_node schemas_python schemas_go; do install_client "$name"; done
 wait $!
 
 # TLS and SCRAM need OpenSSL. The librdkafka of the Python client contains one that it keeps to itself, so the
