@@ -8,17 +8,17 @@ import { createRequire } from 'node:module'
 const daily = [
   '__complete',
   'acls',
-  'quotas',
-  'transactions',
-  'users',
   'configs',
   'consume',
   'groups',
   'lag',
   'nodes',
   'produce',
+  'quotas',
   'schemas',
   'topics',
+  'transactions',
+  'users',
 ]
 
 if (daily.includes(process.argv[2] ?? '')) createRequire(import.meta.url)('./load-daily.cjs')

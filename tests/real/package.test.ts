@@ -77,6 +77,7 @@ test('the installed daily commands work without their code cache, and then with 
     ['nodes', /127\.0\.0\.1/],
     ['groups', /\[\]/],
     ['lag', /\[\]/],
+    ['quotas', /\[\]/],
   ] as const
   try {
     for (const [line, expected] of [...commands, ...commands]) {

@@ -62,12 +62,19 @@ export function showOne(profile: string, options: CommonOptions): void {
   )
 }
 
+/** Kafka's tools read the file as Latin-1, so all letters beyond ASCII become escapes. */
+const textOf = (properties: ReadonlyMap<string, string>): string =>
+  stringify([...properties], { keySep: '=', lineWidth: null }).replace(
+    /[\u0080-\uffff]/g,
+    (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`,
+  )
+
 export async function add(profile: string, options: NewProfile): Promise<void> {
   const file = profilePath(profile)
   if (existsSync(file)) {
     throw new UserError(`profile ${profile} exists; edit ${file}, or remove the profile first`)
   }
-  const text = stringify([...(await propertiesOfNew(options))], { keySep: '=', lineWidth: null })
+  const text = textOf(await propertiesOfNew(options))
   mkdirSync(profileFolder(), { recursive: true, mode: 0o700 })
   writeFileSync(file, `${text}\n`, { mode: 0o600, flag: 'wx' })
   show(options, { profile, file }, () => lines([`saved profile ${profile} in ${file}`]))

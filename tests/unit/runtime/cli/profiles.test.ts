@@ -1,5 +1,13 @@
 /** Profiles keep the settings of a cluster, and decide with options and variables where a command goes. */
-import { appendFileSync, chmodSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import {
+  appendFileSync,
+  chmodSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, relative } from 'node:path'
 import * as assert from 'uvu/assert'
@@ -41,6 +49,7 @@ test('a profile holds brokers, trust and logins, and only its owner can read it'
     '--schema-registry http://127.0.0.1:2/ --registry-user reg --registry-password-env R'
   await succeeded(samsa(`profiles add prod -b ${cluster.bootstrapServers} ${login} ${registry}`))
   assert.is(statSync(fileOf('prod')).mode & 0o777, 0o600)
+  assert.match(readFileSync(fileOf('prod'), 'latin1'), '\\u00fc\\u20ac', 'as Java reads it')
   assert.match((await succeeded(samsa('topics --profile prod'))).join(), 'orders')
   assert.match((await succeeded(samsa('topics', { SAMSA_PROFILE: 'prod' }))).join(), 'orders')
   assert.match((await succeeded(samsa('profiles show prod'))).join(), `ssl.ca.location=${ca}`)
