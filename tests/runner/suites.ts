@@ -72,6 +72,8 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/unit/runtime/advice/configuration.test.ts': { needs: 'waits', seconds: 5 },
   'tests/unit/runtime/advice/embedded.test.ts': { needs: 'waits', seconds: 20 },
   'tests/unit/runtime/advice/processes.test.ts': { run: 'all', seconds: 15 },
+  'tests/unit/runtime/cli/admin.test.ts': { run: 'all', node24: 'no' },
+  'tests/unit/runtime/cli/completion.test.ts': { run: 'all', seconds: 5, node24: 'no' },
   'tests/unit/runtime/cli/daily.test.ts': { run: 'all', seconds: 15 },
   'tests/unit/runtime/cli/drain.test.ts': { run: 'all', seconds: 10, node24: 'no' },
   'tests/unit/runtime/cli/failing-disk.test.ts': { run: 'all', needs: 'waits', seconds: 25 },

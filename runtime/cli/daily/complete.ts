@@ -27,8 +27,9 @@ async function namesOf(kind: Kind, values: ReadonlyMap<string, string>): Promise
         ? (await listGroups(client)).map(({ group }) => group)
         : (await client.metadata()).topics.map(({ name }) => name ?? '')
   })
+  const waitMs = Number(process.env['SAMSA_COMPLETION_TIMEOUT_MS']) || WAIT_MS
   // The command reports a failure when it runs. Here it would only disturb the line.
-  await Promise.race([asking.catch(() => {}), sleep(systemClock, WAIT_MS)])
+  await Promise.race([asking.catch(() => {}), sleep(systemClock, waitMs)])
   return names.sort()
 }
 

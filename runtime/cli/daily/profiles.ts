@@ -11,12 +11,16 @@ import { type CommonOptions, show, warn } from './with-client.ts'
 const HIDDEN = '[hidden]'
 
 /** Any other property may hold a secret, because people copy whole files of applications. */
-const PUBLIC =
-  /^(bootstrap\.servers|client\.id|isolation\.level|sasl\.(mechanisms?|username)|config\.providers)$|\.(location|type|protocol|algorithm|source|class)$/
+const PUBLIC = [
+  /^(bootstrap\.servers|client\.id|isolation\.level|security\.protocol)$/,
+  /^(sasl\.mechanisms?|sasl\.username|basic\.auth\.credentials\.source)$/,
+  /^(schema\.registry\.)?ssl\..*(location|type|protocols?|algorithm)$/,
+  /^config\.providers(\.\w+\.class)?$/,
+]
 
 function shownValue(name: string, value: string): string {
   if (name === 'schema.registry.url') return value.replace(/^(\w+:\/\/)?.*@/s, `$1${HIDDEN}@`)
-  if (PUBLIC.test(name)) return value
+  if (PUBLIC.some((pattern) => pattern.test(name))) return value
   const [user] = (name === 'sasl.jaas.config' && /\busername="[^"]*"/.exec(value)) || []
   return user === undefined ? HIDDEN : `${user} ${HIDDEN}`
 }

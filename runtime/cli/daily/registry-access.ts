@@ -84,3 +84,17 @@ export async function registryOf(target: Target): Promise<RegistryAccess | undef
     ...(tls && { tls }),
   }
 }
+
+/**
+ * For commands that talk only to the registry. The option would seem to choose the cluster, but the
+ * variable would decide.
+ *
+ * @throws UserError
+ */
+export function refuseIgnoredBrokers({ options, file }: Target): void {
+  const isNamed = options.schemaRegistry || file?.properties.get(`${PREFIX}url`)
+  if (isNamed || !options.bootstrapServer || !process.env['SCHEMA_REGISTRY_URL']) return
+  throw new UserError(
+    '--bootstrap-server and SCHEMA_REGISTRY_URL may belong to different clusters; write --schema-registry URL, or unset the variable',
+  )
+}

@@ -18,6 +18,7 @@ import { prefixed, UserError } from '../../system/user-error.ts'
 import { namedRegistry, registryOfBrokers } from './find-registry.ts'
 import { chosen } from './names.ts'
 import { progress } from './progress.ts'
+import { refuseIgnoredBrokers } from './registry-access.ts'
 import { lines, table } from './table.ts'
 import { announcedTarget, type CommonOptions, show, withClientOf } from './with-client.ts'
 
@@ -45,6 +46,7 @@ async function withRegistry(
   work: (registry: RegistryClient) => Promise<void>,
 ): Promise<void> {
   const target = await announcedTarget(options)
+  refuseIgnoredBrokers(target)
   const registry = (await namedRegistry(target)) ?? (await withClientOf(target, registryOfBrokers))
   try {
     await work(registry)

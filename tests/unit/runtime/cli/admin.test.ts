@@ -34,7 +34,8 @@ test.after(async () => {
 })
 
 function addresses() {
-  const servers = cluster.bootstrapServers
+  // All lists come from one broker, because the other may learn of a change later.
+  const [servers = ''] = cluster.bootstrapServers.split(',')
   return { servers, saslServers: servers, file: files.admin }
 }
 

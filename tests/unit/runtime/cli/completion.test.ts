@@ -20,6 +20,7 @@ const home = mkdtempSync(join(tmpdir(), 'samsa-completion-'))
 let cluster: Cluster
 const variables = () => ({
   XDG_CONFIG_HOME: home,
+  SAMSA_COMPLETION_TIMEOUT_MS: '60000',
   KAFKA_BOOTSTRAP_SERVERS: cluster.bootstrapServers,
 })
 
@@ -61,12 +62,16 @@ test('the declarations of the commands tell what may follow', async () => {
 })
 
 test('names come from the cluster of the line, and a silent one gives none', async () => {
-  const silent = createServer((socket) => socket.unref()).listen(0, '127.0.0.1')
+  const silent = createServer((socket) => socket.unref().on('error', () => {})).listen(
+    0,
+    '127.0.0.1',
+  )
   await once(silent, 'listening')
   const { port } = silent.address() as AddressInfo
   const env = { ...variables(), KAFKA_BOOTSTRAP_SERVERS: `127.0.0.1:${port}` }
   assert.equal(await candidates('consume --profile staging or', env), ['orders'])
-  assert.equal(await candidates('topics ', env), ['create', 'alter', 'delete'])
+  const impatient = { ...env, SAMSA_COMPLETION_TIMEOUT_MS: '50' }
+  assert.equal(await candidates('topics ', impatient), ['create', 'alter', 'delete'])
   silent.close()
 })
 

@@ -60,7 +60,7 @@ test('a file that was edited by hand works, and no secret in it is printed', asy
     '\ufeff# edited',
     'bootstrap.servers\t= 127.0.0.1:3 ',
     'schema.registry.url=http://me:hunter2@127.0.0.1:4',
-    'my.api.key=hunter2',
+    'my.data.source=hunter2',
     'hunter2',
   ]
   writeFileSync(fileOf('edited'), lines.join('\r\n'), { mode: 0o600 })
@@ -121,6 +121,12 @@ test('options win over variables, and settings that name two clusters are refuse
     if (typeof expected === 'string') assert.is(found, expected)
     else assert.match(found, expected)
   }
+})
+
+test('a subject is not deleted at the registry of a variable if an option names other brokers', async () => {
+  const env = { SCHEMA_REGISTRY_URL: 'http://127.0.0.1:6' }
+  const ending = samsa('schemas delete orders-value -b 127.0.0.1:5', env)
+  assert.match(await refused(ending), 'write --schema-registry')
 })
 
 test('a mistake saves nothing, and a profile is removed', async () => {

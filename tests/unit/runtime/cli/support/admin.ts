@@ -26,7 +26,7 @@ const rowsOf = (lines: string[]): string[] =>
   lines.slice(1).map((line) => stripVTControlCharacters(line).trim().replace(/ +/g, ' '))
 
 /** Writes one record in a transaction. It hangs if the coordinator does not learn of the partition. */
-export async function openTransaction(
+async function openTransaction(
   client: Client,
   transactionalId: string,
   { topic, hangs }: { topic: string; hangs: boolean },
@@ -43,18 +43,32 @@ export async function openTransaction(
     v3AndBelowProducerEpoch: producerEpoch,
     v3AndBelowTopics: [{ name: topic, partitions: [0] }],
   }
-  const how = { isTransactional: true, upTo: 3, checked() {} }
-  if (!hangs) await askCoordinator(client, transactionalId, { api: AddPartitionsToTxn, body }, how)
+  const add = () =>
+    askCoordinator(
+      client,
+      transactionalId,
+      { api: AddPartitionsToTxn, body },
+      {
+        isTransactional: true,
+        upTo: 3,
+        checked: ({ resultsByTopicV3AndBelow: [first] }) =>
+          check(first?.resultsByPartition[0]?.partitionErrorCode ?? -1, topic),
+      },
+    )
+  if (!hangs) await client.retrying(add, { newTopic: true })
   const record = { key: null, value: Buffer.from('open'), headers: [], timestamp: Date.now() }
   const producer = { producerId, producerEpoch, baseSequence: 0, isTransactional: true }
   const records = encodeBatch({ baseOffset: 0, leaderEpoch: -1, records: [record], ...producer })
   const topicData = [{ name: topic, partitionData: [{ index: 0, records }] }]
-  await client.retrying(async () => {
-    const to = { node: (await leadersOf(client, topic)).get(0), upTo: 11 }
-    const request = { transactionalId, acks: -1, timeoutMs: 30_000, topicData }
-    const { responses } = await client.request(Produce, request, to)
-    check(responses[0]?.partitionResponses[0]?.errorCode ?? -1, topic)
-  })
+  await client.retrying(
+    async () => {
+      const to = { node: (await leadersOf(client, topic)).get(0), upTo: 11 }
+      const request = { transactionalId, acks: -1, timeoutMs: 30_000, topicData }
+      const { responses } = await client.request(Produce, request, to)
+      check(responses[0]?.partitionResponses[0]?.errorCode ?? -1, topic)
+    },
+    { newTopic: true },
+  )
 }
 
 function toolsOf(cluster: () => Addresses) {
