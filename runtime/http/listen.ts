@@ -14,6 +14,8 @@ export type ListenOptions = {
   connectionsMax: number
   /** This bounds the pipelined requests that wait for their turn. Absent: no limit. */
   requestsPerConnectionMax?: number
+  /** How long an unused connection stays open. Absent: Node's default. */
+  idleMs?: number
   /** Whether a free port replaces one that is taken. */
   mayMove?: boolean
   /** Called only for an address with TLS. The caller checks the certificates of clients. */
@@ -77,6 +79,7 @@ export async function listen(
       servers.push(server.unref().on('connection', (socket) => socket.unref()))
       server.maxConnections = options.connectionsMax
       server.maxRequestsPerSocket = options.requestsPerConnectionMax ?? 0
+      server.keepAliveTimeout = options.idleMs ?? server.keepAliveTimeout
       const bound = await bind(server, address, options)
       const isExposed = !isLoopback(bound.address)
       server.on('error', ({ message }) => warn(`${name} cannot accept a connection: ${message}`))

@@ -10,7 +10,7 @@ import { type Share, sharedBudget } from '../http/budget.ts'
 import { checkOrigin } from '../http/hosts.ts'
 import { listen } from '../http/listen.ts'
 import type { LocalRegistry, RegistryAnswer, RegistryRequest } from '../schemas/common/rest.ts'
-import { createRegistry, type RegistryPorts } from './registry.ts'
+import { createRegistry, type RegistryPorts, type SchemaRegistry } from './registry.ts'
 import { certifyingListener, createAccess } from './server/access.ts'
 import { refusalOf, requestOf, send } from './server/exchange.ts'
 
@@ -27,18 +27,17 @@ export type OpenPorts = RegistryPorts & {
   intercept?: InterceptRegistry
 }
 
-export type RunningRegistry = LocalRegistry & {
-  /** Creates `_schemas` if it is missing, and reads it. @throws SchemaLogError */
-  caughtUp(): Promise<void>
-  /** Deletes all subjects and settings, and checks each login anew. */
-  reset(): Promise<void>
-  close(): void
-}
+export type RunningRegistry = LocalRegistry &
+  Omit<SchemaRegistry, 'ask'> & {
+    /** The brokers check each login anew. */
+    forgetLogins(): void
+  }
 
 const NAME = 'the Schema Registry'
 /** The name under which `listener.name.schema_registry.ssl.*` gives the registry its own certificate. */
 const LISTENER = 'SCHEMA_REGISTRY'
-const CONNECTIONS_MAX = 4_096
+/** A request fails if the server closes its connection at that moment, so clients should close first. */
+const LIMITS = { connectionsMax: 4_096, idleMs: 120_000 }
 
 function guardsOf({ addresses, brokers }: OpenPorts) {
   const parts = brokers.node()
@@ -92,7 +91,7 @@ export async function openRegistry(ports: OpenPorts): Promise<RunningRegistry> {
       .then(share.release)
   }
 
-  const options = { name: NAME, addresses, tls, warn, connectionsMax: CONNECTIONS_MAX }
+  const options = { name: NAME, addresses, tls, warn, ...LIMITS }
   const listening = await listen(options, serve).catch((why) => {
     registry.close()
     throw why
@@ -103,17 +102,14 @@ export async function openRegistry(ports: OpenPorts): Promise<RunningRegistry> {
     warn(`${NAME} gets passwords without TLS; begin its address with https://`)
   }
   return {
+    ...registry,
     urls: listening.urls,
     toldUrl: listening.urls[0]?.replace(/\/\/127\.0\.0\.1:/, (own) =>
       listening.isExposed ? '//0.0.0.0:' : own,
     ),
     ask: (request) => registry.ask(request),
     askAs: (user) => (request) => registry.ask(request, { user }),
-    caughtUp: registry.caughtUp,
-    reset() {
-      forgetLogins()
-      return registry.clear()
-    },
+    forgetLogins,
     close() {
       listening.close()
       forgetLogins()

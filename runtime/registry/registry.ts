@@ -33,7 +33,9 @@ export type SchemaRegistry = {
   ask(request: RegistryRequest, asker?: Asker): Promise<RegistryAnswer>
   /** Creates `_schemas` if it is missing, and reads it. @throws SchemaLogError */
   caughtUp(): Promise<void>
-  /** Deletes all subjects and settings. Their ids still resolve in this registry. @throws SchemaLogError */
+  /** Lets the current ids resolve in this registry, also after `clear`. */
+  keepIds(): void
+  /** Deletes all subjects and settings. @throws SchemaLogError */
   clear(): Promise<void>
   close(): void
 }
@@ -102,12 +104,11 @@ export function createRegistry(ports: RegistryPorts): SchemaRegistry {
         return errorAnswer(500, err instanceof Error ? err.message : String(err))
       }),
     caughtUp,
+    keepIds() {
+      for (const version of state.versions.all()) state.former.keep(version)
+    },
     async clear() {
-      for (let isDone = false; !isDone; ) {
-        const { going, isLast } = await write(() => removalOfSome(state))
-        for (const version of going) state.former.keep(version)
-        isDone = isLast
-      }
+      for (let isDone = false; !isDone; ) isDone = await write(() => removalOfSome(state))
     },
     close,
   }

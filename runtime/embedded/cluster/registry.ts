@@ -1,13 +1,18 @@
 /** The Schema Registry of an embedded cluster. It is loaded only if the cluster has the option `schemaRegistry`. */
 import type { Logger } from '../../../actors/ports/logger.ts'
+import { sleep } from '../../../transport/timers.ts'
 import { httpAddressOf } from '../../config/console.ts'
 import { newestOf } from '../../console/access/rights.ts'
+import type { NodeParts } from '../../observe/common/parts.ts'
 import { errorAnswer } from '../../registry/common/errors.ts'
 import { SchemaLogError } from '../../registry/log/failure.ts'
+import { SCHEMAS_TOPIC } from '../../registry/log/schema-log.ts'
 import { type InterceptRegistry, openRegistry } from '../../registry/open.ts'
 import type { RegistryRequest } from '../../schemas/common/rest.ts'
+import { backgroundClock } from '../../system/clock.ts'
 import { UserError } from '../../system/user-error.ts'
 import type { Kit } from '../kit/kit.ts'
+import { deleteTopics } from '../kit/topics.ts'
 import type { ClusterOptions } from './start-options.ts'
 
 /** A `*` stands for any characters. */
@@ -53,6 +58,23 @@ const withFaults =
     return httpError === undefined ? given : errorAnswer(httpError, 'injected fault')
   }
 
+/** A test may change these, so that the registry fails. */
+function layoutOf(kit: Kit): string {
+  const image = kit.image()
+  const topic = image?.topicByName(SCHEMAS_TOPIC)
+  const configs = [...(image?.configs({ type: 'topic', name: SCHEMAS_TOPIC }) ?? [])]
+  return JSON.stringify([topic?.partitionCount(), topic?.partition(0)?.replicas, configs])
+}
+
+/** Resolves when no broker would let the registry write to the old topic. */
+async function deleteSchemasTopic(kit: Kit): Promise<void> {
+  const id = kit.image()?.topicByName(SCHEMAS_TOPIC)?.id
+  if (id === undefined) return
+  await deleteTopics(kit.client(), [SCHEMAS_TOPIC])
+  const hasIt = (node: NodeParts) => !node.isOver() && node.loader.image().topicById(id)
+  while (kit.nodes().some(hasIt)) await sleep(backgroundClock, 1)
+}
+
 const inWordsOfUser = (why: unknown): Promise<never> =>
   Promise.reject(
     why instanceof SchemaLogError ? new UserError(`schemaRegistry: ${why.message}`) : why,
@@ -78,7 +100,16 @@ export function prepareRegistry(
         local: () => kit.nodes().filter((parts) => !parts.isOver()),
       },
     })
-    kit.registry = { ...registry, reset: () => registry.reset().catch(inWordsOfUser) }
+    let usual: string | undefined
+    async function reset(): Promise<void> {
+      registry.forgetLogins()
+      registry.keepIds()
+      if (layoutOf(kit) !== usual) await deleteSchemasTopic(kit)
+      await registry.clear()
+      usual = layoutOf(kit)
+    }
+    kit.registry = { ...registry, reset: () => reset().catch(inWordsOfUser) }
     await registry.caughtUp().catch(inWordsOfUser)
+    usual = layoutOf(kit)
   }
 }

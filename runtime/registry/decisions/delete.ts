@@ -107,10 +107,10 @@ export function deleteContext(state: State, context: string): Decision<undefined
 /** A batch must stay below Kafka's limit, also with the longest subjects. */
 const REMOVALS_MAX = 100
 
-/** The next step towards an empty registry, for `reset()`. */
-export function removalOfSome(state: State): Decision<{ going: Version[]; isLast: boolean }> {
+/** The next step towards an empty registry, for `reset()`. Its result tells whether it is the last. */
+export function removalOfSome(state: State): Decision<boolean> {
   const { versions, configs, modes, contexts } = state
-  const all = versions.subjects().flatMap((subject) => versions.of(subject, true))
+  const all = versions.all()
   const others = [
     ...Array.from(configs.keys(), keys.config),
     ...Array.from(modes.keys(), keys.mode),
@@ -120,6 +120,6 @@ export function removalOfSome(state: State): Decision<{ going: Version[]; isLast
   const removals = others.slice(0, REMOVALS_MAX).flatMap((key) => removalOf(state, key))
   return {
     records: [...tombstonesOf(state, going), ...removals],
-    result: { going, isLast: Math.max(all.length, others.length) <= REMOVALS_MAX },
+    result: Math.max(all.length, others.length) <= REMOVALS_MAX,
   }
 }

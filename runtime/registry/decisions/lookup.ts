@@ -114,13 +114,16 @@ async function findAmong(
   const candidates = versions.filter(
     (each) =>
       each.schemaType === wanted.schemaType &&
-      (wanted.references.length === 0 || JSON.stringify(each.references) === references) &&
-      hasSameContract(wanted, each),
+      (wanted.references.length === 0 || JSON.stringify(each.references) === references),
   )
-  const exact = candidates.findLast(({ schema }) => schema === wanted.schema)
+  const exact = candidates.findLast(
+    (each) => each.schema === wanted.schema && hasSameContract(wanted, each),
+  )
   if (exact !== undefined) return exact
   const digest = digestOf(wanted.schema)
-  for (const each of candidates.reverse()) if (await printsAs(parse, each, digest)) return each
+  for (const each of candidates.reverse()) {
+    if ((await printsAs(parse, each, digest)) && hasSameContract(wanted, each)) return each
+  }
   return undefined
 }
 

@@ -113,6 +113,7 @@ function completed(state: State, request: Registration): Content {
   return { ...all, metadata: mergedMetadata(all.metadata, { properties }) }
 }
 
+/** A schema that the subject has already gives no records. */
 export async function register(
   registry: Registry,
   request: Registration,

@@ -73,9 +73,7 @@ export function deleteConfig(state: State, scope: string): Decision<Config> {
 
 /** Imported ids and versions could collide with existing ones, so an import begins with nothing. */
 function removalBeforeImport(state: State, scope: string) {
-  const { versions } = state
-  const subjects = versions.subjects().filter((subject) => isWithin(subject, scope))
-  const all = subjects.flatMap((subject) => versions.of(subject, true))
+  const all = state.versions.all().filter(({ subject }) => isWithin(subject, scope))
   const live = all.find(({ deleted }) => !deleted)
   if (live !== undefined) {
     refuse(

@@ -129,9 +129,9 @@ const appliers: Record<string, (state: State, record: Parsed) => string | undefi
     return undefined
   },
   CLEAR_SUBJECT({ versions }, { subject, value }) {
-    const within = value ? versions.subjects().filter((each) => isWithin(each, subject)) : []
-    for (const each of within.flatMap((name) => versions.of(name, true))) {
-      if (each.deleted) versions.remove(each.subject, each.version)
+    for (const each of value ? versions.all() : []) {
+      if (each.deleted && isWithin(each.subject, subject))
+        versions.remove(each.subject, each.version)
     }
     return undefined
   },

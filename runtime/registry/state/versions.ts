@@ -90,6 +90,8 @@ export function createVersions() {
     ...{ at, of, put, remove, withId, withIdentity, withGuid },
     /** Also those that are soft-deleted. */
     subjects: (): string[] => [...subjects.keys()].sort(),
+    /** Also those that are soft-deleted. */
+    all: (): Version[] => [...subjects.values()].flatMap((each) => [...each.values()]),
     referringToSubject: referrers.get,
     /** Also those that are soft-deleted. */
     referringTo: ({ subject, version }: Version): Version[] =>

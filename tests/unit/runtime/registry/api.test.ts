@@ -168,6 +168,23 @@ test('each level checks its directions and versions, and its message names the f
   await ok('POST /subjects/a/versions?force=true', json)
 })
 
+test('a Protobuf schema is the same as text and as a descriptor, and imports built-in files', async () => {
+  const schema = `syntax = "proto3"; import "google/protobuf/timestamp.proto";
+    message Order { google.protobuf.Timestamp at = 1; }`
+  const { id } = await ok('POST /subjects/a/versions?normalize=true', {
+    schemaType: 'PROTOBUF',
+    schema,
+  })
+  const serialized = await ok(`GET /schemas/ids/${id}?format=serialized`)
+  assert.match(String(serialized.schema), /^[\w+/=]+$/)
+  await gives('POST /subjects/a/versions?normalize=true', { id }, serialized)
+  const changed = {
+    schemaType: 'PROTOBUF',
+    schema: 'syntax = "proto3"; message Order { int32 at = 1; }',
+  }
+  assert.match(await refused(409, 'POST /subjects/a/versions', changed), /\bat\b/)
+})
+
 test('normalizing finds a schema whose keys have another order', async () => {
   const [one, other] = ['{"type":"object","title":"T"}', '{"title":"T","type":"object"}'].map(
     (schema) => ({ schemaType: 'JSON', schema }),

@@ -4,6 +4,8 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { suite } from 'uvu'
+import { openClient } from '../../../../runtime/client/client.ts'
+import { alterConfigs } from '../../../../runtime/client/configs.ts'
 import { type Cluster, type ClusterOptions, startCluster } from '../../../../runtime/index.ts'
 import { type LogLine, loggedTo } from '../../../support/logger.ts'
 import { apiAt, order } from './support.ts'
@@ -139,6 +141,18 @@ test('after a reset, the ids that clients have cached stay right', async () => {
   assert.deepEqual([await register('b', order()), await register('c', order('id'))], [id + 1, id])
   for (const query of ['', '?permanent=true']) await ok(`DELETE /subjects/c${query}`)
   await refused(40403, `GET /schemas/ids/${id}`)
+})
+
+test('a reset repairs a topic that the test has broken', async () => {
+  await startWith([])
+  const id = await register('a', order('id'))
+  const client = openClient({ bootstrapServers: cluster.bootstrapServers })
+  const topic = { type: 'topic', name: '_schemas' } as const
+  await alterConfigs(client, topic, new Map([['max.message.bytes', '100']]))
+  client.close()
+  await cluster.reset()
+  await gives('GET /subjects', [])
+  assert.deepEqual([await register('b', order()), await register('a', order('id'))], [id + 1, id])
 })
 
 test('it works while any one node is dead, and answers known schemas while all are', async () => {

@@ -41,7 +41,8 @@ test('a node:test process ends although a failed test did not close its cluster'
   const { status, signal, stdout } = toItsEnd(`
     import { test } from 'node:test'
     test('fails', async () => {
-      await startCluster({ brokers: 3 })
+      const { schemaRegistryUrl } = await startCluster({ brokers: 3, schemaRegistry: true })
+      await (await fetch(schemaRegistryUrl + '/subjects')).json()
       throw new Error('before close')
     })
     test('goes on', async () => {
