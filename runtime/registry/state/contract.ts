@@ -18,7 +18,7 @@ export type Metadata = {
 
 export type Rule = ReturnType<typeof ruleOf>
 
-export const phases = ['migrationRules', 'domainRules', 'encodingRules'] as const
+const phases = ['migrationRules', 'domainRules', 'encodingRules'] as const
 export type RuleSet = { [Phase in (typeof phases)[number]]?: Rule[] } & {
   enableAt?: string | undefined
 }

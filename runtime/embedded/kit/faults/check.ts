@@ -84,7 +84,7 @@ function checkForRegistry(match: FaultMatch, effect: FaultEffect): void {
   for (const [name, value] of Object.entries({ ...match, ...effect })) {
     if (value === undefined || FIELDS_FOR_REGISTRY.includes(name)) continue
     const advice = name === 'error' ? 'use httpError' : 'leave it out'
-    refuse(`${name} has no meaning for the Schema Registry; ${advice}`)
+    refuse(`${name} has no meaning together with registry; ${advice}`)
   }
 }
 
