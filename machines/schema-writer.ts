@@ -8,7 +8,7 @@
  * In:     the next write of the queue, and the outcomes of the work that the chart has asked for.
  * Out:    work to do, which answers with one event, and the answer to the write.
  */
-import { setup } from 'xstate'
+import { assign, setup } from 'xstate'
 import { effect } from './effect.ts'
 
 /** The batch that the log has at the sequence number of this write. `unknown`: the log was read anew. */
@@ -19,10 +19,11 @@ export type WriterEvent =
   | { type: 'decided'; isOutdated: boolean; hasRecords: boolean }
   | { type: 'checked'; found: Found }
 
-const RESEND_MS = 20
+const RESEND_FIRST_MS = 2
+const RESEND_LONGEST_MS = 500
 
 export const schemaWriter = setup({
-  types: { events: {} as WriterEvent },
+  types: { context: {} as { resendMs: number }, events: {} as WriterEvent },
   guards: {
     isOutdated: ({ event }) => event.type === 'decided' && event.isOutdated,
     hasRecords: ({ event }) => event.type === 'decided' && event.hasRecords,
@@ -30,7 +31,7 @@ export const schemaWriter = setup({
     anotherWasFirst: ({ event }) => event.type === 'checked' && event.found === 'other',
     isStillFree: ({ event }) => event.type === 'checked' && event.found === 'none',
   },
-  delays: { resendBackoff: RESEND_MS },
+  delays: { resendBackoff: ({ context }) => context.resendMs },
   actions: {
     readToEnd: effect(),
     decide: effect(),
@@ -40,10 +41,15 @@ export const schemaWriter = setup({
     answerUnknown: effect(),
     takeNext: effect(),
     unexpected: effect(),
+    resetBackoff: assign({ resendMs: RESEND_FIRST_MS }),
+    doubleBackoff: assign({
+      resendMs: ({ context }) => Math.min(context.resendMs * 2, RESEND_LONGEST_MS),
+    }),
   },
 }).createMachine({
   id: 'schemaWriter',
   initial: 'idle',
+  context: { resendMs: RESEND_FIRST_MS },
   on: { close: '.closed', '*': { actions: 'unexpected' } },
   states: {
     idle: {
@@ -68,7 +74,7 @@ export const schemaWriter = setup({
           on: {
             decided: [
               { guard: 'isOutdated', target: 'reading' },
-              { guard: 'hasRecords', target: 'appending' },
+              { guard: 'hasRecords', target: 'appending', actions: 'resetBackoff' },
               { target: '#schemaWriter.idle', actions: 'answer' },
             ],
           },
@@ -92,7 +98,7 @@ export const schemaWriter = setup({
         },
         waiting: {
           description: 'The batch was lost, or a batch with its number is not committed yet.',
-          after: { resendBackoff: 'appending' },
+          after: { resendBackoff: { target: 'appending', actions: 'doubleBackoff' } },
         },
       },
     },

@@ -7,6 +7,7 @@
 import { uncompacted } from './checkers/cleanup.ts'
 import { misplaced } from './checkers/log-moves.ts'
 import { areMoved } from './checkers/reassignment.ts'
+import { startSchemaUsers } from './clients/schema-users.ts'
 import { type Clients, createClients } from './clients/workload.ts'
 import { type DrawOptions, drawScript } from './draw/draw.ts'
 import type { MessageFault } from './world/paths.ts'
@@ -79,9 +80,11 @@ export async function play(script: Script, onTrace?: (event: TraceEvent) => void
     () => begunAt,
     async () => {
       const clients = await prepare(world, script)
+      const schemas = script.workload.registersSchemas ? await startSchemaUsers(world) : undefined
       begunAt = world.scheduler.now()
       await playFaults(world, clients, script)
       await comeRight(world, clients)
+      await schemas?.comeRight()
       await comeToRest(world, clients)
       // If the leader is the first to stop, it hands over. That election says nothing about the run.
       elections = world.checker.quorum.elections()

@@ -52,7 +52,7 @@ export type NodeParts = {
     bound: Address
     connections: { count(): number; queued(): Queued }
   }[]
-  transitions: Pick<Transitions, 'listen' | 'census'>
+  transitions: Transitions
   /** The requests of clients, with their answers. */
   served: Tap<Served>
   /** Denials, throttles and injected faults. */

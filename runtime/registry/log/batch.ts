@@ -32,11 +32,15 @@ export function batchOf(
       headers,
       timestamp,
     })),
-    producerId: PRODUCER_ID,
-    producerEpoch: 0,
-    baseSequence: sequence,
+    ...producerOf(sequence),
   })
 }
+
+const producerOf = (baseSequence: number) => ({
+  producerId: PRODUCER_ID,
+  producerEpoch: 0,
+  baseSequence,
+})
 
 /** Undefined for the batch of another program. */
 export const sequenceAfter = (bytes: Buffer, at: number): number | undefined =>

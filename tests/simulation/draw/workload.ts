@@ -30,6 +30,7 @@ export const workloadNames = [
   'shares',
   'acls',
   'consumers',
+  'schemas',
 ] as const
 export type WorkloadName = (typeof workloadNames)[number]
 

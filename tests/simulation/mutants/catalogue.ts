@@ -17,6 +17,7 @@ import { outcomeMutants } from './outcomes.ts'
 import { quorumMutants } from './quorum.ts'
 import { quotaMutants } from './quotas.ts'
 import { replicaMutants } from './replicas.ts'
+import { schemaMutants } from './schemas.ts'
 import { shareMutants } from './share-groups.ts'
 import { streamsMutants } from './streams.ts'
 import { tcpMutants } from './tcp.ts'
@@ -47,4 +48,5 @@ export const mutants: readonly Mutant[] = [
   ...transactionMutants,
   ...unusedMutants,
   ...logMoveMutants,
+  ...schemaMutants,
 ]

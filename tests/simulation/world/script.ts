@@ -237,6 +237,8 @@ export type Workload = {
   nearest?: number
   /** Clients create and delete ACLs, and check that they hold. The nodes need an authorizer. */
   changesAcls?: boolean
+  /** Each broker has a Schema Registry, and clients use them all. */
+  registersSchemas?: boolean
 }
 
 export type Script = {

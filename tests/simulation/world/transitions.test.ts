@@ -19,7 +19,7 @@ const chartIds = (): string[] =>
     .filter((id) => id !== 'lesson')
 
 test('every chart reports its changes of state, and names what it decides about', async () => {
-  const workload = ['groups', 'consumers', 'streams', 'shares', 'transactions'] as const
+  const workload = ['groups', 'consumers', 'streams', 'shares', 'transactions', 'schemas'] as const
   const entities = new Map<unknown, string>()
   function note({ what, chart, entity, from, to }: TraceEvent) {
     if (what !== 'chart' || from === null || JSON.stringify(from) === JSON.stringify(to)) return

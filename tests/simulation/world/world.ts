@@ -1,5 +1,6 @@
 /** A simulated cluster with its clock, checker and trace, and functions that let time pass. */
 import { SHARE_STATE_TOPIC } from '../../../actors/coordinators/share-state/types.ts'
+import { SCHEMAS_TOPIC } from '../../../runtime/registry/log/schema-log.ts'
 import { type Checker, createChecker } from '../checkers/checker.ts'
 import { type Cleanup, cleanupFor } from '../checkers/cleanup.ts'
 import { must, Violation } from '../checkers/violation.ts'
@@ -133,6 +134,7 @@ export function createWorld(
 function cleanups({ topics }: Workload): (topic: string) => Cleanup {
   const known = new Map(topics.map((topic) => [topic.name, cleanupFor(topic)]))
   known.set(SHARE_STATE_TOPIC, 'deletes')
+  known.set(SCHEMAS_TOPIC, 'compacts')
   return (topic) => known.get(topic) ?? 'keeps'
 }
 

@@ -28,7 +28,7 @@ const sources = ['machines', 'actors', 'transport', 'runtime', 'tests'].flatMap(
 test('every rule that the code names is explained', () => {
   assert.ok(rules.size > 80)
   // The letters of the rules; a word such as `V8` or `X509`, or an escape in a URL, names no rule.
-  const named = /(?<!%)\b[AQRPITOGMSNXWL]\d{1,2}\b(?!-)/g
+  const named = /(?<!%)\b[AQRPITOGMSNXWLE]\d{1,2}\b(?!-)/g
   for (const file of sources) {
     const unknown = (read(file).match(named) ?? []).filter((id) => !rules.has(id))
     assert.equal(unknown, [], `${file} names rules that docs/invariants.md does not explain`)

@@ -1,0 +1,96 @@
+/** The production Schema Registry on each broker, without HTTP. It pauses and dies with its node. */
+
+import { openClient } from '../../../runtime/client/client.ts'
+import type { NodeParts } from '../../../runtime/observe/common/parts.ts'
+import { createRegistry, type SchemaRegistry } from '../../../runtime/registry/registry.ts'
+import type { RegistryAnswer, RegistryRequest } from '../../../runtime/schemas/common/rest.ts'
+import { parserOf } from '../../../runtime/schemas/parsers.ts'
+import type { Dial } from '../../../transport/tcp/dial.ts'
+import type { SimNode } from './cluster.ts'
+import { loggerOf } from './traced-log.ts'
+import type { World } from './world.ts'
+
+export type Registries = {
+  /** The status is 0 if the node does not run, or does not answer in time. */
+  ask(node: SimNode, request: RegistryRequest): Promise<RegistryAnswer>
+  /** Closes the registry of the node. The next request gets one that has read nothing yet. */
+  close(node: SimNode): void
+  /** Gets each request of a registry to a broker. If it returns true, the request is not sent. */
+  intercept: ((node: SimNode, frame: Buffer) => boolean) | undefined
+}
+
+type Open = { parts: NodeParts; registry: SchemaRegistry }
+
+const noAnswer: RegistryAnswer = { status: 0, body: undefined }
+const answerMs = 20_000
+const lengthBytes = 4
+
+export async function startRegistries(world: World): Promise<Registries> {
+  const { cluster, scheduler, trace, fail } = world
+  // Loading a module takes real time, which would change the history.
+  const parse = await parserOf('AVRO')
+  const opened = new Map<SimNode, Open>()
+  let count = 0
+
+  const dialFrom =
+    (node: SimNode, parts: NodeParts): Dial =>
+    ({ host, port }, events) => {
+      const tell = (run: () => void) =>
+        node.machine.whenAwake(() => (parts.isOver() ? socket.close() : run()))
+      const socket = cluster.sockets.connect(`${host}:${port}`, {
+        opened() {},
+        frame(frame) {
+          const length = Buffer.alloc(lengthBytes)
+          length.writeInt32BE(frame.length)
+          tell(() => events.bytes(Buffer.concat([length, frame])))
+        },
+        closed: () => tell(() => events.closed()),
+      })
+      return {
+        write(chunks) {
+          const frame = Buffer.concat(chunks).subarray(lengthBytes)
+          if (!parts.isOver() && !registries.intercept?.(node, frame)) socket.send(frame)
+        },
+        setBusy() {},
+        destroy: () => socket.close(),
+      }
+    }
+
+  function registryOf(node: SimNode, parts: NodeParts) {
+    const known = opened.get(node)
+    if (known?.parts === parts) return known.registry
+    registries.close(node)
+    const { clock, transitions } = parts
+    const random = world.random.fork(`registry ${++count}`)
+    const dial = dialFrom(node, parts)
+    const registry = createRegistry({
+      ...{ clock, random, transitions, halt: fail, parserOf: async () => parse },
+      client: openClient({ bootstrapServers: node.address, clock, random, dial }),
+      log: loggerOf(trace, { node: node.id }),
+      minReplicas: parts.config.int('offsets.topic.replication.factor'),
+    })
+    opened.set(node, { parts, registry })
+    return registry
+  }
+
+  const registries: Registries = {
+    intercept: undefined,
+    ask: (node, request) =>
+      new Promise((resolve) => {
+        const timeout = scheduler.after(answerMs, () => resolve(noAnswer))
+        function answer(given: RegistryAnswer): void {
+          scheduler.cancel(timeout)
+          resolve(given)
+        }
+        node.machine.setTimeout(() => {
+          if (node.parts === undefined) answer(noAnswer)
+          else registryOf(node, node.parts).ask(request).then(answer, fail)
+        }, 0)
+      }),
+    close(node) {
+      opened.get(node)?.registry.close()
+      opened.delete(node)
+    },
+  }
+  return registries
+}
