@@ -10,6 +10,7 @@ import type { NodeConfigName } from './names.ts'
 import { BROKER_TABLE } from './tables/broker.ts'
 import { CONSOLE_TABLE } from './tables/console.ts'
 import { NATS_TABLE } from './tables/nats.ts'
+import { REGISTRY_TABLE } from './tables/registry.ts'
 import { REPLICAS_TABLE } from './tables/replicas.ts'
 import {
   CLIENT_METRICS_TABLE,
@@ -78,7 +79,12 @@ function resourceDefinitions(table: string): Definitions {
 /** Kafka's configurations of a node. */
 export const brokerDefinitions = nodeDefinitions(BROKER_TABLE, SECURITY_TABLE)
 /** Samsa's own configurations, in the same file. */
-export const samsaDefinitions = nodeDefinitions(NATS_TABLE, CONSOLE_TABLE, REPLICAS_TABLE)
+export const samsaDefinitions = nodeDefinitions(
+  NATS_TABLE,
+  CONSOLE_TABLE,
+  REGISTRY_TABLE,
+  REPLICAS_TABLE,
+)
 export const authorizerDefinitions = nodeDefinitions(AUTHORIZER_TABLE)
 export const topicDefinitions = resourceDefinitions(TOPIC_TABLE)
 export const groupDefinitions = resourceDefinitions(GROUP_TABLE)

@@ -5,6 +5,7 @@
 import type { BROKER_TABLE } from './tables/broker.ts'
 import type { CONSOLE_TABLE } from './tables/console.ts'
 import type { NATS_TABLE } from './tables/nats.ts'
+import type { REGISTRY_TABLE } from './tables/registry.ts'
 import type { REPLICAS_TABLE } from './tables/replicas.ts'
 import type { GROUP_TABLE, TOPIC_TABLE } from './tables/resources.ts'
 import type { AUTHORIZER_TABLE, SECURITY_TABLE } from './tables/security.ts'
@@ -31,6 +32,7 @@ type NodeNames = NamesByReader<
   | Rows<typeof AUTHORIZER_TABLE>
   | Rows<typeof NATS_TABLE>
   | Rows<typeof CONSOLE_TABLE>
+  | Rows<typeof REGISTRY_TABLE>
   | Rows<typeof REPLICAS_TABLE>
 >
 type TopicNames = NamesByReader<Rows<typeof TOPIC_TABLE>>

@@ -38,6 +38,8 @@ export async function node(file: string, options: NodeOptions): Promise<void> {
   const { startNode } = await import('../node/node.ts')
   const hasConsole = config.config.list('console.listeners').length > 0
   const { openNodeConsole } = hasConsole ? await import('./node-console.ts') : {}
+  const hasRegistry = config.config.list('schema.registry.listeners').length > 0
+  const registry = hasRegistry ? (await import('./node-registry.ts')).nodeRegistry(log) : undefined
   const inspect = await inspected(options)
   let observe: (parts: NodeParts) => void = () => {}
   let leaderHasAnswered = async () => {}
@@ -46,7 +48,8 @@ export async function node(file: string, options: NodeOptions): Promise<void> {
       inspect?.(parts)
       warnWithoutLeader(parts, log)
       leaderHasAnswered = () => untilLeaderAnswers(parts)
-      resolve(openNodeConsole?.(parts, log) ?? [])
+      registry?.observe(parts)
+      resolve(openNodeConsole?.(parts, log, registry?.running) ?? [])
     }
   })
   const [running, urls] = await Promise.all([
@@ -54,13 +57,18 @@ export async function node(file: string, options: NodeOptions): Promise<void> {
     consoleUrls,
   ])
   const stopped = untilStopped({
-    stop: () => running.stop(),
-    failed: running.failed,
+    stop() {
+      registry?.close()
+      return running.stop()
+    },
+    failed: Promise.race([running.failed, ...(registry ? [registry.failed] : [])]),
     onStopping: () => console.log(pc.dim(`stopping node ${running.nodeId}`)),
   })
   const ready = running.ready().then(async () => {
     await leaderHasAnswered()
+    const registryUrls = await registry?.open(running)
     const where = running.listeners.map(({ name, host, port }) => `${name}://${host}:${port}`)
+    if (registryUrls) where.push(`schema.registry.url=${registryUrls.join()}`)
     if (urls.length > 0) where.push(`console=${urls.join()}`)
     console.log(`ready  node=${running.nodeId} pid=${process.pid} ${where.join(' ')}`.trimEnd())
   })

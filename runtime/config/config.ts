@@ -29,6 +29,7 @@ import { listenersOf } from './listeners.ts'
 import { checkCordoned, folderOf, logDirsOf } from './log-dirs.ts'
 import { refuseKeyIn } from './pem.ts'
 import { resolveReferences } from './providers.ts'
+import { checkRegistry } from './registry.ts'
 import { closestName, isRemoved } from './spelling.ts'
 import type { NatsSettings, NodeConfig, Properties, StaticVoter } from './types.ts'
 
@@ -234,7 +235,8 @@ export function nodeConfig(written: Properties, link?: 'memory'): NodeConfig {
       misconfigured('inter.node.link: the nodes of one process talk through memory; remove it')
     }
     const ofLink = link === 'memory' ? [] : checkBetweenNodes(node)
-    return { ...node, warnings: [...warnings, ...node.warnings, ...ofLink] }
+    const ofRegistry = checkRegistry(node, link === 'memory')
+    return { ...node, warnings: [...warnings, ...node.warnings, ...ofLink, ...ofRegistry] }
   } catch (error) {
     const reference = error instanceof ConfigError && references.get(subjectOf(error.message) ?? '')
     if (!reference) throw error

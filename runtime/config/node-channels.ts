@@ -52,7 +52,12 @@ function loginAt(config: LayeredConfig, listener: string, setting: MechanismSett
   return { mechanism, username, password, isToken, setting: name }
 }
 
-function channelAt(node: NodeConfig, listener: string, setting: MechanismSetting): NodeChannel {
+/** @throws ConfigError */
+export function channelAt(
+  node: NodeConfig,
+  listener: string,
+  setting: MechanismSetting,
+): NodeChannel {
   const { config, listeners } = node
   const own = listeners.protocols.get(listener)
   const protocol = own ?? protocolOfOthers(config, listeners, listener)
@@ -95,13 +100,16 @@ export function bootstrapChannelOf(node: NodeConfig): NodeChannel {
     : { listener, protocol: 'PLAINTEXT' }
 }
 
+export const interBrokerListenerOf = ({ config }: NodeConfig): string =>
+  (config.text(BY_NAME) || config.text(BY_PROTOCOL) || '').toUpperCase()
+
 /** @throws ConfigError */
 export function brokerChannelOf(node: NodeConfig): NodeChannel {
   const { config, listeners } = node
   if (config.text(BY_NAME) && config.raw(BY_PROTOCOL).source !== 'default') {
     misconfigured(`${BY_PROTOCOL}: ${BY_NAME} is set, too; remove one of them`)
   }
-  const listener = (config.text(BY_NAME) || config.text(BY_PROTOCOL) || '').toUpperCase()
+  const listener = interBrokerListenerOf(node)
   const names = listeners.advertisedBroker.map(({ name }) => name)
   if (!names.includes(listener)) {
     const instead =

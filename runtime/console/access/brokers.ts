@@ -105,7 +105,7 @@ export function subjectClaimOf(parts: NodeParts): string | undefined {
 }
 
 /** Behind a port mapping, this process cannot reach its own brokers at the addresses that they advertise. */
-function dialOf(ports: BrokerPorts, listener: Listener, showsCertificate: boolean): Dial {
+export function dialOf(ports: BrokerPorts, listener: Listener, showsCertificate: boolean): Dial {
   const tls =
     listener.protocol.endsWith('SSL') &&
     contextOf(tlsTowards(ports.node().config, listener.name, showsCertificate))

@@ -93,6 +93,8 @@ export function prepareRegistry(
     const registry = await openRegistry({
       ...{ addresses: [address], client: kit.client().fork(), log, warn },
       isOnlyWriter: true,
+      // The console lists charts by node, so this one appears at the first node until that ends.
+      transitions: kit.nodes()[0]?.transitions,
       intercept: withFaults(kit),
       brokers: {
         isEmbedded: true,

@@ -26,7 +26,8 @@ const advice: Record<string, string> = {
   voterChange: 'The leader of the metadata quorum runs it.',
   logMove: 'Move a replica to another log directory, with kafka-reassign-partitions.',
   probe: 'The nodes probe each other if there are several.',
-  schemaWriter: 'A node with a Schema Registry runs it.',
+  schemaWriter:
+    'Start the cluster with --schema-registry, or a node with schema.registry.listeners.',
   connection: 'Connect a client.',
 }
 

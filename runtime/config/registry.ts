@@ -1,0 +1,52 @@
+/** Where the Schema Registry of a node listens, and how it enters the brokers. */
+import { ConfigError, misconfigured } from './config-error.ts'
+import { type HttpAddress, httpAddressOf } from './console.ts'
+import { channelAt, interBrokerListenerOf, type NodeChannel } from './node-channels.ts'
+import type { NodeConfig } from './types.ts'
+
+const LISTENERS = 'schema.registry.listeners'
+const CHOSEN = 'schema.registry.broker.listener.name'
+
+export const registryAddressesOf = ({ config }: NodeConfig): HttpAddress[] =>
+  config.list(LISTENERS).map((text) => httpAddressOf(LISTENERS, text))
+
+/**
+ * The registry logs in as its broker would at another broker.
+ *
+ * @throws ConfigError
+ */
+export function registryChannelOf(node: NodeConfig): NodeChannel {
+  const names = node.listeners.advertisedBroker.map(({ name }) => name)
+  const usual = names.find((name) => name === interBrokerListenerOf(node)) ?? names[0]
+  const listener = node.config.text(CHOSEN)?.toUpperCase() || usual
+  if (listener === undefined || !names.includes(listener)) {
+    return misconfigured(
+      `${CHOSEN}: ${listener} is not an advertised listener of this broker; choose among ${names.join(', ')}`,
+    )
+  }
+  try {
+    return channelAt(node, listener, 'sasl.mechanism.inter.broker.protocol')
+  } catch (why) {
+    if (!(why instanceof ConfigError)) throw why
+    return misconfigured(`${why.message} (the Schema Registry logs in at ${listener})`)
+  }
+}
+
+/**
+ * @returns warnings
+ * @throws ConfigError
+ */
+export function checkRegistry(node: NodeConfig, isEmbedded: boolean): string[] {
+  const hasRegistry = registryAddressesOf(node).length > 0
+  if (hasRegistry && isEmbedded) {
+    misconfigured(`${LISTENERS}: give the address to the option schemaRegistry (--schema-registry)`)
+  }
+  if (!hasRegistry) {
+    return node.config.text(CHOSEN) ? [`${CHOSEN}: has no effect without ${LISTENERS}`] : []
+  }
+  if (!node.roles.broker) {
+    misconfigured(`${LISTENERS}: only a broker serves the Schema Registry; move this line to one`)
+  }
+  registryChannelOf(node)
+  return []
+}

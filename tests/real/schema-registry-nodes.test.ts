@@ -1,0 +1,122 @@
+/** The Schema Registry on nodes with a process each. */
+import assert from 'node:assert/strict'
+import { appendFileSync, readFileSync } from 'node:fs'
+import { createAcls } from '../../runtime/client/acls.ts'
+import { openClient } from '../../runtime/client/client.ts'
+import { securityOf } from '../../runtime/client/security.ts'
+import { aclsOf } from '../../runtime/embedded/kit/security/acl-rules.ts'
+import { createAuthority } from '../support/certificates.ts'
+import { skipUnless } from '../support/peers.ts'
+import { combined, type NodeProcess, startProcesses } from './support/clusters.ts'
+import { eventually } from './support/processes.ts'
+import { realSuite } from './support/real-suite.ts'
+
+const test = realSuite('the Schema Registry on nodes')
+
+const PLAIN = 'org.apache.kafka.common.security.plain.PlainLoginModule required'
+const PATIENCE_MS = 120_000
+const asAdmin = { authorization: `Basic ${btoa('admin:admin-secret')}` }
+
+type Answer = { id?: number; schema?: string; error_code?: number; message?: string }
+
+async function urlOf({ program }: NodeProcess): Promise<string> {
+  return /schema\.registry\.url=(\S+)/.exec(await program!.line(/^ready/, PATIENCE_MS))![1]!
+}
+
+async function ask(url: string, body?: object): Promise<Answer> {
+  const headers = { ...asAdmin, 'content-type': 'application/json' }
+  const sent = body ? { method: 'POST', body: JSON.stringify(body) } : {}
+  return (await fetch(url, { headers, ...sent })).json() as Promise<Answer>
+}
+
+const schemaOf = (name: string) => JSON.stringify({ type: 'fixed', name, size: 1 })
+const register = (url: string, name: string) =>
+  ask(`${url}/subjects/${name}/versions`, { schema: schemaOf(name) })
+
+/** Registers at all registries at once, and calls `amid` while they are busy. @returns the names by id */
+async function registerAmid(urls: string[], amid: () => Promise<void>) {
+  const names = new Map<number, string>()
+  let happened: Promise<void> | undefined
+  async function registerMany(first: number): Promise<void> {
+    for (let count = 0, at = first; count < 15; count++) {
+      const name = `s${first}_${count}`
+      // A client turns to the next registry when one fails.
+      const attempt = () => register(urls[at % urls.length]!, name).finally(() => at++)
+      const { id = 0 } = await eventually(name, attempt, (one) => 'id' in one, PATIENCE_MS)
+      assert.equal(names.get(id), undefined, `the id of ${name} is new`)
+      if (names.set(id, name).size === 10) happened = amid()
+    }
+  }
+  await Promise.all(urls.map((_, first) => registerMany(first)))
+  await happened
+  return names
+}
+
+test('with TLS, logins and ACLs, no id is given twice while the leader of _schemas is killed', async () => {
+  const authority = createAuthority()
+  const { keyFile, certFile } = authority.issue('IP:127.0.0.1')
+  appendFileSync(keyFile, readFileSync(certFile))
+  const users = 'user_admin="admin-secret" user_registry="registry-secret"'
+  const cluster = await startProcesses(combined(3), {
+    'listener.security.protocol.map': 'PLAINTEXT:SASL_SSL,CONTROLLER:PLAINTEXT',
+    ...{ 'sasl.enabled.mechanisms': 'PLAIN', 'sasl.mechanism.inter.broker.protocol': 'PLAIN' },
+    'listener.name.plaintext.plain.sasl.jaas.config': `${PLAIN} username="registry" password="registry-secret" ${users};`,
+    ...{ 'ssl.keystore.type': 'PEM', 'ssl.keystore.location': keyFile },
+    ...{ 'ssl.truststore.type': 'PEM', 'ssl.truststore.location': authority.caFile },
+    'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+    'super.users': 'User:admin',
+    'schema.registry.listeners': 'http://127.0.0.1:0',
+  })
+  const properties = {
+    ...{ 'security.protocol': 'SASL_SSL', 'ssl.truststore.location': authority.caFile },
+    ...{ 'sasl.mechanism': 'PLAIN', 'sasl.username': 'admin', 'sasl.password': 'admin-secret' },
+  }
+  const security = securityOf(new Map(Object.entries(properties)))
+  const admin = openClient({ bootstrapServers: cluster.bootstrap, ...security })
+  try {
+    const urls = await Promise.all(cluster.nodes.map(urlOf))
+    assert.equal((await fetch(`${urls[0]}/subjects`)).status, 401)
+    const refused = await register(urls[0]!, 'early')
+    assert.equal(refused.error_code, 50001)
+    assert.match(
+      `${refused.message}`,
+      /Create, Read, Write and DescribeConfigs on the topic _schemas/,
+    )
+    const allow = ['Create', 'Read', 'Write', 'DescribeConfigs'] as const
+    await createAcls(admin, aclsOf([{ user: 'registry', allow: [...allow], topic: '_schemas' }]))
+
+    let killed = cluster.node(1)
+    const names = await registerAmid(urls, async () => {
+      const { leaderId, replicaNodes } = (await admin.metadata(['_schemas'])).topics[0]!
+        .partitions[0]!
+      assert.equal(replicaNodes.length, 3)
+      killed = cluster.node(leaderId)
+      await killed.kill()
+    })
+    assert.equal(Math.max(...names.keys()), 45)
+
+    killed.start()
+    for (const url of await Promise.all(cluster.nodes.map(urlOf))) {
+      for (const [id, name] of names) {
+        const { schema } = await ask(`${url}/schemas/ids/${id}`)
+        assert.equal(JSON.parse(`${schema}`).name, name)
+      }
+    }
+
+    assert.equal(await killed.stop(), 0)
+    const taken = urls[killed.id % 3]!
+    appendFileSync(killed.file, `schema.registry.listeners=${taken}\n`)
+    killed.start()
+    assert.equal(await killed.program!.exited, 1)
+    assert.match(
+      killed.program!.errors.join('\n'),
+      /is taken; give the Schema Registry another one/,
+    )
+  } finally {
+    admin.close()
+    await cluster.close()
+    authority.remove()
+  }
+})
+
+if (skipUnless('nats-server', 'openssl')) test.run()
