@@ -23,6 +23,8 @@ import {
 } from '../../model/schemas.ts'
 
 const DESCRIBED_MAX = 200
+/** Requests wait together until the registry has read its topic, but the brokers need turns too. */
+const DESCRIBED_AT_ONCE = 50
 const SUGGESTED_MAX = 2_000
 const LINES_MAX = 10_000
 
@@ -63,15 +65,15 @@ export async function listSubjects(context: CallContext, contains: string): Prom
   const names = await namesIn(registry)
   const wanted = contains.trim().toLowerCase()
   const matching = names.filter((name) => name.toLowerCase().includes(wanted))
-  // At once, since each request may wait until the registry has read the end of its topic.
-  const summaries = await Promise.all(
-    matching
-      .slice(0, DESCRIBED_MAX)
-      .map((name) =>
-        unlessHidden(registry.version(name, 'latest').then((last) => summaryOf(registry, last))),
-      ),
-  )
-  const subjects = summaries.filter((each) => each !== undefined)
+  const describe = (name: string) =>
+    unlessHidden(registry.version(name, 'latest').then((last) => summaryOf(registry, last)))
+  const subjects: SubjectSummary[] = []
+  for (let at = 0; at < Math.min(matching.length, DESCRIBED_MAX); at += DESCRIBED_AT_ONCE) {
+    const some = await Promise.all(matching.slice(at, at + DESCRIBED_AT_ONCE).map(describe))
+    subjects.push(...some.filter((each) => each !== undefined))
+    await nextTurn()
+    context.signal.throwIfAborted()
+  }
   return { total: names.length, matching: matching.length, subjects }
 }
 
