@@ -6,6 +6,7 @@ import { openClient } from '../../runtime/client/client.ts'
 import { securityOf } from '../../runtime/client/security.ts'
 import { aclsOf } from '../../runtime/embedded/kit/security/acl-rules.ts'
 import { createAuthority } from '../support/certificates.ts'
+import { callConsole } from '../support/console.ts'
 import { skipUnless } from '../support/peers.ts'
 import { combined, type NodeProcess, startProcesses } from './support/clusters.ts'
 import { eventually } from './support/processes.ts'
@@ -66,6 +67,7 @@ test('with TLS, logins and ACLs, no id is given twice while the leader of _schem
     'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
     'super.users': 'User:admin',
     'schema.registry.listeners': 'http://127.0.0.1:0',
+    'console.listeners': 'http://127.0.0.1:0',
   })
   const properties = {
     ...{ 'security.protocol': 'SASL_SSL', 'ssl.truststore.location': authority.caFile },
@@ -102,6 +104,10 @@ test('with TLS, logins and ACLs, no id is given twice while the leader of _schem
         assert.equal(JSON.parse(`${schema}`).name, name)
       }
     }
+
+    const [, consoleUrl] = /console=(\S+)/.exec(await killed.program!.line(/^ready/, PATIENCE_MS))!
+    const listed = () => callConsole(consoleUrl, 'subjectList', { contains: '' }, asAdmin)
+    await eventually('the console', listed, ({ list }) => list.subjects.length === 45, PATIENCE_MS)
 
     assert.equal(await killed.stop(), 0)
     const taken = urls[killed.id % 3]!

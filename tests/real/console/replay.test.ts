@@ -87,7 +87,9 @@ test('samsa replay opens at the failure, and the pages follow the time in both d
 test('a live console refuses a wrong file, replays a dropped one, and goes back to live', async () => {
   const cluster = await startCluster({ brokers: 1, console: true })
   try {
-    const page = await browser.open(`${cluster.consoleUrl}/#/replay`)
+    const page = await browser.open(`${cluster.consoleUrl}/#/schemas`)
+    await page.getByText('--schema-registry 8081').waitFor()
+    await goTo(page, 'Replay')
     const wrong = { name: '<b>.json', mimeType: 'application/json', buffer: Buffer.from('{}\n') }
     await page.getByLabel('Choose a file').setInputFiles(wrong)
     await page.getByText('<b>.json cannot be replayed: it is not the trace').waitFor()
@@ -99,6 +101,7 @@ test('a live console refuses a wrong file, replays a dropped one, and goes back 
     )
     await page.getByText('Drop the trace').dispatchEvent('drop', { dataTransfer })
     await barOf(page).waitFor()
+    assert.equal(await page.getByRole('link', { name: 'Schemas' }).count(), 0)
     await goTo(page, 'Cluster')
     await showsLeader(page, leaders[1])
     await barOf(page).getByRole('button', { name: 'Back to live' }).click()
