@@ -10,7 +10,9 @@ import { dirname, join, relative, sep } from 'node:path'
 import { type BuildOptions, build, type OnResolveArgs, type Plugin } from 'esbuild'
 
 /** The modules of each file. An `import()` of one of them loads that file. */
-const parts: Record<string, string[]> = {
+export type Parts = Record<string, string[]>
+
+const libraryParts: Parts = {
   console: ['./runtime/embedded/cluster/console.ts', './runtime/observe/own-node.ts'],
   registry: ['./runtime/embedded/cluster/registry.ts'],
   avro: ['./runtime/schemas/avro/avro-schema.ts'],
@@ -24,7 +26,7 @@ const parts: Record<string, string[]> = {
  */
 const alsoShared = ['xstate', './runtime/schemas/common/schema.ts']
 
-type Options = BuildOptions & { absWorkingDir: string }
+export type Options = BuildOptions & { absWorkingDir: string }
 type Library = { in: string; out: string }
 /** The names that the files import from each shared module; `*` for all. */
 type Imports = Map<string, Set<string>>
@@ -86,7 +88,7 @@ function offerOf(imports: Imports): string {
 const NAMESPACE = 'apart'
 
 /** @param shared an expression for the shared modules */
-const loadingParts = (root: string, shared: string): Plugin => ({
+export const loadingParts = (root: string, parts: Parts, shared: string): Plugin => ({
   name: 'loading-parts',
   setup({ onResolve, onLoad }) {
     onResolve({ filter: /\.cjs$/, namespace: NAMESPACE }, () => ({ external: true }))
@@ -129,7 +131,13 @@ function offering(root: string, library: Library, imports: Imports): Plugin {
 }
 
 /** @returns the text of the part as an ES module, and its inputs */
-async function writePart(options: Options, file: string, modules: string[], shared: Set<string>) {
+export async function writePart(
+  options: Options,
+  file: string,
+  modules: string[],
+  shared: Set<string>,
+  parts: Parts,
+) {
   const { absWorkingDir: root } = options
   const sharing: Plugin = {
     name: 'sharing',
@@ -143,7 +151,7 @@ async function writePart(options: Options, file: string, modules: string[], shar
   const own = {
     ...options,
     stdin: { contents, resolveDir: root },
-    plugins: [loadingParts(root, '__shared'), sharing],
+    plugins: [loadingParts(root, parts, '__shared'), sharing],
     banner: {},
     write: false as const,
     // Each import must stand whole in its line.
@@ -175,14 +183,14 @@ export async function buildApart(options: Options, library: Library) {
   const folder = join(root, 'dist', dirname(library.out))
   mkdirSync(folder, { recursive: true })
   const written = await Promise.all(
-    Object.entries(parts).map(([name, modules]) =>
-      writePart(options, join(folder, `${name}.cjs`), modules, shared),
+    Object.entries(libraryParts).map(([name, modules]) =>
+      writePart(options, join(folder, `${name}.cjs`), modules, shared, libraryParts),
     ),
   )
   const imports = importsOf(written.map(({ esm }) => esm).join('\n'))
   return {
     plugins: [
-      loadingParts(root, "require('apart:offer').offer.modules()"),
+      loadingParts(root, libraryParts, "require('apart:offer').offer.modules()"),
       offering(root, library, imports),
     ],
     inputs: Object.fromEntries(written.flatMap(({ inputs }) => Object.entries(inputs))),

@@ -21,8 +21,9 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { type BuildOptions, build, type Metafile, type Plugin } from 'esbuild'
 import { buildApart } from './apart.ts'
-import { dailyCodecs, startCodecs } from './codecs.ts'
+import { startCodecs } from './codecs.ts'
 import { buildPage } from './console/page.ts'
+import { buildDaily } from './daily.ts'
 import { describeSources, noteBuilt } from './sources.js'
 import { copyTypes } from './types.ts'
 
@@ -75,16 +76,6 @@ const documentationApart: Plugin = {
   setup({ onResolve }) {
     onResolve({ filter: /\/documentation\.ts$/ }, ({ kind }) =>
       kind === 'dynamic-import' ? { path: `../${DOCUMENTATION}.cjs`, external: true } : undefined,
-    )
-  },
-}
-
-/** `samsa.ts` imports the other commands when they run, which never happens in this bundle. */
-const dailyOnly: Plugin = {
-  name: 'daily-only',
-  setup({ onResolve }) {
-    onResolve({ filter: /^\./ }, ({ kind, importer }) =>
-      kind === 'dynamic-import' && importer.endsWith('samsa.ts') ? { external: true } : undefined,
     )
   },
 }
@@ -154,13 +145,7 @@ const [page, library, daily] = await Promise.all([
     external: ['nats'],
     plugins: [documentationApart, ...apart.plugins, lazyCharts, startCodecs],
   }),
-  build({
-    ...cached,
-    entryPoints: { 'runtime/cli/daily': 'runtime/cli/samsa.ts' },
-    // Few commands need these, and all would read them.
-    external: ['@bufbuild/protobuf', '@cfworker/json-schema', 're2js'],
-    plugins: [dailyOnly, dailyCodecs],
-  }),
+  buildDaily(cached),
   build({
     ...shared,
     format: 'esm',
@@ -189,7 +174,7 @@ writeLicenses({
   ...page.inputs,
   ...apart.inputs,
   ...library.metafile.inputs,
-  ...daily.metafile.inputs,
+  ...daily.inputs,
 })
 writeEntries(['UserError', 'startCluster', 'streamLogger'])
 writeTypes()
