@@ -332,7 +332,7 @@ To add a node, run it again in the same folder, which keeps the password of the 
     ),
   )
 
-addDailyCommands(program, { running: (work) => running(false, work) })
+addDailyCommands(program, { running: (work) => running(false, work) }, process.argv[2])
 
 program.commandsGroup('Other tools:')
 

@@ -18,24 +18,39 @@ import type { CommonOptions } from './with-client.ts'
 
 const PARTITIONS_MAX = 1_000_000
 
-export function addDailyCommands(program: Command, shared: Shared): void {
-  program.commandsGroup('Work with any Kafka cluster:')
-  addTopics(program, shared)
-  addProduce(program, shared)
-  addConsume(program, shared)
-  addGroups(program, shared)
-  addLag(program, shared)
-  addSchemas(program, shared)
-  program.commandsGroup('Administer any Kafka cluster:')
-  addConfigs(program, shared)
-  addAcls(program, shared)
-  addUsers(program, shared)
-  addQuotas(program, shared)
-  addTransactions(program, shared)
-  addNodes(program, shared)
-  program.commandsGroup('Set up your shell:')
-  addProfiles(program, shared)
-  addCompletion(program, shared)
+/** The commands under each heading of the help. */
+const declarations: Record<string, Record<string, (program: Command, shared: Shared) => void>> = {
+  'Work with any Kafka cluster:': {
+    topics: addTopics,
+    produce: addProduce,
+    consume: addConsume,
+    groups: addGroups,
+    lag: addLag,
+    schemas: addSchemas,
+  },
+  'Administer any Kafka cluster:': {
+    configs: addConfigs,
+    acls: addAcls,
+    users: addUsers,
+    quotas: addQuotas,
+    transactions: addTransactions,
+    nodes: addNodes,
+  },
+  'Set up your shell:': {
+    profiles: addProfiles,
+    completion: addCompletion,
+  },
+}
+
+/** @param called the first argument. If it is a daily command, the others would only cost time. */
+export function addDailyCommands(program: Command, shared: Shared, called = ''): void {
+  const isDaily = Object.values(declarations).some((commands) => Object.hasOwn(commands, called))
+  for (const [heading, commands] of Object.entries(declarations)) {
+    program.commandsGroup(heading)
+    for (const [name, add] of Object.entries(commands)) {
+      if (!isDaily || name === called) add(program, shared)
+    }
+  }
 }
 
 function addTopics(program: Command, { running }: Shared): void {
