@@ -14,6 +14,9 @@ export type ClusterArguments = InspectArguments & {
   controllers: number
   port?: number
   racks?: string[]
+  host?: string
+  advertisedHost?: string[]
+  fromEnv?: boolean
   /** If absent, a temporary folder is used. */
   data?: string
   ephemeral?: boolean

@@ -4,10 +4,12 @@
  */
 import pc from 'picocolors'
 import { nodeConfigOf } from '../config/node-file.ts'
+import type { NodeConfig } from '../config/types.ts'
 import type { NodeParts } from '../observe/common/parts.ts'
 import { checkFormatted } from '../storage/format/check-formatted.ts'
 import { formatOnce } from '../storage/format/first-start.ts'
 import { type LogLevel, streamLogger } from '../system/logging.ts'
+import { UserError } from '../system/user-error.ts'
 import { letHeapGrow } from './common/heap.ts'
 import { pairsOf } from './common/pairs.ts'
 import { type InspectArguments, inspected } from './inspect/option.ts'
@@ -22,11 +24,16 @@ export type NodeOptions = InspectArguments & {
 }
 
 /** @throws UserError, or the error that ended the node */
-export async function node(file: string, options: NodeOptions): Promise<void> {
-  letHeapGrow()
+export async function node(file: string | undefined, options: NodeOptions): Promise<void> {
+  if (file === undefined) throw new UserError('name a property file, or give --from-env')
   const usage = { option: '--override', form: 'key=value, such as num.partitions=6' }
   const overrides = pairsOf(options.override ?? [], usage)
-  const config = nodeConfigOf(file, Object.fromEntries(overrides))
+  await runNode(nodeConfigOf(file, Object.fromEntries(overrides)), options)
+}
+
+/** @throws UserError, or the error that ended the node */
+export async function runNode(config: NodeConfig, options: NodeOptions): Promise<void> {
+  letHeapGrow()
   const log = streamLogger(process.stderr, {
     level: options.logLevel,
     fields: { node: config.nodeId },
@@ -42,10 +49,12 @@ export async function node(file: string, options: NodeOptions): Promise<void> {
   const registry = hasRegistry ? (await import('./node-registry.ts')).nodeRegistry(log) : undefined
   const inspect = await inspected(options)
   let observe: (parts: NodeParts) => void = () => {}
+  const started: NodeParts[] = []
   let leaderHasAnswered = async () => {}
   const consoleUrls = new Promise<string[]>((resolve) => {
     observe = (parts) => {
       inspect?.(parts)
+      started.push(parts)
       warnWithoutLeader(parts, log)
       leaderHasAnswered = () => untilLeaderAnswers(parts)
       registry?.observe(parts)
@@ -67,6 +76,10 @@ export async function node(file: string, options: NodeOptions): Promise<void> {
   const ready = running.ready().then(async () => {
     await leaderHasAnswered()
     const registryUrls = await registry?.open(running)
+    if (process.env['SAMSA_CONTAINER']) {
+      const { serveHealth } = await import('./container/health-server.ts')
+      serveHealth(() => started)
+    }
     const where = running.listeners.map(({ name, host, port }) => `${name}://${host}:${port}`)
     if (registryUrls) where.push(`schema.registry.url=${registryUrls.join()}`)
     if (urls.length > 0) where.push(`console=${urls.join()}`)

@@ -35,6 +35,12 @@ const inspectPort = () =>
     count(0, 65_535),
   )
 
+const fromEnv = () =>
+  new Option(
+    '--from-env',
+    'run the node that KAFKA_* variables describe, as the images of Kafka do, and format its folder if it is empty',
+  )
+
 /** The package refers to itself by name, which works from the sources and from the built files. */
 const { version } = createRequire(import.meta.url)('samsa/package.json') as { version: string }
 
@@ -150,6 +156,18 @@ clusterCommand(program.command('start'), KAFKA_PORT)
     'serve the console and the metrics on this port, or on host:port; default: 9404, but a free port with --port',
   )
   .option('--no-console', 'serve no console and no metrics')
+  .option(
+    '--host <address>',
+    'listen on this address, such as 0.0.0.0, also with a port of --console or --schema-registry; default: 127.0.0.1',
+  )
+  .option(
+    '--advertised-host <name[:port]>',
+    'the name by which applications reach the brokers; repeatable, each name gets ports of its own (9092, 19092, ...)',
+    collect,
+  )
+  .addOption(
+    fromEnv().conflicts(['brokers', 'controllers', 'port', 'racks', 'data', 'ephemeral', 'host', 'advertisedHost', 'security', 'saslMechanism']),
+  )
   .option('--json', 'print one JSON object a line, for scripts')
   .addHelpText(
     'after',
@@ -160,11 +178,14 @@ Examples:
   $ samsa start --topic orders:6 --topic audit    with two topics
   $ samsa start --schema-registry 8081            with a Schema Registry
   $ samsa start --setup kafka.yaml                with the contents of a file
-  $ samsa start --config num.partitions=6 --config auto.create.topics.enable=false`,
+  $ samsa start --config num.partitions=6 --config auto.create.topics.enable=false
+
+For applications on this machine (port 9092) and in containers (port 19092):
+  $ samsa start --host 0.0.0.0 --advertised-host localhost --advertised-host host.docker.internal`,
   )
   .action((options) =>
     running(options.json ?? false, async () =>
-      (await import('./start.ts')).start(options, KAFKA_PORT),
+      options.fromEnv ? (await import('./from-env.ts')).startFromEnv(options) : (await import('./start.ts')).start(options, KAFKA_PORT),
     ),
   )
 
@@ -198,7 +219,7 @@ program
   .command('node')
   .description('start one node, which finds the others over NATS or TCP')
   .argument(
-    '<file>',
+    '[file]',
     "a property file with Kafka's server.properties keys, and nats.servers or inter.node.link=tcp",
   )
   .option(
@@ -206,6 +227,7 @@ program
     'a property that replaces the one in the file; repeatable',
     collect,
   )
+  .addOption(fromEnv().conflicts('formatWith'))
   .option('--json', 'log JSON at a terminal, too')
   .option('--inspect', 'show the running statecharts in the Stately inspector')
   .addOption(inspectPort())
@@ -215,7 +237,7 @@ program
   )
   .addOption(logLevel().default('info'))
   .action((file, options) =>
-    running(false, async () => (await import('./node.ts')).node(file, options)),
+    running(false, async () => options.fromEnv ? (await import('./from-env.ts')).nodeFromEnv(file, options) : (await import('./node.ts')).node(file, options)),
   )
 
 program

@@ -5,6 +5,7 @@
 import { resolve } from 'node:path'
 import pc from 'picocolors'
 import { described } from '../embedded/cluster/folder.ts'
+import type { ClusterOptions } from '../embedded/cluster/options.ts'
 import type { ControlServer } from '../embedded/control/server.ts'
 import { ADMIN_PASSWORD } from '../embedded/kit/security/access.ts'
 import { backgroundClock } from '../system/clock.ts'
@@ -41,16 +42,28 @@ function consoleAt({ console: at, port, control }: ClusterArguments): string | f
   return at ?? String(port !== undefined || isControlPort ? 0 : CONSOLE_PORT)
 }
 
-/** @throws UserError, or the error that ended a node */
+async function besideContainers(options: ClusterArguments) {
+  const { host, advertisedHost, fromEnv } = options
+  if (!(host ?? advertisedHost ?? fromEnv ?? process.env['SAMSA_CONTAINER'])) return undefined
+  return (await import('./container/start.ts')).containerStart(options)
+}
+
+/**
+ * @param complete gets the options of the cluster once they are read
+ * @throws UserError, or the error that ended a node
+ */
 export async function start(
   options: ClusterArguments & { data: string },
   defaultPort: number,
+  complete = (given: ClusterOptions) => given,
 ): Promise<void> {
   letHeapGrow()
   const print = progressPrinter(options.json ?? false)
   const importing = import('../embedded/cluster/cluster.ts')
   // A wrong option is told before anything begins.
-  const given = await clusterOptions({ ...options, console: consoleAt(options) }, defaultPort)
+  const read = await clusterOptions({ ...options, console: consoleAt(options) }, defaultPort)
+  const beside = await besideContainers(options)
+  const given = complete(beside?.withHosts(read) ?? read)
   const inspect = await inspected(options)
   const folder = options.ephemeral ? 'a temporary folder' : resolve(options.data)
   print(
@@ -60,7 +73,7 @@ export async function start(
   )
   const { startObservedCluster } = await importing
   const { observe, stage } = startStage(options.brokers + options.controllers, inspect)
-  const starting = startObservedCluster(given, observe, options.control !== undefined)
+  const starting = startObservedCluster(given, beside?.observing(observe) ?? observe, options.control !== undefined)
   reportWhileSlow(starting, { doing: 'starting', stage }, terminal)
   let control: ControlServer | undefined
   let removeFiles = () => {}
@@ -75,6 +88,7 @@ export async function start(
     }
     const pairs = Object.entries(addresses).map(([name, value]) => `${name}=${pc.bold(value)}`)
     print('ready', addresses, `ready  ${pairs.join('  ')}`)
+    beside?.announce(print)
     if (consolePassword !== undefined) {
       print('console', { password: consolePassword }, `console  password=${consolePassword}`)
     }

@@ -20,6 +20,11 @@ type Running = {
 const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
 const SAME_MS = 1_000
 
+// The first process of a container gets no signal for which it has no handler, so it could not be
+// stopped while it starts.
+const exitAtOnce = () => process.exit(130)
+if (process.pid === 1) for (const signal of signals) process.on(signal, exitAtOnce)
+
 /** @throws the error that ended a node */
 export async function untilStopped({ stop, failed, onStopping }: Running): Promise<void> {
   let firstAt: number | undefined
@@ -30,6 +35,7 @@ export async function untilStopped({ stop, failed, onStopping }: Running): Promi
         firstAt ??= performance.now()
         resolve('asked')
       })
+      process.off(signal, exitAtOnce)
     }
     void launcherEnded().then(() => resolve('asked'))
   })

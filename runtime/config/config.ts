@@ -65,7 +65,7 @@ function orMisconfigured(check: () => void): void {
 }
 
 /** Before a configuration, it makes it hold for one listener, or for one of its mechanisms. */
-const ofOneListener = /^listener\.name\.[^.]+\.((plain|scram-sha-\d+|oauthbearer)\.)?/
+export const ofOneListener = /^listener\.name\.[^.]+\.((plain|scram-sha-\d+|oauthbearer)\.)?/
 
 function checkValues(properties: Properties): void {
   for (const [name, text] of properties) {

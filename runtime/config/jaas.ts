@@ -53,9 +53,43 @@ const flags = ['required', 'requisite', 'sufficient', 'optional']
  * @param setting the name of the configuration, for errors
  * @throws ConfigError
  */
-export function loginModuleOf(setting: string, line: string): LoginModule {
+export const loginModuleOf = (setting: string, line: string): LoginModule =>
+  moduleOf(setting, tokensOf(line))
+
+/**
+ * Reads a JAAS file: `Name { module required ...; ... };`
+ *
+ * @throws ConfigError
+ */
+export function loginSectionsOf(file: string, text: string): Map<string, LoginModule[]> {
+  const sections = new Map<string, LoginModule[]>()
+  let rest = tokensOf(text)
+  while (rest.length > 0) {
+    const [name, brace] = rest
+    const end = rest.findIndex(({ sign }) => sign === '}')
+    if (name?.text === undefined || brace?.sign !== '{' || end < 0) {
+      misconfigured(`${file}: cannot read section ${sections.size + 1}; write KafkaServer { ... };`)
+    }
+    const modules: LoginModule[] = []
+    for (let body = rest.slice(2, end); body.length > 0; ) {
+      const length = body.findIndex(({ sign }) => sign === ';') + 1 || body.length
+      modules.push(moduleOf(`${file}: section ${sections.size + 1}`, body.slice(0, length)))
+      body = body.slice(length)
+    }
+    sections.set(name.text, modules)
+    rest = rest.slice(end + (rest[end + 1]?.sign === ';' ? 2 : 1))
+  }
+  return sections
+}
+
+export const quoted = (text: string): string =>
+  `"${text.replace(/["\\]/g, '\\$&').replaceAll('\n', '\\n').replaceAll('\r', '\\r')}"`
+
+export const jaasLineOf = ({ name, options }: LoginModule): string =>
+  `${[name, 'required', ...[...options].map((pair) => pair.map(quoted).join('='))].join(' ')};`
+
+function moduleOf(setting: string, [module, flag, ...rest]: Token[]): LoginModule {
   const refuse = (why: string) => misconfigured(`${setting}: ${why}`)
-  const [module, flag, ...rest] = tokensOf(line)
   if (module?.text === undefined || !flags.includes(flag?.text?.toLowerCase() ?? '')) {
     return refuse('begin with the class of the login module and the word required')
   }

@@ -3,6 +3,7 @@ import type { ServerResponse } from 'node:http'
 import type { Requester } from '../../actors/security/authorizer/rights.ts'
 import type { ClusterObserver } from '../observe/cluster.ts'
 import type { Observed } from '../observe/common/observed.ts'
+import type { NodeParts } from '../observe/common/parts.ts'
 import type { createScrapes, Target } from './scrape.ts'
 
 export const SCRAPES_MAX = 16
@@ -22,7 +23,7 @@ function sendLine(response: ServerResponse, status: number, line: string): void 
 }
 
 /** A broker stays ready during an election of the quorum, since it serves its partitions meanwhile. */
-function whyNotReady({ node: { nodeId }, broker, quorum, loader }: Observed): string | undefined {
+export function whyNotReady({ node: { nodeId }, broker, quorum, loader }: NodeParts): string | undefined {
   if (broker === undefined)
     return quorum.leaderAndEpoch().leaderId < 0
       ? `Controller ${nodeId} knows no leader of the quorum.`

@@ -11,6 +11,7 @@ const daily = [
   'configs',
   'consume',
   'groups',
+  'health',
   'lag',
   'nodes',
   'produce',

@@ -6,6 +6,7 @@ import { type Command, Option } from 'commander'
 import { collect, count, repeatable } from '../common/options.ts'
 import { addAcls } from './acl-commands.ts'
 import { addCompletion } from './completion-commands.ts'
+import { addHealth } from './health-command.ts'
 import { addNodes } from './node-commands.ts'
 import { PLACES } from './position-help.ts'
 import { addProfiles } from './profile-commands.ts'
@@ -27,6 +28,7 @@ const declarations: Record<string, Record<string, (program: Command, shared: Sha
     groups: addGroups,
     lag: addLag,
     schemas: addSchemas,
+    health: addHealth,
   },
   'Administer any Kafka cluster:': {
     configs: addConfigs,

@@ -62,7 +62,7 @@ export type Formatted = { clusterId: string; directories: string[] }
 type Directory = { path: string; meta: MetaProperties | undefined }
 type Target = { node: NodeConfig; directories: Directory[]; metadataDirectory: string }
 
-const uuidPattern = /^[A-Za-z0-9_-]{22}$/
+export const isClusterId = (text: string): boolean => /^[A-Za-z0-9_-]{22}$/.test(text)
 
 function targetOf(node: NodeConfig): Target {
   const paths = new Set([node.metadataLogDir, ...node.logDirs])
@@ -100,7 +100,7 @@ function checkFoldersApart(targets: Target[]): void {
 }
 
 export function checkClusterId(asked: string): void {
-  if (!uuidPattern.test(asked)) {
+  if (!isClusterId(asked)) {
     throw new UserError(`--cluster-id ${asked}: take one from samsa random-uuid`)
   }
 }

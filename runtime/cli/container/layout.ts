@@ -1,0 +1,87 @@
+/** Completes the id, the roles, the listeners and the link of a node, as the images do. */
+import { misconfigured } from '../../config/config-error.ts'
+import { type Draft, entriesOf, offer, take } from './variables.ts'
+
+const KAFKA_PORT = '9092'
+
+/** Kafka 3 has removed `host.name`, `port` and their advertised forms, but wurstmeister's files have them. */
+function takeOlderAddress(draft: Draft): void {
+  const { properties } = draft
+  if (properties.has('advertised.listeners')) return
+  const older = (name: string) => take(draft, `KAFKA_CFG_${name}`) ?? take(draft, `KAFKA_${name}`)
+  const host = older('ADVERTISED_HOST_NAME')
+  if (host === undefined && properties.has('listeners')) return
+  const port = older('PORT') ?? KAFKA_PORT
+  const advertised = `PLAINTEXT://${host ?? 'localhost'}:${older('ADVERTISED_PORT') ?? port}`
+  offer(draft, 'listeners', `PLAINTEXT://${older('HOST_NAME') ?? ''}:${port}`, 'KAFKA_PORT')
+  offer(draft, 'advertised.listeners', advertised, 'KAFKA_ADVERTISED_HOST_NAME')
+}
+
+/** A node is alone unless its variables speak of other nodes. */
+function isAlone({ properties }: Draft): boolean {
+  const count = (name: string) => entriesOf(properties.get(name)).length
+  return (
+    count('process.roles') > 1 &&
+    count('controller.quorum.voters') <= 1 &&
+    count('controller.quorum.bootstrap.servers') <= 1 &&
+    properties.get('controller.quorum.auto.join.enable')?.toLowerCase() !== 'true' &&
+    !properties.has('nats.servers') &&
+    !properties.has('inter.node.link')
+  )
+}
+
+/** Brokers of a ZooKeeper cluster do not name each other, so only their replication shows that there are several. */
+function replaceZooKeeper({ properties, sources, warnings }: Draft, variable: string): void {
+  const advice = 'list them in KAFKA_CONTROLLER_QUORUM_VOTERS, and give each a CONTROLLER listener'
+  for (const name of ['offsets.topic.replication.factor', 'default.replication.factor']) {
+    if (!(Number(properties.get(name)) > 1)) continue
+    misconfigured(
+      `${sources.get(name) ?? name}: it needs several brokers, which cannot find each other through ZooKeeper here; ${advice}`,
+    )
+  }
+  warnings.push(
+    `${variable}: Samsa needs no ZooKeeper, so this broker is a cluster of its own. If there are several, ${advice}`,
+  )
+}
+
+/**
+ * @returns whether the node is the whole cluster
+ * @throws ConfigError
+ */
+export function completeLayout(draft: Draft, isOneOfSeveral = false): boolean {
+  const { properties, sources } = draft
+  // With -1, ZooKeeper chose the id.
+  if (properties.get('broker.id') === '-1') properties.delete('broker.id')
+  offer(draft, 'process.roles', 'broker,controller')
+  offer(draft, 'controller.listener.names', 'CONTROLLER')
+  if (properties.get('process.roles')?.includes('broker')) takeOlderAddress(draft)
+  const onAllInterfaces = properties.get('advertised.listeners')?.replace(/\/\/[^,]*:/g, '//:')
+  offer(draft, 'listeners', onAllInterfaces, sources.get('advertised.listeners'))
+  offer(draft, 'node.id', properties.get('broker.id'), sources.get('broker.id'))
+  if (isOneOfSeveral || !isAlone(draft)) {
+    if (!properties.has('nats.servers')) offer(draft, 'inter.node.link', 'tcp')
+    return false
+  }
+  offer(draft, 'node.id', '1')
+  for (const variable of ['KAFKA_ZOOKEEPER_CONNECT', 'KAFKA_CFG_ZOOKEEPER_CONNECT']) {
+    if (take(draft, variable) !== undefined) replaceZooKeeper(draft, variable)
+  }
+  return true
+}
+
+export type SecuredListener = { name: string; protocol: string; isController: boolean }
+
+/** Also lists the controllers' listener on a broker, which logs in there. */
+export function securedListeners({ properties }: Draft): SecuredListener[] {
+  const upper = (name: string) => entriesOf(properties.get(name)?.toUpperCase())
+  const pairs = upper('listener.security.protocol.map').map((pair) => pair.split(/\s*:\s*/))
+  const controllers = upper('controller.listener.names')
+  const names = new Set([...upper('listeners').map((each) => each.replace(/:.*/, '')), ...controllers])
+  return [...names]
+    .map((name) => ({
+      name,
+      protocol: pairs.find(([key]) => key === name)?.[1] ?? name,
+      isController: controllers.includes(name),
+    }))
+    .filter(({ protocol }) => /^(SSL|SASL_(SSL|PLAINTEXT))$/.test(protocol))
+}

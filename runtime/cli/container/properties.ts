@@ -1,0 +1,105 @@
+/** Turns the variables that name Kafka's configurations into properties, and names the other ones. */
+import { isKnown, nodeConfigDefinition } from '../../../actors/config/definitions.ts'
+import { effectOf } from '../../../actors/config/effects.ts'
+import { STANDARD_AUTHORIZER } from '../../config/authorizer.ts'
+import { ofOneListener } from '../../config/config.ts'
+import { misconfigured } from '../../config/config-error.ts'
+import { closestName, isMisspelt } from '../../config/spelling.ts'
+import type { NodeConfig } from '../../config/types.ts'
+import { type Draft, nameOf, offer, take, textOf } from './variables.ts'
+
+const aboutSecurity =
+  /(^|_)(SASL|SSL|TLS|JAAS|ACLS?|AUTH[A-Z]*|SECURITY|PASSWORDS?|USERS?|CREDENTIALS|PRINCIPAL|(KEY|TRUST)STORE)(_|$)/
+/** These protect servers that do not run here. */
+const ofOtherServers = /(^|_)(ZOOKEEPER|JMX|KAFKASTORE|CONFLUENT_METRICS_REPORTER)_/
+const asksForSecurity = (variable: string): boolean =>
+  aboutSecurity.test(variable) && !ofOtherServers.test(variable)
+
+/** Kafka's authorizers for ZooKeeper decide by the same rules. */
+const olderAuthorizers = [
+  'kafka.security.auth.SimpleAclAuthorizer',
+  'kafka.security.authorizer.AclAuthorizer',
+]
+
+/** People write the `_` of a listener's name and the `-` of a mechanism as one underscore, too. */
+function respelt(name: string, listeners: readonly string[]): string {
+  const prefixOf = (listener: string) => `listener.name.${listener.replace(/[_-]/g, '.')}.`
+  const listener = listeners.find((each) => name.startsWith(prefixOf(each)))
+  const named = listener ? name.replace(prefixOf(listener), `listener.name.${listener}.`) : name
+  return named.replace(/\.scram[._]sha[._](\d+)\./, '.scram-sha-$1.')
+}
+
+/** The longest name comes first, because PLAINTEXT_HOST begins like PLAINTEXT. */
+function listenerNamesIn({ left }: Draft): string[] {
+  const lists = [...left].filter(([variable]) => /_(LISTENERS|PROTOCOL_MAP)$/.test(variable))
+  const names = lists.flatMap(([, list]) => list.toLowerCase().match(/(?<=^|[,\s])[\w-]+(?=:)/g) ?? [])
+  return names.sort((a, b) => b.length - a.length)
+}
+
+function isRead(name: string): boolean {
+  if (name.startsWith('config.providers.')) return isKnown(name)
+  const general = name.replace(ofOneListener, '')
+  // The node itself refuses plug-ins that would keep clients out.
+  const isMissing = effectOf(general).effect === 'not built' && !/^(principal|ssl|security)\./.test(general)
+  return nodeConfigDefinition(general) !== undefined && !isMissing && name !== 'sasl.jaas.config'
+}
+
+/** `KAFKA_CFG_X` replaces `KAFKA_X`, as in Bitnami's image. */
+export function takeProperties(draft: Draft): void {
+  const listeners = listenerNamesIn(draft)
+  const all = [...draft.left.keys()].filter((variable) => variable.startsWith('KAFKA_'))
+  for (const variable of [...all.filter((each) => each.startsWith('KAFKA_CFG_')), ...all]) {
+    const name = respelt(nameOf(variable), listeners)
+    const written = isRead(name) ? take(draft, variable) : undefined
+    if (written === undefined) continue
+    const isOlder = name === 'authorizer.class.name' && olderAuthorizers.includes(written)
+    offer(draft, name, isOlder ? STANDARD_AUTHORIZER : textOf(variable, written), variable)
+  }
+}
+
+const variableOf = (name: string, like: string): string =>
+  `KAFKA_${like.startsWith('KAFKA_CFG_') ? 'CFG_' : ''}${name.toUpperCase().replaceAll('.', '_')}`
+
+/** @returns the variable that was probably meant */
+function correctionOf(variable: string): string | undefined {
+  const name = nameOf(variable)
+  const [prefix = ''] = ofOneListener.exec(name) ?? []
+  const general = name.slice(prefix.length)
+  const meant = isMisspelt(general) ? closestName(general) : undefined
+  return meant === undefined || meant === general ? undefined : variableOf(prefix + meant, variable)
+}
+
+/**
+ * A value may be a password, so only names are shown.
+ *
+ * @returns one line for the variables without effect, and one for those among them that ask for security
+ * @throws ConfigError if a misspelt variable asks for security
+ */
+export function unusedVariables({ left, sources }: Draft, { listeners }: NodeConfig): string[] {
+  const isOpen = [...listeners.protocols.values()].every((each) => each === 'PLAINTEXT')
+  const idle = [...sources]
+    .filter(([name]) =>
+      /^(listener\.name\..*)?(sasl|ssl)\./.test(name) ? isOpen : effectOf(name).effect !== 'works' && !asksForSecurity(sources.get(name) ?? ''),
+    )
+    .map(([, variable]) => variable)
+  const unused = [...new Set([...left.keys(), ...idle])].sort()
+  const ofSecurity = unused.filter(asksForSecurity)
+  const others = unused.filter((variable) => !asksForSecurity(variable)).map((variable) => {
+    const meant = correctionOf(variable)
+    if (meant !== undefined && asksForSecurity(meant)) ofSecurity.push(variable)
+    return meant === undefined ? variable : `${variable} (did you mean ${meant}?)`
+  })
+  for (const variable of ofSecurity.filter((each) => left.has(each))) {
+    const meant = correctionOf(variable)
+    if (meant) misconfigured(`${variable}: there is no such configuration; did you mean ${meant}?`)
+  }
+  const protocols = [...listeners.protocols].map(([name, protocol]) => `${name}:${protocol}`)
+  return [
+    ...(others.length > 0 ? [`these variables have no effect here: ${others.join(', ')}`] : []),
+    ...(ofSecurity.length > 0
+      ? [
+          `these variables ask for security, but protect nothing: ${ofSecurity.join(', ')}. The listeners are ${protocols.join()}, and PLAINTEXT lets everybody in`,
+        ]
+      : []),
+  ]
+}
