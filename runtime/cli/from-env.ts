@@ -21,21 +21,32 @@ const servers = [
 ] as const
 
 function prepare(described: FromEnvironment, options: NodeOptions, features: string[] = []): void {
-  const log = streamLogger(process.stderr, { level: options.logLevel, ...(options.json && { json: true }) })
+  const log = streamLogger(process.stderr, {
+    level: options.logLevel,
+    ...(options.json && { json: true }),
+  })
   const warn = (text: string) => log.warn({}, text)
   for (const warning of described.warnings) warn(warning)
   formatVolume(described, features, warn)
 }
 
 /** @param ofCluster the options and variables that only a whole cluster has, by their names */
-async function runOneOfSeveral(described: FromEnvironment, options: NodeOptions, ofCluster: object = {}) {
+async function runOneOfSeveral(
+  described: FromEnvironment,
+  options: NodeOptions,
+  ofCluster: object = {},
+) {
   const { SAMSA_SETUP, SAMSA_TOPICS } = process.env
   const KAFKA_CREATE_TOPICS = described.topics.size > 0
   const all = { SAMSA_SETUP, SAMSA_TOPICS, KAFKA_CREATE_TOPICS, ...ofCluster }
   const [name] = Object.entries(all).find(([, value]) => value) ?? []
   if (name !== undefined) {
-    const advice = /topic|setup/i.test(name) ? ', and run samsa topics create when the cluster is healthy' : ''
-    throw new UserError(`${name} needs a whole cluster in this process, but this is one node; remove it${advice}`)
+    const advice = /topic|setup/i.test(name)
+      ? ', and run samsa topics create when the cluster is healthy'
+      : ''
+    throw new UserError(
+      `${name} needs a whole cluster in this process, but this is one node; remove it${advice}`,
+    )
   }
   prepare(described, options)
   await (await import('./node.ts')).runNode(described.node, options)
@@ -44,31 +55,47 @@ async function runOneOfSeveral(described: FromEnvironment, options: NodeOptions,
 /** @throws UserError, or the error that ended the node */
 export async function nodeFromEnv(file: string | undefined, options: NodeOptions): Promise<void> {
   const overrides = pairsOf(options.override ?? [], { option: '--override', form })
-  await runOneOfSeveral(readEnvironment(process.env, { file, overrides, isOneOfSeveral: true }), options)
+  await runOneOfSeveral(
+    readEnvironment(process.env, { file, overrides, isOneOfSeveral: true }),
+    options,
+  )
 }
 
 /** @throws UserError, or the error that ended a node */
-export async function startFromEnv(options: ClusterArguments): Promise<void> {
+export async function startFromEnv(
+  options: ClusterArguments & { schemaRegistry?: string },
+): Promise<void> {
   const overrides = pairsOf(options.config ?? [], { option: '--config', form })
   for (const [option, name] of servers) {
     const at = options[option]
     if (at !== undefined) overrides.set(name, at || '')
   }
-  const described = readEnvironment(process.env, { overrides, allowedHosts: options.allowHost ?? [] })
+  const described = readEnvironment(process.env, {
+    overrides,
+    allowedHosts: options.allowHost ?? [],
+  })
   const { node, properties, topics } = described
   const { SAMSA_SETUP, SAMSA_TOPICS } = process.env
   const { setup = SAMSA_SETUP, topic = [], control, kafkaVersion, acls } = options
   if (!described.isAlone) {
-    const flags = { '--setup': options.setup, '--topic': options.topic, '--control': control, '--kafka-version': kafkaVersion, '--acls': acls }
+    const flags = {
+      '--setup': options.setup,
+      '--topic': options.topic,
+      '--control': control,
+      '--kafka-version': kafkaVersion,
+      '--acls': acls,
+    }
     return runOneOfSeveral(described, options, flags)
   }
   const addresses = servers.flatMap(([option, name]) => {
     const [at, ...more] = entriesOf(properties.get(name))
-    if (more.length > 0) throw new UserError(`${name}: a single node serves one address; leave the others out`)
+    if (more.length > 0)
+      throw new UserError(`${name}: a single node serves one address; leave the others out`)
     properties.delete(name)
     return at === undefined ? [] : [[option, at]]
   })
-  const releases = kafkaVersion === undefined ? undefined : await import('../embedded/kit/releases/offering.ts')
+  const releases =
+    kafkaVersion === undefined ? undefined : await import('../embedded/kit/releases/offering.ts')
   const { start } = await import('./start.ts')
   const allowHost = entriesOf(properties.get(ALLOWED_HOSTS))
   properties.delete(ALLOWED_HOSTS)
@@ -78,7 +105,7 @@ export async function startFromEnv(options: ClusterArguments): Promise<void> {
       ...(allowHost.length > 0 && options.console !== false && { allowHost }),
       ...Object.fromEntries(addresses),
       ...(setup && { setup }),
-      topic: [...entriesOf(SAMSA_TOPICS?.replace(/\s+/g, ',')), ...topic],
+      topic: [...(SAMSA_TOPICS?.match(/[^,\s]+/g) ?? []), ...topic],
       brokers: 1,
       data: node.metadataLogDir,
       config: [...properties].map(([name, value]) => `${name}=${value}`),

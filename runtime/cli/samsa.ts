@@ -166,7 +166,18 @@ clusterCommand(program.command('start'), KAFKA_PORT)
     collect,
   )
   .addOption(
-    fromEnv().conflicts(['brokers', 'controllers', 'port', 'racks', 'data', 'ephemeral', 'host', 'advertisedHost', 'security', 'saslMechanism']),
+    fromEnv().conflicts([
+      'brokers',
+      'controllers',
+      'port',
+      'racks',
+      'data',
+      'ephemeral',
+      'host',
+      'advertisedHost',
+      'security',
+      'saslMechanism',
+    ]),
   )
   .option('--json', 'print one JSON object a line, for scripts')
   .addHelpText(
@@ -185,7 +196,9 @@ For applications on this machine (port 9092) and in containers (port 19092):
   )
   .action((options) =>
     running(options.json ?? false, async () =>
-      options.fromEnv ? (await import('./from-env.ts')).startFromEnv(options) : (await import('./start.ts')).start(options, KAFKA_PORT),
+      options.fromEnv
+        ? (await import('./from-env.ts')).startFromEnv(options)
+        : (await import('./start.ts')).start(options, KAFKA_PORT),
     ),
   )
 
@@ -237,7 +250,11 @@ program
   )
   .addOption(logLevel().default('info'))
   .action((file, options) =>
-    running(false, async () => options.fromEnv ? (await import('./from-env.ts')).nodeFromEnv(file, options) : (await import('./node.ts')).node(file, options)),
+    running(false, async () =>
+      options.fromEnv
+        ? (await import('./from-env.ts')).nodeFromEnv(file, options)
+        : (await import('./node.ts')).node(file, options),
+    ),
   )
 
 program

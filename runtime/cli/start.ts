@@ -73,7 +73,11 @@ export async function start(
   )
   const { startObservedCluster } = await importing
   const { observe, stage } = startStage(options.brokers + options.controllers, inspect)
-  const starting = startObservedCluster(given, beside?.observing(observe) ?? observe, options.control !== undefined)
+  const starting = startObservedCluster(
+    given,
+    beside?.observing(observe) ?? observe,
+    options.control !== undefined,
+  )
   reportWhileSlow(starting, { doing: 'starting', stage }, terminal)
   let control: ControlServer | undefined
   let removeFiles = () => {}

@@ -82,7 +82,7 @@ export function loginSectionsOf(file: string, text: string): Map<string, LoginMo
   return sections
 }
 
-export const quoted = (text: string): string =>
+const quoted = (text: string): string =>
   `"${text.replace(/["\\]/g, '\\$&').replaceAll('\n', '\\n').replaceAll('\r', '\\r')}"`
 
 export const jaasLineOf = ({ name, options }: LoginModule): string =>

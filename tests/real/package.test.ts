@@ -9,6 +9,7 @@ import * as assert from 'uvu/assert'
 import { isBuildCurrent } from '../../build/sources.js'
 import { startCluster } from '../../runtime/index.ts'
 import { clientFolder, node24, peersFolder, skipUnless } from '../support/peers.ts'
+import { addImageTests } from './package/image.ts'
 import { cloneInto, createProject } from './package/project.ts'
 import {
   byTsJest,
@@ -398,5 +399,8 @@ test('npm installs the package from the folder of a fresh clone', async () => {
   other.write('try.cjs', `const { startCluster } = require('samsa')${startsOne}`)
   assert.is((await other.node('try.cjs')).length, 1)
 })
+
+// The test above has run `npm ci` in the clone, as the first step of the image does.
+addImageTests(test, clone)
 
 if (skipUnless('git', 'node24', 'confluent-node', 'platformatic-kafka')) test.run()

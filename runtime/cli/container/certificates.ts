@@ -1,8 +1,8 @@
 /** Finds the key stores where the images of Apache, Confluent and Bitnami expect them. */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { takeSecret } from './logins.ts'
 import type { SecuredListener } from './layout.ts'
+import { takeSecret } from './logins.ts'
 import { type Draft, fileText, offer, secretIn, take } from './variables.ts'
 
 const SECRETS = 'etc/kafka/secrets'
@@ -22,7 +22,11 @@ export function takeSecretFiles(draft: Draft, root: string): void {
 }
 
 export function takeBitnamiTls(draft: Draft, listeners: SecuredListener[], root: string): void {
-  const [AUTH, TYPE, PASSWORD] = ['KAFKA_TLS_CLIENT_AUTH', 'KAFKA_TLS_TYPE', 'KAFKA_CERTIFICATE_PASSWORD']
+  const [AUTH, TYPE, PASSWORD] = [
+    'KAFKA_TLS_CLIENT_AUTH',
+    'KAFKA_TLS_TYPE',
+    'KAFKA_CERTIFICATE_PASSWORD',
+  ]
   // Unlike Kafka, this image asks clients for certificates by default.
   offer(draft, 'ssl.client.auth', take(draft, AUTH) ?? 'required', AUTH)
   for (const { name } of listeners) {
@@ -37,7 +41,9 @@ export function takeBitnamiTls(draft: Draft, listeners: SecuredListener[], root:
   offer(draft, 'ssl.key.password', password, PASSWORD)
   const stores = {
     keystore: found(`kafka.keystore.${isPem ? 'pem' : 'jks'}`),
-    truststore: take(draft, 'KAFKA_TLS_TRUSTSTORE_FILE') ?? found(`kafka.truststore.${isPem ? 'pem' : 'jks'}`),
+    truststore:
+      take(draft, 'KAFKA_TLS_TRUSTSTORE_FILE') ??
+      found(`kafka.truststore.${isPem ? 'pem' : 'jks'}`),
   }
   if (isPem) {
     const texts = {
@@ -45,7 +51,8 @@ export function takeBitnamiTls(draft: Draft, listeners: SecuredListener[], root:
       'ssl.keystore.certificate.chain': stores.keystore,
       'ssl.truststore.certificates': stores.truststore,
     }
-    for (const [name, path] of Object.entries(texts)) offer(draft, name, path && fileText(TYPE, path), TYPE)
+    for (const [name, path] of Object.entries(texts))
+      offer(draft, name, path && fileText(TYPE, path), TYPE)
   } else {
     for (const [kind, path] of Object.entries(stores)) {
       offer(draft, `ssl.${kind}.location`, path)

@@ -54,15 +54,19 @@ function takeTopics(draft: Draft): Map<string, TopicOptions> {
   const VARIABLE = 'KAFKA_CREATE_TOPICS'
   const separator = take(draft, `${VARIABLE}_SEPARATOR`)
   const list = take(draft, VARIABLE) ?? ''
-  const entries = entriesOf((separator ? list.replaceAll(separator, ',') : list).replace(/\s+/g, ','))
+  const entries = entriesOf(
+    (separator ? list.replaceAll(separator, ',') : list).replace(/\s+/g, ','),
+  )
   return new Map(
     entries.map((entry) => {
       const [, name, partitions = -1, replicas = -1, policy] =
         /^([\w.-]+)(?::(\d+)(?::(\d+)(?::(compact|delete))?)?)?$/.exec(entry) ?? []
       if (name === undefined) {
-        misconfigured(`${VARIABLE}: '${entry}' is not a topic; write name:partitions:replicas, such as orders:6:1`)
+        misconfigured(
+          `${VARIABLE}: '${entry}' is not a topic; write name:partitions:replicas, such as orders:6:1`,
+        )
       }
-      const config = policy === undefined ? {} : { 'cleanup.policy': policy }
+      const config: Record<string, string> = policy ? { 'cleanup.policy': policy } : {}
       return [name, { partitions: Number(partitions), replicationFactor: Number(replicas), config }]
     }),
   )
@@ -72,7 +76,8 @@ function takeTopics(draft: Draft): Map<string, TopicOptions> {
 function takeRegistry(draft: Draft): void {
   const [LISTENERS, NAME] = ['SCHEMA_REGISTRY_LISTENERS', 'schema.registry.listeners']
   offer(draft, NAME, take(draft, LISTENERS), LISTENERS)
-  const ofSecurity = /^SCHEMA_REGISTRY_(AUTHENTICATION|SSL|RESOURCE_EXTENSION|REST_SERVLET|CONFLUENT)_/
+  const ofSecurity =
+    /^SCHEMA_REGISTRY_(AUTHENTICATION|SSL|RESOURCE_EXTENSION|REST_SERVLET|CONFLUENT)_/
   const asked = [...draft.left.keys()].find((variable) => ofSecurity.test(variable))
   if (asked === undefined || !draft.properties.has(NAME)) return
   misconfigured(
@@ -104,7 +109,9 @@ function checkedNode({ properties, sources }: Draft, isAlone: boolean): NodeConf
     const mistake = likelyMistake({ name, value, written: '', line: 0 })
     const spelt = name.replace(/[._-]/g, (sign) => '_'.repeat('._-'.indexOf(sign) + 1))
     const variable = sources.get(name) ?? `KAFKA_${spelt.toUpperCase()}`
-    const message = error.message.replace(`${name}: `, (subject) => (error.message.startsWith(subject) ? '' : subject))
+    const message = error.message.replace(`${name}: `, (subject) =>
+      error.message.startsWith(subject) ? '' : subject,
+    )
     return misconfigured(`${variable}: ${message}${mistake ? `; ${mistake}` : ''}`)
   }
 }
@@ -116,7 +123,10 @@ function defaultFolder(isContainer: boolean, isBitnami: boolean, root: string): 
 }
 
 /** @throws ConfigError with one line that names the variable and says what to do */
-export function readEnvironment(env: Environment, surroundings: Surroundings = {}): FromEnvironment {
+export function readEnvironment(
+  env: Environment,
+  surroundings: Surroundings = {},
+): FromEnvironment {
   const { overrides = [], allowedHosts = [], root = '/' } = surroundings
   const isContainer = Boolean(env['SAMSA_CONTAINER'])
   const draft = draftOf(env)
@@ -127,17 +137,24 @@ export function readEnvironment(env: Environment, surroundings: Surroundings = {
   takeProperties(draft)
   const mounted = isContainer ? mountedFiles.map((path) => join(root, path)) : []
   const file = surroundings.file ?? mounted.find((path) => existsSync(path))
-  for (const [name, value] of file ? readProperties(file) : []) offer(draft, name, value, `${file}: ${name}`)
+  for (const [name, value] of file ? readProperties(file) : [])
+    offer(draft, name, value, `${file}: ${name}`)
   takeRegistry(draft)
   const isAlone = completeLayout(draft, surroundings.isOneOfSeveral)
-  if (!draft.properties.has('log.dir')) offer(draft, 'log.dirs', defaultFolder(isContainer, isBitnami, root))
+  if (!draft.properties.has('log.dir'))
+    offer(draft, 'log.dirs', defaultFolder(isContainer, isBitnami, root))
   const scramUsers = takeSecurity(draft, { isAlone, isBitnami, root })
   const [clusterId] = clusterIds.flatMap((variable) => take(draft, variable) ?? [])
   const initialControllers = take(draft, 'KAFKA_INITIAL_CONTROLLERS')
   const topics = takeTopics(draft)
   const { properties } = draft
-  const hosts = entriesOf(properties.get('advertised.listeners')).map((each) => each.replace(/^.*\/\/|:\d+$/g, ''))
-  allowNames(properties, [...(properties.get('console.listeners') ? hosts : []), ...hostNamesOf('--allow-host', allowedHosts)])
+  const hosts = entriesOf(properties.get('advertised.listeners')).map((each) =>
+    each.replace(/^.*\/\/|:\d+$/g, ''),
+  )
+  allowNames(properties, [
+    ...(properties.get('console.listeners') ? hosts : []),
+    ...hostNamesOf('--allow-host', allowedHosts),
+  ])
   const node = checkedNode(draft, isAlone)
   const warnings = [...draft.warnings, ...unusedVariables(draft, node)]
   return { node, properties, isAlone, topics, warnings, clusterId, initialControllers, scramUsers }

@@ -34,7 +34,11 @@ function votersOf({ node, isAlone, initialControllers }: Described): FormatOptio
 }
 
 /** @throws UserError */
-export function formatVolume(described: Described, features: string[], warn: (text: string) => void) {
+export function formatVolume(
+  described: Described,
+  features: string[],
+  warn: (text: string) => void,
+) {
   const { node, isAlone, clusterId: given, scramUsers } = described
   const folders = [node.metadataLogDir, ...node.logDirs]
   try {
@@ -46,11 +50,15 @@ export function formatVolume(described: Described, features: string[], warn: (te
       warn(`the id of the cluster is ${held ?? asked}, not ${given}, because ${why}`)
     }
     if (!found.includes(undefined)) return
-    const unique = new Map(scramUsers.map(([mechanism, user]) => [`${mechanism} ${user.name}`, { mechanism, ...user }]))
+    const unique = new Map(
+      scramUsers.map(([mechanism, user]) => [`${mechanism} ${user.name}`, { mechanism, ...user }]),
+    )
     const options = {
       ...(found[0] === undefined ? votersOf(described) : {}),
       clusterId: held === undefined ? (asked ?? (isAlone ? undefined : SHARED_ID)) : undefined,
-      addScram: [...unique.values()].map(({ mechanism, name, password }) => `${mechanism}=[name="${name}",password="${password}"]`),
+      addScram: [...unique.values()].map(
+        ({ mechanism, name, password }) => `${mechanism}=[name="${name}",password="${password}"]`,
+      ),
     }
     formatNodes([node], { ...options, features, ignoreFormatted: true }, Date.now())
   } catch (why) {

@@ -14,7 +14,9 @@ function stateOf(nodes: readonly NodeParts[]): string {
 
 /** Call it when the start is complete, with the topics and the registry. */
 export function serveHealth(nodes: () => readonly NodeParts[]): void {
-  createServer((socket) => socket.on('error', () => {}).end(stateOf(nodes()), () => socket.destroy()))
+  createServer((socket) =>
+    socket.on('error', () => {}).end(stateOf(nodes()), () => socket.destroy()),
+  )
     // If a second Samsa starts in the container, the first one keeps the socket.
     .on('error', () => {})
     .listen(healthSocket())

@@ -37,7 +37,8 @@ function addressOf(option: string, text: string): { host: string; port: number |
 /** The console answers under the names that the user has given to the brokers, too. */
 export function allowNames(config: Map<string, string>, hosts: readonly string[]): void {
   const names = hosts.filter((host) => /^[\w.-]+$/.test(host) && !isLocal(host) && !isIP(host))
-  if (names.length > 0) config.set(ALLOWED_HOSTS, [config.get(ALLOWED_HOSTS) ?? [], names].flat().join())
+  if (names.length > 0)
+    config.set(ALLOWED_HOSTS, [config.get(ALLOWED_HOSTS) ?? [], names].flat().join())
 }
 
 function listenersOf(host: string, names: readonly string[], options: ClusterOptions) {
@@ -51,7 +52,9 @@ function listenersOf(host: string, names: readonly string[], options: ClusterOpt
     }
     const port = given ?? (first === 0 ? 0 : first + index * PORTS_APART)
     if (port + brokers > 65_536) {
-      throw new UserError(`--advertised-host ${text}: no ports are left; write ${advertised}:PORT with a lower one`)
+      throw new UserError(
+        `--advertised-host ${text}: no ports are left; write ${advertised}:PORT with a lower one`,
+      )
     }
     // Applications on this machine would not find a listener on another of its addresses.
     const bound = isLocal(advertised) && !isAny(host) && !isLocal(host) ? LOOPBACK : host
@@ -63,20 +66,39 @@ function listenersOf(host: string, names: readonly string[], options: ClusterOpt
  * @param isConsoleAsked false for the default console, which stays on the loopback address
  * @throws UserError
  */
-export function withHosts(options: ClusterOptions, given: HostArguments, isConsoleAsked: boolean): ClusterOptions {
+export function withHosts(
+  options: ClusterOptions,
+  given: HostArguments,
+  isConsoleAsked: boolean,
+): ClusterOptions {
   const { config: before = {}, security = 'PLAINTEXT' } = options
   const config = new Map(Object.entries(before).map(([name, value]) => [name, String(value)]))
-  const own = ['listeners', 'advertised.listeners', 'listener.security.protocol.map'].find((name) => config.has(name))
+  const own = ['listeners', 'advertised.listeners', 'listener.security.protocol.map'].find((name) =>
+    config.has(name),
+  )
   if (own !== undefined) {
-    throw new UserError(`${given.host ? '--host' : '--advertised-host'} and the configuration ${own} exclude each other; give one of them`)
+    throw new UserError(
+      `${given.host ? '--host' : '--advertised-host'} and the configuration ${own} exclude each other; give one of them`,
+    )
   }
   const { host } = addressOf('--host', given.host ?? LOOPBACK)
-  const listeners = listenersOf(host, given.advertisedHost ?? [isAny(host) ? 'localhost' : host], options)
+  const listeners = listenersOf(
+    host,
+    given.advertisedHost ?? [isAny(host) ? 'localhost' : host],
+    options,
+  )
   const list = (key: 'bound' | 'advertised') =>
     listeners.map((each) => `${each.name}://${bracketed(each[key])}:${each.port}`).join()
   config.set('listeners', list('bound')).set('advertised.listeners', list('advertised'))
-  config.set('listener.security.protocol.map', listeners.map(({ name }) => `${name}:${security}`).join())
-  if (isConsoleAsked) allowNames(config, listeners.map(({ advertised }) => advertised))
+  config.set(
+    'listener.security.protocol.map',
+    listeners.map(({ name }) => `${name}:${security}`).join(),
+  )
+  if (isConsoleAsked)
+    allowNames(
+      config,
+      listeners.map(({ advertised }) => advertised),
+    )
   const isPort = (at: unknown) => /^\d+$/.test(String(at))
   const { console: consoleAt, schemaRegistry } = options
   return {
@@ -91,7 +113,9 @@ export function withHosts(options: ClusterOptions, given: HostArguments, isConso
 function audienceOf(advertised: string, bound: string, isContainer: boolean): string {
   if (isLocal(advertised)) {
     if (!isContainer) return 'applications on this machine'
-    return isLocal(bound) ? 'applications in this container' : 'applications on the host, if it publishes these ports'
+    return isLocal(bound)
+      ? 'applications in this container'
+      : 'applications on the host, if it publishes these ports'
   }
   const who = /^host\.(docker|containers)\.internal$/.test(advertised)
     ? 'applications in containers'
@@ -101,7 +125,9 @@ function audienceOf(advertised: string, bound: string, isContainer: boolean): st
 
 /** Tells for each listener which applications can use it. */
 export function servedAddresses(nodes: readonly NodeParts[], isContainer: boolean) {
-  const all = nodes.flatMap(({ listeners }) => listeners()).filter(({ isController }) => !isController)
+  const all = nodes
+    .flatMap(({ listeners }) => listeners())
+    .filter(({ isController }) => !isController)
   return all
     .filter(({ name }, at) => all.findIndex((each) => each.name === name) === at)
     .map(({ name, advertised, bound }) => ({

@@ -76,7 +76,10 @@ export function securedListeners({ properties }: Draft): SecuredListener[] {
   const upper = (name: string) => entriesOf(properties.get(name)?.toUpperCase())
   const pairs = upper('listener.security.protocol.map').map((pair) => pair.split(/\s*:\s*/))
   const controllers = upper('controller.listener.names')
-  const names = new Set([...upper('listeners').map((each) => each.replace(/:.*/, '')), ...controllers])
+  const names = new Set([
+    ...upper('listeners').map((each) => each.replace(/:.*/, '')),
+    ...controllers,
+  ])
   return [...names]
     .map((name) => ({
       name,

@@ -20,7 +20,8 @@ const modules = new Map([
   ['PLAIN', 'plain.PlainLoginModule'],
   ['OAUTHBEARER', 'oauthbearer.OAuthBearerLoginModule'],
 ])
-const moduleOf = (mechanism: string): string => KAFKA + (modules.get(mechanism) ?? 'scram.ScramLoginModule')
+const moduleOf = (mechanism: string): string =>
+  KAFKA + (modules.get(mechanism) ?? 'scram.ScramLoginModule')
 
 const settingOf = (listener: string, mechanism: string): string =>
   `listener.name.${listener}.${mechanism}.sasl.jaas.config`.toLowerCase()
@@ -34,8 +35,10 @@ export function takeSecret(draft: Draft, variable: string): string | undefined {
 /** As in Kafka, a listener takes the section `<listener>.KafkaServer`, or else `KafkaServer`. */
 export function takeJaasFile(draft: Draft, listeners: SecuredListener[], root: string): boolean {
   const OPTS = 'KAFKA_OPTS'
-  const [, named] = /-Djava\.security\.auth\.login\.config==?["']?([^\s"']+)/.exec(draft.left.get(OPTS) ?? '') ?? []
-  const path = named ?? bitnamiFiles.map((file) => join(root, file)).find((file) => existsSync(file))
+  const [, named] =
+    /-Djava\.security\.auth\.login\.config==?["']?([^\s"']+)/.exec(draft.left.get(OPTS) ?? '') ?? []
+  const path =
+    named ?? bitnamiFiles.map((file) => join(root, file)).find((file) => existsSync(file))
   if (path === undefined) return false
   if (named !== undefined) draft.left.delete(OPTS)
   const sections = loginSectionsOf(path, fileText(OPTS, path))
@@ -51,12 +54,17 @@ export function takeJaasFile(draft: Draft, listeners: SecuredListener[], root: s
 
 /** @param hasOthers users are defined in another way, so the image's well-known user is not needed */
 function takeClients(draft: Draft, hasOthers: boolean): User[] {
-  const listed = (variable: string) => takeSecret(draft, variable)?.split(/[,;\s]+/).filter(Boolean)
+  const listed = (variable: string) =>
+    takeSecret(draft, variable)
+      ?.split(/[,;\s]+/)
+      .filter(Boolean)
   const names = listed('KAFKA_CLIENT_USERS') ?? listed('KAFKA_CLIENT_USER')
   const given = listed('KAFKA_CLIENT_PASSWORDS') ?? listed('KAFKA_CLIENT_PASSWORD')
   if (names === undefined && given === undefined && hasOthers) return []
   if (given === undefined) {
-    draft.warnings.push("KAFKA_CLIENT_PASSWORDS is not set, so the default password of Bitnami's image lets clients in")
+    draft.warnings.push(
+      "KAFKA_CLIENT_PASSWORDS is not set, so the default password of Bitnami's image lets clients in",
+    )
   }
   const passwords = given ?? [BITNAMI_PASSWORD]
   if ((names?.length ?? 1) !== passwords.length) {
@@ -66,18 +74,28 @@ function takeClients(draft: Draft, hasOthers: boolean): User[] {
 }
 
 /** A node that is alone logs in nowhere, so it gets no account with a well-known password. */
-function takeAccount(draft: Draft, kind: keyof typeof accounts, clients: User[], isAlone: boolean): User[] {
+function takeAccount(
+  draft: Draft,
+  kind: keyof typeof accounts,
+  clients: User[],
+  isAlone: boolean,
+): User[] {
   const named = takeSecret(draft, `KAFKA_${kind}_USER`) ?? accounts[kind]
-  const password = takeSecret(draft, `KAFKA_${kind}_PASSWORD`) ?? clients.find(({ name }) => name === named)?.password
+  const password =
+    takeSecret(draft, `KAFKA_${kind}_PASSWORD`) ??
+    clients.find(({ name }) => name === named)?.password
   if (password !== undefined) return [{ name: named, password }]
   if (isAlone) return []
-  draft.warnings.push(`KAFKA_${kind}_PASSWORD is not set, so the default password of Bitnami's image lets nodes in`)
+  draft.warnings.push(
+    `KAFKA_${kind}_PASSWORD is not set, so the default password of Bitnami's image lets nodes in`,
+  )
   return [{ name: named, password: BITNAMI_PASSWORD }]
 }
 
 function loginOf(mechanism: string, users: User[], own: User | undefined): LoginModule {
   const options = new Map(own && Object.entries({ username: own.name, password: own.password }))
-  if (mechanism === 'PLAIN') for (const { name, password } of users) options.set(`user_${name}`, password)
+  if (mechanism === 'PLAIN')
+    for (const { name, password } of users) options.set(`user_${name}`, password)
   return { name: moduleOf(mechanism), options }
 }
 
@@ -88,22 +106,38 @@ export function takeBitnamiUsers(
   { isAlone, hasJaasFile }: { isAlone: boolean; hasJaasFile: boolean },
 ): [mechanism: string, user: User][] {
   const { properties } = draft
-  const hasOthers = hasJaasFile || [...properties.keys()].some((name) => name.endsWith('.jaas.config'))
+  const hasOthers =
+    hasJaasFile || [...properties.keys()].some((name) => name.endsWith('.jaas.config'))
   offer(draft, 'sasl.enabled.mechanisms', 'PLAIN,SCRAM-SHA-256,SCRAM-SHA-512')
-  const interBroker = (properties.get('inter.broker.listener.name') ?? properties.get('security.inter.broker.protocol'))?.toUpperCase()
-  const clients = listeners.some(({ isController }) => !isController) ? takeClients(draft, hasOthers) : []
+  const interBroker = (
+    properties.get('inter.broker.listener.name') ?? properties.get('security.inter.broker.protocol')
+  )?.toUpperCase()
+  const clients = listeners.some(({ isController }) => !isController)
+    ? takeClients(draft, hasOthers)
+    : []
   return listeners.flatMap(({ name, isController }) => {
-    const between = properties.get(`sasl.mechanism.${isController ? 'controller' : 'inter.broker'}.protocol`)
+    const between = properties.get(
+      `sasl.mechanism.${isController ? 'controller' : 'inter.broker'}.protocol`,
+    )
     const [own] = isController
       ? takeAccount(draft, 'CONTROLLER', [], isAlone || hasOthers)
-      : name === interBroker ? takeAccount(draft, 'INTER_BROKER', clients, isAlone || hasOthers) : []
+      : name === interBroker
+        ? takeAccount(draft, 'INTER_BROKER', clients, isAlone || hasOthers)
+        : []
     const enabled = `listener.name.${name.toLowerCase()}.sasl.enabled.mechanisms`
     if (isController) offer(draft, enabled, between)
     const users = [...(isController ? [] : clients), ...(own ? [own] : [])]
-    const mechanisms = entriesOf(properties.get(enabled) ?? properties.get('sasl.enabled.mechanisms'))
+    const mechanisms = entriesOf(
+      properties.get(enabled) ?? properties.get('sasl.enabled.mechanisms'),
+    )
     return mechanisms.flatMap((mechanism) => {
       if (mechanism === 'OAUTHBEARER') return []
-      offer(draft, settingOf(name, mechanism), jaasLineOf(loginOf(mechanism, users, own)), 'KAFKA_CLIENT_USERS')
+      offer(
+        draft,
+        settingOf(name, mechanism),
+        jaasLineOf(loginOf(mechanism, users, own)),
+        'KAFKA_CLIENT_USERS',
+      )
       if (!mechanism.startsWith('SCRAM')) return []
       // SCRAM users can log in at every listener.
       const stored = users.filter((user) => user !== own || mechanism === between)

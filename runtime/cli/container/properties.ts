@@ -32,7 +32,9 @@ function respelt(name: string, listeners: readonly string[]): string {
 /** The longest name comes first, because PLAINTEXT_HOST begins like PLAINTEXT. */
 function listenerNamesIn({ left }: Draft): string[] {
   const lists = [...left].filter(([variable]) => /_(LISTENERS|PROTOCOL_MAP)$/.test(variable))
-  const names = lists.flatMap(([, list]) => list.toLowerCase().match(/(?<=^|[,\s])[\w-]+(?=:)/g) ?? [])
+  const names = lists.flatMap(
+    ([, list]) => list.toLowerCase().match(/(?<=^|[,\s])[\w-]+(?=:)/g) ?? [],
+  )
   return names.sort((a, b) => b.length - a.length)
 }
 
@@ -40,7 +42,8 @@ function isRead(name: string): boolean {
   if (name.startsWith('config.providers.')) return isKnown(name)
   const general = name.replace(ofOneListener, '')
   // The node itself refuses plug-ins that would keep clients out.
-  const isMissing = effectOf(general).effect === 'not built' && !/^(principal|ssl|security)\./.test(general)
+  const isMissing =
+    effectOf(general).effect === 'not built' && !/^(principal|ssl|security)\./.test(general)
   return nodeConfigDefinition(general) !== undefined && !isMissing && name !== 'sasl.jaas.config'
 }
 
@@ -79,16 +82,20 @@ export function unusedVariables({ left, sources }: Draft, { listeners }: NodeCon
   const isOpen = [...listeners.protocols.values()].every((each) => each === 'PLAINTEXT')
   const idle = [...sources]
     .filter(([name]) =>
-      /^(listener\.name\..*)?(sasl|ssl)\./.test(name) ? isOpen : effectOf(name).effect !== 'works' && !asksForSecurity(sources.get(name) ?? ''),
+      /^(listener\.name\..*)?(sasl|ssl)\./.test(name)
+        ? isOpen
+        : effectOf(name).effect !== 'works' && !asksForSecurity(sources.get(name) ?? ''),
     )
     .map(([, variable]) => variable)
   const unused = [...new Set([...left.keys(), ...idle])].sort()
   const ofSecurity = unused.filter(asksForSecurity)
-  const others = unused.filter((variable) => !asksForSecurity(variable)).map((variable) => {
-    const meant = correctionOf(variable)
-    if (meant !== undefined && asksForSecurity(meant)) ofSecurity.push(variable)
-    return meant === undefined ? variable : `${variable} (did you mean ${meant}?)`
-  })
+  const others = unused
+    .filter((variable) => !asksForSecurity(variable))
+    .map((variable) => {
+      const meant = correctionOf(variable)
+      if (meant !== undefined && asksForSecurity(meant)) ofSecurity.push(variable)
+      return meant === undefined ? variable : `${variable} (did you mean ${meant}?)`
+    })
   for (const variable of ofSecurity.filter((each) => left.has(each))) {
     const meant = correctionOf(variable)
     if (meant) misconfigured(`${variable}: there is no such configuration; did you mean ${meant}?`)

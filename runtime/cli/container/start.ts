@@ -13,17 +13,25 @@ export function containerStart(given: HostArguments & { console?: string | false
   const nodes = new Map<number, NodeParts>()
   return {
     withHosts: (options: ClusterOptions): ClusterOptions =>
-      (given.host ?? given.advertisedHost) ? withHosts(options, given, Boolean(given.console)) : options,
-    observing: (observe: Observe): Observe => (parts) => {
-      nodes.set(parts.node.nodeId, parts)
-      observe(parts)
-    },
+      (given.host ?? given.advertisedHost)
+        ? withHosts(options, given, Boolean(given.console))
+        : options,
+    observing:
+      (observe: Observe): Observe =>
+      (parts) => {
+        nodes.set(parts.node.nodeId, parts)
+        observe(parts)
+      },
     /** Call it when the cluster is ready. */
     announce(print: Print): void {
       if (isContainer) serveHealth(() => [...nodes.values()])
       const byId = [...nodes.values()].sort((a, b) => a.node.nodeId - b.node.nodeId)
       for (const served of servedAddresses(byId, isContainer)) {
-        print('listener', served, printable(`listener  ${served['bootstrap.servers']}  for ${served.for}`))
+        print(
+          'listener',
+          served,
+          printable(`listener  ${served['bootstrap.servers']}  for ${served.for}`),
+        )
       }
     },
   }

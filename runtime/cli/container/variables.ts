@@ -22,8 +22,7 @@ export type Draft = {
 }
 
 const ofKafka = /^(KAFKA_|SCHEMA_REGISTRY_|JMX_PORT$|CLUSTER_ID$|ALLOW_PLAINTEXT_LISTENER$)/
-const script =
-  /^((KAFKA_\w+|HOSTNAME|PORT|BROKER_ID|RACK)_COMMAND|CUSTOM_INIT_SCRIPT)$/
+const script = /^((KAFKA_\w+|HOSTNAME|PORT|BROKER_ID|RACK)_COMMAND|CUSTOM_INIT_SCRIPT)$/
 
 /** Kubernetes and Docker's links add these for each service, such as one that is called kafka. */
 const isInjected = (name: string, value: string): boolean =>
@@ -40,7 +39,9 @@ export function draftOf(env: Environment): Draft {
     const value = env[name]?.trim() ?? ''
     if (value === '' && !mayBeEmpty.test(name)) continue
     if (script.test(name)) {
-      misconfigured(`${name}: Samsa runs no shell commands; remove it, and write its result instead`)
+      misconfigured(
+        `${name}: Samsa runs no shell commands; remove it, and write its result instead`,
+      )
     }
     if (ofKafka.test(name) && !isInjected(name, value)) left.set(name, value)
   }

@@ -37,8 +37,10 @@ async function lookOf(options: HealthOptions): Promise<Look> {
   const { json: _, wait: __, ...aboutBrokers } = options
   if (!env['SAMSA_CONTAINER'] || Object.keys(aboutBrokers).length > 0) return lookAtBrokers(options)
   // A container of the image may also be a client that waits for another one.
-  const namesCluster = env['KAFKA_BOOTSTRAP_SERVERS'] || env['KAFKA_BROKERS'] || env['SAMSA_PROFILE']
-  const isClient = namesCluster && !Object.keys(env).some((name) => /^KAFKA_.*LISTENERS$/.test(name))
+  const namesCluster =
+    env['KAFKA_BOOTSTRAP_SERVERS'] || env['KAFKA_BROKERS'] || env['SAMSA_PROFILE']
+  const isClient =
+    namesCluster && !Object.keys(env).some((name) => /^KAFKA_.*LISTENERS$/.test(name))
   if (isClient) return lookAtBrokers(options)
   return async (timeoutMs) => {
     const answer = await askContainer(timeoutMs)

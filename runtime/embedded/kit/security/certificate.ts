@@ -63,15 +63,17 @@ const newKeys = () => generateKeyPairSync('ec', { namedCurve: 'prime256v1' })
 const nameOf = (commonName: string) =>
   sequence(der(tags.set, sequence(oid('commonName'), der(tags.text, Buffer.from(commonName)))))
 
-/** Its certificates are valid for `localhost`, and do not expire. */
-export function createAuthority() {
+const hostName = (host: string): Buffer =>
+  /^\d+(\.\d+){3}$/.test(host)
+    ? der(IP_ADDRESS, Buffer.from(host.split('.').map(Number)))
+    : der(DNS_NAME, Buffer.from(host))
+
+/** Its certificates are valid for `localhost` and these hosts, and do not expire. */
+export function createAuthority(otherHosts: readonly string[] = []) {
   const own = newKeys()
   const issuer = nameOf('Samsa test cluster')
   const algorithm = sequence(oid('ecdsaWithSha256'))
-  const hosts = sequence(
-    der(DNS_NAME, Buffer.from('localhost')),
-    der(IP_ADDRESS, Buffer.from([127, 0, 0, 1])),
-  )
+  const hosts = sequence(...[...new Set(['localhost', '127.0.0.1', ...otherHosts])].map(hostName))
 
   function certify(subject: Buffer, publicKey: KeyObject, purpose: Buffer): string {
     const body = sequence(

@@ -66,7 +66,7 @@ export async function secured(
   const passwords = passwordsOf(options.users)
   const scram = scramNamed(options.saslMechanism ?? '')
   return {
-    config: { ...tls?.config, ...sasl?.config },
+    config: { ...tls?.config, ...forEachListener(protocol, sasl?.config, options) },
     async addUsers(kit) {
       clock = kit.clock.steady
       if (scram === undefined) return
@@ -92,6 +92,25 @@ export async function secured(
   }
 }
 
+/** The logins of the protocol's own listener also hold for those that `config` maps to the protocol. */
+function forEachListener(
+  protocol: string,
+  own: Record<string, string> = {},
+  { config }: SecurityOptions,
+) {
+  const map = String(config?.['listener.security.protocol.map']).toUpperCase()
+  const names = map.match(new RegExp(`[\\w-]+(?=:${protocol}\\b)`, 'g')) ?? []
+  const prefixOf = (name: string) => `listener.name.${name.toLowerCase()}.`
+  return Object.fromEntries(
+    [protocol, ...names].flatMap((name) =>
+      Object.entries(own).map(([key, value]) => [
+        key.replace(prefixOf(protocol), prefixOf(name)),
+        value,
+      ]),
+    ),
+  )
+}
+
 /** A data folder may have the users from an earlier start. */
 function missingCredentials(
   scram: Scram,
@@ -112,7 +131,8 @@ function missingCredentials(
 
 /** Without SASL, certificates name the users, unless the test has a trust store of its own. */
 function tlsLayer(protocol: SecurityProtocol, { config = {} }: SecurityOptions): Layer {
-  const { certificate: ca, issue } = createAuthority()
+  const advertised = String(config['advertised.listeners']).match(/(?<=:\/\/)[\w.-]+/g)
+  const { certificate: ca, issue } = createAuthority(advertised ?? [])
   const namesUsers =
     protocol === 'SSL' && !Object.keys(config).some((name) => name.includes('ssl.truststore.'))
   return {

@@ -1,0 +1,191 @@
+/** The image, the Compose files of examples/ and the examples of docs/containers.md. */
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import type { Test } from 'uvu'
+import * as assert from 'uvu/assert'
+import { skipUnless } from '../../support/peers.ts'
+import { createHosts, type Host, type Hosts, hasHosts } from '../support/hosts.ts'
+import { eventually, root } from '../support/processes.ts'
+import { buildImage, type Container, type Image, type Service, servicesOf, startContainer } from './engine.ts'
+
+const read = (path: string) => readFileSync(join(root, path), 'utf8')
+const blockOf = (language: string) =>
+  new RegExp(`^\`\`\`${language}\\n([^]*?)^\`\`\``, 'm').exec(read('docs/containers.md'))![1]!
+
+const names = ['app', 'kafka', 'kafka1', 'kafka2', 'kafka3', 'nats', 'host.docker.internal']
+let scratch = ''
+let image: Image
+let network: Hosts | undefined
+let running: Container[] = []
+
+const hostOf = (name: string): Host => network!.hosts[names.indexOf(name)]!
+const app = (script: string) => hostOf('app').run(script)
+
+function up(name: string, service: Service): Container {
+  const store = join(scratch, 'volumes')
+  running.push(startContainer(image, service, { host: hostOf(name), name, store }))
+  return running.at(-1)!
+}
+
+/** Waits for the line first, because each health check is a process. */
+async function healthy(container: Container): Promise<Container> {
+  await container.line(/^ready/, 120_000)
+  assert.is(await container.untilHealth(0), 'ready')
+  return container
+}
+
+/** As `docker compose down --volumes`. */
+async function down(): Promise<void> {
+  for (const { child } of running) child.kill('SIGKILL')
+  await Promise.all(running.map(({ exited }) => exited))
+  running = []
+  rmSync(join(scratch, 'volumes'), { recursive: true, force: true })
+  mkdirSync(join(scratch, 'volumes'))
+}
+
+const status = async (url: string, options = '') =>
+  (await app(`curl -s --noproxy '*' -o /dev/null -w '%{http_code}' ${options} ${url}`)).join()
+const brokersAt = async (address: string, from = app) =>
+  (await from(`kcat -L -m 30 -b ${address}`)).flatMap((line) => /broker \d+ at (\S+)/.exec(line)?.[1] ?? []).sort()
+
+async function build(built: string): Promise<void> {
+  scratch = mkdtempSync(join(tmpdir(), 'samsa-image-'))
+  const context = [...read('.dockerignore').matchAll(/^!(.*)$/gm)].map(([, name]) => name)
+  const sources = readFileSync(join(built, 'dist/sources.txt'), 'utf8').match(/^[\w.-]+/gm)!
+  assert.equal([...new Set(sources)].filter((name) => name !== 'dist' && !context.includes(name)), [])
+  image = await buildImage(built, join(scratch, 'root'))
+  assert.not.ok(existsSync(join(image.folder, 'opt/samsa/node_modules/typescript')))
+  network = createHosts(names, '/usr/bin')
+}
+
+async function oneContainer(): Promise<void> {
+  const { kafka: service } = servicesOf(read('examples/compose.yaml'))
+  const kafka = await healthy(up('kafka', service!))
+  assert.equal(kafka.lines.filter((line) => line.startsWith('listener')), [
+    'listener  localhost:9092  for applications on the host, if it publishes these ports',
+    'listener  kafka:19092  for applications that reach this container as kafka',
+  ])
+  assert.equal(kafka.errors, [])
+  assert.match(await kafka.exec('cat', '/proc/1/status').line(/^Uid/), /^Uid:\s+1000\s/)
+  await app('echo book | kcat -P -b kafka:19092 -t orders -p 5')
+  assert.equal(await brokersAt('kafka:9092'), ['localhost:9092'])
+  assert.is(await status('http://kafka:8081/subjects'), '200')
+  const password = (await kafka.line(/password=/)).replace(/.*=/, '')
+  assert.is(await status('http://kafka:9404/metrics'), '401')
+  assert.is(await status('http://kafka:9404/metrics', `-u 'any:${password}'`), '200')
+  assert.is(await status('http://kafka:9404/ready', '-H "Host: other.test"'), '403')
+  assert.is(await kafka.terminate(), 0)
+  assert.is(kafka.lines.at(-1), 'stopped')
+
+  const again = await healthy(up('kafka', service!))
+  assert.is(await again.exec('samsa', 'consume', 'orders').line(/./), 'book')
+}
+
+async function existingService(): Promise<void> {
+  const { kafka: service } = servicesOf(blockOf('yaml'))
+  const kafka = await healthy(up('kafka', service!))
+  assert.is(kafka.errors.length, 1, kafka.errors.join('\n'))
+  assert.match(kafka.errors[0]!, 'no effect here: KAFKA_JMX_PORT')
+  await app('echo book | kcat -P -b kafka:29092 -t orders -p 5')
+  assert.is(await status('http://kafka:8081/subjects'), '200')
+  assert.is(await status('http://kafka:9404/metrics', '-u any:choose-your-own'), '200')
+  assert.not.match(kafka.lines.join(), 'choose-your-own')
+  assert.match(readFileSync(join(scratch, 'volumes/kafka/meta.properties'), 'utf8'), 'cluster.id=MkU3OEVBNTcwNTJENDM2Qk')
+
+  kafka.child.kill('SIGKILL')
+  await kafka.exited
+  await healthy(up('kafka', service!))
+  assert.equal(await app('kcat -C -b kafka:29092 -t orders -e -q'), ['book'])
+}
+
+async function securedService(): Promise<void> {
+  const secrets = join(scratch, 'volumes/secrets')
+  mkdirSync(secrets)
+  writeFileSync(join(secrets, 'setup.yaml'), 'topics:\n  orders:\n    records: [{ value: book }]\n')
+  writeFileSync(join(secrets, 'passwords'), 'first-secret,second-secret\n')
+  const environment = {
+    KAFKA_CFG_NODE_ID: 0,
+    KAFKA_CFG_PROCESS_ROLES: 'controller,broker',
+    KAFKA_CFG_CONTROLLER_QUORUM_VOTERS: '0@kafka:9093',
+    KAFKA_CFG_LISTENERS: 'CLIENT://:9092,CONTROLLER://127.0.0.1:9093',
+    KAFKA_CFG_LISTENER_SECURITY_PROTOCOL_MAP: 'CLIENT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT',
+    KAFKA_CFG_SASL_ENABLED_MECHANISMS: 'SCRAM-SHA-512',
+    KAFKA_CFG_AUTHORIZER_CLASS_NAME: 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+    KAFKA_CFG_SUPER_USERS: 'User:bob',
+    KAFKA_CLIENT_USERS: 'alice,bob',
+    KAFKA_CLIENT_PASSWORDS_FILE: '/run/secrets/passwords',
+    SCHEMA_REGISTRY_LISTENERS: 'http://0.0.0.0:8081',
+    SAMSA_SETUP: '/run/secrets/setup.yaml',
+  }
+  const volumes = ['kafka:/bitnami/kafka', `${secrets}:/run/secrets`]
+  const kafka = await healthy(up('kafka', { environment, volumes }))
+  const readAs = (user: string, password: string) =>
+    app(
+      `kcat -C -b kafka:9092 -t orders -e -q -X security.protocol=SASL_PLAINTEXT -X sasl.mechanism=SCRAM-SHA-512 -X sasl.username=${user} -X sasl.password=${password} 2>&1 || true`,
+    )
+  assert.equal(await readAs('bob', 'second-secret'), ['book'])
+  assert.match((await readAs('alice', 'first-secret')).join(), /authorization failed/i)
+  assert.is(await status('http://kafka:8081/subjects'), '401')
+  assert.is(await status('http://kafka:8081/subjects', '-u bob:second-secret'), '200')
+  assert.not.match([...kafka.lines, ...kafka.errors].join(), '-secret')
+  assert.ok(existsSync(join(scratch, 'volumes/kafka/data/meta.properties')))
+}
+
+async function threeNodes(): Promise<void> {
+  const { nats: _, ...services } = servicesOf(read('examples/compose-three-nodes.yaml'))
+  const early = up('kafka1', services['kafka1']!)
+  await eventually('the node waits for NATS', async () => early.errors.join(), (log) => /nats/i.test(log), 120_000)
+  assert.match(await early.untilHealth(1), 'not ready: Samsa is still starting')
+  assert.is(await early.terminate(), 130)
+
+  const nats = hostOf('nats').start('nats-server')
+  const nodes = await Promise.all(Object.entries(services).map(([name, service]) => healthy(up(name, service))))
+  const waiting = nodes[0]!.exec('samsa', 'health', '-b', 'kafka2:19092', '--brokers', '3', '--wait')
+  assert.is(await waiting.exited, 0)
+  await app('echo book | kcat -P -b kafka1:19092 -t orders')
+  assert.is(await nodes[0]!.terminate(), 0)
+  assert.equal(await app('kcat -C -b kafka3:19092 -t orders -e -q'), ['book'])
+  nodes[1]!.child.kill('SIGKILL')
+  assert.match(await nodes[2]!.untilHealth(1), /^not ready: /)
+  await nats.stop()
+}
+
+async function overTcp(): Promise<void> {
+  const shared = { KAFKA_CONTROLLER_LISTENER_NAMES: 'CONTROLLER', KAFKA_CONTROLLER_QUORUM_VOTERS: '1@kafka1:9093' }
+  const controller = { KAFKA_NODE_ID: 1, KAFKA_PROCESS_ROLES: 'controller', KAFKA_LISTENERS: 'CONTROLLER://:9093' }
+  const broker = { KAFKA_NODE_ID: 2, KAFKA_PROCESS_ROLES: 'broker', KAFKA_ADVERTISED_LISTENERS: 'PLAINTEXT://kafka2:9092' }
+  await Promise.all([controller, broker].map((own, at) => healthy(up(`kafka${at + 1}`, { environment: { ...shared, ...own } }))))
+  assert.equal(await brokersAt('kafka2:9092'), ['kafka2:9092'])
+}
+
+async function besideContainers(): Promise<void> {
+  const [command = '', ...shown] = blockOf('console').trim().split('\n')
+  const HOST = 'host.docker.internal'
+  const samsa = up(HOST, { command: command.replace('$ samsa ', ''), environment: { SAMSA_CONTAINER: '' } })
+  await samsa.line(/in containers/, 120_000)
+  assert.equal(samsa.lines.slice(1), shown)
+  assert.equal(await brokersAt(`${HOST}:19092`), [`${HOST}:19092`])
+  assert.equal(await brokersAt('localhost:9092', hostOf(HOST).run), ['localhost:9092'])
+  assert.is(await status(`http://${HOST}:9404/ready || true`), '000')
+}
+
+const scenarios = {
+  'one container serves the host and other containers, stops cleanly, and keeps its records': oneContainer,
+  'a service keeps its variables, gains registry, console and topics, and survives a kill': existingService,
+  'a service with SCRAM and ACLs is healthy without a login, and has its setup and registry': securedService,
+  'three nodes find each other over NATS, and the last one is unhealthy': threeNodes,
+  'a controller and a broker find each other over TCP': overTcp,
+  'Samsa on the host serves containers, and keeps its console to itself': besideContainers,
+}
+
+/** @param built a clone in which `npm ci` has run. It loses the dependencies of the build. */
+export function addImageTests(test: Test, built: string): void {
+  if (!skipUnless('kcat', 'nats-server', 'curl') || !hasHosts()) return
+  test.after(() => {
+    network?.remove()
+    rmSync(scratch, { recursive: true, force: true })
+  })
+  test('the steps of the Dockerfile make an image without the tools of the build', () => build(built))
+  for (const [name, scenario] of Object.entries(scenarios)) test(name, () => down().then(scenario))
+}
