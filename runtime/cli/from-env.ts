@@ -12,7 +12,7 @@ import { ALLOWED_HOSTS } from './container/hosts.ts'
 import { entriesOf } from './container/variables.ts'
 import type { NodeOptions } from './node.ts'
 
-const form = 'key=value, such as num.partitions=6'
+const FORM = 'key=value, such as num.partitions=6'
 
 /** These options of `samsa start` and configurations of a node mean the same. */
 const servers = [
@@ -54,7 +54,7 @@ async function runOneOfSeveral(
 
 /** @throws UserError, or the error that ended the node */
 export async function nodeFromEnv(file: string | undefined, options: NodeOptions): Promise<void> {
-  const overrides = pairsOf(options.override ?? [], { option: '--override', form })
+  const overrides = pairsOf(options.override ?? [], { option: '--override', form: FORM })
   await runOneOfSeveral(
     readEnvironment(process.env, { file, overrides, isOneOfSeveral: true }),
     options,
@@ -65,7 +65,7 @@ export async function nodeFromEnv(file: string | undefined, options: NodeOptions
 export async function startFromEnv(
   options: ClusterArguments & { schemaRegistry?: string },
 ): Promise<void> {
-  const overrides = pairsOf(options.config ?? [], { option: '--config', form })
+  const overrides = pairsOf(options.config ?? [], { option: '--config', form: FORM })
   for (const [option, name] of servers) {
     const at = options[option]
     if (at !== undefined) overrides.set(name, at || '')

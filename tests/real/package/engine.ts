@@ -41,7 +41,10 @@ function stagesOf(dockerfile: string): Step[][] {
     .split(/^FROM .*\n/m)
     .slice(1)
     .map((stage) =>
-      [...stage.matchAll(/^(\w+) (.*)$/gm)].map(([, instruction = '', text = '']) => ({ instruction, text })),
+      [...stage.matchAll(/^(\w+) (.*)$/gm)].map(([, instruction = '', text = '']) => ({
+        instruction,
+        text,
+      })),
     )
 }
 
@@ -91,7 +94,9 @@ export const servicesOf = (compose: string): Record<string, Service> =>
 /** A new volume begins as a copy of the image's folder, with its owner. */
 function volumeMounts({ folder, of }: Image, { volumes = [] }: Service, store: string): string[] {
   const anonymous = [of('VOLUME'), `anonymous-${process.hrtime.bigint()}`] as const
-  const named = volumes.map((volume) => volume.split(':')).map(([from, to]) => [to!, from!] as const)
+  const named = volumes
+    .map((volume) => volume.split(':'))
+    .map(([from, to]) => [to!, from!] as const)
   return [...new Map([anonymous, ...named])].map(([to, from]) => {
     const source = from.startsWith('/') ? from : join(store, from)
     return `test -e ${source} || cp -a ${folder}${to} ${source}; mount --bind ${source} ${folder}${to}`
@@ -99,11 +104,26 @@ function volumeMounts({ folder, of }: Image, { volumes = [] }: Service, store: s
 }
 
 /** @param store the folder that keeps the volumes */
-export function startContainer(image: Image, service: Service, on: { host: Host; name: string; store: string }): Container {
+export function startContainer(
+  image: Image,
+  service: Service,
+  on: { host: Host; name: string; store: string },
+): Container {
   const { folder, of } = image
   const variables = Object.entries(service.environment ?? {}).map((pair) => pair.join('='))
-  const asImage = ['env', '-i', '-C', of('WORKDIR'), 'PATH=/usr/local/bin:/usr/bin', of('ENV'), ...variables]
-  const command = [...JSON.parse(of('ENTRYPOINT')), ...(service.command?.split(/\s+/) ?? JSON.parse(of('CMD')))]
+  const asImage = [
+    'env',
+    '-i',
+    '-C',
+    of('WORKDIR'),
+    'PATH=/usr/local/bin:/usr/bin',
+    of('ENV'),
+    ...variables,
+  ]
+  const command = [
+    ...JSON.parse(of('ENTRYPOINT')),
+    ...(service.command?.split(/\s+/) ?? JSON.parse(of('CMD'))),
+  ]
   const script = `
     hostname ${on.name}
     mount --bind -o ro ${folder} ${folder}
@@ -117,7 +137,19 @@ export function startContainer(image: Image, service: Service, on: { host: Host;
   const { pid } = program.child
   const firstProcess = () => readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').trim()
   const exec = (...words: string[]) =>
-    start('nsenter', ['-t', firstProcess(), '-m', '-n', '-p', '-u', '-r', '-S', of('USER'), ...asImage, ...words])
+    start('nsenter', [
+      '-t',
+      firstProcess(),
+      '-m',
+      '-n',
+      '-p',
+      '-u',
+      '-r',
+      '-S',
+      of('USER'),
+      ...asImage,
+      ...words,
+    ])
   const check: string[] = JSON.parse(of('HEALTHCHECK').replace(/^.*CMD /, ''))
   return {
     ...program,
@@ -127,7 +159,12 @@ export function startContainer(image: Image, service: Service, on: { host: Host;
         const { exited, lines } = exec(...check)
         return { code: await exited, lines, log: program.errors }
       }
-      const { lines } = await eventually('the health check', ask, ({ code, lines }) => code === expected && lines.length > 0, 120_000)
+      const { lines } = await eventually(
+        'the health check',
+        ask,
+        ({ code, lines }) => code === expected && lines.length > 0,
+        120_000,
+      )
       return lines.join('\n')
     },
     terminate() {

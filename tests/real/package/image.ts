@@ -1,5 +1,6 @@
 /** The image, the Compose files of examples/ and the examples of docs/containers.md. */
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import type { RequestOptions } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Test } from 'uvu'
@@ -7,7 +8,14 @@ import * as assert from 'uvu/assert'
 import { skipUnless } from '../../support/peers.ts'
 import { createHosts, type Host, type Hosts, hasHosts } from '../support/hosts.ts'
 import { eventually, root } from '../support/processes.ts'
-import { buildImage, type Container, type Image, type Service, servicesOf, startContainer } from './engine.ts'
+import {
+  buildImage,
+  type Container,
+  type Image,
+  type Service,
+  servicesOf,
+  startContainer,
+} from './engine.ts'
 
 const read = (path: string) => readFileSync(join(root, path), 'utf8')
 const blockOf = (language: string) =>
@@ -44,16 +52,26 @@ async function down(): Promise<void> {
   mkdirSync(join(scratch, 'volumes'))
 }
 
-const status = async (url: string, options = '') =>
-  (await app(`curl -s --noproxy '*' -o /dev/null -w '%{http_code}' ${options} ${url}`)).join()
+/** Asks from the host `app`. @returns the HTTP status, or the code of the error */
+async function status(url: string, options: RequestOptions = {}): Promise<string> {
+  const end = '(what) => (console.log(what.statusCode ?? what.code), process.exit())'
+  const script = `http.get("${url}", ${JSON.stringify(options)}, ${end}).on("error", ${end})`
+  return (await app(`${process.execPath} -e '${script}'`)).join()
+}
+
 const brokersAt = async (address: string, from = app) =>
-  (await from(`kcat -L -m 30 -b ${address}`)).flatMap((line) => /broker \d+ at (\S+)/.exec(line)?.[1] ?? []).sort()
+  (await from(`kcat -L -m 30 -b ${address}`))
+    .flatMap((line) => /broker \d+ at (\S+)/.exec(line)?.[1] ?? [])
+    .sort()
 
 async function build(built: string): Promise<void> {
   scratch = mkdtempSync(join(tmpdir(), 'samsa-image-'))
   const context = [...read('.dockerignore').matchAll(/^!(.*)$/gm)].map(([, name]) => name)
   const sources = readFileSync(join(built, 'dist/sources.txt'), 'utf8').match(/^[\w.-]+/gm)!
-  assert.equal([...new Set(sources)].filter((name) => name !== 'dist' && !context.includes(name)), [])
+  assert.equal(
+    [...new Set(sources)].filter((name) => name !== 'dist' && !context.includes(name)),
+    [],
+  )
   image = await buildImage(built, join(scratch, 'root'))
   assert.not.ok(existsSync(join(image.folder, 'opt/samsa/node_modules/typescript')))
   network = createHosts(names, '/usr/bin')
@@ -62,10 +80,13 @@ async function build(built: string): Promise<void> {
 async function oneContainer(): Promise<void> {
   const { kafka: service } = servicesOf(read('examples/compose.yaml'))
   const kafka = await healthy(up('kafka', service!))
-  assert.equal(kafka.lines.filter((line) => line.startsWith('listener')), [
-    'listener  localhost:9092  for applications on the host, if it publishes these ports',
-    'listener  kafka:19092  for applications that reach this container as kafka',
-  ])
+  assert.equal(
+    kafka.lines.filter((line) => line.startsWith('listener')),
+    [
+      'listener  localhost:9092  for applications on the host, if it publishes these ports',
+      'listener  kafka:19092  for applications that reach this container as kafka',
+    ],
+  )
   assert.equal(kafka.errors, [])
   assert.match(await kafka.exec('cat', '/proc/1/status').line(/^Uid/), /^Uid:\s+1000\s/)
   await app('echo book | kcat -P -b kafka:19092 -t orders -p 5')
@@ -73,8 +94,8 @@ async function oneContainer(): Promise<void> {
   assert.is(await status('http://kafka:8081/subjects'), '200')
   const password = (await kafka.line(/password=/)).replace(/.*=/, '')
   assert.is(await status('http://kafka:9404/metrics'), '401')
-  assert.is(await status('http://kafka:9404/metrics', `-u 'any:${password}'`), '200')
-  assert.is(await status('http://kafka:9404/ready', '-H "Host: other.test"'), '403')
+  assert.is(await status('http://kafka:9404/metrics', { auth: `any:${password}` }), '200')
+  assert.is(await status('http://kafka:9404/ready', { headers: { host: 'other.test' } }), '403')
   assert.is(await kafka.terminate(), 0)
   assert.is(kafka.lines.at(-1), 'stopped')
 
@@ -89,9 +110,12 @@ async function existingService(): Promise<void> {
   assert.match(kafka.errors[0]!, 'no effect here: KAFKA_JMX_PORT')
   await app('echo book | kcat -P -b kafka:29092 -t orders -p 5')
   assert.is(await status('http://kafka:8081/subjects'), '200')
-  assert.is(await status('http://kafka:9404/metrics', '-u any:choose-your-own'), '200')
+  assert.is(await status('http://kafka:9404/metrics', { auth: 'any:choose-your-own' }), '200')
   assert.not.match(kafka.lines.join(), 'choose-your-own')
-  assert.match(readFileSync(join(scratch, 'volumes/kafka/meta.properties'), 'utf8'), 'cluster.id=MkU3OEVBNTcwNTJENDM2Qk')
+  assert.match(
+    readFileSync(join(scratch, 'volumes/kafka/meta.properties'), 'utf8'),
+    'cluster.id=MkU3OEVBNTcwNTJENDM2Qk',
+  )
 
   kafka.child.kill('SIGKILL')
   await kafka.exited
@@ -127,7 +151,7 @@ async function securedService(): Promise<void> {
   assert.equal(await readAs('bob', 'second-secret'), ['book'])
   assert.match((await readAs('alice', 'first-secret')).join(), /authorization failed/i)
   assert.is(await status('http://kafka:8081/subjects'), '401')
-  assert.is(await status('http://kafka:8081/subjects', '-u bob:second-secret'), '200')
+  assert.is(await status('http://kafka:8081/subjects', { auth: 'bob:second-secret' }), '200')
   assert.not.match([...kafka.lines, ...kafka.errors].join(), '-secret')
   assert.ok(existsSync(join(scratch, 'volumes/kafka/data/meta.properties')))
 }
@@ -135,13 +159,28 @@ async function securedService(): Promise<void> {
 async function threeNodes(): Promise<void> {
   const { nats: _, ...services } = servicesOf(read('examples/compose-three-nodes.yaml'))
   const early = up('kafka1', services['kafka1']!)
-  await eventually('the node waits for NATS', async () => early.errors.join(), (log) => /nats/i.test(log), 120_000)
+  await eventually(
+    'the node waits for NATS',
+    async () => early.errors.join(),
+    (log) => /nats/i.test(log),
+    120_000,
+  )
   assert.match(await early.untilHealth(1), 'not ready: Samsa is still starting')
   assert.is(await early.terminate(), 130)
 
   const nats = hostOf('nats').start('nats-server')
-  const nodes = await Promise.all(Object.entries(services).map(([name, service]) => healthy(up(name, service))))
-  const waiting = nodes[0]!.exec('samsa', 'health', '-b', 'kafka2:19092', '--brokers', '3', '--wait')
+  const nodes = await Promise.all(
+    Object.entries(services).map(([name, service]) => healthy(up(name, service))),
+  )
+  const waiting = nodes[0]!.exec(
+    'samsa',
+    'health',
+    '-b',
+    'kafka2:19092',
+    '--brokers',
+    '3',
+    '--wait',
+  )
   assert.is(await waiting.exited, 0)
   await app('echo book | kcat -P -b kafka1:19092 -t orders')
   assert.is(await nodes[0]!.terminate(), 0)
@@ -152,28 +191,49 @@ async function threeNodes(): Promise<void> {
 }
 
 async function overTcp(): Promise<void> {
-  const shared = { KAFKA_CONTROLLER_LISTENER_NAMES: 'CONTROLLER', KAFKA_CONTROLLER_QUORUM_VOTERS: '1@kafka1:9093' }
-  const controller = { KAFKA_NODE_ID: 1, KAFKA_PROCESS_ROLES: 'controller', KAFKA_LISTENERS: 'CONTROLLER://:9093' }
-  const broker = { KAFKA_NODE_ID: 2, KAFKA_PROCESS_ROLES: 'broker', KAFKA_ADVERTISED_LISTENERS: 'PLAINTEXT://kafka2:9092' }
-  await Promise.all([controller, broker].map((own, at) => healthy(up(`kafka${at + 1}`, { environment: { ...shared, ...own } }))))
+  const shared = {
+    KAFKA_CONTROLLER_LISTENER_NAMES: 'CONTROLLER',
+    KAFKA_CONTROLLER_QUORUM_VOTERS: '1@kafka1:9093',
+  }
+  const controller = {
+    KAFKA_NODE_ID: 1,
+    KAFKA_PROCESS_ROLES: 'controller',
+    KAFKA_LISTENERS: 'CONTROLLER://:9093',
+  }
+  const broker = {
+    KAFKA_NODE_ID: 2,
+    KAFKA_PROCESS_ROLES: 'broker',
+    KAFKA_ADVERTISED_LISTENERS: 'PLAINTEXT://kafka2:9092',
+  }
+  await Promise.all(
+    [controller, broker].map((own, at) =>
+      healthy(up(`kafka${at + 1}`, { environment: { ...shared, ...own } })),
+    ),
+  )
   assert.equal(await brokersAt('kafka2:9092'), ['kafka2:9092'])
 }
 
 async function besideContainers(): Promise<void> {
   const [command = '', ...shown] = blockOf('console').trim().split('\n')
   const HOST = 'host.docker.internal'
-  const samsa = up(HOST, { command: command.replace('$ samsa ', ''), environment: { SAMSA_CONTAINER: '' } })
+  const samsa = up(HOST, {
+    command: command.replace('$ samsa ', ''),
+    environment: { SAMSA_CONTAINER: '' },
+  })
   await samsa.line(/in containers/, 120_000)
   assert.equal(samsa.lines.slice(1), shown)
   assert.equal(await brokersAt(`${HOST}:19092`), [`${HOST}:19092`])
   assert.equal(await brokersAt('localhost:9092', hostOf(HOST).run), ['localhost:9092'])
-  assert.is(await status(`http://${HOST}:9404/ready || true`), '000')
+  assert.is(await status(`http://${HOST}:9404/ready`), 'ECONNREFUSED')
 }
 
 const scenarios = {
-  'one container serves the host and other containers, stops cleanly, and keeps its records': oneContainer,
-  'a service keeps its variables, gains registry, console and topics, and survives a kill': existingService,
-  'a service with SCRAM and ACLs is healthy without a login, and has its setup and registry': securedService,
+  'one container serves the host and other containers, stops cleanly, and keeps its records':
+    oneContainer,
+  'a service keeps its variables, gains registry, console and topics, and survives a kill':
+    existingService,
+  'a service with SCRAM and ACLs is healthy without a login, and has its setup and registry':
+    securedService,
   'three nodes find each other over NATS, and the last one is unhealthy': threeNodes,
   'a controller and a broker find each other over TCP': overTcp,
   'Samsa on the host serves containers, and keeps its console to itself': besideContainers,
@@ -181,11 +241,12 @@ const scenarios = {
 
 /** @param built a clone in which `npm ci` has run. It loses the dependencies of the build. */
 export function addImageTests(test: Test, built: string): void {
-  if (!skipUnless('kcat', 'nats-server', 'curl') || !hasHosts()) return
+  if (!skipUnless('kcat', 'nats-server') || !hasHosts()) return
   test.after(() => {
     network?.remove()
     rmSync(scratch, { recursive: true, force: true })
   })
-  test('the steps of the Dockerfile make an image without the tools of the build', () => build(built))
+  test('the steps of the Dockerfile make an image without the tools of the build', () =>
+    build(built))
   for (const [name, scenario] of Object.entries(scenarios)) test(name, () => down().then(scenario))
 }

@@ -1,0 +1,105 @@
+/** `--host` and `--advertised-host`, and `samsa health` outside a container. */
+
+import { X509Certificate } from 'node:crypto'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { type HostArguments, withHosts } from '../../../../../runtime/cli/container/hosts.ts'
+import { type ClientOptions, openClient } from '../../../../../runtime/client/client.ts'
+import { whyUnready } from '../../../../../runtime/client/readiness.ts'
+import { securityOf } from '../../../../../runtime/config/listener-security.ts'
+import { startObservedCluster } from '../../../../../runtime/embedded/cluster/cluster.ts'
+import { type ClusterOptions, startCluster } from '../../../../../runtime/index.ts'
+import type { NodeParts } from '../../../../../runtime/observe/common/parts.ts'
+import { samsaOn } from '../support/daily.ts'
+
+const test = suite('hosts and health')
+
+const planned = (given: HostArguments, options: ClusterOptions = {}) =>
+  withHosts({ ports: 9092, ...options }, given, true)
+const listenersOf = (given: HostArguments) => {
+  const { config = {} } = planned(given)
+  return [config['listeners'], config['advertised.listeners']]
+}
+
+test('each name gets a listener, and only --host opens it', () => {
+  assert.equal(listenersOf({ host: '0.0.0.0' }), [
+    'PLAINTEXT://0.0.0.0:9092',
+    'PLAINTEXT://localhost:9092',
+  ])
+  assert.equal(listenersOf({ host: '::1' }), ['PLAINTEXT://[::1]:9092', 'PLAINTEXT://[::1]:9092'])
+  assert.equal(listenersOf({ advertisedHost: ['kafka:7000'] }), [
+    'PLAINTEXT://127.0.0.1:7000',
+    'PLAINTEXT://kafka:7000',
+  ])
+  assert.equal(listenersOf({ host: '192.0.2.1', advertisedHost: ['localhost', 'kafka'] }), [
+    'PLAINTEXT://127.0.0.1:9092,PLAINTEXT_2://192.0.2.1:19092',
+    'PLAINTEXT://localhost:9092,PLAINTEXT_2://kafka:19092',
+  ])
+})
+
+test('a bare port of the console or the registry follows --host, and an address stays', () => {
+  const given = { host: '0.0.0.0', advertisedHost: ['kafka'] }
+  const {
+    console: at,
+    schemaRegistry,
+    config,
+  } = planned(given, { console: '9404', schemaRegistry: '127.0.0.1:8081' })
+  assert.equal(
+    [at, schemaRegistry, config?.['console.allowed.hosts']],
+    ['0.0.0.0:9404', '127.0.0.1:8081', 'kafka'],
+  )
+  assert.is(withHosts({ console: '9404' }, given, false).console, '9404')
+})
+
+test('wrong hosts are refused with advice', () => {
+  assert.throws(() => planned({ host: '0.0.0.0:9092' }), /write an address without port/)
+  assert.throws(() => planned({ advertisedHost: ['0.0.0.0'] }), /give it to --host/)
+  assert.throws(() => planned({ advertisedHost: ['a,b'] }), /repeat the option/)
+  assert.throws(() => planned({ advertisedHost: ['a', 'b'] }, { ports: 60_000 }), /write b:PORT/)
+  assert.throws(
+    () => planned({ host: '::' }, { config: { listeners: 'A://:1' } }),
+    /exclude each other/,
+  )
+})
+
+test('with --security, each listener has the users, and the certificate has each name', async () => {
+  const nodes: NodeParts[] = []
+  const options = planned(
+    { advertisedHost: ['localhost', 'kafka'] },
+    { ports: 0, brokers: 1, security: 'SASL_SSL' },
+  )
+  const cluster = await startObservedCluster(options, (parts) => nodes.push(parts))
+  await cluster.close()
+  const { mechanisms, tls } = securityOf(nodes[0]!.node, 'SASL_SSL_2')
+  assert.equal(mechanisms, securityOf(nodes[0]!.node, 'SASL_SSL').mechanisms)
+  assert.is(new X509Certificate(String(tls?.cert)).checkHost('kafka'), 'kafka')
+})
+
+test('health tells what is missing, and waits for it', async () => {
+  const cluster = await startCluster({ topics: { orders: { replicas: [[3]] } } })
+  const { bootstrapServers } = cluster
+  const why = (expected = {}, more: Partial<ClientOptions> = {}) => {
+    const client = openClient({ bootstrapServers, apiTimeoutMs: 0, ...more })
+    return whyUnready(client, expected).finally(client.close)
+  }
+  try {
+    assert.is(await why({ brokers: 3, topic: ['orders'] }), undefined)
+    assert.is(await why({ brokers: 4 }), '3 of 4 brokers run')
+    assert.is(await why({ topic: ['bills'] }), 'topic bills: UNKNOWN_TOPIC_OR_PARTITION')
+    await cluster.node(3).stop()
+    const waiting = samsaOn(bootstrapServers)(['health', '--topic', 'orders', '--wait', '--json'])
+    assert.ok(await why({ topic: ['orders'] }))
+    await cluster.node(3).start()
+    assert.equal(await waiting, { code: 0, lines: ['{"ready":true}'], errors: [] })
+    for (const id of [2, 3]) cluster.node(id).kill()
+    assert.match((await why({}, { requestTimeoutMs: 2_000 })) ?? '', /not answer|no .*answer/i)
+    cluster.node(1).kill()
+    const { code, lines } = await samsaOn(bootstrapServers)(['health'])
+    assert.equal([code, lines.length], [1, 1])
+    assert.match(lines[0]!, /^not ready: /)
+  } finally {
+    await cluster.close()
+  }
+})
+
+test.run()
