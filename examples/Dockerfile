@@ -5,7 +5,8 @@ WORKDIR /src
 COPY . .
 # This also builds dist/.
 RUN npm ci
-RUN npm prune --omit=dev --ignore-scripts
+# npm keeps TypeScript, because a dependency names it as an optional peer.
+RUN npm prune --omit=dev --ignore-scripts && rm -rf node_modules/typescript node_modules/@typescript
 
 FROM node:24-slim
 COPY --from=build /src/package.json /src/LICENSE /opt/samsa/
