@@ -2,10 +2,12 @@
  * `samsa start --from-env` and `samsa node --from-env`. A node that is the whole cluster runs as an
  * embedded one, with all that `samsa start` offers. One of several runs as `samsa node` does.
  */
+import type { ClusterOptions } from '../embedded/cluster/options.ts'
 import { streamLogger } from '../system/logging.ts'
 import { UserError } from '../system/user-error.ts'
 import type { ClusterArguments } from './cluster-arguments.ts'
 import { pairsOf } from './common/pairs.ts'
+import { checkOwnLogin, servers } from './container/embedded.ts'
 import { type FromEnvironment, readEnvironment } from './container/environment.ts'
 import { formatVolume } from './container/first-start.ts'
 import { ALLOWED_HOSTS } from './container/hosts.ts'
@@ -13,12 +15,6 @@ import { entriesOf } from './container/variables.ts'
 import type { NodeOptions } from './node.ts'
 
 const FORM = 'key=value, such as num.partitions=6'
-
-/** These options of `samsa start` and configurations of a node mean the same. */
-const servers = [
-  ['console', 'console.listeners'],
-  ['schemaRegistry', 'schema.registry.listeners'],
-] as const
 
 function prepare(described: FromEnvironment, options: NodeOptions, features: string[] = []): void {
   const log = streamLogger(process.stderr, {
@@ -62,9 +58,7 @@ export async function nodeFromEnv(file: string | undefined, options: NodeOptions
 }
 
 /** @throws UserError, or the error that ended a node */
-export async function startFromEnv(
-  options: ClusterArguments & { schemaRegistry?: string },
-): Promise<void> {
+export async function startFromEnv(options: ClusterArguments, defaultPort: number): Promise<void> {
   const overrides = pairsOf(options.config ?? [], { option: '--config', form: FORM })
   for (const [option, name] of servers) {
     const at = options[option]
@@ -74,7 +68,7 @@ export async function startFromEnv(
     overrides,
     allowedHosts: options.allowHost ?? [],
   })
-  const { node, properties, topics } = described
+  const { node, properties, topics, addresses } = described
   const { SAMSA_SETUP, SAMSA_TOPICS } = process.env
   const { setup = SAMSA_SETUP, topic = [], control, kafkaVersion, acls } = options
   if (!described.isAlone) {
@@ -87,33 +81,27 @@ export async function startFromEnv(
     }
     return runOneOfSeveral(described, options, flags)
   }
-  const addresses = servers.flatMap(([option, name]) => {
-    const [at, ...more] = entriesOf(properties.get(name))
-    if (more.length > 0)
-      throw new UserError(`${name}: a single node serves one address; leave the others out`)
-    properties.delete(name)
-    return at === undefined ? [] : [[option, at]]
-  })
   const releases =
     kafkaVersion === undefined ? undefined : await import('../embedded/kit/releases/offering.ts')
   const { start } = await import('./start.ts')
-  const allowHost = entriesOf(properties.get(ALLOWED_HOSTS))
-  properties.delete(ALLOWED_HOSTS)
-  await start(
-    {
-      ...options,
-      ...(allowHost.length > 0 && options.console !== false && { allowHost }),
-      ...Object.fromEntries(addresses),
-      ...(setup && { setup }),
-      topic: [...(SAMSA_TOPICS?.match(/[^,\s]+/g) ?? []), ...topic],
-      brokers: 1,
-      data: node.metadataLogDir,
-      config: [...properties].map(([name, value]) => `${name}=${value}`),
-    },
-    0,
-    (given) => {
-      prepare(described, options, releases?.featuresToFormat(given.kafkaVersion))
-      return { ...given, topics: { ...Object.fromEntries(topics), ...given.topics } }
-    },
-  )
+  // `start` refuses the option together with the configuration, which has its names by now.
+  const allowHost = options.allowHost && entriesOf(properties.get(ALLOWED_HOSTS))
+  if (allowHost) properties.delete(ALLOWED_HOSTS)
+  const asOptions = {
+    ...options,
+    ...addresses,
+    ...(allowHost && { allowHost }),
+    ...(setup && { setup }),
+    topic: [...(SAMSA_TOPICS?.match(/[^,\s]+/g) ?? []), ...topic],
+    brokers: 1,
+    data: node.metadataLogDir,
+    config: [...properties].map(([name, value]) => `${name}=${value}`),
+  }
+  await start(asOptions, defaultPort, ({ topics: named, ...given }) => {
+    const all = { ...Object.fromEntries(topics), ...named }
+    const whole: ClusterOptions = Object.keys(all).length === 0 ? given : { ...given, topics: all }
+    if (whole.topics ?? whole.schemaRegistry) checkOwnLogin(node)
+    prepare(described, options, releases?.featuresToFormat(given.kafkaVersion))
+    return whole
+  })
 }

@@ -197,7 +197,7 @@ For applications on this machine (port 9092) and in containers (port 19092):
   .action((options) =>
     running(options.json ?? false, async () =>
       options.fromEnv
-        ? (await import('./from-env.ts')).startFromEnv(options)
+        ? (await import('./from-env.ts')).startFromEnv(options, KAFKA_PORT)
         : (await import('./start.ts')).start(options, KAFKA_PORT),
     ),
   )

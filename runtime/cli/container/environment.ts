@@ -13,6 +13,7 @@ import { readProperties } from '../../config/properties.ts'
 import type { NodeConfig } from '../../config/types.ts'
 import type { TopicOptions } from '../../embedded/kit/topics.ts'
 import { takeBitnamiTls, takeSecretFiles } from './certificates.ts'
+import { type Addresses, putOwnListenerFirst, takeAddresses } from './embedded.ts'
 import type { FirstStart } from './first-start.ts'
 import { allowNames } from './hosts.ts'
 import { completeLayout, securedListeners } from './layout.ts'
@@ -26,6 +27,8 @@ export type FromEnvironment = FirstStart & {
   properties: Map<string, string>
   /** The node is the whole cluster. */
   isAlone: boolean
+  /** Only of a node that is alone. They are not among its properties. */
+  addresses: Addresses
   topics: Map<string, TopicOptions>
   /** They are not among those of `node`. */
   warnings: string[]
@@ -75,7 +78,8 @@ function takeTopics(draft: Draft): Map<string, TopicOptions> {
 /** A team moves the variables of its registry service here. The login of that service cannot be kept. */
 function takeRegistry(draft: Draft): void {
   const [LISTENERS, NAME] = ['SCHEMA_REGISTRY_LISTENERS', 'schema.registry.listeners']
-  offer(draft, NAME, take(draft, LISTENERS), LISTENERS)
+  for (const variable of [`KAFKA_${LISTENERS}`, LISTENERS])
+    offer(draft, NAME, take(draft, variable), variable)
   const ofSecurity =
     /^SCHEMA_REGISTRY_(AUTHENTICATION|SSL|RESOURCE_EXTENSION|REST_SERVLET|CONFLUENT)_/
   const asked = [...draft.left.keys()].find((variable) => ofSecurity.test(variable))
@@ -155,7 +159,10 @@ export function readEnvironment(
     ...(properties.get('console.listeners') ? hosts : []),
     ...hostNamesOf('--allow-host', allowedHosts),
   ])
+  if (isAlone) putOwnListenerFirst(draft)
+  const addresses = isAlone ? takeAddresses(draft) : {}
   const node = checkedNode(draft, isAlone)
   const warnings = [...draft.warnings, ...unusedVariables(draft, node)]
-  return { node, properties, isAlone, topics, warnings, clusterId, initialControllers, scramUsers }
+  const firstStart = { clusterId, initialControllers, scramUsers }
+  return { ...firstStart, node, properties, isAlone, addresses, topics, warnings }
 }

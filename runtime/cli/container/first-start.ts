@@ -1,7 +1,15 @@
 /** Formats the empty volume of a container. A volume that Samsa or Kafka has formatted stays as it is. */
 import { createHash } from 'node:crypto'
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
 import type { NodeConfig } from '../../config/types.ts'
-import { type FormatOptions, formatNodes, isClusterId } from '../../storage/format/format.ts'
+import { BOOTSTRAP_CHECKPOINT } from '../../storage/format/checkpoints.ts'
+import {
+  type FormatOptions,
+  formatNodes,
+  isClusterId,
+  METADATA_PARTITION,
+} from '../../storage/format/format.ts'
 import { metaOf } from '../../storage/format/lost-meta.ts'
 import { nodeDisk } from '../../system/disk/node-disk.ts'
 import { UserError } from '../../system/user-error.ts'
@@ -33,6 +41,15 @@ function votersOf({ node, isAlone, initialControllers }: Described): FormatOptio
   )
 }
 
+/** Its topics are listed only in ZooKeeper, so a new cluster would take their folders for strays. */
+function refuseZooKeeper(folder: string): void {
+  if ([METADATA_PARTITION, BOOTSTRAP_CHECKPOINT].some((name) => existsSync(join(folder, name))))
+    return
+  throw new UserError(
+    `${folder} has no metadata log, so a broker with ZooKeeper has probably written it; begin with an empty volume`,
+  )
+}
+
 /** @throws UserError */
 export function formatVolume(
   described: Described,
@@ -44,6 +61,7 @@ export function formatVolume(
   try {
     const found = folders.map((path) => metaOf(nodeDisk, path, node)?.clusterId)
     const held = found.find((id) => id !== undefined)
+    if (found[0] !== undefined) refuseZooKeeper(node.metadataLogDir)
     const asked = given === undefined || given === held ? given : usableId(given)
     if (asked !== undefined && (held ?? asked) !== given) {
       const why = held === undefined ? 'it is not a uuid' : 'the volume has another one'
@@ -62,10 +80,11 @@ export function formatVolume(
     }
     formatNodes([node], { ...options, features, ignoreFormatted: true }, Date.now())
   } catch (why) {
-    const { code, path } = why as NodeJS.ErrnoException
-    if (code !== 'EACCES') throw why
+    const { code, path, syscall } = why as NodeJS.ErrnoException
+    // On a read-only file system, Node reports a folder that it cannot create as missing.
+    if (code !== 'EACCES' && syscall !== 'mkdir') throw why
     throw new UserError(
-      `user ${process.getuid?.()} may not use ${path}; mount a volume there that it may write to, or name the volume's owner as the user of the container`,
+      `user ${process.getuid?.()} cannot use ${path} (${code}); mount a volume there that it may write to, or name the volume's owner as the user of the container`,
     )
   }
 }

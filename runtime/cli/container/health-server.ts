@@ -4,12 +4,18 @@ import { whyNotReady } from '../../metrics/endpoints.ts'
 import type { NodeParts } from '../../observe/common/parts.ts'
 import { healthSocket, READY } from './health-socket.ts'
 
+/** The id of a leader proves nothing, since a node remembers it until it learns of another. */
+function hearsLeader({ quorum }: NodeParts): boolean {
+  if (!quorum.hasStarted()) return false
+  const { state, context } = quorum.role()
+  return state === 'leader' || (state === 'follower' && context.fetched)
+}
+
 function stateOf(nodes: readonly NodeParts[]): string {
   const running = nodes.filter((node) => !node.isOver())
   if (running.length === 0) return 'No node runs.'
-  const hasLeader = running.some(({ quorum }) => quorum.leaderAndEpoch().leaderId >= 0)
   const reasons = running.flatMap((node) => whyNotReady(node) ?? [])
-  return reasons[0] ?? (hasLeader ? READY : 'The metadata quorum has no leader.')
+  return reasons[0] ?? (running.some(hearsLeader) ? READY : 'The metadata quorum has no leader.')
 }
 
 /** Call it when the start is complete, with the topics and the registry. */

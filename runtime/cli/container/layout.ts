@@ -69,6 +69,13 @@ export function completeLayout(draft: Draft, isOneOfSeveral = false): boolean {
   return true
 }
 
+export const interBrokerOf = ({ properties }: Draft): string =>
+  (
+    properties.get('inter.broker.listener.name') ??
+    properties.get('security.inter.broker.protocol') ??
+    'PLAINTEXT'
+  ).toUpperCase()
+
 export type SecuredListener = { name: string; protocol: string; isController: boolean }
 
 /** Also lists the controllers' listener on a broker, which logs in there. */

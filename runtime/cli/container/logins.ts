@@ -5,7 +5,7 @@ import { misconfigured } from '../../config/config-error.ts'
 import { jaasLineOf, type LoginModule, loginSectionsOf } from '../../config/jaas.ts'
 import { saslMechanisms } from '../../config/listeners.ts'
 import { KAFKA } from '../../config/plug-ins.ts'
-import type { SecuredListener } from './layout.ts'
+import { interBrokerOf, type SecuredListener } from './layout.ts'
 import { type Draft, entriesOf, fileText, offer, secretIn, take } from './variables.ts'
 
 export type User = { name: string; password: string }
@@ -109,9 +109,6 @@ export function takeBitnamiUsers(
   const hasOthers =
     hasJaasFile || [...properties.keys()].some((name) => name.endsWith('.jaas.config'))
   offer(draft, 'sasl.enabled.mechanisms', 'PLAIN,SCRAM-SHA-256,SCRAM-SHA-512')
-  const interBroker = (
-    properties.get('inter.broker.listener.name') ?? properties.get('security.inter.broker.protocol')
-  )?.toUpperCase()
   const clients = listeners.some(({ isController }) => !isController)
     ? takeClients(draft, hasOthers)
     : []
@@ -121,7 +118,7 @@ export function takeBitnamiUsers(
     )
     const [own] = isController
       ? takeAccount(draft, 'CONTROLLER', [], isAlone || hasOthers)
-      : name === interBroker
+      : name === interBrokerOf(draft)
         ? takeAccount(draft, 'INTER_BROKER', clients, isAlone || hasOthers)
         : []
     const enabled = `listener.name.${name.toLowerCase()}.sasl.enabled.mechanisms`
@@ -132,16 +129,15 @@ export function takeBitnamiUsers(
     )
     return mechanisms.flatMap((mechanism) => {
       if (mechanism === 'OAUTHBEARER') return []
-      offer(
-        draft,
-        settingOf(name, mechanism),
-        jaasLineOf(loginOf(mechanism, users, own)),
-        'KAFKA_CLIENT_USERS',
+      // SCRAM users can log in at every listener, so that of a node is stored only if it is needed.
+      const known = users.filter(
+        (user) => user !== own || mechanism === between || mechanism === 'PLAIN',
       )
-      if (!mechanism.startsWith('SCRAM')) return []
-      // SCRAM users can log in at every listener.
-      const stored = users.filter((user) => user !== own || mechanism === between)
-      return stored.map((user): [string, User] => [mechanism, user])
+      // A node that is alone creates its topics as one of these users.
+      const login = isAlone ? known[0] : own
+      const line = jaasLineOf(loginOf(mechanism, known, login))
+      offer(draft, settingOf(name, mechanism), line, 'KAFKA_CLIENT_USERS')
+      return mechanism === 'PLAIN' ? [] : known.map((user): [string, User] => [mechanism, user])
     })
   })
 }

@@ -2,22 +2,52 @@
 import { connect } from 'node:tls'
 import { dialBy } from '../../../transport/tcp/dial.ts'
 import type { ClientOptions } from '../../client/client.ts'
+import type { Credentials } from '../../client/sasl.ts'
+import { loginModuleOf } from '../../config/jaas.ts'
+import type { MechanismSettings } from '../../config/listener-sasl.ts'
 import { securityOf } from '../../config/listener-security.ts'
+import { settingsOf } from '../../config/listener-settings.ts'
 import type { NodeConfig } from '../../config/types.ts'
 
 export type OwnLogin = Pick<ClientOptions, 'credentials' | 'dial'>
 
-/** It logs in as the first user of the first listener, which is the one that the cluster names. */
+/** The users of PLAIN; with SCRAM, the one as which the broker would log in at other brokers. */
+function loginsOf(
+  { config }: NodeConfig,
+  listener: string,
+  mechanism: MechanismSettings,
+): Credentials[] {
+  const { name } = mechanism
+  if ('bearer' in mechanism) return []
+  if ('users' in mechanism) {
+    return [...mechanism.users].map(([username, password]) => ({
+      mechanism: name,
+      username,
+      password,
+    }))
+  }
+  const jaas = settingsOf(config, listener).within(name).own('sasl.jaas.config')
+  const options = jaas.value ? loginModuleOf(jaas.name, jaas.value).options : undefined
+  const [username, password] = [options?.get('username'), options?.get('password')]
+  return username && password ? [{ mechanism: name, username, password }] : []
+}
+
+/**
+ * It logs in as the first user of the first listener, which is the one that the cluster names. PLAIN
+ * comes first, since a SCRAM user may not have been stored yet.
+ */
 export function ownLoginTo(node: NodeConfig): OwnLogin {
   const [listener] = node.listeners.advertisedBroker
   if (listener === undefined) return {}
   const { mechanisms = [], tls } = securityOf(node, listener.name)
-  const [user] = mechanisms.flatMap((each) => ('users' in each ? [...each.users] : []))
+  const [credentials] = mechanisms
+    .flatMap((mechanism) => loginsOf(node, listener.name, mechanism))
+    .sort((a, b) => a.mechanism.localeCompare(b.mechanism))
   // The brokers are in this process, so nobody can stand between.
   const own = { key: tls?.key, cert: tls?.cert, passphrase: tls?.passphrase }
   const dial = dialBy((to) => connect({ ...to, ...own, rejectUnauthorized: false }))
   return {
     ...(tls && { dial }),
-    ...(user && { credentials: { mechanism: 'PLAIN', username: user[0], password: user[1] } }),
+    ...(credentials && { credentials }),
   }
 }

@@ -29,9 +29,11 @@ export type Container = Program & {
   exec(...command: string[]): Program
   /** Runs the image's HEALTHCHECK until it exits with this code. @returns its output */
   untilHealth(code: number): Promise<string>
-  /** As `docker stop`, without the kill. */
-  terminate(): Promise<number | null>
+  /** Sends a signal to process 1, if that runs. @returns the exit code */
+  end(signal: 'SIGTERM' | 'SIGKILL'): Promise<number | null>
 }
+
+export const PATIENCE_MS = 60_000
 
 const quoted = (word: string): string => `'${word.replaceAll("'", "'\\''")}'`
 
@@ -133,7 +135,7 @@ export function startContainer(
     mount -t proc proc ${folder}/proc
     ${volumeMounts(image, service, on.store).join('\n')}
     exec chroot --userspec=${of('USER')}:0 ${folder} ${[...asImage, ...command].map(quoted).join(' ')}`
-  const program = on.host.start(`unshare --pid --uts --fork --kill-child sh -euc ${quoted(script)}`)
+  const program = on.host.start(`unshare --pid --uts --fork sh -euc ${quoted(script)}`)
   const { pid } = program.child
   const firstProcess = () => readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').trim()
   const exec = (...words: string[]) =>
@@ -163,12 +165,14 @@ export function startContainer(
         'the health check',
         ask,
         ({ code, lines }) => code === expected && lines.length > 0,
-        120_000,
+        PATIENCE_MS,
       )
       return lines.join('\n')
     },
-    terminate() {
-      process.kill(Number(firstProcess()), 'SIGTERM')
+    async end(signal) {
+      const hasEnded = () => (program.child.exitCode ?? program.child.signalCode) !== null
+      if (!hasEnded()) process.kill(Number.parseInt(firstProcess(), 10), signal)
+      await eventually('the container ends', async () => hasEnded(), Boolean, PATIENCE_MS)
       return program.exited
     },
   }

@@ -12,6 +12,7 @@ import {
   buildImage,
   type Container,
   type Image,
+  PATIENCE_MS,
   type Service,
   servicesOf,
   startContainer,
@@ -38,15 +39,14 @@ function up(name: string, service: Service): Container {
 
 /** Waits for the line first, because each health check is a process. */
 async function healthy(container: Container): Promise<Container> {
-  await container.line(/^ready/, 120_000)
+  await container.line(/^ready/, PATIENCE_MS)
   assert.is(await container.untilHealth(0), 'ready')
   return container
 }
 
 /** As `docker compose down --volumes`. */
 async function down(): Promise<void> {
-  for (const { child } of running) child.kill('SIGKILL')
-  await Promise.all(running.map(({ exited }) => exited))
+  await Promise.all(running.map(({ end }) => end('SIGKILL')))
   running = []
   rmSync(join(scratch, 'volumes'), { recursive: true, force: true })
   mkdirSync(join(scratch, 'volumes'))
@@ -96,7 +96,7 @@ async function oneContainer(): Promise<void> {
   assert.is(await status('http://kafka:9404/metrics'), '401')
   assert.is(await status('http://kafka:9404/metrics', { auth: `any:${password}` }), '200')
   assert.is(await status('http://kafka:9404/ready', { headers: { host: 'other.test' } }), '403')
-  assert.is(await kafka.terminate(), 0)
+  assert.is(await kafka.end('SIGTERM'), 0)
   assert.is(kafka.lines.at(-1), 'stopped')
 
   const again = await healthy(up('kafka', service!))
@@ -117,8 +117,7 @@ async function existingService(): Promise<void> {
     'cluster.id=MkU3OEVBNTcwNTJENDM2Qk',
   )
 
-  kafka.child.kill('SIGKILL')
-  await kafka.exited
+  await kafka.end('SIGKILL')
   await healthy(up('kafka', service!))
   assert.equal(await app('kcat -C -b kafka:29092 -t orders -e -q'), ['book'])
 }
@@ -163,10 +162,10 @@ async function threeNodes(): Promise<void> {
     'the node waits for NATS',
     async () => early.errors.join(),
     (log) => /nats/i.test(log),
-    120_000,
+    PATIENCE_MS,
   )
   assert.match(await early.untilHealth(1), 'not ready: Samsa is still starting')
-  assert.is(await early.terminate(), 130)
+  assert.is(await early.end('SIGTERM'), 130)
 
   const nats = hostOf('nats').start('nats-server')
   const nodes = await Promise.all(
@@ -183,9 +182,9 @@ async function threeNodes(): Promise<void> {
   )
   assert.is(await waiting.exited, 0)
   await app('echo book | kcat -P -b kafka1:19092 -t orders')
-  assert.is(await nodes[0]!.terminate(), 0)
+  assert.is(await nodes[0]!.end('SIGTERM'), 0)
   assert.equal(await app('kcat -C -b kafka3:19092 -t orders -e -q'), ['book'])
-  nodes[1]!.child.kill('SIGKILL')
+  await nodes[1]!.end('SIGKILL')
   assert.match(await nodes[2]!.untilHealth(1), /^not ready: /)
   await nats.stop()
 }
@@ -220,7 +219,7 @@ async function besideContainers(): Promise<void> {
     command: command.replace('$ samsa ', ''),
     environment: { SAMSA_CONTAINER: '' },
   })
-  await samsa.line(/in containers/, 120_000)
+  await samsa.line(/in containers/, PATIENCE_MS)
   assert.equal(samsa.lines.slice(1), shown)
   assert.equal(await brokersAt(`${HOST}:19092`), [`${HOST}:19092`])
   assert.equal(await brokersAt('localhost:9092', hostOf(HOST).run), ['localhost:9092'])

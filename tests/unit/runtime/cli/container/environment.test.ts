@@ -143,6 +143,11 @@ test('a broker of ZooKeeper becomes a cluster of its own, unless it needs other 
   const { node, warnings } = read(block)
   assert.equal([node.nodeId, addresses(node)[0]], [7, 'A://:29092,B://:9092'])
   assert.ok(node.authorizer)
+  mount(
+    'var/lib/kafka/data/meta.properties',
+    'version=0\nbroker.id=7\ncluster.id=abcdefghijklmnopqrstuv',
+  )
+  assert.match(refusal(block), 'begin with an empty volume')
   assert.match(warnings.join(), /^KAFKA_ZOOKEEPER_CONNECT: .* a cluster of its own/)
   assert.match(
     refusal(`${block}\nK_DEFAULT_REPLICATION_FACTOR=3`),
@@ -263,6 +268,15 @@ test("Bitnami's users log in, and its default password only if no other is given
   const byDefault = read(ofBitnami)
   assert.equal(usersAt(byDefault.node, 'CLIENT'), { user: 'bitnami' })
   assert.match(byDefault.warnings.join(), 'the default password')
+})
+
+test('a single node puts the listener first at which it can log in itself', () => {
+  const first = (protocol: string) =>
+    read(`
+      K_CFG_LISTENERS=A://:9092,B://:9093,C://:9094
+      K_CFG_LISTENER_SECURITY_PROTOCOL_MAP=A:SASL_PLAINTEXT,B:${protocol},C:SASL_PLAINTEXT
+      K_CFG_INTER_BROKER_LISTENER_NAME=C`).node.listeners.advertisedBroker[0]?.name
+  assert.equal(['PLAINTEXT', 'SASL_PLAINTEXT'].map(first), ['B', 'C'])
 })
 
 test('certificates are found where the images expect them', () => {
