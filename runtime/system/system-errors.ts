@@ -6,7 +6,13 @@ import { StorageError } from '../../actors/ports/partition-log.ts'
 import { openFilesMax } from './open-files-max.ts'
 import { UserError } from './user-error.ts'
 
-type SystemError = Error & { code?: string; port?: number; path?: string; address?: string }
+type SystemError = Error & {
+  code?: string
+  port?: number
+  path?: string
+  address?: string
+  hostname?: string
+}
 
 /** Enough for thousands of connections and partitions. */
 const OPEN_FILES_ENOUGH = 65_536
@@ -41,12 +47,16 @@ export function fileErrorLine(code = ''): string | undefined {
 
 const isAboutProcess = (code: string) => code === 'EMFILE' || code === 'ENFILE'
 
-function systemErrorLine({ code = '', port, path, address }: SystemError): string | undefined {
+function systemErrorLine(error: SystemError): string | undefined {
+  const { code = '', port, path, address, hostname } = error
   if (code === 'EADDRINUSE') {
     return `port ${port} is in use; stop what listens there, or choose another port (0: any free one)`
   }
   if (code === 'EADDRNOTAVAIL') {
     return `this machine has no address ${address}; correct the host in listeners`
+  }
+  if (hostname !== undefined && (code === 'ENOTFOUND' || code === 'EAI_AGAIN')) {
+    return `the name ${hostname} is not known here; correct it, or listen on 0.0.0.0`
   }
   if (code === 'EACCES' && port !== undefined) {
     return `no permission to listen on port ${port}; choose one above 1023`

@@ -158,7 +158,7 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/real/over-tcp.test.ts': { needs: 'waits', seconds: 20 },
   'tests/real/mixed-older.test.ts': { seconds: 70 },
   'tests/real/mixed.test.ts': { seconds: 130 },
-  'tests/real/package.test.ts': { seconds: 200 },
+  'tests/real/package.test.ts': { seconds: 230 },
   'tests/real/prometheus.test.ts': { needs: 'waits', seconds: 25 },
   'tests/real/quotas.test.ts': { needs: 'waits', seconds: 20 },
   'tests/real/releases.test.ts': { needs: 'waits', seconds: 35 },

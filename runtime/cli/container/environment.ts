@@ -78,8 +78,7 @@ function takeTopics(draft: Draft): Map<string, TopicOptions> {
 /** A team moves the variables of its registry service here. The login of that service cannot be kept. */
 function takeRegistry(draft: Draft): void {
   const [LISTENERS, NAME] = ['SCHEMA_REGISTRY_LISTENERS', 'schema.registry.listeners']
-  for (const variable of [`KAFKA_${LISTENERS}`, LISTENERS])
-    offer(draft, NAME, take(draft, variable), variable)
+  offer(draft, NAME, take(draft, LISTENERS), LISTENERS)
   const ofSecurity =
     /^SCHEMA_REGISTRY_(AUTHENTICATION|SSL|RESOURCE_EXTENSION|REST_SERVLET|CONFLUENT)_/
   const asked = [...draft.left.keys()].find((variable) => ofSecurity.test(variable))
