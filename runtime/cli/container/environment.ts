@@ -14,9 +14,9 @@ import type { NodeConfig } from '../../config/types.ts'
 import type { TopicOptions } from '../../embedded/kit/topics.ts'
 import { takeBitnamiTls, takeSecretFiles } from './certificates.ts'
 import { type Addresses, putOwnListenerFirst, takeAddresses } from './embedded.ts'
-import type { FirstStart } from './first-start.ts'
+import { type FirstStart, mountedFolder } from './first-start.ts'
 import { allowNames } from './hosts.ts'
-import { completeLayout, securedListeners } from './layout.ts'
+import { completeLayout, securedListeners, usesTls } from './layout.ts'
 import { takeBitnamiUsers, takeJaasFile } from './logins.ts'
 import { takeProperties, unusedVariables } from './properties.ts'
 import { type Draft, draftOf, type Environment, entriesOf, offer, take } from './variables.ts'
@@ -50,6 +50,9 @@ export type Surroundings = {
 const mountedFiles = ['mnt/shared/config', 'bitnami/kafka/config', 'opt/bitnami/kafka/config'].map(
   (folder) => `${folder}/server.properties`,
 )
+/** Outside a container, the folders of the images may belong to another Kafka. */
+const OWN_FOLDER = 'data/from-env'
+const ofBitnami = /^KAFKA_(CFG_|CLIENT_(USER|PASSWORD)|TLS_)/
 const clusterIds = ['CLUSTER_ID', 'KAFKA_KRAFT_CLUSTER_ID', 'KAFKA_CLUSTER_ID']
 
 /** wurstmeister's `name:partitions:replicas:cleanup.policy,...`. */
@@ -92,11 +95,21 @@ function takeSecurity(draft: Draft, of: { isAlone: boolean; isBitnami: boolean; 
   const listeners = securedListeners(draft)
   const withTls = listeners.filter(({ protocol }) => protocol.endsWith('SSL'))
   const withSasl = listeners.filter(({ protocol }) => protocol.startsWith('SASL'))
-  if (withTls.length > 0) takeSecretFiles(draft, of.root)
+  if (usesTls(draft)) takeSecretFiles(draft, of.root)
   if (withTls.length > 0 && of.isBitnami) takeBitnamiTls(draft, withTls, of.root)
   if (withSasl.length === 0) return []
   const hasJaasFile = takeJaasFile(draft, withSasl, of.root)
   return of.isBitnami ? takeBitnamiUsers(draft, withSasl, { ...of, hasJaasFile }) : []
+}
+
+/** Bitnami's older images refuse listeners without security if they are told to. */
+function checkPlaintext(draft: Draft, { listeners }: NodeConfig): void {
+  const VARIABLE = 'ALLOW_PLAINTEXT_LISTENER'
+  const open = listeners.broker.find(({ name }) => listeners.protocols.get(name) === 'PLAINTEXT')
+  if (!/^(no|false|0)$/i.test(take(draft, VARIABLE) ?? '') || open === undefined) return
+  misconfigured(
+    `${VARIABLE}: the listener ${open.name} lets everybody in; secure it, or write yes here`,
+  )
 }
 
 /** Errors name the variable, which is what the user has written. */
@@ -119,12 +132,6 @@ function checkedNode({ properties, sources }: Draft, isAlone: boolean): NodeConf
   }
 }
 
-/** Outside a container, the folders of the images may belong to another Kafka. */
-function defaultFolder(isContainer: boolean, isBitnami: boolean, root: string): string {
-  if (!isContainer) return 'data/from-env'
-  return join(root, isBitnami ? 'bitnami/kafka/data' : 'var/lib/kafka/data')
-}
-
 /** @throws ConfigError with one line that names the variable and says what to do */
 export function readEnvironment(
   env: Environment,
@@ -133,9 +140,7 @@ export function readEnvironment(
   const { overrides = [], allowedHosts = [], root = '/' } = surroundings
   const isContainer = Boolean(env['SAMSA_CONTAINER'])
   const draft = draftOf(env)
-  const isBitnami = [...draft.left.keys()].some((variable) =>
-    /^(KAFKA_(CFG_|CLIENT_(USER|PASSWORD)|TLS_)|ALLOW_PLAINTEXT_LISTENER)/.test(variable),
-  )
+  const isBitnami = [...draft.left.keys()].some((variable) => ofBitnami.test(variable))
   for (const [name, value] of overrides) offer(draft, name, value, name)
   takeProperties(draft)
   const mounted = isContainer ? mountedFiles.map((path) => join(root, path)) : []
@@ -145,7 +150,7 @@ export function readEnvironment(
   takeRegistry(draft)
   const isAlone = completeLayout(draft, surroundings.isOneOfSeveral)
   if (!draft.properties.has('log.dir'))
-    offer(draft, 'log.dirs', defaultFolder(isContainer, isBitnami, root))
+    offer(draft, 'log.dirs', isContainer ? mountedFolder(root) : OWN_FOLDER)
   const scramUsers = takeSecurity(draft, { isAlone, isBitnami, root })
   const [clusterId] = clusterIds.flatMap((variable) => take(draft, variable) ?? [])
   const initialControllers = take(draft, 'KAFKA_INITIAL_CONTROLLERS')
@@ -158,10 +163,12 @@ export function readEnvironment(
     ...(properties.get('console.listeners') ? hosts : []),
     ...hostNamesOf('--allow-host', allowedHosts),
   ])
+  const hasTls = usesTls(draft)
   if (isAlone) putOwnListenerFirst(draft)
   const addresses = isAlone ? takeAddresses(draft) : {}
   const node = checkedNode(draft, isAlone)
-  const warnings = [...draft.warnings, ...unusedVariables(draft, node)]
+  checkPlaintext(draft, node)
+  const warnings = [...draft.warnings, ...unusedVariables(draft, node, hasTls)]
   const firstStart = { clusterId, initialControllers, scramUsers }
   return { ...firstStart, node, properties, isAlone, addresses, topics, warnings }
 }

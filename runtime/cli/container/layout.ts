@@ -95,3 +95,9 @@ export function securedListeners({ properties }: Draft): SecuredListener[] {
     }))
     .filter(({ protocol }) => /^(SSL|SASL_(SSL|PLAINTEXT))$/.test(protocol))
 }
+
+export const usesTls = (draft: Draft): boolean =>
+  securedListeners(draft).some(({ protocol }) => protocol.endsWith('SSL')) ||
+  ['console.listeners', 'schema.registry.listeners'].some((name) =>
+    /https:/i.test(draft.properties.get(name) ?? ''),
+  )

@@ -1,11 +1,16 @@
 /** Turns the variables that name Kafka's configurations into properties, and names the other ones. */
-import { isKnown, nodeConfigDefinition } from '../../../actors/config/definitions.ts'
+import {
+  authorizerDefinitions,
+  isKnown,
+  nodeConfigDefinition,
+} from '../../../actors/config/definitions.ts'
 import { effectOf } from '../../../actors/config/effects.ts'
 import { STANDARD_AUTHORIZER } from '../../config/authorizer.ts'
 import { ofOneListener } from '../../config/config.ts'
 import { misconfigured } from '../../config/config-error.ts'
 import { closestName, isMisspelt } from '../../config/spelling.ts'
 import type { NodeConfig } from '../../config/types.ts'
+import { securedListeners } from './layout.ts'
 import { type Draft, nameOf, offer, take, textOf } from './variables.ts'
 
 const aboutSecurity =
@@ -78,28 +83,30 @@ function correctionOf(variable: string): string | undefined {
  * @returns one line for the variables without effect, and one for those among them that ask for security
  * @throws ConfigError if a misspelt variable asks for security
  */
-export function unusedVariables({ left, sources }: Draft, { listeners }: NodeConfig): string[] {
-  const isOpen = [...listeners.protocols.values()].every((each) => each === 'PLAINTEXT')
-  const idle = [...sources]
-    .filter(([name]) =>
-      /^(listener\.name\..*)?(sasl|ssl)\./.test(name)
-        ? isOpen
-        : effectOf(name).effect !== 'works' && !asksForSecurity(sources.get(name) ?? ''),
-    )
-    .map(([, variable]) => variable)
+export function unusedVariables(
+  draft: Draft,
+  { listeners, authorizer }: NodeConfig,
+  hasTls: boolean,
+): string[] {
+  const { left, sources } = draft
+  const hasSasl = securedListeners(draft).some(({ protocol }) => protocol.startsWith('SASL'))
+  function isIdle(name: string): boolean {
+    const general = name.replace(ofOneListener, '')
+    if (general.startsWith('ssl.')) return !hasTls
+    if (general.startsWith('sasl.')) return !hasSasl
+    return authorizerDefinitions.has(name) ? !authorizer : effectOf(name).effect !== 'works'
+  }
+  const idle = [...sources].filter(([name]) => isIdle(name)).map(([, variable]) => variable)
   const unused = [...new Set([...left.keys(), ...idle])].sort()
   const ofSecurity = unused.filter(asksForSecurity)
-  const others = unused
-    .filter((variable) => !asksForSecurity(variable))
-    .map((variable) => {
-      const meant = correctionOf(variable)
-      if (meant !== undefined && asksForSecurity(meant)) ofSecurity.push(variable)
-      return meant === undefined ? variable : `${variable} (did you mean ${meant}?)`
-    })
-  for (const variable of ofSecurity.filter((each) => left.has(each))) {
-    const meant = correctionOf(variable)
-    if (meant) misconfigured(`${variable}: there is no such configuration; did you mean ${meant}?`)
-  }
+  const others = unused.flatMap((variable) => {
+    const meant = left.has(variable) ? correctionOf(variable) : undefined
+    if (meant !== undefined && asksForSecurity(meant)) {
+      misconfigured(`${variable}: there is no such configuration; did you mean ${meant}?`)
+    }
+    if (asksForSecurity(variable)) return []
+    return meant === undefined ? variable : `${variable} (did you mean ${meant}?)`
+  })
   const protocols = [...listeners.protocols].map(([name, protocol]) => `${name}:${protocol}`)
   return [
     ...(others.length > 0 ? [`these variables have no effect here: ${others.join(', ')}`] : []),

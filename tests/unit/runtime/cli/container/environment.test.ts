@@ -79,6 +79,21 @@ test('without variables, one node serves localhost:9092 from the volume', () => 
   assert.equal(read('SAMSA_CONTAINER=').node.logDirs, [join(process.cwd(), 'data/from-env')])
 })
 
+test('the data goes where a volume is mounted, whatever the variables look like', () => {
+  const folderWith = (point: string) => {
+    mount(
+      'proc/self/mounts',
+      `/dev/a /var/lib/kafka/data ext4 rw 0 0\n/dev/a ${point} ext4 rw 0 0\n`,
+    )
+    return read('K_CFG_NODE_ID=0').node.metadataLogDir.replace(root, '')
+  }
+  assert.equal(['/bitnami', '/kafka', '/bitnami/kafka/config'].map(folderWith), [
+    '/bitnami/kafka/data',
+    '/kafka/kafka-logs',
+    '/var/lib/kafka/data',
+  ])
+})
+
 test('a KRaft node keeps its listeners, and one line names the variables without effect', () => {
   const { node, isAlone, warnings } = read(`
     K_NODE_ID=1
@@ -257,7 +272,7 @@ const ofBitnami = `
 test("Bitnami's users log in, and its default password only if no other is given", () => {
   const block = `${ofBitnami}\nK_CLIENT_USERS=a,b\nK_CLIENT_PASSWORDS=1,2`
   const { node, scramUsers, warnings } = read(`${block}\nK_CONTROLLER_PASSWORD=3`)
-  assert.equal([node.nodeId, node.logDirs, warnings], [0, [join(root, 'bitnami/kafka/data')], []])
+  assert.equal([node.nodeId, warnings], [0, []])
   assert.equal(
     [usersAt(node, 'CLIENT'), usersAt(node, 'CONTROLLER')],
     [{ a: '1', b: '2' }, { controller_user: '3' }],
@@ -321,6 +336,8 @@ test('a variable that asks for security is never passed over', () => {
     refusal('K_LISTENER_NAME_A_SSL_CLEINT_AUTH=required'),
     'KAFKA_LISTENER_NAME_A_SSL_CLIENT_AUTH?',
   )
+  assert.match(read('K_SUPER_USERS=User:a').warnings.join(), 'protect nothing: KAFKA_SUPER_USERS')
+  assert.match(refusal('ALLOW_PLAINTEXT_LISTENER=no'), 'PLAINTEXT lets everybody in')
   assert.match(refusal('K_AUTHORIZER_CLASS_NAME=io.example.Rbac'), 'is not offered')
   assert.match(
     refusal(withSasl),
