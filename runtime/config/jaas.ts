@@ -82,7 +82,8 @@ export function loginSectionsOf(file: string, text: string): Map<string, LoginMo
   return sections
 }
 
-const quoted = (text: string): string =>
+/** A name or a value in a line of JAAS. */
+export const quoted = (text: string): string =>
   `"${text.replace(/["\\]/g, '\\$&').replaceAll('\n', '\\n').replaceAll('\r', '\\r')}"`
 
 export const jaasLineOf = ({ name, options }: LoginModule): string =>

@@ -1,4 +1,5 @@
 /** The options with which each kind of client gets into a secured test cluster. */
+import { quoted } from '../../../config/jaas.ts'
 import type { SaslMechanism } from '../../../config/listeners.ts'
 import type { OwnCertificate } from './certificate.ts'
 
@@ -11,9 +12,6 @@ export const ADMIN_PASSWORD = 'admin-secret'
 /** `admin` comes first, because the kit's own client logs in as the first user. */
 export const passwordsOf = (users: Record<string, string> = {}): ReadonlyMap<string, string> =>
   new Map([['admin', ADMIN_PASSWORD], ['client', 'client-secret'], ...Object.entries(users)])
-
-/** A name or a value in a line of JAAS. */
-export const quoted = (text: string): string => `"${text.replace(/["\\]/g, '\\$&')}"`
 
 type WithPassword<Name> = Name extends string
   ? { mechanism: Name; username: string; password: string }

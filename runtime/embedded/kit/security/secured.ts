@@ -10,6 +10,7 @@ import {
   saltPassword,
   scramNamed,
 } from '../../../../actors/security/scram-keys.ts'
+import { quoted } from '../../../config/jaas.ts'
 import type { SaslMechanism, SecurityProtocol } from '../../../config/listeners.ts'
 import { noSuch } from '../../../config/shape.ts'
 import { systemClock } from '../../../system/clock.ts'
@@ -27,7 +28,6 @@ import {
   type Login,
   PLAIN_MODULE,
   passwordsOf,
-  quoted,
   toRegistry,
   trustStoreOf,
 } from './access.ts'
