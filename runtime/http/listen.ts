@@ -4,6 +4,8 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { AddressInfo } from 'node:net'
 import { contextOf, type TlsSettings, trustWithoutRoots } from '../../transport/tcp/tls.ts'
 import type { HttpAddress } from '../config/console.ts'
+import { backgroundClock } from '../system/clock.ts'
+import { renewalOf } from '../system/renewal.ts'
 import { UserError } from '../system/user-error.ts'
 import { isLoopback } from './hosts.ts'
 
@@ -18,7 +20,7 @@ export type ListenOptions = {
   idleMs?: number
   /** Whether a free port replaces one that is taken. */
   mayMove?: boolean
-  /** Called only for an address with TLS. The caller checks the certificates of clients. */
+  /** Called only for an address with TLS, and again for later connections. The caller checks the certificates of clients. */
   tls?(): TlsSettings
   warn(text: string): void
 }
@@ -51,12 +53,21 @@ function urlOf({ isTls, host }: HttpAddress, { address, family, port }: AddressI
   return `${isTls ? 'https' : 'http'}://${shown}:${port}`
 }
 
-async function secureServer(settings: TlsSettings = { clientAuth: 'none' }): Promise<Server> {
-  const requestCert = settings.clientAuth !== 'none'
-  const options = { ...contextOf(settings), requestCert, rejectUnauthorized: false }
-  const server = (await import('node:https')).createServer(options)
-  trustWithoutRoots(server, settings)
-  return server
+async function secureServer({ name, tls, warn }: ListenOptions): Promise<Server> {
+  const read = (): TlsSettings => tls?.() ?? { clientAuth: 'none' }
+  const first = read()
+  const server = (await import('node:https')).createServer({ rejectUnauthorized: false })
+  function renew(settings: TlsSettings): void {
+    server.setSecureContext(contextOf(settings))
+    trustWithoutRoots(server, settings)
+    // The server reads it for each connection.
+    Object.assign(server, { requestCert: settings.clientAuth !== 'none' })
+  }
+  renew(first)
+  const failed = (why: unknown) =>
+    warn(`${name} keeps its old certificates: ${why instanceof Error ? why.message : why}`)
+  const look = renewalOf(first, { clock: backgroundClock, read, renew, failed })
+  return server.prependListener('connection', look)
 }
 
 /** @throws UserError */
@@ -64,7 +75,7 @@ export async function listen(
   options: ListenOptions,
   serve: (request: IncomingMessage, response: ServerResponse, isExposed: boolean) => void,
 ): Promise<Listening> {
-  const { name, addresses, tls, warn } = options
+  const { name, addresses, warn } = options
   const servers: Server[] = []
   const listening: Listening = {
     urls: [],
@@ -75,7 +86,7 @@ export async function listen(
   }
   try {
     for (const address of addresses) {
-      const server = address.isTls ? await secureServer(tls?.()) : createServer()
+      const server = address.isTls ? await secureServer(options) : createServer()
       servers.push(server.unref().on('connection', (socket) => socket.unref()))
       server.maxConnections = options.connectionsMax
       server.maxRequestsPerSocket = options.requestsPerConnectionMax ?? 0

@@ -2,14 +2,11 @@
  * Lets a listener use new certificates while it runs: those that an administrator names by
  * `listener.name.<name>.ssl.keystore.location`, and those that replace the files.
  */
-import { isDeepStrictEqual } from 'node:util'
 import type { Clock } from '../../actors/ports/clock.ts'
 import type { Logger } from '../../actors/ports/logger.ts'
 import type { Handshakes, NameOfSubject, TlsSettings } from '../../transport/tcp/tls.ts'
 import { misconfigured } from '../config/config-error.ts'
-
-/** Reading the files for each of many connections would hold up the others. */
-const LOOK_EVERY_MS = 1_000
+import { renewalOf } from '../system/renewal.ts'
 
 const messageOf = (why: unknown): string => (why instanceof Error ? why.message : String(why))
 
@@ -23,13 +20,12 @@ export async function renewedHandshakes(
   nameOfSubject?: NameOfSubject,
 ): Promise<Handshakes> {
   const { tlsHandshakes } = await import('../../transport/tcp/tls.ts')
-  let current = read()
-  let lookedAt = clock.monotonic()
+  const first = read()
 
   function begin(): Handshakes {
     try {
       return tlsHandshakes(
-        current,
+        first,
         (address, why) => log.warn({ address, why }, 'connection closed: no TLS handshake'),
         nameOfSubject,
       )
@@ -41,19 +37,15 @@ export async function renewedHandshakes(
   }
   const handshakes = begin()
 
-  function look(): void {
-    if (clock.monotonic() - lookedAt < LOOK_EVERY_MS) return
-    lookedAt = clock.monotonic()
-    try {
-      const now = read()
-      if (isDeepStrictEqual(now, current)) return
-      handshakes.renew(now)
-      current = now
+  const look = renewalOf(first, {
+    ...{ clock, read },
+    renew(settings) {
+      handshakes.renew(settings)
       log.info({}, 'new connections get the new certificate')
-    } catch (why) {
-      log.error({ why: messageOf(why) }, 'new certificate cannot be used; the old one stays')
-    }
-  }
+    },
+    failed: (why) =>
+      log.error({ why: messageOf(why) }, 'new certificate cannot be used; the old one stays'),
+  })
 
   return {
     ...handshakes,
