@@ -3,7 +3,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { hostname } from 'node:os'
 import type { TlsSettings } from '../../transport/tcp/tls.ts'
 import { type HttpAddress, hostNamesOf } from '../config/console.ts'
-import { ownCertificate } from '../config/listener-security.ts'
+import { type ListenerSecurity, ownCertificate } from '../config/listener-security.ts'
 import { protocolsAndSuites, settingsOf } from '../config/listener-settings.ts'
 import type { BrokerPorts } from '../console/access/brokers.ts'
 import { type Share, sharedBudget } from '../http/budget.ts'
@@ -40,12 +40,12 @@ const LISTENER = 'SCHEMA_REGISTRY'
 const LIMITS = { connectionsMax: 4_096, idleMs: 120_000 }
 
 function guardsOf({ addresses, brokers }: OpenPorts) {
-  const parts = brokers.node()
-  const certifying = addresses.some(({ isTls }) => isTls) ? certifyingListener(parts) : undefined
-  const allowed = parts.node.config.list('console.allowed.hosts')
+  let certifying: ListenerSecurity | undefined
+  const allowed = brokers.node().node.config.list('console.allowed.hosts')
   const own = [hostname(), ...addresses.map(({ host }) => host)].filter(Boolean)
   const access = createAccess({
-    ...{ brokers, certifying },
+    brokers,
+    certifying: () => certifying,
     allowedHosts: [...hostNamesOf('console.allowed.hosts', allowed), ...own].map((each) =>
       each.toLowerCase(),
     ),
@@ -53,7 +53,9 @@ function guardsOf({ addresses, brokers }: OpenPorts) {
       `add ${name} to console.allowed.hosts${brokers.isEmbedded ? ` (--allow-host ${name})` : ''}`,
   })
   function tls(): TlsSettings {
-    const settings = settingsOf(parts.config, LISTENER)
+    const node = brokers.node()
+    certifying = certifyingListener(node)
+    const settings = settingsOf(node.config, LISTENER)
     return {
       ...{ ...ownCertificate(settings), ...protocolsAndSuites(settings.of) },
       ca: certifying?.tls?.ca,
@@ -67,16 +69,16 @@ function guardsOf({ addresses, brokers }: OpenPorts) {
 /** It does not wait for the brokers, and never keeps the process alive. @throws UserError */
 export async function openRegistry(ports: OpenPorts): Promise<RunningRegistry> {
   const { addresses, warn, intercept = (_request, handle) => handle() } = ports
-  const { userOf, forgetLogins, tls } = guardsOf(ports)
+  const { askerOf, forgetLogins, tls } = guardsOf(ports)
   const registry = createRegistry({ clusterId: ports.brokers.node().clusterId, ...ports })
   const newShare = sharedBudget()
 
   async function answer(http: IncomingMessage, share: Share) {
     checkOrigin(http, NAME)
-    const user = await userOf(http)
+    const asker = await askerOf(http)
     const request = await requestOf(http, share)
     const takesNewFields = /^true$/i.test(`${http.headers['confluent-accept-unknown-properties']}`)
-    return intercept(request, () => registry.ask(request, { user, takesNewFields }))
+    return intercept(request, () => registry.ask(request, { ...asker, takesNewFields }))
   }
 
   function serve(request: IncomingMessage, response: ServerResponse): void {

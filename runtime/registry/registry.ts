@@ -25,6 +25,8 @@ export type RegistryPorts = SchemaLogPorts & {
 export type Asker = {
   /** Absent: the request has every right. */
   user?: Requester | undefined
+  /** Reads go on with a remembered login while the brokers are slow. A change waits for their answer. */
+  isConfirmed?(): Promise<boolean>
   /** @default true */
   takesNewFields?: boolean
 }
@@ -81,15 +83,29 @@ function openStore(ports: RegistryPorts) {
 
 export function createRegistry(ports: RegistryPorts): SchemaRegistry {
   const { caughtUp, close, ...store } = openStore(ports)
-  const { state, write } = store
+  const { state } = store
   const { clusterId } = ports
 
-  async function answer(request: RegistryRequest, { user, takesNewFields = true }: Asker) {
+  async function answer(request: RegistryRequest, asker: Asker) {
+    const { user, isConfirmed, takesNewFields = true } = asker
     const { handle, ...route } = routeOf(request)
     const { body = {} } = request
     if (!isObject(body)) refuse('BAD_REQUEST', 'The body must be a JSON object.')
     const rights = rightsOf(state, user)
-    const result = await handle({ ...store, ...route, body, rights, clusterId, takesNewFields })
+    const write: Call['write'] = async (decide) => {
+      if (isConfirmed && !(await isConfirmed()))
+        refuse('UNAUTHORIZED', 'The brokers no longer accept this login.')
+      return store.write(decide)
+    }
+    const result = await handle({
+      ...store,
+      ...route,
+      write,
+      body,
+      rights,
+      clusterId,
+      takesNewFields,
+    })
     // A caller in this process must not be able to change the state through the answer.
     return { status: result === undefined ? 204 : 200, body: structuredClone(result) }
   }
@@ -105,10 +121,10 @@ export function createRegistry(ports: RegistryPorts): SchemaRegistry {
       }),
     caughtUp,
     keepIds() {
-      for (const version of state.versions.all()) state.former.keep(version)
+      for (const version of state.versions.all()) state.former.keep(version, state.versions)
     },
     async clear() {
-      for (let isDone = false; !isDone; ) isDone = await write(() => removalOfSome(state))
+      for (let isDone = false; !isDone; ) isDone = await store.write(() => removalOfSome(state))
     },
     close,
   }

@@ -18,6 +18,8 @@ export type Session = {
   client(): Client
   /** False after a logout, and once the brokers refuse its password or token. */
   isValid(): Promise<boolean>
+  /** `isValid` waits only briefly for the brokers. This waits until they have answered or failed. */
+  isConfirmed(): Promise<boolean>
 }
 
 type Kept = Session & { end(): void }
@@ -35,11 +37,16 @@ function sessionOf(ports: SessionPorts, login: Login | undefined): Kept {
   const { recheckMs = RECHECK_MS } = ports
   let opened: Client | undefined
   let isOver = false
+  let isRefused = false
   const begunAt = clock.monotonic()
   let check = { at: begunAt, done: Promise.resolve() }
   function end(): void {
     isOver = true
     opened?.close()
+  }
+  function refuse(): void {
+    isRefused = true
+    end()
   }
   return {
     login,
@@ -55,12 +62,13 @@ function sessionOf(ports: SessionPorts, login: Login | undefined): Kept {
       if (!isOver && login?.credentials !== undefined && now - check.at > recheckMs) {
         // While all brokers are down, the console is needed most, so only a refusal counts.
         const accepted = isAccepted(ports, login.credentials).catch(() => true)
-        check = { at: now, done: accepted.then((is) => (is ? undefined : end())) }
+        check = { at: now, done: accepted.then((is) => (is ? undefined : refuse())) }
       }
       // A broker that runs answers at once. One that hangs must not make a scrape time out.
       await Promise.race([check.done, sleep(clock, Math.max(0, check.at + 1_000 - now))])
       return !isOver
     },
+    isConfirmed: () => check.done.then(() => !isRefused),
   }
 }
 

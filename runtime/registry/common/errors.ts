@@ -3,6 +3,7 @@ import type { RegistryAnswer } from '../../schemas/common/rest.ts'
 
 const codes = {
   BAD_REQUEST: 400,
+  UNAUTHORIZED: 401,
   FORBIDDEN: 40301,
   NO_ROUTE: 404,
   SUBJECT_NOT_FOUND: 40401,

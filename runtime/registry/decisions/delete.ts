@@ -117,6 +117,8 @@ export function removalOfSome(state: State): Decision<boolean> {
     ...Array.from(contexts, keys.context),
   ]
   const going = all.slice(0, REMOVALS_MAX)
+  // Some may be newer than the beginning of the reset. It does no harm if this runs twice.
+  for (const each of going) state.former.keep(each, versions)
   const removals = others.slice(0, REMOVALS_MAX).flatMap((key) => removalOf(state, key))
   return {
     records: [...tombstonesOf(state, going), ...removals],

@@ -39,8 +39,10 @@ const nextVersionOf = ({ versions }: State, subject: string): number =>
 
 /** Equal schemas share an id, also across subjects. */
 function idFor({ versions, former, highestIds }: State, subject: string, content: Content): number {
-  const [context, identity] = [contextOf(subject), identityOf(content)]
-  const [equal] = [versions, former].flatMap((each) => each.withIdentity(context, identity))
+  const context = contextOf(subject)
+  const equal =
+    versions.withIdentity(context, identityOf(content))[0] ??
+    former.equalTo(versions, subject, content)
   return equal?.id ?? (highestIds.get(context) ?? 0) + 1
 }
 

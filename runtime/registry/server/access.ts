@@ -1,19 +1,22 @@
 /** Finds the user of an HTTP request. The registry lets in nobody whom the brokers would refuse. */
 import type { IncomingMessage } from 'node:http'
 import { TLSSocket } from 'node:tls'
-import type { Requester } from '../../../actors/security/authorizer/rights.ts'
 import { certifiedNameOf } from '../../../transport/tcp/tls.ts'
+import { sleep } from '../../../transport/timers.ts'
 import { type ListenerSecurity, securityOf } from '../../config/listener-security.ts'
 import { type BrokerPorts, demandsLogin, mechanismsOf } from '../../console/access/brokers.ts'
 import type { Login } from '../../console/access/logins.ts'
 import { requesterOf } from '../../console/access/rights.ts'
-import { createSessions } from '../../console/access/sessions.ts'
+import { createSessions, type Session } from '../../console/access/sessions.ts'
 import { HttpError } from '../../http/budget.ts'
 import { checkHost } from '../../http/hosts.ts'
 import type { NodeParts } from '../../observe/common/parts.ts'
+import { backgroundClock } from '../../system/clock.ts'
 
 /** A user who was deleted, or whose token has expired, is refused within this time. */
 const RECHECK_MS = 5_000
+/** How long a request waits while other logins are being checked. */
+const TURN = { tries: 100, everyMs: 100 }
 
 /** The node's own listener that knows its users by their certificates. The registry trusts the same. */
 export const certifyingListener = ({ config, node: { listeners } }: NodeParts) =>
@@ -33,7 +36,7 @@ const mayBeBrowser = ({ headers }: IncomingMessage): boolean =>
 
 type Ports = {
   brokers: BrokerPorts
-  certifying: ListenerSecurity | undefined
+  certifying(): ListenerSecurity | undefined
   allowedHosts: readonly string[]
   hostAdvice(name: string): string
 }
@@ -43,23 +46,36 @@ export function createAccess({ brokers, certifying, allowedHosts, hostAdvice }: 
   const sessions = createSessions({ ...brokers, password: () => undefined, recheckMs: RECHECK_MS })
 
   function byCertificate({ socket }: IncomingMessage): Login | undefined {
-    if (!(socket instanceof TLSSocket) || certifying?.nameOfSubject === undefined) return undefined
+    const { nameOfSubject } = certifying() ?? {}
+    if (!(socket instanceof TLSSocket) || nameOfSubject === undefined) return undefined
     try {
-      const name = certifiedNameOf(socket, certifying.nameOfSubject)
+      const name = certifiedNameOf(socket, nameOfSubject)
       return name === undefined ? undefined : { principal: `User:${name}` }
     } catch (why) {
       throw new HttpError(401, (why as Error).message)
     }
   }
 
+  /** The services of one machine often start together, and not every client repeats a request after a 429. */
+  async function sessionInTurn(header: string | undefined, address: string): Promise<Session> {
+    for (let tries = 1; ; tries++) {
+      try {
+        return await sessions.of(header, address)
+      } catch (why) {
+        if (!(why instanceof HttpError) || why.status !== 429 || tries === TURN.tries) throw why
+        await sleep(backgroundClock, TURN.everyMs)
+      }
+    }
+  }
+
   /** @throws HttpError */
-  async function userOf(request: IncomingMessage): Promise<Requester> {
+  async function askerOf(request: IncomingMessage) {
     const { headers, socket } = request
     const address = socket.remoteAddress ?? ''
     const hasUsers = mechanismsOf(node()).length > 0
     // Programs keep the login of their production registry, and a cluster without users ignores it.
     const header = hasUsers ? headers.authorization : undefined
-    const { login: byHeader } = await sessions.of(header, address)
+    const { login: byHeader, isConfirmed } = await sessionInTurn(header, address)
     const login = byHeader ?? byCertificate(request)
     if (login === undefined && demandsLogin(node())) {
       const how = hasUsers
@@ -74,8 +90,8 @@ export function createAccess({ brokers, certifying, allowedHosts, hostAdvice }: 
       )
       checkHost(request, [...allowedHosts, ...advertised], hostAdvice)
     }
-    return requesterOf(node(), login, address)
+    return { user: requesterOf(node(), login, address), isConfirmed }
   }
 
-  return { userOf, forgetLogins: sessions.endAll }
+  return { askerOf, forgetLogins: sessions.endAll }
 }

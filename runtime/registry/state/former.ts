@@ -3,36 +3,47 @@
  * resolve, and a schema that is registered again gets its old id.
  */
 import { contextOf } from '../common/subjects.ts'
-import { createIds, type Version } from './versions.ts'
+import { type Content, identityOf } from './content.ts'
+import { createIds, targetOf, type Version, type Versions } from './versions.ts'
 
 const FORMER_MAX = { count: 10_000, characters: 32_000_000 }
 
+/** A reference names a subject and a version, which may hold another schema after a reset. */
+const referredIds = (versions: Versions, subject: string, { references }: Content): string =>
+  references.map((each) => versions.at(targetOf(each, subject), each.version)?.id).join()
+
 export function createFormer() {
-  const { add, remove, ...finders } = createIds()
+  const { add, remove, withId, withIdentity, withGuid } = createIds()
   /** The oldest comes first. */
-  const sizes = new Map<Version, number>()
+  const kept = new Map<Version, { size: number; referredIds: string }>()
   let characters = 0
 
   function drop(version: Version): void {
-    characters -= sizes.get(version) ?? 0
-    sizes.delete(version)
+    characters -= kept.get(version)?.size ?? 0
+    kept.delete(version)
     remove(version)
   }
 
   return {
-    ...finders,
+    ...{ withId, withGuid },
+    equalTo(versions: Versions, subject: string, content: Content): Version | undefined {
+      const referred = referredIds(versions, subject, content)
+      return withIdentity(contextOf(subject), identityOf(content)).find(
+        (each) => kept.get(each)?.referredIds === referred,
+      )
+    },
     /** Call it when a subject has this id again. */
     forget({ subject, id }: Version): void {
-      for (const each of finders.withId(contextOf(subject), id)) drop(each)
+      for (const each of withId(contextOf(subject), id)) drop(each)
     },
-    keep(version: Version): void {
-      if (sizes.has(version)) return
+    keep(version: Version, versions: Versions): void {
+      if (kept.has(version)) return
       const size = JSON.stringify(version.stored).length
-      sizes.set(version, size)
+      kept.set(version, { size, referredIds: referredIds(versions, version.subject, version) })
       characters += size
       add(version)
-      for (const oldest of sizes.keys()) {
-        if (sizes.size <= FORMER_MAX.count && characters <= FORMER_MAX.characters) break
+      for (const oldest of kept.keys()) {
+        if (kept.size <= FORMER_MAX.count && characters <= FORMER_MAX.characters) break
         drop(oldest)
       }
     },

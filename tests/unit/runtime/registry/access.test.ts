@@ -1,8 +1,14 @@
 /** The logins and the rights at the Schema Registry of a secured cluster. */
 import assert from 'node:assert/strict'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { suite } from 'uvu'
+import { openClient } from '../../../../runtime/client/client.ts'
 import { createAuthority } from '../../../../runtime/embedded/kit/security/certificate.ts'
 import { type Cluster, type ClusterOptions, startCluster } from '../../../../runtime/index.ts'
+import { AlterUserScramCredentials } from '../../../../transport/schemas/51-alter-user-scram-credentials.ts'
 import { apiAt, order, record } from './support.ts'
 
 const test = suite('access to the Schema Registry')
@@ -114,6 +120,66 @@ test('the rights on a topic cover its subjects, and those on _schemas cover all'
       await user.refused(40301, `DELETE /${path}`)
     }
     await user.refused(40301, 'PUT /mode/orders-key', { mode: 'IMPORT' })
+  }
+})
+
+test('many users of one machine log in at once', async () => {
+  const names = Array.from({ length: 12 }, (_, at) => `service${at}`)
+  const users = Object.fromEntries(names.map((name) => [name, 'secret']))
+  await start({ security: 'SASL_PLAINTEXT', users })
+  await Promise.all(names.map((name) => as(name).gives('GET /subjects', [])))
+})
+
+test('a deleted user changes nothing, even if the brokers are slow to refuse the password', async () => {
+  const config = { 'connection.failed.authentication.delay.ms': 2_000 }
+  await start({ security: 'SASL_PLAINTEXT', saslMechanism: 'SCRAM-SHA-256', config })
+  const user = as('client')
+  await user.register('a', order())
+  const credentials = { mechanism: 'SCRAM-SHA-256', username: 'admin', password: 'admin-secret' }
+  const admin = openClient({ bootstrapServers: cluster.bootstrapServers, credentials })
+  const deletions = [{ name: 'client', mechanism: 1 }]
+  await admin.request(AlterUserScramCredentials, { deletions, upsertions: [] })
+  admin.close()
+  // The registry remembers a login for 5 s.
+  await sleep(5_100)
+  await user.refused(401, 'DELETE /subjects/a')
+  await as('admin').gives('GET /subjects', ['a'])
+})
+
+test('it trusts the authorities that the brokers trust now, and shows a renewed certificate', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'registry-'))
+  const [trusted, own] = [join(folder, 'trusted.pem'), join(folder, 'own.pem')]
+  const [old, next] = [createAuthority(), createAuthority()]
+  function install(authority: typeof old): void {
+    writeFileSync(trusted, authority.certificate)
+    writeFileSync(own, Object.values(authority.issue('broker')).join(''))
+  }
+  function customerOf(authority: typeof old) {
+    const { key, certificate: cert } = authority.issue('customer')
+    const headers = { connection: 'close' }
+    return apiAt(url, { rejectUnauthorized: false, key, cert, headers })
+  }
+  try {
+    install(old)
+    const config = {
+      ...{ 'ssl.client.auth': 'required', 'ssl.truststore.type': 'PEM' },
+      'ssl.truststore.location': trusted,
+      ...{ 'ssl.keystore.key': '', 'ssl.keystore.certificate.chain': '' },
+      'ssl.keystore.location': own,
+    }
+    await start({ security: 'SSL', config })
+    const dismissed = customerOf(old)
+    await dismissed.gives('GET /subjects', [])
+    install(next)
+    for (let tries = 0; tries < 200; tries++) {
+      if ((await dismissed.answerTo('GET /subjects')).status !== 200) break
+      await sleep(100)
+    }
+    assert.match(await dismissed.refused(401, 'GET /subjects'), /trust store/)
+    await customerOf(next).gives('GET /subjects', [])
+    await apiAt(url, { ca: next.certificate }).refused(401, 'GET /subjects')
+  } finally {
+    rmSync(folder, { recursive: true })
   }
 })
 

@@ -8,7 +8,7 @@ import { openClient } from '../../../../runtime/client/client.ts'
 import { alterConfigs } from '../../../../runtime/client/configs.ts'
 import { type Cluster, type ClusterOptions, startCluster } from '../../../../runtime/index.ts'
 import { type LogLine, loggedTo } from '../../../support/logger.ts'
-import { apiAt, order } from './support.ts'
+import { apiAt, order, record } from './support.ts'
 
 const test = suite('the stored schemas')
 let cluster: Cluster
@@ -170,6 +170,25 @@ test('it works while any one node is dead, and answers known schemas while all a
     refused(40401, 'GET /subjects/none/versions'),
   ])
   assert.equal(id, 2)
+})
+
+test('after a reset, a schema gets a new id if its references mean something else', async () => {
+  await startWith([])
+  async function customerWith(field: string): Promise<number> {
+    await cluster.reset()
+    await register('address', record('Address', field))
+    const references = [{ name: 'Address', subject: 'address', version: 1 }]
+    return register('customer', { ...record('Customer', 'home:Address'), references })
+  }
+  const ids = []
+  for (const field of ['zip', 'floor', 'zip', 'floor']) ids.push(await customerWith(field))
+  assert.deepEqual(ids, [2, 4, 2, 4])
+})
+
+test('a reset also keeps an id that reached the topic after the last read', async () => {
+  await startWith([schemaRecord('late', 1, { id: 7, ...order() })])
+  await cluster.reset()
+  await gives('GET /schemas/ids/7', order())
 })
 
 test.run()
