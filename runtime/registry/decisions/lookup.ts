@@ -1,5 +1,5 @@
 /** Brings the schema of a request into its stored form, and finds the version of a subject that has it. */
-import type { Schema } from '../../schemas/common/schema.ts'
+import { InvalidSchema, type Schema } from '../../schemas/common/schema.ts'
 import { refuse } from '../common/errors.ts'
 import { withoutEmpty } from '../common/fields.ts'
 import { type Content, digestOf } from '../state/content.ts'
@@ -24,7 +24,7 @@ export type Offer = {
   subject: string
   content: Content
   normalize: boolean
-  /** Whether soft-deleted versions count, also as the targets of references. */
+  /** Whether its references may name soft-deleted versions. */
   withDeleted?: boolean
 }
 
@@ -98,7 +98,12 @@ async function printsAs(parse: Parse, stored: Version, digest: string): Promise<
     const parsed = await parsedOrWhyNot(parse, stored)
     if (typeof parsed === 'string') return false
     const texts = [parsed.text]
-    if (stored.references.length > 0) texts.push(orInvalid(() => parsed.formatted('resolved')))
+    try {
+      if (stored.references.length > 0) texts.push(parsed.formatted('resolved'))
+    } catch (why) {
+      // It exceeds a limit in that form, so no request can have that text.
+      if (!(why instanceof InvalidSchema)) throw why
+    }
     printed.set(stored, texts.map(digestOf))
   }
   return printed.get(stored)?.includes(digest) ?? false
@@ -139,7 +144,7 @@ export async function lookUp(
   isAsGiven = true,
 ): Promise<Version | undefined> {
   const { state, parse } = registry
-  const { content } = await canonicalOf(registry, offer)
+  const { content } = await canonicalOf(registry, { ...offer, withDeleted: true })
   const exact = isAsGiven ? await findAmong(parse, versions, content) : undefined
   if (exact !== undefined) return exact
   const completed = withContract(state, offer.subject, content)

@@ -35,7 +35,8 @@ export const ownMode = (state: State, scope: string): string | undefined =>
 
 /** A request calls the level `compatibility`. The answer of a GET may be sent back as well. */
 export function configChangeOf({ compatibility, ...body }: Fields): Fields {
-  const all = { ...body, ...(compatibility !== undefined && { compatibilityLevel: compatibility }) }
+  const compatibilityLevel = compatibility ?? body.compatibilityLevel ?? compatibility
+  const all = { ...body, ...(compatibilityLevel !== undefined && { compatibilityLevel }) }
   return Object.fromEntries(Object.entries(all).filter(([name]) => isConfigField(name)))
 }
 

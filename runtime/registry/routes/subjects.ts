@@ -1,6 +1,6 @@
 /** The routes under `/subjects` and `/compatibility`. */
 import { RegistryError, refuse } from '../common/errors.ts'
-import { textOf as fieldText, wholeOf } from '../common/fields.ts'
+import { textOf as fieldText, listOf, wholeOf } from '../common/fields.ts'
 import { ANY_CONTEXT, fitsPrefix, qualified } from '../common/subjects.ts'
 import { LATEST, noSubject, noVersion, versionAt } from '../decisions/common.ts'
 import { checkAsNew, whyIncompatible } from '../decisions/compatibility.ts'
@@ -45,6 +45,11 @@ function registrationOf(call: Call): Registration {
   const id = wholeOf(call.body.id, 'id') ?? -1
   const version = wholeOf(call.body.version, 'version') ?? 0
   if (version < LATEST) refuse('INVALID_VERSION', `${version} is not a version.`)
+  // A tag may decide whether a field is encrypted, so it must not get lost silently.
+  for (const field of ['schemaTagsToAdd', 'schemaTagsToRemove']) {
+    if (!listOf(call.body[field], field)?.length) continue
+    invalid(`${field} is not supported; write the tags into the schema, or into metadata.tags`)
+  }
   return {
     ...offerOf(call, subjectOf(call)),
     // Some clients send 0 for "no id".
@@ -69,8 +74,11 @@ async function registerSchema(call: Call) {
       if (request.id !== undefined) call.rights.demandAll('import schemas')
       return register(call, request)
     }))
-  const { id, version } = found
-  return call.takesNewFields ? { id, version, ...(await schemaAnswer(call, found)) } : { id }
+  const { id, version, metadata, ruleSet } = found
+  // Java's serializers run the rules of this answer, also in releases that do not ask for new fields.
+  return call.takesNewFields || metadata || ruleSet
+    ? { id, version, ...(await schemaAnswer(call, found)) }
+    : { id }
 }
 
 function noSchema(call: Call, subject: string): never {
@@ -84,7 +92,7 @@ async function findSchema(call: Call) {
   for (const each of inAllContexts(call, subject).filter(call.rights.mayRead)) {
     const versions = call.state.versions.of(each, withDeleted)
     if (versions.length === 0) continue
-    const found = await lookUp(call, { ...offerOf(call, each), withDeleted }, versions).catch(
+    const found = await lookUp(call, offerOf(call, each), versions).catch(
       // The references of the request may not exist in another context.
       (why) => (each !== subject && why instanceof RegistryError ? undefined : Promise.reject(why)),
     )

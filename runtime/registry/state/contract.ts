@@ -48,7 +48,8 @@ export function metadataOf(value: unknown, name: string): Metadata | undefined {
 
 function ruleOf(value: unknown, name: string) {
   const given = objectOf(value, name) ?? {}
-  const text = (field: string) => textOf(given[field], `${name}.${field}`)
+  // Java leaves out empty texts when it sends a rule back.
+  const text = (field: string) => textOf(given[field], `${name}.${field}`) || undefined
   return withoutEmpty({
     ...given,
     ...{ name: text('name'), doc: text('doc') },

@@ -364,4 +364,60 @@ test('version -1 makes an older schema the latest one again', async () => {
   await refused(42201, 'POST /subjects/a/versions', { ...order('x'), version: 9 })
 })
 
+test('a registration tells every client the rules that its schema has inherited', async () => {
+  const rule = { name: 'hide', kind: 'TRANSFORM', mode: 'WRITEREAD', type: 'ENCRYPT' }
+  await ok('PUT /config', { defaultRuleSet: { domainRules: [rule] } })
+  const { schema, ruleSet } = await ok('POST /subjects/a/versions', order())
+  assert.deepEqual(
+    { schema, ruleSet },
+    { ...order(), ruleSet: { domainRules: [{ ...rule, disabled: false }] } },
+  )
+})
+
+test("a rule is found without its empty texts, which Java's client leaves out", async () => {
+  const withRule = (fields: object) => ({
+    ...order(),
+    ruleSet: { domainRules: [{ name: 'positive', type: 'CEL', ...fields }] },
+  })
+  const id = await register('a', withRule({ doc: '', onFailure: '' }))
+  assert.equal((await ok('POST /subjects/a', withRule({}))).id, id)
+})
+
+test('tags that a request would add are refused, and not dropped', async () => {
+  const tags = [{ schemaEntity: { entityPath: 'Order.id', entityType: 'sr_field' }, tags: ['PII'] }]
+  for (const field of ['schemaTagsToAdd', 'schemaTagsToRemove']) {
+    const body = { ...order('id'), [field]: tags }
+    assert.match(await refused(42201, 'POST /subjects/a/versions', body), new RegExp(field))
+    await register('a', { ...body, [field]: [] })
+  }
+})
+
+test('an imported schema is found although its reference is soft-deleted', async () => {
+  await ok('PUT /mode/:.moved:', { mode: 'IMPORT' })
+  await register(':.moved:address', { ...address, id: 1 })
+  await ok('DELETE /subjects/:.moved:address')
+  for (const _ of [1, 2]) await register(':.moved:customer', { ...customer(), id: 2 })
+  await ok('DELETE /mode/:.moved:')
+  assert.equal((await ok('POST /subjects/:.moved:customer', customer())).id, 2)
+  assert.equal(await register(':.moved:customer', customer()), 2)
+})
+
+test('a version whose references are too deep to be written out can have a successor', async () => {
+  const link = (at: number, ...fields: string[]) => ({
+    ...record(`Link${at}`, `previous:Link${at - 1}`, ...fields),
+    references: [{ name: `Link${at - 1}`, subject: `link${at - 1}`, version: 1 }],
+  })
+  await register('link0', record('Link0'))
+  for (let at = 1; at <= 101; at++) await register(`link${at}`, link(at))
+  await refused(42201, 'GET /subjects/link101/versions/1?format=resolved')
+  await register('link101', link(101, 'count?'))
+})
+
+test('a null does not hide the level that a config sets by its other name', () =>
+  gives(
+    'PUT /config/a',
+    { compatibility: 'FULL' },
+    { compatibility: null, compatibilityLevel: 'FULL' },
+  ))
+
 test.run()
