@@ -33,11 +33,3 @@ export const inexactNumberIn = (text: string): string | undefined =>
   text.match(scalars)?.find((token) => {
     return !token.startsWith('"') && digitsOf(token) !== digitsOf(String(Number(token)))
   })
-
-/** Puts the integers that a `number` cannot hold in quotes. @param text valid JSON */
-export const withLongsQuoted = (text: string): string =>
-  /\d{16}/.test(text)
-    ? text.replace(scalars, (token) =>
-        /^-?\d+$/.test(token) && !Number.isSafeInteger(Number(token)) ? `"${token}"` : token,
-      )
-    : text

@@ -1,8 +1,8 @@
 /** Encodes JSON by a version of a subject, in Confluent's wire format. */
-import { readJson } from '../../schemas/common/json-text.ts'
+import { type Json, readJson } from '../../schemas/common/json-text.ts'
 import { InvalidValue } from '../../schemas/common/schema.ts'
+import { withExactNumbers } from '../../schemas/common/values.ts'
 import { UserError } from '../../system/user-error.ts'
-import { withLongsQuoted } from '../input/json-members.ts'
 import { withId } from '../wire-format.ts'
 import { parsed } from './parsed.ts'
 import type { RegistryClient, SubjectVersion, Version } from './registry.ts'
@@ -19,13 +19,15 @@ export type Encoding = {
 export type Encoder = {
   version: SubjectVersion
   encode(value: unknown): Buffer
-  /** Takes JSON as it is written, so that 64-bit integers keep all their digits. */
+  /** Takes JSON as it is written, so that 64-bit integers and decimals keep all their digits. */
   encodeText(json: string): Buffer
 }
 
-function jsonIn(text: string): unknown {
+function jsonIn(text: string): Json {
   try {
-    return JSON.parse(text)
+    // `readJson` alone would also take comments.
+    JSON.parse(text)
+    return readJson(text)
   } catch (why) {
     throw new InvalidValue(`it is no JSON (${Object(why).message}); a text needs double quotes`)
   }
@@ -44,9 +46,7 @@ export async function encoder(
   const encode = (value: unknown) => withId(version.id, schema.encode(value, message))
   function encodeText(json: string): Buffer {
     const value = jsonIn(json)
-    if (schema.type === 'JSON') return encode(readJson(json))
-    const exact = withLongsQuoted(json)
-    return encode(exact === json ? value : JSON.parse(exact))
+    return encode(schema.type === 'JSON' ? value : withExactNumbers(value))
   }
   return { version, encode, encodeText }
 }

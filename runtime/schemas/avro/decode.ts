@@ -1,22 +1,29 @@
 /** Reads Avro's binary encoding into plain JSON. */
 import { isUtf8 } from 'node:buffer'
 import { DEPTH_MAX } from '../common/schema.ts'
+import { nameCharactersFor, shortFloat } from '../common/values.ts'
 import { decimalOf, decimalText } from './logical-types.ts'
 import { invalidAt, type Path } from './path.ts'
-import type { AvroType, Collection } from './types.ts'
+import { type AvroType, type Collection, nameOf } from './types.ts'
 import { wrappedIfAmbiguous } from './unions.ts'
 
 /** A null and an empty record take no bytes, so a short payload could ask for billions of them. */
-const VALUES_PER_BYTE = 8
+const VALUES_PER_BYTE = 3
 const VALUES_FREE = 100_000
 const VALUES_MAX = 5_000_000
 
-type Input = { bytes: Buffer; at: number; path: Path; valuesLeft: number }
+type Input = { bytes: Buffer; at: number; path: Path; valuesLeft: number; charactersLeft: number }
 
 /** @throws InvalidValue */
 export function decode(bytes: Buffer, type: AvroType): unknown {
   const valuesLeft = Math.min(VALUES_FREE + VALUES_PER_BYTE * bytes.length, VALUES_MAX)
-  const input: Input = { bytes, at: 0, path: [], valuesLeft }
+  const input: Input = {
+    bytes,
+    at: 0,
+    path: [],
+    valuesLeft,
+    charactersLeft: nameCharactersFor(bytes),
+  }
   // Confluent's serializers write no length if the whole schema is "bytes".
   if (type.kind === 'bytes') return bytesAsJson(bytes, type, input)
   const value = read(type, input)
@@ -40,7 +47,7 @@ function read(type: AvroType, input: Input): unknown {
     case 'long':
       return readInteger(input)
     case 'float':
-      return floatingAsJson(shortestFloat(take(4, input).readFloatLE()))
+      return floatingAsJson(shortFloat(take(4, input).readFloatLE()))
     case 'double':
       return floatingAsJson(take(8, input).readDoubleLE())
     case 'string':
@@ -50,19 +57,33 @@ function read(type: AvroType, input: Input): unknown {
     case 'fixed':
       return bytesAsJson(take(type.size, input), type, input)
     case 'enum':
-      return choose(type.symbols, readInteger(input), 'symbol', input)
+      return counted(choose(type.symbols, readInteger(input), 'symbol', input), input)
     case 'array':
     case 'map':
       return readCollection(type, input)
     case 'record':
       return Object.fromEntries(
-        Array.from(type.fields, ([name, field]) => [name, readPart(name, field.type, input)]),
+        Array.from(type.fields, ([name, field]) => [
+          counted(name, input),
+          readPart(name, field.type, input),
+        ]),
       )
     case 'union': {
       const branch = choose(type.branches, readInteger(input), 'branch', input)
-      return wrappedIfAmbiguous(read(branch, input), branch, type)
+      const value = read(branch, input)
+      const json = wrappedIfAmbiguous(value, branch, type)
+      if (json !== value) counted(nameOf(branch), input)
+      return json
     }
   }
+}
+
+/** For a text whose length the schema decides, and not the record. */
+function counted(text: string, input: Input): string {
+  input.charactersLeft -= text.length
+  if (input.charactersLeft < 0)
+    throw invalidAt([], 'is too long as JSON for the size of its record')
+  return text
 }
 
 function readPart(step: Path[number], type: AvroType, input: Input): unknown {
@@ -125,20 +146,12 @@ function choose<Choice>(all: Choice[], index: number | string, noun: string, inp
 }
 
 /** Avro's JSON encoding has one character for each byte. */
-function bytesAsJson(bytes: Buffer, type: AvroType, { path }: Input): string {
+function bytesAsJson(bytes: Buffer, type: AvroType, input: Input): string {
   const decimal = decimalOf(type)
-  const text = decimal ? decimalText(bytes, decimal) : bytes.toString('latin1')
-  if (text === undefined) throw invalidAt(path, `has more than ${decimal?.precision} digits`)
-  return text
-}
-
-/** Gives 0.1 in place of 0.10000000149011612. */
-function shortestFloat(float: number): number {
-  for (let digits = 1; digits <= 9 && float !== 0; digits++) {
-    const shorter = Number(float.toPrecision(digits))
-    if (Math.fround(shorter) === float) return shorter
-  }
-  return float
+  if (!decimal) return bytes.toString('latin1')
+  const text = decimalText(bytes, decimal)
+  if (text === undefined) throw invalidAt(input.path, `has more than ${decimal.precision} digits`)
+  return counted(text, input)
 }
 
 /** JSON has no NaN and no infinity. */

@@ -1,6 +1,8 @@
 /** Writes a value in Avro's binary encoding. It takes all that the decoder gives, and Avro's JSON encoding. */
 import { inspect, types } from 'node:util'
+import { JsonNumber } from '../common/json-text.ts'
 import { DEPTH_MAX } from '../common/schema.ts'
+import { isObject, isUnicode, wantedString } from '../common/values.ts'
 import { decimalBytes, decimalOf, logicalTypeOf, timeAsInteger } from './logical-types.ts'
 import { invalidAt, type Path } from './path.ts'
 import {
@@ -11,14 +13,13 @@ import {
   type RecordType,
   type Union,
 } from './types.ts'
-import { isObject, readingsOf } from './unions.ts'
+import { readingsOf } from './unions.ts'
 
 /** Defaults within defaults, and the search in unions of similar records, can grow exponentially. */
 const STEPS_MAX = 20_000_000
 const BYTES_MAX = 128 * 1024 * 1024
 const CHOICES_SHOWN = 20
-/** Readers of JSON texts put large integers in quotes, because they may be longs. */
-const FLOATING_AS_TEXT = /^(?:NaN|-?Infinity|-?\d{16,308})$/
+const FLOATING_AS_TEXT = /^(?:NaN|-?Infinity)$/
 
 type Output = { bytes: Buffer; length: number; steps: number; depth: number }
 
@@ -68,8 +69,9 @@ function writeSimple(value: unknown, type: AvroType, output: Output): boolean {
     case 'double':
       return writeFloating(value, type.kind, output)
     case 'string':
-      if (typeof value === 'string') writeWithLength(Buffer.from(value), output)
-      return typeof value === 'string'
+      if (!isUnicode(value)) return false
+      writeWithLength(Buffer.from(value), output)
+      return true
     case 'bytes':
     case 'fixed': {
       const bytes = bytesOf(value, type)
@@ -126,7 +128,10 @@ function writeCollection(
   spend(entries.length, output)
   if (entries.length > 0) writeInteger(entries.length, output)
   for (const [key, item] of entries) {
-    if (typeof key === 'string') writeWithLength(Buffer.from(key), output)
+    if (isUnicode(key)) writeWithLength(Buffer.from(key), output)
+    else if (typeof key === 'string') {
+      return { path: [key], problem: () => `must have a key that is ${wantedString(key)}` }
+    }
     const mismatch = writePart(key, item, element, output)
     if (mismatch) return mismatch
   }
@@ -162,7 +167,8 @@ const closeness = (mismatch: Mismatch | undefined): number =>
 
 function writeFloating(value: unknown, kind: 'float' | 'double', output: Output): boolean {
   const isText = typeof value === 'string' && FLOATING_AS_TEXT.test(value)
-  if (typeof value !== 'number' && !isText) return false
+  const isWritten = value instanceof JsonNumber && Number.isFinite(Number(value))
+  if (typeof value !== 'number' && !isText && !isWritten) return false
   const number = Number(value)
   const bytes = Buffer.alloc(kind === 'float' ? 4 : 8)
   if (kind === 'double') bytes.writeDoubleLE(number)
@@ -204,6 +210,8 @@ function spend(steps: number, output: Output): void {
 
 /** A number beyond 2^53 is refused, because it has already lost digits. */
 function integerOf(value: unknown, kind: 'int' | 'long'): bigint | undefined {
+  if (value instanceof JsonNumber)
+    return integerOf(value.isInteger ? value.digits : Number(value), 'long')
   if (typeof value === 'bigint') return value
   if (typeof value === 'number') return Number.isSafeInteger(value) ? BigInt(value) : undefined
   const isLong = kind === 'long' && typeof value === 'string' && /^-?\d{1,19}$/.test(value)
@@ -213,7 +221,10 @@ function integerOf(value: unknown, kind: 'int' | 'long'): bigint | undefined {
 function bytesOf(value: unknown, type: AvroType): Buffer | undefined {
   if (types.isUint8Array(value)) return Buffer.from(value)
   const decimal = decimalOf(type)
-  if (decimal && ['string', 'number', 'bigint'].includes(typeof value)) {
+  if (
+    decimal &&
+    (['string', 'number', 'bigint'].includes(typeof value) || value instanceof JsonNumber)
+  ) {
     return decimalBytes(String(value), decimal, type.kind === 'fixed' ? type.size : undefined)
   }
   const isBytes = typeof value === 'string' && !/[\u0100-\uffff]/.test(value)
@@ -222,11 +233,14 @@ function bytesOf(value: unknown, type: AvroType): Buffer | undefined {
 
 function wrongType(value: unknown, type: AvroType): Mismatch {
   const limits = { depth: 0, maxArrayLength: 5, maxStringLength: 60, breakLength: Infinity }
-  const problem = () => `must be ${expected(type)}, but is ${inspect(value, limits).slice(0, 200)}`
+  const problem = () => {
+    const found = value instanceof JsonNumber ? value.digits : inspect(value, limits)
+    return `must be ${expected(type, value)}, but is ${found.slice(0, 200)}`
+  }
   return { path: [], problem, isWrongType: true }
 }
 
-function expected(type: AvroType): string {
+function expected(type: AvroType, value: unknown): string {
   const decimal = decimalOf(type)
   if (decimal) {
     return `a decimal with at most ${decimal.precision - decimal.scale} digits before the point and ${decimal.scale} after it`
@@ -239,6 +253,8 @@ function expected(type: AvroType): string {
       return `an int${time}`
     case 'long':
       return `a long (as a string beyond 2^53)${time}`
+    case 'string':
+      return wantedString(value)
     case 'array':
       return 'an array'
     case 'bytes':
@@ -249,7 +265,12 @@ function expected(type: AvroType): string {
     case 'record':
       return `a record '${type.name}'`
     case 'union':
-      return type.branches.slice(0, CHOICES_SHOWN).map(expected).join(' or ') || 'in an empty union'
+      return (
+        type.branches
+          .slice(0, CHOICES_SHOWN)
+          .map((each) => expected(each, value))
+          .join(' or ') || 'in an empty union'
+      )
     default:
       return `a ${nameOf(type)}`
   }

@@ -3,6 +3,8 @@
  * wrapped as in Avro's JSON encoding: `{ "string": "a" }`.
  */
 import { types } from 'node:util'
+import { JsonNumber } from '../common/json-text.ts'
+import { isObject } from '../common/values.ts'
 import { type AvroType, nameOf, type Union } from './types.ts'
 
 type Shape = 'null' | 'boolean' | 'number' | 'string' | 'array' | 'object'
@@ -27,15 +29,10 @@ const SHAPES: Record<AvroType['kind'], Shape> = {
 
 const INDEXES = new WeakMap<Union, Index>()
 
-/** Also true for the objects of another realm, such as a test in Jest. */
-export const isObject = (value: unknown): value is Record<string, unknown> =>
-  Object.prototype.toString.call(value) === '[object Object]'
-
 export function wrappedIfAmbiguous(value: unknown, branch: AvroType, union: Union): unknown {
   const { byShape } = indexOf(union)
-  // A large long and NaN are strings. A large double becomes one when its JSON text is read again.
-  const isLarge = typeof value === 'number' && Math.abs(value) > Number.MAX_SAFE_INTEGER
-  const shapes = [SHAPES[branch.kind], isLarge ? 'string' : shapeOf(value)] as const
+  // A large long and NaN are strings.
+  const shapes = [SHAPES[branch.kind], shapeOf(value)]
   const hasRival = (shape: Shape) => byShape.get(shape)?.some((other) => other !== branch)
   const isAmbiguous = shapes.some(hasRival) || unwrapped(value, union)
   return isAmbiguous ? { [nameOf(branch)]: value } : value
@@ -66,6 +63,7 @@ function shapeOf(value: unknown): Shape {
   if (typeof value === 'boolean') return 'boolean'
   if (typeof value === 'string' || types.isUint8Array(value)) return 'string'
   if (typeof value === 'number' || typeof value === 'bigint' || types.isDate(value)) return 'number'
+  if (value instanceof JsonNumber) return 'number'
   return Array.isArray(value) ? 'array' : 'object'
 }
 

@@ -16,6 +16,10 @@ export class JsonNumber {
   get isInteger(): boolean {
     return !/[.eE]/.test(this.digits)
   }
+
+  toString(): string {
+    return this.digits
+  }
 }
 
 export type JsonObject = Map<string, Json>
@@ -64,9 +68,6 @@ export function withSortedKeys(json: Json): Json {
   if (!(json instanceof Map)) return json
   return new Map([...json.keys()].sort().map((key) => [key, withSortedKeys(json.get(key) ?? null)]))
 }
-
-/** The value that `JSON.parse` would give. */
-export const plainJson = (json: Json): unknown => JSON.parse(printJson(json))
 
 function readValue(cursor: Cursor, depth: number): Json {
   const first = peek(cursor)

@@ -46,7 +46,7 @@ export type Schema = {
    */
   decode(payload: Buffer): unknown
   /**
-   * Takes all that `decode` gives.
+   * Takes all that `decode` gives, and a `JsonNumber` for a number.
    *
    * @param message the name of a Protobuf message. Absent: the first one
    * @throws InvalidValue that names the field

@@ -1,4 +1,5 @@
 /** Turns the bytes of a message into Protobuf's JSON form. */
+import { isUtf8 } from 'node:buffer'
 import { fromBinary, toJson } from '@bufbuild/protobuf'
 import { AnySchema, FieldDescriptorProto_Type as Type } from '@bufbuild/protobuf/wkt'
 import { DEPTH_MAX, InvalidValue } from '../common/schema.ts'
@@ -19,6 +20,8 @@ import { bufferOf, bytesOf, type Fields, readFields, zeroOf } from './wire.ts'
 export type Decoding = {
   /** An empty message takes two bytes, but gives all its fields. This limits their number. */
   fieldsLeft: number
+  /** For the names of fields and enum values. */
+  charactersLeft: number
   /** Is called for each field that the schema lacks. */
   onUnknown?: () => void
 }
@@ -39,6 +42,12 @@ export function decodeMessage(type: Message, parts: Scalar[], d: Decoding, depth
   }
 }
 
+function counted(name: string, d: Decoding): string {
+  d.charactersLeft -= name.length
+  if (d.charactersLeft < 0) throw new Error('the record is too long as JSON for its size')
+  return name
+}
+
 function objectOf(type: Message, fields: Fields, d: Decoding, depth: number): object {
   const missing = type.required.find((field) => !fields.has(field))
   if (missing) throw new Error(`the required field ${missing.proto.name} is missing`)
@@ -47,14 +56,14 @@ function objectOf(type: Message, fields: Fields, d: Decoding, depth: number): ob
   return Object.fromEntries(
     [...own, ...extensions].map((field) => {
       const values = fields.get(field) ?? []
-      const map = mapOf(field)
-      if (!isRepeated(field)) return [field.key, single(field, values, d, depth)]
-      if (!map) return [field.key, values.map((value) => single(field, [value], d, depth))]
+      const [key, map] = [counted(field.key, d), mapOf(field)]
+      if (!isRepeated(field)) return [key, single(field, values, d, depth)]
+      if (!map) return [key, values.map((value) => single(field, [value], d, depth))]
       const entries = values.map((bytes) => {
         const entry = readFields(field.message ?? type, [bytes], d.onUnknown)
         return [map.key, map.value].map((one) => single(one, entry.get(one) ?? [], d, depth))
       })
-      return [field.key, Object.fromEntries(entries)]
+      return [key, Object.fromEntries(entries)]
     }),
   )
 }
@@ -66,11 +75,15 @@ function single(field: Field, values: Scalar[], d: Decoding, depth: number): unk
   if (typeof value === 'boolean') return value
   if (typeof value === 'number') return Number.isFinite(value) ? value : String(value)
   if (typeof value !== 'bigint') {
-    return value.toString(field.proto.type === Type.STRING ? 'utf8' : 'base64')
+    if (field.proto.type !== Type.STRING) return value.toString('base64')
+    if (isUtf8(value)) return value.toString()
+    throw new Error(`the field ${field.proto.name} is no valid UTF-8`)
   }
   if (isNullValue(field)) return null
   const number = Number(value)
-  return field.enum?.names.get(number) ?? (Number.isSafeInteger(number) ? number : String(value))
+  const name = field.enum?.names.get(number)
+  if (name !== undefined) return counted(name, d)
+  return Number.isSafeInteger(number) ? number : String(value)
 }
 
 /** Gives undefined if the message must be shown field by field. */

@@ -2,7 +2,9 @@
 import { create, fromJson, type JsonValue, toBinary } from '@bufbuild/protobuf'
 import { BinaryWriter } from '@bufbuild/protobuf/wire'
 import { AnySchema, FieldDescriptorProto_Type as Type, ValueSchema } from '@bufbuild/protobuf/wkt'
+import { JsonNumber } from '../common/json-text.ts'
 import { DEPTH_MAX, InvalidValue } from '../common/schema.ts'
+import { isObject, isUnicode, wantedString } from '../common/values.ts'
 import {
   type Field,
   hasPresence,
@@ -36,12 +38,10 @@ const refused = (at: At, cause: string) => new InvalidValue(`${at.path} ${cause}
 function mismatch(at: At, wanted: string, value: unknown): InvalidValue {
   const kind = Array.isArray(value) ? 'an array' : 'an object'
   const text = typeof value === 'string' ? JSON.stringify(shortened(value)) : undefined
-  const found = typeof value === 'object' && value !== null ? kind : (text ?? String(value))
+  const isComposite = typeof value === 'object' && value !== null && !(value instanceof JsonNumber)
+  const found = isComposite ? kind : (text ?? String(value))
   return refused(at, `must be ${wanted}, but is ${shortened(found)}`)
 }
-
-const isObject = (value: unknown): value is Record<string, unknown> =>
-  Object.prototype.toString.call(value) === '[object Object]'
 
 export const encodeMessage = (type: Message, value: unknown): Buffer =>
   messageOf(type, value, { path: type.proto.name, depth: 0 })
@@ -114,8 +114,8 @@ function single(field: Field, value: unknown, at: At): Scalar {
   if (field.message) return messageOf(field.message, value, at)
   switch (field.proto.type) {
     case Type.STRING:
-      if (typeof value === 'string') return Buffer.from(value)
-      throw mismatch(at, 'a string', value)
+      if (isUnicode(value)) return Buffer.from(value)
+      throw mismatch(at, wantedString(value), value)
     case Type.BYTES:
       return binaryOf(value, at)
     case Type.BOOL:
@@ -140,25 +140,32 @@ function binaryOf(value: unknown, at: At): Buffer {
 
 function floatOf(field: Field, value: unknown, at: At): number {
   const isText = typeof value === 'string' && /^(NaN|-?Infinity|-?\d[\d.eE+-]*)$/.test(value)
-  const number = Number(
-    isText || typeof value === 'number' || typeof value === 'bigint' ? value : '?',
-  )
+  const isNumber =
+    typeof value === 'number' || typeof value === 'bigint' || value instanceof JsonNumber
+  const number = Number(isText || isNumber ? value : '?')
   if (Number.isNaN(number) && value !== 'NaN' && typeof value !== 'number') {
     throw mismatch(at, 'a number', value)
   }
-  const overflows = Number.isFinite(number) && !Number.isFinite(Math.fround(number))
-  if (field.proto.type === Type.FLOAT && overflows)
-    throw mismatch(at, 'in the range of float', value)
+  const { type } = field.proto
+  const stored = type === Type.FLOAT ? Math.fround(number) : number
+  if (!Number.isFinite(stored) && String(value) !== String(stored)) {
+    throw mismatch(at, `in the range of ${typeWord(type)}`, value)
+  }
   return number
 }
 
-function integerOf({ proto }: Field, value: unknown, at: At): bigint {
+function integerOf({ proto }: Field, given: unknown, at: At): bigint {
+  const value = !(given instanceof JsonNumber)
+    ? given
+    : given.isInteger
+      ? given.digits
+      : Number(given)
   const isText = typeof value === 'string' && /^-?\d{1,30}$/.test(value)
   const isWhole = typeof value === 'number' && Number.isInteger(value)
-  if (!isText && !isWhole && typeof value !== 'bigint') throw mismatch(at, 'a whole number', value)
+  if (!isText && !isWhole && typeof value !== 'bigint') throw mismatch(at, 'a whole number', given)
   const integer = BigInt(value)
   if (!isInRange(proto.type, integer)) {
-    throw mismatch(at, `in the range of ${typeWord(proto.type)}`, value)
+    throw mismatch(at, `in the range of ${typeWord(proto.type)}`, given)
   }
   if (isWhole && !Number.isSafeInteger(value)) {
     throw refused(at, 'is beyond 2^53, where numbers lose digits. Give it as a string')
@@ -187,13 +194,27 @@ function ownForm(type: Message, value: unknown, at: At): Buffer | undefined {
   if (schema === undefined) return undefined
   try {
     // Buf checks the value. The detour gives a Date its string, and drops `undefined`.
-    const json: JsonValue = JSON.parse(JSON.stringify(value))
+    const json: JsonValue = JSON.parse(JSON.stringify(value, unchanged))
     return bufferOf(toBinary(schema, fromJson(schema, json, JSON_LIMITS)))
   } catch (error) {
     const cause =
       error instanceof Error ? error.message.replace(/^cannot decode .*?JSON: /, '') : ''
     throw refused(at, `is no valid ${type.fullName}: ${shortened(cause.split('\n', 1).join())}`)
   }
+}
+
+/** A replacer for `JSON.stringify`. It refuses a value that a `Struct` would hold as another one. */
+function unchanged(key: string, value: unknown): unknown {
+  const plain = value instanceof JsonNumber ? Number(value) : value
+  const isRounded = value instanceof JsonNumber && value.isInteger && String(plain) !== value.digits
+  const isChanged =
+    typeof plain === 'number'
+      ? isRounded || !Number.isFinite(plain)
+      : typeof plain === 'string'
+        ? !isUnicode(plain)
+        : plain instanceof Map || plain instanceof Set
+  if (isChanged || !isUnicode(key)) throw new Error(`${JSON.stringify(key)} cannot hold ${value}`)
+  return plain
 }
 
 function anyOf(type: Message, any: Record<string, unknown>, at: At): Buffer {

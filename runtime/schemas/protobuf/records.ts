@@ -4,6 +4,7 @@
  */
 import { BinaryReader, BinaryWriter } from '@bufbuild/protobuf/wire'
 import { DEPTH_MAX, InvalidValue } from '../common/schema.ts'
+import { nameCharactersFor } from '../common/values.ts'
 import { decodeMessage } from './decode.ts'
 import { encodeMessage } from './encode.ts'
 import { type File, isMapEntry, type Message, shortened } from './model.ts'
@@ -25,9 +26,12 @@ const withoutEntries = (messages: Message[]) => messages.filter((one) => !isMapE
 
 export function decodeRecord(file: File, payload: Buffer): unknown {
   const readings = readingsOf(file, payload)
-  const fieldsLeft = FIELDS_PER_RECORD + payload.length
+  const limits = {
+    fieldsLeft: FIELDS_PER_RECORD + payload.length,
+    charactersLeft: nameCharactersFor(payload),
+  }
   const exactly = {
-    fieldsLeft,
+    ...limits,
     onUnknown() {
       throw new InvalidValue('the record has a field that the message lacks')
     },
@@ -41,7 +45,7 @@ export function decodeRecord(file: File, payload: Buffer): unknown {
     }
   }
   const [first] = readings
-  if (first) return decodeMessage(first.type, [first.bytes], { fieldsLeft })
+  if (first) return decodeMessage(first.type, [first.bytes], limits)
   throw new InvalidValue('the record names a message that its schema does not have')
 }
 

@@ -1,6 +1,7 @@
 /** Numbers, strings and enum values, as a `.proto` text spells them. */
 import { isUtf8 } from 'node:buffer'
 import { FieldDescriptorProto_Type as Type } from '@bufbuild/protobuf/wkt'
+import { shortFloat } from '../common/values.ts'
 import type { Field, Literal } from './model.ts'
 
 /** Integers and enum values are `bigint`, floats are `number`, strings are their bytes. */
@@ -64,16 +65,6 @@ export function isInRange(type: Type, value: bigint): boolean {
   const bits = name.endsWith('64') ? 64 : 32
   const isUnsigned = name.startsWith('UINT') || name.startsWith('FIXED')
   return value === (isUnsigned ? BigInt.asUintN(bits, value) : BigInt.asIntN(bits, value))
-}
-
-/** The shortest decimal number with the same 32 bits: 0.1, and not 0.10000000149011612. */
-export function shortFloat(value: number): number {
-  const exact = Math.fround(value)
-  for (let digits = 6; digits <= 9 && exact !== 0; digits++) {
-    const short = Number(exact.toPrecision(digits))
-    if (Math.fround(short) === exact) return short
-  }
-  return exact
 }
 
 /** Gives undefined if the literal does not fit the field. */

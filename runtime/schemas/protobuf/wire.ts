@@ -7,6 +7,7 @@
 import { BinaryReader, type BinaryWriter, WireType } from '@bufbuild/protobuf/wire'
 import { FieldDescriptorProto_Type as Type } from '@bufbuild/protobuf/wkt'
 import { DEPTH_MAX } from '../common/schema.ts'
+import { shortFloat } from '../common/values.ts'
 import {
   type Field,
   isDelimited,
@@ -16,7 +17,7 @@ import {
   type Message,
   oneofOf,
 } from './model.ts'
-import { type Scalar, shortFloat } from './scalars.ts'
+import type { Scalar } from './scalars.ts'
 
 /** The values of each field, in the order of the record. A nested message stays in its bytes. */
 export type Fields = Map<Field, Scalar[]>
@@ -124,7 +125,14 @@ export function readFields(message: Message, parts: Scalar[], onUnknown?: () => 
       if (field === undefined) {
         reader.skip(wireType, number, DEPTH_MAX)
         onUnknown?.()
-      } else readValues(reader, field, wireType, add)
+        continue
+      }
+      try {
+        readValues(reader, field, wireType, add)
+      } catch (error) {
+        if (!(error instanceof RangeError)) throw error
+        throw new Error(`the record ends too early, in the field ${field.proto.name}`)
+      }
     }
   }
   return fields

@@ -4,7 +4,9 @@ import fc from 'fast-check'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { parseAvro } from '../../../../../runtime/schemas/avro/avro-schema.ts'
+import { readJson } from '../../../../../runtime/schemas/common/json-text.ts'
 import { InvalidValue } from '../../../../../runtime/schemas/common/schema.ts'
+import { withExactNumbers } from '../../../../../runtime/schemas/common/values.ts'
 import { avroGenerator } from '../../../../support/avro-generator.ts'
 import { arrayOf, avro, enumOf, mapOf, record } from './schemas.ts'
 
@@ -23,8 +25,7 @@ test('a union is plain unless two branches look alike', () => {
     [['float', 'double'], 0.1, { double: 0.1 }],
     [[record('A', { a: 'int' }), record('B', { b: 'int' })], { b: 1 }, { B: { b: 1 } }],
     [['string', 'long'], 7, 7],
-    [['string', 'double'], 1e20, { double: 1e20 }],
-    [['null', 'double'], '100000000000000000000', 1e20],
+    [['string', 'double'], 1e20, 1e20],
     [['string', 'long'], 2n ** 60n, { long: '1152921504606846976' }],
     [['null', 'long'], '1152921504606846976', '1152921504606846976'],
     [['string', mapOf('string')], { map: { string: 'a' } }, { map: { string: 'a' } }],
@@ -172,6 +173,33 @@ test('any bytes are refused, or give a value that can be written again', () => {
     }
   }
   assert.ok(decoded > 50, `${decoded} payloads were valid`)
+})
+
+test('a number in a JSON text keeps its digits, and stays a number', () => {
+  const fromText = (schema: unknown, text: string) =>
+    stored(schema, withExactNumbers(readJson(text)))
+  assert.is(fromText({ ...DECIMAL, precision: 30 }, '12345678901234567.89'), '12345678901234567.89')
+  assert.equal(fromText(['string', 'long'], '9007199254740993'), { long: '9007199254740993' })
+  assert.is(fromText(['string', 'double'], '100000000000000000000'), 1e20)
+  assert.is(fromText('int', '1e3'), 1000)
+  assert.throws(() => fromText('string', '9007199254740993'), /a string, but is 9007199254740993/)
+  assert.throws(() => fromText(mapOf('string'), '9007199254740993'), /must be a map/)
+  assert.throws(() => fromText('double', '1e999'), /must be a double/)
+})
+
+test('half a surrogate pair is refused, since UTF-8 cannot hold it', () => {
+  assert.throws(() => hex(record('R', { a: 'string' }), { a: '\ud83d' }), /field a .*surrogate/)
+  assert.throws(() => hex(mapOf('int'), { '\ud83d': 1 }), /surrogate/)
+  assert.is(stored('string', '😀'), '😀')
+})
+
+test('long names cannot turn a small record into gigabytes of JSON', () => {
+  const name = 'x'.repeat(100_000)
+  const payload = Buffer.concat([Buffer.from('d00f', 'hex'), Buffer.alloc(1001)])
+  const branches = [record(name, {}), record('B', {})]
+  for (const items of [enumOf('E', name), record('R', { [name]: 'int' }), branches]) {
+    assert.throws(() => avro(arrayOf(items)).decode(payload), /too long as JSON/)
+  }
 })
 
 test.run()

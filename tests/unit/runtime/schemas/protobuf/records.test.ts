@@ -2,7 +2,9 @@ import assert from 'node:assert/strict'
 import { create, createFileRegistry, fromBinary, fromJson, toBinary } from '@bufbuild/protobuf'
 import * as pb from '@bufbuild/protobuf/wkt'
 import { test } from 'uvu'
+import { readJson } from '../../../../../runtime/schemas/common/json-text.ts'
 import { InvalidValue } from '../../../../../runtime/schemas/common/schema.ts'
+import { withExactNumbers } from '../../../../../runtime/schemas/common/values.ts'
 import { parseProtobuf } from '../../../../../runtime/schemas/protobuf/schema.ts'
 
 const proto3 = (body: string) => parseProtobuf(`syntax = "proto3"; ${body}`, [])
@@ -170,6 +172,40 @@ test('depth and the number of fields have limits', () => {
   const fields = Array.from({ length: 500 }, (_, i) => `A f${i} = ${i + 2};`).join('')
   const wide = proto3(`message A { repeated A a = 1; ${fields} }`)
   refused(() => wide.decode(hex(`00${'0a00'.repeat(2000)}`)), /too many fields/)
+})
+
+const struct = proto3(
+  'import "google/protobuf/struct.proto"; message A { google.protobuf.Struct s = 1; }',
+)
+
+test('a number in a JSON text keeps its digits, and stays a number', () => {
+  const exact = (text: string) => withExactNumbers(readJson(text))
+  assert.deepEqual(
+    order.encode(exact('{"hash":18446744073709551615,"weight":0.10000000149011612,"credit":1e3}')),
+    order.encode({ hash: FULL.hash, weight: 0.1, credit: 1000 }),
+  )
+  refused(() => order.encode(exact('{"note":9007199254740993}')), /string, but is 9007199254740993/)
+  refused(() => order.encode(exact('{"weight":1e999}')), /range of float/)
+  const large = '{"s":{"n":100000000000000000000}}'
+  assert.equal(JSON.stringify(struct.decode(struct.encode(exact(large)))), large)
+  refused(() => struct.encode(exact('{"s":{"n":9007199254740993}}')), /A.s .*9007199254740993/)
+})
+
+test('a value that would change on its way is refused', () => {
+  refused(() => order.encode({ note: '\ud83d' }), /^Order.note .*surrogate/)
+  refused(() => order.decode(hex('00 4a01 ff')), /field note is no valid UTF-8/)
+  refused(() => order.decode(hex('00 2a05 01')), /ends too early, in the field mark/)
+  for (const n of [Number.NaN, new Map([['a', 1]]), '\ud83d']) {
+    refused(() => struct.encode({ s: { n } }), /^A.s is no valid google.protobuf.Struct: "n"/)
+  }
+})
+
+test('long names cannot turn a small record into gigabytes of JSON', () => {
+  const name = 'x'.repeat(100_000)
+  const symbols = proto3(`message A { repeated E e = 1; } enum E { ${name} = 0; }`)
+  const keys = proto3(`message A { repeated A a = 1 [json_name = "${name}"]; }`)
+  refused(() => symbols.decode(hex(`00${'0800'.repeat(1000)}`)), /too long as JSON/)
+  refused(() => keys.decode(hex(`00${'0a00'.repeat(1000)}`)), /too long as JSON/)
 })
 
 test.run()
