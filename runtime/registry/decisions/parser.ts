@@ -16,9 +16,10 @@ import { targetOf } from '../state/versions.ts'
 
 /** A schema must fit into one record, and Kafka's default limit for that is about 1 MB. */
 export const SCHEMA_BYTES_MAX = 1_000_000
-/** Direct and indirect references together. */
-export const REFERENCES_MAX = { count: 1_000, characters: 8_000_000 }
-const CACHE_MAX = { count: 1_000, characters: 16_000_000 }
+/** Direct and indirect references together. They are parsed without a pause. */
+export const REFERENCES_MAX = { count: 1_000, characters: 2_000_000 }
+/** A parsed schema can take 100 bytes for each of its characters. */
+const CACHE_MAX = { count: 1_000, characters: 6_000_000 }
 /** The brokers share the event loop, so it gets a turn after this much work. */
 const SLICE_MAX = { count: 100, characters: 250_000 }
 

@@ -13,13 +13,14 @@ import {
   type NamedType,
   nameOf,
   type RecordType,
-  shortName,
   type Union,
 } from './types.ts'
 
 /** A chain of names leads deeper than the text of a schema nests. */
 const CHAIN_MAX = 5 * DEPTH_MAX
+/** A step takes about as long as a look at one name. */
 const STEPS_MAX = 5_000_000
+const STEPS_PER_PAIR = 12
 const REASONS_MAX = 50
 
 const PROMOTIONS: Partial<Record<AvroType['kind'], AvroType['kind'][]>> = {
@@ -61,7 +62,7 @@ export function whyCannotRead(
 
 function compare(reader: AvroType, writer: AvroType, outer: Place): Incompatibility[] {
   const place = { ...outer, depth: outer.depth + 1 }
-  spend(1, place)
+  spend(STEPS_PER_PAIR, place)
   if (writer.kind === 'union') {
     return merged(writer.branches.map((branch) => compare(reader, branch, place)))
   }
@@ -152,7 +153,7 @@ function compareRecords(reader: RecordType, writer: RecordType, place: Place): I
 
 function compareField(field: Field, writer: RecordType, place: Place): Incompatibility[] {
   const { check, subject } = place
-  spend(1 + field.aliases.length, place)
+  spend(STEPS_PER_PAIR + field.aliases.length, place)
   const names = new Set([field.name, ...field.aliases])
   const [written, another] = [...names].flatMap((name) => writer.fields.get(name) ?? [])
   if (written && another) {
@@ -174,7 +175,7 @@ const mayRead = (reader: AvroType, writer: AvroType): boolean =>
 
 function haveOneName(reader: NamedType, writer: NamedType, place: Place): boolean {
   spend(reader.aliases.length, place)
-  return shortName(reader.name) === shortName(writer.name) || reader.aliases.includes(writer.name)
+  return reader.shortName === writer.shortName || reader.aliases.includes(writer.name)
 }
 
 function spend(steps: number, { check, depth }: Place): void {

@@ -100,7 +100,7 @@ function typeNamed(name: string, { names, namespace }: Scope): AvroType {
   const full = namespace && !name.includes('.') ? `${namespace}.${name}` : name
   const known = names.get(full) ?? names.get(name)
   // Only the name of this stand-in counts: `link` replaces it.
-  return known ?? { kind: 'fixed', name: full, size: 0, aliases: [], properties }
+  return known ?? { kind: 'fixed', name: full, shortName: name, size: 0, aliases: [], properties }
 }
 
 function parseUnion(json: Json[], scope: Scope): Union {
@@ -169,7 +169,13 @@ function parseNaming(json: JsonObject, scope: Scope): Naming {
   }
   const aliases = aliasesIn(json, scope).map((each) => fullName(each, namespaceOf(name), scope))
   const doc = optionalText(json, 'doc')
-  return { name, aliases: [...new Set(aliases)], doc, properties: without(json, TYPE_KEYS) }
+  return {
+    name,
+    shortName: shortName(name),
+    aliases: [...new Set(aliases)],
+    doc,
+    properties: without(json, TYPE_KEYS),
+  }
 }
 
 function fullName(given: string, outerNamespace: string, scope: Scope): string {

@@ -87,7 +87,7 @@ function namedJson(type: NamedType, printer: Printer, place: Place): JsonObject 
   const aliases = aliasesOf(type, printer)?.map((each) => relativeName(each, namespace))
   return objectOf([
     ['type', type.kind === 'record' && type.isError && isCanonical ? 'error' : type.kind],
-    ['name', shortName(type.name)],
+    ['name', type.shortName],
     ['namespace', namespace === place.namespace ? undefined : namespace],
     ['doc', isCanonical || (printer.style === 'normalized' && type.doc) ? type.doc : undefined],
     ...contentOf(type, printer, { ...place, namespace }),

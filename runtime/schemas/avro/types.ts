@@ -9,7 +9,13 @@ export type Collection = { kind: 'array' | 'map'; element: AvroType; properties:
 export type Union = { kind: 'union'; branches: AvroType[] }
 
 /** `name` and `aliases` are full names. */
-export type Naming = { name: string; aliases: string[]; doc?: string; properties: JsonObject }
+export type Naming = {
+  name: string
+  shortName: string
+  aliases: string[]
+  doc?: string
+  properties: JsonObject
+}
 export type RecordType = Naming & { kind: 'record'; isError: boolean; fields: Map<string, Field> }
 export type EnumType = Naming & { kind: 'enum'; symbols: string[]; default?: string }
 export type FixedType = Naming & { kind: 'fixed'; size: number }

@@ -6,7 +6,7 @@ import { incompatibilities } from './compare.ts'
 import { documentsOf } from './documents.ts'
 import { type Rules, rulesOf } from './rules.ts'
 import { validated } from './validate.ts'
-import { jsonOf, plainOf } from './values.ts'
+import { asBigDecimal, jsonOf, plainOf } from './values.ts'
 
 const rulesBySchema = new WeakMap<Schema, Rules>()
 
@@ -23,11 +23,11 @@ function decode(payload: Buffer): unknown {
 export const parseJsonSchema: ParseSchema = (given, references) => {
   const json = readJson(given)
   const rules = rulesOf(documentsOf(json, references))
-  const text = printJson(json)
+  const text = printJson(json, asBigDecimal)
   const schema: Schema = {
     type: 'JSON',
     text,
-    normalized: () => printJson(withSortedKeys(json)),
+    normalized: () => printJson(withSortedKeys(json), asBigDecimal),
     formatted: () => text,
     whyCannotRead(writer, comparison) {
       const written = rulesBySchema.get(writer)

@@ -16,6 +16,19 @@ function decimalOf({ digits }: JsonNumber) {
   return isShort ? { units: BigInt(whole + fraction), exponent } : undefined
 }
 
+/** Prints as Java's BigDecimal does, and thus Confluent's registry and serializers: 1E-7, 1.50, 1E+3. */
+export function asBigDecimal(number: JsonNumber): string {
+  const decimal = decimalOf(number)
+  if (decimal === undefined) return number.digits
+  const { units, exponent } = decimal
+  const [sign, digits] = units < 0n ? ['-', String(-units)] : ['', String(units)]
+  const power = exponent + digits.length - 1
+  const withPoint = (text: string, at: number) =>
+    sign + (at < text.length ? `${text.slice(0, at)}.${text.slice(at)}` : text)
+  if (exponent > 0 || power < -6) return `${withPoint(digits, 1)}E${power < 0 ? '' : '+'}${power}`
+  return withPoint(digits.padStart(1 - exponent, '0'), Math.max(power, 0) + 1)
+}
+
 /** Both numbers as integers of the same unit. */
 function aligned(a: JsonNumber, b: JsonNumber): [bigint, bigint] | undefined {
   const [x, y] = [decimalOf(a), decimalOf(b)]
@@ -75,7 +88,9 @@ function checkDepth(depth: number): void {
 export function plainOf(json: Json, depth = 0): unknown {
   checkDepth(depth)
   if (json instanceof JsonNumber) {
-    return isUnsafeInteger(json.digits) ? json.digits : Number(json.digits)
+    if (isUnsafeInteger(json.digits)) return json.digits
+    if (Number.isFinite(Number(json.digits))) return Number(json.digits)
+    throw new InvalidValue(`The number ${shortened(json.digits)} is too large for a double`)
   }
   if (Array.isArray(json)) return json.map((each) => plainOf(each, depth + 1))
   if (!(json instanceof Map)) return json

@@ -17,6 +17,8 @@ import {
 } from './model.ts'
 
 const REASONS_MAX = 100
+/** Messages of one name in many packages can pair in all ways. The largest schemas need less. */
+const MEMBERS_MAX = 600_000
 
 /** The types of one family have the same encoding, so a field may change among them. */
 const FAMILIES = [
@@ -62,7 +64,12 @@ export function whyCannotRead(
     check.report('PACKAGE_CHANGED', `The package is ${contrast(check, read, written)}`)
   }
   compareDeclared(check, reader.messages, writer.messages)
+  let members = 0
   for (const [read, written] of pairs) {
+    members += 1 + read.children.size + written.children.size
+    if (members > MEMBERS_MAX) {
+      return [{ errorType: 'TOO_COMPLEX', description: 'The schemas are too large to be compared' }]
+    }
     compareFields(check, read, written)
     compareOneofs(check, read, written)
     compareDeclared(check, read.messages, written.messages)

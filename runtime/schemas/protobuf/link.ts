@@ -224,6 +224,12 @@ function resolveType<T extends Message | Enum>(
   if (type !== undefined) return type
   const hidden = lookUp(scope, name, fits)?.file.importedAs
   const kind = Object.is(fits, isMessageType) ? 'message' : 'type'
-  const advice = hidden ? `Import "${hidden}"` : 'Declare it, or import the file that declares it'
-  throw invalid(file, element, `the ${kind} ${shortened(name)} is unknown. ${advice}`)
+  const lacking = [file, ...file.visible].flatMap((one) => [...one.unknownImports])
+  const names = shortened([...new Set(lacking)].map((one) => `"${one}"`).join(' or '))
+  const advice = hidden
+    ? `. Import "${hidden}"`
+    : names
+      ? `, and so is the import ${names}. Add a reference with this name`
+      : '. Declare it, or import the file that declares it'
+  throw invalid(file, element, `the ${kind} ${shortened(name)} is unknown${advice}`)
 }

@@ -25,6 +25,14 @@ const TOTAL_SIZE_MAX = 4 * FILE_SIZE_MAX
 const isDescriptor = (text: string): boolean =>
   /^[A-Za-z\d+][A-Za-z\d+/\r\n]*={0,2}$/.test(text.trim())
 
+const META = 'confluent/meta.proto'
+
+const usesMeta = ({ proto, written }: Source): boolean =>
+  proto.package !== 'confluent' &&
+  written.some(({ options }) =>
+    options.some(({ path }) => /^\(\.?confluent\.\w+_meta\)/.test(path.join())),
+  )
+
 let standardRoot: Package | undefined
 
 /** The declarations of the standard options. */
@@ -43,10 +51,15 @@ export function load(text: string, references: readonly Referenced[]): File {
   const texts = new Map(references.map((one) => [one.name, one.text]))
   const root: Package = { kind: 'package', fullName: '', children: new Map() }
   const files = new Map<string, File>()
+  const hasOwnMeta = references.some(({ name }) => name !== META && /\bmeta\.proto$/.test(name))
 
   /** @param importers the names of the files that wait for this one */
   function loadFile(source: Source, importers: string[]): File {
     const imports = new Map<string, File>()
+    // Confluent's registry puts its options into the descriptor even if their file is not imported.
+    if (usesMeta(source) && !source.proto.dependency.includes(META) && !hasOwnMeta) {
+      source.proto.dependency.push(META)
+    }
     for (const name of [...source.proto.dependency, ...source.proto.optionDependency]) {
       const refuse = (cause: string) =>
         invalidAt(source, source.importLines.get(name), `the import "${shortened(name)}" ${cause}`)
@@ -55,7 +68,10 @@ export function load(text: string, references: readonly Referenced[]): File {
         if (importers.includes(name)) throw refuse('leads back to this file')
         if (importers.length >= DEPTH_MAX) throw refuse(`nests deeper than ${DEPTH_MAX} levels`)
         const content = texts.get(name) ?? builtIn(name)
-        if (content === undefined) throw refuse('is unknown. Add a reference with this name')
+        if (content === undefined) {
+          source.unknownImports.add(name)
+          continue
+        }
         file = loadFile(sourceOf(content, name), [...importers, name])
         files.set(name, file)
       }
@@ -89,6 +105,7 @@ function sourceOf(content: string | FileDescriptorProto, importedAs?: string): S
     importedAs,
     lines: new Map(),
     importLines: new Map(),
+    unknownImports: new Set(),
     written: [],
   }
   if (typeof content !== 'string') source.proto = clone(FileDescriptorProtoSchema, content)

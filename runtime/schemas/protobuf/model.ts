@@ -41,6 +41,8 @@ export type Source = {
   /** The line of each element and option. A file that came as a descriptor has none. */
   lines: Map<object, number>
   importLines: Map<string, number>
+  /** Imports without a reference. As in Confluent's registry, they matter only if a type is missing. */
+  unknownImports: Set<string>
   /** Options as the text has them. All ranges of one `extensions` statement share theirs. */
   written: { elements: Element[]; schema: DescMessage; options: Option[] }[]
 }

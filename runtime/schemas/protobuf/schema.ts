@@ -1,6 +1,6 @@
 /** A Protobuf schema, from a `.proto` text or from a FileDescriptorProto in base64. */
 import { toBinary } from '@bufbuild/protobuf'
-import { FileDescriptorProtoSchema } from '@bufbuild/protobuf/wkt'
+import { type FileDescriptorProto, FileDescriptorProtoSchema } from '@bufbuild/protobuf/wkt'
 import type { ParseSchema, Schema } from '../common/schema.ts'
 import { whyCannotRead } from './compatibility.ts'
 import { load } from './load.ts'
@@ -13,6 +13,22 @@ import { bufferOf } from './wire.ts'
 const FILE_NAME = 'default'
 
 const files = new WeakMap<Schema, File>()
+
+/** Clients refuse a descriptor with an import that they cannot get. */
+function descriptorOf({ proto, unknownImports }: File): FileDescriptorProto {
+  const known = (names: string[]) => names.filter((name) => !unknownImports.has(name))
+  const dependency = known(proto.dependency)
+  const positions = new Map(dependency.map((name, at) => [name, at]))
+  const moved = (indexes: number[]) =>
+    indexes.flatMap((at) => positions.get(proto.dependency[at] ?? '') ?? [])
+  return {
+    ...proto,
+    dependency,
+    optionDependency: known(proto.optionDependency),
+    publicDependency: moved(proto.publicDependency),
+    weakDependency: moved(proto.weakDependency),
+  }
+}
 
 export const parseProtobuf: ParseSchema = (given, references) => {
   const asGiven = load(given, references)
@@ -27,7 +43,7 @@ export const parseProtobuf: ParseSchema = (given, references) => {
     formatted(format) {
       if (format === 'ignore_extensions') return print(file, 'without extensions')
       if (format !== 'serialized') return text
-      return bufferOf(toBinary(FileDescriptorProtoSchema, file.proto)).toString('base64')
+      return bufferOf(toBinary(FileDescriptorProtoSchema, descriptorOf(file))).toString('base64')
     },
     whyCannotRead(writer, comparison) {
       const written = files.get(writer)

@@ -233,4 +233,15 @@ test('circles, long chains, doubling references and slow patterns end with an an
   assert.throws(() => parsed(true).decode(nested), refusal(InvalidValue, /deeper than 100/))
 })
 
+test("numbers are printed as in Confluent's registry, so that Java's clients find the schema", () => {
+  const given = '{"enum":[1e-07,0.00000010,0.000001,1.50,1e3,1.5e1,12.5e+307,-0,-0.0,10,-2e0]}'
+  const schema = parseJsonSchema(given, [])
+  const printed = '{"enum":[1E-7,1.0E-7,0.000001,1.50,1E+3,15,1.25E+308,0,0.0,10,-2]}'
+  assert.deepEqual([schema.text, schema.normalized()], [printed, printed])
+})
+
+test('a number beyond the range of a double is not decoded as Infinity, which prints as null', () => {
+  assert.throws(() => parsed(true).decode(Buffer.from('[1e999]')), refusal(InvalidValue, /1e999/))
+})
+
 test.run()

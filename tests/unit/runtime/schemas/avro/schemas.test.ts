@@ -108,4 +108,13 @@ test('deep and tangled schemas end with an error or a verdict', () => {
   assert.is(reason?.errorType, 'TOO_COMPLEX')
 })
 
+test('a union of many records is compared, unless all its records are namesakes', () => {
+  const union = (length: number, name: (at: number) => string, type: string) =>
+    Array.from({ length }, (_, at) => record(name(at), { a: type }))
+  const [event, namesake] = [(at: number) => `E${at}`, (at: number) => `n${at}.E`]
+  assert.equal(reasons(union(1500, event, 'long'), union(1500, event, 'int')), [])
+  const [reason = ''] = reasons(union(500, namesake, 'int'), union(500, namesake, 'long'))
+  assert.match(reason, /^TOO_COMPLEX/)
+})
+
 test.run()

@@ -73,4 +73,21 @@ test('a change in a referenced message is found, and reported once', () => {
   assert.match(reasons[0]!.description, /'M.cents'/)
 })
 
+test('a comparison gives up if namesakes from many packages pair in all ways', () => {
+  const list = (length: number, each: (at: number) => string) =>
+    Array.from({ length }, (_, at) => each(at))
+  const fields = list(1000, (at) => `bool f${at} = ${at + 1};`).join('')
+  const references = list(
+    20,
+    (at) => `syntax = "proto3"; package p${at}; message M { ${fields} }`,
+  ).map((text, at) => ({ name: `${at}`, text }))
+  const imports = list(20, (at) => `import "${at}";`).join('')
+  const using = (packageAt: (at: number) => number) => {
+    const own = list(400, (at) => `p${packageAt(at)}.M f${at} = ${at + 1};`).join('')
+    return parseProtobuf(`syntax = "proto3"; ${imports} message A { ${own} }`, references)
+  }
+  const [reader, writer] = [using((at) => at % 20), using((at) => Math.floor(at / 20))]
+  assert.equal(reader.whyCannotRead(writer, { newer: 'reader' })[0]?.errorType, 'TOO_COMPLEX')
+})
+
 test.run()

@@ -203,7 +203,7 @@ test('imports resolve through references of both forms, and through public impor
     () => proto3(body, [money, all('')]),
     /^line 2: the type Money is unknown. Import "money.proto"/,
   )
-  refused(() => proto3(body, [all('')]), /^all.proto, line 1: the import "money.proto" is unknown/)
+  refused(() => proto3(body, [all('')]), /Money is unknown, and so is the import "money.proto"/)
   const circle = { name: 'money.proto', text: 'import "all.proto";' }
   refused(() => proto3(body, [circle, all('')]), /leads back/)
 })
@@ -257,6 +257,24 @@ test('depth and size have limits', () => {
   refused(() => proto3(`option x = ${'{ a '.repeat(10_000)}`), /nests deeper than 100/)
   refused(() => proto3(`message ${'A'.repeat(513)} {}`), /longer than 512/)
   refused(() => proto3(' '.repeat(2 ** 21)), /more than 2097152 characters/)
+})
+
+test("an import needs no reference if no type comes from it, as in Confluent's registry", () => {
+  const imports = 'import "validate.proto"; import public "google/type/date.proto";'
+  const text = `syntax = "proto3"; ${imports} message A { int32 a = 1 [(validate.rules).int32.gt = 0]; }`
+  assert.match(parse(text).text, /import "validate.proto";.*\(validate.rules\)/s)
+  const { dependency, publicDependency } = descriptorOf(text)
+  assert.deepEqual([dependency, publicDependency], [['google/type/date.proto'], [0]])
+  refused(
+    () => proto3(`${imports} message A { Money a = 1; }`),
+    /^line 2: the type Money is unknown, and so is the import "validate.proto". Add a reference/,
+  )
+})
+
+test("Confluent's tags reach the descriptor although their file is not imported", () => {
+  const schema = proto3('message A { string ssn = 1 [(confluent.field_meta).tags = "PII"]; }')
+  assert.equal(parse(schema.formatted('serialized')).text, schema.text)
+  assert.match(schema.text, /"PII"/)
 })
 
 test.run()
