@@ -9,7 +9,9 @@ import { orInvalid, type Parse, parsedOrWhyNot } from './parser.ts'
 const MESSAGES_MAX = 100
 
 /** A new schema must meet rules that stored ones need not, such as defaults of the right type. */
-export function checkAsNew({ parsed }: Canonical, { validateNewSchemas = true }: Config): void {
+export function checkAsNew({ parsed }: Canonical, config: Config): void {
+  const { validateNewSchemas = true, validateFields } = config
+  if (validateFields) orInvalid(() => parsed.checkFields?.())
   if (validateNewSchemas) orInvalid(() => parsed.checkAsNew?.())
 }
 

@@ -1,5 +1,6 @@
 /** Decimals and times, which Avro stores as bytes and integers. An invalid logical type is ignored. */
 import { types } from 'node:util'
+import { isRealDay } from '../common/values.ts'
 import { type AvroType, intOf } from './types.ts'
 
 export type Decimal = { precision: number; scale: number }
@@ -75,7 +76,5 @@ export function timeAsInteger(value: unknown, type: AvroType): bigint | undefine
 
 function parseTime(value: unknown): number {
   const [text, day = ''] = (typeof value === 'string' && ISO_TIME.exec(value)) || []
-  // Date.parse takes February 30 for a day in March.
-  const isRealDay = new Date(day).toJSON()?.startsWith(day)
-  return text !== undefined && isRealDay ? Date.parse(text) : Number.NaN
+  return text !== undefined && isRealDay(day) ? Date.parse(text) : Number.NaN
 }

@@ -32,6 +32,8 @@ export type Schema = {
    * @throws InvalidSchema
    */
   checkAsNew?(): void
+  /** Applies further rules for a new schema, if the setting `validateFields` is on. @throws InvalidSchema */
+  checkFields?(): void
   /** The text for `normalize=true`. */
   normalized(): string
   /** The text for the parameter `format`, such as `serialized`. An unknown format gives `text`. */

@@ -78,7 +78,12 @@ function index(schema: Located, named: Map<string, Located>): void {
   const visit = (key: string, child: Json) => index(below(schema, key, child), named)
   if (Array.isArray(json)) for (const [at, child] of json.entries()) visit(String(at), child)
   if (!(json instanceof Map)) return
-  const anchors = [split(idOf(json, draft))[1], json.get('$anchor'), json.get('$dynamicAnchor')]
+  // Kafka Connect writes the `id` of draft 4 without naming that draft.
+  const anchors = [
+    split(idOf(json, draft) || idOf(json, 4))[1],
+    json.get('$anchor'),
+    json.get('$dynamicAnchor'),
+  ]
   for (const anchor of ['', ...anchors]) {
     const name = typeof anchor === 'string' && anchor !== '' ? `${base}#${anchor}` : base
     if (!named.has(name)) named.set(name, schema)

@@ -1,4 +1,4 @@
-/** Refuses a file that breaks a rule of the Protobuf language. Its names are already resolved. */
+/** Refuses a file that cannot be printed or give records a meaning. Its names are already resolved. */
 import {
   FieldDescriptorProto_Label as Label,
   FieldDescriptorProto_Type as Type,
@@ -11,8 +11,6 @@ import {
   type File,
   invalid,
   isMapEntry,
-  isOpen,
-  isPackable,
   isRepeated,
   type Message,
   mapOf,
@@ -23,25 +21,28 @@ import {
 import { defaultOf, scalarOf } from './scalars.ts'
 
 /** A range includes its end here. `part` is its element in the descriptor. */
-type Range = { start: number; end: number; part: object }
-type Numbered = { name: string; number: number }
+export type Range = { start: number; end: number; part: object }
 
 const NO_KEYS = [Type.FLOAT, Type.DOUBLE, Type.BYTES, Type.MESSAGE, Type.GROUP, Type.ENUM]
 
 export function check(file: File): void {
   const extensible = new Map<Message, Range[]>()
   for (const one of file.declared) {
+    // Editions print reserved names without quotes.
+    if (one.kind !== 'field' && file.proto.syntax === 'editions') {
+      for (const name of one.proto.reservedName) checkName(file, one.proto, name)
+    }
     if (one.kind === 'message') checkMessage(one)
     else if (one.kind === 'enum') checkEnum(one)
     else {
-      const fault = numberFault(one, extensible) ?? typeFault(one) ?? optionFault(one)
+      const fault = numberFault(one, extensible) ?? typeFault(one) ?? defaultFault(one)
       if (fault !== undefined) throw invalid(file, one.proto, `${one.fullName} ${fault}`)
     }
   }
   for (const { proto, fullName } of file.services) checkNames(file, fullName, proto.method)
 }
 
-function checkNames(file: File, owner: string, parts: { name: string }[]): void {
+export function checkNames(file: File, owner: string, parts: { name: string }[]): void {
   const seen = new Set<string>()
   for (const part of parts) {
     checkName(file, part, part.name)
@@ -53,13 +54,13 @@ function checkNames(file: File, owner: string, parts: { name: string }[]): void 
 }
 
 /** @param beyond 1 if the descriptor's ranges do not include their ends */
-const sorted = (ranges: { start: number; end: number }[], beyond: number): Range[] =>
+export const sorted = (ranges: { start: number; end: number }[], beyond: number): Range[] =>
   ranges
     .map((part) => ({ start: part.start, end: part.end - beyond, part }))
     .sort((a, b) => a.start - b.start)
 
 /** @param ranges sorted, and without overlaps */
-function holds(ranges: Range[], number: number): boolean {
+export function holds(ranges: Range[], number: number): boolean {
   let [low, high] = [0, ranges.length]
   while (low < high) {
     const middle = (low + high) >>> 1
@@ -69,34 +70,17 @@ function holds(ranges: Range[], number: number): boolean {
   return (ranges[low]?.start ?? Infinity) <= number
 }
 
-function checkReserved(type: Message | Enum, ranges: Range[], members: Numbered[]): void {
-  const { file, fullName, proto } = type
-  for (const [i, { start, end, part }] of ranges.entries()) {
-    const isOutside = type.kind === 'message' && (start < 1 || end >= 2 ** 31 - 1)
-    const overlaps = start <= (ranges[i - 1]?.end ?? -Infinity)
-    if (start <= end && !isOutside && !overlaps) continue
-    const fault = overlaps ? 'overlaps another one' : 'is invalid'
-    throw invalid(file, part, `the range ${start} to ${end} of ${fullName} ${fault}`)
-  }
-  if (file.proto.syntax === 'editions') {
-    for (const name of proto.reservedName) checkName(file, proto, name)
-  }
-  const names = new Set(proto.reservedName)
-  for (const member of members) {
-    const { name, number } = member
-    if (!names.has(name) && !holds(ranges, number)) continue
-    const reserved = names.has(name) ? 'a reserved name' : `the reserved number ${number}`
-    throw invalid(file, member, `${fullName}.${shortened(name)} has ${reserved}`)
-  }
-}
-
-function checkMessage(message: Message): void {
-  const { file, fullName, proto, fields } = message
-  const { syntax } = file.proto
-  checkReserved(message, sorted([...proto.reservedRange, ...proto.extensionRange], 1), proto.field)
-  checkNames(file, fullName, [...proto.field, ...proto.oneofDecl])
-  const [range] = proto.extensionRange
-  if (range && syntax === 'proto3') throw invalid(file, range, 'proto3 has no extension ranges')
+function checkMessage({ file, fullName, proto, fields }: Message): void {
+  checkNames(file, fullName, proto.oneofDecl)
+  const range = [...proto.reservedRange, ...proto.extensionRange].find(
+    ({ start, end }) => start < 1 || end <= start || end >= 2 ** 31,
+  )
+  if (range)
+    throw invalid(
+      file,
+      range,
+      `the range ${range.start} to ${range.end - 1} of ${fullName} is invalid`,
+    )
   const used = new Set(proto.field.map((one) => Object.hasOwn(one, 'oneofIndex') && one.oneofIndex))
   const empty = proto.oneofDecl.find((_, index) => !used.has(index))
   if (empty) throw invalid(file, empty, `the oneof ${fullName}.${shortened(empty.name)} is empty`)
@@ -105,28 +89,13 @@ function checkMessage(message: Message): void {
     if (field.extendee || (oneof !== undefined && proto.oneofDecl[oneof] === undefined)) {
       throw invalid(file, field.proto, `the descriptor of ${field.fullName} is malformed`)
     }
-    const other = message.byName.get(field.proto.jsonName)
-    if (syntax !== '' && other !== field && other?.proto.jsonName === field.proto.jsonName) {
-      throw invalid(file, field.proto, `${field.fullName} has the JSON name of ${other.fullName}`)
-    }
   }
 }
 
-function checkEnum(type: Enum): void {
-  const { file, fullName, proto } = type
-  const [first] = proto.value
-  if (first === undefined) throw invalid(file, proto, `the enum ${fullName} has no value`)
-  if (first.number !== 0 && isOpen(type)) {
-    throw invalid(file, first, `the first value of the enum ${fullName} must be 0`)
-  }
+function checkEnum({ file, fullName, proto }: Enum): void {
+  if (proto.value.length === 0) throw invalid(file, proto, `the enum ${fullName} has no value`)
   // Unlike protoc, Confluent's registry lets two enums of one scope have values of the same name.
   checkNames(file, fullName, proto.value)
-  checkReserved(type, sorted(proto.reservedRange, 0), proto.value)
-  const alias = proto.value.find(({ name, number }) => type.names.get(number) !== name)
-  if (alias && !proto.options?.allowAlias) {
-    const cause = `the enum ${fullName} has the number ${alias.number} twice. Change it, or add option allow_alias = true;`
-    throw invalid(file, alias, cause)
-  }
 }
 
 /** @param extensible keeps the sorted extension ranges of each message that was extended */
@@ -165,13 +134,9 @@ function typeFault(field: Field): string | undefined {
   return `has keys of the type ${typeWord(map.key.proto.type)}. Use an integer type, bool or string`
 }
 
-function optionFault(field: Field): string | undefined {
-  if (field.proto.options?.packed && !isPackable(field)) {
-    return 'cannot be packed. Only repeated numbers, booleans and enums can'
-  }
+function defaultFault(field: Field): string | undefined {
   const value = defaultOf(field)
   if (value === undefined) return undefined
-  if (field.file.proto.syntax === 'proto3') return 'has a default, which proto3 does not allow'
   if (isRepeated(field)) return 'is repeated, and cannot have a default'
   const isListed = !field.enum || field.enum.numbers.has(field.proto.defaultValue)
   if (isListed && scalarOf(field, value) !== undefined) return undefined

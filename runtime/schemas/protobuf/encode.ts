@@ -1,10 +1,15 @@
 /** Turns Protobuf's JSON form into the bytes of a message. */
 import { create, fromJson, type JsonValue, toBinary } from '@bufbuild/protobuf'
 import { BinaryWriter } from '@bufbuild/protobuf/wire'
-import { AnySchema, FieldDescriptorProto_Type as Type, ValueSchema } from '@bufbuild/protobuf/wkt'
+import {
+  AnySchema,
+  TimestampSchema,
+  FieldDescriptorProto_Type as Type,
+  ValueSchema,
+} from '@bufbuild/protobuf/wkt'
 import { JsonNumber } from '../common/json-text.ts'
 import { DEPTH_MAX, InvalidValue } from '../common/schema.ts'
-import { isObject, isUnicode, wantedString } from '../common/values.ts'
+import { isObject, isRealDay, isUnicode, wantedString } from '../common/values.ts'
 import {
   type Field,
   hasPresence,
@@ -195,6 +200,9 @@ function ownForm(type: Message, value: unknown, at: At): Buffer | undefined {
   try {
     // Buf checks the value. The detour gives a Date its string, and drops `undefined`.
     const json: JsonValue = JSON.parse(JSON.stringify(value, unchanged))
+    if (schema === TimestampSchema && !isRealDay(String(json).slice(0, 10))) {
+      throw new Error(JSON.stringify(json))
+    }
     return bufferOf(toBinary(schema, fromJson(schema, json, JSON_LIMITS)))
   } catch (error) {
     const cause =

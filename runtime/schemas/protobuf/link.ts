@@ -146,7 +146,7 @@ function declareMessage(file: File, parent: Scope, proto: DescriptorProto): Mess
   message.extensions = proto.extension.map((one) => declareField(file, message, one))
   for (const field of message.fields) addField(message, field)
   for (const field of message.fields) {
-    // In proto2, two fields may have one JSON name. The later one then keeps its own name.
+    // Two fields may have one JSON name. The later one then keeps its own name.
     const { jsonName } = field.proto
     if (!message.byName.has(jsonName)) field.key = jsonName
     message.byName.set(field.key, field)

@@ -2,6 +2,7 @@
 import { toBinary } from '@bufbuild/protobuf'
 import { type FileDescriptorProto, FileDescriptorProtoSchema } from '@bufbuild/protobuf/wkt'
 import type { ParseSchema, Schema } from '../common/schema.ts'
+import { checkFields } from './check-fields.ts'
 import { whyCannotRead } from './compatibility.ts'
 import { load } from './load.ts'
 import type { File } from './model.ts'
@@ -39,6 +40,7 @@ export const parseProtobuf: ParseSchema = (given, references) => {
   const schema: Schema = {
     type: 'PROTOBUF',
     text,
+    checkFields: () => checkFields(text === given ? file : load(given, references)),
     normalized: () => print(file, 'normalized'),
     formatted(format) {
       if (format === 'ignore_extensions') return print(file, 'without extensions')

@@ -91,7 +91,9 @@ export function zeroOf(field: Field): Scalar {
   const { type } = field.proto
   if (CODECS[type] === BYTES) return NO_BYTES
   if (type === Type.FLOAT || type === Type.DOUBLE) return 0
-  return type === Type.BOOL ? false : BigInt(field.enum?.proto.value[0]?.number ?? 0)
+  if (type === Type.BOOL) return false
+  const closed = field.enum && !isOpen(field.enum) ? field.enum : undefined
+  return BigInt(closed?.proto.value[0]?.number ?? 0)
 }
 
 export const isZero = (value: Scalar): boolean =>

@@ -413,6 +413,14 @@ test('a version whose references are too deep to be written out can have a succe
   await register('link101', link(101, 'count?'))
 })
 
+test('validateFields refuses a Protobuf schema that uses a reserved number', async () => {
+  const schema = 'syntax = "proto3"; message A { reserved 1; int32 a = 1; }'
+  const body = { schemaType: 'PROTOBUF', schema }
+  await register('lenient', body)
+  await ok('PUT /config/strict', { validateFields: true })
+  assert.match(await refused(42201, 'POST /subjects/strict/versions', body), /reserved number 1/)
+})
+
 test('a null does not hide the level that a config sets by its other name', () =>
   gives(
     'PUT /config/a',

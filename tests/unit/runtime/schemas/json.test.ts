@@ -244,4 +244,9 @@ test('a number beyond the range of a double is not decoded as Infinity, which pr
   assert.throws(() => parsed(true).decode(Buffer.from('[1e999]')), refusal(InvalidValue, /1e999/))
 })
 
+test('Kafka Connect names a recursive schema by "id", without saying that it means draft 4', () => {
+  const task = parsed({ id: '#id1', ...open({ parent: { $ref: '#id1' }, title: string }) })
+  assert.throws(() => task.encode({ parent: { title: 1 } }), /parent\.title must be of type string/)
+})
+
 test.run()

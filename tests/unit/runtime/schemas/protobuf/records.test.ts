@@ -208,4 +208,19 @@ test('long names cannot turn a small record into gigabytes of JSON', () => {
   refused(() => keys.decode(hex(`00${'0a00'.repeat(1000)}`)), /too long as JSON/)
 })
 
+test('schemas that protoc would refuse still keep their values apart', () => {
+  const schema = proto3('message A { E e = 1; int32 a_b = 2; int32 aB = 3; } enum E { X = 1; }')
+  for (const e of [0, 'X']) {
+    const value = { e, a_b: 1, aB: 2 }
+    assert.deepEqual(schema.decode(schema.encode(value)), value)
+  }
+})
+
+test('a timestamp on a day that does not exist is refused', () => {
+  const schema = proto3(
+    'import "google/protobuf/timestamp.proto"; message A { google.protobuf.Timestamp at = 1; }',
+  )
+  refused(() => schema.encode({ at: '2025-02-30T00:00:00Z' }), /^A.at is no valid/)
+})
+
 test.run()

@@ -213,22 +213,15 @@ test('an invalid text is refused with its line and the cause', () => {
     ['int32 a = 1\n\n}', /expected ";", but found "}"/],
     ['int32 a = 1; string b = 1; }', /A.b has the number 1, which A.a already has/],
     ['int32 a = 1; string a = 2; }', /A.a is already declared/],
-    ['int32 a_b = 1; string aB = 2; }', /A.a_b has the JSON name of A.aB/],
     ['Missing a = 1; }', /the type Missing is unknown/],
     ['int32 a = 0; }', /Use 1 to 536870911/],
     ['int32 a = 19000; }', /except 19000 to 19999/],
-    ['reserved 2 to 4; int32 a = 3; }', /A.a has the reserved number 3/],
-    ['reserved "a"; int32 a = 3; }', /A.a has a reserved name/],
-    ['reserved 2 to 4, 4; }', /overlaps/],
+    ['reserved 2147483647; }', /is invalid/],
     ['required int32 a = 1; }', /needs proto2/],
-    ['int32 a = 1 [default = 2]; }', /proto3 does not allow/],
     ['int32 a = 1 [deprecated = "yes"]; }', /deprecated takes a value of the type bool/],
-    ['repeated string a = 1 [packed = true]; }', /cannot be packed/],
     ['map<float, A> a = 1; }', /keys of the type float/],
     ['oneof o { repeated int32 a = 1; } }', /takes no label/],
     ['oneof o {} }', /the oneof A.o is empty/],
-    ['enum E { X = 1; } }', /must be 0/],
-    ['enum E { X = 0; Y = 0; } }', /allow_alias/],
     ['extend A { int32 x = 5; } }', /in no extension range of A/],
     ['option x = "\\q"; }', /invalid escape/],
     ['option x = "open; }', /string does not end/],
@@ -275,6 +268,26 @@ test("Confluent's tags reach the descriptor although their file is not imported"
   const schema = proto3('message A { string ssn = 1 [(confluent.field_meta).tags = "PII"]; }')
   assert.equal(parse(schema.formatted('serialized')).text, schema.text)
   assert.match(schema.text, /"PII"/)
+})
+
+test("as in Confluent's registry, only validateFields applies the other rules of protoc", () => {
+  const cases: [string, RegExp][] = [
+    ['int32 a_b = 1; string aB = 2; }', /A.a_b has the JSON name of A.aB/],
+    ['reserved 2 to 4; int32 a = 3; }', /A.a has the reserved number 3/],
+    ['reserved "a"; int32 a = 3; }', /A.a has a reserved name/],
+    ['reserved 2 to 4, 4; }', /overlaps/],
+    ['int32 a = 1 [default = 2]; }', /proto3 does not allow/],
+    ['repeated string a = 1 [packed = true]; }', /cannot be packed/],
+    ['enum E { X = 1; } }', /must be 0/],
+    ['enum E { X = 0; Y = 0; } }', /allow_alias/],
+    ['oneof a { int32 a = 1; } }', /A.a is already declared/],
+    ['extensions 5 to 9; }', /proto3 has no extension ranges/],
+  ]
+  for (const [body, cause] of cases) {
+    const schema = proto3(`message A {\r\n${body}`)
+    assert.equal(parse(schema.formatted('serialized')).text, schema.text)
+    refused(() => schema.checkFields?.(), new RegExp(`^line 3: .*${cause.source}`))
+  }
 })
 
 test.run()
