@@ -15,7 +15,7 @@ import type { LocalRegistry } from '../schemas/common/rest.ts'
 export async function openNodeConsole(
   parts: NodeParts,
   log: Logger,
-  registry: () => LocalRegistry | undefined = () => undefined,
+  registry: () => LocalRegistry | undefined,
 ): Promise<string[]> {
   const observer = observeOverLink(parts)
   const { urls, isLocked } = await openConsole({

@@ -29,7 +29,7 @@ export function nodeRegistry(log: Logger): NodeRegistry {
   return {
     observe(parts) {
       observed = parts
-      if (parts.broker) parts.broker.host.registryUrl = () => running?.urls[0]
+      if (parts.broker) parts.broker.host.registryUrl = () => running?.toldUrl
     },
     async open(node) {
       try {

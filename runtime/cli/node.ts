@@ -58,7 +58,7 @@ export async function runNode(config: NodeConfig, options: NodeOptions): Promise
       warnWithoutLeader(parts, log)
       leaderHasAnswered = () => untilLeaderAnswers(parts)
       registry?.observe(parts)
-      resolve(openNodeConsole?.(parts, log, registry?.running) ?? [])
+      resolve(openNodeConsole?.(parts, log, () => registry?.running()) ?? [])
     }
   })
   const [running, urls] = await Promise.all([

@@ -214,9 +214,8 @@ export function drawScript(options: DrawOptions): Script {
     if (moves.chance(0.5))
       shape.config['replica.alter.log.dirs.io.max.bytes.per.second'] ??= '50000'
   }
-  const mayHaveSchemas = options.mix === undefined && random.fork('schemas').chance(0.5)
   const registersSchemas =
-    parts.has('schemas') && (options.workload !== undefined || mayHaveSchemas)
+    parts.has('schemas') && (options.workload !== undefined || random.fork('schemas').chance(0.5))
   actions.sort((a, b) => a.at - b.at)
   if (grows) producers.push({ name: GROWER, acks: -1, inFlightMax: 5 })
   const nearest = isRackAware ? { nearest: 1 + racks.below(shape.brokers) } : {}

@@ -35,7 +35,11 @@ const ruleOf = (message: string): string =>
  * transactions in their `workload` get them. The same holds for the newer kinds of groups.
  */
 const scriptOf = (run: MutantRun, seed: number) =>
-  drawScript({ without: ['transactions', 'streams', 'shares', 'acls', 'consumers'], ...run, seed })
+  drawScript({
+    without: ['transactions', 'streams', 'shares', 'acls', 'consumers', 'schemas'],
+    ...run,
+    seed,
+  })
 
 function violationOf({ failure }: Outcome): string | undefined {
   if (/^(Type|Reference)Error/.test(failure?.stack ?? '')) {
