@@ -2,7 +2,7 @@
 import { InvalidSchema, type Schema } from '../../schemas/common/schema.ts'
 import { refuse } from '../common/errors.ts'
 import { withoutEmpty } from '../common/fields.ts'
-import { type Content, digestOf } from '../state/content.ts'
+import { type Content, digestOf, identityOf } from '../state/content.ts'
 import { type Metadata, mergedMetadata, mergedRuleSet } from '../state/contract.ts'
 import { configIn } from '../state/settings.ts'
 import type { State } from '../state/state.ts'
@@ -121,9 +121,11 @@ async function findAmong(
       each.schemaType === wanted.schemaType &&
       (wanted.references.length === 0 || JSON.stringify(each.references) === references),
   )
-  const exact = candidates.findLast(
-    (each) => each.schema === wanted.schema && hasSameContract(wanted, each),
-  )
+  const identity = identityOf(wanted)
+  // A later version may differ only in the property that names its version.
+  const exact =
+    candidates.findLast((each) => each.identity === identity) ??
+    candidates.findLast((each) => each.schema === wanted.schema && hasSameContract(wanted, each))
   if (exact !== undefined) return exact
   const digest = digestOf(wanted.schema)
   for (const each of candidates.reverse()) {

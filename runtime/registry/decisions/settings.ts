@@ -89,8 +89,9 @@ export function updateMode(
   state: State,
   scope: string,
   { body, force }: { body: Fields; force: boolean },
-): Decision<{ mode: string }> {
+): Decision<Fields> {
   checkScope(scope)
+  if (body.mode === null) return { records: removalOf(state, keys.mode(scope)), result: {} }
   const mode = textOf(body.mode, 'mode')?.toUpperCase() ?? ''
   if (!modes.includes(mode))
     refuse('INVALID_MODE', `Invalid mode. Give one of ${modes.join(', ')}.`)

@@ -361,6 +361,7 @@ test('version -1 makes an older schema the latest one again', async () => {
   for (const _ of [1, 2]) await register('a', { ...order('id'), version: -1 })
   const { version, metadata } = await ok('GET /subjects/a/versions/latest')
   assert.deepEqual([version, metadata], [3, { properties: { 'confluent:version': '3' } }])
+  assert.equal((await ok('POST /subjects/a', order('id'))).version, 1)
   await refused(42201, 'POST /subjects/a/versions', { ...order('x'), version: 9 })
 })
 
@@ -427,5 +428,11 @@ test('a null does not hide the level that a config sets by its other name', () =
     { compatibility: 'FULL' },
     { compatibility: null, compatibilityLevel: 'FULL' },
   ))
+
+test('the mode null removes a mode', async () => {
+  await ok('PUT /mode/a', { mode: 'READONLY' })
+  await gives('PUT /mode/a', {}, { mode: null })
+  await refused(40409, 'GET /mode/a')
+})
 
 test.run()
