@@ -27,8 +27,8 @@ export type ClusterArguments = InspectArguments & {
   control?: string
   /** Where to serve the console: a port, or host:port. False after `--no-console`. */
   console?: string | false
-  /** Where to serve the Schema Registry: a port, or host:port. */
-  schemaRegistry?: string
+  /** Where to serve the Schema Registry: a port, or host:port. True if the flag has no value. */
+  schemaRegistry?: string | true
   allowHost?: string[]
   kafkaVersion?: string
   security?: string
@@ -69,9 +69,9 @@ export async function clusterOptions(
     const flag = option === 'allowHost' ? 'allow-host' : option
     throw new UserError(`--${flag} and --config ${name} exclude each other; give one of them`)
   }
+  const registryAt = given.schemaRegistry ?? 'schemas' in setup
   if (given.allowHost !== undefined) {
-    const hasRegistry = given.schemaRegistry !== undefined || 'schemas' in setup
-    if (!given.console && given.control === undefined && !hasRegistry) {
+    if (!given.console && given.control === undefined && !registryAt) {
       throw new UserError(
         '--allow-host has no effect without --console, --control or --schema-registry; add one of them',
       )
@@ -80,9 +80,9 @@ export async function clusterOptions(
   }
   if (given.console) httpAddressOf('--console', given.console)
   // A cluster on Kafka's usual port gets the registry's usual port, too.
-  const isUsual = 'schemas' in setup && port === undefined && defaultPort !== 0
-  const { schemaRegistry = isUsual ? REGISTRY_PORT : undefined } = given
-  if (schemaRegistry !== undefined) httpAddressOf('--schema-registry', schemaRegistry)
+  const usual = port === undefined && defaultPort !== 0 ? REGISTRY_PORT : '0'
+  const schemaRegistry = registryAt === true ? usual : registryAt
+  if (schemaRegistry) httpAddressOf('--schema-registry', schemaRegistry)
   const release = given.kafkaVersion === undefined ? {} : await releaseNamed(given.kafkaVersion)
   const { streamLogger } = await import('../system/logging.ts')
   return {

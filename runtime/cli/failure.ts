@@ -7,11 +7,18 @@ import { printable } from '../system/printable.ts'
 import { failureLine } from '../system/system-errors.ts'
 
 /**
+ * A broker has refused what the options ask for, such as more replicas than there are brokers.
+ * The class is not imported, because every command would then load the protocol.
+ */
+const refusalLine = (error: unknown): string | undefined =>
+  error instanceof Error && error.name === 'KafkaError' ? error.message : undefined
+
+/**
  * Writes to standard error and sets the exit code. The process ends when nothing keeps it alive.
  */
 export function reportFailure(error: unknown, json = false): void {
   process.exitCode = 1
-  const line = failureLine(error)
+  const line = failureLine(error) ?? refusalLine(error)
   if (json) {
     const message = line ?? (error instanceof Error ? error.message : String(error))
     console.log(printable(JSON.stringify({ event: 'error', message })))

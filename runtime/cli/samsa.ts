@@ -106,8 +106,8 @@ const clusterCommand = (command: Command, port: number): Command =>
       collect,
     )
     .option(
-      '--schema-registry <port>',
-      "serve a Schema Registry with Confluent's API on this port, or on host:port; 0: a free port",
+      '--schema-registry [port]',
+      `serve a Schema Registry with Confluent's API on this port, or on host:port; 0: a free port${port === 0 ? ', as without a value' : '; without a value: 8081, but a free port with --port'}`,
     )
     .option(
       '--control <port>',
@@ -187,7 +187,7 @@ Examples:
   $ samsa start --brokers 1                       one node
   $ samsa start --controllers 3 --brokers 5       dedicated controllers
   $ samsa start --topic orders:6 --topic audit    with two topics
-  $ samsa start --schema-registry 8081            with a Schema Registry
+  $ samsa start --schema-registry                 with a Schema Registry on port 8081
   $ samsa start --setup kafka.yaml                with the contents of a file
   $ samsa start --config num.partitions=6 --config auto.create.topics.enable=false
 

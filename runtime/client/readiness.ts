@@ -1,5 +1,5 @@
 /** Finds out whether clients can use a cluster, without reading all its topics. */
-import { errorName, KafkaError } from '../../transport/protocol/errors.ts'
+import { errorCodes, errorName, KafkaError } from '../../transport/protocol/errors.ts'
 import { Metadata } from '../../transport/schemas/03-metadata.ts'
 import { UserError } from '../system/user-error.ts'
 import type { Client } from './client.ts'
@@ -26,6 +26,7 @@ export async function whyUnready(client: Client, expected: Expected): Promise<st
     const needed = expected.brokers ?? 1
     if (brokers.length < needed) return `${brokers.length} of ${needed} brokers run`
     for (const { name, errorCode, partitions } of topics) {
+      if (errorCode === errorCodes.UNKNOWN_TOPIC_OR_PARTITION) return `topic ${name} does not exist`
       if (errorCode !== 0) return `topic ${name}: ${errorName(errorCode)}`
       const leaderless = partitions.find(({ leaderId }) => leaderId < 0)
       if (leaderless) return `partition ${leaderless.partitionIndex} of ${name} has no leader`

@@ -64,7 +64,10 @@ const words: Record<string, string> = {
 
 /** An error of the system in words. */
 const reasonOf = (why: Error & { code?: string }): string =>
-  words[why.code ?? ''] ?? (why.message || why.code || 'no connection')
+  // Node's only sign of a connection that ends during the handshake is this text.
+  why.message.includes('before secure TLS connection')
+    ? 'the broker closed the connection; its listener may speak no TLS'
+    : (words[why.code ?? ''] ?? (why.message || why.code || 'no connection'))
 
 /**
  * A SASL listener answers ApiVersions, and closes the connection at the next request without a

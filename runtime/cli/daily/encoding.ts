@@ -28,7 +28,20 @@ export async function encoding(
   target: Target,
   options: EncodingOptions,
 ): Promise<Encoding> {
-  const encoders = await encodersOf(await findRegistry(target, client), options)
+  const registry = await findRegistry(target, client)
+  const encoders = await encodersOf(registry, options).catch(async (why: unknown) => {
+    const { subject = '', keySubject = '' } = options
+    const all = await registry.subjects().catch((): string[] => [])
+    // People often give the name of the topic.
+    for (const [name, meant] of [
+      [subject, `${subject}-value`],
+      [keySubject, `${keySubject}-key`],
+    ] as const) {
+      if (all.includes(name) || !all.includes(meant)) continue
+      throw new UserError(`subject ${name} does not exist; did you mean ${meant}?`)
+    }
+    throw why
+  })
   /** Keys are often plain words. A value must be JSON, or a damaged line might pass as a string. */
   const key = (text: string) =>
     encodedPart('key', encoders, (by) =>

@@ -70,7 +70,10 @@ export async function registryOfBrokers(client: Client): Promise<RegistryClient>
   const found = await ofBrokers(client).catch((why: unknown) => {
     throw why instanceof UserError ? new UserError(`${why.message}; or ${NAME_IT}`) : why
   })
-  if (found === undefined) throw new UserError(`the brokers know no Schema Registry; ${NAME_IT}`)
+  if (found === undefined)
+    throw new UserError(
+      `the brokers know no Schema Registry; start Samsa with --schema-registry, or ${NAME_IT}`,
+    )
   if (!found.needsLogin) return clientOf({ urls: [found.url] })
   const withLogin = found.url.replace('//', '//USER:PASSWORD@')
   throw new UserError(`the Schema Registry needs a login; add --schema-registry ${withLogin}`)

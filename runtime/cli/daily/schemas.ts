@@ -1,6 +1,7 @@
 /** `samsa schemas`: the subjects of any registry with Confluent's API. */
 import pc from 'picocolors'
 import { type Change, changes, linesOf } from '../../client/schemas/changes.ts'
+import { missingReference, plainReason } from '../../client/schemas/messages.ts'
 import { qualified } from '../../client/schemas/parsed.ts'
 import {
   type Reference,
@@ -175,6 +176,27 @@ async function schemaIn(
   }
 }
 
+/** @returns how to add the reference that the registry misses, if it misses one */
+async function referenceAdvice(registry: RegistryClient, subject: string, message: string) {
+  const name = missingReference(message)
+  if (name === undefined) return undefined
+  const latest = await unlessMissing(registry.version(subject, 'latest'))
+  const used = latest?.references.find((each) => each.name === name)
+  return used === undefined
+    ? `register ${name} under a SUBJECT of its own, and add --reference ${name}=SUBJECT`
+    : `the latest version has --reference ${placeOf(used)}`
+}
+
+async function refuseWithAdvice(
+  registry: RegistryClient,
+  subject: string,
+  why: unknown,
+): Promise<never> {
+  if (!(why instanceof RegistryError)) throw why
+  const advice = await referenceAdvice(registry, subject, why.message)
+  throw advice === undefined ? why : new UserError(`${why.message}; ${advice}`, { cause: why })
+}
+
 export const register = (
   subject: string,
   file: string,
@@ -183,8 +205,9 @@ export const register = (
   withRegistry(options, undefined, async (registry) => {
     const schema = await schemaIn(registry, { subject, file }, options)
     const query = { normalize: options.normalize === true }
-    const known = await unlessMissing(registry.find(subject, schema, query))
-    if (known === undefined) await registry.register(subject, schema, query)
+    const refuse = (why: unknown) => refuseWithAdvice(registry, subject, why)
+    const known = await unlessMissing(registry.find(subject, schema, query)).catch(refuse)
+    if (known === undefined) await registry.register(subject, schema, query).catch(refuse)
     const { version, id, schemaType } = known ?? (await registry.find(subject, schema, query))
     const text =
       known === undefined
@@ -194,11 +217,6 @@ export const register = (
       lines([text]),
     )
   })
-
-/** Registries wrap each sentence as `{errorType:'...', description:'...'}`. */
-const plainly = (message: string): string =>
-  /^\{errorType:.*?description:['"](.*?)['"](, additionalInfo:.*)?\}$/s.exec(message)?.[1] ??
-  message
 
 export const check = (
   subject: string,
@@ -211,11 +229,13 @@ export const check = (
     // A misspelt subject is compatible with everything.
     const isNew = (await unlessMissing(registry.versions(subject))) === undefined
     if (!verdict.isCompatible) process.exitCode = 1
+    const advice = await referenceAdvice(registry, subject, verdict.messages.join())
     const head = `the schema is ${verdict.isCompatible ? '' : 'not '}compatible with ${subject}`
     show(options, { subject, ...verdict, isNew }, () =>
       lines([
         isNew ? `${head}, which has no versions yet` : head,
-        ...verdict.messages.map((message) => `  ${plainly(message)}`),
+        ...verdict.messages.map((message) => `  ${plainReason(message)}`),
+        ...(advice === undefined ? [] : [advice]),
       ]),
     )
   })

@@ -31,6 +31,28 @@ export function explained(why: unknown): unknown {
   return new UserError(named, { cause: why })
 }
 
+/** The client knows what has failed, but not where its settings came from. */
+function loginAdvice(message: string, { options, file, profile }: Target): string | undefined {
+  if (file === undefined) {
+    return /may expect TLS or SASL$/.test(message)
+      ? 'add --command-config FILE or --profile NAME'
+      : undefined
+  }
+  const place = profile
+    ? `the file that samsa profiles show ${profile.name} names`
+    : 'the client file'
+  if (message.includes('UNSUPPORTED_SASL_MECHANISM')) return `change sasl.mechanism in ${place}`
+  const isOfRun = profile === undefined && options.commandConfig === undefined
+  const isDenied = isOfRun && message.includes('AUTHORIZATION_FAILED')
+  return isDenied ? 'to act as admin, add --command-config "$SAMSA_ADMIN_CONFIG"' : undefined
+}
+
+function withLoginAdvice(why: unknown, target: Target): unknown {
+  if (!(why instanceof UserError)) return why
+  const advice = loginAdvice(why.message, target)
+  return advice === undefined ? why : new UserError(`${why.message}; ${advice}`, { cause: why })
+}
+
 type Work<T> = (client: Client, properties: Properties | undefined, target: Target) => Promise<T>
 
 /** @throws UserError */
@@ -49,7 +71,7 @@ export async function withClientOf<T>(target: Target, work: Work<T>): Promise<T>
   try {
     return await work(client, file?.properties, target)
   } catch (why) {
-    throw explained(why)
+    throw withLoginAdvice(explained(why), target)
   } finally {
     client.close()
   }

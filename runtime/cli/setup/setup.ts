@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs'
 import { dirname, isAbsolute, join } from 'node:path'
 import { firstMistake, isObject, options } from '../../config/shape.ts'
 import { type ClusterOptions, clusterFields } from '../../embedded/cluster/start-options.ts'
-import { withFilesIn } from '../../embedded/kit/schemas/options.ts'
+import { withPaths } from '../../embedded/kit/schemas/options.ts'
 import { aclsOf } from '../../embedded/kit/security/acl-rules.ts'
 import { belongsInConfig } from '../../embedded/kit/topics.ts'
 import { UserError } from '../../system/user-error.ts'
@@ -54,10 +54,18 @@ function isText([first, second, field, ...rest]: Path): boolean {
   return first === 'topics' && (field === 'config' || (field === 'records' && isRecordText(rest)))
 }
 
+const isBareValue = (record: unknown): boolean =>
+  !isObject(record) || !Object.keys(record).some((name) => /^(key|value|headers)/.test(name))
+
+/** A setup file from Windows must work for colleagues and in containers, so `\` counts as `/`. */
+const beside = (file: string, path: string): string =>
+  isAbsolute(path) ? path : join(dirname(file), path.replaceAll('\\', '/'))
+
 /** Turns the forms that only a file has into those of `startCluster`. */
 async function topicOf(name: string, given: unknown, { file, mistake }: Source): Promise<unknown> {
   // This is `orders:` with nothing behind it.
   if (given === null) return {}
+  if (typeof given === 'number') return { partitions: given }
   if (!isObject(given)) return given
   const { values, ...topic } = given
   const field = values === undefined ? 'records' : 'values'
@@ -66,12 +74,18 @@ async function topicOf(name: string, given: unknown, { file, mistake }: Source):
   if (values !== undefined && 'records' in topic) throw refusal('give records or values, not both')
   const source = given[field]
   if (typeof source === 'string') {
-    const path = isAbsolute(source) ? source : join(dirname(file), source)
+    const path = beside(file, source)
     if (!existsSync(path)) throw refusal(`there is no file ${path}; name one, or write a list`)
     return { ...topic, records: await recordsInFile(path, field, name) }
   }
   if (isObject(source) || (values !== undefined && !Array.isArray(values))) {
     throw refusal('write a list, or the name of a file')
+  }
+  const bare = Array.isArray(source) && field === 'records' ? source.findIndex(isBareValue) : -1
+  if (bare >= 0) {
+    const why =
+      'a record is { key: ..., value: ... }; write values in place of records if these are only values'
+    throw mistake(['topics', name, field, bare], `topics.${name}.records[${bare}]: ${why}`)
   }
   return Array.isArray(values) ? { ...topic, records: values.map((value) => ({ value })) } : topic
 }
@@ -122,5 +136,7 @@ export async function readSetup(file: string): Promise<Setup> {
     }
   }
   const { schemas } = checked
-  return schemas ? { ...checked, schemas: withFilesIn(dirname(file), schemas) } : checked
+  return schemas
+    ? { ...checked, schemas: withPaths(schemas, (path) => beside(file, path)) }
+    : checked
 }

@@ -3,6 +3,7 @@ import * as v from 'valibot'
 import type { AskRegistry, RegistryRequest } from '../../schemas/common/rest.ts'
 import { type SchemaType, schemaTypes } from '../../schemas/common/schema.ts'
 import { UserError } from '../../system/user-error.ts'
+import { plainRefusal } from './messages.ts'
 
 export type Reference = { name: string; subject: string; version: number }
 export type SchemaText = { schema: string; schemaType: SchemaType; references: Reference[] }
@@ -82,7 +83,7 @@ const callerOf =
       throw new RegistryError(problem, status, status)
     }
     const { message, error_code: code = status } = answer.body
-    throw new RegistryError(`${message} (error ${code})`, status, code)
+    throw new RegistryError(`${plainRefusal(message)} (error ${code})`, status, code)
   }
 
 export type RegistryClient = ReturnType<typeof registryClient>

@@ -49,6 +49,11 @@ export const belongsInConfig = (key: string): string | undefined =>
     ? `${key}: there is no such option; write config: { '${key}': ... }`
     : undefined
 
+const misplaced = (key: string): string | undefined =>
+  key === 'schema'
+    ? 'schema: list it under schemas, and name its subject here as subject'
+    : belongsInConfig(key)
+
 export const topicFields = () => ({
   /** Absent: `num.partitions`. */
   partitions: v.optional(whole(-1)),
@@ -76,7 +81,7 @@ export const topicFields = () => ({
 
 export const topicOptions = (): Shape<TopicOptions> =>
   ruled(
-    ruled(options(topicFields(), { hint: belongsInConfig }), withoutSubject),
+    ruled(options(topicFields(), { hint: misplaced }), withoutSubject),
     ({ replicas, partitions = DEFAULT, replicationFactor = DEFAULT }) =>
       replicas !== undefined && (partitions !== DEFAULT || replicationFactor !== DEFAULT)
         ? 'replicas decides partitions and replicationFactor; leave those two out'

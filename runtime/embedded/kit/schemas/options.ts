@@ -1,5 +1,4 @@
 /** The option `schemas` of `startCluster`. */
-import { resolve } from 'node:path'
 import * as v from 'valibot'
 import {
   isObject,
@@ -12,6 +11,7 @@ import {
   ruled,
   type Shape,
   satisfying,
+  tolerating,
   whole,
 } from '../../../config/shape.ts'
 
@@ -47,8 +47,13 @@ const versionFields = () => ({
       (given) => typeof given === 'string' || isObject(given) || Array.isArray(given),
     ),
   ),
-  /** The file that holds the schema, relative to the working directory. */
-  file: v.optional(name('file')),
+  /** The file that holds the schema: a path from the working directory, or a `file:` URL. */
+  file: v.optional(
+    tolerating<string | URL>(
+      name('file'),
+      satisfying('a file: URL', (given) => given instanceof URL && given.protocol === 'file:'),
+    ),
+  ),
   /** Absent: the extension `.avsc` or `.proto` tells it, or else the content. */
   schemaType: v.optional(oneOf('schema type', ['AVRO', 'PROTOBUF', 'JSON'])),
   /** The schemas of other subjects that this one uses. */
@@ -122,13 +127,16 @@ export function subjectOf(given: SubjectSchemas): Subject {
   return { versions: versions?.map(described) ?? [only], compatibility }
 }
 
-/** The same schemas, with their files relative to this folder. @param schemas checked ones */
-export const withFilesIn = (folder: string, schemas: SchemasToRegister): SchemasToRegister =>
+/** The same schemas, with other paths for their files. @param schemas checked ones */
+export const withPaths = (
+  schemas: SchemasToRegister,
+  pathOf: (file: string) => string,
+): SchemasToRegister =>
   Object.fromEntries(
     Object.entries(schemas).map(([subject, given]) => {
       const { versions, compatibility } = subjectOf(given)
       const resolved = versions.map((each) =>
-        each.file === undefined ? each : { ...each, file: resolve(folder, each.file) },
+        typeof each.file === 'string' ? { ...each, file: pathOf(each.file) } : each,
       )
       return [subject, { versions: resolved, compatibility }]
     }),

@@ -1,9 +1,12 @@
 /** Registers the schemas of the options. A registry that has them already stays as it is. */
 
+import { fileURLToPath } from 'node:url'
+import { missingReference } from '../../../client/schemas/messages.ts'
 import { qualified } from '../../../client/schemas/parsed.ts'
 import {
   type Reference,
   type RegistryClient,
+  RegistryError,
   registryClient,
   unlessMissing,
 } from '../../../client/schemas/registry.ts'
@@ -23,7 +26,8 @@ type Seed = { subject: string; compatibility: string | undefined; versions: Vers
 export type RegisterSeeds = (ask: AskRegistry) => Promise<void>
 
 function versionOf(given: VersionOptions, where: string): Version {
-  const { schema = '', file, schemaType, references = [] } = given
+  const { schema = '', schemaType, references = [] } = given
+  const file = given.file instanceof URL ? fileURLToPath(given.file) : given.file
   const place = file === undefined ? where : `${where}: ${file}`
   try {
     if (file !== undefined) return { place, source: readSource(file, schemaType), references }
@@ -79,6 +83,19 @@ async function register(
   listed.set(subject, found.version)
 }
 
+/** The registry's own advice does not tell how to write it in the options. */
+function withAdvice(why: unknown): unknown {
+  if (!(why instanceof RegistryError)) return why
+  const advised = (advice: string) => new UserError(`${why.message}; ${advice}`, { cause: why })
+  if (why.status === 409)
+    return advised("to register it anyway, add compatibility: 'NONE' to the subject")
+  const name = missingReference(why.message)
+  if (name === undefined) return why
+  return advised(
+    `list ${name} under a SUBJECT of its own, and write here { file: ..., references: [{ name: '${name}', subject: SUBJECT }] }`,
+  )
+}
+
 /**
  * Reads all files now, so that `reset()` restores what the start has registered.
  *
@@ -102,7 +119,7 @@ export function readSeeds(schemas: SchemasToRegister): RegisterSeeds {
         }
       }
     } catch (why) {
-      throw prefixed(place, why)
+      throw prefixed(place, withAdvice(why))
     }
   }
 }

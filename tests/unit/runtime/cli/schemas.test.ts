@@ -59,7 +59,10 @@ test('a schema is checked, registered, listed and compared, in the registry of t
   const checked = await samsa(`schemas check orders-value ${breaking}`)
   assert.equal(checked.code, 1)
   assert.match(String(checked.lines), /is not compatible with orders-value, {2}[^{]*note/)
-  await refused(`schemas register orders-value ${breaking}`, /incompatible.*note/)
+  await refused(
+    `schemas register orders-value ${breaking}`,
+    /^the schema is incompatible: [^{]*note[^{]*version 1[^{]*BACKWARD[^{]*$/,
+  )
   const second = saved('second.avsc', order(total, { ...note, default: '' }))
   await printed(`schemas register orders-value ${second}`)
   const [, , row = ''] = await printed('schemas')
@@ -88,6 +91,7 @@ test('lines are encoded up to a wrong one, and come back as JSON', async () => {
   assert.deepEqual(await printed('consume orders -K :'), expected)
   assert.deepEqual(await printed('consume orders -n 1 --format %S=%s\\n'), ['6={"total":1}'])
   assert.deepEqual(await printed('consume orders -n 1 --raw'), ['\0\0\0\0\x02\x02'])
+  await refused('produce orders -s orders {}', /did you mean orders-value\?/)
   await refused('produce orders --message A 1', /need --subject/)
 })
 
@@ -131,10 +135,30 @@ test('the registry of another cluster is not used, even if a broker points to it
 test('a registry with logins says how to log in, and no error tells the password', async () => {
   const users = { ann: 'open/sesame' }
   const options = { brokers: 1, security: 'SASL_PLAINTEXT', users, schemas: { a: 'int' } } as const
-  const secured = await startCluster(options)
+  const secured = await startCluster({
+    ...options,
+    acls: [
+      { user: 'ann', allow: 'Read', topic: '_schemas' },
+      { user: 'ann', allow: 'DescribeConfigs', cluster: true },
+    ],
+  })
   try {
     const login = 'security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.username=ann\n'
     const file = saved('client.properties', `${login}sasl.password=${users.ann}`)
+    await refused('topics', /TLS or SASL; add --command-config FILE/, secured)
+    const scram = saved(
+      'scram.properties',
+      `${login.replace('=PLAIN', '=SCRAM-SHA-512')}sasl.password=x`,
+    )
+    await refused(
+      `topics --command-config ${scram}`,
+      /offers PLAIN.*change sasl.mechanism/,
+      secured,
+    )
+    const tls = saved('tls.properties', 'security.protocol=SSL')
+    await refused(`topics --command-config ${tls}`, /may speak no TLS$/, secured)
+    const env = { KAFKA_BROKERS: secured.bootstrapServers, SAMSA_COMMAND_CONFIG: file }
+    assert.match(String((await inProcess('users', env)).errors), /"\$SAMSA_ADMIN_CONFIG"$/)
     const { errors } = await samsa(`schemas --command-config ${file}`, secured)
     const [, advice = ''] = /needs a login; add (.*)$/.exec(String(errors)) ?? []
     const as = (password: string) =>
@@ -163,6 +187,18 @@ test('Protobuf with a reference, in a context, goes through a pipe', async () =>
   assert.deepEqual(errors, [])
   assert.deepEqual(await printed('consume bills'), ['{"who":{"name":"Ann"}}'])
   assert.match(String(await printed('schemas')), /:\.eu:bills-value +PROTOBUF/)
+})
+
+test('a schema that lacks a reference gets advice, which works', async () => {
+  const city = { type: 'record', name: 'shop.City', fields: [] }
+  const file = saved('trip.avsc', order({ name: 'to', type: 'shop.City' }))
+  await refused(`schemas register trips ${file}`, /add --reference shop.City=SUBJECT$/)
+  await printed(`schemas register city ${saved('city.avsc', city)}`)
+  await printed(`schemas register trips ${file} --reference shop.City=city`)
+  const { lines } = await samsa(`schemas check trips ${file}`)
+  assert.equal(lines.at(-1), 'the latest version has --reference shop.City=city:1')
+  const proto = saved('trip.proto', 'syntax = "proto3"; import "a/b.proto"; message A { B b = 1; }')
+  await refused(`schemas register other ${proto}`, /add --reference a.b.proto=SUBJECT$/)
 })
 
 test('levels are set and removed, and versions are deleted softly or for good', async () => {

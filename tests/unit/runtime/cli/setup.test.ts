@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Kafka, logLevel } from 'kafkajs'
 import * as assert from 'uvu/assert'
+import { clusterOptions } from '../../../../runtime/cli/cluster-arguments.ts'
 import { readSetup } from '../../../../runtime/cli/setup/setup.ts'
 import { withTopicFlags } from '../../../../runtime/cli/setup/topic-flag.ts'
 import { openClient } from '../../../../runtime/client/client.ts'
@@ -109,6 +110,8 @@ test('a mistake is refused with its file, its line and its cause', async () => {
   const cases: [name: string, text: string | Buffer, message: RegExp][] = [
     ['a.yaml', topic('replicationFactr: 1'), /^a.yaml:4: .*did you mean replicationFactor/],
     ['a.yaml', topic('retention.ms: 1'), /^a.yaml:4: .*write config:/],
+    ['a.yaml', topic('schema: a.avsc'), /^a.yaml:4: .*list it under schemas/],
+    ['a.yaml', topic('records: [{ id: 1 }]'), /^a.yaml:4: .*write values in place of records/],
     ['a.yaml', topic('partitions: 2'), /^a.yaml:4: this name is given twice/],
     ['a.yaml', topic('records: none.jsonl'), /^a.yaml:4: .*there is no file none.jsonl/],
     ['a.yaml', topic('records: plain.jsonl'), /^plain.jsonl:3: id: .*name it as values/],
@@ -133,6 +136,29 @@ test('a mistake is refused with its file, its line and its cause', async () => {
   for (const [name, text, message] of cases) {
     assert.match(await refusal(readSetup(saved(name, text))), message)
   }
+})
+
+test('a number stands for the partitions, and paths may be written as on Windows', async () => {
+  mkdirSync(join(folder, 'seeds'))
+  saved('seeds/a.txt', 'one\r\n')
+  const text = 'topics:\n  a:\n    values: seeds\\a.txt\n  b: 6\nschemas:\n  c: .\\seeds\\c.avsc'
+  const { topics, schemas } = await readSetup(saved('windows.yaml', text))
+  assert.equal([topics?.['a']?.records?.length, topics?.['b']], [1, { partitions: 6 }])
+  assert.match(JSON.stringify(schemas), join(folder, 'seeds/c.avsc'))
+})
+
+test('--schema-registry alone takes the usual port if the brokers do', async () => {
+  const flags = { brokers: 1, controllers: 0, logLevel: 'silent', schemaRegistry: true } as const
+  assert.is((await clusterOptions(flags, 9092)).schemaRegistry, '8081')
+  assert.is((await clusterOptions({ ...flags, port: 19092 }, 9092)).schemaRegistry, '0')
+  assert.is((await clusterOptions(flags)).schemaRegistry, '0')
+})
+
+test('a topic that the brokers refuse is told in one line', async () => {
+  const flags = ['--brokers', '1', '--schema-registry', '--topic', 'orders:6:3']
+  const program = start(process.execPath, [...samsaArgs, 'run', ...flags, '--', 'true'])
+  assert.is(await program.exited, 1)
+  assert.match(program.errors.join('\n'), /^samsa: orders: Replication factor: 3 larger .*$/)
 })
 
 test('--topic adds topics, and its numbers replace those of the file', () => {

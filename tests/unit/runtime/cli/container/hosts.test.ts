@@ -90,7 +90,7 @@ test('health tells what is missing, and waits for it', async () => {
       (reason) => !reason,
     )
     assert.is(await why({ brokers: 4 }), '3 of 4 brokers run')
-    assert.is(await why({ topic: ['bills'] }), 'topic bills: UNKNOWN_TOPIC_OR_PARTITION')
+    assert.is(await why({ topic: ['bills'] }), 'topic bills does not exist')
     await cluster.node(3).stop()
     const waiting = samsaOn(bootstrapServers)(['health', '--topic', 'orders', '--wait', '--json'])
     assert.ok(await why({ topic: ['orders'] }))

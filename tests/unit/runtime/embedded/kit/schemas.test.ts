@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
 import { suite } from 'uvu'
 import { askByHttp } from '../../../../../runtime/client/schemas/http.ts'
 import { registryClient } from '../../../../../runtime/client/schemas/registry.ts'
@@ -198,7 +199,16 @@ test('a mistake in the option names its place', async () => {
   await refused({ a: { fiel: 'a.avsc' } }, /schemas\.a: fiel: .*did you mean file\?/)
   await refused({ a: 'a.avsc' }, /schemas\.a: .*write \{ file: 'a\.avsc' \}/)
   await refused({ a: ['int', { file }] }, /schemas\.a\[1\]: .*invoice\.proto: no such file/)
-  await refused({ a: ['int', 'string'] }, /schemas\.a\[1\]: .*incompatible/)
+  await refused(
+    { a: ['int', 'string'] },
+    /schemas\.a\[1\]: .*incompatible: [^{]*compatibility: 'NONE'/,
+  )
+  const [address, user] = [{ type: 'object' }, { properties: { home: { $ref: 'address.json#' } } }]
+  await refused({ address, user }, /references: \[\{ name: 'address.json', subject: SUBJECT \}\]/)
+  const references = [{ name: 'address.json', subject: 'address' }]
+  writeFileSync(join(folder, 'user.json'), JSON.stringify(user))
+  const schemas = { address, user: { file: pathToFileURL(join(folder, 'user.json')), references } }
+  await (await startCluster({ brokers: 1, schemas })).close()
 })
 
 test('the example of the manual works', async () => {
