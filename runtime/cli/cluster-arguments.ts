@@ -45,7 +45,7 @@ async function releaseNamed(name: string): Promise<Pick<ClusterOptions, 'kafkaVe
   return { kafkaVersion: name }
 }
 
-const REGISTRY_PORT = '8081'
+export const REGISTRY_PORT = '8081'
 
 /** Options that do nothing but set a configuration, which `--config` would replace. */
 const replacedBy = [

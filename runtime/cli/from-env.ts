@@ -5,7 +5,7 @@
 import type { ClusterOptions } from '../embedded/cluster/options.ts'
 import { streamLogger } from '../system/logging.ts'
 import { UserError } from '../system/user-error.ts'
-import type { ClusterArguments } from './cluster-arguments.ts'
+import { type ClusterArguments, REGISTRY_PORT } from './cluster-arguments.ts'
 import { pairsOf } from './common/pairs.ts'
 import { checkOwnLogin, servers } from './container/embedded.ts'
 import { type FromEnvironment, readEnvironment } from './container/environment.ts'
@@ -62,7 +62,7 @@ export async function startFromEnv(options: ClusterArguments, defaultPort: numbe
   const overrides = pairsOf(options.config ?? [], { option: '--config', form: FORM })
   for (const [option, name] of servers) {
     const at = options[option]
-    if (at !== undefined) overrides.set(name, at || '')
+    if (at !== undefined) overrides.set(name, at === true ? REGISTRY_PORT : at || '')
   }
   const described = readEnvironment(process.env, {
     overrides,
