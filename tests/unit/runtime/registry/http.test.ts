@@ -119,7 +119,11 @@ test('a fault that could have no effect is refused', async () => {
   await without.close()
 })
 
-const manual = readFileSync(new URL('../../../../docs/schema-registry.md', import.meta.url), 'utf8')
+const manual = ['registry', 'operating']
+  .map((page) =>
+    readFileSync(new URL(`../../../../docs/schema-${page}.md`, import.meta.url), 'utf8'),
+  )
+  .join('')
 const blocks = [...manual.matchAll(/^```js\n(.*?)^```/gms)].map(([, code = '']) => code)
 const AsyncFunction = (async () => {}).constructor as FunctionConstructor
 
