@@ -108,8 +108,10 @@ export async function readSetup(file: string): Promise<Setup> {
   const setup = value ?? {}
   if (isObject(setup)) {
     for (const [key, each] of Object.entries(setup)) {
+      // The cluster must not open when the last rule is removed.
+      if (key === 'acls') setup[key] = each ?? []
       // As in Compose files, names with `x-` hold the anchors that other entries repeat.
-      if (each === null || key.startsWith('x-')) delete setup[key]
+      else if (each === null || key.startsWith('x-')) delete setup[key]
       else if (/^(security|saslMechanism)$/.test(key)) setup[key] = String(each).toUpperCase()
     }
     const { topics, schemas } = setup

@@ -35,8 +35,8 @@ import { consoleOf, type OpenConsole } from './console-option.ts'
 import { controllersOf } from './controllers.ts'
 import { controlsOf, registerKit } from './controls.ts'
 import { clusterClosed } from './first-close.ts'
-import { createFirstTopics } from './first-topics.ts'
-import { claimFolder, electSurvivors } from './folder.ts'
+import { createFirstTopics, hasUnfinishedTopics } from './first-topics.ts'
+import { claimFolder, electSurvivors, refuseLogDirectory } from './folder.ts'
 import { growthOf, type Role } from './growth.ts'
 import { hostMember, type Member } from './member.ts'
 import { applyChangedMinIsr } from './min-isr.ts'
@@ -146,6 +146,7 @@ async function start(
     if (first !== undefined && isSecured(first)) {
       login = (await import('../kit/own-login.ts')).ownLoginTo(first)
     }
+    if (!temporary && !namesFolders(options)) refuseLogDirectory(folder)
     const { roster, knownVoters, isElectionDue } = claimFolder(folder, planned, warn, disk)
     if (roster.controllerIds.join() !== planned.controllerIds.join()) configs = configsOf(roster)
     const formatting = { ignoreFormatted: true, disk, clusterId: options.clusterId, features }
@@ -173,7 +174,8 @@ async function start(
     const registry = hasRegistry ? await import('./registry.ts') : undefined
     const openRegistry = registry?.prepareRegistry(given, { kit, log, warn })
     // A client that comes too early would create a topic with the defaults, or take the id of a schema.
-    const resume = (options.topics ?? options.schemas) && kit.pauseClients()
+    const hasContents = (options.topics ?? options.schemas) || hasUnfinishedTopics(folder)
+    const resume = hasContents ? kit.pauseClients() : undefined
     // Wait until all nodes have started or failed, so that a failure leaves nothing of the others
     // behind.
     const launched = await Promise.allSettled(members.map((member) => member.launch()))

@@ -2,7 +2,9 @@
 import { existsSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import type { MetadataImage } from '../../../actors/metadata/image.ts'
+import { KafkaError } from '../../../transport/protocol/errors.ts'
 import type { Disk } from '../../system/disk/disk.ts'
+import { UserError } from '../../system/user-error.ts'
 import type { Kit } from '../kit/kit.ts'
 import { withEncodedRecords } from '../kit/serializers.ts'
 import {
@@ -13,10 +15,12 @@ import {
 } from '../kit/topics.ts'
 
 /**
- * Names the topics that a start is creating, one on each line. If that start fails or is killed, they
- * may lack records. No client has used them, so the next start deletes them and begins again.
+ * Names the topics that a start is filling, one on each line. If that start is killed, they may lack
+ * records. No client has used them, so the next start deletes them and begins again.
  */
 const UNFINISHED = 'unfinished-topics'
+
+export const hasUnfinishedTopics = (folder: string): boolean => existsSync(join(folder, UNFINISHED))
 
 type Place = { folder: string; disk: Disk; warn(text: string): void }
 
@@ -40,10 +44,30 @@ export async function createFirstTopics(
   if (missing.length + unfinished.size === 0) return
   const encoded = await withEncodedRecords(kit.registry, Object.fromEntries(missing))
   await deleteTopics(kit.client(), [...unfinished].filter(exists))
-  disk.writeFile(file, Buffer.from(missing.map(([name]) => name).join('\n')))
-  await createTopics(kit.client(), encoded, kit.until)
-  rmSync(file)
-  disk.syncDirectory(folder)
+  const filled = missing.flatMap(([name, { records }]) => (records?.length ? name : []))
+  disk.writeFile(file, Buffer.from(filled.join('\n')))
+  const finish = () => {
+    rmSync(file)
+    disk.syncDirectory(folder)
+  }
+  try {
+    await createTopics(kit.client(), encoded, kit.until)
+  } catch (why) {
+    // Kafka may run in this folder next, and a later start would delete the records of its clients.
+    await deleteIfCreated(kit, filled).then(finish, () => {})
+    if (!(why instanceof KafkaError)) throw why
+    throw Object.assign(new UserError(why.message, { cause: why }), { code: why.code })
+  }
+  finish()
+}
+
+/** It asks the controller, because the image may not have a new topic yet. */
+async function deleteIfCreated(kit: Kit, names: readonly string[]): Promise<void> {
+  for (const name of names) {
+    await deleteTopics(kit.client(), [name]).catch((why: unknown) => {
+      if (!(why instanceof KafkaError && why.code === 'UNKNOWN_TOPIC_OR_PARTITION')) throw why
+    })
+  }
 }
 
 function differenceOf(name: string, wanted: TopicOptions, image: MetadataImage | undefined) {

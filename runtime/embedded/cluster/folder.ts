@@ -4,7 +4,7 @@
  * written.
  */
 import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { dirname, join, resolve } from 'node:path'
 import type { MetadataImage, PartitionState } from '../../../actors/metadata/image.ts'
 import type { Voter } from '../../../actors/quorum/types.ts'
 import { errorName } from '../../../transport/protocol/errors.ts'
@@ -12,6 +12,7 @@ import { ElectLeaders } from '../../../transport/schemas/43-elect-leaders.ts'
 import type { Client } from '../../client/client.ts'
 import { check } from '../../client/failures.ts'
 import { grouped } from '../../client/grouped.ts'
+import { META_PROPERTIES } from '../../storage/files/meta-properties.ts'
 import { rewriteLostVotes } from '../../storage/quorum/lost-votes.ts'
 import type { Disk } from '../../system/disk/disk.ts'
 import { nodeDisk } from '../../system/disk/node-disk.ts'
@@ -77,6 +78,22 @@ export function claimFolder(
     }
   }
   return { roster, knownVoters, isElectionDue: existsSync(join(folder, ELECTION_DUE)) }
+}
+
+/**
+ * A new cluster would look empty there, and the node would take its folders for partitions. In the
+ * image, the default folder lies directly in the volume.
+ *
+ * @throws UserError
+ */
+export function refuseLogDirectory(folder: string): void {
+  const found = [folder, dirname(resolve(folder))].find((each) =>
+    existsSync(join(each, META_PROPERTIES)),
+  )
+  if (found === undefined || existsSync(nodeFolder(folder, 1))) return
+  throw new UserError(
+    `${found} holds the data of a single node; continue it with samsa start --from-env and KAFKA_LOG_DIRS, or choose another folder (--data DIR)`,
+  )
 }
 
 /** Call it before the node's folder is formatted again. */

@@ -175,7 +175,10 @@ export async function createTopics(
     const created = await client.request(CreateTopics, body)
     check(created.topics)
     for (const [name] of some) await until.topic(name)
-    await Promise.all(some.map(([name, { records = [] }]) => produce(client, name, records)))
+    // After a failure, the caller may delete the topics, so no write may still be under way.
+    const writes = some.map(([name, { records = [] }]) => produce(client, name, records))
+    await Promise.allSettled(writes)
+    await Promise.all(writes)
   }
 }
 

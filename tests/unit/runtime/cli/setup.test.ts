@@ -211,10 +211,42 @@ test('after a start that failed among the records, the next one writes all of th
   const first = { records: [{ value: 'a book' }] }
   const broken = { first, second: { records: [{ value: 'a lamp', partition: 9 }] } }
   assert.match(await refusal(startCluster({ ...options, topics: broken })), /second/)
+  // Kafka may run in this folder next, and its records must not count as unfinished.
+  assert.not.ok(existsSync(join(options.dataDir, 'unfinished-topics')))
   const cluster = await startCluster({ ...options, topics: { first, second: first } })
   const counts = [(await cluster.records('first')).length, (await cluster.records('second')).length]
   await cluster.close()
   assert.equal(counts, [1, 1])
+})
+
+test('after a start that was killed among the records, the next one begins those topics again', async () => {
+  const options = { brokers: 1, dataDir: join(folder, 'killed') }
+  const half = { records: [{ value: 'a book' }] }
+  await (await startCluster({ ...options, topics: { orders: half, audit: half } })).close()
+  saved('killed/unfinished-topics', 'orders')
+  const whole = { records: [...half.records, { value: 'a lamp' }] }
+  await using cluster = await startCluster({ ...options, topics: { orders: whole, audit: whole } })
+  const counts = [(await cluster.records('orders')).length, (await cluster.records('audit')).length]
+  assert.equal(counts, [2, 1])
+})
+
+test('a topic that the brokers refuse is a mistake of the user', async () => {
+  const topics = { orders: { replicationFactor: 3 } }
+  const why = await startCluster({ brokers: 1, topics }).catch((error) => error)
+  assert.equal([why.name, why.code], ['UserError', 'INVALID_REPLICATION_FACTOR'])
+})
+
+test('a new cluster is not created inside the folder of a node', async () => {
+  mkdirSync(join(folder, 'volume'))
+  saved('volume/meta.properties', '')
+  for (const name of ['volume', 'volume/embedded']) {
+    const starting = startCluster({ brokers: 1, dataDir: join(folder, name) })
+    assert.match(await refusal(starting.then(({ close }) => close())), /^volume holds the data/)
+  }
+})
+
+test('acls without rules still turn authorization on', async () => {
+  assert.equal(await readSetup(saved('none.yaml', 'acls:\n  # - { user: a }\n')), { acls: [] })
 })
 
 test('a client that comes early does not create a topic with the defaults', async () => {
