@@ -12,7 +12,7 @@ import { printable } from '../../system/printable.ts'
 import { UserError } from '../../system/user-error.ts'
 import type { DecodeRecords } from './decoding.ts'
 import { unescaped } from './escapes.ts'
-import { isPattern } from './names.ts'
+import { isPattern, shellWord } from './names.ts'
 import { checkReached, fromOf } from './position.ts'
 import { progress } from './progress.ts'
 import { formatter } from './record-format.ts'
@@ -79,7 +79,7 @@ async function warnIfCommitted(client: Client, topic: string, command: ConsumeCo
   const { group, from = command.fromBeginning && 'beginning' } = command
   if (group === undefined || !from) return
   if (!(await committedOffsets(client, group)).has(topic)) return
-  const reset = `samsa groups reset ${group} --topic ${topic} --to ${from}`
+  const reset = `samsa groups reset ${shellWord(group)} --topic ${topic} --to ${shellWord(from)}`
   warn(`group ${group} continues at its committed offsets, not at ${from}; ${reset} moves it`)
 }
 

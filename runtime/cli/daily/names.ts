@@ -7,6 +7,10 @@ const SHORTEST = 3
 
 export const isPattern = (name: string): boolean => name.includes('*')
 
+/** People copy advice into a shell, which must take a name from the cluster as text. */
+export const shellWord = (name: string): string =>
+  /^[\w.,:@%+/-]+$/.test(name) ? name : `'${name.replaceAll("'", "'\\''")}'`
+
 const matcher = (pattern: string): RegExp =>
   new RegExp(`^${pattern.split('*').map(escaped).join('.*')}$`, 's')
 const escaped = (text: string): string => text.replace(/[\\^$.|?+()[\]{}]/g, '\\$&')

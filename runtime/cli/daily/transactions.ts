@@ -14,7 +14,7 @@ import {
   type TransactionListing,
 } from '../../client/transactions.ts'
 import { UserError } from '../../system/user-error.ts'
-import { chosen, isPattern } from './names.ts'
+import { chosen, isPattern, shellWord } from './names.ts'
 import { lines, table } from './table.ts'
 import { type CommonOptions, show, withClient } from './with-client.ts'
 
@@ -128,7 +128,7 @@ export const abort = (topic: string, options: AbortOptions): Promise<void> =>
     // The transaction could still commit in its other partitions.
     if (transaction !== undefined) {
       throw new UserError(
-        `the transaction at ${place} does not hang; end it in all its partitions with samsa transactions terminate ${transaction.transactionalId}`,
+        `the transaction at ${place} does not hang; end it in all its partitions with samsa transactions terminate ${shellWord(transaction.transactionalId)}`,
       )
     }
     // If it has ended meanwhile, the marker could hit the producer's next transaction.
