@@ -4,7 +4,6 @@
 # Applications on the host use localhost:9092,localhost:9093,localhost:9094, and those in other
 # containers kafka1:19092,kafka2:19092,kafka3:19092.
 x-node: &node
-  image: samsa
   build: { context: .., dockerfile: examples/Dockerfile }
   depends_on: [nats]
   # A node hands its partitions over before it stops.

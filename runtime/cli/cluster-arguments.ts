@@ -7,6 +7,7 @@ import type { LogLevel } from '../system/logging.ts'
 import { UserError } from '../system/user-error.ts'
 import { pairsOf } from './common/pairs.ts'
 import type { InspectArguments } from './inspect/option.ts'
+import type { Setup } from './setup/setup.ts'
 import { withTopicFlags } from './setup/topic-flag.ts'
 
 export type ClusterArguments = InspectArguments & {
@@ -34,7 +35,8 @@ export type ClusterArguments = InspectArguments & {
   security?: string
   acls?: boolean
   saslMechanism?: string
-  setup?: string
+  /** A file, or its contents. */
+  setup?: string | Setup
   topic?: string[]
 }
 
@@ -61,7 +63,9 @@ export async function clusterOptions(
   const { brokers, controllers, port, racks, data, ephemeral, logLevel: level } = given
   const usage = { option: '--config', form: 'key=value, such as num.partitions=6' }
   const setup =
-    given.setup === undefined ? {} : await (await import('./setup/setup.ts')).readSetup(given.setup)
+    typeof given.setup === 'string'
+      ? await (await import('./setup/setup.ts')).readSetup(given.setup)
+      : (given.setup ?? {})
   const config = { ...setup.config, ...Object.fromEntries(pairsOf(given.config ?? [], usage)) }
   for (const [option, name] of replacedBy) {
     // Port 0 asks for no particular port, so any listener satisfies it.

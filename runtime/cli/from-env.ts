@@ -57,20 +57,35 @@ export async function nodeFromEnv(file: string | undefined, options: NodeOptions
   )
 }
 
+/** `security` would add the users admin and client, whose passwords everybody knows. */
+async function setupIn(file: string) {
+  const { config = {}, ...contents } = await (await import('./setup/setup.ts')).readSetup(file)
+  const name = ['security', 'saslMechanism', 'users'].find((each) => each in contents)
+  if (name === undefined) return { file, config, contents }
+  throw new UserError(
+    `${file}: ${name}: with --from-env, the variables give the listeners and their users; remove it`,
+  )
+}
+
 /** @throws UserError, or the error that ended a node */
-export async function startFromEnv(options: ClusterArguments, defaultPort: number): Promise<void> {
+export async function startFromEnv(
+  options: ClusterArguments & { setup?: string },
+  defaultPort: number,
+): Promise<void> {
   const overrides = pairsOf(options.config ?? [], { option: '--config', form: FORM })
   for (const [option, name] of servers) {
     const at = options[option]
     if (at !== undefined) overrides.set(name, at === true ? REGISTRY_PORT : at || '')
   }
+  const { SAMSA_SETUP, SAMSA_TOPICS } = process.env
+  const { setup: file = SAMSA_SETUP, topic = [], control, kafkaVersion, acls } = options
+  const setup = file ? await setupIn(file) : undefined
   const described = readEnvironment(process.env, {
     overrides,
+    ...(setup && { setup }),
     allowedHosts: options.allowHost ?? [],
   })
   const { node, properties, topics, addresses } = described
-  const { SAMSA_SETUP, SAMSA_TOPICS } = process.env
-  const { setup = SAMSA_SETUP, topic = [], control, kafkaVersion, acls } = options
   if (!described.isAlone) {
     const flags = {
       '--setup': options.setup,
@@ -87,11 +102,13 @@ export async function startFromEnv(options: ClusterArguments, defaultPort: numbe
   // `start` refuses the option together with the configuration, which has its names by now.
   const allowHost = options.allowHost && entriesOf(properties.get(ALLOWED_HOSTS))
   if (allowHost) properties.delete(ALLOWED_HOSTS)
+  // The ACLs of a setup file would otherwise make admin a super user of the variables' authorizer.
+  if (node.authorizer && !properties.has('super.users')) properties.set('super.users', '')
   const asOptions = {
     ...options,
     ...addresses,
     ...(allowHost && { allowHost }),
-    ...(setup && { setup }),
+    ...(setup && { setup: setup.contents }),
     topic: [...(SAMSA_TOPICS?.match(/[^,\s]+/g) ?? []), ...topic],
     brokers: 1,
     data: node.metadataLogDir,

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { SecuredListener } from './layout.ts'
 import { takeSecret } from './logins.ts'
-import { type Draft, fileText, offer, secretIn, take } from './variables.ts'
+import { type Draft, fileText, offer, offerSecurity, secretIn, take } from './variables.ts'
 
 const SECRETS = 'etc/kafka/secrets'
 const bitnamiFolders = ['bitnami/kafka/config/certs', 'opt/bitnami/kafka/config/certs']
@@ -27,12 +27,13 @@ export function takeBitnamiTls(draft: Draft, listeners: SecuredListener[], root:
     'KAFKA_TLS_TYPE',
     'KAFKA_CERTIFICATE_PASSWORD',
   ]
+  offerSecurity(draft, 'ssl.client.auth', take(draft, AUTH), AUTH)
   // Unlike Kafka, this image asks clients for certificates by default.
-  offer(draft, 'ssl.client.auth', take(draft, AUTH) ?? 'required', AUTH)
+  offer(draft, 'ssl.client.auth', 'required', AUTH)
   for (const { name } of listeners) {
     const variable = `KAFKA_TLS_${name}_CLIENT_AUTH`
     const property = `listener.name.${name.toLowerCase()}.ssl.client.auth`
-    offer(draft, property, take(draft, variable), variable)
+    offerSecurity(draft, property, take(draft, variable), variable)
   }
   const found = (file: string) =>
     bitnamiFolders.map((folder) => join(root, folder, file)).find((path) => existsSync(path))

@@ -14,12 +14,13 @@ import type { NodeConfig } from '../../config/types.ts'
 import type { TopicOptions } from '../../embedded/kit/topics.ts'
 import { takeBitnamiTls, takeSecretFiles } from './certificates.ts'
 import { type Addresses, putOwnListenerFirst, takeAddresses } from './embedded.ts'
-import { type FirstStart, mountedFolder } from './first-start.ts'
+import type { FirstStart } from './first-start.ts'
 import { allowNames } from './hosts.ts'
 import { completeLayout, securedListeners, usesTls } from './layout.ts'
 import { takeBitnamiUsers, takeJaasFile } from './logins.ts'
 import { takeProperties, unusedVariables } from './properties.ts'
 import { type Draft, draftOf, type Environment, entriesOf, offer, take } from './variables.ts'
+import { completeFolder } from './volumes.ts'
 
 export type FromEnvironment = FirstStart & {
   node: NodeConfig
@@ -39,6 +40,8 @@ export type Surroundings = {
   overrides?: ReadonlyMap<string, string>
   /** A property file, whose values the variables replace. */
   file?: string | undefined
+  /** The `config` of a setup file, whose values the variables and the property file replace. */
+  setup?: { file: string; config: object }
   /** Further names of the console. */
   allowedHosts?: readonly string[]
   /** Other nodes may join, whatever the variables say. */
@@ -47,12 +50,10 @@ export type Surroundings = {
   root?: string
 }
 
-const mountedFiles = ['mnt/shared/config', 'bitnami/kafka/config', 'opt/bitnami/kafka/config'].map(
-  (folder) => `${folder}/server.properties`,
+const mountedFiles = ['mnt/shared', 'bitnami/kafka', 'opt/bitnami/kafka', 'opt/kafka'].map(
+  (folder) => `${folder}/config/server.properties`,
 )
-/** Outside a container, the folders of the images may belong to another Kafka. */
-const OWN_FOLDER = 'data/from-env'
-const ofBitnami = /^KAFKA_(CFG_|CLIENT_(USER|PASSWORD)|TLS_)/
+const ofBitnami = /^KAFKA_(CFG_|(CLIENT|BROKER)_(USER|PASSWORD)|TLS_)/
 const clusterIds = ['CLUSTER_ID', 'KAFKA_KRAFT_CLUSTER_ID', 'KAFKA_CLUSTER_ID']
 
 /** wurstmeister's `name:partitions:replicas:cleanup.policy,...`. */
@@ -137,7 +138,7 @@ export function readEnvironment(
   env: Environment,
   surroundings: Surroundings = {},
 ): FromEnvironment {
-  const { overrides = [], allowedHosts = [], root = '/' } = surroundings
+  const { overrides = [], allowedHosts = [], setup, root = '/' } = surroundings
   const isContainer = Boolean(env['SAMSA_CONTAINER'])
   const draft = draftOf(env)
   const isBitnami = [...draft.left.keys()].some((variable) => ofBitnami.test(variable))
@@ -147,10 +148,11 @@ export function readEnvironment(
   const file = surroundings.file ?? mounted.find((path) => existsSync(path))
   for (const [name, value] of file ? readProperties(file) : [])
     offer(draft, name, value, `${file}: ${name}`)
+  for (const [name, value] of Object.entries(setup?.config ?? {}))
+    offer(draft, name, String(value), `${setup?.file}: ${name}`)
   takeRegistry(draft)
   const isAlone = completeLayout(draft, surroundings.isOneOfSeveral)
-  if (!draft.properties.has('log.dir'))
-    offer(draft, 'log.dirs', isContainer ? mountedFolder(root) : OWN_FOLDER)
+  completeFolder(draft, isContainer ? root : undefined)
   const scramUsers = takeSecurity(draft, { isAlone, isBitnami, root })
   const [clusterId] = clusterIds.flatMap((variable) => take(draft, variable) ?? [])
   const initialControllers = take(draft, 'KAFKA_INITIAL_CONTROLLERS')

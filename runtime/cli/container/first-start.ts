@@ -1,6 +1,6 @@
 /** Formats the empty volume of a container. A volume that Samsa or Kafka has formatted stays as it is. */
 import { createHash } from 'node:crypto'
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { NodeConfig } from '../../config/types.ts'
 import { BOOTSTRAP_CHECKPOINT } from '../../storage/format/checkpoints.ts'
@@ -14,6 +14,7 @@ import { metaOf } from '../../storage/format/lost-meta.ts'
 import { nodeDisk } from '../../system/disk/node-disk.ts'
 import { UserError } from '../../system/user-error.ts'
 import type { User } from './logins.ts'
+import { refuseNodeBelow } from './volumes.ts'
 
 export type FirstStart = {
   clusterId: string | undefined
@@ -26,21 +27,6 @@ type Described = FirstStart & { node: NodeConfig; isAlone: boolean }
 
 /** The image apache/kafka gives this id to every cluster without CLUSTER_ID, so its nodes agree. */
 const SHARED_ID = '5L6g3nShT-eMCtK--X86sw'
-
-/** Where services mount their volumes, and the folder that their former image has used there. */
-const volumes: [mountPoint: RegExp, folder: string][] = [
-  [/ \/bitnami(\/kafka(\/data)?)? /, 'bitnami/kafka/data'],
-  [/ \/tmp\/kafka-logs /, 'tmp/kafka-logs'],
-  [/ \/kafka /, 'kafka/kafka-logs'],
-]
-
-/** The default of `log.dirs`. The variables do not tell surely which image a service had. */
-export function mountedFolder(root: string): string {
-  const file = join(root, 'proc/self/mounts')
-  const mounts = existsSync(file) ? readFileSync(file, 'utf8') : ''
-  const [, folder = 'var/lib/kafka/data'] = volumes.find(([point]) => point.test(mounts)) ?? []
-  return join(root, folder)
-}
 
 /** Kafka accepts any text. All nodes make the same id of it. */
 const usableId = (text: string): string =>
@@ -83,6 +69,7 @@ export function formatVolume(
       warn(`the id of the cluster is ${held ?? asked}, not ${given}, because ${why}`)
     }
     if (!found.includes(undefined)) return
+    for (const path of folders.filter((_, at) => !found[at])) refuseNodeBelow(path, folders)
     const unique = new Map(
       scramUsers.map(([mechanism, user]) => [`${mechanism} ${user.name}`, { mechanism, ...user }]),
     )

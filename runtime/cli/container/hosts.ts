@@ -62,6 +62,15 @@ function listenersOf(host: string, names: readonly string[], options: ClusterOpt
   })
 }
 
+function warnOfKnownPasswords({ security, users = {}, log }: ClusterOptions): void {
+  const known = ['admin', 'client'].filter((name) => users[name] === undefined)
+  if (!security?.startsWith('SASL') || known.length === 0) return
+  log?.warn(
+    {},
+    `other machines can log in as ${known.join(' and ')} with the passwords of Samsa's manual; give your own under users in a --setup file`,
+  )
+}
+
 /**
  * @param isConsoleAsked false for the default console, which stays on the loopback address
  * @throws UserError
@@ -82,6 +91,7 @@ export function withHosts(
     )
   }
   const { host } = addressOf('--host', given.host ?? LOOPBACK)
+  if (!isLocal(host)) warnOfKnownPasswords(options)
   const listeners = listenersOf(
     host,
     given.advertisedHost ?? [isAny(host) ? 'localhost' : host],

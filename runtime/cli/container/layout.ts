@@ -17,13 +17,23 @@ function takeOlderAddress(draft: Draft): void {
   offer(draft, 'advertised.listeners', advertised, 'KAFKA_ADVERTISED_HOST_NAME')
 }
 
+/** @returns the configuration that asks for more replicas than one broker can have */
+const needsBrokers = ({ properties }: Draft): string | undefined =>
+  ['offsets.topic.replication.factor', 'default.replication.factor'].find(
+    (name) => Number(properties.get(name)) > 1,
+  )
+
 /** A node is alone unless its variables speak of other nodes. */
-function isAlone({ properties }: Draft): boolean {
+function isAlone(draft: Draft): boolean {
+  const { properties } = draft
   const count = (name: string) => entriesOf(properties.get(name)).length
+  const controllers = Math.max(
+    count('controller.quorum.voters'),
+    count('controller.quorum.bootstrap.servers'),
+  )
   return (
     count('process.roles') > 1 &&
-    count('controller.quorum.voters') <= 1 &&
-    count('controller.quorum.bootstrap.servers') <= 1 &&
+    (controllers === 0 || (controllers === 1 && needsBrokers(draft) === undefined)) &&
     properties.get('controller.quorum.auto.join.enable')?.toLowerCase() !== 'true' &&
     !properties.has('nats.servers') &&
     !properties.has('inter.node.link')
@@ -31,10 +41,11 @@ function isAlone({ properties }: Draft): boolean {
 }
 
 /** Brokers of a ZooKeeper cluster do not name each other, so only their replication shows that there are several. */
-function replaceZooKeeper({ properties, sources, warnings }: Draft, variable: string): void {
+function replaceZooKeeper(draft: Draft, variable: string): void {
+  const { sources, warnings } = draft
   const advice = 'list them in KAFKA_CONTROLLER_QUORUM_VOTERS, and give each a CONTROLLER listener'
-  for (const name of ['offsets.topic.replication.factor', 'default.replication.factor']) {
-    if (!(Number(properties.get(name)) > 1)) continue
+  const name = needsBrokers(draft)
+  if (name !== undefined) {
     misconfigured(
       `${sources.get(name) ?? name}: it needs several brokers, which cannot find each other through ZooKeeper here; ${advice}`,
     )

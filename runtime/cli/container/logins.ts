@@ -58,8 +58,13 @@ function takeClients(draft: Draft, hasOthers: boolean): User[] {
     takeSecret(draft, variable)
       ?.split(/[,;\s]+/)
       .filter(Boolean)
-  const names = listed('KAFKA_CLIENT_USERS') ?? listed('KAFKA_CLIENT_USER')
-  const given = listed('KAFKA_CLIENT_PASSWORDS') ?? listed('KAFKA_CLIENT_PASSWORD')
+  // The image lets the older names with BROKER win.
+  const [names, given] = ['USER', 'PASSWORD'].map(
+    (kind) =>
+      listed(`KAFKA_BROKER_${kind}`) ??
+      listed(`KAFKA_CLIENT_${kind}S`) ??
+      listed(`KAFKA_CLIENT_${kind}`),
+  )
   if (names === undefined && given === undefined && hasOthers) return []
   if (given === undefined) {
     draft.warnings.push(

@@ -11,7 +11,7 @@ import { misconfigured } from '../../config/config-error.ts'
 import { closestName, isMisspelt } from '../../config/spelling.ts'
 import type { NodeConfig } from '../../config/types.ts'
 import { securedListeners } from './layout.ts'
-import { type Draft, nameOf, offer, take, textOf } from './variables.ts'
+import { type Draft, nameOf, offer, offerSecurity, textOf } from './variables.ts'
 
 const aboutSecurity =
   /(^|_)(SASL|SSL|TLS|JAAS|ACLS?|AUTH[A-Z]*|SECURITY|PASSWORDS?|USERS?|CREDENTIALS|PRINCIPAL|(KEY|TRUST)STORE)(_|$)/
@@ -26,12 +26,17 @@ const olderAuthorizers = [
   'kafka.security.authorizer.AclAuthorizer',
 ]
 
-/** People write the `_` of a listener's name and the `-` of a mechanism as one underscore, too. */
-function respelt(name: string, listeners: readonly string[]): string {
-  const prefixOf = (listener: string) => `listener.name.${listener.replace(/[_-]/g, '.')}.`
-  const listener = listeners.find((each) => name.startsWith(prefixOf(each)))
-  const named = listener ? name.replace(prefixOf(listener), `listener.name.${listener}.`) : name
-  return named.replace(/\.scram[._]sha[._](\d+)\./, '.scram-sha-$1.')
+/**
+ * People write the `_` of a listener's name and the `-` of a mechanism as one underscore, too. With
+ * the listeners A and A_SSL, only the rest of a name tells which one is meant.
+ */
+function respelt(written: string, listeners: readonly string[]): string {
+  const name = written.replace(/\.scram[._]sha[._](\d+)\./, '.scram-sha-$1.')
+  const readings = listeners.flatMap((listener) => {
+    const prefix = `listener.name.${listener.replace(/[_-]/g, '.')}.`
+    return name.startsWith(prefix) ? name.replace(prefix, `listener.name.${listener}.`) : []
+  })
+  return readings.find(isRead) ?? name
 }
 
 /** The longest name comes first, because PLAINTEXT_HOST begins like PLAINTEXT. */
@@ -52,16 +57,21 @@ function isRead(name: string): boolean {
   return nodeConfigDefinition(general) !== undefined && !isMissing && name !== 'sasl.jaas.config'
 }
 
-/** `KAFKA_CFG_X` replaces `KAFKA_X`, as in Bitnami's image. */
+/** `KAFKA_X` wins over `KAFKA_CFG_X`. Bitnami's image does so for listeners and folders, and the others know no CFG. */
 export function takeProperties(draft: Draft): void {
+  const { left, properties, sources } = draft
   const listeners = listenerNamesIn(draft)
-  const all = [...draft.left.keys()].filter((variable) => variable.startsWith('KAFKA_'))
-  for (const variable of [...all.filter((each) => each.startsWith('KAFKA_CFG_')), ...all]) {
+  const rank = (variable: string) => Number(variable.startsWith('KAFKA_CFG_'))
+  const all = [...left].filter(([variable]) => variable.startsWith('KAFKA_'))
+  for (const [variable, written] of all.sort(([a], [b]) => rank(a) - rank(b))) {
     const name = respelt(nameOf(variable), listeners)
-    const written = isRead(name) ? take(draft, variable) : undefined
-    if (written === undefined) continue
+    if (!isRead(name)) continue
     const isOlder = name === 'authorizer.class.name' && olderAuthorizers.includes(written)
-    offer(draft, name, isOlder ? STANDARD_AUTHORIZER : textOf(variable, written), variable)
+    const value = isOlder ? STANDARD_AUTHORIZER : textOf(variable, written)
+    if (asksForSecurity(variable)) offerSecurity(draft, name, value, variable)
+    else offer(draft, name, value, variable)
+    const hasLost = properties.get(name) !== value && sources.get(name)?.startsWith('KAFKA_')
+    if (!hasLost) left.delete(variable)
   }
 }
 

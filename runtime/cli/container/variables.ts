@@ -61,6 +61,24 @@ export function offer(draft: Draft, name: string, value: string | undefined, sou
   if (source !== undefined) draft.sources.set(name, source)
 }
 
+/**
+ * The images differ in which of two variables wins, so a guess could open the cluster.
+ *
+ * @throws ConfigError if another variable has given the property a different value
+ */
+export function offerSecurity(
+  draft: Draft,
+  name: string,
+  value: string | undefined,
+  source: string,
+) {
+  const other = draft.sources.get(name)
+  if (value !== undefined && other?.startsWith('KAFKA_') && draft.properties.get(name) !== value) {
+    misconfigured(`${other} and ${source} differ; remove one of them`)
+  }
+  offer(draft, name, value, source)
+}
+
 export const entriesOf = (list = ''): string[] =>
   list.split(',').flatMap((entry) => entry.trim() || [])
 

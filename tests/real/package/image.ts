@@ -139,7 +139,7 @@ async function securedService(): Promise<void> {
     SCHEMA_REGISTRY_LISTENERS: 'http://0.0.0.0:8081',
     SAMSA_SETUP: '/run/secrets/setup.yaml',
   }
-  const volumes = ['kafka:/bitnami/kafka', `${secrets}:/run/secrets`]
+  const volumes = ['kafka:/bitnami/kafka/data', `${secrets}:/run/secrets`]
   const kafka = await healthy(up('kafka', { environment, volumes }))
   const readAs = (user: string, password: string) =>
     app(
@@ -150,7 +150,7 @@ async function securedService(): Promise<void> {
   assert.is(await status('http://kafka:8081/subjects'), '401')
   assert.is(await status('http://kafka:8081/subjects', { auth: 'bob:second-secret' }), '200')
   assert.not.match([...kafka.lines, ...kafka.errors].join(), '-secret')
-  assert.ok(existsSync(join(scratch, 'volumes/kafka/data/meta.properties')))
+  assert.ok(existsSync(join(scratch, 'volumes/kafka/meta.properties')))
 }
 
 async function threeNodes(): Promise<void> {
@@ -225,7 +225,11 @@ async function besideContainers(): Promise<void> {
 }
 
 async function mistakes(): Promise<void> {
+  const withUsers = join(scratch, 'volumes/secrets')
+  mkdirSync(withUsers)
+  writeFileSync(join(withUsers, 'setup.yaml'), 'security: SASL_PLAINTEXT\nusers: { ada: secret }')
   const refusals = [
+    [{ SAMSA_SETUP: '/run/secrets/setup.yaml' }, /security: with --from-env, the variables give/],
     [{ KAFKA_LOG_DIRS: '/data' }, /^samsa: user 1000 cannot use \/data .*mount a volume/],
     [{ KAFKA_LISTENERS: 'PLAINTEXT://broker:9092' }, /^samsa: the name broker is not known/],
     [
@@ -242,7 +246,7 @@ async function mistakes(): Promise<void> {
     ],
   ] as const
   for (const [environment, line] of refusals) {
-    const { exited, errors } = up('kafka', { environment })
+    const { exited, errors } = up('kafka', { environment, volumes: [`${withUsers}:/run/secrets`] })
     assert.is(await exited, 1)
     assert.match(errors.join('\n'), line)
   }

@@ -80,18 +80,31 @@ test('without variables, one node serves localhost:9092 from the volume', () => 
 })
 
 test('the data goes where a volume is mounted, whatever the variables look like', () => {
-  const folderWith = (point: string) => {
+  const folderWith = (point: string, block = 'K_CFG_NODE_ID=0') => {
     mount(
       'proc/self/mounts',
       `/dev/a /var/lib/kafka/data ext4 rw 0 0\n/dev/a ${point} ext4 rw 0 0\n`,
     )
-    return read('K_CFG_NODE_ID=0').node.metadataLogDir.replace(root, '')
+    return read(block).node.metadataLogDir.replace(root, '')
   }
-  assert.equal(['/bitnami', '/kafka', '/bitnami/kafka/config'].map(folderWith), [
-    '/bitnami/kafka/data',
-    '/kafka/kafka-logs',
-    '/var/lib/kafka/data',
-  ])
+  const points = ['/bitnami', '/kafka', '/tmp/kraft-combined-logs', '/bitnami/kafka/config']
+  assert.equal(
+    points.map((point) => folderWith(point)),
+    ['/bitnami/kafka/data', '/kafka/kafka-logs', '/tmp/kraft-combined-logs', '/var/lib/kafka/data'],
+  )
+  assert.equal(
+    [folderWith('/data', 'K_LOG_DIR=/data/logs'), folderWith('/data', 'K_LOG_DIR=/database')],
+    ['/data/logs', '/var/lib/kafka/data'],
+  )
+  assert.match(read('K_LOG_DIR=/database').warnings.join(), /^KAFKA_LOG_DIR: .* on no volume/)
+  assert.is(folderWith('/bitnami', 'K_LOGS_DIRS=/bitnami/own'), '/bitnami/own')
+  mount('var/lib/kafka/data/meta.properties', '')
+  assert.is(folderWith('/kafka'), '/var/lib/kafka/data')
+})
+
+test('a volume that holds a cluster in a folder below is not formatted', () => {
+  mount('var/lib/kafka/data/embedded/node-1/meta.properties', '')
+  assert.match(refusal(''), /embedded.node-1 holds the data of a node/)
 })
 
 test('a KRaft node keeps its listeners, and one line names the variables without effect', () => {
@@ -131,7 +144,7 @@ test('the variables of Kubernetes do no harm', () => {
   assert.equal([addresses(node)[0], warnings], ['PLAINTEXT://:9092', []])
 })
 
-test('an option wins over KAFKA_CFG_, which wins over KAFKA_, which wins over a mounted file', () => {
+test('an option wins over KAFKA_, which wins over KAFKA_CFG_, which wins over a mounted file', () => {
   mount('mnt/shared/config/server.properties', '\ufeffnum.partitions=2\r\nbroker.rack=a\r\n')
   const partitions = (block: string, surroundings?: Surroundings) =>
     read(block, {}, surroundings).node.config.int('num.partitions')
@@ -140,12 +153,34 @@ test('an option wins over KAFKA_CFG_, which wins over KAFKA_, which wins over a 
   assert.equal(
     [
       partitions(''),
-      partitions('K_NUM_PARTITIONS=3'),
+      partitions('K_CFG_NUM_PARTITIONS=4'),
       partitions(both),
       partitions(both, { overrides }),
     ],
-    [2, 3, 4, 5],
+    [2, 4, 3, 5],
   )
+  assert.equal(read(both).warnings, [
+    'these variables have no effect here: KAFKA_CFG_NUM_PARTITIONS',
+  ])
+  assert.equal(read(both.replace('4', '3')).warnings, [])
+})
+
+test('the listeners of a setup file, or of a file in /opt/kafka, replace the open default', () => {
+  const config = { listeners: 'SASL_PLAINTEXT://:9092', 'sasl.enabled.mechanisms': 'SCRAM-SHA-256' }
+  const setup = { file: 'setup.yaml', config }
+  assert.is(addresses(read('', {}, { setup }).node)[0], config.listeners)
+  const lines = Object.entries(config).map((pair) => pair.join('='))
+  mount('opt/kafka/config/server.properties', lines.join('\n'))
+  assert.is(addresses(read('').node)[0], config.listeners)
+})
+
+test('the only controller lets other brokers join if its topics need them', () => {
+  const block = `
+    K_NODE_ID=1
+    K_LISTENERS=PLAINTEXT://:9092,CONTROLLER://:9093
+    K_CONTROLLER_QUORUM_VOTERS=1@a:9093
+    K_OFFSETS_TOPIC_REPLICATION_FACTOR=`
+  assert.equal([read(`${block}1`).isAlone, read(`${block}3`).isAlone], [true, false])
 })
 
 test('a broker of ZooKeeper becomes a cluster of its own, unless it needs other brokers', () => {
@@ -283,6 +318,8 @@ test("Bitnami's users log in, and its default password only if no other is given
   const byDefault = read(ofBitnami)
   assert.equal(usersAt(byDefault.node, 'CLIENT'), { user: 'bitnami' })
   assert.match(byDefault.warnings.join(), 'the default password')
+  const older = read(`${ofBitnami}\nK_BROKER_USER=a\nK_BROKER_PASSWORD=1`)
+  assert.equal(usersAt(older.node, 'CLIENT'), { a: '1' })
 })
 
 test('a single node puts the listener first at which it can log in itself', () => {
@@ -321,6 +358,30 @@ test('certificates are found where the images expect them', () => {
     'none',
     'requested',
   ])
+})
+
+test('a listener keeps its setting although the name of another one begins alike', () => {
+  const { key, certificate } = createAuthority().issue('kafka')
+  const { node } = read(`
+    K_LISTENERS=A://:9092,A_SSL://:9093
+    K_LISTENER_SECURITY_PROTOCOL_MAP=A:SSL,A_SSL:SSL
+    K_SSL_KEYSTORE_TYPE=PEM
+    K_SSL_KEYSTORE_LOCATION=${mount('kafka.pem', key + certificate)}
+    K_SSL_TRUSTSTORE_TYPE=PEM
+    K_SSL_TRUSTSTORE_LOCATION=${mount('ca.pem', certificate)}
+    K_LISTENER_NAME_A_SSL_CLIENT_AUTH=required
+    K_LISTENER_NAME_A_SSL_SSL_CLIENT_AUTH=requested`)
+  assert.equal(
+    ['A', 'A_SSL'].map((name) => securityOf(node, name).tls?.clientAuth),
+    ['required', 'requested'],
+  )
+})
+
+test('two variables that disagree about security are refused', () => {
+  const open = 'K_CFG_LISTENERS=SSL://:9092\nK_CFG_SSL_CLIENT_AUTH=none'
+  for (const other of ['SSL_CLIENT_AUTH', 'TLS_CLIENT_AUTH']) {
+    assert.match(refusal(`${open}\nK_${other}=required`), /CLIENT_AUTH differ; remove one/)
+  }
 })
 
 test('a variable that asks for security is never passed over', () => {

@@ -10,6 +10,7 @@ import { securityOf } from '../../../../../runtime/config/listener-security.ts'
 import { startObservedCluster } from '../../../../../runtime/embedded/cluster/cluster.ts'
 import { type ClusterOptions, startCluster } from '../../../../../runtime/index.ts'
 import type { NodeParts } from '../../../../../runtime/observe/common/parts.ts'
+import { createLogger } from '../../../../../runtime/system/logging.ts'
 import { eventually } from '../../../../real/support/processes.ts'
 import { samsaOn } from '../support/daily.ts'
 
@@ -21,6 +22,17 @@ const listenersOf = (given: HostArguments) => {
   const { config = {} } = planned(given)
   return [config['listeners'], config['advertised.listeners']]
 }
+
+test('a cluster for other machines warns of the passwords that everybody knows', () => {
+  const warnings: string[] = []
+  const log = createLogger({ level: 'warn', json: true, write: (line) => warnings.push(line) })
+  const options = { security: 'SASL_SSL', log } as const
+  planned({ host: '::1' }, options)
+  planned({ host: '0.0.0.0' }, { ...options, users: { admin: 'a', client: 'b' } })
+  planned({ host: '0.0.0.0' }, { ...options, users: { client: 'b' } })
+  assert.is(warnings.length, 1)
+  assert.match(warnings.join(), 'other machines can log in as admin with')
+})
 
 test('each name gets a listener, and only --host opens it', () => {
   assert.equal(listenersOf({ host: '0.0.0.0' }), [
