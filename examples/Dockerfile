@@ -15,7 +15,8 @@ COPY --from=build /src/dist /opt/samsa/dist
 # Services mount their volumes at these folders, and a new volume takes the owner of its folder.
 RUN ln -s /opt/samsa/dist/runtime/cli/samsa.js /usr/local/bin/samsa \
  && install -d -o 1000 -g 0 -m 775 /var/lib/kafka /var/lib/kafka/data /kafka \
-    /bitnami /bitnami/kafka /bitnami/kafka/data /tmp/kafka-logs /tmp/kraft-combined-logs
+    /bitnami /bitnami/kafka /bitnami/kafka/data \
+ && install -d -o 1000 -g 0 -m 1777 /tmp/kafka-logs /tmp/kraft-combined-logs
 ENV SAMSA_CONTAINER=true
 # The images of Apache and Confluent have this user id, too, so their volumes stay writable.
 USER 1000
