@@ -1,4 +1,4 @@
-/** What the decisions share. A decision reads the state, and returns the records that would change it. */
+/** The helpers of all decisions. A decision reads the state, and returns the records that would change it. */
 import { refuse } from '../common/errors.ts'
 import type { SchemaRecord } from '../log/batch.ts'
 import { modeIn } from '../state/settings.ts'

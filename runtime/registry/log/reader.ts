@@ -25,11 +25,11 @@ export type ReaderOptions = TopicOptions & { take(record: RecordEntry): void; cl
 
 /** One pass through the log. A new object replaces it when the reader starts again. */
 export type Position = {
-  /** Of the next record. */
+  /** The offset of the next record. */
   offset: number
-  /** Of the last batch; -1 before the first. */
+  /** The epoch of the last batch; -1 before the first. */
   leaderEpoch: number
-  /** For the next batch of a registry. */
+  /** The sequence number for the next batch of a registry. */
   sequence: number
 }
 

@@ -1,4 +1,4 @@
-/** What the handler of a route gets, and how it reads the parameters of a request. */
+/** The argument of a route's handler, which reads the parameters of a request. */
 import { INT32_MAX } from '../../config/shape.ts'
 import { refuse } from '../common/errors.ts'
 import { type Fields, wholeOf } from '../common/fields.ts'

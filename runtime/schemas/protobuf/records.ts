@@ -36,7 +36,7 @@ export function decodeRecord(file: File, payload: Buffer): unknown {
       throw new InvalidValue('the record has a field that the message lacks')
     },
   }
-  // Of several readings, take the first one that explains every byte.
+  // Take the first reading that explains every byte.
   for (const { type, bytes } of readings.length > 1 ? readings : []) {
     try {
       return decodeMessage(type, [bytes], exactly)
