@@ -106,7 +106,7 @@ function errorName(): Shape<ErrorName> {
     const meant = names.find(
       (each) => errorCodes[each] === input || renamedErrors[String(input)] === each,
     )
-    if (Number(input) >= 400)
+    if (typeof input === 'number' && input >= 400)
       return `${input} is no error of Kafka; use httpError for the Schema Registry`
     return meant === undefined ? noSuch(input, 'error', names) : `${input}: write '${meant}'`
   })
