@@ -38,9 +38,14 @@ test('each entry of suites.ts belongs to a suite that exists', () => {
  * Queues jobs on two cores. The first letter of a name stands for the file. `end` ends some jobs,
  * and returns the names of those that run then.
  */
-function queueOf(needsByName: Record<string, Need>) {
+function queueOf(needsByName: Record<string, Need>, seconds = 20) {
   const running = new Map<string, () => void>()
-  const jobs = Object.entries(needsByName).map(([name, needs]) => ({ name, needs, file: name[0] }))
+  const jobs = Object.entries(needsByName).map(([name, needs]) => ({
+    name,
+    needs,
+    file: name[0],
+    seconds,
+  }))
   const done = runQueue(jobs, 2, ({ name }) => new Promise((end) => running.set(name, end)))
   async function end(...names: string[]): Promise<string> {
     for (const name of names) {
@@ -60,6 +65,18 @@ test('suites that wait run beside those that compute, two of each', async () => 
   assert.is(await queue.end('y', 'z'), 'a b')
   assert.is(await queue.end('a'), 'b c')
   await queue.end('b', 'c')
+  await queue.done
+})
+
+test('short suites fill the places that the simulation has left', async () => {
+  const queue = queueOf(
+    { s: 'spare', t: 'spare', a: 'core', b: 'core', c: 'core', d: 'core', e: 'core' },
+    1,
+  )
+  assert.is(await queue.end(), 'a b s t')
+  assert.is(await queue.end('s', 't'), 'a b c d')
+  assert.is(await queue.end('a'), 'b c d e')
+  await queue.end('b', 'c', 'd', 'e')
   await queue.done
 })
 

@@ -1,21 +1,28 @@
 /** One queue for all jobs. A job starts as soon as the machine has room for what it needs. */
 import type { Need } from './suites.ts'
 
-type Queued = { needs: Need; file?: string }
+type Queued = { needs: Need; file?: string; seconds: number }
+
+/** Shorter suites spend about half of their time waiting for processes, timers and the disk. */
+const SHORT_SECONDS = 15
 
 /**
- * Each kind of need has `places` places. A job that needs the machine alone is not overtaken, or it
- * would wait until the end. A suite never runs beside its repetition on another Node version.
+ * Each kind of need has `places` places. A short suite may also start while fewer than twice as many
+ * jobs run. A job that needs the machine alone is not overtaken, or it would wait until the end. A
+ * suite never runs beside its repetition on another Node version.
  */
 function nextOf<Job extends Queued>(waiting: Job[], running: Job[], places: number) {
   const count = (need: Need) => running.filter(({ needs }) => needs === need).length
+  const hasPlace = ({ needs, seconds }: Job) =>
+    count(needs) < places ||
+    (needs === 'core' && seconds < SHORT_SECONDS && running.length < 2 * places)
   let isReserved = count('alone') > 0
   for (const job of waiting) {
     if (job.file !== undefined && running.some(({ file }) => file === job.file)) continue
     if (job.needs === 'alone') {
       if (!isReserved && count('core') + count('waits') === 0) return job
       isReserved = true
-    } else if (count(job.needs) < places && (job.needs === 'spare' || !isReserved)) {
+    } else if (hasPlace(job) && (job.needs === 'spare' || !isReserved)) {
       return job
     }
   }
