@@ -53,6 +53,14 @@ const commonJs = {
   supported: { 'dynamic-import': false },
 } satisfies BuildOptions
 
+const split = {
+  ...shared,
+  format: 'esm',
+  packages: 'external',
+  splitting: true,
+  chunkNames: 'chunks/[name]-[hash]',
+} satisfies BuildOptions
+
 const cached = {
   ...commonJs,
   metafile: true,
@@ -76,6 +84,18 @@ const documentationApart: Plugin = {
   setup({ onResolve }) {
     onResolve({ filter: /\/documentation\.ts$/ }, ({ kind }) =>
       kind === 'dynamic-import' ? { path: `../${DOCUMENTATION}.cjs`, external: true } : undefined,
+    )
+  },
+}
+
+/** The daily commands run in their own bundle. Here, they would cut the shared code into more files. */
+const withoutDaily: Plugin = {
+  name: 'without-daily',
+  setup({ onResolve }) {
+    onResolve({ filter: /^\./ }, ({ kind, importer }) =>
+      kind === 'dynamic-import' && /daily[\\/][\w-]*commands?\.ts$/.test(importer)
+        ? { external: true }
+        : undefined,
     )
   },
 }
@@ -161,14 +181,13 @@ const [page, library, daily] = await Promise.all([
   }),
   build({ ...commonJs, entryPoints: [`${DOCUMENTATION}.ts`] }),
   build({ ...commonJs, entryPoints: charts, packages: 'external' }),
+  // In one build, each chart would be a file of its own for the command, too, which slows its start.
   build({
-    ...shared,
-    format: 'esm',
-    entryPoints: [{ in: 'runtime/cli/samsa.ts', out: 'runtime/cli/program' }, ...charts],
-    packages: 'external',
-    splitting: true,
-    chunkNames: 'chunks/[name]-[hash]',
+    ...split,
+    entryPoints: { 'runtime/cli/program': 'runtime/cli/samsa.ts' },
+    plugins: [withoutDaily],
   }),
+  build({ ...split, entryPoints: charts, chunkNames: 'machines/chunks/[name]-[hash]' }),
 ])
 writeLicenses({
   ...page.inputs,

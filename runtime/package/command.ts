@@ -8,6 +8,7 @@ import { createRequire } from 'node:module'
 const daily = [
   '__complete',
   'acls',
+  'completion',
   'configs',
   'consume',
   'groups',
@@ -15,6 +16,7 @@ const daily = [
   'lag',
   'nodes',
   'produce',
+  'profiles',
   'quotas',
   'schemas',
   'topics',
@@ -22,5 +24,6 @@ const daily = [
   'users',
 ]
 
-if (daily.includes(process.argv[2] ?? '')) createRequire(import.meta.url)('./load-daily.cjs')
+const called = process.argv.slice(2).find((word) => word !== '--')
+if (daily.includes(called ?? '')) createRequire(import.meta.url)('./load-daily.cjs')
 else await import(new URL('./program.js', import.meta.url).href)

@@ -92,6 +92,16 @@ test('the installed daily commands work without their code cache, and then with 
   }
 })
 
+test('each command that the help lists as a daily one runs from their bundle', async () => {
+  const samsa = join(project.folder, 'node_modules/.bin/samsa')
+  const help = (await run(samsa, ['--help'])).join('\n')
+  const section = help.slice(help.indexOf('Work with any'), help.indexOf('Other tools'))
+  const names = [...section.matchAll(/^ {2}([a-z]+)/gm)].map(([, name]) => name)
+  assert.ok(names.length >= 15)
+  for (const name of names) assert.match(readFileSync(samsa, 'utf8'), `"${name}"`)
+  assert.match((await run(samsa, ['completion', 'bash'])).join(), 'complete')
+})
+
 test('the package contains each codec that a cluster needs until its first record', async () => {
   project.write(
     'codecs.mjs',
