@@ -1,0 +1,32 @@
+/** A controller's view of the migration, as plain JSON. */
+import type { Progress } from './types.ts'
+
+/** The states of the chart `migration`. They are those of Kafka's MigrationDriverState. */
+export type MigrationStep =
+  | 'uninitialized'
+  | 'inactive'
+  | 'waitForControllerQuorum'
+  | 'waitForBrokers'
+  | 'becomeController'
+  | 'zkMigration'
+  | 'syncKraftToZk'
+  | 'kraftControllerToBrokerComm'
+  | 'dualWrite'
+
+export type MigrationStatus = {
+  step: MigrationStep
+  /** Why the last attempt failed. The controller tries again by itself. */
+  problem: string | null
+  /** Voters that have not registered with `zookeeper.metadata.migration.enable`. */
+  missingControllers: number[]
+  /** Brokers that run or have replicas, and have not registered with the quorum. */
+  missingBrokers: number[]
+  /** Set while the controller reads or compares all znodes. */
+  progress: Progress | null
+  /** The last metadata offset that ZooKeeper is known to contain; -1 before the first. */
+  zkOffset: number
+  /** The committed records that ZooKeeper lacks. */
+  behindRecords: number
+  /** For how long the oldest of them has waited. */
+  behindMs: number
+}
