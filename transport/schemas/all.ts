@@ -1,5 +1,6 @@
 /**
- * Every API of Kafka 4.4.0 that has versions left, by key. Keys 4 to 7 are gone since 4.0.
+ * Every API of Kafka 4.4.0 that has versions left, by key. Keys 4 to 7 are gone since 4.0. Only
+ * the migration from ZooKeeper imports 4 to 6, to send them.
  *
  * The tables of handlers decide which of them a node offers, and in which versions.
  */

@@ -1,8 +1,12 @@
 /** All declared messages and records in every version, which the tests of the codec go through. */
+import type { Api } from '../../../../transport/protocol/api.ts'
 import type { Codec } from '../../../../transport/protocol/codec.ts'
 import { isFlexible } from '../../../../transport/protocol/codec.ts'
 import type { RecordType } from '../../../../transport/protocol/record.ts'
 import { nodeOf, type StructNode } from '../../../../transport/protocol/schema.ts'
+import { LeaderAndIsr } from '../../../../transport/schemas/04-leader-and-isr.ts'
+import { StopReplica } from '../../../../transport/schemas/05-stop-replica.ts'
+import { UpdateMetadata } from '../../../../transport/schemas/06-update-metadata.ts'
 import { apis } from '../../../../transport/schemas/all.ts'
 import * as classicGroup from '../../../../transport/schemas/records/classic-group.ts'
 import * as consumerGroup from '../../../../transport/schemas/records/consumer-group.ts'
@@ -40,10 +44,10 @@ export const recordTypes: RecordType[] = [
   transactionIndex,
 ].flatMap((module): RecordType[] => Object.values(module))
 
-const codecs: Codec[] = [
-  ...apis.flatMap(({ request, response }) => [request, response]),
-  ...recordTypes.map(({ codec }) => codec),
-]
+/** Kafka 4 has dropped them, so they are compared with Kafka 3.9. */
+export const zooKeeperModeApis = [LeaderAndIsr, StopReplica, UpdateMetadata]
+
+const codecsOf = ({ request, response }: Api): Codec[] => [request, response]
 
 export type Declared = {
   codec: Codec
@@ -53,7 +57,7 @@ export type Declared = {
   title: string
 }
 
-export const declared: Declared[] = codecs.flatMap((codec) => {
+function versionsOf(codec: Codec): Declared[] {
   const [lowest, highest] = codec.versions
   return Array.from({ length: highest - lowest + 1 }, (_, index) => {
     const version = lowest + index
@@ -65,4 +69,10 @@ export const declared: Declared[] = codecs.flatMap((codec) => {
       title: `${codec.name} v${version}`,
     }
   })
-})
+}
+
+export const declared = [
+  ...apis.flatMap(codecsOf),
+  ...recordTypes.map(({ codec }) => codec),
+].flatMap(versionsOf)
+export const declaredForZooKeeperMode = zooKeeperModeApis.flatMap(codecsOf).flatMap(versionsOf)

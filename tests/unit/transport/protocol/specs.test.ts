@@ -13,8 +13,8 @@ import {
   type StructNode,
 } from '../../../../transport/protocol/schema.ts'
 import { apis } from '../../../../transport/schemas/all.ts'
-import { kafkaLibs, skipUnless } from '../../../support/peers.ts'
-import { declared, recordTypes } from './declared.ts'
+import { kafkaLibs, olderKafkaLibs, skipUnless } from '../../../support/peers.ts'
+import { declared, declaredForZooKeeperMode, recordTypes, zooKeeperModeApis } from './declared.ts'
 import { type Line, linesOfSpec, range, readSpecs, type Spec, within } from './specs.ts'
 
 /** Types that have another name in Kafka's specifications. */
@@ -79,6 +79,23 @@ function comparisons(from: Map<string, Spec>) {
   test('every field of every version is the same as in Kafka', () => {
     for (const { codec, struct, version, title } of declared) {
       const theirs = linesOfSpec(from.get(specName(codec.name))!, version)
+      assert.equal(linesOfDeclaration(struct, version), theirs, title)
+    }
+  })
+}
+
+if (skipUnless('older-kafka')) {
+  test('the requests to ZooKeeper-mode brokers are those of Kafka 3.9, in their last version', () => {
+    const from = readSpecs(olderKafkaLibs, '3.9.1')
+    for (const api of zooKeeperModeApis) {
+      assert.is(api.key, from.get(`${api.name}Request`)!.apiKey, api.name)
+      assert.not.ok(apis.includes(api), `${api.name} could be served`)
+    }
+    for (const { codec, struct, version, flexible, title } of declaredForZooKeeperMode) {
+      const spec = from.get(specName(codec.name))!
+      assert.is(version, range(spec.validVersions)[1], title)
+      assert.is(flexible, within(version, range(spec.flexibleVersions)), title)
+      const theirs = linesOfSpec({ ...spec, validVersions: `${version}` }, version)
       assert.equal(linesOfDeclaration(struct, version), theirs, title)
     }
   })

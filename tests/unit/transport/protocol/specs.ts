@@ -31,9 +31,9 @@ export type Spec = {
 }
 
 /** All specifications of messages and records in the jars of a folder, by name. */
-export function readSpecs(libs: string): Map<string, Spec> {
+export function readSpecs(libs: string, version = kafkaVersion): Map<string, Spec> {
   const jars = readdirSync(libs).filter(
-    (file) => file.startsWith('kafka') && file.endsWith(`-${kafkaVersion}.jar`),
+    (file) => file.startsWith('kafka') && file.endsWith(`-${version}.jar`),
   )
   const specs = jars.flatMap((jar) => objects(specText(join(libs, jar))))
   return new Map(specs.filter(isSpec).map((spec) => [spec.name, spec]))
