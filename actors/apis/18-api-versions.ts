@@ -83,7 +83,7 @@ export function apiVersions<Host extends Features>(
           .filter(({ minVersion }) => caller.apiVersion >= 4 || minVersion > 0),
         finalizedFeaturesEpoch: epoch,
         finalizedFeatures: features.filter(({ maxVersionLevel }) => maxVersionLevel > 0),
-        zkMigrationReady: false,
+        zkMigrationReady: host.zkMigrationReady ?? false,
       }
     },
     (_, error) => refusal(error, []),

@@ -271,10 +271,7 @@ export function registerController(
   { image }: Cluster,
   request: Request<typeof ControllerRegistration>,
 ): Decision<undefined> {
-  const { controllerId: id, incarnationId } = request
-  if (request.zkMigrationReady) {
-    refuse('INVALID_REGISTRATION', 'controllers of ZooKeeper migrations cannot register')
-  }
+  const { controllerId: id, incarnationId, listeners: endpoints, zkMigrationReady } = request
   const level = metadataVersion(image)
   if (level < REGISTERS_CONTROLLERS) {
     refuse(
@@ -291,7 +288,7 @@ export function registerController(
   }
   const features = request.features.map(supportedRange)
   return {
-    records: [controllerRecord({ id, incarnationId, endpoints: request.listeners, features })],
+    records: [controllerRecord({ id, incarnationId, endpoints, features, zkMigrationReady })],
     answer: undefined,
   }
 }

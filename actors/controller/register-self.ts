@@ -26,7 +26,7 @@ export function registerSelf(of: {
   channel: Pick<ControllerChannel, 'call'>
   clock: Clock
   log: Logger
-  registration: Omit<Request<typeof ControllerRegistration>, 'zkMigrationReady'>
+  registration: Request<typeof ControllerRegistration>
 }): SelfRegistration {
   const { channel, clock, log, registration } = of
   const { controllerId, incarnationId } = registration
@@ -44,11 +44,10 @@ export function registerSelf(of: {
     state = 'asking'
     let why = 'NONE'
     try {
-      const request = { ...registration, zkMigrationReady: false }
       const answer = await channel.call(
         ControllerRegistration,
         OFFERED_VERSION,
-        request,
+        registration,
         REQUEST_TIMEOUT_MS,
       )
       if (answer.errorCode !== errorCodes.NONE) {

@@ -23,10 +23,11 @@ import {
   removeAcl,
   removeTopic,
   setEntry,
-  setNextProducerId,
+  setField,
   type TopicRow,
   writePartition,
 } from './state.ts'
+import { ZK_MIGRATION_STATES } from './zk-migration.ts'
 
 /** The record cannot be applied: this node's image does not match the log. */
 export class ApplyError extends Error {
@@ -101,6 +102,7 @@ const appliers: { [T in MetadataRecord['type']]: Applier<RecordOf<T>> } = {
       incarnationId: record.incarnationId,
       endpoints: record.endPoints.map((endpoint) => ({ ...endpoint })),
       features: record.features.map(featureRange),
+      zkMigrationReady: record.zkMigrationReady,
     })
   },
   UnregisterControllerRecord(state, record) {
@@ -180,7 +182,8 @@ const appliers: { [T in MetadataRecord['type']]: Applier<RecordOf<T>> } = {
     setEntry(state, state.configs, configKey(of), next.size === 0 ? undefined : next)
     changes?.config(of)
   },
-  ProducerIdsRecord: (state, { nextProducerId }) => setNextProducerId(state, nextProducerId),
+  ProducerIdsRecord: (state, { nextProducerId }) =>
+    setField(state, 'nextProducerId', nextProducerId),
   ClientQuotaRecord: applyQuota,
   AccessControlEntryRecord(state, record) {
     if (state.acls.byId(record.id) !== undefined) throw new ApplyError('its id is taken', record)
@@ -206,8 +209,11 @@ const appliers: { [T in MetadataRecord['type']]: Applier<RecordOf<T>> } = {
   RemoveDelegationTokenRecord(state, { tokenId }) {
     setEntry(state, state.credentials.tokens, tokenId, undefined)
   },
-  /** Used by migrations from ZooKeeper, which Kafka 4 no longer has. */
-  ZkMigrationStateRecord: nothing,
+  ZkMigrationStateRecord(state, record) {
+    const next = ZK_MIGRATION_STATES[record.zkMigrationState]
+    if (next === undefined) throw new ApplyError('the state is unknown', record)
+    setField(state, 'zkMigrationState', next)
+  },
   /** It only advances the offset. */
   NoOpRecord: nothing,
   BeginTransactionRecord: marker,

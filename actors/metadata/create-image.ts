@@ -91,6 +91,7 @@ export function createImage(): MutableImage {
       for (const key of state.configs.keys()) yield resourceOf(key)
     },
     nextProducerId: () => state.nextProducerId,
+    zkMigrationState: () => state.zkMigrationState,
     apply: (record, changes) => applyRecord(state, record, changes),
     advance(offset, epoch, timestampMs) {
       invariant(offset >= state.offset, 'R8: offsets are applied in order', {

@@ -37,6 +37,8 @@ export type Features = {
   supportedFeatures(): SupportedFeature[]
   /** `epoch` is the metadata offset that the levels belong to, or -1 if no metadata is known. */
   finalizedFeatures(): { epoch: number; features: FinalizedFeature[] }
+  /** A controller with zookeeper.metadata.migration.enable. */
+  readonly zkMigrationReady?: boolean
 }
 
 /**

@@ -10,6 +10,7 @@ import type { ConfigResource } from '../config/types.ts'
 import type { Acls } from './acls.ts'
 import type { Credentials } from './credentials.ts'
 import type { QuotaTables } from './quotas.ts'
+import type { ZkMigrationState } from './zk-migration.ts'
 
 export type PartitionState = {
   partition: number
@@ -75,6 +76,8 @@ export type ControllerState = {
   incarnationId: string
   endpoints: BrokerEndpoint[]
   features: { name: string; min: number; max: number }[]
+  /** It has zookeeper.metadata.migration.enable. */
+  zkMigrationReady: boolean
 }
 
 /** A topic as readers see it. Inside, partitions are rows of a table. */
@@ -129,6 +132,7 @@ export type MetadataImage = {
   configs(of: ConfigResource): ReadonlyMap<string, string>
   configResources(): Iterable<ConfigResource>
   nextProducerId(): number
+  zkMigrationState(): ZkMigrationState
 }
 
 /** How many leaders were elected from outside the ISR. */

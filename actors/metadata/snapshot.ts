@@ -15,6 +15,7 @@ import { credentialRecords } from './credentials.ts'
 import type { BrokerState, ControllerState, PartitionState } from './image.ts'
 import { quotaRecords } from './quotas.ts'
 import { copyPartitions, type ImageState, resourceOf, type TopicRow } from './state.ts'
+import { zkMigrationRecord } from './zk-migration.ts'
 
 const RECORDS_PER_SLICE = 1_000
 
@@ -120,11 +121,12 @@ const sorted = (records: Iterable<MetadataRecord>): MetadataRecord[] =>
   [...records].sort((a, b) => (JSON.stringify(a) < JSON.stringify(b) ? -1 : 1))
 
 /** metadata.version comes first, because it tells how to read the other records. */
-function featureRecords({ features }: ImageState): RecordOf<'FeatureLevelRecord'>[] {
+function featureRecords({ features, zkMigrationState }: ImageState): MetadataRecord[] {
   const rank = (name: string) => (name === 'metadata.version' ? '' : name)
-  return [...features]
+  const levels = [...features]
     .sort(([a], [b]) => (rank(a) < rank(b) ? -1 : 1))
-    .map(([name, featureLevel]) => ({ type: 'FeatureLevelRecord', name, featureLevel }))
+    .map(([name, featureLevel]) => ({ type: 'FeatureLevelRecord' as const, name, featureLevel }))
+  return zkMigrationState === 'none' ? levels : [...levels, zkMigrationRecord(zkMigrationState)]
 }
 
 const byId = (a: { id: number }, b: { id: number }) => a.id - b.id
@@ -156,7 +158,7 @@ export const controllerRecord = (
   type: 'RegisterControllerRecord',
   controllerId: controller.id,
   incarnationId: controller.incarnationId,
-  zkMigrationReady: false,
+  zkMigrationReady: controller.zkMigrationReady,
   endPoints: controller.endpoints,
   features: controller.features.map(supportedRange),
 })

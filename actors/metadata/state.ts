@@ -12,6 +12,7 @@ import { createCredentials } from './credentials.ts'
 import type { BrokerState, ControllerState, PartitionState, TopicView } from './image.ts'
 import { createPartitionTable, type PartitionTable } from './partition-table.ts'
 import { entityKey, type QuotaRow, type QuotaTables, tableOf } from './quotas.ts'
+import type { ZkMigrationState } from './zk-migration.ts'
 
 /** A topic's row is also its view, so that looking up a topic creates no object. */
 export type TopicRow = TopicView & {
@@ -40,6 +41,7 @@ export type ImageState = {
   /** By `configKey`. A map is replaced, never changed. */
   readonly configs: Map<string, ReadonlyMap<string, string>>
   nextProducerId: number
+  zkMigrationState: ZkMigrationState
   /** Receives the way back for each change while the journal is open. */
   undo: ((back: () => void) => void) | undefined
   /** While a snapshot is written: called before a slot gets a topic, or its topic changes. */
@@ -65,6 +67,7 @@ export function createState(): ImageState {
     quotas: { clients: new Map(), ips: new Map() },
     configs: new Map(),
     nextProducerId: 0,
+    zkMigrationState: 'none',
     undo: undefined,
     beforeChange: undefined,
   }
@@ -93,11 +96,15 @@ export function setEntry<K, V>(
   })
 }
 
-export function setNextProducerId(state: ImageState, next: number): void {
-  const before = state.nextProducerId
-  state.nextProducerId = next
+export function setField<Name extends 'nextProducerId' | 'zkMigrationState'>(
+  state: ImageState,
+  name: Name,
+  next: ImageState[Name],
+): void {
+  const before = state[name]
+  state[name] = next
   state.undo?.(() => {
-    state.nextProducerId = before
+    state[name] = before
   })
 }
 

@@ -6,6 +6,7 @@ import { createControllerChannel } from '../../actors/broker/controller-channel.
 import { watchBrokers } from '../../actors/controller/broker-watch.ts'
 import { type Controller, hostController } from '../../actors/controller/controller.ts'
 import { registerSelf } from '../../actors/controller/register-self.ts'
+import { isMigrationEnabled } from '../../actors/metadata/zk-migration.ts'
 import { createMutationQuotas } from '../../actors/quota/mutations.ts'
 import { bootstrapOf } from '../storage/format/checkpoints.ts'
 import { controllerAuthorizer } from './authorizers.ts'
@@ -46,6 +47,7 @@ export function openController(base: NodeBase, metadata: NodeMetadata): NodeCont
     authorizer: controllerAuthorizer(base, controller),
     activeControllerId: () => quorum.leaderAndEpoch().leaderId,
     ...featuresOf(features, loader.image, kraftVersion),
+    zkMigrationReady: isMigrationEnabled(config),
   }
   serveController(link, host, clock)
   return { controller, host }
@@ -54,7 +56,7 @@ export function openController(base: NodeBase, metadata: NodeMetadata): NodeCont
 /** Watches the brokers and registers this controller, once its listeners are bound. */
 export function joinControllers(
   base: NodeBase,
-  { prober, leader, loader }: NodeMetadata,
+  { prober, leader, loader, config }: NodeMetadata,
   { controller, listeners }: { controller: Controller; listeners: BoundListener[] },
 ): void {
   const { lifecycle, link, clock, log, self } = base
@@ -68,6 +70,7 @@ export function joinControllers(
     registration: {
       controllerId: self.nodeId,
       incarnationId: self.incarnationId,
+      zkMigrationReady: isMigrationEnabled(config),
       listeners: endpointsOf(listeners.filter(({ isController }) => isController)),
       features: features.map(({ name, min, max }) => ({
         name,

@@ -25,6 +25,7 @@ const registration = {
   incarnationId: incarnation('two'),
   listeners: [{ name: 'CONTROLLER', host: 'h', port: 9_093, securityProtocol: 0 }],
   features: [],
+  zkMigrationReady: false,
 }
 
 test('a controller registers after the bootstrap records, and retries only after a failure', async () => {
@@ -75,7 +76,6 @@ test('a controller registers again when another process has replaced its registr
   await it.ask(ControllerRegistration, {
     ...registration,
     incarnationId,
-    zkMigrationReady: false,
   })
   self.onMetadata(it.committed(), delta)
   self.onMetadata(it.committed(), delta)

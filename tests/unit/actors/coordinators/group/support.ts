@@ -212,6 +212,7 @@ function imageOf({ topics, logs, brokers }: World): MetadataImage {
     configs: () => nothing,
     configResources: () => [],
     nextProducerId: () => 0,
+    zkMigrationState: () => 'none',
   }
 }
 

@@ -1,0 +1,22 @@
+/** How far a cluster has come on its way from ZooKeeper (KIP-866). Source: Kafka's ZkMigrationState. */
+import type { RecordOf } from '../../transport/records/metadata.ts'
+import type { LayeredConfig } from '../config/config.ts'
+
+export const MIGRATION_ENABLE = 'zookeeper.metadata.migration.enable'
+
+export const isMigrationEnabled = (config: LayeredConfig): boolean =>
+  config.layers(MIGRATION_ENABLE)[0]?.value.toLowerCase() === 'true'
+
+/** In the order of their codes in the log. */
+export const ZK_MIGRATION_STATES = ['none', 'migration', 'preMigration', 'postMigration'] as const
+
+/**
+ * none: the cluster never used ZooKeeper. preMigration: its metadata is still there. migration: the
+ * metadata is copied, and changes are written to both. postMigration: there is no way back.
+ */
+export type ZkMigrationState = (typeof ZK_MIGRATION_STATES)[number]
+
+export const zkMigrationRecord = (state: ZkMigrationState): RecordOf<'ZkMigrationStateRecord'> => ({
+  type: 'ZkMigrationStateRecord',
+  zkMigrationState: ZK_MIGRATION_STATES.indexOf(state),
+})
