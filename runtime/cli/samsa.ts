@@ -5,6 +5,7 @@ import { printable } from '../system/printable.ts'
 import { collect, count, refuseIgnoredOptions, repeatable } from './common/options.ts'
 import { addDailyCommands } from './daily/commands.ts'
 import { reportFailure } from './failure.ts'
+import { addMigrate } from './migrate/commands.ts'
 
 // A closed terminal or a reader that has ended accepts no more output. Nodes must continue, or stop
 // cleanly.
@@ -374,6 +375,8 @@ To add a node, run it again in the same folder, which keeps the password of the 
 addDailyCommands(program, { running: (work) => running(false, work) }, process.argv[2])
 
 program.commandsGroup('Other tools:')
+
+addMigrate(program, running)
 
 program
   .command('replay')

@@ -87,7 +87,10 @@ const isUnknownTopic = (why: unknown): boolean =>
   why instanceof KafkaError && why.code === 'UNKNOWN_TOPIC_OR_PARTITION'
 
 /** @throws UserError */
-export function addressesOf(bootstrapServers: string | readonly string[]): Address[] {
+export function addressesOf(
+  bootstrapServers: string | readonly string[],
+  role = 'broker',
+): Address[] {
   const all = [bootstrapServers].flat().flatMap((text) => text.split(','))
   const addresses = all
     .map((text) => text.trim())
@@ -95,11 +98,11 @@ export function addressesOf(bootstrapServers: string | readonly string[]): Addre
     .map((text) => {
       const [, host, port] = /^(?:\w+:\/\/)?\[?([^/\]]+?)\]?:(\d{1,5})$/.exec(text) ?? []
       if (host === undefined || Number(port) < 1 || Number(port) > 65_535) {
-        throw new UserError(`${text} is no address of a broker; write host:port`)
+        throw new UserError(`${text} is no address of a ${role}; write host:port`)
       }
       return { host, port: Number(port) }
     })
-  if (addresses.length === 0) throw new UserError('the address of a broker is missing')
+  if (addresses.length === 0) throw new UserError(`the address of a ${role} is missing`)
   return addresses
 }
 

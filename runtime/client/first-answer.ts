@@ -3,9 +3,11 @@ import { KafkaError } from '../../transport/protocol/errors.ts'
 import type { Timer, Timers } from '../../transport/timers.ts'
 
 export class NobodyAnswers extends KafkaError {
+  readonly failures: readonly unknown[]
   constructor(failures: readonly unknown[]) {
     const reasons = failures.map((why) => (why instanceof Error ? why.message : String(why)))
     super('NETWORK_EXCEPTION', `no broker answers: ${reasons.join(', ')}`)
+    this.failures = failures
   }
 }
 

@@ -11,6 +11,7 @@ import { controllerFamilies } from './families/controller.ts'
 import { exporterFamilies } from './families/exporter.ts'
 import { groupFamilies } from './families/groups.ts'
 import { linkFamilies } from './families/link.ts'
+import { migrationFamilies } from './families/migration.ts'
 import { processFamilies } from './families/process.ts'
 import { quorumFamilies } from './families/quorum.ts'
 import { replicaFamilies } from './families/replicas.ts'
@@ -31,7 +32,7 @@ const nodeInfo: Family<ScrapedNode> = {
 const nodeFamilies = [
   nodeInfo,
   ...[...replicaFamilies, ...requestFamilies, ...controllerFamilies, ...quorumFamilies],
-  ...[...linkFamilies, ...groupFamilies, ...exporterFamilies],
+  ...[...migrationFamilies, ...linkFamilies, ...groupFamilies, ...exporterFamilies],
 ]
 
 export type Target = {

@@ -143,7 +143,10 @@ test('a stopped broker fires the alerts, and they end when it is back', async ()
 test('Prometheus has data for each name of the manual, and for no other', async () => {
   // Only embedded clusters have the first, and only nodes that use TCP the second.
   const ofOthers = ['samsa_node_up', 'samsa_link_peer']
-  const ofTargets = documentedNames().filter((name) => !ofOthers.includes(name))
+  const ofMigration = /_(zk|migratingzk)/
+  const ofTargets = documentedNames().filter(
+    (name) => !ofOthers.includes(name) && !ofMigration.test(name),
+  )
   const names = async (): Promise<string[]> =>
     (await ask('label/__name__/values')).filter(
       (name: string) => !/^(up$|scrape_|ALERTS)/.test(name),

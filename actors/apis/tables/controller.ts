@@ -49,6 +49,7 @@ import { addRaftVoter } from '../80-add-raft-voter.ts'
 import { removeRaftVoter } from '../81-remove-raft-voter.ts'
 import { unregisterController } from '../94-unregister-controller.ts'
 import { withMutationQuota } from '../common/mutation-quota.ts'
+import { describeMigration } from '../describe-migration.ts'
 import type { ControllerHost } from '../hosts/controller.ts'
 import { quorumHandlers } from './quorum.ts'
 
@@ -86,6 +87,8 @@ const ofNodes: Handler<ControllerHost>[] = [
   allocateProducerIds,
   controllerRegistration,
   assignReplicasToDirs,
+  // The console of any node asks the active controller.
+  describeMigration,
   // The leader of the quorum asks a controller before it makes it a voter.
   apiVersions<ControllerHost>(() => controllerTable.values()),
 ]

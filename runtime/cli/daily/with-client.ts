@@ -47,7 +47,7 @@ function loginAdvice(message: string, { options, file, profile }: Target): strin
   return isDenied ? 'to act as admin, add --command-config "$SAMSA_ADMIN_CONFIG"' : undefined
 }
 
-function withLoginAdvice(why: unknown, target: Target): unknown {
+export function withLoginAdvice(why: unknown, target: Target): unknown {
   if (!(why instanceof UserError)) return why
   const advice = loginAdvice(why.message, target)
   return advice === undefined ? why : new UserError(`${why.message}; ${advice}`, { cause: why })

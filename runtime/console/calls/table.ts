@@ -5,6 +5,7 @@ import { followCalls } from './follow.ts'
 import { groupCalls } from './groups/calls.ts'
 import { kitCalls } from './kit.ts'
 import { metadataLogCalls } from './metadata-log.ts'
+import { migrationCalls } from './migration.ts'
 import { requestCalls } from './requests.ts'
 import { schemaCalls } from './schemas/calls.ts'
 import { topicCalls } from './topics/topics.ts'
@@ -14,6 +15,7 @@ export const calls: CallTable = {
   ...eventCalls,
   ...followCalls,
   ...metadataLogCalls,
+  ...migrationCalls,
   ...topicCalls,
   ...chartCalls,
   ...groupCalls,

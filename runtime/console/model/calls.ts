@@ -3,6 +3,7 @@
  * imports anything but other models, since the page uses it too.
  */
 import type { EventQuery, Recorded } from '../../observe/model/events.ts'
+import type { MigrationReport } from '../../observe/model/migration.ts'
 import type { ChartCalls } from './charts.ts'
 import type { FaultCalls } from './faults.ts'
 import type { GroupCalls } from './groups.ts'
@@ -19,6 +20,7 @@ export type Calls = GroupCalls &
   TimelineCalls &
   TopicCalls & {
     events: { input: EventQuery; answer: Recorded[] }
+    migration: { input: object; answer: MigrationReport }
   }
 
 export type CallName = keyof Calls

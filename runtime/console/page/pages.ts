@@ -4,6 +4,7 @@ import { ClusterPage } from './pages/cluster/cluster.tsx'
 import { FaultsPage } from './pages/faults/faults.tsx'
 import { FollowPage } from './pages/follow/follow.tsx'
 import { GroupsPage } from './pages/groups/groups.tsx'
+import { MigrationPage } from './pages/migration/migration.tsx'
 import { ReplayPage } from './pages/replay/replay.tsx'
 import { RequestsPage } from './pages/requests/requests.tsx'
 import { SchemasPage } from './pages/schemas/schemas.tsx'
@@ -13,6 +14,7 @@ import { TopicsPage } from './pages/topics/topics.tsx'
 /** The pages by the first part of their address. `shell.tsx` has their titles and their order. */
 export const pages: Record<string, FunctionComponent> = {
   cluster: ClusterPage,
+  migration: MigrationPage,
   timeline: TimelinePage,
   follow: FollowPage,
   topics: TopicsPage,

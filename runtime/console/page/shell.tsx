@@ -6,7 +6,7 @@ import type { SessionInfo } from '../model/session.ts'
 import { outage } from './common/live.ts'
 import { href, route } from './common/route.ts'
 import { logOut, session } from './common/session.ts'
-import { source } from './common/source.ts'
+import { isMigrating, source } from './common/source.ts'
 import { Icon, type IconName } from './components/icon.tsx'
 import { Badge, Button, Card, Dialog, Empty, Notice, Page } from './components/parts.tsx'
 import { LoginForm } from './login.tsx'
@@ -16,6 +16,7 @@ import './shell.css'
 
 const navigation: [name: IconName, title: string][] = [
   ['cluster', 'Cluster'],
+  ['migration', 'Migration'],
   ['charts', 'Charts'],
   ['timeline', 'Timeline'],
   ['topics', 'Topics'],
@@ -73,9 +74,10 @@ const Brand = () => (
 /** These pages ask only the brokers, the registry, or a file. */
 const needNoStatus = ['topics', 'schemas', 'groups', 'replay']
 
-/** A trace holds no schemas. */
+/** A trace holds no schemas, and no report on a migration. */
 const isOffered = (name: string, { trace }: SessionInfo): boolean =>
-  name !== 'schemas' || (trace === undefined && source.value?.isLive !== false)
+  (name !== 'schemas' && name !== 'migration') ||
+  (trace === undefined && source.value?.isLive !== false)
 
 const NoStatus = () => (
   <Page title="Not allowed">
@@ -116,6 +118,7 @@ const Sidebar = ({ current, info }: { current: string; info: SessionInfo }) => (
       <nav aria-label="Pages">
         {navigation
           .filter(([name]) => isOffered(name, info))
+          .filter(([name]) => name !== 'migration' || name === current || isMigrating.value)
           .map(([name, title]) => (
             <a key={name} href={href([name])} aria-current={name === current ? 'page' : undefined}>
               <Icon name={name} />

@@ -39,7 +39,12 @@ type MessageEvent = {
 }
 
 /** Nodes send these all the time. `Fetch.metadata` is the Fetch of the metadata log. */
-export const FREQUENT_MESSAGES: readonly string[] = ['Fetch', 'Fetch.metadata', 'BrokerHeartbeat']
+export const FREQUENT_MESSAGES: readonly string[] = [
+  'Fetch',
+  'Fetch.metadata',
+  'BrokerHeartbeat',
+  'DescribeMigration',
+]
 
 const isRoutineMessage = ({ api, failure, error }: MessageEvent): boolean =>
   FREQUENT_MESSAGES.includes(api) && failure === undefined && error === undefined

@@ -3,8 +3,17 @@
  * partitions, so changes of one sort that follow each other closely become one.
  */
 import type { LogRecord } from './metadata-log.ts'
+import { ZK_MIGRATION_STATES } from './migration.ts'
 
-export type BrokerChange = 'registered' | 'unfenced' | 'stopping' | 'fenced' | 'unregistered'
+export type MigrationChange = 'preMigration' | 'copyAborted' | 'migration' | 'postMigration'
+
+export type BrokerChange =
+  | 'registered'
+  | 'zkRegistered'
+  | 'unfenced'
+  | 'stopping'
+  | 'fenced'
+  | 'unregistered'
 
 export type MetadataChange = {
   /** The offset of its first record. */
@@ -14,7 +23,8 @@ export type MetadataChange = {
     | BrokerChange
     | ('leader' | 'offline' | 'isrShrunk' | 'isrExpanded' | 'isr' | 'reassigned')
     | ('elrExpanded' | 'elrShrunk' | 'leaderFromElr' | 'uncleanLeader')
-    | ('topicCreated' | 'topicDeleted')
+    | ('topicCreated' | 'topicDeleted' | 'topicCopied')
+    | MigrationChange
   /** The broker that has changed, or that has left or joined the ISR or the ELR; -1 if none. */
   broker: number
   /** The change of a broker that was committed in the same batch. */
@@ -57,7 +67,8 @@ const NO_BROKERS: number[] = []
 export const SAME_LEADER = -2
 
 function brokerChange({ type, fields }: LogRecord): BrokerChange | undefined {
-  if (type === 'RegisterBrokerRecord') return 'registered'
+  if (type === 'RegisterBrokerRecord')
+    return fields['isMigratingZkBroker'] ? 'zkRegistered' : 'registered'
   if (type === 'UnregisterBrokerRecord') return 'unregistered'
   if (type === 'FenceBrokerRecord') return 'fenced'
   if (type === 'UnfenceBrokerRecord') return 'unfenced'
@@ -122,6 +133,14 @@ function findChanges(topics: Map<unknown, Known[]>, record: LogRecord): Found[] 
   return partitionChanges(change, before).map((found) => ({ ...found, name }))
 }
 
+/** @param isBeforeCopy only the copy from ZooKeeper creates topics and aborts a transaction then */
+function migrationChange({ type, fields }: LogRecord, isBeforeCopy: boolean) {
+  if (type === 'AbortTransactionRecord' && isBeforeCopy) return 'copyAborted'
+  if (type !== 'ZkMigrationStateRecord') return undefined
+  const state = ZK_MIGRATION_STATES[Number(fields['zkMigrationState'])]
+  return state === 'none' ? undefined : state
+}
+
 function merge(into: MetadataChange, more: Pick<MetadataChange, 'count' | 'names' | 'brokers'>) {
   into.count += more.count
   if (into.names.length < NAMES_MAX) into.names = [...into.names, ...more.names].slice(0, NAMES_MAX)
@@ -140,6 +159,18 @@ export function createSummary(): Summary {
   let cause: MetadataChange['cause']
   /** The newest change of each sort, and the time of the last one that was merged into it. */
   const bursts = new Map<string, { first: MetadataChange; lastMs: number }>()
+  let isBeforeCopy = false
+
+  function changesIn(record: LogRecord): Found[] {
+    const what = migrationChange(record, isBeforeCopy)
+    if (what !== undefined) {
+      isBeforeCopy = what === 'preMigration' || what === 'copyAborted'
+      return [{ what, broker: -1, brokers: [] }]
+    }
+    const found = findChanges(topics, record)
+    const isCopied = isBeforeCopy && record.type === 'TopicRecord'
+    return isCopied ? found.map((each) => ({ ...each, what: 'topicCopied' })) : found
+  }
 
   function endBatch(batch: number): void {
     for (const change of open.changes.values()) {
@@ -166,7 +197,7 @@ export function createSummary(): Summary {
       const what = brokerChange(record)
       const broker = Number(fields['brokerId'] ?? fields['id'])
       if (what) cause = { what, broker }
-      const all: Found[] = what ? [{ what, broker, brokers: [] }] : findChanges(topics, record)
+      const all: Found[] = what ? [{ what, broker, brokers: [] }] : changesIn(record)
       for (const { name, ...found } of all) {
         const change = { ...found, offset, timeMs, count: 1, names: name ? [name] : [] }
         const former = open.changes.get(sortOf(change))

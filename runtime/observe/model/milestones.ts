@@ -13,6 +13,10 @@ export const outerStateOf = (value: StateValue): string | undefined =>
 const changesOuterState = ({ from, to, status }: Step): boolean =>
   from === null || status !== undefined || outerStateOf(from) !== outerStateOf(to)
 
+/** The state inside `active`. The states inside that one change with each look at the brokers. */
+export const migrationStepOf = (value: StateValue | null): string =>
+  outerStateOf((typeof value === 'object' && value?.['active']) || value || '') ?? ''
+
 const STEPS_OF_ELECTIONS = new Set([
   ...['Vote', 'VoteResponse', 'BeginQuorumEpoch', 'EndQuorumEpoch'],
   ...['leaderGone', 'epochCommitted', 'votersChanged'],
@@ -30,6 +34,8 @@ export function isMilestone(chart: string, step: Step): boolean {
       return changesOuterState(step) || STEPS_OF_ELECTIONS.has(type)
     case 'controller':
       return changesOuterState(step)
+    case 'migration':
+      return migrationStepOf(step.from) !== migrationStepOf(step.to) || type === 'failed'
     case 'brokerLifecycle':
       return changesOuterState(step) || type === 'BrokerRegistration'
     case 'replica':

@@ -56,6 +56,8 @@ export type MetadataStatus = {
   }[]
   /** The registered controllers. */
   controllers: number[]
+  /** A migration from ZooKeeper has begun, and is not finalized. */
+  isMigrating?: true
   underReplicated: number
   offline: number
   /** The first 100 partitions that are offline or lack an in-sync replica. */

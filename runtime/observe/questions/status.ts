@@ -45,6 +45,7 @@ function quorumOf(observed: Observed): QuorumStatus {
 
 function metadataOf(image: MetadataImage): MetadataStatus {
   const { replicas, offline, underReplicated, outOfSync } = image.census()
+  const state = image.zkMigrationState()
   return {
     offset: image.offset,
     topics: image.topicCount(),
@@ -57,6 +58,7 @@ function metadataOf(image: MetadataImage): MetadataStatus {
       leaders: image.leaderships(id),
     })),
     controllers: [...image.controllers().keys()],
+    ...((state === 'preMigration' || state === 'migration') && { isMigrating: true }),
     underReplicated,
     offline,
     outOfSync: outOfSync.map(({ topicName: topic, partition: state }) => {

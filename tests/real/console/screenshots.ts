@@ -12,6 +12,7 @@ import type { Page } from 'playwright-core'
 import { type Cluster, startCluster } from '../../../runtime/index.ts'
 import { narrow, openBrowser, wide } from '../../support/browser.ts'
 import { watchConsole } from '../../support/console.ts'
+import { startControllers } from '../../support/migration-stand-in.ts'
 
 const [folder] = process.argv.slice(2)
 const items = ['a book', 'a lamp', 'a kettle', 'two chairs', 'a bicycle']
@@ -142,6 +143,12 @@ for (const [name, { address, prepare, isInDocs }] of Object.entries(views)) {
   await pause(2_500)
   await save(page, name)
 }
+const quorum = await startControllers()
+quorum.hold({ state: 'migration', step: 'dualWrite', zkOffset: 90, zk: [2, 3], kraft: [1] })
+await page.goto(`${await quorum.openConsole(quorum.standby())}/#/migration`)
+await page.getByText('Up to date').waitFor()
+await save(page, 'migration')
+quorum.close()
 await browser.closePages()
 await Promise.all([browser.close(), cluster.close()])
 // The shop's clients would try to connect forever.

@@ -35,6 +35,10 @@ export const statuses = signal<readonly ClusterStatus[]>([])
 /** Undefined until the first one arrives, and for a user who may not describe the cluster. */
 export const status = computed(() => statuses.value.at(-1))
 
+export const isMigrating = computed(
+  () => status.value?.nodes.some((node) => node.status?.metadata.isMigrating) ?? false,
+)
+
 /** The time that the pages show, in ms since the epoch. It moves backwards, too, in a replay. */
 export const now = signal(0)
 

@@ -39,9 +39,13 @@ const ViewButtons = ({ view }: { view: View }) => (
 function KindFilter({ chosen, incidents }: { chosen: string[]; incidents: Incident[] }) {
   const toggled = (kind: Kind) =>
     chosen.includes(kind) ? chosen.filter((each) => each !== kind) : [...chosen, kind]
+  const offered = (Object.keys(kinds) as Kind[]).filter(
+    (kind) =>
+      kind !== 'migration' || chosen.includes(kind) || incidents.some((each) => each.kind === kind),
+  )
   return (
     <fieldset class="timeline-bar row" aria-label="Show only">
-      {(Object.keys(kinds) as Kind[]).map((kind) => (
+      {offered.map((kind) => (
         <Button
           key={kind}
           isSmall

@@ -48,8 +48,18 @@ function valueText(value: unknown): string {
   return 'voterId' in value ? String(value.voterId) : Object.values(value).map(valueText).join(' ')
 }
 
+/** By the value in a ZkMigrationStateRecord. */
+const migrationStates = [
+  'NONE: the cluster has never used ZooKeeper',
+  'MIGRATION: the metadata is copied, and each change is written to ZooKeeper, too',
+  'PRE_MIGRATION: the quorum waits for the copy from ZooKeeper',
+  'POST_MIGRATION: the migration is finalized',
+]
+
 function Gist({ record: { topic, fields } }: { record: LogRecord }) {
-  const { partitionId } = fields
+  const { partitionId, zkMigrationState } = fields
+  const migration = migrationStates[Number(zkMigrationState)]
+  if (migration !== undefined) return <span class="timeline-gist">{migration}</span>
   const told = Object.entries(fields).filter(
     ([name, value]) =>
       !longFields.includes(name) &&

@@ -39,7 +39,8 @@ if (skipUnless('java', 'kafka-jars')) {
     await Promise.all([kafka?.stop(), samsa?.close()])
   })
 
-  for (const row of table) {
+  // Kafka lacks Samsa's own request.
+  for (const row of table.filter(({ api }) => api !== 'DescribeMigration')) {
     test(`${row.api} needs ${row.needs.join(' and ') || 'no right'}`, async () => {
       const [theirs, ours] = await onBoth(({ run }) => run(row))
       const found = [

@@ -28,6 +28,7 @@ import { errorName } from '../../../../../transport/protocol/errors.ts'
 import { nodeOf } from '../../../../../transport/protocol/schema.ts'
 import { CreateTopics } from '../../../../../transport/schemas/19-create-topics.ts'
 import { apisByName } from '../../../../../transport/schemas/all.ts'
+import { DescribeMigration } from '../../../../../transport/schemas/describe-migration.ts'
 import { config } from '../../../../real/differential/config.ts'
 import { type Plain, plain, symbols } from '../../../../real/differential/normalise.ts'
 import { freePorts } from '../../../../support/ports.ts'
@@ -243,7 +244,7 @@ export async function openTrials(ports: Ports) {
 
   /** @returns the trials that contradict the row, and the answers that refuse a request */
   async function run(row: Row) {
-    const api = apisByName.get(row.api)!
+    const api = apisByName.get(row.api) ?? DescribeMigration
     const wrong: string[] = []
     const refusals: Record<string, Plain> = {}
     for (const { on, version, user } of trialsOf(row)) {

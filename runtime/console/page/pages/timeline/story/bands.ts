@@ -63,7 +63,8 @@ export const fencesOf = (node: number, changes: readonly MetadataChange[]): Band
   bandsOf(
     changes.flatMap(({ broker, what, timeMs }) => {
       if (broker !== node) return []
-      if (what === 'fenced' || what === 'registered') return { timeMs, state: 'fenced' }
+      if (['fenced', 'registered', 'zkRegistered'].includes(what))
+        return { timeMs, state: 'fenced' }
       return what === 'unfenced' || what === 'unregistered' ? { timeMs, state: '' } : []
     }),
   )

@@ -5,6 +5,7 @@ import type { Tone } from '../../../components/parts.tsx'
 export const kinds = {
   fault: 'Faults',
   restart: 'Starts and stops',
+  migration: 'Migration',
   election: 'Elections',
   fence: 'Fences',
   leader: 'Leaders',

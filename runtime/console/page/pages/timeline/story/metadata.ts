@@ -5,6 +5,7 @@ import type { BrokerChange, MetadataChange } from '../../../../../observe/model/
 import { listed } from '../../../../model/words.ts'
 import { counted } from '../../../common/format.ts'
 import { causeOf, type Told } from './incident.ts'
+import { migrationChanges } from './migration.ts'
 
 type Step = EventOf<'transition'>
 
@@ -20,6 +21,7 @@ const fenceReasons = new Map([
 
 const causeTexts: Record<BrokerChange, string> = {
   registered: 'has registered anew',
+  zkRegistered: 'has registered anew',
   unfenced: 'is unfenced',
   stopping: 'shuts down',
   fenced: 'is fenced',
@@ -126,6 +128,13 @@ export function tellChange(change: MetadataChange, registrations: readonly Step[
   switch (what) {
     case 'registered':
       return ofBroker('neutral', 'registers, and stays fenced until it has caught up')
+    case 'zkRegistered':
+      return ofBroker('neutral', 'registers in ZooKeeper mode')
+    case 'preMigration':
+    case 'copyAborted':
+    case 'migration':
+    case 'postMigration':
+      return migrationChanges[what]
     case 'unfenced':
       return ofBroker('good', 'is unfenced', 'its heartbeat shows that it has the newest metadata')
     case 'stopping':
@@ -135,8 +144,9 @@ export function tellChange(change: MetadataChange, registrations: readonly Step[
     case 'unregistered':
       return ofBroker('neutral', 'is unregistered')
     case 'topicCreated':
+    case 'topicCopied':
     case 'topicDeleted': {
-      const verb = what === 'topicCreated' ? 'creates' : 'deletes'
+      const verb = { topicCreated: 'creates', topicCopied: 'copies', topicDeleted: 'deletes' }[what]
       const noun = count > change.names.length ? '' : count === 1 ? 'topic ' : 'topics '
       const text = `The controller ${verb} ${noun}${named(change, 'topic')}`
       return { kind: 'topic', tone: 'neutral', text }

@@ -7,6 +7,7 @@ import { markTones } from '../../../components/tones.ts'
 import { tellElection, tellVoterChange } from './elections.ts'
 import { type Incident, sentenceOf, type Told } from './incident.ts'
 import { tellChange } from './metadata.ts'
+import { tellMigrationStep } from './migration.ts'
 import { GROUP_CHARTS, tellRebalance } from './rebalances.ts'
 
 export type StoryEvent = EventOf<'transition' | 'mark'>
@@ -16,6 +17,7 @@ export const STORY_CHARTS = [
   'quorum',
   'voterChange',
   'probe',
+  'migration',
   'brokerRegistration',
   ...GROUP_CHARTS,
 ]
@@ -75,6 +77,7 @@ function tellEvents(events: readonly StoryEvent[]): Incident[] {
     if (event.status !== undefined) return []
     if (event.chart === 'quorum') return [tellStart(event, marked), tellElection(event, reasons)]
     if (event.chart === 'voterChange') return [tellVoterChange(event, newcomers)]
+    if (event.chart === 'migration') return [tellMigrationStep(event)]
     if (event.chart === 'probe') return [tellProbe(event)]
     if (event.chart === 'replica') return [tellReplica(event)]
     return GROUP_CHARTS.includes(event.chart) ? [tellRebalance(event)] : []

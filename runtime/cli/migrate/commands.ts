@@ -1,0 +1,11 @@
+/** Declares `samsa migrate` and its subcommands. */
+import type { Command } from 'commander'
+import { addStatus, type Running } from './status-command.ts'
+
+export function addMigrate(program: Command, running: Running): void {
+  const migrate = program
+    .command('migrate')
+    .description('move a cluster from ZooKeeper to a metadata quorum')
+    .helpCommand(false)
+  addStatus(migrate, running)
+}

@@ -1,0 +1,110 @@
+/** Says where a migration stands, and what the operator does next. */
+import { type MigratingBroker, type MigrationReport, STEPS } from '../model/migration.ts'
+
+type Advice = Pick<MigrationReport, 'summary' | 'next'>
+type Facts = Omit<MigrationReport, keyof Advice>
+
+const SETTING = 'zookeeper.metadata.migration.enable'
+const IDS_MAX = 20
+
+/** @example 'broker 1', 'brokers 1, 2, 3' */
+function named(noun: string, nodes: readonly { id: number }[]): string {
+  const ids = nodes.slice(0, IDS_MAX).map(({ id }) => id)
+  const more = nodes.length > IDS_MAX ? ` and ${nodes.length - IDS_MAX} more` : ''
+  return `${noun}${nodes.length === 1 ? '' : 's'} ${ids.join(', ')}${more}`
+}
+
+const startOrUnregister = (brokers: readonly MigratingBroker[]): string =>
+  `Start ${named('broker', brokers)}, or wait until the start is over. If a broker is gone for good, move its replicas, and remove it with kafka-cluster.sh unregister.`
+
+function whileWaiting({ step, controllers, brokers }: Facts): Advice {
+  const unready = controllers.filter(({ migrates }) => !migrates)
+  if (step !== 'waitForBrokers' && unready.length > 0) {
+    return {
+      summary: `The migration waits for ${named('controller', unready)}.`,
+      next: `Start ${named('controller', unready)} with ${SETTING}=true and zookeeper.connect.`,
+    }
+  }
+  const missing = brokers.filter(({ state }) => state === 'missing')
+  if (missing.length > 0) {
+    return {
+      summary: `The migration waits for ${named('broker', missing)}. ZooKeeper is still in charge.`,
+      next: `Restart ${named('broker', missing)} with ${SETTING}=true and the other lines that samsa migrate check prints. Restart one broker at a time. The copy begins by itself after the last one.`,
+    }
+  }
+  return {
+    summary: 'The controller checks the brokers and the znodes. ZooKeeper is still in charge.',
+    next: 'Wait. The copy begins by itself once the brokers run and have registered.',
+  }
+}
+
+function duringDualWrites({ brokers }: Facts): Advice {
+  const old = brokers.filter(({ mode }) => mode !== 'kraft')
+  const down = brokers.filter(({ state }) => state !== 'running')
+  const summary = `The quorum is in charge. Brokers in KRaft mode: ${brokers.length - old.length} of ${brokers.length}.`
+  if (down.length > 0) return { summary, next: startOrUnregister(down) }
+  return {
+    summary,
+    next: `Restart ${named('broker', old)} in KRaft mode, with the lines that samsa migrate check prints. Restart one broker at a time, and wait until all replicas are in sync.`,
+  }
+}
+
+function byPhase(facts: Facts): Advice {
+  switch (facts.phase) {
+    case 'none':
+      return { summary: 'This cluster does not migrate from ZooKeeper.', next: null }
+    case 'waiting':
+      return whileWaiting(facts)
+    case 'copy':
+      return {
+        summary: 'The controller copies the metadata. Leaders and topics cannot change meanwhile.',
+        next: 'Wait, and do not restart a broker until the copy is over.',
+      }
+    case 'dual-write':
+      return duringDualWrites(facts)
+    case 'ready-to-finalize':
+      return {
+        summary: 'All brokers run in KRaft mode. You can still go back to ZooKeeper.',
+        next: `To finalize, remove ${SETTING} and zookeeper.connect from the files of the controllers, and restart one at a time. There is no way back after that.`,
+      }
+    case 'finalized': {
+      const old = facts.controllers.filter(({ migrates }) => migrates)
+      return {
+        summary: 'The migration is finalized. This cluster no longer uses ZooKeeper.',
+        next:
+          old.length > 0
+            ? `Remove ${SETTING} and zookeeper.connect from ${named('controller', old)}, and restart one at a time.`
+            : 'Stop ZooKeeper, unless something else uses it.',
+      }
+    }
+  }
+}
+
+export function adviceOn(facts: Facts): Advice {
+  const { phase, step, problem, answeredBy, activeController: active } = facts
+  if (answeredBy !== active) {
+    return {
+      summary: `Node ${answeredBy} knows only its own copy of the metadata, which may be outdated.`,
+      next: 'Check that the controllers run and reach each other. An election needs a majority.',
+    }
+  }
+  const advice = byPhase(facts)
+  if (phase === 'none' || phase === 'finalized') return advice
+  if (step === null) {
+    return {
+      summary: `The active controller ${active} lacks ${SETTING}, so the migration stands still.`,
+      next: `Restart controller ${active} with ${SETTING}=true and zookeeper.connect.`,
+    }
+  }
+  if (problem !== null) {
+    return {
+      summary: phase === 'waiting' ? 'The copy cannot begin.' : 'The migration stands still.',
+      next: 'Remove the cause of the problem. The controller tries again by itself.',
+    }
+  }
+  if (phase === 'waiting' || phase === 'copy' || step === 'dualWrite') return advice
+  return {
+    summary: `The metadata is copied. Controller ${active} ${STEPS.get(step) ?? 'takes over'}.`,
+    next: 'Wait until the dual writes have begun.',
+  }
+}

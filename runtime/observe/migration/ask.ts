@@ -1,0 +1,30 @@
+/** The report on the migration for the console of any node. */
+import { migrationAt } from '../../../actors/apis/describe-migration.ts'
+import { errorName } from '../../../transport/protocol/errors.ts'
+import { DescribeMigration } from '../../../transport/schemas/describe-migration.ts'
+import type { NodeParts } from '../common/parts.ts'
+import type { MigrationReport } from '../model/migration.ts'
+import { isOfActive, reportOf } from './report.ts'
+
+const CALL = { timeoutMs: 2_000, lane: 'control', mayLackInbox: true } as const
+
+/** Asks the active controller. Unlike the console's questions, this request also travels over TCP. */
+export async function askAboutMigration(parts: NodeParts): Promise<MigrationReport> {
+  const { node, loader, link, quorum } = parts
+  const activeControllerId = () => quorum.leaderAndEpoch().leaderId
+  const own = migrationAt({
+    ...parts,
+    nodeId: node.nodeId,
+    image: loader.image,
+    activeControllerId,
+  })
+  if (isOfActive(own) || own.activeControllerId < 0) return reportOf(own)
+  try {
+    const answer = await link.call(DescribeMigration, 0, own.activeControllerId, {}, CALL)
+    if (answer.errorCode === 0) return reportOf(answer)
+    const advice = "this node's user needs Describe on the cluster"
+    return reportOf(own, `${errorName(answer.errorCode)}; ${advice}`)
+  } catch (why) {
+    return reportOf(own, why instanceof Error ? why.message : String(why))
+  }
+}

@@ -1,0 +1,98 @@
+/**
+ * Three real controllers over TCP, whose migration a test holds in any state. Only the status of the
+ * migration, its state in the image and the brokers are made up.
+ */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { describeMigration } from '../../actors/apis/describe-migration.ts'
+import type { MetadataImage } from '../../actors/metadata/image.ts'
+import type { MigrationStatus } from '../../actors/migration/common/status.ts'
+import { openNodeConsole } from '../../runtime/cli/node-console.ts'
+import { nodeConfigOf } from '../../runtime/config/node-file.ts'
+import { startNode } from '../../runtime/node/node.ts'
+import type { NodeParts } from '../../runtime/observe/common/parts.ts'
+import { formatNodes } from '../../runtime/storage/format/format.ts'
+import { silentLogger as log } from '../../runtime/system/logging.ts'
+import { freePorts } from './ports.ts'
+
+export type Moment = Partial<MigrationStatus> & {
+  state: ReturnType<MetadataImage['zkMigrationState']>
+  /** The registered brokers by their mode. */
+  zk?: number[]
+  kraft?: number[]
+  fenced?: number[]
+}
+
+const IDS = [101, 102, 103]
+
+function pretend(parts: NodeParts, moment: Moment): void {
+  const { state, zk = [], kraft = [], fenced = [], ...given } = moment
+  const status: MigrationStatus = {
+    ...{ step: 'inactive', problem: null, missingControllers: [], missingBrokers: [] },
+    ...{ progress: null, zkOffset: -1, behindRecords: 0, behindMs: 0 },
+  }
+  const brokers = [...zk, ...kraft].map((id) => {
+    const flags = { isMigratingZkBroker: zk.includes(id), fenced: fenced.includes(id) }
+    return [id, { id, epoch: id, rack: null, endpoints: [], ...flags }] as const
+  })
+  const zkMigrationReady = state !== 'postMigration'
+  const image = parts.loader.image()
+  for (const each of image.controllers().values()) Object.assign(each, { zkMigrationReady })
+  Object.assign(image, { zkMigrationState: () => state, brokers: () => new Map(brokers) })
+  parts.migration = {
+    status: () => (parts.controller?.isActive() ? { ...status, ...given } : status),
+  }
+}
+
+function configsIn(folder: string, ports: number[]) {
+  const voters = IDS.map((id, place) => `${id}@127.0.0.1:${ports[place]}`)
+  return IDS.map((id, place) => {
+    const file = join(folder, `${id}.properties`)
+    const lines = [
+      ...['process.roles=controller', `node.id=${id}`, 'inter.node.link=tcp'],
+      ...[`listeners=CONTROLLER://127.0.0.1:${ports[place]}`, `log.dirs=${join(folder, `${id}`)}`],
+      ...['controller.listener.names=CONTROLLER', `controller.quorum.voters=${voters}`],
+      ...['console.listeners=http://127.0.0.1:0', 'controller.quorum.fetch.timeout.ms=5000'],
+    ]
+    writeFileSync(file, lines.join('\n'))
+    return nodeConfigOf(file)
+  })
+}
+
+export async function startControllers() {
+  const folder = mkdtempSync(join(tmpdir(), 'samsa-migration-status-'))
+  const ports = await freePorts(IDS.length)
+  const configs = configsIn(folder, ports)
+  formatNodes(configs, { clusterId: 'MkU3OEVBNTcwNTJENDM2Qg' }, Date.now())
+  const parts = new Map<number, NodeParts>()
+  const observe = (own: NodeParts) => void parts.set(own.node.nodeId, own)
+  const { answer } = describeMigration
+  describeMigration.answer = (request, caller, host, log) =>
+    answer(request, caller, { ...host, migration: parts.get(host.nodeId)?.migration }, log)
+  const nodes = await Promise.all(configs.map((node) => startNode({ node, log, observe })))
+  const isActive = (id: number) => !parts.get(id)!.isOver() && parts.get(id)!.controller!.isActive()
+  const isKnown = ({ loader }: NodeParts) => loader.image().controllers().size === IDS.length
+  while (![...parts.values()].every(isKnown) || !IDS.some(isActive)) {
+    await new Promise((resolve) => setTimeout(resolve, 20))
+  }
+  return {
+    active: () => IDS.find(isActive)!,
+    standby: () => IDS.find((id) => !isActive(id) && !parts.get(id)!.isOver())!,
+    addressOf: (id: number) => `127.0.0.1:${ports[IDS.indexOf(id)]}`,
+    stop: (id: number) => nodes[IDS.indexOf(id)]!.stop(),
+    hold(moment: Moment) {
+      for (const each of parts.values()) pretend(each, moment)
+    },
+    /** It stays open until the process ends. */
+    openConsole: async (id: number) =>
+      (await openNodeConsole(parts.get(id)!, log, () => undefined))[0]!,
+    close() {
+      for (const node of nodes) node.kill()
+      describeMigration.answer = answer
+      rmSync(folder, { recursive: true, force: true })
+    },
+  }
+}
+
+export type Controllers = Awaited<ReturnType<typeof startControllers>>
