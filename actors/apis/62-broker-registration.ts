@@ -10,7 +10,7 @@
  * - `previousBrokerEpoch` shows whether the last shutdown was clean. After a clean stop of a whole
  *   large cluster, the broker keeps its leaderships and ISRs.
  */
-import { type ErrorName, errorCodes } from '../../transport/protocol/errors.ts'
+import { type ErrorName, errorCodes, KafkaError } from '../../transport/protocol/errors.ts'
 import { BrokerRegistration } from '../../transport/schemas/62-broker-registration.ts'
 import { registerBroker } from '../controller/brokers.ts'
 import { handler } from '../requests/handler.ts'
@@ -25,10 +25,19 @@ const failed = (error: ErrorName) => ({
 export const brokerRegistration = handler<typeof BrokerRegistration, ControllerHost>(
   BrokerRegistration,
   { versions: [0, 4], needs: { 'Cluster:ClusterAction': true } },
-  async (request, _, { controller, clusterId }) => {
-    const brokerEpoch = await controller.write((cluster) =>
-      registerBroker(cluster, clusterId, request, controller),
-    )
+  async (request, _, { controller, clusterId, log }) => {
+    const brokerEpoch = await controller.register((cluster) => {
+      try {
+        return registerBroker(cluster, clusterId, request, controller)
+      } catch (why) {
+        // The answer has no message, so the operator of a migration finds the reason only here.
+        const isWaiting = why instanceof KafkaError && why.code === 'DUPLICATE_BROKER_REGISTRATION'
+        if (request.isMigratingZkBroker && why instanceof KafkaError && !isWaiting) {
+          log.warn({ brokerId: request.brokerId }, `a broker in ZooKeeper mode is refused: ${why.message}`)
+        }
+        throw why
+      }
+    })
     if (brokerEpoch === undefined) return failed('REQUEST_TIMED_OUT')
     return { throttleTimeMs: 0, errorCode: errorCodes.NONE, brokerEpoch }
   },

@@ -13,7 +13,7 @@ export const controllerRegistration = handler<typeof ControllerRegistration, Con
   ControllerRegistration,
   { versions: [0, 0], needs: { 'Cluster:ClusterAction': true } },
   async (request, _, { controller }) => {
-    await controller.write((cluster) => registerController(cluster, request))
+    await controller.register((cluster) => registerController(cluster, request))
     return { throttleTimeMs: 0, ...noError }
   },
   (_, error, message) => ({ throttleTimeMs: 0, ...errorOf(error, message) }),

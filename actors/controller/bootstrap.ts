@@ -6,6 +6,7 @@
 import type { MetadataRecord } from '../../transport/records/metadata.ts'
 import { ELR_FEATURE } from '../metadata/elr-version.ts'
 import { STORES_TRANSACTIONS } from '../metadata/metadata-version.ts'
+import { isMigrationEnabled, zkMigrationRecord } from '../metadata/zk-migration.ts'
 import type { Cluster } from './cluster.ts'
 import { defaultMinIsrRecord } from './min-isr.ts'
 
@@ -29,6 +30,7 @@ export function activationRecords(
     )[0]
   const records = [...bootstrapRecords]
   if (levelOf(ELR_FEATURE)) records.push(defaultMinIsrRecord(config))
+  if (isMigrationEnabled(config)) records.push(zkMigrationRecord('preMigration'))
   const level = levelOf('metadata.version') ?? STORES_TRANSACTIONS
   if (level < STORES_TRANSACTIONS) return [...abort, ...records]
   return [

@@ -25,6 +25,7 @@ import {
   UNREGISTERS_CONTROLLERS,
 } from '../metadata/metadata-version.ts'
 import { brokerRecord, controllerRecord } from '../metadata/snapshot.ts'
+import { isMigrating, isMigrationEnabled, MIGRATION_ENABLE } from '../metadata/zk-migration.ts'
 import {
   type Cluster,
   checkBrokerEpoch,
@@ -67,9 +68,7 @@ export function registerBroker(
       `another incarnation of broker ${brokerId} is alive; try again when its session has ended`,
     )
   }
-  if (request.isMigratingZkBroker) {
-    refuse('BROKER_ID_NOT_REGISTERED', 'brokers of ZooKeeper clusters cannot register')
-  }
+  checkMode(cluster, request)
   const storesDirectories = tracksDirectories(cluster.image, brokerId)
   if (storesDirectories) checkDirectories(cluster, request)
   checkFeatures(cluster, request)
@@ -93,7 +92,7 @@ export function registerBroker(
     fenced: continues ? known.fenced : true,
     inControlledShutdown: sameIncarnation && known.inControlledShutdown,
     logDirs: storesDirectories ? [...request.logDirs].sort() : [],
-    isMigratingZkBroker: false,
+    isMigratingZkBroker: request.isMigratingZkBroker,
     // Kafka forgets the cordoned directories until the broker's next heartbeats, and may place
     // replicas there meanwhile.
     cordonedLogDirs: known?.cordonedLogDirs?.filter((id) => request.logDirs.includes(id)) ?? [],
@@ -102,6 +101,34 @@ export function registerBroker(
     records: [...cleanup, brokerRecord(broker)],
     answer: broker.epoch,
     applied: () => ports.registered(brokerId, offset),
+  }
+}
+
+/** Brokers in ZooKeeper mode register only during a migration, the others only after its copy. */
+function checkMode({ image, config }: Cluster, request: Registering): void {
+  const state = image.zkMigrationState()
+  const refused = (why: string): never => refuse('BROKER_ID_NOT_REGISTERED', why)
+  if (!request.isMigratingZkBroker) {
+    if (state !== 'preMigration') return
+    refused('brokers in KRaft mode can register only after the metadata of ZooKeeper is copied')
+  }
+  if (!isMigrating(state)) refused('this cluster does not migrate from ZooKeeper, or not any more')
+  if (!isMigrationEnabled(config)) refused(`the active controller lacks ${MIGRATION_ENABLE}`)
+  const name =
+    config.text('inter.broker.listener.name') ?? config.text('security.inter.broker.protocol')
+  if (!request.listeners.some((listener) => listener.name.toUpperCase() === name?.toUpperCase())) {
+    refuse(
+      'INVALID_REGISTRATION',
+      `the broker has no listener ${name}; set inter.broker.listener.name on the controllers as on the brokers`,
+    )
+  }
+  const level = metadataVersion(image)
+  const own = request.features.find((feature) => feature.name === 'metadata.version')
+  if (own !== undefined && own.maxSupportedVersion !== level) {
+    refuse(
+      'UNSUPPORTED_VERSION',
+      `the broker's inter.broker.protocol.version is level ${own.maxSupportedVersion}, but the controllers were formatted with metadata.version ${level}; make them equal`,
+    )
   }
 }
 

@@ -10,6 +10,7 @@ import type { MutableImage } from '../metadata/create-image.ts'
 import { isOnlineDirectory, MIGRATING_DIRECTORY } from '../metadata/directory-ids.ts'
 import { clusterMinIsr, isElrEnabled, MIN_ISR } from '../metadata/elr-version.ts'
 import type { BrokerState, MetadataImage } from '../metadata/image.ts'
+import { zkBrokerIds } from '../metadata/zk-migration.ts'
 import type { Random } from '../ports/random.ts'
 import type { ChangeRules, Election } from './partition-change.ts'
 
@@ -102,7 +103,9 @@ export function directoryChooser(cluster: Cluster): ChangeRules['directoryOf'] {
 }
 
 function usableDirectories({ image, withdrawing }: Cluster, brokerId: number): string[] {
-  const { logDirs = [], cordonedLogDirs = [] } = image.brokers().get(brokerId) ?? {}
+  const { logDirs = [], cordonedLogDirs = [], isMigratingZkBroker } = image.brokers().get(brokerId) ?? {}
+  // A broker in ZooKeeper mode chooses a directory itself, and reports it only in KRaft mode.
+  if (isMigratingZkBroker) return []
   const online = logDirs.filter((id) => !withdrawing.directories.has(id))
   const open = online.filter((id) => !cordonedLogDirs.includes(id))
   return open.length > 0 ? open : online
@@ -131,6 +134,8 @@ export function changeRules(cluster: Cluster, topicName: string, election: Elect
     isOnline: (id, directoryId) => isOnline(cluster, id, directoryId),
     minIsr: minIsrOf(cluster, topicName),
     isElrEnabled: isElrEnabled(cluster.image),
+    hasZkBrokers:
+      cluster.image.zkMigrationState() === 'migration' && zkBrokerIds(cluster.image).length > 0,
     directoryOf: directoryChooser(cluster),
     reportElection: electionReporter(cluster, topicName),
   }

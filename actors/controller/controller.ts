@@ -7,6 +7,7 @@
 
 import { controller as controllerChart } from '../../machines/controller.ts'
 import type { Probes } from '../../transport/links/link.ts'
+import { refuse } from '../../transport/protocol/errors.ts'
 import type { MetadataRecord } from '../../transport/records/metadata.ts'
 import { InvariantError, invariant } from '../common/invariant.ts'
 import type { LayeredConfig } from '../config/config.ts'
@@ -41,6 +42,7 @@ import {
   type Registrations,
 } from './registrations.ts'
 import { createWriter, notController } from './writer.ts'
+import { type CopyTransaction, hostZkMigration } from './zk-migration.ts'
 
 export type ControllerPorts = {
   quorum: Quorum
@@ -72,9 +74,18 @@ export type Controller = QuorumListener & {
   /**
    * Decides one operation. If `decide` throws, its exception is the answer, and nothing is written.
    *
-   * @throws KafkaError NOT_CONTROLLER on standby, and if leadership is lost before the commit
+   * @throws KafkaError NOT_CONTROLLER on standby, before the metadata of ZooKeeper is copied, and if
+   * leadership is lost before the commit
    */
   write<T>(decide: (cluster: Cluster) => Decision<T>): Promise<T>
+  /**
+   * As `write`, for the registration of a node, which may precede the copy from ZooKeeper.
+   *
+   * @throws KafkaError REQUEST_TIMED_OUT during the copy; the node asks again
+   */
+  register<T>(decide: (cluster: Cluster) => Decision<T>): Promise<T>
+  /** Opens the transaction that takes the metadata of ZooKeeper. */
+  beginCopy(): CopyTransaction
   /** As `write`, in as many batches as needed, all in one turn. */
   writeCut<T>(decide: (cluster: Cluster) => Decision<T>): Promise<T>
   /**
@@ -154,6 +165,10 @@ export function hostController(ports: ControllerPorts): Controller {
     registrations,
   })
   const periodic = createPeriodic({ writer, cluster, jobs, fail })
+  const migration = hostZkMigration({
+    ...{ nodeId, quorum, writer, cluster, jobs, periodic, clock, log, fail },
+    resign: () => actor.send({ type: 'failed' }),
+  })
   let faulty = false
   transitions?.census.offer('election', () =>
     writer.epoch() === undefined ? [] : openElections(writer.image()),
@@ -177,8 +192,10 @@ export function hostController(ports: ControllerPorts): Controller {
         // The former controller may have ended between two slices of a job. A job takes up to two
         // steps for each partition, and one for its broker.
         if (2 * writer.image().partitionCount() + 1 >= slice) periodic.elect(electMissingLeaders)
+        migration.begin()
       },
       dropBrokers: () => {
+        migration.stop()
         jobs.end()
         registrations.end()
       },
@@ -218,6 +235,11 @@ export function hostController(ports: ControllerPorts): Controller {
     return answer
   }
 
+  function appendBatch(records: MetadataRecord[]): void {
+    checkSize(records)
+    writer.append(records)
+  }
+
   /** M3: if a record cannot be replayed, report it and stop leading. */
   function replaying(replay: () => void): void {
     if (faulty) return
@@ -253,12 +275,17 @@ export function hostController(ports: ControllerPorts): Controller {
   return {
     isActive: () => writer.epoch() !== undefined,
     image: () => writer.image(),
-    write: (decide) =>
-      decided(decide, (records) => {
-        checkSize(records)
-        writer.append(records)
-      }),
-    writeCut: (decide) => decided(decide, (records) => writer.appendCut(records)),
+    write: (decide) => decided(afterCopy(decide), appendBatch),
+    async register(decide) {
+      if (writer.epoch() !== undefined && writer.openTransaction()) {
+        refuse('REQUEST_TIMED_OUT', 'the controller copies the metadata of ZooKeeper; ask again')
+      }
+      const answer = await decided(decide, appendBatch)
+      migration.finalizeIfAgreed()
+      return answer
+    },
+    beginCopy: migration.beginCopy,
+    writeCut: (decide) => decided(afterCopy(decide), (records) => writer.appendCut(records)),
     async startJob(decide, until) {
       checkActive()
       const epoch = writer.epoch()
@@ -306,6 +333,14 @@ export function hostController(ports: ControllerPorts): Controller {
   }
 }
 
+/** Until its metadata is copied, the cluster belongs to the controller in ZooKeeper mode. */
+const afterCopy =
+  <T>(decide: (cluster: Cluster) => Decision<T>) =>
+  (cluster: Cluster): Decision<T> => {
+    if (cluster.image.zkMigrationState() !== 'preMigration') return decide(cluster)
+    throw notController('The controller is in pre-migration mode.')
+  }
+
 /** How often the active controller does its periodic work; 0: never. */
 const intervals = (config: LayeredConfig) => ({
   idleIntervalMs: config.int('metadata.max.idle.interval.ms'),
@@ -318,5 +353,8 @@ const intervals = (config: LayeredConfig) => ({
   uncleanIntervalMs: config.int('unclean.leader.election.interval.ms'),
 })
 
+/** Brokers in ZooKeeper mode answer no probes. */
 const incarnationsIn = (image: MetadataImage) =>
-  Array.from(image.brokers().values(), ({ id, incarnationId }) => ({ nodeId: id, incarnationId }))
+  [...image.brokers().values()]
+    .filter(({ isMigratingZkBroker }) => !isMigratingZkBroker)
+    .map(({ id, incarnationId }) => ({ nodeId: id, incarnationId }))

@@ -9,6 +9,7 @@ import type { UpdateFeatures } from '../../transport/schemas/57-update-features.
 import { ELR_FEATURE } from '../metadata/elr-version.ts'
 import type { FinalizedFeature, SupportedFeature } from '../metadata/features.ts'
 import { isSafeDowngrade, metadataVersion, STORES_ELR } from '../metadata/metadata-version.ts'
+import { isMigrating } from '../metadata/zk-migration.ts'
 import type { Cluster, Decision } from './cluster.ts'
 import { enablingRecords } from './min-isr.ts'
 
@@ -87,6 +88,9 @@ function updated(
   const isOfQuorum = name === KRAFT_VERSION_FEATURE
   const before = isOfQuorum ? kraftVersionIn(known) : (image.features().get(name) ?? 0)
   if (level === before) return []
+  if (isMigrating(image.zkMigrationState())) {
+    invalid(`Unable to modify ${name} while a ZK migration is in progress.`)
+  }
   if (isOfQuorum && level < before) invalid("Can't downgrade the version of this feature.")
   if (level < before && !mayFall)
     invalid("Can't downgrade this feature without a downgrade type, safe or unsafe")

@@ -4,7 +4,8 @@
  * served between two slices, and a slice waits while too many earlier ones are not committed.
  *
  * The first slice is written at once, so a job in a small cluster is one atomic batch. Jobs end
- * with the leadership (M4). Their records must be in an order in which that does no harm.
+ * with the leadership (M4). Their records must be in an order in which that does no harm. No slice
+ * is written while a metadata transaction is open.
  */
 import type { MetadataRecord } from '../../transport/records/metadata.ts'
 import type { Timer } from '../../transport/timers.ts'
@@ -40,11 +41,13 @@ export type Jobs = {
   cancel(name: string): void
   /** All records up to this offset are committed. */
   committed(offset: number): void
+  /** A metadata transaction has ended, so the jobs that waited go on. */
+  resume(): void
   end(): void
 }
 
 type Ports = {
-  writer: Pick<Writer, 'append'>
+  writer: Pick<Writer, 'append' | 'openTransaction'>
   clock: Clock
   /** The number of steps in a slice. */
   slice: number
@@ -82,6 +85,7 @@ export function createJobs({ writer, clock, slice, fail }: Ports): Jobs {
   }
 
   function writeSlice({ name, steps, applied }: Job): void {
+    if (writer.openTransaction()) return
     const { records, isLast } = takeSlice(steps, slice)
     if (records.length > 0) sliceEnds.push(writer.append(records))
     if (isLast) {
@@ -126,6 +130,7 @@ export function createJobs({ writer, clock, slice, fail }: Ports): Jobs {
         else waiters.push({ resolve, reject })
       }),
     cancel: remove,
+    resume: scheduleNext,
     committed(offset) {
       committedOffset = offset
       scheduleNext()

@@ -46,6 +46,8 @@ export type ChangeRules = {
   minIsr: number
   /** The ISR may become empty. Without ELR, its last member stays. */
   isElrEnabled: boolean
+  /** Some broker is in ZooKeeper mode, and follows LeaderAndIsr requests. */
+  hasZkBrokers?: boolean
   /** The log directory for a replica that is new in the partition. */
   directoryOf: (brokerId: number, partition: number) => string
   /** Absent while nobody watches the charts. */
@@ -101,8 +103,20 @@ export function partitionChange(
     eligibleLeaderReplicas: changedList(elr, before.elr),
     lastKnownElr: changedList(lastKnownElr, before.lastKnownElr),
   }
+  if (rules.hasZkBrokers && needsEpochInZkMode(before, change)) change.leader = elected.leader
   return isNothing(change) ? undefined : change
 }
+
+/**
+ * Brokers in ZooKeeper mode expect a new leader epoch when the ISR shrinks (KAFKA-15021), and with
+ * each step of a reassignment, as their own controller gave them one.
+ */
+const needsEpochInZkMode = (
+  before: PartitionState,
+  { isr, replicas, addingReplicas, removingReplicas }: RecordOf<'PartitionChangeRecord'>,
+): boolean =>
+  (isr !== null && before.isr.some((id) => !isr.includes(id))) ||
+  (replicas ?? addingReplicas ?? removingReplicas) !== null
 
 /** A record without changes. Applying it still raises the partition epoch. */
 export const unchangedPartition = (

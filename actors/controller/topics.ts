@@ -423,8 +423,10 @@ function addedPartitions(
       `One request can add at most ${RECORDS_MAX} partitions, not ${added}. Ask for ${present + RECORDS_MAX} first.`,
     )
   }
-  const first = topic.partition(0)
-  invariant(first !== undefined, 'a topic has partitions', { topic: topic.name })
+  // A topic that came from ZooKeeper may have gaps.
+  const first =
+    topic.partition(0) ??
+    refuse('INVALID_PARTITIONS', `Topic ${topic.name} has no partition 0; create it again.`)
   const replicationFactor = replicationFactorOf(first)
   if (assignments !== null && assignments.length !== added) {
     refuse(

@@ -17,7 +17,7 @@ export type Writer = {
   image(): MutableImage
   /** The epoch in which this node leads; undefined on standby. */
   epoch(): number | undefined
-  /** A former controller left a metadata transaction open. */
+  /** A metadata transaction has begun and not ended. The image shows the state before it. */
   openTransaction(): boolean
   begin(epoch: number): void
   /** Returns to the last committed state. */
@@ -32,10 +32,10 @@ export type Writer = {
   /** Appends as many batches as needed, in order. A failover may happen between them. */
   appendCut(records: readonly MetadataRecord[]): void
   /**
-   * Resolves when everything written so far is committed. @throws KafkaError NOT_CONTROLLER if
+   * Resolves when this offset is committed, by default that of the image. @throws KafkaError NOT_CONTROLLER if
    * leadership is lost first
    */
-  committed(): Promise<void>
+  committed(offset?: number): Promise<void>
   handleCommit(batch: CommittedBatch): void
   /** Takes effect with its last step. */
   handleLoadSnapshot(snapshot: LoadedSnapshot): Generator<void>
@@ -48,6 +48,8 @@ export function createWriter(quorum: Quorum, clock: Clock): Writer {
   let replay: Replay = createReplay(image)
   let activeEpoch: number | undefined
   let committedOffset = -1
+  /** The last offset that this node has written in its epoch. A transaction is ahead of the image. */
+  let writtenOffset = -1
 
   function append(records: readonly MetadataRecord[]): number {
     if (activeEpoch === undefined)
@@ -63,7 +65,8 @@ export function createWriter(quorum: Quorum, clock: Clock): Writer {
         appended,
         lastOffset,
       })
-      image.settle()
+      writtenOffset = lastOffset
+      image.settle(lastOffset)
       // A quorum of one node may have committed it already.
       image.commitJournal(committedOffset)
       return lastOffset
@@ -84,6 +87,7 @@ export function createWriter(quorum: Quorum, clock: Clock): Writer {
     openTransaction: () => replay.open() !== undefined,
     begin(epoch) {
       activeEpoch = epoch
+      writtenOffset = image.offset
       image.openJournal()
     },
     end() {
@@ -96,16 +100,16 @@ export function createWriter(quorum: Quorum, clock: Clock): Writer {
         append(records.slice(at, at + RECORDS_MAX))
       }
     },
-    async committed() {
+    async committed(offset = image.offset) {
       try {
-        await quorum.committed(image.offset)
+        await quorum.committed(offset)
       } catch (error) {
         if (error instanceof NotLeaderError) throw notController('leadership was lost; ask again')
         throw error
       }
     },
     handleCommit(batch) {
-      if (activeEpoch === undefined || batch.lastOffset > image.offset) {
+      if (activeEpoch === undefined || batch.lastOffset > writtenOffset) {
         // An active controller receives foreign batches only if they have no metadata records, such
         // as those of the quorum itself.
         invariant(
@@ -113,7 +117,7 @@ export function createWriter(quorum: Quorum, clock: Clock): Writer {
           'R15: one writer an epoch',
         )
         replay.apply(batch)
-        image.settle()
+        image.settle(batch.lastOffset)
       }
       committedOffset = batch.lastOffset
       image.commitJournal(committedOffset)

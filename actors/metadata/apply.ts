@@ -3,8 +3,7 @@
  * reason for those that change nothing. An unknown type, or a reference to something that does not
  * exist, is a fault (M3, M8).
  *
- * The image does not know metadata transactions: `replay.ts` holds their records back until the
- * end.
+ * The image does not know metadata transactions: `replay.ts` applies their records to a copy.
  */
 
 import type { MetadataRecord, RecordOf } from '../../transport/records/metadata.ts'
@@ -146,7 +145,7 @@ const appliers: { [T in MetadataRecord['type']]: Applier<RecordOf<T>> } = {
       elr: record.eligibleLeaderReplicas ?? [],
       lastKnownElr: record.lastKnownElr ?? [],
     }
-    addPartition(state, topic, next, () => check(next, record))
+    addPartition(state, topic, next, () => check(next, record, state.zkMigrationState !== 'none'))
     changes?.partition(topic.id, index)
   },
   PartitionChangeRecord(state, record, changes) {
@@ -154,7 +153,7 @@ const appliers: { [T in MetadataRecord['type']]: Applier<RecordOf<T>> } = {
     const before = topic.partition(record.partitionId)
     if (before === undefined) throw new ApplyError('there is no such partition', record)
     const next = changedPartition(before, record)
-    writePartition(state, topic, before, next, () => check(next, record))
+    writePartition(state, topic, before, next, () => check(next, record, !isConsistent(before)))
     changes?.partition(topic.id, next.partition)
     if (record.leader < 0 || before.isr.includes(record.leader)) return
     if (before.elr.includes(record.leader)) changes?.elected('fromElr')
@@ -318,14 +317,22 @@ export function changedPartition(
   }
 }
 
-/** Checks P9 and M8, as far as one record shows them. The epochs play no part in it. */
-function check(next: PartitionState, record: MetadataRecord): void {
+const isConsistent = ({ replicas, isr, leader }: PartitionState): boolean =>
+  isr.every((id) => replicas.includes(id)) && (leader === -1 || isr.includes(leader))
+
+/**
+ * Checks P9 and M8, as far as one record shows them. The epochs play no part in it.
+ *
+ * @param isFromZooKeeper ZooKeeper keeps replicas and ISR in two znodes, which may disagree
+ */
+function check(next: PartitionState, record: MetadataRecord, isFromZooKeeper: boolean): void {
   const { replicas, directories, isr, leader } = next
   const wrong = (claim: string): never => {
     throw new ApplyError(`${claim}: ${JSON.stringify(next)}`, record)
   }
   if (replicas.length === 0) wrong('a partition has replicas')
   if (directories.length !== replicas.length) wrong('each replica has one directory')
+  if (isFromZooKeeper) return
   if (!isr.every((id) => replicas.includes(id))) wrong('the ISR lies within the replicas')
   if (leader !== -1 && !isr.includes(leader)) wrong('the leader is in the ISR')
   if (next.elr.some((id) => isr.includes(id))) wrong('ISR and ELR are disjoint')

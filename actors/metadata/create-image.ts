@@ -24,10 +24,10 @@ export type MutableImage = MetadataImage & {
   /** Changes up to this offset are committed and can no longer be undone. */
   commitJournal(offset: number): void
   /**
-   * Assigns the changes so far to the offset that `advance` named. Only `commitJournal` forgets
+   * Assigns the changes so far to this offset, by default the one that `advance` named. Only `commitJournal` forgets
    * them.
    */
-  settle(): void
+  settle(offset?: number): void
   /** Undoes the changes since the last `settle`. The journal stays open. */
   rollback(): void
   /** Undoes everything that is not committed, and closes the journal. */
@@ -111,8 +111,8 @@ export function createImage(): MutableImage {
     onRevert: (back) => state.undo?.(back),
     partitionsInReassignment: () => [...walk('reassigning')],
     walkPartitions: walk,
-    countPartitions: state.partitions.count,
-    distinctStates: state.partitions.states,
+    countPartitions: (group) => state.partitions.count(group),
+    distinctStates: () => state.partitions.states(),
     leaderships: (brokerId) => state.partitions.count({ by: 'leader', brokerId }),
     partitionCount: () => state.partitions.size(),
     census() {
@@ -144,9 +144,9 @@ function createJournal(state: ImageState) {
       const { offset, epoch, timestampMs } = state
       state.undo?.(() => Object.assign(state, { offset, epoch, timestampMs }))
     },
-    settle(): void {
+    settle(offset = state.offset): void {
       if (state.undo === undefined) return
-      entries.push({ offset: state.offset, backs: current })
+      entries.push({ offset, backs: current })
       current = []
     },
     commit(offset: number): void {

@@ -52,3 +52,19 @@ export function collectChanges(): Changes {
     }),
   }
 }
+
+/** Adds the changes of a metadata transaction that has ended. */
+export function addDelta(changes: Changes, delta: MetadataDelta): void {
+  for (const [id, { name, partitions }] of delta.deletedTopics) {
+    changes.topicDeleted(id, name, partitions)
+  }
+  for (const [id, partitions] of delta.changedPartitions) {
+    for (const partition of partitions) changes.partition(id, partition)
+  }
+  for (const id of delta.changedBrokers) changes.broker(id)
+  for (const of of delta.changedConfigs) changes.config(of)
+  if (delta.featuresChanged) changes.features()
+  for (const how of ['unclean', 'fromElr'] as const) {
+    for (let left = delta.elections[how]; left > 0; left--) changes.elected(how)
+  }
+}

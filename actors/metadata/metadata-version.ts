@@ -11,8 +11,24 @@ export const METADATA_VERSION_MIN = 7
 /** New clusters begin with it. */
 export const METADATA_VERSION = 33
 
+/** The last level that a broker in ZooKeeper mode supports. */
+export const METADATA_VERSION_ZK_MAX = 21
+
 /** Names of levels that `format` writes; a release alone means its newest level. */
 export const metadataVersionNames: ReadonlyMap<string, number> = new Map([
+  ['3.6-IV1', 13],
+  ['3.6-IV2', 14],
+  ['3.6', 14],
+  ['3.7-IV0', 15],
+  ['3.7-IV1', 16],
+  ['3.7-IV2', 17],
+  ['3.7-IV3', 18],
+  ['3.7-IV4', 19],
+  ['3.7', 19],
+  ['3.8-IV0', 20],
+  ['3.8', 20],
+  ['3.9-IV0', 21],
+  ['3.9', 21],
   ['4.3-IV0', 30],
   ['4.3', 30],
   ['4.4-IV0', 31],

@@ -1,15 +1,18 @@
 /**
- * Replays committed batches into an image. The records of a metadata transaction (KIP-868) are held
- * back until its end, so that it becomes visible as a whole or not at all (R17).
+ * Replays committed batches into an image. The records of a metadata transaction (KIP-868) go into
+ * a copy of the image, which replaces it at the end. So the transaction becomes visible as a whole
+ * or not at all (R17), and its end takes no longer if it was large.
  *
- * Memory grows with the size of the transaction. Only the active controller writes them, and
- * Samsa's controller uses one only for the bootstrap records.
+ * The copy is cheap: only the bootstrap records and a migration from ZooKeeper use a transaction,
+ * and both begin without topics.
  */
 import type { MetadataRecord } from '../../transport/records/metadata.ts'
-import { ApplyError } from './apply.ts'
+import { ApplyError, applyRecord } from './apply.ts'
 import type { LoadedSnapshot } from './committed.ts'
 import { createImage, type MutableImage } from './create-image.ts'
-import type { Changes } from './delta.ts'
+import { addDelta, type Changes, collectChanges } from './delta.ts'
+import { allRecords } from './snapshot.ts'
+import { createState, type ImageState, replaceContents } from './state.ts'
 
 /** Builds the image that a snapshot holds, in steps, and returns it with the last one. */
 export function* replaySnapshot(snapshot: LoadedSnapshot): Generator<void, MutableImage> {
@@ -55,7 +58,7 @@ export type Replay = {
   open(): { name: string | null } | undefined
 }
 
-type Transaction = { name: string | null; records: MetadataRecord[] }
+type Transaction = { name: string | null; draft: ImageState; changes: Changes }
 
 export function createReplay(image: MutableImage): Replay {
   let open: Transaction | undefined
@@ -68,40 +71,43 @@ export function createReplay(image: MutableImage): Replay {
     })
   }
 
-  function hold({ records }: Transaction, record: MetadataRecord): void {
-    records.push(record)
-    image.onRevert(() => records.pop())
-  }
-
   function replay(record: MetadataRecord, changes: Changes | undefined): void {
     switch (record.type) {
       case 'BeginTransactionRecord':
         if (open !== undefined) throw new ApplyError('a transaction is open', record)
-        become({ name: record.name, records: [] })
+        become({ name: record.name, draft: copyOf(image.state), changes: collectChanges() })
         return
-      case 'EndTransactionRecord': {
+      case 'EndTransactionRecord':
         if (open === undefined) throw new ApplyError('no transaction is open', record)
-        const { records } = open
+        replaceContents(image.state, open.draft)
+        if (changes !== undefined) addDelta(changes, open.changes.delta(false))
         become(undefined)
-        for (const held of records) image.apply(held, changes)
         return
-      }
       case 'AbortTransactionRecord':
         if (open === undefined) throw new ApplyError('no transaction is open', record)
         become(undefined)
         return
       default:
         if (open === undefined) image.apply(record, changes)
-        else hold(open, record)
+        else {
+          open.draft.undo = image.state.undo
+          applyRecord(open.draft, record, open.changes)
+        }
     }
   }
 
   return {
     apply({ lastOffset, epoch, appendTimestampMs, records }, changes) {
       for (const record of records) replay(record, changes)
-      // The image does not contain the records that are held back, so its offset must wait as well.
+      // The image does not contain the records of an open transaction, so its offset must wait as well.
       if (open === undefined) image.advance(lastOffset, epoch, appendTimestampMs)
     },
     open: () => open && { name: open.name },
   }
+}
+
+function copyOf(state: ImageState): ImageState {
+  const copy = createState()
+  for (const record of allRecords(state)) applyRecord(copy, record)
+  return copy
 }

@@ -98,6 +98,20 @@ function setAside(state: ImageState) {
   }
 }
 
+/** The records of the image, for a reader that takes all of them before it changes. */
+export function* allRecords(state: ImageState): Generator<MetadataRecord> {
+  yield* featureRecords(state)
+  yield* brokerRecords(state)
+  yield* controllerRecords(state)
+  for (const topic of state.topicsById.values()) {
+    yield* topicRecords(topic, copyPartitions(state, topic))
+  }
+  yield* configRecords(state)
+  yield* quotaRecords(state.quotas)
+  yield* otherRecords(state)
+  yield* credentialRecords(state.credentials)
+}
+
 /** A hash that is equal on all nodes that applied the same records (M1), in any order of topics. */
 export function imageHash(image: MutableImage): string {
   const { state } = image

@@ -73,6 +73,19 @@ export function createState(): ImageState {
   }
 }
 
+/** Takes over the contents of `next`, which must not be used any more unless this is undone. */
+export function replaceContents(state: ImageState, next: ImageState): void {
+  for (const slot of state.slots.keys()) state.beforeChange?.(slot)
+  const before = contentsOf(state)
+  Object.assign(state, contentsOf(next))
+  state.undo?.(() => Object.assign(state, before))
+}
+
+function contentsOf(state: ImageState) {
+  const { offset, epoch, timestampMs, undo, beforeChange, ...contents } = state
+  return contents
+}
+
 export const configKey = ({ type, name }: ConfigResource): string => `${type}/${name}`
 
 export function resourceOf(key: string): ConfigResource {

@@ -20,3 +20,15 @@ export const zkMigrationRecord = (state: ZkMigrationState): RecordOf<'ZkMigratio
   type: 'ZkMigrationStateRecord',
   zkMigrationState: ZK_MIGRATION_STATES.indexOf(state),
 })
+
+/** Until the migration is finalized, the cluster may go back to ZooKeeper. */
+export const isMigrating = (state: ZkMigrationState): boolean =>
+  state === 'preMigration' || state === 'migration'
+
+/** The registered brokers that are still in ZooKeeper mode. */
+export const zkBrokerIds = (image: {
+  brokers(): ReadonlyMap<number, { id: number; isMigratingZkBroker: boolean }>
+}): number[] =>
+  [...image.brokers().values()].flatMap(({ id, isMigratingZkBroker }) =>
+    isMigratingZkBroker ? id : [],
+  )

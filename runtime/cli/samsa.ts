@@ -271,7 +271,7 @@ program
   .option('-I, --initial-controllers <voters>', 'id@host:port:directoryId,...')
   .option('-N, --no-initial-controllers', 'this node joins an existing quorum, without a vote')
   .option('-g, --ignore-formatted', 'skip folders that are already formatted')
-  .option('-r, --release-version <version>', 'the features of a release, such as 4.4 or 4.3-IV0')
+  .option('-r, --release-version <version>', 'the features of a release, such as 4.4 or 3.9-IV0')
   .option('-f, --feature <name=level>', 'the level of one feature; repeatable', collect)
   .option(
     '-S, --add-scram <user>',
@@ -289,7 +289,11 @@ One node after the other, as with Kafka's tool:
 
 A new disk or a further node, in an existing cluster. Never repeat -I or -s there: the node could
 vote twice.
-  $ samsa format -t ID -c 1.properties --no-initial-controllers --ignore-formatted`,
+  $ samsa format -t ID -c 1.properties --no-initial-controllers --ignore-formatted
+
+A controller that takes over from ZooKeeper. Give the id of that cluster, and the
+inter.broker.protocol.version of its brokers (3.9 by default):
+  $ samsa format -t ID -c controller.properties --release-version 3.9`,
   )
   .action((options) => running(false, async () => (await import('./format.ts')).format(options)))
 

@@ -8,6 +8,8 @@ import { type Controller, hostController } from '../../actors/controller/control
 import { registerSelf } from '../../actors/controller/register-self.ts'
 import { isMigrationEnabled } from '../../actors/metadata/zk-migration.ts'
 import { createMutationQuotas } from '../../actors/quota/mutations.ts'
+import { UserError } from '../system/user-error.ts'
+import { checkMigrationBootstrap, migrationFault } from './zk-migration-checks.ts'
 import { bootstrapOf } from '../storage/format/checkpoints.ts'
 import { controllerAuthorizer } from './authorizers.ts'
 import type { NodeBase } from './base.ts'
@@ -21,6 +23,10 @@ export function openController(base: NodeBase, metadata: NodeMetadata): NodeCont
   const { node, formatting, loggers, clock, link } = base
   const { store, quorum, loader, config, kraftVersion } = metadata
   const log = loggers.of('controller')
+  const isLogEmpty = store.log.endOffset() === 0
+  const bootstrapRecords = bootstrapOf(formatting, isLogEmpty, base.disk)
+  const isEnabled = isMigrationEnabled(config)
+  if (isEnabled && isLogEmpty) checkMigrationBootstrap(bootstrapRecords)
   const controller = hostController({
     ...{
       quorum,
@@ -33,12 +39,19 @@ export function openController(base: NodeBase, metadata: NodeMetadata): NodeCont
     },
     nodeId: node.nodeId,
     incarnationId: base.self.incarnationId,
-    bootstrapRecords: bootstrapOf(formatting, store.log.endOffset() === 0, base.disk),
+    bootstrapRecords,
     listenToBrokers: () => metadata.prober?.listen(),
     lastHeard: link.probes?.lastHeard,
   })
   base.lifecycle.onKill(controller.stop)
   quorum.listen(controller)
+  const isCurrent = () =>
+    controller.isActive() ||
+    loader.image().controllers().get(node.nodeId)?.incarnationId === base.self.incarnationId
+  loader.listen((image) => {
+    const fault = migrationFault(image, isEnabled, isCurrent)
+    if (fault !== undefined) base.halt(new UserError(fault))
+  })
   const host: ControllerHost = {
     ...{ config, log, controller, quorum, image: loader.image, logLevels: loggers.levels },
     nodeId: node.nodeId,
@@ -47,7 +60,7 @@ export function openController(base: NodeBase, metadata: NodeMetadata): NodeCont
     authorizer: controllerAuthorizer(base, controller),
     activeControllerId: () => quorum.leaderAndEpoch().leaderId,
     ...featuresOf(features, loader.image, kraftVersion),
-    zkMigrationReady: isMigrationEnabled(config),
+    zkMigrationReady: isEnabled,
   }
   serveController(link, host, clock)
   return { controller, host }

@@ -4,6 +4,7 @@ import { ELR_FEATURE, ELR_VERSION } from '../../../actors/metadata/elr-version.t
 import { GROUP_VERSION } from '../../../actors/metadata/group-version.ts'
 import {
   METADATA_VERSION,
+  METADATA_VERSION_ZK_MAX,
   metadataVersionNames,
 } from '../../../actors/metadata/metadata-version.ts'
 import { shareVersionFor } from '../../../actors/metadata/share-version.ts'
@@ -39,11 +40,13 @@ const defaults = (metadataLevel: number): Record<string, number> => ({
 /**
  * @param releaseVersion for example 4.3, 4.4.0 or 4.4-IV1
  * @param features `name=level`, as in `--feature`
+ * @param isMigrating the cluster comes from ZooKeeper
  * @throws UserError
  */
 export function bootstrapRecords(
   releaseVersion: string | undefined,
   features: string[],
+  isMigrating = false,
 ): MetadataRecord[] {
   const levels = new Map<string, number>()
   if (releaseVersion !== undefined) levels.set(METADATA_VERSION_FEATURE, levelOf(releaseVersion))
@@ -54,7 +57,18 @@ export function bootstrapRecords(
     }
     levels.set(name, level)
   }
-  const metadataLevel = levels.get(METADATA_VERSION_FEATURE) ?? METADATA_VERSION
+  const newest = isMigrating ? METADATA_VERSION_ZK_MAX : METADATA_VERSION
+  const metadataLevel = levels.get(METADATA_VERSION_FEATURE) ?? newest
+  if (metadataLevel > newest) {
+    throw new UserError(
+      `no broker in ZooKeeper mode supports metadata.version ${metadataLevel}; give --release-version 3.9, or the inter.broker.protocol.version of the brokers`,
+    )
+  }
+  if (metadataLevel <= METADATA_VERSION_ZK_MAX) {
+    const chosen = Object.keys(defaults(metadataLevel)).find((name) => levels.get(name))
+    if (chosen === undefined) return [featureLevel(METADATA_VERSION_FEATURE, metadataLevel)]
+    throw new UserError(`--feature ${chosen}: Kafka 3 does not have this feature; leave it out`)
+  }
   const others = Object.entries(defaults(metadataLevel)).flatMap(([name, byDefault]) => {
     const level = levels.get(name) ?? byDefault
     // Level 0 has no record, as in Kafka.

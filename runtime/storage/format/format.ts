@@ -12,6 +12,9 @@ import { existsSync, mkdirSync, readFileSync, realpathSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { match } from 'ts-pattern'
 import { present } from '../../../actors/common/invariant.ts'
+import { METADATA_VERSION_ZK_MAX } from '../../../actors/metadata/metadata-version.ts'
+import { isMigrationEnabled } from '../../../actors/metadata/zk-migration.ts'
+import type { MetadataRecord } from '../../../transport/records/metadata.ts'
 import type { Voter } from '../../../actors/quorum/types.ts'
 import type { NodeConfig } from '../../config/types.ts'
 import type { Disk } from '../../system/disk/disk.ts'
@@ -230,6 +233,22 @@ function acceptDraft(disk: Disk, path: string): void {
   disk.syncDirectory(path)
 }
 
+function firstRecords(nodes: NodeConfig[], options: FormatOptions, voters: Voter[]): MetadataRecord[] {
+  const isMigrating = nodes.some(({ roles, config }) => roles.controller && isMigrationEnabled(config))
+  if (isMigrating && options.clusterId === undefined) {
+    throw new UserError(
+      '--cluster-id is missing. A migration needs the id of the cluster in ZooKeeper, which samsa migrate check shows',
+    )
+  }
+  const features = bootstrapRecords(options.releaseVersion, options.features ?? [], isMigrating)
+  const [first] = features
+  const isBefore39 = first?.type === 'FeatureLevelRecord' && first.featureLevel < METADATA_VERSION_ZK_MAX
+  if (isBefore39 && voters.length > 0) {
+    throw new UserError('releases before 3.9 know only static voters; set controller.quorum.voters')
+  }
+  return [...features, ...(options.addScram ?? []).map(scramUserRecord)]
+}
+
 type Content = { bootstrap: Buffer; voters: Buffer | undefined }
 
 function writeCheckpoints(disk: Disk, { node, metadataDirectory }: Target, content: Content): void {
@@ -273,13 +292,7 @@ export function formatNodes(nodes: NodeConfig[], options: FormatOptions, nowMs: 
   )
   const voters = votersOf(targets, options, ids)
   const content: Content = {
-    bootstrap: encodeBootstrap(
-      [
-        ...bootstrapRecords(options.releaseVersion, options.features ?? []),
-        ...(options.addScram ?? []).map(scramUserRecord),
-      ],
-      nowMs,
-    ),
+    bootstrap: encodeBootstrap(firstRecords(nodes, options, voters), nowMs),
     voters: voters.length === 0 ? undefined : encodeVoters(voters, nowMs),
   }
   for (const { target, directory } of fresh) {

@@ -1,0 +1,45 @@
+/** Ends a controller whose zookeeper.metadata.migration.enable does not fit its cluster. */
+import type { MetadataImage } from '../../actors/metadata/image.ts'
+import { METADATA_VERSION_ZK_MAX, STORES_TRANSACTIONS } from '../../actors/metadata/metadata-version.ts'
+import { MIGRATION_ENABLE, zkBrokerIds } from '../../actors/metadata/zk-migration.ts'
+import type { MetadataRecord } from '../../transport/records/metadata.ts'
+import { UserError } from '../system/user-error.ts'
+
+const FORMAT_AGAIN =
+  'empty the folders of the new controllers, and format them with --release-version 3.9, or the inter.broker.protocol.version of the brokers'
+
+function levelFault(level: number | undefined): string | undefined {
+  if (level === undefined) return undefined
+  if (level >= STORES_TRANSACTIONS && level <= METADATA_VERSION_ZK_MAX) return undefined
+  return `a migration from ZooKeeper needs metadata.version ${STORES_TRANSACTIONS} to ${METADATA_VERSION_ZK_MAX}, but this controller was formatted with ${level}; ${FORMAT_AGAIN}`
+}
+
+/** @throws UserError if no migration can begin with these records */
+export function checkMigrationBootstrap(records: readonly MetadataRecord[]): void {
+  for (const record of records) {
+    if (record.type !== 'FeatureLevelRecord' || record.name !== 'metadata.version') continue
+    const fault = levelFault(record.featureLevel)
+    if (fault !== undefined) throw new UserError(fault)
+  }
+}
+
+/**
+ * @param isCurrent the image has reached the start of this process; an older one may show brokers
+ * that have left ZooKeeper mode since
+ * @returns a line for the operator; undefined if the controller may run
+ */
+export function migrationFault(
+  image: MetadataImage,
+  isEnabled: boolean,
+  isCurrent: () => boolean,
+): string | undefined {
+  const level = image.features().get('metadata.version')
+  const state = image.zkMigrationState()
+  if (isEnabled && state === 'none' && level !== undefined) {
+    return `${MIGRATION_ENABLE} is set, but this cluster began without it; remove the setting. To migrate, set it on all controllers before their first start: ${FORMAT_AGAIN}`
+  }
+  if (isEnabled) return state === 'preMigration' ? levelFault(level) : undefined
+  const ids = state === 'migration' && isCurrent() ? zkBrokerIds(image) : []
+  if (ids.length === 0) return undefined
+  return `the migration cannot be finalized while brokers are in ZooKeeper mode (${ids.join(', ')}); set ${MIGRATION_ENABLE}=true again, then restart them in KRaft mode, or unregister those that are gone for good`
+}

@@ -1,0 +1,160 @@
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import type { MutableImage } from '../../../../actors/metadata/create-image.ts'
+import { imageHash } from '../../../../actors/metadata/snapshot.ts'
+import { zkMigrationRecord } from '../../../../actors/metadata/zk-migration.ts'
+import { copyMetadata } from '../../../../actors/migration/copy.ts'
+import { migrationFault } from '../../../../runtime/node/zk-migration-checks.ts'
+import { bootstrapRecords } from '../../../../runtime/storage/format/features.ts'
+import { errorName } from '../../../../transport/protocol/errors.ts'
+import type { MetadataRecord } from '../../../../transport/records/metadata.ts'
+import { AllocateProducerIds } from '../../../../transport/schemas/67-allocate-producer-ids.ts'
+import { ControllerRegistration } from '../../../../transport/schemas/70-controller-registration.ts'
+import { active, incarnation, settle, type World } from './world.ts'
+
+const zkMode = (level = 33) => ({
+  isMigratingZkBroker: true,
+  features: [{ name: 'metadata.version', minSupportedVersion: level, maxSupportedVersion: level }],
+})
+
+async function beforeCopy() {
+  const it = await active({ 'zookeeper.metadata.migration.enable': 'true' })
+  const epochs = new Map<number, number>()
+  for (const id of [1, 2, 3]) {
+    const { epoch } = await it.register(id, zkMode())
+    await it.beat(id, epoch)
+    epochs.set(id, epoch)
+  }
+  return { it, epochs }
+}
+
+const topicId = incarnation('orders')
+const topic: MetadataRecord = { type: 'TopicRecord', name: 'orders', topicId }
+const partition = (partitionId: number, leader: number, isr: number[]): MetadataRecord => ({
+  type: 'PartitionRecord',
+  ...{ topicId, partitionId, leader, isr, replicas: [1, 2, 3], directories: [] },
+  ...{ addingReplicas: [], removingReplicas: [], leaderRecoveryState: 0 },
+  ...{ leaderEpoch: 5, partitionEpoch: 9, eligibleLeaderReplicas: null, lastKnownElr: null },
+})
+
+/** Yields the topic, runs `meanwhile`, and yields the rest. */
+async function* znodes(rest: MetadataRecord[], meanwhile?: () => Promise<unknown>) {
+  yield [topic]
+  await meanwhile?.()
+  yield rest
+}
+
+const failure = (copy: Promise<void>) => copy.then(() => '', String)
+
+function assertSameImages(it: World): void {
+  assert.is(imageHash(it.controller.image() as MutableImage), imageHash(it.committed()))
+  assert.equal(it.faults, [])
+}
+
+function leaderAndIsr(it: World, index: number) {
+  const state = it.committed().topicById(topicId)?.partition(index)
+  return [state?.leader, state?.isr, state?.leaderEpoch]
+}
+
+test('before the copy, only brokers in ZooKeeper mode register, and nothing else changes', async () => {
+  const { it, epochs } = await beforeCopy()
+  assert.is(it.committed().zkMigrationState(), 'preMigration')
+  assert.is((await it.register(4)).error, 'BROKER_ID_NOT_REGISTERED')
+  assert.is((await it.register(4, zkMode(20))).error, 'UNSUPPORTED_VERSION')
+  assert.is((await it.register(4, { ...zkMode(), listeners: [] })).error, 'INVALID_REGISTRATION')
+  const ids = await it.ask(AllocateProducerIds, { brokerId: 1, brokerEpoch: epochs.get(1)! })
+  assert.is(errorName(ids.errorCode), 'NOT_CONTROLLER')
+})
+
+test('fencing and registrations wait for the end of the copy, and the partitions are repaired', async () => {
+  const { it, epochs } = await beforeCopy()
+  epochs.delete(3)
+  const rest = [partition(0, 3, [3, 1]), partition(1, 1, [1, 3]), partition(2, -1, [2, 7])]
+  await copyMetadata(
+    it.controller,
+    znodes(rest, async () => {
+      await it.live(20_000, epochs)
+      assert.is(it.committed().brokers().get(3)?.fenced, false)
+      assert.is((await it.register(4, zkMode())).error, 'REQUEST_TIMED_OUT')
+    }),
+  )
+  await it.live(1_000, epochs)
+  assert.is(it.committed().zkMigrationState(), 'migration')
+  assert.is(it.committed().brokers().get(3)?.fenced, true)
+  assert.equal(leaderAndIsr(it, 0), [1, [1], 6])
+  assert.equal(leaderAndIsr(it, 1), [1, [1], 6])
+  assert.equal(leaderAndIsr(it, 2), [2, [2], 6])
+  assert.is((await it.register(4)).error, 'NONE')
+  assertSameImages(it)
+  assert.match(migrationFault(it.committed(), false, () => true) ?? '', '(1, 2, 3)')
+})
+
+test('a copy that fails is aborted, and the next one succeeds', async () => {
+  const { it } = await beforeCopy()
+  assert.match(await failure(copyMetadata(it.controller, znodes([topic]))), 'contradicts itself')
+  assert.is(it.records().at(-1)?.type, 'AbortTransactionRecord')
+  assert.is(it.committed().topicCount(), 0)
+  await copyMetadata(it.controller, znodes([partition(0, 1, [1, 2, 3])]))
+  assert.equal(leaderAndIsr(it, 0), [1, [1, 2, 3], 5])
+  assertSameImages(it)
+})
+
+for (const uncommitted of ['lost', 'kept'] as const) {
+  test(`the end of a copy is ${uncommitted} in a failover`, async () => {
+    const { it } = await beforeCopy()
+    const slowDown = async () => {
+      it.quorum.commits = 'when told'
+    }
+    const copy = failure(copyMetadata(it.controller, znodes([partition(0, 1, [1])], slowDown)))
+    await settle()
+    await settle()
+    assert.is(it.records().at(-1)?.type, 'EndTransactionRecord')
+    await it.quorum.depose(uncommitted)
+    assert.match(await copy, 'leadership was lost')
+    it.quorum.commits = 'at once'
+    await it.quorum.lead(3)
+    assert.is(it.committed().partitionCount(), uncommitted === 'kept' ? 1 : 0)
+    assertSameImages(it)
+  })
+}
+
+test('a copy writes nothing in a later epoch', async () => {
+  const { it } = await beforeCopy()
+  const reelect = () => it.quorum.depose('lost').then(() => it.quorum.lead(3))
+  const copy = copyMetadata(it.controller, znodes([partition(0, 1, [1])], reelect))
+  assert.match(await failure(copy), 'leadership was lost')
+  assert.is(it.records().at(-1)?.type, 'AbortTransactionRecord')
+  assertSameImages(it)
+})
+
+test('the migration ends only when most voters run without the setting', async () => {
+  const it = await active()
+  it.quorum.voters = () => [1, 2, 3].map((id) => ({ id })) as never
+  const register = (controllerId: number, zkMigrationReady: boolean) =>
+    it.ask(ControllerRegistration, {
+      ...{ controllerId, zkMigrationReady, listeners: [], features: [] },
+      incarnationId: incarnation('controller'),
+    })
+  await register(2, true)
+  await register(3, true)
+  await it.controller.write(() => ({ records: [zkMigrationRecord('migration')], answer: 0 }))
+  await it.quorum.lead(2)
+  await it.clock.advance(10_000)
+  assert.is(it.controller.isActive(), false)
+  await it.quorum.lead(9)
+  assert.is(it.committed().zkMigrationState(), 'migration')
+  await register(2, false)
+  await settle()
+  assert.is(it.committed().zkMigrationState(), 'postMigration')
+  assert.is((await it.register(4, zkMode())).error, 'BROKER_ID_NOT_REGISTERED')
+})
+
+test('a migrating controller is formatted at level 21, without other features', () => {
+  const level = { type: 'FeatureLevelRecord', name: 'metadata.version', featureLevel: 21 }
+  assert.equal(bootstrapRecords(undefined, [], true), [level])
+  assert.equal(bootstrapRecords('3.9.1', []), [level])
+  assert.throws(() => bootstrapRecords('4.4', [], true), /no broker in ZooKeeper mode/)
+  assert.throws(() => bootstrapRecords('3.9', ['group.version=1']), /leave it out/)
+})
+
+test.run()
