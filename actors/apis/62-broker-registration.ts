@@ -33,7 +33,10 @@ export const brokerRegistration = handler<typeof BrokerRegistration, ControllerH
         // The answer has no message, so the operator of a migration finds the reason only here.
         const isWaiting = why instanceof KafkaError && why.code === 'DUPLICATE_BROKER_REGISTRATION'
         if (request.isMigratingZkBroker && why instanceof KafkaError && !isWaiting) {
-          log.warn({ brokerId: request.brokerId }, `a broker in ZooKeeper mode is refused: ${why.message}`)
+          log.warn(
+            { brokerId: request.brokerId },
+            `a broker in ZooKeeper mode is refused: ${why.message}`,
+          )
         }
         throw why
       }

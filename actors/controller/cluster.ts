@@ -103,7 +103,11 @@ export function directoryChooser(cluster: Cluster): ChangeRules['directoryOf'] {
 }
 
 function usableDirectories({ image, withdrawing }: Cluster, brokerId: number): string[] {
-  const { logDirs = [], cordonedLogDirs = [], isMigratingZkBroker } = image.brokers().get(brokerId) ?? {}
+  const {
+    logDirs = [],
+    cordonedLogDirs = [],
+    isMigratingZkBroker,
+  } = image.brokers().get(brokerId) ?? {}
   // A broker in ZooKeeper mode chooses a directory itself, and reports it only in KRaft mode.
   if (isMigratingZkBroker) return []
   const online = logDirs.filter((id) => !withdrawing.directories.has(id))

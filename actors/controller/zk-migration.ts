@@ -21,7 +21,7 @@ import type { Clock } from '../ports/clock.ts'
 import type { Logger } from '../ports/logger.ts'
 import { NotLeaderError, type Quorum } from '../quorum/types.ts'
 import { bulkChanges } from './bulk-changes.ts'
-import { type Cluster, isActive } from './cluster.ts'
+import { type Cluster, mayLead } from './cluster.ts'
 import type { Job, Jobs, Steps } from './jobs.ts'
 import type { Periodic } from './periodic.ts'
 import { notController, type Writer } from './writer.ts'
@@ -148,7 +148,9 @@ function* repairSteps(cluster: Cluster): Steps {
       const partition = topic.partition(index)
       if (partition === undefined) continue
       const members = partition.isr.filter((id) => partition.replicas.includes(id))
-      const alive = members.filter((id) => isActive(cluster.image.brokers().get(id)))
+      const alive = members.filter((id) => mayLead(cluster, id))
+      // The job that removes a broker decides which member is the last.
+      if (alive.length === 0 && members.some((id) => cluster.withdrawing.brokers.has(id))) continue
       // If no member is alive, the leader stays as the last one, because it has the most records.
       const last = members.includes(partition.leader) ? [partition.leader] : members
       const isr = alive.length > 0 ? alive : last

@@ -8,14 +8,14 @@ import { type Controller, hostController } from '../../actors/controller/control
 import { registerSelf } from '../../actors/controller/register-self.ts'
 import { isMigrationEnabled } from '../../actors/metadata/zk-migration.ts'
 import { createMutationQuotas } from '../../actors/quota/mutations.ts'
-import { UserError } from '../system/user-error.ts'
-import { checkMigrationBootstrap, migrationFault } from './zk-migration-checks.ts'
 import { bootstrapOf } from '../storage/format/checkpoints.ts'
+import { UserError } from '../system/user-error.ts'
 import { controllerAuthorizer } from './authorizers.ts'
 import type { NodeBase } from './base.ts'
 import { features } from './features.ts'
 import { type BoundListener, endpointsOf } from './listeners.ts'
 import type { NodeMetadata } from './metadata.ts'
+import { checkMigrationBootstrap, migrationFault } from './zk-migration-checks.ts'
 
 export type NodeController = { controller: Controller; host: ControllerHost }
 

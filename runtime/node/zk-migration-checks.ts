@@ -1,6 +1,9 @@
 /** Ends a controller whose zookeeper.metadata.migration.enable does not fit its cluster. */
 import type { MetadataImage } from '../../actors/metadata/image.ts'
-import { METADATA_VERSION_ZK_MAX, STORES_TRANSACTIONS } from '../../actors/metadata/metadata-version.ts'
+import {
+  METADATA_VERSION_ZK_MAX,
+  STORES_TRANSACTIONS,
+} from '../../actors/metadata/metadata-version.ts'
 import { MIGRATION_ENABLE, zkBrokerIds } from '../../actors/metadata/zk-migration.ts'
 import type { MetadataRecord } from '../../transport/records/metadata.ts'
 import { UserError } from '../system/user-error.ts'

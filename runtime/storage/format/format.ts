@@ -14,8 +14,8 @@ import { match } from 'ts-pattern'
 import { present } from '../../../actors/common/invariant.ts'
 import { METADATA_VERSION_ZK_MAX } from '../../../actors/metadata/metadata-version.ts'
 import { isMigrationEnabled } from '../../../actors/metadata/zk-migration.ts'
-import type { MetadataRecord } from '../../../transport/records/metadata.ts'
 import type { Voter } from '../../../actors/quorum/types.ts'
+import type { MetadataRecord } from '../../../transport/records/metadata.ts'
 import type { NodeConfig } from '../../config/types.ts'
 import type { Disk } from '../../system/disk/disk.ts'
 import { nodeDisk } from '../../system/disk/node-disk.ts'
@@ -233,8 +233,14 @@ function acceptDraft(disk: Disk, path: string): void {
   disk.syncDirectory(path)
 }
 
-function firstRecords(nodes: NodeConfig[], options: FormatOptions, voters: Voter[]): MetadataRecord[] {
-  const isMigrating = nodes.some(({ roles, config }) => roles.controller && isMigrationEnabled(config))
+function firstRecords(
+  nodes: NodeConfig[],
+  options: FormatOptions,
+  voters: Voter[],
+): MetadataRecord[] {
+  const isMigrating = nodes.some(
+    ({ roles, config }) => roles.controller && isMigrationEnabled(config),
+  )
   if (isMigrating && options.clusterId === undefined) {
     throw new UserError(
       '--cluster-id is missing. A migration needs the id of the cluster in ZooKeeper, which samsa migrate check shows',
@@ -242,7 +248,8 @@ function firstRecords(nodes: NodeConfig[], options: FormatOptions, voters: Voter
   }
   const features = bootstrapRecords(options.releaseVersion, options.features ?? [], isMigrating)
   const [first] = features
-  const isBefore39 = first?.type === 'FeatureLevelRecord' && first.featureLevel < METADATA_VERSION_ZK_MAX
+  const isBefore39 =
+    first?.type === 'FeatureLevelRecord' && first.featureLevel < METADATA_VERSION_ZK_MAX
   if (isBefore39 && voters.length > 0) {
     throw new UserError('releases before 3.9 know only static voters; set controller.quorum.voters')
   }
