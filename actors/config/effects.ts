@@ -53,7 +53,6 @@ const fixed: Entry[] = [
     effect: 'fixed',
     of: 'sockets: each request between nodes has its own timeout, and the system sizes the buffers',
     names: [
-      'controller.socket.timeout.ms',
       'replica.socket.receive.buffer.bytes',
       'socket.receive.buffer.bytes',
       'socket.send.buffer.bytes',

@@ -71,6 +71,7 @@ export async function openBase(options: BaseOptions) {
       disk,
       random,
       openListener,
+      dial,
       directories,
     },
     ...{ self, link, messages, halt: lifecycle.halt, nodesInProcess },

@@ -41,7 +41,10 @@ export type TcpPorts = {
 
 type ChannelPorts = Pick<TcpPorts, 'node' | 'clock' | 'log' | 'random' | 'dial' | 'known'>
 
-function channelOf({ listener, protocol, login }: NodeChannel, ports: ChannelPorts): Channel {
+export function channelOf(
+  { listener, protocol, login }: NodeChannel,
+  ports: ChannelPorts,
+): Channel {
   const { node, clock, log, random, known } = ports
   const config = () => known()?.config ?? node.config
   return {

@@ -1,0 +1,71 @@
+/** The connection to one ZooKeeper-mode broker. It is opened when a request needs it. */
+import type { Wire } from '../../../transport/client/wire.ts'
+import {
+  type Channel,
+  type Connection,
+  openConnection,
+} from '../../../transport/links/tcp/connection.ts'
+import type { BrokerState } from '../../metadata/image.ts'
+import type { Clock } from '../../ports/clock.ts'
+import { type Order, partitionsIn } from './requests.ts'
+import { type Answer, send } from './send.ts'
+
+export type LinePorts = {
+  nodeId: number
+  zkControllerEpoch: number
+  clock: Clock
+  /** The name of the brokers' inter-broker listener, and how to connect to it. */
+  listener: string
+  channel: Channel
+  /** controller.socket.timeout.ms */
+  timeoutMs: number
+  /** socket.request.max.bytes */
+  requestBytesMax: number
+}
+
+/** A broker answers only after it has created or deleted the folder of each replica. */
+const MS_PER_PARTITION = 10
+
+export function lineTo(broker: BrokerState, ports: LinePorts) {
+  const { nodeId, clock, listener, channel, timeoutMs } = ports
+  let wire: Wire | undefined
+  let connection: Connection | undefined
+
+  function connect(): Promise<Connection> {
+    wire?.close()
+    const address = broker.endpoints.find(({ name }) => name === listener)
+    if (address === undefined) {
+      const names = broker.endpoints.map(({ name }) => name).join(', ')
+      throw new Error(
+        `it has no listener ${listener}; set inter.broker.listener.name of the controllers to that of the brokers, which is one of ${names}`,
+      )
+    }
+    const opened = openConnection(
+      address,
+      { clock, channel, clientId: `${nodeId}`, answerBytesMax: ports.requestBytesMax },
+      { timeoutMs, onEnd() {} },
+    )
+    wire = opened.wire
+    return opened.ready
+  }
+
+  return {
+    /** One at a time. @throws if the broker cannot be reached or does not answer */
+    async ask(order: Order): Promise<Answer> {
+      if (!connection?.wire.isOpen() || clock.monotonic() >= connection.usableUntil) {
+        connection = await connect()
+      }
+      const sender = {
+        controllerId: nodeId,
+        controllerEpoch: ports.zkControllerEpoch,
+        brokerEpoch: broker.epoch,
+        listener,
+        timeoutMs:
+          timeoutMs +
+          (order.api === 'UpdateMetadata' ? 0 : MS_PER_PARTITION * partitionsIn(order.topicStates)),
+      }
+      return send(connection, sender, order)
+    },
+    close: () => wire?.close(),
+  }
+}

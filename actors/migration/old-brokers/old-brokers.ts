@@ -1,0 +1,177 @@
+/**
+ * Drives the brokers that still run in ZooKeeper mode. They follow the metadata log, but act only on
+ * LeaderAndIsr, StopReplica and UpdateMetadata.
+ *
+ * Source: KIP-866; Kafka's MigrationPropagator.
+ * A broker gets everything when it is first seen unfenced, and then the changes of each round. It
+ * starts and asks to be unfenced without any request. A fenced broker gets changes for as long as it
+ * answers, so that it gives up its leaderships.
+ */
+import { sleep } from '../../../transport/timers.ts'
+import { areSameDirectories } from '../../metadata/directory-ids.ts'
+import type { BrokerState, MetadataImage } from '../../metadata/image.ts'
+import type { Changed } from '../common/types.ts'
+import { everything, newsOf, type Removals, type Round, stillRemoved } from './news.ts'
+import { type Orders, ordersOf } from './orders.ts'
+import { type Queue, type QueuePorts, queueFor } from './queue.ts'
+import { liveBrokers, partitionsIn } from './requests.ts'
+
+export type OldBrokersPorts = QueuePorts
+
+/** The promises resolve when the requests are queued. The image must stand still until then. */
+export type OldBrokers = {
+  sendAll(image: MetadataImage): Promise<void>
+  sendChanges(image: MetadataImage, changed: Changed): Promise<void>
+  /** A lasting failure at an unfenced broker, with advice. */
+  problem(): string | undefined
+  close(): void
+}
+
+type Target = {
+  broker: BrokerState
+  queue: Queue | undefined
+  /**
+   * The removals that the broker has not confirmed, with their numbers of partitions. They outlast
+   * its restart, because a full request only renames the folders of stray replicas.
+   */
+  owed: Map<Removals, number>
+}
+type Targets = Map<number, Target>
+
+/** Beyond this, the oldest removals are left to the full requests. */
+const OWED_PARTITIONS_MAX = 100_000
+const OWED_ROUNDS_MAX = 10_000
+
+export function driveOldBrokers(ports: OldBrokersPorts): OldBrokers {
+  const targets: Targets = new Map()
+  let lastLive: Round['live'] = new Map()
+  let isClosed = false
+
+  async function sendRound(image: MetadataImage, changed?: Changed): Promise<void> {
+    if (isClosed) return
+    follow(targets, image, ports)
+    const brokers = liveBrokers(image)
+    const live = new Map(brokers.map((broker) => [broker.id, { ...broker }]))
+    const before = lastLive
+    lastLive = live
+    if (targets.size === 0) return
+    const pause = () => sleep(ports.clock, 0)
+    const round = { image, live, pause, controllerEpoch: ports.zkControllerEpoch }
+    const orders = ordersOf([...live.values()], ports.requestBytesMax)
+    if (changed) await queueChanges(targets, round, orders, changed, before)
+    await queueEverything(targets, round, orders)
+  }
+
+  function closeQueues(): void {
+    for (const target of targets.values()) closeQueue(target)
+  }
+
+  return {
+    sendAll(image) {
+      closeQueues()
+      return sendRound(image)
+    },
+    sendChanges: sendRound,
+    problem() {
+      for (const { broker, queue } of targets.values()) {
+        const why = broker.fenced ? undefined : queue?.problem()
+        if (why !== undefined) return `broker ${broker.id}: ${why}`
+      }
+      return undefined
+    },
+    close() {
+      isClosed = true
+      closeQueues()
+      targets.clear()
+    },
+  }
+}
+
+function closeQueue(target: Target): void {
+  target.queue?.close()
+  target.queue = undefined
+}
+
+/** Opens and closes queues as brokers register, restart, are fenced, or change to KRaft mode. */
+function follow(targets: Targets, image: MetadataImage, ports: QueuePorts): void {
+  for (const [id, target] of targets) {
+    if (image.brokers().get(id)?.isMigratingZkBroker) continue
+    closeQueue(target)
+    targets.delete(id)
+  }
+  for (const broker of image.brokers().values()) {
+    if (!broker.isMigratingZkBroker) continue
+    const target = targets.get(broker.id) ?? { broker, queue: undefined, owed: new Map() }
+    targets.set(broker.id, target)
+    target.broker = { ...broker }
+    const { queue } = target
+    const isGone = broker.fenced && (queue?.isFailing() || queue?.isBehind())
+    if (isGone || queue?.brokerEpoch !== broker.epoch) closeQueue(target)
+    if (!broker.fenced) target.queue ??= queueFor(target.broker, ports)
+  }
+}
+
+function owe({ owed }: Target, removals: Removals): void {
+  const size = partitionsIn(removals.deleted) + partitionsIn(removals.stops)
+  if (size === 0) return
+  let total = [...owed.values()].reduce((sum, each) => sum + each, size)
+  for (const [oldest, each] of owed) {
+    if (total <= OWED_PARTITIONS_MAX && owed.size < OWED_ROUNDS_MAX) break
+    owed.delete(oldest)
+    total -= each
+  }
+  owed.set(removals, size)
+}
+
+async function queueChanges(
+  targets: Targets,
+  round: Round,
+  orders: Orders,
+  changed: Changed,
+  before: Round['live'],
+): Promise<void> {
+  const { live } = round
+  const ids = [...new Set([...before.keys(), ...live.keys()])]
+  const switched = ids.filter((id) => {
+    const [was, is] = [before.get(id), live.get(id)]
+    return !was || !is || !areSameDirectories(was.logDirs, is.logDirs)
+  })
+  const hasOtherBrokers = ids.some((id) => before.get(id)?.epoch !== live.get(id)?.epoch)
+  const news = await newsOf(round, [...targets.keys()], changed, switched)
+  const metadata = orders.metadata(news.cached)
+  for (const [id, target] of targets) {
+    const removals = { deleted: news.deleted, stops: news.stops.get(id) ?? [] }
+    owe(target, removals)
+    target.queue?.pushChanges([
+      // A follower must know its leader's address before it is told to follow.
+      ...(hasOtherBrokers ? [orders.brokers()] : []),
+      ...orders.removals(removals, () => target.owed.delete(removals)),
+      ...orders.roles(news.roles.get(id) ?? []),
+      ...metadata,
+    ])
+  }
+}
+
+async function queueEverything(targets: Targets, round: Round, orders: Orders): Promise<void> {
+  const behind = [...targets.values()].filter(({ queue }) => queue?.wantsEverything())
+  if (behind.length === 0) return
+  const { cached, roles } = await everything(
+    round,
+    behind.map(({ broker }) => broker.id),
+  )
+  const metadata = orders.allMetadata(cached)
+  for (const target of behind) {
+    const { broker, owed, queue } = target
+    const missed = [...owed.keys()]
+    const settle = () => {
+      for (const removals of missed) owed.delete(removals)
+    }
+    queue?.pushEverything([
+      ...orders.removals(stillRemoved(round.image, broker.id, missed), settle),
+      ...metadata,
+      ...orders.roles(roles.get(broker.id) ?? [], queue.takesFull()),
+    ])
+    // The first request is encoded as soon as the connection is open.
+    await round.pause()
+  }
+}

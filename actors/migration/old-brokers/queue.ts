@@ -1,0 +1,145 @@
+/** The requests for one incarnation of a ZooKeeper-mode broker. They leave in order, one at a time. */
+import type { Timer } from '../../../transport/timers.ts'
+import type { BrokerState } from '../../metadata/image.ts'
+import type { Logger } from '../../ports/logger.ts'
+import { type LinePorts, lineTo } from './line.ts'
+import { failedReplicas, refusals, SEE_ITS_LOG } from './refusals.ts'
+import { type Order, partitionsIn } from './requests.ts'
+
+export type QueuePorts = LinePorts & { log: Logger }
+
+/** Beyond these, it is cheaper to send everything again. */
+const REQUESTS_MAX = 1_000
+const PARTITIONS_MAX = 200_000
+const BACKOFF_MS = 100
+const BACKOFF_MS_MAX = 2_000
+/** A broker that stops or restarts causes shorter failures. */
+const LASTING_MS = 5_000
+
+type Row = {
+  orders: Order[]
+  /** The orders that bring the broker up to date do not count towards the limits. */
+  exempt: Set<Order>
+  /** The broker has missed something, and gets no changes until it has got everything. */
+  isBehind: boolean
+  /** False once a full LeaderAndIsr has failed, as it does if a log has no topic id. */
+  takesFull: boolean
+  failure: { why: string; since: number; count: number } | undefined
+}
+
+export type Queue = ReturnType<typeof queueFor>
+
+function drop(row: Row): void {
+  row.orders = []
+  row.exempt.clear()
+  row.isBehind = true
+}
+
+export function queueFor(broker: BrokerState, ports: QueuePorts) {
+  const row: Row = {
+    orders: [],
+    exempt: new Set(),
+    isBehind: true,
+    takesFull: true,
+    failure: undefined,
+  }
+  const sender = senderOf(row, broker, ports)
+  return {
+    brokerEpoch: broker.epoch,
+    isBehind: () => row.isBehind,
+    isFailing: () => row.failure !== undefined,
+    takesFull: () => row.takesFull,
+    /** Not before the backoff is over, because reading the whole image is costly. */
+    wantsEverything: () => row.isBehind && !sender.isBusy(),
+    pushEverything(orders: Order[]): void {
+      Object.assign(row, { orders, exempt: new Set(orders), isBehind: false })
+      sender.wake()
+    },
+    pushChanges(orders: Order[]): void {
+      if (row.isBehind || orders.length === 0) return
+      const waiting = row.orders.filter((order) => !row.exempt.has(order))
+      const partitions = waiting.reduce((sum, order) => sum + partitionsIn(order.topicStates), 0)
+      if (waiting.length >= REQUESTS_MAX || partitions >= PARTITIONS_MAX) {
+        ports.log.warn(
+          { brokerId: broker.id },
+          'a ZooKeeper-mode broker is too far behind, and will get everything again',
+        )
+        drop(row)
+        return
+      }
+      row.orders = row.orders.concat(orders)
+      sender.wake()
+    },
+    problem(): string | undefined {
+      const { failure } = row
+      const lasts = failure && ports.clock.monotonic() - failure.since >= LASTING_MS
+      return lasts ? failure.why : sender.replicas.problem()
+    },
+    close(): void {
+      drop(row)
+      sender.close()
+    },
+  }
+}
+
+function senderOf(row: Row, broker: BrokerState, ports: QueuePorts) {
+  const { clock } = ports
+  const log = ports.log.child({ brokerId: broker.id })
+  const line = lineTo(broker, ports)
+  const replicas = failedReplicas()
+  let state: 'idle' | 'busy' | 'closed' = 'idle'
+  let timer: Timer | undefined
+
+  /** @returns why it has failed */
+  async function deliver(order: Order): Promise<string | undefined> {
+    const answer = await line.ask(order)
+    const { error } = answer
+    if (error !== 'NONE') {
+      if (refusals[error] === undefined) {
+        drop(row)
+        if (order.api === 'LeaderAndIsr' && order.isFull) row.takesFull = false
+      }
+      return `it answers ${order.api} with ${error}; ${refusals[error] ?? SEE_ITS_LOG}`
+    }
+    order.onDone?.()
+    row.exempt.delete(order)
+    if (row.orders[0] === order) row.orders.shift()
+    const fresh = replicas.note(answer)
+    if (fresh.size > 0)
+      log.error({ why: replicas.problem() }, 'replicas of a ZooKeeper-mode broker have failed')
+    // The broker still has an older topic of that name. A full request makes it set that aside.
+    if (fresh.has('INCONSISTENT_TOPIC_ID') && !order.isFull) drop(row)
+    // A broker that fails each time at a later request has not recovered.
+    if (row.orders.length === 0) row.failure = undefined
+    return undefined
+  }
+
+  async function next(): Promise<void> {
+    const [order] = row.orders
+    if (state === 'closed') return
+    state = order === undefined ? 'idle' : 'busy'
+    if (order === undefined) return
+    const why = await deliver(order).catch((error: Error) => error.message)
+    if (isClosed()) return
+    if (why === undefined) return void next()
+    if (why !== row.failure?.why)
+      log.warn({ why }, 'a request to a ZooKeeper-mode broker has failed')
+    const { since = clock.monotonic(), count = 0 } = row.failure ?? {}
+    row.failure = { why, since, count: count + 1 }
+    timer = clock.setTimeout(() => void next(), Math.min(BACKOFF_MS_MAX, BACKOFF_MS * 2 ** count))
+  }
+  const isClosed = () => state === 'closed'
+
+  return {
+    replicas,
+    isBusy: () => state === 'busy',
+    wake(): void {
+      if (state === 'idle') void next()
+    },
+    close(): void {
+      state = 'closed'
+      if (timer !== undefined) clock.clearTimeout(timer)
+      line.close()
+    },
+  }
+}

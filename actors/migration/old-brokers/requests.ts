@@ -1,0 +1,139 @@
+/** The contents of LeaderAndIsr, StopReplica and UpdateMetadata, and how they are cut into requests. */
+import type { Request } from '../../../transport/protocol/api.ts'
+import type { LeaderAndIsr } from '../../../transport/schemas/04-leader-and-isr.ts'
+import type { StopReplica } from '../../../transport/schemas/05-stop-replica.ts'
+import type { UpdateMetadata } from '../../../transport/schemas/06-update-metadata.ts'
+import { isOnlineDirectory, MIGRATING_DIRECTORY } from '../../metadata/directory-ids.ts'
+import type { BrokerState, MetadataImage, PartitionState } from '../../metadata/image.ts'
+
+type StateOf<Body extends { topicStates: { partitionStates: unknown[] }[] }> =
+  Body['topicStates'][number]['partitionStates'][number]
+
+export type Role = StateOf<Request<typeof LeaderAndIsr>>
+export type Stop = StateOf<Request<typeof StopReplica>>
+export type Cached = StateOf<Request<typeof UpdateMetadata>>
+export type Topic<State> = { topicName: string; topicId: string; partitionStates: State[] }
+export type TopicName = { name: string; id: string }
+
+/** A request without the fields that name controller and broker. */
+export type Order = {
+  /** The broker forgets everything that a full request does not name. */
+  isFull: boolean
+  live: readonly BrokerState[]
+  /** Called when the broker has carried it out. */
+  onDone?: () => void
+} & (
+  | { api: 'LeaderAndIsr'; topicStates: Topic<Role>[] }
+  | { api: 'StopReplica'; topicStates: Topic<Stop>[] }
+  | { api: 'UpdateMetadata'; topicStates: Topic<Cached>[] }
+)
+
+/** As a leader or leader epoch, it says that the topic is deleted. */
+export const DURING_DELETE = -2
+
+/** Upper bounds of the encoded sizes, without names and lists of brokers. */
+const TOPIC_BYTES = 24
+const PARTITION_BYTES = 36
+
+/** The states of partitions, grouped by topic. A topic's partitions are added one after the other. */
+export function add<State>(topics: Topic<State>[], { name, id }: TopicName, state: State): void {
+  const last = topics.at(-1)
+  if (last?.topicId === id) last.partitionStates.push(state)
+  else topics.push({ topicName: name, topicId: id, partitionStates: [state] })
+}
+
+export const partitionsIn = (topics: readonly Topic<unknown>[]): number =>
+  topics.reduce((sum, { partitionStates }) => sum + partitionStates.length, 0)
+
+/** A state has at most four lists of brokers, and none is longer than `replicas`. */
+const bytesOf = (state: Role | Stop | Cached): number =>
+  PARTITION_BYTES + ('replicas' in state ? 16 * state.replicas.length : 0)
+
+/** Cuts the states into as few pieces as fit into `bytesMax`. */
+export function cut<State extends Role | Stop | Cached>(topics: Topic<State>[], bytesMax: number) {
+  const pieces: Topic<State>[][] = []
+  let piece: Topic<State>[] = []
+  let bytes = 0
+  for (const topic of topics) {
+    const states = topic.partitionStates
+    const head = TOPIC_BYTES + topic.topicName.length
+    let from = 0
+    bytes += head
+    // A topic without states still needs room for its name.
+    for (let at = 0; at < Math.max(1, states.length); at++) {
+      const state = states[at]
+      const size = state === undefined ? 0 : bytesOf(state)
+      if (bytes + size > bytesMax && (piece.length > 0 || at > from)) {
+        if (at > from) piece.push({ ...topic, partitionStates: states.slice(from, at) })
+        pieces.push(piece)
+        piece = []
+        from = at
+        bytes = head
+      }
+      bytes += size
+    }
+    piece.push(from === 0 ? topic : { ...topic, partitionStates: states.slice(from) })
+  }
+  return piece.length > 0 ? [...pieces, piece] : pieces
+}
+
+/**
+ * The brokers that clients and followers may connect to. Kafka names fenced ones, too. A leader
+ * always counts, because a broker refuses to follow one that it does not know.
+ */
+export const liveBrokers = (image: MetadataImage): BrokerState[] =>
+  [...image.brokers().values()].filter(({ id, fenced }) => !fenced || image.leaderships(id) > 0)
+
+/**
+ * @param isNew lets a broker with a failed log directory create an empty log. Kafka always allows
+ * that, although the replica's records may lie in that directory.
+ */
+export const roleOf = (state: PartitionState, controllerEpoch: number, isNew: boolean): Role => ({
+  partitionIndex: state.partition,
+  controllerEpoch,
+  leader: state.leader,
+  leaderEpoch: state.leaderEpoch,
+  isr: state.isr,
+  partitionEpoch: state.partitionEpoch,
+  replicas: state.replicas,
+  addingReplicas: state.addingReplicas,
+  removingReplicas: state.removingReplicas,
+  isNew,
+  leaderRecoveryState: state.leaderRecoveryState,
+})
+
+export const cachedOf = (
+  state: PartitionState,
+  controllerEpoch: number,
+  live: ReadonlyMap<number, BrokerState>,
+): Cached => ({
+  partitionIndex: state.partition,
+  controllerEpoch,
+  leader: state.leader,
+  leaderEpoch: state.leaderEpoch,
+  isr: state.isr,
+  zkVersion: state.partitionEpoch,
+  replicas: state.replicas,
+  offlineReplicas: state.replicas.filter((id, at) => {
+    const logDirs = live.get(id)?.logDirs
+    return !logDirs || !isOnlineDirectory(state.directories[at] ?? MIGRATING_DIRECTORY, logDirs)
+  }),
+})
+
+/** The broker drops the partition from its cache, and its groups forget their offsets of it. */
+export const deletedOf = (partitionIndex: number, controllerEpoch: number): Cached => ({
+  partitionIndex,
+  controllerEpoch,
+  leader: DURING_DELETE,
+  leaderEpoch: 0,
+  isr: [],
+  zkVersion: 0,
+  replicas: [],
+  offlineReplicas: [],
+})
+
+export const stopOf = (partitionIndex: number, leaderEpoch: number): Stop => ({
+  partitionIndex,
+  leaderEpoch,
+  deletePartition: true,
+})

@@ -1,0 +1,79 @@
+/** Sends one request to a ZooKeeper-mode broker, and reads its answer. */
+import { commonVersion } from '../../../transport/client/greeting.ts'
+import type { Connection } from '../../../transport/links/tcp/connection.ts'
+import { type Api, decodeResponse, type Request } from '../../../transport/protocol/api.ts'
+import { type ErrorName, errorName } from '../../../transport/protocol/errors.ts'
+import { LeaderAndIsr } from '../../../transport/schemas/04-leader-and-isr.ts'
+import { StopReplica } from '../../../transport/schemas/05-stop-replica.ts'
+import { UpdateMetadata } from '../../../transport/schemas/06-update-metadata.ts'
+import type { Order } from './requests.ts'
+
+export type Sender = {
+  controllerId: number
+  controllerEpoch: number
+  brokerEpoch: number
+  listener: string
+  timeoutMs: number
+}
+
+export type Answer = {
+  error: ErrorName
+  partitions: { topicName: string; partitionIndex: number; errorCode: number }[]
+}
+
+/** Kafka's AbstractControlRequest.Type. */
+const INCREMENTAL = 1
+const FULL = 2
+
+/** @throws KafkaError, DecodeError */
+export async function send(
+  { wire, offered }: Connection,
+  sender: Sender,
+  order: Order,
+): Promise<Answer> {
+  const { controllerId, controllerEpoch, brokerEpoch, listener, timeoutMs } = sender
+  // With `isKRaftController`, the broker forwards its clients' changes to the quorum.
+  const head = { controllerId, isKRaftController: true, controllerEpoch, brokerEpoch }
+  const type = order.isFull ? FULL : INCREMENTAL
+
+  async function ask<A extends Api>(api: A, request: Request<A>) {
+    const version = commonVersion(api, offered)
+    const frame = await wire.ask(api, version, request, timeoutMs)
+    return decodeResponse(api, version, frame ?? Buffer.alloc(0))
+  }
+
+  if (order.api === 'StopReplica') {
+    const answer = await ask(StopReplica, { ...head, topicStates: order.topicStates })
+    return { error: errorName(answer.errorCode), partitions: answer.partitionErrors }
+  }
+  if (order.api === 'UpdateMetadata') {
+    const liveBrokers = order.live.map(({ id, rack, endpoints }) => ({
+      id,
+      rack,
+      endpoints: endpoints.map(({ name, ...address }) => ({ ...address, listener: name })),
+    }))
+    const { topicStates } = order
+    const answer = await ask(UpdateMetadata, { ...head, type, topicStates, liveBrokers })
+    return { error: errorName(answer.errorCode), partitions: [] }
+  }
+  const { topicStates } = order
+  const leaders = new Set<number>()
+  for (const topic of topicStates)
+    for (const { leader } of topic.partitionStates) leaders.add(leader)
+  const liveLeaders = order.live.flatMap(({ id, endpoints }) => {
+    const at = leaders.has(id) && endpoints.find(({ name }) => name === listener)
+    return at ? [{ brokerId: id, hostName: at.host, port: at.port }] : []
+  })
+  const answer = await ask(LeaderAndIsr, { ...head, type, topicStates, liveLeaders })
+  const names = new Map(topicStates.map(({ topicId, topicName }) => [topicId, topicName]))
+  return {
+    error: errorName(answer.errorCode),
+    partitions: answer.topics.flatMap(({ topicId, partitionErrors }) =>
+      partitionErrors.map(({ partitionIndex, errorCode }) => ({
+        topicName: names.get(topicId) ?? topicId,
+        partitionIndex,
+        errorCode,
+      })),
+    ),
+  }
+}
