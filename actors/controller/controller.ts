@@ -43,6 +43,7 @@ import {
 } from './registrations.ts'
 import { createWriter, notController } from './writer.ts'
 import { type CopyTransaction, hostZkMigration } from './zk-migration.ts'
+import { checkStorable } from './zk-storable.ts'
 
 export type ControllerPorts = {
   quorum: Quorum
@@ -237,6 +238,7 @@ export function hostController(ports: ControllerPorts): Controller {
 
   function appendBatch(records: MetadataRecord[]): void {
     checkSize(records)
+    if (cluster.image.zkMigrationState() === 'migration') checkStorable(cluster, records)
     writer.append(records)
   }
 

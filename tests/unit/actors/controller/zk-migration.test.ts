@@ -149,6 +149,27 @@ test('the migration ends only when most voters run without the setting', async (
   assert.is((await it.register(4, zkMode())).error, 'BROKER_ID_NOT_REGISTERED')
 })
 
+test('changes that ZooKeeper cannot store are refused during dual writes', async () => {
+  const { it } = await beforeCopy()
+  await copyMetadata(it.controller, znodes([partition(0, 1, [1])]))
+  const write = (record: MetadataRecord) =>
+    failure(it.controller.write(() => ({ records: [record], answer: undefined })))
+  const config = (resourceType: number, name: string) =>
+    write({ type: 'ConfigRecord', resourceType, resourceName: '1', name, value: '1' })
+  const acl = (resourceName: string) =>
+    write({
+      type: 'AccessControlEntryRecord',
+      ...{ id: incarnation('acl'), resourceType: 3, resourceName, patternType: 3 },
+      ...{ principal: 'User:a', host: '*', operation: 3, permissionType: 3 },
+    })
+  assert.match(await config(32, 'consumer.session.timeout.ms'), 'group configurations')
+  assert.match(await config(4, 'listener.name.a.ssl.key.password'), 'password.encoder.secret')
+  assert.is(await config(4, 'log.cleaner.threads'), '')
+  assert.match(await acl('a/'), 'cannot store ACLs')
+  assert.is(await acl('grüppe'), '')
+  assert.match(await write(partition(70_000, 1, [1])), 'cannot store a topic')
+})
+
 test('a migrating controller is formatted at level 21, without other features', () => {
   const level = { type: 'FeatureLevelRecord', name: 'metadata.version', featureLevel: 21 }
   assert.equal(bootstrapRecords(undefined, [], true), [level])
