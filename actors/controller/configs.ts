@@ -31,6 +31,7 @@ import { type Cluster, type Decision, noSuchTopic } from './cluster.ts'
 import { checkCordonedLogDirs } from './cordoned.ts'
 import { checkMinIsrChange, clearingRecords } from './min-isr.ts'
 import { repeatedIn } from './repeated.ts'
+import { withoutZkModeConfigs } from './zk-topic-configs.ts'
 
 type Resource = { resourceType: number; resourceName: string }
 type Altered = Response<typeof AlterConfigs>['responses']
@@ -229,7 +230,8 @@ const initial = (
 ) => (type === 'topic' ? inheritedTopicConfig(config, name) : defaultValue)
 
 /** @throws KafkaError INVALID_CONFIG; INVALID_REQUEST for brokers and client metrics */
-function validate({ config }: Cluster, of: ConfigResource, after: Values): void {
+function validate(cluster: Cluster, of: ConfigResource, after: Values): void {
+  const { config } = cluster
   for (const [name, value] of after) {
     // By appending, a list can become longer than a value in a request can be.
     if (Buffer.byteLength(value) > STRING_BYTES_MAX) {
@@ -240,7 +242,7 @@ function validate({ config }: Cluster, of: ConfigResource, after: Values): void 
     }
   }
   match(of.type)
-    .with('topic', () => validateTopicConfigs(config, after))
+    .with('topic', () => validateTopicConfigs(config, withoutZkModeConfigs(cluster, after)))
     .with('broker', () => validateBrokerConfigs(after, of.name === '', config))
     .with('group', () => validateGroupConfigs(config, after))
     .with('client-metrics', () => validateClientMetrics(after))

@@ -30,6 +30,7 @@ import { takesReplicas, uncordonedBrokers } from './cordoned.ts'
 import { RECOVERED } from './partition-change.ts'
 import { placeReplicas } from './placement.ts'
 import { repeatedIn } from './repeated.ts'
+import { withoutZkModeConfigs } from './zk-topic-configs.ts'
 
 type CreatableTopic = Request<typeof CreateTopics>['topics'][number]
 export type CreatedTopic = Response<typeof CreateTopics>['topics'][number]
@@ -131,7 +132,7 @@ function createTopic(
         refuse('INVALID_CONFIG', `Null value not supported for topic configs: ${config.name}`),
     ]),
   )
-  validateTopicConfigs(cluster.config, overrides)
+  validateTopicConfigs(cluster.config, withoutZkModeConfigs(cluster, overrides))
   const replicaLists =
     topic.assignments.length > 0
       ? manualAssignment(cluster, topic)

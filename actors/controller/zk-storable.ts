@@ -46,7 +46,9 @@ function unstorable(cluster: Cluster, record: MetadataRecord): string | undefine
       // One znode lists the replicas of all partitions of a topic.
       const { partitionId, replicas } = record
       const bytes = (partitionId + 1) * `"${partitionId}":[${replicas}],`.length
-      return bytes > ZNODE_BYTES_MAX ? `a topic with more than ${partitionId} partitions` : undefined
+      return bytes > ZNODE_BYTES_MAX
+        ? `a topic with more than ${partitionId} partitions`
+        : undefined
     }
     default:
       return undefined

@@ -8,6 +8,7 @@ import { migrationFault } from '../../../../runtime/node/zk-migration-checks.ts'
 import { bootstrapRecords } from '../../../../runtime/storage/format/features.ts'
 import { errorName } from '../../../../transport/protocol/errors.ts'
 import type { MetadataRecord } from '../../../../transport/records/metadata.ts'
+import { CreateTopics } from '../../../../transport/schemas/19-create-topics.ts'
 import { AllocateProducerIds } from '../../../../transport/schemas/67-allocate-producer-ids.ts'
 import { ControllerRegistration } from '../../../../transport/schemas/70-controller-registration.ts'
 import { active, incarnation, settle, type World } from './world.ts'
@@ -168,6 +169,21 @@ test('changes that ZooKeeper cannot store are refused during dual writes', async
   assert.match(await acl('a/'), 'cannot store ACLs')
   assert.is(await acl('grüppe'), '')
   assert.match(await write(partition(70_000, 1, [1])), 'cannot store a topic')
+})
+
+test('an old client creates a topic with a configuration that Kafka 4 has removed', async () => {
+  const { it } = await beforeCopy()
+  await copyMetadata(it.controller, znodes([partition(0, 1, [1])]))
+  async function create(value: string) {
+    const configs = [{ name: 'message.format.version', value }]
+    const topics = [
+      { name: 'old', numPartitions: 1, replicationFactor: 1, assignments: [], configs },
+    ]
+    const answer = await it.ask(CreateTopics, { topics, timeoutMs: 1_000, validateOnly: false })
+    return errorName(answer.topics[0]!.errorCode)
+  }
+  assert.is(await create('new'), 'INVALID_CONFIG')
+  assert.is(await create('2.8-IV1'), 'NONE')
 })
 
 test('a migrating controller is formatted at level 21, without other features', () => {

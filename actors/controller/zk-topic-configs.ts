@@ -1,0 +1,30 @@
+/**
+ * Kafka 4 has removed three topic configurations. Brokers in ZooKeeper mode still obey them, and old
+ * clients set them, so the controller accepts them until the migration is finalized.
+ */
+import { refuse } from '../../transport/protocol/errors.ts'
+import type { Cluster } from './cluster.ts'
+
+/** Each with its valid values. An old broker does not start if a topic has another value. */
+const REMOVED = new Map([
+  ['message.downconversion.enable', /^(true|false)$/i],
+  [
+    'message.format.version',
+    /^(0\.(8\.[0-2]|9\.0|10\.[0-2]|11\.0)|1\.[01]|2\.[0-8]|3\.\d)(\.\d+|-IV[0-4])?$/,
+  ],
+  ['message.timestamp.difference.max.ms', /^(\d{1,18}|9223372036854775807)$/],
+])
+
+/**
+ * @returns the values that remain to be validated
+ * @throws KafkaError INVALID_CONFIG
+ */
+export function withoutZkModeConfigs({ image }: Cluster, values: ReadonlyMap<string, string>) {
+  if (image.zkMigrationState() !== 'migration') return values
+  for (const [name, valid] of REMOVED) {
+    const value = values.get(name)
+    if (value === undefined || valid.test(value.trim())) continue
+    refuse('INVALID_CONFIG', `Invalid value ${value} for configuration ${name}`)
+  }
+  return new Map([...values].filter(([name]) => !REMOVED.has(name)))
+}
