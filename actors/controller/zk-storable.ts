@@ -14,6 +14,8 @@ const ZNODE_BYTES_MAX = 1_000_000
 const ACL_OPERATION_MAX = 14
 /** A slash, and the characters that ZooKeeper allows in no path. */
 const NOT_IN_NAMES = /[/\p{Cc}\ud800-\uf8ff\ufff0-\u{10ffff}]/u
+/** The name of a SASL mechanism may follow that of the listener. */
+const LISTENER_PREFIX = /^listener\.name\.[^.]+\.([^.]+\.(?=sasl\.))?/
 
 const isDots = (name: string | null): boolean => name === '.' || name === '..'
 
@@ -60,7 +62,7 @@ function unstorableConfig({ config }: Cluster, { resourceType, name }: RecordOf<
   if (type === 'topic') return undefined
   if (type !== 'broker') return `${type} configurations`
   const lacksSecret =
-    brokerConfigDefinition(name)?.type === 'password' &&
-    config.layers('password.encoder.secret').length === 0
+    brokerConfigDefinition(name.replace(LISTENER_PREFIX, ''))?.type === 'password' &&
+    !config.layers('password.encoder.secret')[0]?.value
   return lacksSecret ? `${name} unless the controllers have password.encoder.secret` : undefined
 }
