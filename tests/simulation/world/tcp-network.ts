@@ -12,6 +12,9 @@ import { type Endpoint, nothingDropped } from '../../../transport/links/link.ts'
 import type { TcpLink } from '../../../transport/links/tcp/tcp.ts'
 import { peekRequestHeader } from '../../../transport/protocol/api.ts'
 import { encoder, isFlexible } from '../../../transport/protocol/codec.ts'
+import { LeaderAndIsr } from '../../../transport/schemas/04-leader-and-isr.ts'
+import { StopReplica } from '../../../transport/schemas/05-stop-replica.ts'
+import { UpdateMetadata } from '../../../transport/schemas/06-update-metadata.ts'
 import { ApiVersions } from '../../../transport/schemas/18-api-versions.ts'
 import { apisByKey } from '../../../transport/schemas/all.ts'
 import type { ClientSocket, ClientSocketEvents, Dial } from '../../../transport/tcp/dial.ts'
@@ -94,11 +97,14 @@ const RETRANSMIT_MS = 200
 /** The share of lost packets that break their connection. */
 const BREAKING = 0.1
 
+/** Only ZooKeeper-mode brokers serve these, so the list of all APIs lacks them. */
+const ofOldBrokers = [LeaderAndIsr, StopReplica, UpdateMetadata]
+
 const failure = (code: string) => Object.assign(new Error(code), { code })
 
 function askedIn(frame: Buffer, port: number): Asked {
   const { apiKey, apiVersion, end } = peekRequestHeader(frame)
-  const api = apisByKey.get(apiKey)!
+  const api = apisByKey.get(apiKey) ?? ofOldBrokers.find(({ key }) => key === apiKey)!
   const tags = isFlexible(api, apiVersion) ? 1 : 0
   const isOfQuorum = apiKey === MetadataFetch.key && port === NODE_PORTS.controller
   return {
