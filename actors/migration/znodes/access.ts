@@ -1,0 +1,12 @@
+/** The ZooKeeper ACLs that Kafka gives to a new znode. */
+import type { Access } from '../../../transport/zookeeper/zookeeper.ts'
+import type { ZnodeSettings } from '../common/types.ts'
+import { configsPath } from './configs.ts'
+import { TOKENS_PATH } from './tokens.ts'
+
+const SENSITIVE_PATHS = [configsPath('users'), configsPath('brokers'), TOKENS_PATH]
+
+export function accessOf(path: string, { setsAcls }: Pick<ZnodeSettings, 'setsAcls'>): Access {
+  if (!setsAcls) return 'open'
+  return SENSITIVE_PATHS.some((root) => path.startsWith(root)) ? 'private' : 'readable'
+}

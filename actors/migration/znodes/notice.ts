@@ -1,0 +1,5 @@
+/**
+ * Brokers watch a few folders, and read a znode again when a notice there names it. A notice is a
+ * sequential znode, so ZooKeeper appends a number to `path`.
+ */
+export type Notice = { path: string; data: Buffer }

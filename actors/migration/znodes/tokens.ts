@@ -1,0 +1,51 @@
+/** The znodes of delegation tokens. They lack the HMAC, which brokers derive from their secret key. */
+import type { DelegationToken } from '../../metadata/credentials.ts'
+import { INT, jsonData, LONG, listOf, parseJson, required, TEXT, unreadable } from './json.ts'
+import { checkedPrincipal, desanitize, sanitize } from './names.ts'
+import type { Notice } from './notice.ts'
+
+export const TOKENS_PATH = '/delegation_token/tokens'
+export const TOKEN_CHANGES_PATH = '/delegation_token/token_changes'
+
+export const tokenPath = (tokenId: string): string => `${TOKENS_PATH}/${tokenId}`
+
+/**
+ * Before version 3, the owner was always the requester.
+ *
+ * @returns undefined if the znode has no data
+ */
+export function decodeToken(path: string, data: Buffer): DelegationToken | undefined {
+  if (data.length === 0) return undefined
+  const json = parseJson(path, data)
+  const version = required(json, 'version', INT)
+  if (version < 1 || version > 3) throw unreadable(path, `its version ${version} is unknown`)
+  const principal = (text: string) => checkedPrincipal(path, desanitize(path, text))
+  const time = (name: string) => Math.min(required(json, name, LONG), Number.MAX_SAFE_INTEGER)
+  return {
+    type: 'DelegationTokenRecord',
+    owner: principal(required(json, 'owner', TEXT)),
+    requester: principal(required(json, version < 3 ? 'owner' : 'tokenRequester', TEXT)),
+    renewers: required(json, 'renewers', listOf(TEXT)).map(principal),
+    issueTimestamp: time('issueTimestamp'),
+    maxTimestamp: time('maxTimestamp'),
+    expirationTimestamp: time('expiryTimestamp'),
+    tokenId: required(json, 'tokenId', TEXT),
+  }
+}
+
+export const encodeToken = (token: DelegationToken): Buffer =>
+  jsonData({
+    version: 3,
+    tokenId: token.tokenId,
+    owner: sanitize(token.owner),
+    tokenRequester: sanitize(token.requester),
+    renewers: token.renewers.map(sanitize),
+    issueTimestamp: token.issueTimestamp,
+    maxTimestamp: token.maxTimestamp,
+    expiryTimestamp: token.expirationTimestamp,
+  })
+
+export const tokenNotice = (tokenId: string): Notice => ({
+  path: `${TOKEN_CHANGES_PATH}/token_change_`,
+  data: Buffer.from(tokenId),
+})
