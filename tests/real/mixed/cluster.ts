@@ -11,7 +11,7 @@ import { DescribeQuorum } from '../../../transport/schemas/55-describe-quorum.ts
 import { dialBy } from '../../../transport/tcp/dial.ts'
 import { sleep } from '../support/processes.ts'
 import { type Load, prepareLoad, startLoad } from './load.ts'
-import { formatNodes, GUEST, type Kind, type Nodes } from './nodes.ts'
+import { formatNodes, GUEST, type Kind, type Nodes, type Processes } from './nodes.ts'
 import { PASSWORD, type Properties, type Release, SCRAM, VOTERS } from './properties.ts'
 
 export type Mixed = ReturnType<typeof operate>
@@ -31,7 +31,11 @@ function adminOf({ ports, security }: Nodes): Client {
 }
 
 /** Asks until the answer is true. It fails at once if a node ends by itself. */
-async function until(nodes: Nodes, what: string, isSo: () => Promise<boolean> | boolean) {
+export async function until(
+  nodes: Processes,
+  what: string,
+  isSo: () => Promise<boolean> | boolean,
+) {
   let failure: unknown
   for (const deadline = performance.now() + PATIENCE_MS; performance.now() < deadline; ) {
     nodes.checkAlive()
@@ -46,11 +50,11 @@ async function until(nodes: Nodes, what: string, isSo: () => Promise<boolean> | 
 }
 
 /** Whether the running nodes are the brokers, and each is in the ISRs of all its partitions. */
-async function isInSync(nodes: Nodes, client: Client): Promise<boolean> {
+export async function isInSync(client: Client, running: number[]): Promise<boolean> {
   const { brokers, topics } = await client.metadata()
-  const runs = (id: number) => nodes.kindOf(id) !== undefined
+  const runs = (id: number) => running.includes(id)
   return (
-    brokers.length === nodes.ids().length &&
+    brokers.length === running.length &&
     brokers.every(({ nodeId }) => runs(nodeId)) &&
     topics
       .flatMap(({ partitions }) => partitions)
@@ -60,12 +64,21 @@ async function isInSync(nodes: Nodes, client: Client): Promise<boolean> {
   )
 }
 
-async function leadsEverywhere(client: Client): Promise<boolean> {
+export async function leadsEverywhere(client: Client): Promise<boolean> {
   const { topics } = await client.metadata()
   const partitions = topics.flatMap((topic) => topic.partitions)
   if (partitions.every(({ leaderId, replicaNodes }) => leaderId === replicaNodes[0])) return true
   await client.request(ElectLeaders, { topicPartitions: null, timeoutMs: 5_000 })
   return false
+}
+
+/** Numbers that are written from now on prove more than those of the backlog. */
+export async function untilLoadGoesOn(nodes: Processes, load: Load, step: string): Promise<void> {
+  const before = load.progress()
+  for (const [name, count] of Object.entries(before)) {
+    const goal = Math.max(count, before['numbers']!) + 30
+    await until(nodes, `${step}: ${name} goes on`, () => load.progress()[name]! >= goal)
+  }
 }
 
 function operate(nodes: Nodes, client: Client, load: Load, { report = () => {} }: Options) {
@@ -85,14 +98,9 @@ function operate(nodes: Nodes, client: Client, load: Load, { report = () => {} }
 
   /** With all three nodes up, each leads a partition of every topic. */
   async function settle(step: string): Promise<void> {
-    await wait(`${step}: the ISRs are the running nodes`, () => isInSync(nodes, client))
+    await wait(`${step}: the ISRs are the running nodes`, () => isInSync(client, nodes.ids()))
     if (VOTERS.every(nodes.kindOf)) await wait(`${step}: elections`, () => leadsEverywhere(client))
-    // Numbers that are written from now on prove more than those of the backlog.
-    const before = load.progress()
-    for (const [name, count] of Object.entries(before)) {
-      const goal = Math.max(count, before['numbers']!) + 30
-      await wait(`${step}: ${name} goes on`, () => load.progress()[name]! >= goal)
-    }
+    await untilLoadGoesOn(nodes, load, step)
     const { leaderId } = await quorum()
     const shown = nodes.ids().map((id) => `${nodes.kindOf(id)} ${id}${id === leaderId ? '*' : ''}`)
     const time = new Date().toISOString().slice(11, 19)
@@ -163,7 +171,7 @@ export async function withMixedCluster(options: Options, work: (cluster: Mixed) 
   let hasFailed = true
   try {
     for (const id of VOTERS) nodes.start(id, 'kafka')
-    await until(nodes, 'Kafka starts', () => isInSync(nodes, client))
+    await until(nodes, 'Kafka starts', () => isInSync(client, nodes.ids()))
     await until(nodes, 'the load is prepared', () => prepareLoad(nodes, client))
     load = startLoad(nodes)
     const cluster = operate(nodes, client, load, options)

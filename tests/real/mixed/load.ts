@@ -10,10 +10,17 @@ import { createTopics } from '../../../runtime/client/topics.ts'
 import { CreateAcls } from '../../../transport/schemas/30-create-acls.ts'
 import { clientFolder } from '../../support/peers.ts'
 import { root, start } from '../support/processes.ts'
-import { type Nodes, SMALL_JVM } from './nodes.ts'
-import { VOTERS, writeProperties } from './properties.ts'
+import { SMALL_JVM } from './nodes.ts'
+import { type Release, type Security, VOTERS, writeProperties } from './properties.ts'
 
 export type Load = ReturnType<typeof startLoad>
+
+type Target = {
+  folder: string
+  release: Release
+  ports(id: number): { broker: number }
+  security?: Pick<Security, 'ofLoad'>
+}
 
 const RESULT_TIMEOUT_MS = 300_000
 
@@ -27,11 +34,11 @@ const acls = (['Topic', 'Group', 'TransactionalId'] as const).map((resource) => 
   permissionType: permissionTypes.allow,
 }))
 
-const typesOf = ({ release }: Nodes) =>
+const typesOf = ({ release }: Target) =>
   release === '3.9' ? ['classic'] : ['classic', 'consumer', 'streams', 'share']
 
 /** It may be repeated. @returns whether the topics and rights of the load exist */
-export async function prepareLoad(nodes: Nodes, client: Client): Promise<boolean> {
+export async function prepareLoad(nodes: Target, client: Client): Promise<boolean> {
   const types = typesOf(nodes)
   if (nodes.security) {
     const { results } = await client.request(CreateAcls, { creations: acls })
@@ -46,7 +53,7 @@ export async function prepareLoad(nodes: Nodes, client: Client): Promise<boolean
   return outcomes.every(({ failure }) => !failure || failure.code === 'TOPIC_ALREADY_EXISTS')
 }
 
-export function startLoad(nodes: Nodes) {
+export function startLoad(nodes: Target) {
   const { folder, security } = nodes
   const types = typesOf(nodes)
   const file = join(folder, 'load.properties')

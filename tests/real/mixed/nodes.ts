@@ -18,6 +18,7 @@ import {
 } from './properties.ts'
 
 export type Kind = 'kafka' | 'samsa'
+export type Processes = ReturnType<typeof processesIn>
 export type Nodes = Awaited<ReturnType<typeof formatNodes>>
 
 export const CLUSTER_ID = 'AAAAAAAAQACAAAAAAAAAAQ'
@@ -33,7 +34,7 @@ export const SMALL_JVM = [
   ...['-XX:+UnlockDiagnosticVMOptions', '-XX:-BytecodeVerificationRemote', '-Xlog:disable'],
 ]
 
-function kafkaArgs(release: Release, ...args: string[]): string[] {
+export function kafkaArgs(release: Release, ...args: string[]): string[] {
   const logger = join(olderKafkaLibs, 'slf4j-simple-1.7.36.jar')
   const libs = join(release === '3.9' ? olderKafkaLibs : kafkaLibs, '*')
   return [
@@ -45,13 +46,56 @@ function kafkaArgs(release: Release, ...args: string[]): string[] {
   ]
 }
 
+/** Runs nodes, and keeps the output of each in the folder. */
+export function processesIn(folder: string, release: Release, jvm: string[] = []) {
+  const running = new Map<number, { kind: Kind; program: Program }>()
+
+  async function end(id: number, signal: 'SIGTERM' | 'SIGKILL'): Promise<void> {
+    const { program } = running.get(id)!
+    running.delete(id)
+    const timer = setTimeout(() => program.child.kill('SIGKILL'), 120_000)
+    program.child.kill(signal)
+    await program.exited
+    clearTimeout(timer)
+  }
+
+  return {
+    ids: () => [...running.keys()].sort(),
+    kindOf: (id: number) => running.get(id)?.kind,
+    programOf: (id: number) => running.get(id)!.program,
+    start(id: number, kind: Kind, file: string): void {
+      const program =
+        kind === 'kafka'
+          ? start('java', kafkaArgs(release, ...jvm, 'kafka.Kafka', file))
+          : start(process.execPath, [...samsaArgs, 'node', file])
+      const log = join(folder, `${id}.log`)
+      appendFileSync(log, `--- ${kind} starts\n`)
+      for (const output of [program.child.stdout, program.child.stderr]) {
+        output?.on('data', (text) => appendFileSync(log, text))
+      }
+      running.set(id, { kind, program })
+    },
+    end,
+    /** @throws if a node has ended by itself */
+    checkAlive(): void {
+      for (const [id, { kind, program }] of running) {
+        if (program.child.exitCode === null && program.child.signalCode === null) continue
+        throw new Error(`${kind} ${id} has ended:\n${program.errors.slice(-30).join('\n')}`)
+      }
+    },
+    async close(keepsFolder: boolean): Promise<void> {
+      await Promise.all([...running.keys()].map((id) => end(id, 'SIGKILL')))
+      if (!keepsFolder) rmSync(folder, { recursive: true, force: true })
+    },
+  }
+}
+
 /** Kafka formats all folders, with its default features. */
 export async function formatNodes(release: Release, isSecured: boolean) {
   const folder = mkdtempSync(join(tmpdir(), 'samsa-mixed-'))
   const free = await freePorts(2 * GUEST)
   const ports = (id: number) => ({ broker: free[2 * id - 2]!, controller: free[2 * id - 1]! })
   const layout = { folder, release, ports, ...(isSecured && { security: createSecurity(folder) }) }
-  const running = new Map<number, { kind: Kind; program: Program }>()
 
   function fileOf(id: number, more: Properties = {}): string {
     const file = join(folder, `${id}.properties`)
@@ -73,40 +117,13 @@ export async function formatNodes(release: Release, isSecured: boolean) {
     )
   await Promise.all([...VOTERS, GUEST].map((id) => run('java', format(id))))
 
-  async function end(id: number, signal: 'SIGTERM' | 'SIGKILL'): Promise<void> {
-    const { program } = running.get(id)!
-    running.delete(id)
-    const timer = setTimeout(() => program.child.kill('SIGKILL'), 120_000)
-    program.child.kill(signal)
-    await program.exited
-    clearTimeout(timer)
-  }
+  const processes = processesIn(folder, release)
 
   return {
     ...layout,
-    ids: () => [...running.keys()].sort(),
-    kindOf: (id: number) => running.get(id)?.kind,
-    programOf: (id: number) => running.get(id)!.program,
-    start(id: number, kind: Kind, ofSamsa: Properties = OVER_TCP): void {
-      const program =
-        kind === 'kafka'
-          ? start('java', kafkaArgs(release, 'kafka.Kafka', fileOf(id)))
-          : start(process.execPath, [...samsaArgs, 'node', fileOf(id, ofSamsa)])
-      const log = join(folder, `${id}.log`)
-      appendFileSync(log, `--- ${kind} starts\n`)
-      for (const output of [program.child.stdout, program.child.stderr]) {
-        output?.on('data', (text) => appendFileSync(log, text))
-      }
-      running.set(id, { kind, program })
-    },
-    end,
-    /** @throws if a node has ended by itself */
-    checkAlive(): void {
-      for (const [id, { kind, program }] of running) {
-        if (program.child.exitCode === null && program.child.signalCode === null) continue
-        throw new Error(`${kind} ${id} has ended:\n${program.errors.slice(-30).join('\n')}`)
-      }
-    },
+    ...processes,
+    start: (id: number, kind: Kind, ofSamsa: Properties = OVER_TCP): void =>
+      processes.start(id, kind, fileOf(id, kind === 'samsa' ? ofSamsa : {})),
     /** The offset of the oldest metadata snapshot. Samsa's log begins there. */
     oldestSnapshot: (id: number): number =>
       Math.min(
@@ -114,9 +131,5 @@ export async function formatNodes(release: Release, isSecured: boolean) {
           .filter((name) => name.endsWith('.checkpoint'))
           .map((name) => Number.parseInt(name, 10)),
       ),
-    async close(keepsFolder: boolean): Promise<void> {
-      await Promise.all([...running.keys()].map((id) => end(id, 'SIGKILL')))
-      if (!keepsFolder) rmSync(folder, { recursive: true, force: true })
-    },
   }
 }

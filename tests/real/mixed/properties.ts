@@ -21,7 +21,7 @@ export const writeProperties = (file: string, properties: Properties): void =>
   )
 
 /** Few partitions and threads, short pauses, and a snapshot of the metadata every few seconds. */
-const quick: Properties = {
+export const quick: Properties = {
   'min.insync.replicas': 2,
   'default.replication.factor': 3,
   'num.partitions': 3,
@@ -52,7 +52,7 @@ const ofNewerGroups: Properties = {
   ),
 }
 
-const jaas = (module: string, user: string, more = '') =>
+export const jaas = (module: string, user: string, more = '') =>
   `org.apache.kafka.common.security.${module}LoginModule required username="${user}" password="${PASSWORD}"${more};`
 
 export type Security = { caFile: string; ofNodes: Properties; ofLoad: Properties }

@@ -1,0 +1,57 @@
+/** The whole way from ZooKeeper to KRaft, and the way back from dual writes. */
+import assert from 'node:assert/strict'
+import { type Migrating, samsa } from './cluster.ts'
+import { addTenant, checkTenants, type Tenant } from './metadata.ts'
+import { BROKERS, CONTROLLERS } from './properties.ts'
+
+async function toDualWrites(cluster: Migrating): Promise<Tenant[]> {
+  const before = await addTenant(cluster, 'before')
+  await checkTenants(cluster, [before])
+  if (cluster.controllers === 'samsa') {
+    await samsa('migrate', 'check', '--zookeeper', cluster.zooKeeper)
+  }
+  await cluster.startControllers()
+  for (const id of BROKERS) await cluster.restart(id, 'migrating', 'kafka')
+  await cluster.reach('dual-write')
+
+  // The old brokers read all of this from ZooKeeper, except the partitions.
+  const tenants = [before, await addTenant(cluster, 'during')]
+  await checkTenants(cluster, tenants)
+  assert.match((await cluster.shell('get', '/brokers/topics/during')).join(), /"topic_id"/)
+  return tenants
+}
+
+export async function wholeWay(cluster: Migrating): Promise<void> {
+  const tenants = await toDualWrites(cluster)
+  await cluster.restart(await cluster.active(), 'migrating', cluster.controllers, 'SIGKILL')
+  await cluster.reach('dual-write')
+
+  await cluster.restart(1, 'kraft', 'samsa')
+  tenants.push(await addTenant(cluster, 'mixed'))
+  await checkTenants(cluster, tenants)
+  await cluster.restart(2, 'kraft', 'kafka')
+  await cluster.restart(3, 'kraft', 'samsa')
+  await cluster.reach('ready-to-finalize')
+
+  for (const id of CONTROLLERS) await cluster.restart(id, 'kraft', cluster.controllers)
+  await cluster.reach('finalized')
+  await cluster.server.stop()
+  tenants.push(await addTenant(cluster, 'after'))
+  await checkTenants(cluster, tenants)
+  await cluster.settle('stop ZooKeeper')
+}
+
+export async function wayBack(cluster: Migrating): Promise<void> {
+  const tenants = await toDualWrites(cluster)
+  await cluster.restart(1, 'kraft', 'samsa')
+  tenants.push(await addTenant(cluster, 'mixed'))
+  await cluster.restart(1, 'migrating', 'kafka')
+  await checkTenants(cluster, tenants)
+
+  await cluster.removeControllers()
+  await cluster.shell('delete', '/controller')
+  await cluster.shell('delete', '/migration')
+  for (const id of BROKERS) await cluster.restart(id, 'zookeeper', 'kafka')
+  tenants.push(await addTenant(cluster, 'after'))
+  await checkTenants(cluster, tenants)
+}
