@@ -25,7 +25,7 @@ if [ ! -e "$libs/kafka_2.13-4.4.0.jar" ]; then fetch pom.xml "$libs"; fi
 
 if [ $# -eq 0 ]; then
   if [ ! -e "$libs/mirror" ]; then fetch mirror-maker.xml "$libs/mirror"; fi
-  if [ ! -e "$libs/older" ]; then fetch older-kafka.xml "$libs/older"; fi
+  if [ ! -e "$libs/older" ]; then fetch ../../../examples/zookeeper/pom.xml "$libs/older"; fi
   echo "$libs"
 else
   exec java -Xmx512m -cp "$libs/*" "$@"

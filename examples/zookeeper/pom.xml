@@ -1,8 +1,8 @@
-<!-- The broker of the last Kafka 3, to be copied into one folder by kafka.sh. -->
+<!-- The broker of the last Kafka 3, with ZooKeeper. The rehearsal and the tests fetch these jars. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>samsa</groupId>
-  <artifactId>older-kafka-for-tests</artifactId>
+  <artifactId>older-kafka</artifactId>
   <version>1</version>
   <dependencies>
     <dependency>
