@@ -68,7 +68,9 @@ export async function leadsEverywhere(client: Client): Promise<boolean> {
   const { topics } = await client.metadata()
   const partitions = topics.flatMap((topic) => topic.partitions)
   if (partitions.every(({ leaderId, replicaNodes }) => leaderId === replicaNodes[0])) return true
-  await client.request(ElectLeaders, { topicPartitions: null, timeoutMs: 5_000 })
+  // Brokers in ZooKeeper mode do not forward this request.
+  const all = { topicPartitions: null, timeoutMs: 5_000 }
+  await client.request(ElectLeaders, all, { node: 'controller' })
   return false
 }
 
