@@ -27,7 +27,10 @@ export const listCredentials = (client: Client): Promise<Credential[]> =>
 /** Kafka accepts only one change of a user in each request. */
 const alter = (client: Client, change: Partial<Request<typeof AlterUserScramCredentials>>) =>
   client.retrying(async () => {
-    const { results } = await client.request(AlterUserScramCredentials, change)
+    // Brokers in ZooKeeper mode do not forward this request.
+    const { results } = await client.request(AlterUserScramCredentials, change, {
+      node: 'controller',
+    })
     for (const { user, errorCode, errorMessage } of results) {
       check(errorCode, `user ${user}`, errorMessage)
     }
