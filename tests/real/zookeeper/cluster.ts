@@ -44,6 +44,12 @@ const ofLoad = {
 export const samsa = (...args: string[]) =>
   run(process.execPath, [...samsaArgs, ...args], { timeoutMs: 300_000 })
 
+export async function formatController(kind: Kind, clusterId: string, file: string) {
+  const format = ['format', `--cluster-id=${clusterId}`, '--config', file]
+  if (kind === 'samsa') await samsa(...format)
+  else await run('java', kafkaArgs('3.9', 'kafka.tools.StorageTool', ...format))
+}
+
 async function createSite() {
   const folder = mkdtempSync(join(tmpdir(), 'samsa-migration-'))
   const ids = [...BROKERS, ...CONTROLLERS]
@@ -90,9 +96,7 @@ function operate(site: Site, client: Client, load: Load, { controllers, report }
     const { clusterId } = await client.metadata([])
     for (const id of CONTROLLERS) {
       const file = fileOf(id, 'migrating')
-      const format = ['format', '-t', clusterId!, '-c', file]
-      if (controllers === 'samsa') await samsa(...format)
-      else await run('java', kafkaArgs('3.9', 'kafka.tools.StorageTool', ...format))
+      await formatController(controllers, clusterId!, file)
       nodes.start(id, controllers, file)
     }
   }

@@ -1,0 +1,135 @@
+/**
+ * Times one controller that migrates many partitions from a real ZooKeeper. The brokers are stand-ins
+ * that register and send heartbeats. They read the controller's requests, and do not answer them.
+ */
+import assert from 'node:assert/strict'
+import { mkdtempSync } from 'node:fs'
+import { createServer } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { openClient } from '../../../runtime/client/client.ts'
+import { systemRandom } from '../../../runtime/system/random.ts'
+import { BrokerRegistration } from '../../../transport/schemas/62-broker-registration.ts'
+import { BrokerHeartbeat } from '../../../transport/schemas/63-broker-heartbeat.ts'
+import { freePorts } from '../../support/ports.ts'
+import { samsaArgs } from '../../support/samsa.ts'
+import { startZooKeeper } from '../../support/zookeeper/real.ts'
+import { CLUSTER_ID, type Kind, kafkaArgs, processesIn } from '../mixed/nodes.ts'
+import { writeProperties } from '../mixed/properties.ts'
+import { endScenario, eventually, root, sleep, start } from '../support/processes.ts'
+import { formatController } from './cluster.ts'
+import { BROKERS } from './properties.ts'
+
+const CONTROLLER = 101
+const LEVEL_OF_3_9 = 21
+const PATIENCE_MS = 900_000
+const HEARTBEAT_MS = 500
+/** Kafka's default. */
+const SESSION_MS = 9_000
+/** Kafka gets its optimizing compiler and a usual heap, so that the comparison is fair. */
+const KAFKA_JVM = [
+  ...['-Xmx2g', '-XX:TieredStopAtLevel=4', '-Dorg.slf4j.simpleLogger.logFile=System.out'],
+  '-Dorg.slf4j.simpleLogger.log.org.apache.kafka.metadata.migration.KRaftMigrationDriver=info',
+]
+
+/** @returns ends the broker, and tells the longest time in which no heartbeat found it unfenced */
+async function standIn(brokerId: number, controller: string, port: number) {
+  const client = openClient({ bootstrapServers: controller })
+  const levels = { minSupportedVersion: LEVEL_OF_3_9, maxSupportedVersion: LEVEL_OF_3_9 }
+  const registration = {
+    ...{ brokerId, clusterId: CLUSTER_ID, incarnationId: systemRandom.uuid() },
+    isMigratingZkBroker: true,
+    listeners: [{ name: 'PLAINTEXT', host: '127.0.0.1', port, securityProtocol: 0 }],
+    features: [{ name: 'metadata.version', ...levels }],
+    logDirs: [systemRandom.uuid()],
+  }
+  const register = () => client.request(BrokerRegistration, registration)
+  const { brokerEpoch } = await eventually(
+    'register',
+    register,
+    (to) => to.errorCode === 0,
+    120_000,
+  )
+  let isRunning = true
+  const unfencedAt = [performance.now()]
+  const beating = (async () => {
+    for (; isRunning; await sleep(HEARTBEAT_MS)) {
+      const body = { brokerId, brokerEpoch, currentMetadataOffset: brokerEpoch }
+      const answer = await client.request(BrokerHeartbeat, body).catch(() => undefined)
+      if (answer?.errorCode === 0 && !answer.isFenced) unfencedAt.push(performance.now())
+    }
+  })()
+  return async (): Promise<number> => {
+    isRunning = false
+    await beating
+    client.close()
+    return Math.max(
+      ...unfencedAt.map((at, index) => (unfencedAt[index + 1] ?? performance.now()) - at),
+    )
+  }
+}
+
+function controllerFile(folder: string, address: string, zooKeeper: string): string {
+  const file = join(folder, 'controller.properties')
+  writeProperties(file, {
+    'process.roles': 'controller',
+    'node.id': CONTROLLER,
+    'log.dirs': join(folder, 'data'),
+    listeners: `CONTROLLER://${address}`,
+    'controller.listener.names': 'CONTROLLER',
+    'controller.quorum.voters': `${CONTROLLER}@${address}`,
+    'inter.broker.listener.name': 'PLAINTEXT',
+    'inter.node.link': 'tcp',
+    'zookeeper.metadata.migration.enable': 'true',
+    'zookeeper.connect': zooKeeper,
+  })
+  return file
+}
+
+export async function timeMigration(kind: Kind, partitions: number): Promise<void> {
+  const folder = mkdtempSync(join(tmpdir(), 'samsa-migration-'))
+  const [port, brokerPort] = (await freePorts(2)) as [number, number]
+  const address = `127.0.0.1:${port}`
+  const server = await startZooKeeper({ jvm: ['-Xmx1g', '-XX:TieredStopAtLevel=4'] })
+  const nodes = processesIn(folder, '3.9', KAFKA_JVM)
+  const sink = createServer((socket) => socket.on('error', () => {}).resume())
+  sink.listen(brokerPort, '127.0.0.1')
+  let hasFailed = true
+  try {
+    const source = join(root, 'tests/real/zookeeper/Fill.java')
+    const fill = start(
+      'java',
+      kafkaArgs('3.9', source, server.address, CLUSTER_ID, `${partitions}`),
+    )
+    await fill.line(/^filled/, PATIENCE_MS)
+    const file = controllerFile(folder, address, server.address)
+    await formatController(kind, CLUSTER_ID, file)
+    nodes.start(CONTROLLER, kind, file)
+    const status = ['migrate', 'status', '--bootstrap-controller', address, '--watch', '--json']
+    if (kind === 'samsa') await nodes.programOf(CONTROLLER).line(/^ready/, PATIENCE_MS)
+    const shown =
+      kind === 'samsa'
+        ? start(process.execPath, [...samsaArgs, ...status])
+        : nodes.programOf(CONTROLLER)
+    const brokers = await Promise.all(BROKERS.map((id) => standIn(id, address, brokerPort)))
+    const registeredAt = performance.now()
+    const claimedAt = await fill.line(/^claimed/, PATIENCE_MS).then(() => performance.now())
+    await shown.line(/to DUAL_WRITE|"step": ?"dualWrite"/, PATIENCE_MS)
+    const since = (at: number) => `${((performance.now() - at) / 1_000).toFixed(1)} s`
+    console.log(
+      `${kind}: ${partitions} partitions reach dual writes ${since(claimedAt)} after the claim, and ${since(registeredAt)} after the last registration`,
+    )
+    const reports = shown.lines.filter((line) => /"progress": ?\{/.test(line))
+    if (kind === 'samsa') console.log(`  reports with progress: ${reports.length}`)
+    const pauseMs = Math.round(Math.max(...(await Promise.all(brokers.map((end) => end())))))
+    console.log(`  longest time between two accepted heartbeats: ${pauseMs} ms`)
+    assert.ok(pauseMs < SESSION_MS, 'the session of a broker has ended')
+    hasFailed = false
+  } finally {
+    if (hasFailed) console.log(`The log of the controller is in ${folder}`)
+    await nodes.close(hasFailed)
+    await endScenario()
+    await server.stop()
+    sink.close()
+  }
+}
