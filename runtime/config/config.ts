@@ -89,8 +89,13 @@ function nodeIdOf(properties: Properties, config: Config): number {
   return nodeId
 }
 
-function rolesOf(config: Config): NodeConfig['roles'] {
+function rolesOf(properties: Properties, config: Config): NodeConfig['roles'] {
   const roles = config.list('process.roles')
+  if (roles.length === 0 && properties.has('zookeeper.connect')) {
+    misconfigured(
+      'process.roles: Samsa has no ZooKeeper mode; run Kafka until the cluster writes to both (samsa migrate --help), then set it to broker',
+    )
+  }
   if (roles.length === 0) misconfigured('process.roles: set it to broker, controller or both')
   if (new Set(roles).size < roles.length) misconfigured('process.roles: a role is named twice')
   return { broker: roles.includes('broker'), controller: roles.includes('controller') }
@@ -257,7 +262,7 @@ function assembled(properties: Properties): NodeConfig {
   const id = `${nodeId}`
   const numbered = new Map([...properties, ['node.id', id], ['broker.id', id]])
   const config = layeredConfig(numbered)
-  const roles = rolesOf(config)
+  const roles = rolesOf(properties, config)
   const listeners = listenersOf(config, roles)
   const staticVoters = votersOf(config, nodeId, roles)
   const logDirs = logDirsOf(config)

@@ -47,7 +47,7 @@ function refuseZooKeeper(folder: string): void {
   if ([METADATA_PARTITION, BOOTSTRAP_CHECKPOINT].some((name) => existsSync(join(folder, name))))
     return
   throw new UserError(
-    `${folder} has no metadata log, so a broker with ZooKeeper has probably written it; begin with an empty volume`,
+    `${folder} has no metadata log, so a broker with ZooKeeper has probably written it; begin with an empty volume, or migrate its cluster first (samsa migrate --help)`,
   )
 }
 

@@ -143,6 +143,11 @@ const wrong: [string, string, string | RegExp][] = [
   ['a negative id', `${combined}node.id=-1`, 'node.id'],
   ['a node.id that differs from broker.id', `${combined}broker.id=2`, 'differ'],
   ['an unknown role', `${combined}process.roles=zookeeper`, 'process.roles'],
+  [
+    'the file of a broker in ZooKeeper mode',
+    'broker.id=1\nzookeeper.connect=a:2181',
+    'samsa migrate',
+  ],
   ['a value that is not a number', `${combined}num.partitions=many`, 'num.partitions'],
   ['a value below its minimum', `${combined}log.segment.bytes=1`, 'at least 1048576'],
   ['a listener without a name', `${combined}listeners=9092`, 'NAME://host:port'],
