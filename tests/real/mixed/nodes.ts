@@ -18,7 +18,7 @@ import {
 } from './properties.ts'
 
 export type Kind = 'kafka' | 'samsa'
-export type Processes = ReturnType<typeof processesIn>
+export type Processes = Pick<ReturnType<typeof processesIn>, 'checkAlive'>
 export type Nodes = Awaited<ReturnType<typeof formatNodes>>
 
 export const CLUSTER_ID = 'AAAAAAAAQACAAAAAAAAAAQ'
