@@ -20,6 +20,7 @@ import {
   USER_CLIENT_TABLE,
 } from './tables/resources.ts'
 import { AUTHORIZER_TABLE, SECURITY_TABLE } from './tables/security.ts'
+import { ZOOKEEPER_TABLE } from './tables/zookeeper.ts'
 import type { ConfigType, Definition, UpdateMode } from './types.ts'
 import { parseBound } from './validation.ts'
 
@@ -78,12 +79,13 @@ function resourceDefinitions(table: string): Definitions {
 
 /** Kafka's configurations of a node. */
 export const brokerDefinitions = nodeDefinitions(BROKER_TABLE, SECURITY_TABLE)
-/** Samsa's own configurations, in the same file. */
+/** The configurations that Kafka 4 does not have, in the same file. */
 export const samsaDefinitions = nodeDefinitions(
   NATS_TABLE,
   CONSOLE_TABLE,
   REGISTRY_TABLE,
   REPLICAS_TABLE,
+  ZOOKEEPER_TABLE,
 )
 export const authorizerDefinitions = nodeDefinitions(AUTHORIZER_TABLE)
 export const topicDefinitions = resourceDefinitions(TOPIC_TABLE)

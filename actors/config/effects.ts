@@ -92,6 +92,7 @@ const fixed: Entry[] = [
       'share.coordinator.cached.buffer.max.bytes',
       'share.coordinator.load.buffer.size',
       'transaction.state.log.load.buffer.size',
+      'zookeeper.metadata.migration.min.batch.size',
     ],
   },
   {
@@ -132,11 +133,18 @@ const ofJava: Entry[] = [
       'ssl.provider',
       'ssl.secure.random.implementation',
       'ssl.trustmanager.algorithm',
+      'zookeeper.clientCnxnSocket',
+      'zookeeper.ssl.protocol',
     ],
   },
 ]
 
 const idle: Entry[] = [
+  {
+    effect: 'idle',
+    of: 'changes of the secret, which only brokers in ZooKeeper mode carry out',
+    names: ['password.encoder.old.secret'],
+  },
   {
     effect: 'idle',
     of: 'Kerberos, and scopes of tokens, which only plug-ins read',

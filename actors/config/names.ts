@@ -9,6 +9,7 @@ import type { REGISTRY_TABLE } from './tables/registry.ts'
 import type { REPLICAS_TABLE } from './tables/replicas.ts'
 import type { GROUP_TABLE, TOPIC_TABLE } from './tables/resources.ts'
 import type { AUTHORIZER_TABLE, SECURITY_TABLE } from './tables/security.ts'
+import type { ZOOKEEPER_TABLE } from './tables/zookeeper.ts'
 
 /** The types in the tables that each method of `Config` reads. */
 export type TypesReadBy = {
@@ -34,6 +35,7 @@ type NodeNames = NamesByReader<
   | Rows<typeof CONSOLE_TABLE>
   | Rows<typeof REGISTRY_TABLE>
   | Rows<typeof REPLICAS_TABLE>
+  | Rows<typeof ZOOKEEPER_TABLE>
 >
 type TopicNames = NamesByReader<Rows<typeof TOPIC_TABLE>>
 type GroupNames = NamesByReader<Rows<typeof GROUP_TABLE>>

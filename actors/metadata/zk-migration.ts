@@ -1,11 +1,10 @@
 /** How far a cluster has come on its way from ZooKeeper (KIP-866). Source: Kafka's ZkMigrationState. */
 import type { RecordOf } from '../../transport/records/metadata.ts'
-import type { LayeredConfig } from '../config/config.ts'
+import type { Config } from '../config/config.ts'
 
 export const MIGRATION_ENABLE = 'zookeeper.metadata.migration.enable'
 
-export const isMigrationEnabled = (config: LayeredConfig): boolean =>
-  config.layers(MIGRATION_ENABLE)[0]?.value.toLowerCase() === 'true'
+export const isMigrationEnabled = (config: Config): boolean => config.bool(MIGRATION_ENABLE)
 
 /** In the order of their codes in the log. */
 export const ZK_MIGRATION_STATES = ['none', 'migration', 'preMigration', 'postMigration'] as const

@@ -18,7 +18,9 @@ import {
 import { notBuiltAmong } from '../../actors/config/effects.ts'
 import { type DynamicLayers, layeredConfig } from '../../actors/config/layered-config.ts'
 import type { NodeConfigName } from '../../actors/config/names.ts'
+import { isOfZooKeeper } from '../../actors/config/tables/zookeeper.ts'
 import { checkedValue } from '../../actors/config/validation.ts'
+import { MIGRATION_ENABLE } from '../../actors/metadata/zk-migration.ts'
 import { RACK_AWARE, replicaSelectors } from '../../actors/replica/replica-selector.ts'
 import { KafkaError } from '../../transport/protocol/errors.ts'
 import { authorizerSettings } from './authorizer.ts'
@@ -32,6 +34,7 @@ import { resolveReferences } from './providers.ts'
 import { checkRegistry } from './registry.ts'
 import { closestName, isRemoved } from './spelling.ts'
 import type { NatsSettings, NodeConfig, Properties, StaticVoter } from './types.ts'
+import { checkZooKeeper } from './zookeeper.ts'
 
 /** One warning for each name that neither Kafka nor Samsa knows. */
 function unknownNames(properties: Properties): string[] {
@@ -68,7 +71,10 @@ function orMisconfigured(check: () => void): void {
 export const ofOneListener = /^listener\.name\.[^.]+\.((plain|scram-sha-\d+|oauthbearer)\.)?/
 
 function checkValues(properties: Properties): void {
+  const migrates = properties.get(MIGRATION_ENABLE)?.trim().toLowerCase() === 'true'
   for (const [name, text] of properties) {
+    // Lines that are left over from ZooKeeper must not keep a node from starting.
+    if (!migrates && isOfZooKeeper(name) && name !== MIGRATION_ENABLE) continue
     const definition = nodeConfigDefinition(name.replace(ofOneListener, ''))
     if (definition === undefined) continue
     if (definition.type !== 'password') refuseKeyIn(name, text)
@@ -241,7 +247,8 @@ export function nodeConfig(written: Properties, link?: 'memory'): NodeConfig {
     }
     const ofLink = link === 'memory' ? [] : checkBetweenNodes(node)
     const ofRegistry = checkRegistry(node, link === 'memory')
-    return { ...node, warnings: [...warnings, ...node.warnings, ...ofLink, ...ofRegistry] }
+    warnings.push(...node.warnings, ...ofLink, ...ofRegistry, ...checkZooKeeper(node))
+    return { ...node, warnings }
   } catch (error) {
     const reference = error instanceof ConfigError && references.get(subjectOf(error.message) ?? '')
     if (!reference) throw error

@@ -24,8 +24,7 @@ const removed = [
   'reserved.broker.max.id',
 ]
 
-export const isRemoved = (name: string): boolean =>
-  removed.includes(name) || name.startsWith('zookeeper.') || name.startsWith('password.encoder.')
+export const isRemoved = (name: string): boolean => removed.includes(name)
 
 /**
  * Also accepts names from the environment of a container: KAFKA_NUM_PARTITIONS, KAFKA_CFG_NODE_ID.

@@ -5,6 +5,7 @@ import {
   nodeConfigDefinition,
 } from '../../../actors/config/definitions.ts'
 import { effectOf } from '../../../actors/config/effects.ts'
+import { isOfZooKeeper } from '../../../actors/config/tables/zookeeper.ts'
 import { STANDARD_AUTHORIZER } from '../../config/authorizer.ts'
 import { ofOneListener } from '../../config/config.ts'
 import { misconfigured } from '../../config/config-error.ts'
@@ -50,6 +51,7 @@ function listenerNamesIn({ left }: Draft): string[] {
 
 function isRead(name: string): boolean {
   if (name.startsWith('config.providers.')) return isKnown(name)
+  if (isOfZooKeeper(name)) return false
   const general = name.replace(ofOneListener, '')
   // The node itself refuses plug-ins that would keep clients out.
   const isMissing =

@@ -1,8 +1,15 @@
 /**
  * The znodes and sessions of a simulated ZooKeeper. Everything is synchronous and deterministic.
- * `direct.ts` and `server.ts` offer a tree to clients, and `conformance.test.ts` compares it with a real server.
+ * `direct.ts` and `server.ts` offer a tree to clients, and
+ * `tests/real/zookeeper-conformance.test.ts` compares it with a real server.
  */
-import { ACLS, type Acl, ERROR_CODES, PERMISSIONS } from '../../../transport/zookeeper/protocol.ts'
+import {
+  ACLS,
+  type Acl,
+  ERROR_CODES,
+  PERMISSIONS,
+  REQUEST_BYTES_MAX,
+} from '../../../transport/zookeeper/protocol.ts'
 import { ANY_VERSION, type Operation } from '../../../transport/zookeeper/zookeeper.ts'
 
 export type Login = { scheme: string; id: string }
@@ -55,9 +62,6 @@ export class Refused extends Error {
     this.code = ERROR_CODES[name]
   }
 }
-
-/** The default of `jute.maxbuffer`. */
-const REQUEST_BYTES_MAX = 0xfffff
 
 const parentOf = (path: string): string => path.slice(0, path.lastIndexOf('/')) || '/'
 const nameOf = (path: string): string => path.slice(path.lastIndexOf('/') + 1)

@@ -117,8 +117,8 @@ test('the right name is found for typing errors and for other notations', () => 
 test('a configuration that Kafka 4 has removed does not count as misspelt', () => {
   const { warnings } = read(`${combined}zookeeper.connect=a:2181\nlog.message.format.version=3.0\n`)
   assert.equal(warnings, [
-    'zookeeper.connect: Kafka 4 has removed it; remove this line',
     'log.message.format.version: Kafka 4 has removed it; remove this line',
+    'zookeeper.connect: no effect, except on a controller with zookeeper.metadata.migration.enable=true; remove this line',
   ])
 })
 

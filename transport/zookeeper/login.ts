@@ -1,0 +1,76 @@
+/**
+ * The two logins with a password: SASL DIGEST-MD5 (RFC 2831), which Kafka's brokers use, and
+ * ZooKeeper's own scheme `digest`, which sends the password as it is.
+ */
+import { createHash } from 'node:crypto'
+import type { Connection } from './connection.ts'
+import { OPCODES, refusal } from './protocol.ts'
+import { ZooKeeperError } from './zookeeper.ts'
+
+export type Credentials = { username: string; password: string }
+
+/** ZooKeeper's servers expect these names, whatever their host is. */
+const DIGEST_URI = 'zookeeper/zk-sasl-md5'
+const NONCE_COUNT = '00000001'
+
+export const logInWithDigest = (connection: Connection, { username, password }: Credentials) =>
+  connection.ask({
+    type: OPCODES.auth,
+    fields: [0, 'digest', `${username}:${password}`],
+    read(error) {
+      if (error !== 0) throw refusal(error, 'accept zookeeper.digest.credentials')
+    },
+  })
+
+const md5 = (...parts: (Buffer | string)[]): Buffer =>
+  parts.reduce((hash, part) => hash.update(part), createHash('md5')).digest()
+
+/** Each text is hashed as ISO 8859-1 if it can be written so. */
+const hashed = (text: string): Buffer =>
+  Buffer.from(text, /[\u0100-\uffff]/.test(text) ? 'utf8' : 'latin1')
+
+const quoted = (text: string): string => `"${text.replace(/["\\]/g, '\\$&')}"`
+
+function directive(message: string, name: string): string | undefined {
+  const [, inQuotes, bare] = new RegExp(`(?:^|,)${name}=(?:"([^"]*)"|([^,]*))`).exec(message) ?? []
+  return inQuotes ?? bare
+}
+
+/** @param cnonce a new random text */
+export async function logInWithSasl(connection: Connection, user: Credentials, cnonce: string) {
+  const exchange = (token: string) =>
+    connection.ask({
+      type: OPCODES.sasl,
+      fields: [token],
+      read(error, body) {
+        if (error !== 0) throw refusal(error, 'accept zookeeper.sasl.jaas.config')
+        return body.string()
+      },
+    })
+  const challenge = await exchange('')
+  const [realm = '', nonce] = [directive(challenge, 'realm'), directive(challenge, 'nonce')]
+  if (nonce === undefined) {
+    throw new ZooKeeperError(
+      'AuthFailed',
+      'ZooKeeper offers no login with DIGEST-MD5; remove zookeeper.sasl.jaas.config if the brokers do not log in',
+    )
+  }
+  const secret = md5(hashed(user.username), ':', hashed(realm), ':', hashed(user.password))
+  const key = md5(secret, `:${nonce}:${cnonce}`).toString('hex')
+  const proof = (method: string) => {
+    const target = md5(`${method}:${DIGEST_URI}`).toString('hex')
+    return md5([key, nonce, NONCE_COUNT, cnonce, 'auth', target].join(':')).toString('hex')
+  }
+  const texts = { username: user.username, realm, nonce, cnonce, 'digest-uri': DIGEST_URI }
+  const response = [
+    'charset=utf-8',
+    ...Object.entries(texts).map(([name, text]) => `${name}=${quoted(text)}`),
+    `nc=${NONCE_COUNT},qop=auth,response=${proof('AUTHENTICATE')}`,
+  ]
+  if (directive(await exchange(response.join()), 'rspauth') !== proof('')) {
+    throw new ZooKeeperError(
+      'AuthFailed',
+      'ZooKeeper has not proved that it knows the password; check zookeeper.sasl.jaas.config and zookeeper.connect',
+    )
+  }
+}
