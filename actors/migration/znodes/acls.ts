@@ -50,8 +50,11 @@ function wordOf(words: Words, code: number): string {
 }
 
 /** @param folder a child of a store */
-export const resourceTypeOf = (storePath: string, folder: string): number =>
-  codeOf(`${storePath}/${folder}`, RESOURCE_TYPES, folder)
+export function resourceTypeOf(storePath: string, folder: string): number {
+  const code = RESOURCE_TYPES.get(folder)
+  if (code === undefined) throw unreadable(`${storePath}/${folder}`, 'it is not a resource type')
+  return code
+}
 
 const storeOf = ({ patternType }: AclPattern) =>
   patternType === patternTypes.literal ? LITERAL_STORE : PREFIXED_STORE

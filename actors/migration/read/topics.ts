@@ -1,0 +1,156 @@
+/**
+ * Turns the znodes of topics into records: each topic, its configurations, then its partitions.
+ *
+ * Source: Kafka's ZkTopicMigrationClient. Kafka copies partitions that contradict themselves. The
+ * image refuses those, so they are obstacles here.
+ */
+import type { MetadataRecord, RecordOf } from '../../../transport/records/metadata.ts'
+import type { Znode } from '../../../transport/zookeeper/zookeeper.ts'
+import { isReservedDirectory } from '../../metadata/directory-ids.ts'
+import { topicNameFault } from '../../metadata/topic-names.ts'
+import { MigrationError, type Progress } from '../common/types.ts'
+import { decodeConfigs, topicConfigPath } from '../znodes/configs.ts'
+import { unreadable } from '../znodes/json.ts'
+import {
+  type Assignment,
+  DELETIONS_PATH,
+  decodeState,
+  decodeTopic,
+  statePath,
+  TOPICS_PATH,
+  topicPath,
+} from '../znodes/topics.ts'
+import { inGroups, type Slices, type Source } from './source.ts'
+
+const TOPIC_RESOURCE = 2
+
+type Topic = { name: string; id: string; partitions: Assignment[] }
+/** Without an assignment, it stands for the topic itself and its configurations. */
+type Part = { topic: Topic; assignment?: Assignment }
+
+export async function* readTopics(
+  source: Source,
+  onProgress?: (progress: Progress) => void,
+): Slices {
+  // A deletion removes the topic first and its mark last, so no deleted topic slips through.
+  const listed = await source.children(TOPICS_PATH)
+  const deleted = new Set(await source.children(DELETIONS_PATH))
+  const names = listed.filter((name) => !deleted.has(name))
+  const progress = { topics: 0, topicsTotal: names.length, partitions: 0 }
+  onProgress?.({ ...progress })
+  const namesById = new Map<string, string>()
+  const readPart = ({ topic, assignment }: Part): Promise<MetadataRecord[]> =>
+    assignment ? readPartition(source, topic, assignment) : readHead(source, topic)
+  for await (const topics of inGroups(source, names, (name) =>
+    readTopic(source, name, namesById),
+  )) {
+    for await (const records of inGroups(source, partsOf(topics), readPart)) {
+      for (const { type } of records) {
+        if (type === 'TopicRecord') progress.topics++
+        if (type === 'PartitionRecord') progress.partitions++
+      }
+      onProgress?.({ ...progress })
+      yield records
+    }
+  }
+}
+
+function* partsOf(topics: Topic[]): Generator<Part> {
+  for (const topic of topics) {
+    yield { topic }
+    for (const assignment of topic.partitions) yield { topic, assignment }
+  }
+}
+
+async function readTopic(source: Source, name: string, namesById: Map<string, string>) {
+  const path = topicPath(name)
+  const znode = await source.get(path)
+  if (znode === undefined) return []
+  if (topicNameFault(name) !== undefined) throw unreadable(path, 'a topic cannot have this name')
+  const { id, partitions } = decodeTopic(name, znode.data)
+  if (id === undefined) {
+    throw new MigrationError(
+      `The topic ${name} has no id in ${path}. Restart the brokers with inter.broker.protocol.version=3.9; their controller then gives each topic an id.`,
+    )
+  }
+  // Kafka reserves the same ids for topics as for directories.
+  if (isReservedDirectory(id)) throw unreadable(path, `the topic id ${id} is reserved`)
+  const twin = namesById.get(id)
+  if (twin !== undefined) throw unreadable(path, `the topic ${twin} has the same id`)
+  namesById.set(id, name)
+  if (partitions.at(-1)?.partition !== partitions.length - 1) {
+    throw unreadable(path, 'its partitions are not numbered from 0 without gaps')
+  }
+  return [{ name, id, partitions }]
+}
+
+async function readHead(source: Source, { name, id }: Topic): Promise<MetadataRecord[]> {
+  const path = topicConfigPath(name)
+  const configs = await source.attempt(async () => {
+    const znode = await source.get(path)
+    return znode === undefined ? [] : [...decodeConfigs(path, znode.data)]
+  })
+  return [
+    { type: 'TopicRecord', name, topicId: id },
+    ...configRecords(TOPIC_RESOURCE, name, configs),
+  ]
+}
+
+export const configRecords = (
+  resourceType: number,
+  resourceName: string,
+  configs: (readonly [string, string])[],
+): MetadataRecord[] =>
+  configs.map(([name, value]) => ({
+    type: 'ConfigRecord',
+    resourceType,
+    resourceName,
+    name,
+    value,
+  }))
+
+async function readPartition(source: Source, topic: Topic, assignment: Assignment) {
+  const path = statePath(topic.name, assignment.partition)
+  return [partitionRecord(topic, assignment, path, await source.get(path))]
+}
+
+/** @param state undefined if no controller has started the partition yet */
+function partitionRecord(
+  { name, id }: Topic,
+  { partition, replicas, addingReplicas, removingReplicas }: Assignment,
+  path: string,
+  state: Znode | undefined,
+): RecordOf<'PartitionRecord'> {
+  const [first] = replicas
+  if (first === undefined || replicas.some((id, at) => id < 0 || replicas.indexOf(id) < at)) {
+    throw unreadable(topicPath(name), `partition ${partition} has the replicas [${replicas}]`)
+  }
+  const { leader, leaderEpoch, isr, leaderRecoveryState } = state
+    ? decodeState(path, state.data)
+    : { leader: first, leaderEpoch: 0, isr: replicas, leaderRecoveryState: 0 }
+  if (leader !== -1 && !isr.includes(leader)) {
+    throw unreadable(path, `the leader ${leader} is not in the ISR [${isr}]`)
+  }
+  if (!isr.every((member) => replicas.includes(member))) {
+    throw new MigrationError(
+      `The ISR [${isr}] in ${path} is not among the replicas [${replicas}]. This passes if a reassignment is under way. Otherwise reassign the partition so that it includes its ISR.`,
+    )
+  }
+  return {
+    type: 'PartitionRecord',
+    partitionId: partition,
+    topicId: id,
+    replicas,
+    isr,
+    removingReplicas,
+    addingReplicas,
+    leader,
+    leaderRecoveryState,
+    leaderEpoch,
+    partitionEpoch: state?.version ?? 0,
+    // ZooKeeper does not know them. The image takes none as "migrating".
+    directories: [],
+    eligibleLeaderReplicas: null,
+    lastKnownElr: null,
+  }
+}
