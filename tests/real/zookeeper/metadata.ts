@@ -20,7 +20,7 @@ import { BROKERS } from './properties.ts'
 
 type Cluster = { client: Client; addressOf(id: number): string }
 /** A topic, a user and a group have the same name. */
-export type Tenant = { name: string; token: Credentials }
+export type Tenant = { name: string; logins: Credentials[] }
 
 const PATIENCE_MS = 120_000
 const RETENTION = new Map([['retention.ms', '86400000']])
@@ -64,7 +64,8 @@ export async function addTenant({ client }: Cluster, name: string): Promise<Tena
     return answer
   })
   const password = Buffer.from(hmac).toString('base64')
-  return { name, token: { mechanism: SCRAM, username: tokenId, password, isToken: true } }
+  const user = { mechanism: SCRAM, username: name, password: PASSWORD }
+  return { name, logins: [user, { mechanism: SCRAM, username: tokenId, password, isToken: true }] }
 }
 
 async function dynamicConfigs(client: Client, resource: Resource) {
@@ -87,11 +88,11 @@ async function checkAt({ client, addressOf }: Cluster, node: number, tenants: Te
   const acls = (await listAcls(there)).filter(({ principal }) => principal !== 'User:load')
   assert.deepEqual(acls.map(aclKey).sort(), tenants.map(({ name }) => aclKey(aclOf(name))).sort())
   const { entries } = await there.request(DescribeClientQuotas, { components: [], strict: false })
-  for (const { name, token } of tenants) {
+  for (const { name, logins } of tenants) {
     assert.deepEqual(await dynamicConfigs(there, { type: 'topic', name }), RETENTION)
     const quota = entries?.find(({ entity }) => entity[0]?.entityName === name)
     assert.deepEqual(new Map(quota?.values.map(({ key, value }) => [key, value])), QUOTA)
-    for (const login of [token, { mechanism: SCRAM, username: name, password: PASSWORD }]) {
+    for (const login of logins) {
       assert.deepEqual(await topicsSeenBy(login, addressOf(node)), [name])
     }
   }

@@ -4,6 +4,15 @@ import { type Migrating, samsa } from './cluster.ts'
 import { addTenant, checkTenants, type Tenant } from './metadata.ts'
 import { BROKERS, CONTROLLERS } from './properties.ts'
 
+/** Kafka's controller does not tell the old brokers of a new token, so only Samsa's must. */
+async function addTenantToBoth(cluster: Migrating, name: string): Promise<Tenant> {
+  const { logins } = await addTenant(cluster, name)
+  return {
+    name,
+    logins: logins.filter(({ isToken }) => !isToken || cluster.controllers === 'samsa'),
+  }
+}
+
 async function toDualWrites(cluster: Migrating): Promise<Tenant[]> {
   const before = await addTenant(cluster, 'before')
   await checkTenants(cluster, [before])
@@ -15,7 +24,7 @@ async function toDualWrites(cluster: Migrating): Promise<Tenant[]> {
   await cluster.reach('dual-write')
 
   // The old brokers read all of this from ZooKeeper, except the partitions.
-  const tenants = [before, await addTenant(cluster, 'during')]
+  const tenants = [before, await addTenantToBoth(cluster, 'during')]
   await checkTenants(cluster, tenants)
   assert.match((await cluster.shell('get', '/brokers/topics/during')).join(), /"topic_id"/)
   return tenants
@@ -27,7 +36,7 @@ export async function wholeWay(cluster: Migrating): Promise<void> {
   await cluster.reach('dual-write')
 
   await cluster.restart(1, 'kraft', 'samsa')
-  tenants.push(await addTenant(cluster, 'mixed'))
+  tenants.push(await addTenantToBoth(cluster, 'mixed'))
   await checkTenants(cluster, tenants)
   await cluster.restart(2, 'kraft', 'kafka')
   await cluster.restart(3, 'kraft', 'samsa')
@@ -44,7 +53,7 @@ export async function wholeWay(cluster: Migrating): Promise<void> {
 export async function wayBack(cluster: Migrating): Promise<void> {
   const tenants = await toDualWrites(cluster)
   await cluster.restart(1, 'kraft', 'samsa')
-  tenants.push(await addTenant(cluster, 'mixed'))
+  tenants.push(await addTenantToBoth(cluster, 'mixed'))
   await cluster.restart(1, 'migrating', 'kafka')
   await checkTenants(cluster, tenants)
 
