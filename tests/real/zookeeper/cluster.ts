@@ -6,7 +6,6 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type Client, openClient } from '../../../runtime/client/client.ts'
-import { describeQuorum } from '../../../runtime/client/quorum.ts'
 import { freePorts } from '../../support/ports.ts'
 import { samsaArgs } from '../../support/samsa.ts'
 import { startZooKeeper } from '../../support/zookeeper/real.ts'
@@ -118,7 +117,10 @@ function operate(site: Site, client: Client, load: Load, { controllers, report }
 
   return {
     ...{ ...site, client, controllers, wait, shell, settle, restart, startControllers, reach },
-    active: async () => (await describeQuorum(client))!.leader.id,
+    /** Brokers in ZooKeeper mode do not describe the quorum, but a znode names its leader. */
+    async active(): Promise<number> {
+      return Number(/"brokerid":(\d+)/.exec((await shell('get', '/controller')).join())![1])
+    },
     async removeControllers(): Promise<void> {
       await Promise.all(CONTROLLERS.map((id) => nodes.end(id, 'SIGTERM')))
       for (const id of CONTROLLERS) rmSync(join(folder, `data-${id}`), { recursive: true })
