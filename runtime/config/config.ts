@@ -71,7 +71,9 @@ function orMisconfigured(check: () => void): void {
 export const ofOneListener = /^listener\.name\.[^.]+\.((plain|scram-sha-\d+|oauthbearer)\.)?/
 
 function checkValues(properties: Properties): void {
-  const migrates = properties.get(MIGRATION_ENABLE)?.trim().toLowerCase() === 'true'
+  const migrates =
+    properties.get(MIGRATION_ENABLE)?.trim().toLowerCase() === 'true' &&
+    properties.get('process.roles')?.includes('controller')
   for (const [name, text] of properties) {
     // Lines that are left over from ZooKeeper must not keep a node from starting.
     if (!migrates && isOfZooKeeper(name) && name !== MIGRATION_ENABLE) continue

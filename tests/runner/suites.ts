@@ -137,6 +137,7 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/real/': { run: 'all', seconds: 20 },
   'tests/real/bench-rows.test.ts': { needs: 'alone', seconds: 90 },
   'tests/real/bench.test.ts': { needs: 'alone', seconds: 50 },
+  'tests/real/zookeeper-conformance.test.ts': { seconds: 5 },
   'tests/real/budgets.test.ts': { seconds: 80 },
   'tests/real/controller-commands.test.ts': { needs: 'waits' },
   'tests/real/client-matrix-go.test.ts': { needs: 'waits', seconds: 50 },

@@ -26,7 +26,9 @@ function tlsProperties({ keyStore, trustStore }: NonNullable<RealOptions['tls']>
     secureClientPortAddress: '127.0.0.1',
     serverCnxnFactory: 'org.apache.zookeeper.server.NettyServerCnxnFactory',
     'ssl.keyStore.location': keyStore,
+    'ssl.keyStore.type': 'PEM',
     'ssl.trustStore.location': trustStore,
+    'ssl.trustStore.type': 'PEM',
     'ssl.hostnameVerification': 'false',
   }
 }

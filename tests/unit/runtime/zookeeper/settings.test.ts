@@ -1,0 +1,107 @@
+/** The properties of a migration from ZooKeeper: what they do, and how mistakes are reported. */
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { describeBrokerConfigs } from '../../../../actors/config/describe.ts'
+import { nodeConfig } from '../../../../runtime/config/config.ts'
+import { parseProperties } from '../../../../runtime/config/properties.ts'
+import { zooKeeperOf } from '../../../../runtime/zookeeper/settings.ts'
+import { type Dial, dialNobody } from '../../../../transport/tcp/dial.ts'
+import type { Address } from '../../../../transport/tcp/socket.ts'
+import { fakeClock } from '../../../support/clock.ts'
+
+const test = suite('the settings of ZooKeeper')
+
+const CONTROLLER = `
+process.roles=controller
+node.id=1
+log.dirs=/d
+inter.node.link=tcp
+listeners=CONTROLLER://127.0.0.1:9093
+controller.listener.names=CONTROLLER
+controller.quorum.voters=1@127.0.0.1:9093
+zookeeper.metadata.migration.enable=true
+zookeeper.connect=zk:2181
+`
+const BROKER = 'process.roles=broker\nnode.id=1\nlog.dirs=/d\n'
+
+const read = (...lines: string[]) => nodeConfig(parseProperties(lines.join('\n')))
+
+function accessOf(...lines: string[]) {
+  const dialed: Address[] = []
+  const dial: Dial = (address, events) => {
+    dialed.push(address)
+    return dialNobody(address, events)
+  }
+  const clock = fakeClock()
+  const random = { below: () => 0, uuid: () => '' }
+  return {
+    ...zooKeeperOf(read(CONTROLLER, ...lines).config, { dial, clock, random }),
+    dialed,
+    clock,
+  }
+}
+
+test('a connect string has names, IPv6 addresses and a chroot', async () => {
+  const { connect, dialed, clock } = accessOf('zookeeper.connect=a:1, [::1]:2,b/kafka/prod')
+  connect()
+  await clock.settled()
+  assert.equal(dialed, [
+    { host: 'a', port: 1 },
+    { host: '::1', port: 2 },
+    { host: 'b', port: 2181 },
+  ])
+})
+
+test("the password encoder has Kafka's defaults", () => {
+  assert.equal(read(CONTROLLER).warnings, [])
+  assert.equal(accessOf().settings, { setsAcls: false, passwords: undefined })
+  assert.equal(accessOf('password.encoder.secret=s').settings.passwords, {
+    secret: 's',
+    keyFactoryAlgorithm: undefined,
+    cipherAlgorithm: 'AES/CBC/PKCS5Padding',
+    keyLength: 128,
+    iterations: 4096,
+  })
+})
+
+const TLS = 'zookeeper.ssl.client.enable=true\n'
+const mistakes: [string, RegExp][] = [
+  ['zookeeper.connect=', /^zookeeper.connect: .* needs it/],
+  ['zookeeper.connect=/kafka', /name a server/],
+  ['zookeeper.connect=a:70000', /is not a server/],
+  ['zookeeper.connect=a:1/kafka/', /is not a chroot/],
+  ['zookeeper.connect=a:1/kafka,b:1/kafka', /is not a chroot/],
+  ['inter.node.link=nats', /^inter.node.link: .* set it to tcp/],
+  ['zookeeper.metadata.migration.enable=yes', /either true or false/],
+  ['zookeeper.session.timeout.ms=soon', /Not a number/],
+  ['zookeeper.set.acl=true', /needs the brokers' login/],
+  ['zookeeper.sasl.jaas.config=com.sun.security.auth.module.Krb5LoginModule required;', /Kerberos/],
+  ['zookeeper.sasl.jaas.config=DigestLoginModule required password="hunter2";', /section Client/],
+  ['zookeeper.digest.credentials=hunter2', /write user:password/],
+  [`${TLS}zookeeper.ssl.ocsp.enable=true`, /revocations are not checked/],
+  [
+    `${TLS}zookeeper.ssl.keystore.location=/no/ssl.p12`,
+    /^zookeeper.ssl.keystore.location: .* \/no\/ssl/,
+  ],
+]
+
+test('a mistake is refused with advice, and without the password', () => {
+  for (const [line, advice] of mistakes) {
+    const fits = ({ message }: Error) => advice.test(message) && !message.includes('hunter2')
+    assert.throws(() => accessOf(line), fits, line)
+  }
+})
+
+test('a broker that keeps its old lines starts with one warning, and shows no password', () => {
+  const { warnings, config } = read(
+    BROKER,
+    'zookeeper.metadata.migration.enable=true',
+    'zookeeper.session.timeout.ms=',
+    'password.encoder.secret=hunter2',
+  )
+  assert.is(warnings.length, 1)
+  assert.match(warnings.join(), /password.encoder.secret: no effect, .* remove these lines$/)
+  assert.not.match(JSON.stringify([warnings, describeBrokerConfigs(config)]), 'hunter2')
+})
+
+test.run()
