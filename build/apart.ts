@@ -15,6 +15,7 @@ export type Parts = Record<string, string[]>
 const libraryParts: Parts = {
   console: ['./runtime/embedded/cluster/console.ts', './runtime/observe/own-node.ts'],
   registry: ['./runtime/embedded/cluster/registry.ts'],
+  migration: ['./runtime/node/migration/migration.ts'],
   avro: ['./runtime/schemas/avro/avro-schema.ts'],
   protobuf: ['./runtime/schemas/protobuf/schema.ts'],
   'json-schema': ['./runtime/schemas/json/schema.ts'],

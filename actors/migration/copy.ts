@@ -10,6 +10,8 @@ import { RECORDS_MAX } from '../controller/cluster.ts'
 import type { Controller } from '../controller/controller.ts'
 import type { CopyTransaction } from '../controller/zk-migration.ts'
 import { ApplyError } from '../metadata/apply.ts'
+import { createImage } from '../metadata/create-image.ts'
+import type { MetadataImage } from '../metadata/image.ts'
 import { metadataVersion, STORES_TOKENS } from '../metadata/metadata-version.ts'
 import { MigrationError } from './common/types.ts'
 
@@ -34,6 +36,27 @@ export async function copyMetadata(
     throw why instanceof ApplyError ? contradiction(why) : why
   }
   await transaction.end()
+}
+
+/**
+ * Applies the records to an image of their own.
+ *
+ * @throws the error with which their copy would fail
+ */
+export async function checkRecords(
+  records: AsyncIterable<MetadataRecord[]>,
+  level: number,
+): Promise<MetadataImage> {
+  const image = createImage()
+  try {
+    for await (const slice of records) {
+      checkLevel(slice, level)
+      for (const record of slice) image.apply(record)
+    }
+  } catch (why) {
+    throw why instanceof ApplyError ? contradiction(why) : why
+  }
+  return image
 }
 
 /** Halves a slice that is too large for one batch. */

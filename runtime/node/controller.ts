@@ -19,7 +19,17 @@ import { checkMigrationBootstrap, migrationFault } from './zk-migration-checks.t
 
 export type NodeController = { controller: Controller; host: ControllerHost }
 
-export function openController(base: NodeBase, metadata: NodeMetadata): NodeController {
+/** A simulation hands this in, because it cannot wait for a real import. */
+export type MigrationCode = typeof import('./migration/migration.ts')
+
+export const loadMigration = (): Promise<MigrationCode> => import('./migration/migration.ts')
+
+/** @param migrationCode for a controller with `zookeeper.metadata.migration.enable` */
+export function openController(
+  base: NodeBase,
+  metadata: NodeMetadata,
+  migrationCode: MigrationCode | undefined,
+): NodeController {
   const { node, formatting, loggers, clock, link } = base
   const { store, quorum, loader, config, kraftVersion } = metadata
   const log = loggers.of('controller')
@@ -61,6 +71,7 @@ export function openController(base: NodeBase, metadata: NodeMetadata): NodeCont
     activeControllerId: () => quorum.leaderAndEpoch().leaderId,
     ...featuresOf(features, loader.image, kraftVersion),
     zkMigrationReady: isEnabled,
+    migration: migrationCode?.openMigration(base, quorum, controller),
   }
   serveController(link, host, clock)
   return { controller, host }

@@ -10,19 +10,27 @@ import type { Broker } from '../../actors/broker/broker.ts'
 import { createTap } from '../../actors/common/tap.ts'
 import type { Intercept } from '../../actors/connection/intercept.ts'
 import type { MetadataLoader } from '../../actors/metadata/loader.ts'
+import { isMigrationEnabled } from '../../actors/metadata/zk-migration.ts'
 import type { HandlerTable } from '../../actors/requests/dispatch.ts'
 import type { NodeParts } from '../observe/common/parts.ts'
 import { serveQuestions } from '../observe/inbox.ts'
 import { brokerAuthorizer } from './authorizers.ts'
 import { type BaseOptions, type NodeBase, openBase } from './base.ts'
 import { openBroker } from './broker.ts'
-import { joinControllers, type NodeController, openController } from './controller.ts'
+import {
+  joinControllers,
+  loadMigration,
+  type MigrationCode,
+  type NodeController,
+  openController,
+} from './controller.ts'
 import { type BoundListener, openListeners } from './listeners.ts'
 import { type NodeMetadata, openMetadata } from './metadata.ts'
 
 export type NodeOptions = BaseOptions & {
   /** Gets the parts of the node after they are created and before they start. */
   observe?: (parts: NodeParts) => void
+  migrationCode?: MigrationCode | undefined
   /** Sees the requests of clients before their handlers. */
   intercept?: Intercept
   /** Changes which apis and versions a broker offers to clients. */
@@ -88,9 +96,13 @@ async function startParts(base: NodeBase, options: NodeOptions): Promise<Running
   const { observe, intercept, offer } = options
   const { node, lifecycle, link, loggers, clock, halt } = base
   let listeners: BoundListener[] = []
+  const migrates = node.roles.controller && isMigrationEnabled(node.config)
+  const migrationCode = migrates ? (options.migrationCode ?? (await loadMigration())) : undefined
   const metadata = await openMetadata(base)
   const { quorum, loader, config } = metadata
-  const controller = node.roles.controller ? openController(base, metadata) : undefined
+  const controller = node.roles.controller
+    ? openController(base, metadata, migrationCode)
+    : undefined
   const broker = node.roles.broker ? await openBroker(base, metadata, () => listeners) : undefined
   const obstacles: NodeParts['obstacles'] = createTap(base.log)
   const authorizer = broker && brokerAuthorizer(base, loader, obstacles)
@@ -101,6 +113,7 @@ async function startParts(base: NodeBase, options: NodeOptions): Promise<Running
     startedAtMs: clock.now(),
     isOver: lifecycle.isOver,
     controller: controller?.controller,
+    migration: controller?.host.migration,
     authorizer: authorizer ?? controller?.host.authorizer,
     listeners: () => listeners,
     transitions: base.transitions,

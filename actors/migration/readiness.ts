@@ -1,0 +1,56 @@
+/** Finds out whether the controller may take over from ZooKeeper. All of this only reads. */
+import type { MetadataRecord } from '../../transport/records/metadata.ts'
+import type { ZooKeeper } from '../../transport/zookeeper/zookeeper.ts'
+import type { MetadataImage } from '../metadata/image.ts'
+import { metadataVersion, REGISTERS_CONTROLLERS } from '../metadata/metadata-version.ts'
+import { MigrationError } from './common/types.ts'
+import { checkRecords } from './copy.ts'
+import { readClusterId } from './read/read.ts'
+
+export function missingControllers(image: MetadataImage, voters: readonly number[]): number[] {
+  if (metadataVersion(image) < REGISTERS_CONTROLLERS) return []
+  return voters.filter((id) => !image.controllers().get(id)?.zkMigrationReady)
+}
+
+/**
+ * A running broker must also be unfenced, which Kafka does not ask. Otherwise it is still starting, or
+ * has restarted without the setting, and would lose its leaderships right after the copy.
+ *
+ * @param assigned the brokers that have replicas
+ */
+export function missingBrokers(
+  image: MetadataImage,
+  running: readonly number[],
+  assigned: Iterable<number>,
+): number[] {
+  const isMissing = (id: number): boolean => {
+    const broker = image.brokers().get(id)
+    return !broker?.isMigratingZkBroker || (broker.fenced && running.includes(id))
+  }
+  return [...new Set([...running, ...assigned])].filter(isMissing).sort((a, b) => a - b)
+}
+
+/** @throws MigrationError if ZooKeeper belongs to another cluster */
+export async function checkClusterId(zk: ZooKeeper, clusterId: string): Promise<void> {
+  const found = await readClusterId(zk)
+  if (found === clusterId) return
+  throw new MigrationError(
+    found === undefined
+      ? 'ZooKeeper has no /cluster/id; copy zookeeper.connect from the brokers, with its chroot'
+      : `ZooKeeper belongs to the cluster ${JSON.stringify(found)}, but this controller to ${clusterId}; correct zookeeper.connect, or format the controllers with that id`,
+  )
+}
+
+/**
+ * Tries the copy without writing it, while the old controller is still in charge.
+ *
+ * @returns the brokers that have replicas
+ * @throws MigrationError if the copy would fail
+ */
+export async function tryCopy(
+  records: AsyncIterable<MetadataRecord[]>,
+  level: number,
+): Promise<Set<number>> {
+  const image = await checkRecords(records, level)
+  return new Set([...image.distinctStates()].flatMap(({ replicas }) => replicas))
+}

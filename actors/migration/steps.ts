@@ -1,0 +1,163 @@
+/** The work behind the states of the chart `migration`. The chart decides its order. */
+import type { MigrationEvent } from '../../machines/migration.ts'
+import type { ZooKeeper } from '../../transport/zookeeper/zookeeper.ts'
+import { present } from '../common/invariant.ts'
+import type { Controller } from '../controller/controller.ts'
+import { metadataVersion } from '../metadata/metadata-version.ts'
+import type { Clock } from '../ports/clock.ts'
+import type { Logger } from '../ports/logger.ts'
+import type { Random } from '../ports/random.ts'
+import type { Progress, ZnodeSettings } from './common/types.ts'
+import { copyMetadata } from './copy.ts'
+import { type Mirror, noChanges } from './mirror.ts'
+import type { OldBrokers } from './old-brokers/old-brokers.ts'
+import { readMetadata, runningBrokers } from './read/read.ts'
+import { checkClusterId, missingBrokers, tryCopy } from './readiness.ts'
+import { checkClaim, claimController, type ZkWriter } from './write/claim.ts'
+
+export type StepPorts = {
+  nodeId: number
+  clusterId: string
+  clock: Clock
+  random: Random
+  log: Logger
+  controller: Controller
+  zooKeeper: { connect(): ZooKeeper; settings: ZnodeSettings }
+  driveOldBrokers(zkControllerEpoch: number): OldBrokers
+}
+
+/** The steps report these to the host. */
+export type Reports = {
+  progress(progress: Progress): void
+  missingBrokers(ids: number[]): void
+  /** ZooKeeper contains the image. */
+  written(): void
+}
+
+/** One session with ZooKeeper, and all that depends on it. A failure or a new leader ends it. */
+export type Attempt = {
+  readonly ports: StepPorts
+  readonly mirror: Mirror
+  readonly report: Reports
+  /** The epoch of the quorum. */
+  readonly epoch: number
+  readonly zk: ZooKeeper
+  isOver: boolean
+  /** Ends the wait for the next commit. */
+  wake?: () => void
+  /** The brokers that had replicas in the last trial, and when that was. */
+  trial?: { assigned: Set<number>; atMs: number }
+  writer?: ZkWriter
+  oldBrokers?: OldBrokers
+}
+
+export type Step = (attempt: Attempt) => Promise<MigrationEvent | undefined>
+
+/** An operator may move the replicas of a missing broker, so the trial is repeated. */
+const TRIAL_LIFE_MS = 30_000
+/** The old brokers catch up in rounds, so there are some even if the log stands still. */
+const IDLE_ROUND_MS = 500
+
+const recordsOf = ({ zk, ports, report }: Attempt) =>
+  readMetadata(zk, {
+    settings: ports.zooKeeper.settings,
+    random: ports.random,
+    onProgress: report.progress,
+  })
+
+const isCopied = ({ mirror }: Attempt): boolean => mirror.image().zkMigrationState() === 'migration'
+
+export const checkBrokers: Step = async (attempt) => {
+  const { zk, mirror, epoch, ports } = attempt
+  async function look() {
+    const running = await runningBrokers(zk)
+    const missing = missingBrokers(mirror.image(), running, attempt.trial?.assigned ?? [])
+    attempt.report.missingBrokers(missing)
+    const runningAreReady = running.length > 0 && !missing.some((id) => running.includes(id))
+    return { runningAreReady, areReady: runningAreReady && missing.length === 0 }
+  }
+  await checkClusterId(zk, ports.clusterId)
+  await checkClaim(zk, { epoch, isCopied: false })
+  const isOutdated = ports.clock.monotonic() - (attempt.trial?.atMs ?? -Infinity) > TRIAL_LIFE_MS
+  const { runningAreReady, areReady } = await look()
+  if (!areReady && !(runningAreReady && isOutdated)) return { type: 'brokersChecked', areReady }
+  const assigned = await tryCopy(recordsOf(attempt), metadataVersion(mirror.image()))
+  attempt.trial = { assigned, atMs: ports.clock.monotonic() }
+  return { type: 'brokersChecked', areReady: (await look()).areReady }
+}
+
+export const claim: Step = async (attempt) => {
+  const { zk, epoch } = attempt
+  const { nodeId, clusterId, clock, random, log, zooKeeper } = attempt.ports
+  await checkClusterId(zk, clusterId)
+  const { settings } = zooKeeper
+  const options = { nodeId, epoch, isCopied: isCopied(attempt), settings, clock, random }
+  attempt.writer = await claimController(zk, options)
+  const { zkControllerEpoch } = attempt.writer
+  log.info({ epoch, zkControllerEpoch }, 'this node is the controller in ZooKeeper')
+  return { type: 'claimed' }
+}
+
+const writerOf = ({ writer }: Attempt) =>
+  present(writer, 'Z1: a controller claims before it writes')
+
+export const copy: Step = async (attempt) => {
+  const { controller, log } = attempt.ports
+  try {
+    await copyMetadata(controller, recordsOf(attempt))
+  } catch (why) {
+    // Only the active controller knows that the transaction has not ended, and never will.
+    const isAborted = controller.isActive() && controller.image().zkMigrationState() !== 'migration'
+    if (isAborted && !attempt.isOver) {
+      await writerOf(attempt)
+        .release()
+        .catch((err) => log.warn({ err }, 'the old brokers did not get their controller back'))
+    }
+    throw why
+  }
+  while (!attempt.isOver && !isCopied(attempt)) await nextCommit(attempt)
+  return { type: 'copied' }
+}
+
+export const compareAll: Step = async (attempt) => {
+  const { mirror, report } = attempt
+  mirror.hold()
+  await writerOf(attempt).writeAll(mirror.image(), report.progress)
+  report.written()
+  return { type: 'synced' }
+}
+
+export const sendAll: Step = async (attempt) => {
+  attempt.oldBrokers = attempt.ports.driveOldBrokers(writerOf(attempt).zkControllerEpoch)
+  await attempt.oldBrokers.sendAll(attempt.mirror.image())
+  return { type: 'sent' }
+}
+
+/**
+ * ZooKeeper comes first. Old brokers read the configuration of a new topic from there, and on the way
+ * back, the old controller continues with the leader epochs that it finds there.
+ */
+export const writeChanges: Step = async (attempt) => {
+  const { mirror, report } = attempt
+  const oldBrokers = present(attempt.oldBrokers, 'the old brokers get everything first')
+  while (!attempt.isOver) {
+    const changed = mirror.advance()
+    if (changed !== undefined) await writerOf(attempt).writeChanges(mirror.image(), changed)
+    else await nextCommit(attempt)
+    if (attempt.isOver) break
+    if (changed !== undefined) report.written()
+    await oldBrokers.sendChanges(mirror.image(), changed ?? noChanges())
+  }
+  return undefined
+}
+
+function nextCommit(attempt: Attempt): Promise<void> {
+  const { clock } = attempt.ports
+  return new Promise((resolve) => {
+    const timer = clock.setTimeout(resolve, IDLE_ROUND_MS)
+    attempt.wake = () => {
+      clock.clearTimeout(timer)
+      resolve()
+    }
+  })
+}

@@ -1,0 +1,92 @@
+/** Keeps the status of a migration for operators, and logs each change of it once. */
+import type { StateValue } from 'xstate'
+import type { MigrationEvent } from '../../machines/migration.ts'
+import type { Clock } from '../ports/clock.ts'
+import type { Logger } from '../ports/logger.ts'
+import type { MigrationStatus, MigrationStep } from './common/status.ts'
+import type { Progress } from './common/types.ts'
+import type { Mirror } from './mirror.ts'
+import type { Reports } from './steps.ts'
+
+const PROGRESS_LOG_MS = 2_000
+
+function stepOf(value: StateValue): MigrationStep {
+  const inner = typeof value === 'string' ? value : (value['active'] ?? 'inactive')
+  const name = typeof inner === 'string' ? inner : Object.keys(inner)[0]
+  return name === 'stopped' ? 'inactive' : (name as MigrationStep)
+}
+
+const unknown = () => ({
+  problem: null as string | null,
+  missingBrokers: [] as number[],
+  progress: null as Progress | null,
+  zkOffset: -1,
+})
+
+export function createTracker({ clock, log }: { clock: Clock; log: Logger }, mirror: Mirror) {
+  let step: MigrationStep = 'uninitialized'
+  let known = unknown()
+  /** When ZooKeeper began to lack a committed record, monotonic ms. */
+  let behindSince: number | undefined
+  let loggedAt = 0
+
+  const reports: Reports = {
+    progress(progress) {
+      const now = clock.monotonic()
+      if (known.progress === null) loggedAt = now
+      known.progress = { ...progress }
+      if (now - loggedAt < PROGRESS_LOG_MS) return
+      loggedAt = now
+      log.info({ step, ...progress }, 'the migration reads the znodes')
+    },
+    missingBrokers(ids) {
+      if (ids.length > 0 && ids.join() !== known.missingBrokers.join()) {
+        log.info({ brokers: ids }, 'the migration waits for brokers to register')
+      }
+      known.missingBrokers = ids
+    },
+    written() {
+      const { offset, timestampMs } = mirror.image()
+      known.zkOffset = offset
+      // The batches that still wait are younger than the image.
+      const ageMs = Math.max(0, clock.now() - timestampMs)
+      behindSince = offset < mirror.committedOffset() ? clock.monotonic() - ageMs : undefined
+    },
+  }
+
+  return {
+    /** @param isCurrent false once the attempt is over; its late reports are ignored */
+    reports: (isCurrent: () => boolean): Reports => ({
+      progress: (progress) => void (isCurrent() && reports.progress(progress)),
+      missingBrokers: (ids) => void (isCurrent() && reports.missingBrokers(ids)),
+      written: () => void (isCurrent() && reports.written()),
+    }),
+    entered(value: StateValue): void {
+      const from = step
+      step = stepOf(value)
+      if (step !== from) log.info({ from, to: step }, 'migration state changed')
+    },
+    stepEnded({ type }: MigrationEvent): void {
+      known.progress = null
+      // A claim alone proves little: the step that has failed may be a later one.
+      if (type !== 'claimed') known.problem = null
+    },
+    failed(problem: string): void {
+      if (problem !== known.problem) log.warn({ step }, `the migration cannot go on: ${problem}`)
+      known = { ...known, problem, progress: null }
+    },
+    committed(): void {
+      if (known.zkOffset >= 0) behindSince ??= clock.monotonic()
+    },
+    reset(): void {
+      known = unknown()
+      behindSince = undefined
+    },
+    status: (): Omit<MigrationStatus, 'missingControllers'> => ({
+      step,
+      ...known,
+      behindRecords: known.zkOffset < 0 ? 0 : mirror.committedOffset() - known.zkOffset,
+      behindMs: behindSince === undefined ? 0 : Math.round(clock.monotonic() - behindSince),
+    }),
+  }
+}
