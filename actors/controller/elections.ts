@@ -113,10 +113,10 @@ export function* fenceSteps(cluster: Cluster, broker: BrokerState, isUnclean: bo
   yield registrationChange(broker, { fenced: 1 })
 }
 
-/** Partitions without a leader may get this one. */
+/** Partitions without a leader may get this one, unless a late heartbeat unfences it while it stops. */
 export function* unfenceSteps(cluster: Cluster, broker: BrokerState): Steps {
   yield registrationChange(broker, { fenced: -1 })
-  yield* electionSteps(cluster, broker.id)
+  if (!broker.inControlledShutdown) yield* electionSteps(cluster, broker.id)
 }
 
 /** `inControlledShutdown` comes first, so that the broker is not elected again. */

@@ -218,6 +218,16 @@ test('stopping-broker-rejoins: a stopping leader hands over, and stops when all 
   assert.equal([late.shouldShutDown, late.isFenced], [true, true])
 })
 
+test('a late heartbeat unfences a stopping broker, but does not make it a leader again', async () => {
+  const { it, epochs } = await withTopic([[7]])
+  await it.beat(7, epochs.get(7)!, { wantShutDown: true })
+  await it.clock.advance(9_000)
+  const broker = () => it.committed().brokers().get(7)!
+  assert.equal([broker().fenced, broker().inControlledShutdown], [true, true])
+  await it.beat(7, epochs.get(7)!)
+  assert.equal([broker().fenced, partition(it).leader], [false, -1])
+})
+
 test('a new controller finishes a hand-over that a failover interrupted', async () => {
   const { it, epochs } = await withTopic([[7, 8, 9]])
   await it.quorum.depose('kept')
