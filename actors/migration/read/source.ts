@@ -41,7 +41,7 @@ export function sourceOf(zk: ZooKeeper, onObstacle?: (obstacle: MigrationError) 
 const explain = (path: string) => (error: unknown) => {
   if (!(error instanceof ZooKeeperError) || error.code !== 'NoAuth') throw error
   throw new MigrationError(
-    `ZooKeeper does not let this session read ${JSON.stringify(path)}. Log in to ZooKeeper as the brokers do.`,
+    `ZooKeeper does not let this session read ${JSON.stringify(path)}. Log in as the brokers do, with zookeeper.sasl.jaas.config or zookeeper.ssl.keystore.location.`,
   )
 }
 

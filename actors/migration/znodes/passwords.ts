@@ -36,7 +36,7 @@ function given(place: PasswordPlace, encoding: PasswordEncoding | undefined): Pa
   if (encoding !== undefined) return encoding
   throw obstacle(
     place,
-    'is encrypted in ZooKeeper. Set password.encoder.secret on the controllers, as the brokers have it.',
+    'is encrypted in ZooKeeper. Set password.encoder.secret as the brokers have it, for the controllers and for samsa migrate check.',
   )
 }
 

@@ -1,0 +1,163 @@
+/** Reads all that ZooKeeper shows about a cluster, and collects what stands in the way of its migration. */
+import type { Progress, ZnodeSettings } from '../../../../actors/migration/common/types.ts'
+import { readMetadata } from '../../../../actors/migration/read/read.ts'
+import {
+  decodeEach,
+  inGroups,
+  lastName,
+  pathsBelow,
+  type Source,
+  sourceOf,
+} from '../../../../actors/migration/read/source.ts'
+import {
+  BROKER_IDS_PATH,
+  decodeBroker,
+  type ZkBroker,
+} from '../../../../actors/migration/znodes/cluster.ts'
+import {
+  INT,
+  LONG,
+  numberNamed,
+  optional,
+  parseJson,
+  required,
+} from '../../../../actors/migration/znodes/json.ts'
+import {
+  DELETIONS_PATH,
+  decodeReassignments,
+  REASSIGNMENTS_PATH,
+} from '../../../../actors/migration/znodes/topics.ts'
+import type { ZooKeeper } from '../../../../transport/zookeeper/zookeeper.ts'
+import { systemRandom as random } from '../../../system/random.ts'
+import { Contents } from './contents.ts'
+import { type Findings, Tally } from './report.ts'
+
+export type Survey = Findings & { contents: Contents; brokers: ZkBroker[] }
+
+export const RAISE_PROTOCOL =
+  'Upgrade the brokers to Kafka 3.9, and restart them with inter.broker.protocol.version=3.9.'
+
+/** So that 100,000 topics without ids do not hide the other obstacles. */
+const ALIKE_MAX = 20
+
+/** Obstacles are alike if they end with the same advice. */
+function obstacleList() {
+  const byAdvice = new Map<string, { count: number; messages: string[] }>()
+  return {
+    add({ message }: Error): void {
+      const advice = message.slice(message.lastIndexOf('. ') + 2)
+      const alike = byAdvice.get(advice) ?? { count: 0, messages: [] }
+      byAdvice.set(advice, alike)
+      if (alike.count++ < ALIKE_MAX) alike.messages.push(message)
+    },
+    all: () =>
+      [...byAdvice.values()].flatMap(({ count, messages }) =>
+        count > ALIKE_MAX
+          ? [...messages, `${count - ALIKE_MAX} more are like the last.`]
+          : messages,
+      ),
+  }
+}
+
+async function all<T>(groups: AsyncIterable<T[]>): Promise<T[]> {
+  const found: T[][] = []
+  for await (const group of groups) found.push(group)
+  return found.flat()
+}
+
+/** @returns undefined if the znode is missing or an obstacle */
+const readOne = async <T>(source: Source, path: string, decode: (data: Buffer) => T) =>
+  (await all(decodeEach(source, [path], (_, data) => [decode(data)])))[0]
+
+export async function survey(
+  zk: ZooKeeper,
+  settings: ZnodeSettings,
+  onProgress: (progress: Progress) => void,
+): Promise<Survey> {
+  const unreadable = obstacleList()
+  const source = sourceOf(zk, unreadable.add)
+  const contents = new Contents()
+  const options = { settings, random, onProgress, onObstacle: unreadable.add }
+  for await (const slice of readMetadata(zk, options)) {
+    for (const record of slice) contents.add(record)
+  }
+  const brokers = await all(
+    decodeEach(source, await pathsBelow(source, BROKER_IDS_PATH), (path, data) => [
+      decodeBroker(numberNamed(path, lastName(path), 'broker'), data),
+    ]),
+  )
+  brokers.sort((a, b) => a.id - b.id)
+  const parts = [
+    await ofControllers(source, contents, brokers),
+    { obstacles: await ofProtocol(source, brokers), notes: await ofLeftOut(source, contents) },
+    contents.findings(),
+  ]
+  return {
+    contents,
+    brokers,
+    obstacles: [...parts.flatMap(({ obstacles }) => obstacles), ...unreadable.all()],
+    notes: parts.flatMap(({ notes }) => notes),
+  }
+}
+
+/** Tells whether a migration has begun before, and whether the controller would wait for a broker for ever. */
+async function ofControllers(
+  source: Source,
+  { withReplicas }: Contents,
+  brokers: ZkBroker[],
+): Promise<Findings> {
+  const kraftId = await readOne(source, '/controller', (data) => {
+    const json = parseJson('/controller', data)
+    const isKRaft = (optional(json, 'kraftControllerEpoch', INT) ?? -1) >= 0
+    return isKRaft ? required(json, 'brokerid', INT) : undefined
+  })
+  // Brokers in KRaft mode are not in ZooKeeper, so none counts as missing.
+  if (kraftId !== undefined) {
+    const note = `A migration is under way: KRaft controller ${kraftId} has the controller's role. Do not format new controllers; see samsa migrate status. If its quorum is gone for good, delete /controller and /migration with zookeeper-shell.sh.`
+    return { obstacles: [], notes: [note] }
+  }
+  const offset = await readOne(source, '/migration', (data) =>
+    required(parseJson('/migration', data), 'kraft_metadata_offset', LONG),
+  )
+  const leftover =
+    'An earlier migration has left the znode /migration. Stop its controllers, empty their folders, and delete /migration with zookeeper-shell.sh.'
+  const missing = [...withReplicas].filter((id) => !brokers.some((broker) => broker.id === id))
+  const dead = new Tally(missing.sort((a, b) => a - b)).finding(
+    'Brokers have replicas, but do not run',
+    'The controller waits for each of them. Start them, or reassign their partitions.',
+  )
+  return { obstacles: (offset ?? -1) >= 0 ? [leftover, ...dead] : dead, notes: [] }
+}
+
+/** The formats of two znodes depend on inter.broker.protocol.version. */
+async function ofProtocol(source: Source, brokers: ZkBroker[]): Promise<string[]> {
+  const old = new Tally(brokers.filter(({ version }) => version < 5).map(({ id }) => id))
+  if (old.count > 0) {
+    return old.finding('Brokers have an inter.broker.protocol.version below 2.7', RAISE_PROTOCOL)
+  }
+  const version = await readOne(source, '/feature', (data) =>
+    required(parseJson('/feature', data), 'version', INT),
+  )
+  if (version !== 1) return []
+  return [`The controller has an inter.broker.protocol.version below 3.3. ${RAISE_PROTOCOL}`]
+}
+
+async function ofLeftOut(source: Source, { aclPaths }: Contents): Promise<string[]> {
+  const deleted = await source.children(DELETIONS_PATH)
+  const asked = (await readOne(source, REASSIGNMENTS_PATH, decodeReassignments)) ?? []
+  const nested = await all(inGroups(source, aclPaths, (path) => pathsBelow(source, path)))
+  return [
+    ...new Tally(deleted).finding(
+      'Topics wait for their deletion',
+      'They do not move. Let the deletion end first, or their folders may stay on the brokers.',
+    ),
+    ...new Tally(asked.map(({ topic, partition }) => `${topic}-${partition}`)).finding(
+      `${REASSIGNMENTS_PATH} asks for reassignments`,
+      'Only those that have begun move. From then on, use kafka-reassign-partitions.sh with --bootstrap-server.',
+    ),
+    ...new Tally(nested).finding(
+      'ACLs have a slash in their resource names',
+      'They do not move, since Kafka itself forgets them at each restart. Add them again after the migration.',
+    ),
+  ]
+}

@@ -1,0 +1,242 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { stripVTControlCharacters } from 'node:util'
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import { type CheckOptions, checkMigration } from '../../../../runtime/cli/migrate/check/check.ts'
+import { edited } from '../../../../runtime/cli/migrate/check/plan.ts'
+import type { Report } from '../../../../runtime/cli/migrate/check/report.ts'
+import { reportText } from '../../../../runtime/cli/migrate/check/text.ts'
+import { nodeConfig } from '../../../../runtime/config/config.ts'
+import { securityOf } from '../../../../runtime/config/listener-security.ts'
+import { channelAt } from '../../../../runtime/config/node-channels.ts'
+import { parseProperties } from '../../../../runtime/config/properties.ts'
+import { systemRandom } from '../../../../runtime/system/random.ts'
+import { dialNobody } from '../../../../transport/tcp/dial.ts'
+import { dialServer, serve } from '../../../support/zookeeper/server.ts'
+import { Tree } from '../../../support/zookeeper/tree.ts'
+
+const folder = mkdtempSync(join(tmpdir(), 'samsa-migrate-check-'))
+test.after(() => rmSync(folder, { recursive: true }))
+
+const topic = (partitions: object, more = {}) => ({
+  topic_id: systemRandom.uuid(),
+  partitions,
+  ...more,
+})
+const config = (config: object) => ({ version: 1, config })
+const broker = (protocols: Record<string, string>, version = 5) => ({
+  version,
+  endpoints: Object.keys(protocols).map((name, at) => `${name}://[::1]:${9092 + at}`),
+  listener_security_protocol_map: protocols,
+})
+const acl = (host: string) => ({
+  version: 1,
+  acls: [{ principal: 'User:a', host, operation: 'Read', permissionType: 'Allow' }],
+})
+
+const cluster = (protocols: Record<string, string> = { INSIDE: 'PLAINTEXT' }) =>
+  new Tree({
+    '/cluster/id': { id: '-1Sh-9_ISia_zwGINzRvyQ' },
+    '/brokers/ids/1': broker(protocols),
+    '/brokers/ids/102': broker(protocols),
+    '/brokers/topics/orders': topic({ 0: [1, 102], 1: [102, 1] }),
+    '/controller': { brokerid: 1, kraftControllerEpoch: -1 },
+    '/feature': { version: 2 },
+  })
+
+const check = (tree: Tree, options: Partial<CheckOptions> = {}) =>
+  checkMigration({ zookeeper: '127.0.0.1:2181', files: [], ...options }, dialServer(serve(tree)))
+const failure = (work: Promise<unknown>) => work.then(String, ({ message }) => message)
+
+function file(name: string, ...lines: string[]): string {
+  writeFileSync(join(folder, name), lines.join('\n'))
+  return join(folder, name)
+}
+
+/** The lines below a heading of the printed report, as a user pastes them. */
+function pasted(report: Report, heading: string, nth = 0): string {
+  const blocks = stripVTControlCharacters(reportText(report)).split('\n\n')
+  return blocks.filter((block) => block.startsWith(heading))[nth] ?? ''
+}
+
+function assertFindings(found: string[], expected: RegExp[]): void {
+  for (const pattern of expected) assert.match(found.join('\n'), pattern)
+  assert.is(found.length, expected.length, found.join('\n'))
+}
+
+test('a healthy cluster has no obstacle, stays unchanged, and gets lines that work', async () => {
+  const tree = cluster()
+  const before = tree.dump()
+  const report = await check(tree, { controllers: 'a:9093,b:9093,[::1]:9094' })
+  assert.equal(tree.dump(), before)
+  assert.equal(
+    [report.obstacles, report.runningBrokers, report.counts.partitions],
+    [[], [1, 102], 2],
+  )
+  assert.match(report.plan.format, '--cluster-id=-1Sh-9_ISia_zwGINzRvyQ')
+  const first = pasted(report, '# Controller 201')
+  const third = nodeConfig(parseProperties(`${first}\n${pasted(report, '# Controller 203')}`))
+  assert.equal([third.nodeId, third.warnings], [203, []])
+  assert.is(third.config.text('inter.broker.listener.name'), 'INSIDE')
+  const steps = `${pasted(report, '# Broker 1', 0)}\n${pasted(report, '# Broker 1', 1)}`
+  const own = 'listeners=INSIDE://:9092\ninter.broker.listener.name=INSIDE'
+  assert.is(nodeConfig(parseProperties(`${own}\n${steps}`)).roles.broker, true)
+})
+
+test('one run reports all obstacles and notes', async () => {
+  const tree = cluster({ OUTSIDE: 'SSL', INTERNAL: 'PLAINTEXT' })
+  tree.load({
+    '/brokers/topics/lonely': topic({ 0: [7] }),
+    '/brokers/topics/lonely/partitions/0/state': {
+      leader: -1,
+      isr: [7],
+      leader_epoch: 1,
+      controller_epoch: 1,
+    },
+    '/brokers/topics/moving': topic({ 0: [1, 102] }, { adding_replicas: { 0: [102] } }),
+    '/brokers/topics/doomed': topic({ 0: [8] }),
+    '/brokers/topics/old': { partitions: { 0: [1] } },
+    '/admin/delete_topics/doomed': '',
+    '/admin/reassign_partitions': {
+      partitions: [{ topic: 'moving', partition: 0, replicas: [1] }],
+    },
+    '/config/topics/orders': config({
+      'remote.storage.enable': 'TRUE',
+      'message.format.version': '2.8',
+      'segment.bytes': '14',
+    }),
+    '/config/ips/gateway': config({ connection_creation_rate: '5' }),
+    '/config/clients/c': 'damaged',
+    '/kafka-acl/Group/a': acl('10.0.0.0/8'),
+    '/kafka-acl/Group/a/b\x1b[2J': acl('*'),
+    '/feature': { version: 1 },
+    '/migration': { kraft_metadata_offset: 90 },
+  })
+  const report = await check(tree, { controllers: '1@a:9093' })
+  assertFindings(report.obstacles, [
+    /left the znode \/migration/,
+    /do not run: 7\./,
+    /below 3\.3/,
+    /tiered storage.*: orders\./,
+    /old has no id/,
+    /"\/config\/clients\/c" cannot be read/,
+    /ids of controllers: 1\./,
+  ])
+  assertFindings(report.notes, [
+    /deletion: doomed\./,
+    /asks for reassignments: moving-0/,
+    /slash.*Group\/a\/b/,
+    /no leader: lonely-0/,
+    /being reassigned: moving-0/,
+    /removed.*message\.format\.version of topic orders/,
+    /refuses.*segment\.bytes of topic orders/,
+    /name hosts.*gateway/,
+    /ranges.*10\.0\.0\.0\/8/,
+    /assume INTERNAL/,
+    /know no ACLs/,
+    /Give their property files/,
+  ])
+  assert.not.match(reportText(report), '\x1b[2J')
+})
+
+test('many obstacles of one kind do not hide another', async () => {
+  const tree = cluster()
+  for (let at = 0; at < 100; at++) tree.put(`/brokers/topics/t${at}`, { partitions: { 0: [1] } })
+  tree.put('/delegation_token/tokens/x', '?')
+  const { obstacles } = await check(tree)
+  assert.equal([obstacles.length, obstacles[20]], [22, '80 more are like the last.'])
+})
+
+test('during dual writes, a broker that has left ZooKeeper is no obstacle', async () => {
+  const tree = cluster()
+  tree.remove('/brokers/ids/1')
+  tree.put('/controller', { brokerid: 201, kraftControllerEpoch: 3 })
+  tree.put('/migration', { kraft_metadata_offset: 90 })
+  const { obstacles, notes, plan } = await check(tree)
+  assert.equal([obstacles, plan.kraftBrokers.map(({ id }) => id)], [[], [1, 102]])
+  assert.match(notes[0] ?? '', 'under way: KRaft controller 201')
+})
+
+const LOGIN =
+  'org.apache.kafka.common.security.plain.PlainLoginModule required username="n" password="hidden" user_n="hidden";'
+const secured = [
+  'broker.id=1',
+  'zookeeper.connect=127.0.0.1:2181',
+  'listeners=INSIDE://:9092,CONTROLLER://:9093',
+  'listener.security.protocol.map=INSIDE:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT',
+  'control.plane.listener.name=CONTROLLER',
+  'inter.broker.listener.name=INSIDE',
+  'sasl.enabled.mechanisms=PLAIN',
+  'sasl.mechanism.inter.broker.protocol=PLAIN',
+  `listener.name.inside.plain.sasl.jaas.config=${LOGIN}`,
+  'authorizer.class.name=kafka.security.authorizer.AclAuthorizer',
+  'super.users=User:n;User:CN=a\\\\,\\u00fc',
+  'delegation.token.master.key=hidden',
+  'password.encoder.secret=hidden',
+  'ssl.key.password=hidden',
+  'default.replication.factor=2',
+]
+const securedCluster = () => cluster({ INSIDE: 'SASL_PLAINTEXT', CONTROLLER: 'PLAINTEXT' })
+
+test("a broker's file completes the lines, which work once the secrets are filled in", async () => {
+  const files = [file('1.properties', ...secured)]
+  const report = await checkMigration({ files }, dialServer(serve(securedCluster())))
+  assert.equal(report.obstacles, [])
+  assertFindings(report.notes, [/are examples/, /know no ACLs/])
+  assert.not.match(JSON.stringify(report), 'hidden')
+  const filled = (text: string) => text.replace(/^# Fill in (\S+): .*/gm, `$1=${LOGIN}`)
+  const controller = nodeConfig(parseProperties(filled(pasted(report, '# Controller'))))
+  assert.equal(controller.warnings, [])
+  assert.equal(controller.authorizer?.superUsers, new Set(['User:n', 'User:CN=a\\,ü']))
+  assert.is(controller.config.int('default.replication.factor'), 2)
+  assert.is(securityOf(controller, 'KRAFT_CONTROLLER').protocol, 'SASL_PLAINTEXT')
+  assert.ok(channelAt(controller, 'INSIDE', 'sasl.mechanism.inter.broker.protocol').login)
+  for (const name of ['delegation.token.secret.key', 'password.encoder.secret']) {
+    assert.ok(controller.properties.has(name))
+  }
+  const migrating = parseProperties([...secured, filled(pasted(report, '# Broker'))].join('\n'))
+  assert.equal(nodeConfig(edited(migrating, report.plan.kraftBrokers[0]!)).warnings, [])
+})
+
+test("plug-ins and Kerberos in brokers' files are reported once for all files", async () => {
+  const lacking = [
+    ...secured,
+    'inter.broker.protocol.version=3.5',
+    'sasl.mechanism.inter.broker.protocol=GSSAPI',
+    'authorizer.class.name=org.example.Ranger',
+    'create.topic.policy.class.name=org.example.Policy',
+  ]
+  const files = [file('a', ...lacking), file('b', ...lacking, 'broker.id=102')]
+  assertFindings((await check(securedCluster(), { files })).obstacles, [
+    /a and 1 more: inter\.broker\.protocol\.version is 3\.5/,
+    /with GSSAPI/,
+    /org\.example\.Ranger/,
+    /create\.topic\.policy/,
+  ])
+  const forClients = [
+    'sasl.enabled.mechanisms=PLAIN,GSSAPI',
+    'remote.log.storage.system.enable=true',
+    'metric.reporters=a.B',
+  ]
+  const report = await check(securedCluster(), { files: [file('c', ...secured, ...forClients)] })
+  assert.equal(report.obstacles, [])
+  assertFindings(report.notes.slice(1, -1), [
+    /stay Kafka.*tiered/,
+    /stay Kafka.*GSSAPI/,
+    /warn.*metric\.reporters/,
+  ])
+})
+
+test('mistakes get advice', async () => {
+  const nested = new Tree({ '/kafka/cluster/id': { id: 'x' } })
+  assert.match(await failure(check(nested)), '127.0.0.1:2181/kafka has one')
+  assert.match(await failure(check(new Tree())), 'has no Kafka cluster; give')
+  assert.match(await failure(check(cluster(), { controllers: 'a' })), 'write host:port')
+  assert.match(await failure(checkMigration({ files: [] }, dialNobody)), 'give --zookeeper')
+  const { obstacles } = await check(cluster(), { interBrokerListener: 'other' })
+  assertFindings(obstacles, [/do not advertise the inter-broker listener OTHER: 1, 102/])
+})
+
+test.run()
