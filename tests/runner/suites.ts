@@ -158,6 +158,7 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/real/logins.test.ts': { seconds: 40 },
   'tests/real/over-tcp.test.ts': { needs: 'waits', seconds: 20 },
   'tests/real/mixed-older.test.ts': { seconds: 70 },
+  'tests/real/zookeeper-records.test.ts': { seconds: 15 },
   // Its load runs all the time, so it costs much more if other suites slow it down.
   'tests/real/mixed.test.ts': { needs: 'alone', seconds: 130 },
   'tests/real/package.test.ts': { seconds: 230 },
