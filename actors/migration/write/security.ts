@@ -1,0 +1,77 @@
+/** Writes ACLs and delegation tokens. */
+import { type Acl, aclKey } from '../../metadata/acls.ts'
+import type { Source } from '../read/source.ts'
+import {
+  ACL_STORES,
+  type AclPattern,
+  aclNotice,
+  aclPath,
+  decodeAcls,
+  encodeAcls,
+  resourceTypeOf,
+} from '../znodes/acls.ts'
+import { decodeToken, encodeToken, tokenNotice, tokenPath } from '../znodes/tokens.ts'
+import { type Entry, entriesOf, writeEntries } from './entries.ts'
+import { NO_DATA, type Pass, unlessDamaged } from './pass.ts'
+
+export async function writeAcls(pass: Pass, patterns: AclPattern[]): Promise<void> {
+  if (patterns.length === 0) return
+  const byPath = new Map(
+    patterns.map((pattern) => [aclPath(pattern), { pattern, acls: new Map<string, Acl>() }]),
+  )
+  // The image has no index by pattern. The names rule out most ACLs cheaply.
+  const names = new Set(patterns.map(({ resourceName }) => resourceName))
+  for (const acl of pass.image.acls().all()) {
+    if (names.has(acl.resourceName)) byPath.get(aclPath(acl))?.acls.set(aclKey(acl), acl)
+  }
+  await writeEntries(
+    pass,
+    entriesOf(byPath, ([path, { pattern, acls }]) => aclEntry(path, pattern, acls)),
+  )
+}
+
+const aclEntry = (path: string, pattern: AclPattern, acls: Map<string, Acl>): Entry => ({
+  path,
+  holds(data) {
+    const found = unlessDamaged(() => decodeAcls(pattern, data))
+    return found?.length === acls.size && found.every((acl) => acls.has(aclKey(acl)))
+  },
+  encode: () => encodeAcls([...acls.values()]),
+  isGone: acls.size === 0,
+  notice: aclNotice(pattern),
+})
+
+export async function listAcls(source: Source): Promise<AclPattern[]> {
+  const patterns: AclPattern[] = []
+  for (const { path, patternType } of ACL_STORES) {
+    for (const folder of await source.children(path)) {
+      for (const resourceName of await source.children(`${path}/${folder}`)) {
+        patterns.push({ resourceType: resourceTypeOf(path, folder), resourceName, patternType })
+      }
+    }
+  }
+  return patterns
+}
+
+export const writeTokens = (pass: Pass, ids: Set<string>): Promise<void> =>
+  writeEntries(
+    pass,
+    entriesOf(ids, (id) => tokenEntry(pass, id)),
+  )
+
+/** Kafka's dual writes omit the notice, so running brokers never learn of a new token there. */
+function tokenEntry({ image }: Pass, id: string): Entry {
+  const path = tokenPath(id)
+  const token = image.credentials().tokens.get(id)
+  const wanted = token ? encodeToken(token) : NO_DATA
+  return {
+    path,
+    holds(data) {
+      const found = unlessDamaged(() => decodeToken(path, data))
+      return wanted.equals(found ? encodeToken(found) : data)
+    },
+    encode: () => wanted,
+    isGone: token === undefined,
+    notice: tokenNotice(id),
+  }
+}

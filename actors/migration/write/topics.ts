@@ -1,0 +1,206 @@
+/** Writes the assignments of topics and the states of their partitions. */
+import type { Znode } from '../../../transport/zookeeper/zookeeper.ts'
+import type { PartitionState, TopicView } from '../../metadata/image.ts'
+import type { Changed, DeletedTopic, Progress } from '../common/types.ts'
+import { inGroups, lastName, pathsBelow } from '../read/source.ts'
+import {
+  type Assignment,
+  DELETIONS_PATH,
+  decodeState,
+  decodeTopic,
+  encodeState,
+  encodeTopic,
+  type LeaderAndIsr,
+  partitionPath,
+  partitionsPath,
+  REASSIGNMENTS_PATH,
+  statePath,
+  TOPICS_PATH,
+  topicPath,
+} from '../znodes/topics.ts'
+import {
+  createParents,
+  deleteTrees,
+  deletion,
+  type Pass,
+  repairEach,
+  type Step,
+  unlessDamaged,
+  update,
+} from './pass.ts'
+
+function* partitionsOf(topic: TopicView): Generator<PartitionState> {
+  for (let index = 0; index < topic.partitionCount(); index++) {
+    const state = topic.partition(index)
+    if (state !== undefined) yield state
+  }
+}
+
+const topicData = (topic: TopicView): Buffer => encodeTopic(topic.id, partitionsOf(topic))
+
+const isSameList = (one: number[], other: number[]): boolean =>
+  one.length === other.length && one.every((id, at) => id === other[at])
+
+const isSameAssignment = (one: Assignment, other: Assignment): boolean =>
+  isSameList(one.replicas, other.replicas) &&
+  isSameList(one.addingReplicas, other.addingReplicas) &&
+  isSameList(one.removingReplicas, other.removingReplicas)
+
+const isSameState = (one: LeaderAndIsr, other: LeaderAndIsr): boolean =>
+  one.leader === other.leader &&
+  one.leaderEpoch === other.leaderEpoch &&
+  one.leaderRecoveryState === other.leaderRecoveryState &&
+  isSameList(one.isr, other.isr)
+
+async function createTopic(pass: Pass, topic: TopicView): Promise<void> {
+  const path = topicPath(topic.name)
+  await createParents(pass, path)
+  await pass.add(pass.creation(path, topicData(topic)), pass.creation(partitionsPath(topic.name)))
+}
+
+async function createState(pass: Pass, topic: string, state: PartitionState, hasFolder = false) {
+  const data = encodeState(state, pass.zkControllerEpoch)
+  const folder = hasFolder ? [] : [pass.creation(partitionPath(topic, state.partition))]
+  await pass.add(...folder, pass.creation(statePath(topic, state.partition), data))
+  await setState(pass, topic, state, state.partitionEpoch)
+}
+
+/**
+ * The version of the znode is the partition epoch, and after the way back the brokers would ignore a
+ * lower one than they know. So a state is set once for each epoch that it has advanced.
+ */
+async function setState(pass: Pass, topic: string, state: PartitionState, times: number) {
+  if (times <= 0) return
+  const data = encodeState(state, pass.zkControllerEpoch)
+  const operation = update(statePath(topic, state.partition), data)
+  for (let done = 0; done < times; done++) await pass.add(operation)
+}
+
+/** It reads nothing: ZooKeeper has the older image, and otherwise the write fails. */
+export async function deleteTopic(pass: Pass, { name, partitions }: DeletedTopic): Promise<void> {
+  // The topic was created after the older image.
+  if (partitions.length === 0) return
+  for (const { partition } of partitions) {
+    await pass.add(deletion(statePath(name, partition)), deletion(partitionPath(name, partition)))
+  }
+  await pass.add(deletion(partitionsPath(name)), deletion(topicPath(name)))
+}
+
+/** It reads nothing either. */
+export async function writePartitions(pass: Pass, changed: Changed['partitions']): Promise<void> {
+  for (const [id, older] of changed) {
+    const topic = pass.image.topicById(id)
+    if (topic === undefined) continue
+    const changes = [...older].flatMap(([index, before]) => {
+      const now = topic.partition(index)
+      return now === undefined ? [] : { before, now }
+    })
+    if (older.has(0) && older.get(0) === undefined) await createTopic(pass, topic)
+    else if (changes.some(({ before, now }) => !before || !isSameAssignment(before, now))) {
+      await pass.add(update(topicPath(topic.name), topicData(topic)))
+    }
+    for (const { before, now } of changes) {
+      if (before === undefined) await createState(pass, topic.name, now)
+      else {
+        const epochs = now.partitionEpoch - before.partitionEpoch
+        await setState(pass, topic.name, now, Math.max(epochs, isSameState(before, now) ? 0 : 1))
+      }
+    }
+  }
+}
+
+/** The topics that ZooKeeper has with the id of the image, by name. */
+export type KeptTopics = Map<string, { hasAssignment: boolean }>
+
+/** Deletes all other topics, and the requests that an old controller would carry out after the way back. */
+export async function deleteStaleTopics(pass: Pass): Promise<KeptTopics> {
+  const { image, source } = pass
+  const kept: KeptTopics = new Map()
+  async function findStale(name: string): Promise<string[]> {
+    const topic = image.topicByName(name)
+    if (topic === undefined) return [topicPath(name)]
+    const znode = await source.get(topicPath(name))
+    if (znode === undefined) return []
+    const found = unlessDamaged(() => decodeTopic(name, znode.data))
+    if (found?.id !== topic.id) return [topicPath(name)]
+    const hasAssignment = encodeTopic(topic.id, found.partitions).equals(topicData(topic))
+    kept.set(name, { hasAssignment })
+    return []
+  }
+  for await (const stale of inGroups(source, await source.children(TOPICS_PATH), findStale)) {
+    await deleteTrees(pass, stale)
+  }
+  await deleteTrees(pass, await pathsBelow(source, DELETIONS_PATH))
+  if (await source.get(REASSIGNMENTS_PATH)) await pass.add(deletion(REASSIGNMENTS_PATH))
+  return kept
+}
+
+/** Without a state, it stands for the topic itself. */
+type Part = { topic: TopicView; state?: PartitionState }
+
+export async function repairTopics(
+  pass: Pass,
+  kept: KeptTopics,
+  onProgress?: (progress: Progress) => void,
+): Promise<void> {
+  const progress = { topics: 0, topicsTotal: pass.image.topicCount(), partitions: 0 }
+  function* parts(): Generator<Part> {
+    for (const topic of pass.image.topics()) {
+      yield { topic }
+      for (const state of partitionsOf(topic)) yield { topic, state }
+    }
+  }
+  async function compare({ topic, state }: Part): Promise<Step[]> {
+    const found = kept.get(topic.name)
+    const count = async () => void progress[state ? 'partitions' : 'topics']++
+    if (found === undefined) {
+      return [
+        () => (state ? createState(pass, topic.name, state) : createTopic(pass, topic)),
+        count,
+      ]
+    }
+    const steps = state
+      ? compareState(pass, topic.name, state)
+      : compareTopic(pass, topic, found.hasAssignment)
+    return [...(await steps), count]
+  }
+  await repairEach(pass, parts(), compare, { onGroup: () => onProgress?.({ ...progress }) })
+}
+
+async function compareTopic(pass: Pass, topic: TopicView, hasAssignment: boolean): Promise<Step[]> {
+  const folder = partitionsPath(topic.name)
+  const paths = await pathsBelow(pass.source, folder)
+  const strays = paths.filter((path) => !topic.partition(Number(lastName(path))))
+  const steps: Step[] = []
+  if (!hasAssignment) steps.push(() => pass.add(update(topicPath(topic.name), topicData(topic))))
+  if (strays.length > 0) steps.push(() => deleteTrees(pass, strays))
+  if (paths.length === 0 && !(await pass.source.get(folder))) {
+    steps.push(() => pass.add(pass.creation(folder)))
+  }
+  return steps
+}
+
+async function compareState(pass: Pass, topic: string, state: PartitionState): Promise<Step[]> {
+  const path = statePath(topic, state.partition)
+  const znode = await pass.source.get(path)
+  if (znode === undefined) {
+    const folder = await pass.source.get(partitionPath(topic, state.partition))
+    return [() => createState(pass, topic, state, folder !== undefined)]
+  }
+  const epochs = state.partitionEpoch - znode.version
+  const times = Math.max(epochs, holdsState(pass, path, znode, state) ? 0 : 1)
+  return times === 0 ? [] : [() => setState(pass, topic, state, times)]
+}
+
+/**
+ * Kafka's controllers write their KRaft epoch as the controller epoch. If that is above ZooKeeper's,
+ * an old controller refuses to elect a leader for the partition after the way back.
+ */
+function holdsState(pass: Pass, path: string, { data }: Znode, state: PartitionState): boolean {
+  const found = unlessDamaged(() => decodeState(path, data))
+  return (
+    found !== undefined &&
+    found.controllerEpoch <= pass.zkControllerEpoch &&
+    isSameState(found, state)
+  )
+}
