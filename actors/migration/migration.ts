@@ -21,7 +21,8 @@ export type Migration = QuorumListener & { status(): MigrationStatus; stop(): vo
 
 const OVERFLOW = 'ZooKeeper does not keep up with the changes; all znodes are compared again'
 
-export function hostMigration(ports: MigrationPorts): Migration {
+/** @param work the walk through the chart plays the steps itself */
+export function hostMigration(ports: MigrationPorts, work = steps): Migration {
   const { nodeId, log, halt } = ports
   const mirror = createMirror()
   const tracker = createTracker(ports, mirror)
@@ -78,12 +79,12 @@ export function hostMigration(ports: MigrationPorts): Migration {
   const actor = hostChart(ports, migrationChart, {
     actions: {
       checkControllers: ({ self }) => self.send(controllersChecked()),
-      checkBrokers: () => run(steps.checkBrokers),
-      claimController: () => run(steps.claim),
-      copyMetadata: () => run(steps.copy),
-      compareAll: () => run(steps.compareAll),
-      sendAllToBrokers: () => run(steps.sendAll),
-      writeChanges: () => run(steps.writeChanges),
+      checkBrokers: () => run(work.checkBrokers),
+      claimController: () => run(work.claim),
+      copyMetadata: () => run(work.copy),
+      compareAll: () => run(work.compareAll),
+      sendAllToBrokers: () => run(work.sendAll),
+      writeChanges: () => run(work.writeChanges),
       disconnect,
       unexpected: ({ event }) => invariant(false, 'X1: a migration knows its events', event),
     },
