@@ -53,11 +53,11 @@ async function open() {
   const lines: string[] = []
   const world = { epoch: 0, offset: 0, voters: [1], isConnected: false }
   let halted: unknown
-  let step: PromiseWithResolvers<MigrationEvent> | undefined
+  let step: { resolve(event: MigrationEvent): void; reject(why: Error): void } | undefined
   const begin = (name: string) => () =>
     new Promise((resolve, reject) => {
       lines.push(name)
-      step = { resolve, reject } as typeof step
+      step = { resolve, reject }
     })
   function connect() {
     world.isConnected = true
