@@ -19,6 +19,14 @@ const boundAtStart =
 const ofLogins =
   /^listener\.name\..+\.(ssl\.client\.auth|ssl\.principal\.mapping\.rules|principal\.builder\.class|connections\.max\.reauth\.ms)$/
 
+const isBound = (name: string): boolean => boundAtStart.test(name) || ofLogins.test(name)
+
+/** Kafka may have stored such a configuration for a broker, but Samsa takes it only from the file. */
+export function isOnlyForFile(name: string): boolean {
+  const mode = brokerConfigDefinition(name)?.mode
+  return mode === 'read-only' || mode === 'internal' || isBound(name)
+}
+
 function asInvalidRequest(check: () => void): void {
   try {
     check()
@@ -64,7 +72,7 @@ export function validateBrokerConfigs(
   if (single.length > 0) {
     refuse('INVALID_REQUEST', `[${single.join(', ')}] can be set for one broker only; name its id`)
   }
-  const bound = [...values.keys()].filter((name) => boundAtStart.test(name) || ofLogins.test(name))
+  const bound = [...values.keys()].filter(isBound)
   if (bound.length > 0) {
     refuse(
       'INVALID_REQUEST',

@@ -9,7 +9,7 @@ import { STRING_BYTES_MAX } from '../../transport/protocol/reader.ts'
 import type { MetadataRecord } from '../../transport/records/metadata.ts'
 import type { AlterConfigs } from '../../transport/schemas/33-alter-configs.ts'
 import type { IncrementalAlterConfigs } from '../../transport/schemas/44-incremental-alter-configs.ts'
-import { validateBrokerConfigs } from '../config/broker-config.ts'
+import { isOnlyForFile, validateBrokerConfigs } from '../config/broker-config.ts'
 import {
   brokerConfigDefinition,
   clientMetricsDefinitions,
@@ -102,7 +102,7 @@ function alterAll<R extends Resource>(
       const before = cluster.image.configs(of)
       const { after, touched } = change(of, before, asked)
       if (touched.includes(MIN_ISR)) checkMinIsrChange(cluster.image, of, after.get(MIN_ISR))
-      validate(cluster, of, withoutRemoved(of, after, new Set(touched)))
+      validate(cluster, of, withoutInherited(of, after, new Set(touched)))
       if (of.type === 'broker') checkCordonedLogDirs(cluster, { before, after, isForwarded })
       checkExists(cluster, of)
       if (!validateOnly) records.push(...changes(asked, of, before, after, touched))
@@ -117,13 +117,14 @@ function alterAll<R extends Resource>(
 }
 
 /**
- * An older Kafka may have stored a configuration that 4.4 no longer has, such as
- * `message.format.version`. It has no effect, and does not block other changes.
+ * Kafka may have stored a configuration that 4.4 no longer has, such as `message.format.version`, or
+ * one that Samsa takes only from a broker's file. It does not block other changes.
  */
-const withoutRemoved = (of: ConfigResource, values: Values, touched: Set<string>): Values =>
-  of.type === 'broker'
-    ? values
-    : new Map([...values].filter(([name]) => touched.has(name) || definitionOf(of, name)))
+function withoutInherited(of: ConfigResource, values: Values, touched: Set<string>): Values {
+  const canBeSet = (name: string) =>
+    of.type === 'broker' ? !isOnlyForFile(name) : definitionOf(of, name)
+  return new Map([...values].filter(([name]) => touched.has(name) || canBeSet(name)))
+}
 
 const keyOf = ({ resourceType, resourceName }: Resource): string =>
   `${resourceType} ${resourceName}`

@@ -1,5 +1,6 @@
 /** Counts the records that a migration would copy, and finds those that deserve attention. */
 import { ipAddressOf } from '../../../../actors/common/addresses.ts'
+import { isOnlyForFile } from '../../../../actors/config/broker-config.ts'
 import { isKnown, topicConfigDefinition } from '../../../../actors/config/definitions.ts'
 import { notBuiltAmong } from '../../../../actors/config/effects.ts'
 import { checkedValue } from '../../../../actors/config/validation.ts'
@@ -33,6 +34,7 @@ export class Contents {
   readonly #ignoredConfigs = new Tally()
   readonly #invalidConfigs = new Tally()
   readonly #protocolMaps = new Tally()
+  readonly #onlyForFile = new Tally()
   readonly #hostNames = new Tally()
   readonly #ranges = new Tally()
   /** The records of a topic or a user follow each other. */
@@ -106,7 +108,8 @@ export class Contents {
     if (resourceName !== '') this.configured.add(Number(resourceName))
     const broker = resourceName === '' ? 'all brokers' : `broker ${resourceName}`
     if (name === 'listener.security.protocol.map') this.#protocolMaps.add(broker)
-    if (!isKnown(name) || notBuiltAmong([name]).length > 0) {
+    if (isOnlyForFile(name)) this.#onlyForFile.add(`${name} of ${broker}`)
+    else if (!isKnown(name) || notBuiltAmong([name]).length > 0) {
       this.#ignoredConfigs.add(`${name} of ${broker}`)
     }
   }
@@ -137,6 +140,10 @@ export class Contents {
       this.#protocolMaps.finding(
         'A dynamic listener.security.protocol.map overrides the file',
         "Add the controllers' listener to it with kafka-configs.sh.",
+      ),
+      this.#onlyForFile.finding(
+        "Samsa takes these dynamic configurations only from a broker's file",
+        "Write them there before the broker runs as Samsa. Samsa's controllers can delete them, but not change them.",
       ),
       this.#hostNames.finding(
         'Quotas name hosts, which Samsa does not resolve',

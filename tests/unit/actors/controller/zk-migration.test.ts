@@ -9,6 +9,7 @@ import { bootstrapRecords } from '../../../../runtime/storage/format/features.ts
 import { errorName } from '../../../../transport/protocol/errors.ts'
 import type { MetadataRecord } from '../../../../transport/records/metadata.ts'
 import { CreateTopics } from '../../../../transport/schemas/19-create-topics.ts'
+import { IncrementalAlterConfigs } from '../../../../transport/schemas/44-incremental-alter-configs.ts'
 import { AllocateProducerIds } from '../../../../transport/schemas/67-allocate-producer-ids.ts'
 import { ControllerRegistration } from '../../../../transport/schemas/70-controller-registration.ts'
 import { active, incarnation, settle, type World } from './world.ts'
@@ -184,6 +185,23 @@ test('an old client creates a topic with a configuration that Kafka 4 has remove
   }
   assert.is(await create('new'), 'INVALID_CONFIG')
   assert.is(await create('2.8-IV1'), 'NONE')
+})
+
+test("a broker's copied listeners and logins do not block a change of its other configurations", async () => {
+  const { it } = await beforeCopy()
+  const broker = { resourceType: 4, resourceName: '1' }
+  const names = ['listeners', 'advertised.listeners', 'listener.name.in.plain.sasl.jaas.config']
+  const copied = names.map(
+    (name): MetadataRecord => ({ type: 'ConfigRecord', ...broker, name, value: 'IN://host:9092' }),
+  )
+  await copyMetadata(it.controller, znodes([partition(0, 1, [1]), ...copied]))
+  async function set(name: string, value: string) {
+    const resources = [{ ...broker, configs: [{ name, value, configOperation: 0 }] }]
+    const answer = await it.ask(IncrementalAlterConfigs, { resources, validateOnly: false })
+    return errorName(answer.responses[0]!.errorCode)
+  }
+  assert.is(await set('leader.replication.throttled.rate', '1000'), 'NONE')
+  assert.is(await set('listeners', 'IN://host:9093'), 'INVALID_REQUEST')
 })
 
 test('a migrating controller is formatted at level 21, without other features', () => {
