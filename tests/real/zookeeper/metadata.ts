@@ -39,7 +39,7 @@ const aclOf = (name: string) => ({
 })
 
 /** Brokers learn of a change a moment after its answer. */
-const soon = <T>(what: string, work: () => Promise<T>) =>
+export const soon = <T>(what: string, work: () => Promise<T>) =>
   eventually(what, work, () => true, PATIENCE_MS)
 
 export const addUser = (client: Client, user: string) =>
@@ -74,7 +74,7 @@ async function dynamicConfigs(client: Client, resource: Resource) {
   return new Map(dynamic.map(({ name, value }) => [name, value]))
 }
 
-async function topicsSeenBy(credentials: Credentials, bootstrapServers: string) {
+export async function topicsSeenBy(credentials: Credentials, bootstrapServers: string) {
   const client = openClient({ bootstrapServers, credentials })
   try {
     return (await client.metadata()).topics.map(({ name }) => name)

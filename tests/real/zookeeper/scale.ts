@@ -8,9 +8,11 @@ import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { openClient } from '../../../runtime/client/client.ts'
+import type { MigrationReport } from '../../../runtime/observe/model/migration.ts'
 import { systemRandom } from '../../../runtime/system/random.ts'
 import { BrokerRegistration } from '../../../transport/schemas/62-broker-registration.ts'
 import { BrokerHeartbeat } from '../../../transport/schemas/63-broker-heartbeat.ts'
+import { cpuSeconds, peakMb } from '../../bench/gauge.ts'
 import { freePorts } from '../../support/ports.ts'
 import { samsaArgs } from '../../support/samsa.ts'
 import { startZooKeeper } from '../../support/zookeeper/real.ts'
@@ -24,6 +26,8 @@ const CONTROLLER = 101
 const LEVEL_OF_3_9 = 21
 const PATIENCE_MS = 900_000
 const HEARTBEAT_MS = 500
+/** The copy of fewer partitions may end between two reports. */
+const SLOW_PARTITIONS = 100_000
 /** Kafka's default. */
 const SESSION_MS = 9_000
 /** Kafka gets its optimizing compiler and a usual heap, so that the comparison is fair. */
@@ -86,6 +90,27 @@ function controllerFile(folder: string, address: string, zooKeeper: string): str
   return file
 }
 
+function stopwatch(pids: number[]): () => string {
+  const [atMs, cpu] = [performance.now(), cpuSeconds(pids)]
+  return () =>
+    `${((performance.now() - atMs) / 1_000).toFixed(1)} s, with ${(cpuSeconds(pids) - cpu).toFixed(1)} s of CPU`
+}
+
+/** @param lines the output of `samsa migrate status --watch --json` */
+function checkProgress(lines: readonly string[], partitions: number): void {
+  const reports = lines.map((line): Partial<MigrationReport> => JSON.parse(line))
+  const shown = reports.flatMap(({ step, progress }) =>
+    progress ? [`${step} ${progress.partitions}`] : [],
+  )
+  console.log(`  progress: ${shown.join(', ')}`)
+  assert.ok(partitions < SLOW_PARTITIONS || shown.some((each) => each.startsWith('zkMigration')))
+  const fenced = reports.filter(
+    ({ phase, brokers }) =>
+      phase !== 'waiting' && brokers?.some(({ state }) => state !== 'running'),
+  )
+  assert.deepEqual(fenced, [])
+}
+
 export async function timeMigration(kind: Kind, partitions: number): Promise<void> {
   const folder = mkdtempSync(join(tmpdir(), 'samsa-migration-'))
   const [port, brokerPort] = (await freePorts(2)) as [number, number]
@@ -112,15 +137,15 @@ export async function timeMigration(kind: Kind, partitions: number): Promise<voi
         ? start(process.execPath, [...samsaArgs, ...status])
         : nodes.programOf(CONTROLLER)
     const brokers = await Promise.all(BROKERS.map((id) => standIn(id, address, brokerPort)))
-    const registeredAt = performance.now()
-    const claimedAt = await fill.line(/^claimed/, PATIENCE_MS).then(() => performance.now())
+    const pids = [nodes.programOf(CONTROLLER).child.pid!]
+    const sinceRegistration = stopwatch(pids)
+    const sinceClaim = await fill.line(/^claimed/, PATIENCE_MS).then(() => stopwatch(pids))
     await shown.line(/to DUAL_WRITE|"step": ?"dualWrite"/, PATIENCE_MS)
-    const since = (at: number) => `${((performance.now() - at) / 1_000).toFixed(1)} s`
-    console.log(
-      `${kind}: ${partitions} partitions reach dual writes ${since(claimedAt)} after the claim, and ${since(registeredAt)} after the last registration`,
-    )
-    const reports = shown.lines.filter((line) => /"progress": ?\{/.test(line))
-    if (kind === 'samsa') console.log(`  reports with progress: ${reports.length}`)
+    console.log(`${kind}: ${partitions} partitions reach dual writes`)
+    console.log(`  after the last registration: ${sinceRegistration()}`)
+    console.log(`  after the claim: ${sinceClaim()}`)
+    console.log(`  peak memory: ${Math.round(peakMb(pids))} MB`)
+    if (kind === 'samsa') checkProgress(shown.lines, partitions)
     const pauseMs = Math.round(Math.max(...(await Promise.all(brokers.map((end) => end())))))
     console.log(`  longest time between two accepted heartbeats: ${pauseMs} ms`)
     assert.ok(pauseMs < SESSION_MS, 'the session of a broker has ended')

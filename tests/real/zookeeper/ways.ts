@@ -1,8 +1,12 @@
 /** The whole way from ZooKeeper to KRaft, and the way back from dual writes. */
 import assert from 'node:assert/strict'
+import { addGuest, checkBroker, setBackoff } from './broker-configs.ts'
 import { type Migrating, samsa } from './cluster.ts'
 import { addTenant, checkTenants, type Tenant } from './metadata.ts'
 import { BROKERS, CONTROLLERS } from './properties.ts'
+
+const BEFORE_MS = 15_001
+const DURING_MS = 15_002
 
 /** Kafka's controller does not tell the old brokers of a new token, so only Samsa's must. */
 async function addTenantToBoth(cluster: Migrating, name: string): Promise<Tenant> {
@@ -16,18 +20,26 @@ async function addTenantToBoth(cluster: Migrating, name: string): Promise<Tenant
 async function toDualWrites(cluster: Migrating): Promise<Tenant[]> {
   const before = await addTenant(cluster, 'before')
   await checkTenants(cluster, [before])
-  if (cluster.controllers === 'samsa') {
-    await samsa('migrate', 'check', '--zookeeper', cluster.zooKeeper)
+  for (const id of BROKERS) {
+    await addGuest(cluster, id)
+    await setBackoff(cluster, id, BEFORE_MS)
   }
+  await samsa('migrate', 'check', cluster.fileOf(1, 'zookeeper'))
   await cluster.startControllers()
   for (const id of BROKERS) await cluster.restart(id, 'migrating', 'kafka')
   await cluster.reach('dual-write')
 
   // The old brokers read all of this from ZooKeeper, except the partitions.
+  await setBackoff(cluster, 3, DURING_MS)
+  await checkBrokers(cluster)
   const tenants = [before, await addTenantToBoth(cluster, 'during')]
   await checkTenants(cluster, tenants)
   assert.match((await cluster.shell('get', '/brokers/topics/during')).join(), /"topic_id"/)
   return tenants
+}
+
+async function checkBrokers(cluster: Migrating): Promise<void> {
+  for (const id of BROKERS) await checkBroker(cluster, id, id === 3 ? DURING_MS : BEFORE_MS)
 }
 
 export async function wholeWay(cluster: Migrating): Promise<void> {
@@ -47,6 +59,7 @@ export async function wholeWay(cluster: Migrating): Promise<void> {
   await cluster.server.stop()
   tenants.push(await addTenant(cluster, 'after'))
   await checkTenants(cluster, tenants)
+  await checkBrokers(cluster)
   await cluster.settle('stop ZooKeeper')
 }
 
@@ -63,4 +76,5 @@ export async function wayBack(cluster: Migrating): Promise<void> {
   for (const id of BROKERS) await cluster.restart(id, 'zookeeper', 'kafka')
   tenants.push(await addTenant(cluster, 'after'))
   await checkTenants(cluster, tenants)
+  await checkBrokers(cluster)
 }

@@ -1,0 +1,35 @@
+/** Dynamic configurations of brokers. ZooKeeper holds their passwords encrypted, and the log does not. */
+import assert from 'node:assert/strict'
+import { alterConfigs, describeConfigs } from '../../../runtime/client/configs.ts'
+import { jaas, PASSWORD } from '../mixed/properties.ts'
+import type { Migrating } from './cluster.ts'
+import { soon, topicsSeenBy } from './metadata.ts'
+
+const LOGINS = 'listener.name.broker.plain.sasl.jaas.config'
+const BACKOFF = 'log.cleaner.backoff.ms'
+const GUEST = { mechanism: 'PLAIN', username: 'guest', password: PASSWORD }
+
+const alter = ({ client }: Migrating, id: number, name: string, value: string) =>
+  alterConfigs(client, { type: 'broker', name: `${id}` }, new Map([[name, value]]))
+
+/** A broker never tells a password, so this one names a user, who can log in after the next restart. */
+export function addGuest(cluster: Migrating, id: number): Promise<void> {
+  const users = ` user_node="${PASSWORD}" user_guest="${PASSWORD}"`
+  return alter(cluster, id, LOGINS, jaas('plain.Plain', 'node', users))
+}
+
+export const setBackoff = (cluster: Migrating, id: number, backoffMs: number) =>
+  alter(cluster, id, BACKOFF, `${backoffMs}`)
+
+export const checkBroker = (
+  { client, addressOf, nodes }: Migrating,
+  id: number,
+  backoffMs: number,
+) =>
+  soon(`the configuration of broker ${id}`, async () => {
+    const all = await describeConfigs(client, { type: 'broker', name: `${id}` })
+    assert.equal(all.find(({ name }) => name === BACKOFF)?.value, `${backoffMs}`)
+    // Samsa takes JAAS lines only from the property file.
+    if (nodes.kindOf(id) === 'samsa') return
+    assert.deepEqual(await topicsSeenBy(GUEST, addressOf(id)), [])
+  })
