@@ -62,6 +62,8 @@ export function openController(
     const fault = migrationFault(image, isEnabled, isCurrent)
     if (fault !== undefined) base.halt(new UserError(fault))
   })
+  const migration = migrationCode?.openMigration({ ...base, log, quorum, controller })
+  if (migration !== undefined) base.lifecycle.onEnd(migration.stop)
   const host: ControllerHost = {
     ...{ config, log, controller, quorum, image: loader.image, logLevels: loggers.levels },
     nodeId: node.nodeId,
@@ -71,7 +73,7 @@ export function openController(
     activeControllerId: () => quorum.leaderAndEpoch().leaderId,
     ...featuresOf(features, loader.image, kraftVersion),
     zkMigrationReady: isEnabled,
-    migration: migrationCode?.openMigration(base, quorum, controller),
+    migration,
   }
   serveController(link, host, clock)
   return { controller, host }

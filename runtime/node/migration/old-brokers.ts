@@ -6,10 +6,9 @@ import {
 import { misconfigured } from '../../config/config-error.ts'
 import { protocolMapOf } from '../../config/listeners.ts'
 import { channelAt, interBrokerListenerOf } from '../../config/node-channels.ts'
-import type { NodeBase } from '../base.ts'
-import { channelOf } from '../tcp/link.ts'
+import { channelOf, type TcpPorts } from '../tcp/link.ts'
 
-type Ports = Pick<NodeBase, 'node' | 'clock' | 'random' | 'log' | 'dial'>
+export type NodePorts = Pick<TcpPorts, 'node' | 'clock' | 'random' | 'log' | 'dial'>
 
 /**
  * Call it at the start of the node, so that a wrong configuration shows before the migration begins.
@@ -17,7 +16,7 @@ type Ports = Pick<NodeBase, 'node' | 'clock' | 'random' | 'log' | 'dial'>
  * @returns a function that starts to drive the brokers, in one epoch of ZooKeeper's controller
  * @throws ConfigError
  */
-export function oldBrokersOf(ports: Ports): (zkControllerEpoch: number) => OldBrokers {
+export function oldBrokersOf(ports: NodePorts): (zkControllerEpoch: number) => OldBrokers {
   const { node, clock, random, log, dial } = ports
   const { nodeId, config } = node
   const listener = interBrokerListenerOf(node)
