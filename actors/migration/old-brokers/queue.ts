@@ -22,7 +22,7 @@ type Row = {
   exempt: Set<Order>
   /** The broker has missed something, and gets no changes until it has got everything. */
   isBehind: boolean
-  /** False once a full LeaderAndIsr has failed, as it does if a log has no topic id. */
+  /** False after a full LeaderAndIsr has failed, as it does if a log has no topic id. */
   takesFull: boolean
   failure: { why: string; since: number; count: number } | undefined
 }
@@ -108,7 +108,10 @@ function senderOf(row: Row, broker: BrokerState, ports: QueuePorts) {
     if (fresh.size > 0)
       log.error({ why: replicas.problem() }, 'replicas of a ZooKeeper-mode broker have failed')
     // The broker still has an older topic of that name. A full request makes it set that aside.
-    if (fresh.has('INCONSISTENT_TOPIC_ID') && !order.isFull) drop(row)
+    if (fresh.has('INCONSISTENT_TOPIC_ID') && !order.isFull) {
+      drop(row)
+      row.takesFull = true
+    }
     // A broker that fails each time at a later request has not recovered.
     if (row.orders.length === 0) row.failure = undefined
     return undefined

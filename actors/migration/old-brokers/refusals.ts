@@ -13,11 +13,18 @@ export const refusals: Partial<Record<ErrorName, string>> = {
 
 export const SEE_ITS_LOG = "the broker's log has the reason"
 
-const PARTITIONS_MAX = 100
+const remedies: Partial<Record<ErrorName, string>> = {
+  KAFKA_STORAGE_ERROR: 'repair its log directory and restart it',
+  INCONSISTENT_TOPIC_ID:
+    "the replica's folder belongs to an older topic of that name; stop the broker, move that folder out of log.dirs, and start it again",
+}
+
+/** For each error, so that many replicas with one error hide no other. */
+const REPLICAS_MAX = 100
 
 /** Remembers some of the replicas whose last request has failed. */
 export function failedReplicas() {
-  const failed = new Map<string, ErrorName>()
+  const failed = new Map<ErrorName, Set<string>>()
   return {
     /** @returns the errors that are new */
     note({ partitions }: Answer): Set<ErrorName> {
@@ -25,21 +32,23 @@ export function failedReplicas() {
       for (const { topicName, partitionIndex, errorCode } of partitions) {
         if (errorCode === 0 && failed.size === 0) continue
         const name = `${topicName}-${partitionIndex}`
-        if (errorCode === 0) failed.delete(name)
-        else if (!failed.has(name) && failed.size < PARTITIONS_MAX) {
-          failed.set(name, errorName(errorCode))
-          fresh.add(errorName(errorCode))
+        const error = errorName(errorCode)
+        for (const [other, names] of failed) {
+          if (other !== error && names.delete(name) && names.size === 0) failed.delete(other)
         }
+        const names = failed.get(error) ?? new Set()
+        if (errorCode === 0 || names.has(name) || names.size >= REPLICAS_MAX) continue
+        failed.set(error, names.add(name))
+        fresh.add(error)
       }
       return fresh
     },
     problem(): string | undefined {
       const [first] = failed
       if (first === undefined) return undefined
-      const [name, error] = first
-      const advice =
-        error === 'KAFKA_STORAGE_ERROR' ? 'repair its log directory and restart it' : SEE_ITS_LOG
-      return `it answers ${error} for ${name}${failed.size > 1 ? ' and fails for other replicas' : ''}; ${advice}`
+      const [error, [name, second]] = first
+      const others = second !== undefined || failed.size > 1 ? ' and fails for other replicas' : ''
+      return `it answers ${error} for ${name}${others}; ${remedies[error] ?? SEE_ITS_LOG}`
     },
   }
 }

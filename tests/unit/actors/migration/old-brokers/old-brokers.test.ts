@@ -163,6 +163,40 @@ test('a broker that still has an older topic of a name gets a full request', asy
   assert.is(told(2).at(-1), 'full roles a-0@1 b-0@2')
 })
 
+test('an older topic of a name is noticed among many other failed replicas', async () => {
+  const { round, told, broker } = await cluster()
+  broker(2).partitionError = 'KAFKA_STORAGE_ERROR'
+  await round(...topic('many', 2, [2], 200))
+  broker(2).partitionError = 'INCONSISTENT_TOPIC_ID'
+  await round(...topic('b', 3, [2]))
+  await round()
+  assert.match(told(2).at(-1)!, /^full roles .* b-0@2$/)
+})
+
+test('a full request that has failed once is tried again when it is needed', async () => {
+  const { round, idle, told, broker } = await cluster()
+  broker(2).error = (line) => (line.startsWith('full roles') ? 'UNKNOWN_SERVER_ERROR' : 'NONE')
+  await round(register(2, { epoch: 7 }))
+  await idle(2)
+  delete broker(2).error
+  broker(2).partitionError = 'INCONSISTENT_TOPIC_ID'
+  await round(...topic('b', 2, [2]))
+  await round()
+  assert.is(told(2).at(-1), 'full roles a-0@1 b-0@2')
+})
+
+test('the operator must move an older topic away if the broker refuses full requests', async () => {
+  const { round, idle, told, broker, old } = await cluster({ more: topic('b', 2, [2], 200) })
+  broker(2).error = (line) => (line.startsWith('full roles') ? 'UNKNOWN_SERVER_ERROR' : 'NONE')
+  broker(2).partitionError = 'INCONSISTENT_TOPIC_ID'
+  await round(register(2, { epoch: 7 }))
+  await idle(10)
+  assert.match(old.problem()!, /INCONSISTENT_TOPIC_ID for a-0 .* move that folder out of log.dirs/)
+  told(2)
+  await idle(10)
+  assert.equal(told(2), [])
+})
+
 test('requests above socket.request.max.bytes are cut, and no piece claims to be full', async () => {
   const { first, broker } = await cluster({
     requestBytesMax: 20_000,
