@@ -134,7 +134,6 @@ const ofJava: Entry[] = [
       'ssl.secure.random.implementation',
       'ssl.trustmanager.algorithm',
       'zookeeper.clientCnxnSocket',
-      'zookeeper.ssl.protocol',
     ],
   },
 ]

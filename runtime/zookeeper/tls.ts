@@ -26,6 +26,15 @@ const reworded = ({ message }: Error): string =>
     .replace(/(?<=^| )ssl\./g, `${PREFIX}ssl.`)
     .replaceAll('the broker', 'the server')
 
+/** The default, TLSv1.2, also allows TLS 1.3 here. */
+function demandsTls13(config: Config): boolean {
+  const protocol = config.text('zookeeper.ssl.protocol') || 'TLSv1.2'
+  if (!['TLS', 'TLSv1.2', 'TLSv1.3'].includes(protocol)) {
+    misconfigured('zookeeper.ssl.protocol: write TLSv1.2 or TLSv1.3')
+  }
+  return protocol === 'TLSv1.3'
+}
+
 /** @throws ConfigError */
 export function tlsDialOf(config: Config): Dial {
   for (const name of ['zookeeper.ssl.crl.enable', 'zookeeper.ssl.ocsp.enable'] as const) {
@@ -35,6 +44,9 @@ export function tlsDialOf(config: Config): Dial {
   for (const name of NAMES) {
     const { value } = config.raw(name)
     if (value !== null) properties.set(name.slice(PREFIX.length), value.trim())
+  }
+  if (!properties.get('ssl.enabled.protocols') && demandsTls13(config)) {
+    properties.set('ssl.enabled.protocols', 'TLSv1.3')
   }
   function readFiles() {
     try {

@@ -1,12 +1,18 @@
 /** The properties of a migration from ZooKeeper: what they do, and how mistakes are reported. */
+import { once } from 'node:events'
+import { readFileSync } from 'node:fs'
+import type { AddressInfo } from 'node:net'
+import { createServer } from 'node:tls'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { describeBrokerConfigs } from '../../../../actors/config/describe.ts'
 import { nodeConfig } from '../../../../runtime/config/config.ts'
 import { parseProperties } from '../../../../runtime/config/properties.ts'
 import { zooKeeperOf } from '../../../../runtime/zookeeper/settings.ts'
+import { tlsDialOf } from '../../../../runtime/zookeeper/tls.ts'
 import { type Dial, dialNobody } from '../../../../transport/tcp/dial.ts'
 import type { Address } from '../../../../transport/tcp/socket.ts'
+import { createAuthority } from '../../../support/certificates.ts'
 import { fakeClock } from '../../../support/clock.ts'
 
 const test = suite('the settings of ZooKeeper')
@@ -78,6 +84,7 @@ const mistakes: [string, RegExp][] = [
   ['zookeeper.sasl.jaas.config=com.sun.security.auth.module.Krb5LoginModule required;', /Kerberos/],
   ['zookeeper.sasl.jaas.config=DigestLoginModule required password="hunter2";', /section Client/],
   ['zookeeper.digest.credentials=hunter2', /write user:password/],
+  [`${TLS}zookeeper.ssl.protocol=SSLv3`, /^zookeeper.ssl.protocol: write TLSv1.2 or TLSv1.3/],
   [`${TLS}zookeeper.ssl.ocsp.enable=true`, /revocations are not checked/],
   [
     `${TLS}zookeeper.ssl.keystore.location=/no/ssl.p12`,
@@ -89,6 +96,31 @@ test('a mistake is refused with advice, and without the password', () => {
   for (const [line, advice] of mistakes) {
     const fits = ({ message }: Error) => advice.test(message) && !message.includes('hunter2')
     assert.throws(() => accessOf(line), fits, line)
+  }
+})
+
+test('zookeeper.ssl.protocol=TLSv1.3 refuses a server that has only TLS 1.2', async () => {
+  const authority = createAuthority()
+  const { certFile, keyFile } = authority.issue('IP:127.0.0.1')
+  const own = { cert: readFileSync(certFile), key: readFileSync(keyFile) }
+  const server = createServer({ ...own, maxVersion: 'TLSv1.2' }, (socket) => socket.end('!'))
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  const address = { host: '127.0.0.1', port: (server.address() as AddressInfo).port }
+  function connects(...lines: string[]): Promise<boolean> {
+    const trust = `zookeeper.ssl.truststore.location=${authority.caFile}`
+    const dial = tlsDialOf(read(CONTROLLER, TLS, trust, ...lines).config)
+    return new Promise((resolve) => {
+      dial(address, { bytes: () => resolve(true), closed: () => resolve(false) })
+    })
+  }
+  try {
+    const newest = 'zookeeper.ssl.protocol=TLSv1.3'
+    assert.is(await connects(), true)
+    assert.is(await connects(newest), false)
+    assert.is(await connects(newest, 'zookeeper.ssl.enabled.protocols=TLSv1.2'), true)
+  } finally {
+    server.close()
+    authority.remove()
   }
 })
 
