@@ -31,6 +31,7 @@ import { type Cluster, type Decision, noSuchTopic } from './cluster.ts'
 import { checkCordonedLogDirs } from './cordoned.ts'
 import { checkMinIsrChange, clearingRecords } from './min-isr.ts'
 import { repeatedIn } from './repeated.ts'
+import { checkStorable } from './zk-storable.ts'
 import { withoutZkModeConfigs } from './zk-topic-configs.ts'
 
 type Resource = { resourceType: number; resourceName: string }
@@ -105,7 +106,9 @@ function alterAll<R extends Resource>(
       validate(cluster, of, withoutInherited(of, after, new Set(touched)))
       if (of.type === 'broker') checkCordonedLogDirs(cluster, { before, after, isForwarded })
       checkExists(cluster, of)
-      if (!validateOnly) records.push(...changes(asked, of, before, after, touched))
+      const changed = changes(asked, of, before, after, touched)
+      checkStorable(cluster, changed)
+      if (!validateOnly) records.push(...changed)
       return { resourceType, resourceName, errorCode: errorCodes.NONE, errorMessage: null }
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error

@@ -238,7 +238,7 @@ export function hostController(ports: ControllerPorts): Controller {
 
   function appendBatch(records: MetadataRecord[]): void {
     checkSize(records)
-    if (cluster.image.zkMigrationState() === 'migration') checkStorable(cluster, records)
+    checkStorable(cluster, records)
     writer.append(records)
   }
 

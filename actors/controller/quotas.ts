@@ -10,6 +10,7 @@ import { entityKey, entityTypes, type QuotaEntity, tableOf } from '../metadata/q
 import { type Cluster, checkSize, type Decision, errorOf, noError } from './cluster.ts'
 import { repeatedIn } from './repeated.ts'
 import { attempt } from './topics.ts'
+import { checkStorable } from './zk-storable.ts'
 
 type AlterQuotasRequest = Request<typeof AlterClientQuotas>
 type Entry = AlterQuotasRequest['entries'][number]
@@ -29,7 +30,9 @@ export function alterQuotas(cluster: Cluster, request: AlterQuotasRequest): Deci
     const key = entityKey(entity)
     const outcome = attempt<Omit<Result, 'entity'>>(() => {
       if (results.has(key)) invalid('Ignoring duplicate entity: only its first entry counts.')
-      records.push(...changesOf(cluster, { entity, ops }))
+      const changes = changesOf(cluster, { entity, ops })
+      checkStorable(cluster, changes)
+      records.push(...changes)
       return noError
     }, errorOf)
     results.set(key, { entity, ...outcome })

@@ -225,7 +225,10 @@ export function hostRegistrations(ports: RegistrationPorts): Registrations {
       if (refused !== undefined) throw refused
       const decided = row.actor.getSnapshot()
       // It is fenced with the last slice. Writes with acks=all would wait for it if it stopped before.
-      const isFenced = decided.hasTag('fenced') && !isChanging(brokerId)
+      // It is unfenced with the first one, which waits while the metadata of ZooKeeper is copied.
+      const isFenced = decided.hasTag('fenced')
+        ? !isChanging(brokerId)
+        : cluster.image.brokers().get(brokerId)?.fenced === true
       const shouldShutDown = isFenced && decided.hasTag('shouldShutDown')
       // The broker stops on purpose, so its next incarnation need not wait for the end of the
       // session.

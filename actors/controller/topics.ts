@@ -30,6 +30,7 @@ import { takesReplicas, uncordonedBrokers } from './cordoned.ts'
 import { RECOVERED } from './partition-change.ts'
 import { placeReplicas } from './placement.ts'
 import { repeatedIn } from './repeated.ts'
+import { checkStorable } from './zk-storable.ts'
 import { withoutZkModeConfigs } from './zk-topic-configs.ts'
 
 type CreatableTopic = Request<typeof CreateTopics>['topics'][number]
@@ -390,6 +391,7 @@ export function createPartitions(
         const topic =
           cluster.image.topicByName(name) ?? refuse('UNKNOWN_TOPIC_OR_PARTITION', noSuchTopic(name))
         const added = addedPartitions(cluster, topic, enlarged)
+        checkStorable(cluster, added)
         cluster.chargePartitions?.(added.length)
         if (!validateOnly) records.push(...added)
         return { name, ...noError }

@@ -2,14 +2,19 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { MutableImage } from '../../../../actors/metadata/create-image.ts'
 import { imageHash } from '../../../../actors/metadata/snapshot.ts'
-import { zkMigrationRecord } from '../../../../actors/metadata/zk-migration.ts'
+import { zkBrokerIds, zkMigrationRecord } from '../../../../actors/metadata/zk-migration.ts'
 import { copyMetadata } from '../../../../actors/migration/copy.ts'
 import { migrationFault } from '../../../../runtime/node/zk-migration-checks.ts'
 import { bootstrapRecords } from '../../../../runtime/storage/format/features.ts'
 import { errorName } from '../../../../transport/protocol/errors.ts'
 import type { MetadataRecord } from '../../../../transport/records/metadata.ts'
 import { CreateTopics } from '../../../../transport/schemas/19-create-topics.ts'
+import { CreateAcls } from '../../../../transport/schemas/30-create-acls.ts'
+import { CreatePartitions } from '../../../../transport/schemas/37-create-partitions.ts'
 import { IncrementalAlterConfigs } from '../../../../transport/schemas/44-incremental-alter-configs.ts'
+import { AlterPartitionReassignments } from '../../../../transport/schemas/45-alter-partition-reassignments.ts'
+import { AlterClientQuotas } from '../../../../transport/schemas/49-alter-client-quotas.ts'
+import { AlterPartition } from '../../../../transport/schemas/56-alter-partition.ts'
 import { AllocateProducerIds } from '../../../../transport/schemas/67-allocate-producer-ids.ts'
 import { ControllerRegistration } from '../../../../transport/schemas/70-controller-registration.ts'
 import { active, incarnation, settle, type World } from './world.ts'
@@ -20,7 +25,10 @@ const zkMode = (level = 33) => ({
 })
 
 async function beforeCopy() {
-  const it = await active({ 'zookeeper.metadata.migration.enable': 'true' })
+  const it = await active({
+    'zookeeper.metadata.migration.enable': 'true',
+    'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+  })
   const epochs = new Map<number, number>()
   for (const id of [1, 2, 3]) {
     const { epoch } = await it.register(id, zkMode())
@@ -44,6 +52,23 @@ async function* znodes(rest: MetadataRecord[], meanwhile?: () => Promise<unknown
   yield [topic]
   await meanwhile?.()
   yield rest
+}
+
+async function afterCopy(partitions = [partition(0, 1, [1])]) {
+  const cluster = await beforeCopy()
+  await copyMetadata(cluster.it.controller, znodes(partitions))
+  return cluster
+}
+
+const errorsOf = (results: { errorCode: number }[]) => results.map((of) => errorName(of.errorCode))
+
+async function reassign(it: World, replicas: number[], count: number) {
+  const partitions = Array.from({ length: count }, (_, at) => ({ partitionIndex: at, replicas }))
+  const answer = await it.ask(AlterPartitionReassignments, {
+    ...{ timeoutMs: 1_000, allowReplicationFactorChange: true },
+    topics: [{ name: 'orders', partitions }],
+  })
+  return errorName(answer.errorCode)
 }
 
 const failure = (copy: Promise<void>) => copy.then(() => '', String)
@@ -152,8 +177,7 @@ test('the migration ends only when most voters run without the setting', async (
 })
 
 test('changes that ZooKeeper cannot store are refused during dual writes', async () => {
-  const { it } = await beforeCopy()
-  await copyMetadata(it.controller, znodes([partition(0, 1, [1])]))
+  const { it } = await afterCopy()
   const write = (record: MetadataRecord) =>
     failure(it.controller.write(() => ({ records: [record], answer: undefined })))
   const config = (resourceType: number, name: string) =>
@@ -169,12 +193,102 @@ test('changes that ZooKeeper cannot store are refused during dual writes', async
   assert.is(await config(4, 'log.cleaner.threads'), '')
   assert.match(await acl('a/'), 'cannot store ACLs')
   assert.is(await acl('grüppe'), '')
-  assert.match(await write(partition(70_000, 1, [1])), 'cannot store a topic')
+})
+
+test('a request that only validates also fails for what ZooKeeper cannot store', async () => {
+  const { it } = await afterCopy()
+  const configs = [{ name: 'consumer.session.timeout.ms', value: '50000', configOperation: 0 }]
+  const retention = [{ name: 'retention.ms', value: '1', configOperation: 0 }]
+  const resources = [
+    { resourceType: 32, resourceName: 'readers', configs },
+    { resourceType: 2, resourceName: 'orders', configs: retention },
+  ]
+  const ops = [{ key: 'producer_byte_rate', value: 1, remove: false }]
+  const entries = ['..', 'a'].map((entityName) => ({
+    entity: [{ entityType: 'user', entityName }],
+    ops,
+  }))
+  for (const validateOnly of [true, false]) {
+    const { responses } = await it.ask(IncrementalAlterConfigs, { resources, validateOnly })
+    assert.equal(errorsOf(responses), ['INVALID_REQUEST', 'NONE'])
+    const quotas = await it.ask(AlterClientQuotas, { entries, validateOnly })
+    assert.equal(errorsOf(quotas.entries), ['INVALID_REQUEST', 'NONE'])
+  }
+})
+
+test('the ACLs of one resource must fit into one znode', async () => {
+  const { it } = await afterCopy()
+  async function allow(resourceName: string, from: number, count: number) {
+    const creations = Array.from({ length: count }, (_, at) => ({
+      ...{ resourceType: 2, resourceName, resourcePatternType: 3, host: '*' },
+      ...{ principal: `User:${from + at}`.padEnd(1_000, 'x'), operation: 3, permissionType: 3 },
+    }))
+    return errorsOf((await it.ask(CreateAcls, { creations })).results)[0]
+  }
+  assert.is(await allow('orders', 0, 900), 'NONE')
+  assert.is(await allow('orders', 900, 100), 'INVALID_REQUEST')
+  assert.is(await allow('other', 900, 100), 'NONE')
+})
+
+test('the replicas and reassignments of one topic must fit into one znode', async () => {
+  const { it } = await afterCopy(Array.from({ length: 60_000 }, (_, at) => partition(at, 1, [1])))
+  const enlarge = (count: number) =>
+    it.ask(CreatePartitions, {
+      ...{ timeoutMs: 1_000, validateOnly: true },
+      topics: [{ name: 'orders', count, assignments: null }],
+    })
+  assert.equal(errorsOf((await enlarge(61_000)).results), ['NONE'])
+  assert.equal(errorsOf((await enlarge(69_000)).results), ['INVALID_REQUEST'])
+  assert.is(await reassign(it, [2, 3], 9_000), 'INVALID_REQUEST')
+  assert.is(await reassign(it, [2, 3], 1_000), 'NONE')
+})
+
+test('brokers in ZooKeeper mode get a leader epoch for a smaller ISR and a reassignment', async () => {
+  const { it, epochs } = await afterCopy([partition(0, 1, [1, 2, 3])])
+  async function propose(newIsr: number[]) {
+    const { leaderEpoch, partitionEpoch } = it.committed().topicById(topicId)!.partition(0)!
+    const asked = { partitionIndex: 0, leaderEpoch, partitionEpoch, leaderRecoveryState: 0 }
+    const topics = [{ topicId, partitions: [{ ...asked, newIsr, newIsrWithEpochs: [] }] }]
+    await it.ask(AlterPartition, { brokerId: 1, brokerEpoch: epochs.get(1)!, topics }, 2)
+    return leaderAndIsr(it, 0)
+  }
+  assert.equal(await propose([1]), [1, [1], 6])
+  assert.equal(await propose([1, 2]), [1, [1, 2], 6])
+  await reassign(it, [2, 3], 1)
+  assert.equal(leaderAndIsr(it, 0), [1, [1, 2], 7])
+})
+
+test('a broker with two log directories stops, and returns in the other mode', async () => {
+  const { it, epochs } = await afterCopy([partition(0, 1, [1, 2, 3])])
+  const logDirs = ['directory1', 'second'].map(incarnation)
+  for (const [name, mode] of Object.entries({ kraft: {}, back: zkMode() })) {
+    const stop = () => it.beat(1, epochs.get(1)!, { wantShutDown: true })
+    await stop()
+    for (const id of [2, 3]) await it.beat(id, epochs.get(id)!)
+    assert.is((await stop()).shouldShutDown, true)
+    assert.equal(leaderAndIsr(it, 0), [2, [2, 3], 6])
+    const { epoch } = await it.register(1, { ...mode, logDirs, incarnationId: incarnation(name) })
+    epochs.set(1, epoch)
+    assert.is((await it.beat(1, epoch)).isFenced, false)
+    assert.equal(zkBrokerIds(it.committed()).sort(), name === 'back' ? [1, 2, 3] : [2, 3])
+  }
+  assertSameImages(it)
+})
+
+test('a broker hears that it is unfenced only after the copy', async () => {
+  const { it } = await beforeCopy()
+  const { epoch } = await it.register(4, zkMode())
+  const isFenced = async () => (await it.beat(4, epoch)).isFenced
+  await copyMetadata(
+    it.controller,
+    znodes([partition(0, 1, [1])], async () => assert.is(await isFenced(), true)),
+  )
+  await it.clock.advance(1)
+  assert.is(await isFenced(), false)
 })
 
 test('an old client creates a topic with a configuration that Kafka 4 has removed', async () => {
-  const { it } = await beforeCopy()
-  await copyMetadata(it.controller, znodes([partition(0, 1, [1])]))
+  const { it } = await afterCopy()
   async function create(value: string) {
     const configs = [{ name: 'message.format.version', value }]
     const topics = [
@@ -184,6 +298,7 @@ test('an old client creates a topic with a configuration that Kafka 4 has remove
     return errorName(answer.topics[0]!.errorCode)
   }
   assert.is(await create('new'), 'INVALID_CONFIG')
+  assert.is(await create('3.9-IV3'), 'INVALID_CONFIG')
   assert.is(await create('2.8-IV1'), 'NONE')
 })
 
