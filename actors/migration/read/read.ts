@@ -82,7 +82,7 @@ async function* readBrokerConfigs(source: Source, { passwords }: ZnodeSettings):
       const clear = isPassword(name) ? decryptPassword({ path, name }, value, passwords) : value
       return [name, clear] as const
     })
-    return configRecords(BROKER_RESOURCE, brokerResourceName(lastName(path)), configs)
+    return configRecords(path, BROKER_RESOURCE, brokerResourceName(lastName(path)), configs)
   }
   // One broker at a time, because each password costs milliseconds.
   yield* decodeEach(source, await pathsBelow(source, configsPath('brokers')), decode, 1)

@@ -4,6 +4,7 @@
  * Source: Kafka's ZkTopicMigrationClient. Kafka copies partitions that contradict themselves. The
  * image refuses those, so they are obstacles here.
  */
+import { STRING_BYTES_MAX } from '../../../transport/protocol/reader.ts'
 import type { MetadataRecord, RecordOf } from '../../../transport/records/metadata.ts'
 import type { Znode } from '../../../transport/zookeeper/zookeeper.ts'
 import { isReservedDirectory } from '../../metadata/directory-ids.ts'
@@ -88,26 +89,27 @@ async function readHead(source: Source, { name, id }: Topic): Promise<MetadataRe
   const path = topicConfigPath(name)
   const configs = await source.attempt(async () => {
     const znode = await source.get(path)
-    return znode === undefined ? [] : [...decodeConfigs(path, znode.data)]
+    if (znode === undefined) return []
+    return configRecords(path, TOPIC_RESOURCE, name, [...decodeConfigs(path, znode.data)])
   })
-  return [
-    { type: 'TopicRecord', name, topicId: id },
-    ...configRecords(TOPIC_RESOURCE, name, configs),
-  ]
+  return [{ type: 'TopicRecord', name, topicId: id }, ...configs]
 }
 
+/** @throws MigrationError for a value that no record can hold, such as a long list of throttled replicas */
 export const configRecords = (
+  path: string,
   resourceType: number,
   resourceName: string,
   configs: (readonly [string, string])[],
 ): MetadataRecord[] =>
-  configs.map(([name, value]) => ({
-    type: 'ConfigRecord',
-    resourceType,
-    resourceName,
-    name,
-    value,
-  }))
+  configs.map(([name, value]) => {
+    const bytes = Buffer.byteLength(value)
+    if (bytes <= STRING_BYTES_MAX)
+      return { type: 'ConfigRecord', resourceType, resourceName, name, value }
+    throw new MigrationError(
+      `The configuration ${JSON.stringify(name)} in ${JSON.stringify(path)} has ${bytes} bytes, but KRaft stores at most ${STRING_BYTES_MAX}. Shorten or delete it with kafka-configs.sh.`,
+    )
+  })
 
 async function readPartition(source: Source, topic: Topic, assignment: Assignment) {
   const path = statePath(topic.name, assignment.partition)

@@ -80,6 +80,7 @@ const damaged: [path: string, content: Content, reason: string][] = [
   [STATE, state(2, [1]), 'not in the ISR'],
   [STATE, state(1, [1, 7]), 'not among the replicas'],
   ['/config/topics/t', config({ 'retention.ms': 5 }), 'is not a string'],
+  ['/config/topics/t', config({ list: 'hidden'.repeat(6_000) }), 'at most 32767'],
   ['/config/brokers/one', config({ a: 'b' }), 'not the number of a broker'],
   ['/config/brokers/1', config({ 'ssl.key.password': 'hidden' }), 'is not encrypted'],
   ['/config/brokers/1', config({ 'ssl.key.password': encrypted('wrong') }), 'another password'],
