@@ -68,7 +68,37 @@ const recordsOf = ({ zk, ports, report }: Attempt) =>
 const isCopied = ({ mirror }: Attempt): boolean => mirror.image().zkMigrationState() === 'migration'
 
 export const checkBrokers: Step = async (attempt) => {
-  const { zk, mirror, epoch, ports } = attempt
+  const { zk, epoch, ports } = attempt
+  await checkClusterId(zk, ports.clusterId)
+  const isHeld = await checkClaim(zk, { epoch, isCopied: false })
+  let areReady = false
+  try {
+    areReady = await mayCopy(attempt)
+  } finally {
+    // A copy has ended with its session or its controller. The cluster must not wait without a controller.
+    if (isHeld && !areReady) await giveBack(attempt)
+  }
+  return { type: 'brokersChecked', areReady }
+}
+
+/** Lets the old brokers elect a controller again, unless the copy has ended or may still end. */
+async function giveBack(attempt: Attempt): Promise<void> {
+  const { controller, log } = attempt.ports
+  // Only the active controller knows that the transaction has not ended, and never will.
+  const isAborted = controller.isActive() && controller.image().zkMigrationState() !== 'migration'
+  if (!isAborted || attempt.isOver) return
+  try {
+    if (attempt.writer === undefined) await claim(attempt)
+    await writerOf(attempt).release()
+    log.info({}, 'the old brokers have their controller back until the next copy')
+  } catch (err) {
+    log.warn({ err }, 'the old brokers did not get their controller back')
+  }
+  delete attempt.writer
+}
+
+async function mayCopy(attempt: Attempt): Promise<boolean> {
+  const { zk, mirror, ports } = attempt
   async function look() {
     const running = await runningBrokers(zk)
     const missing = missingBrokers(mirror.image(), running, attempt.trial?.assigned ?? [])
@@ -76,14 +106,12 @@ export const checkBrokers: Step = async (attempt) => {
     const runningAreReady = running.length > 0 && !missing.some((id) => running.includes(id))
     return { runningAreReady, areReady: runningAreReady && missing.length === 0 }
   }
-  await checkClusterId(zk, ports.clusterId)
-  await checkClaim(zk, { epoch, isCopied: false })
   const isOutdated = ports.clock.monotonic() - (attempt.trial?.atMs ?? -Infinity) > TRIAL_LIFE_MS
   const { runningAreReady, areReady } = await look()
-  if (!areReady && !(runningAreReady && isOutdated)) return { type: 'brokersChecked', areReady }
+  if (!areReady && !(runningAreReady && isOutdated)) return false
   const assigned = await tryCopy(recordsOf(attempt), metadataVersion(mirror.image()))
   attempt.trial = { assigned, atMs: ports.clock.monotonic() }
-  return { type: 'brokersChecked', areReady: (await look()).areReady }
+  return (await look()).areReady
 }
 
 export const claim: Step = async (attempt) => {
@@ -102,17 +130,10 @@ const writerOf = ({ writer }: Attempt) =>
   present(writer, 'Z1: a controller claims before it writes')
 
 export const copy: Step = async (attempt) => {
-  const { controller, log } = attempt.ports
   try {
-    await copyMetadata(controller, recordsOf(attempt))
+    await copyMetadata(attempt.ports.controller, recordsOf(attempt))
   } catch (why) {
-    // Only the active controller knows that the transaction has not ended, and never will.
-    const isAborted = controller.isActive() && controller.image().zkMigrationState() !== 'migration'
-    if (isAborted && !attempt.isOver) {
-      await writerOf(attempt)
-        .release()
-        .catch((err) => log.warn({ err }, 'the old brokers did not get their controller back'))
-    }
+    await giveBack(attempt)
     throw why
   }
   while (!attempt.isOver && !isCopied(attempt)) await nextCommit(attempt)

@@ -53,10 +53,13 @@ export type ZkWriter = {
 
 const NOTHING_WRITTEN = { offset: -1, epoch: -1 }
 
-/** Throws what `claimController` would, but only reads. */
-export async function checkClaim(zk: ZooKeeper, claimant: Claimant): Promise<void> {
-  await readClaim(zk, claimant)
-}
+/**
+ * Throws what `claimController` would, but only reads.
+ *
+ * @returns whether a KRaft controller has the role, so that the old brokers cannot elect one
+ */
+export const checkClaim = async (zk: ZooKeeper, claimant: Claimant): Promise<boolean> =>
+  (await readClaim(zk, claimant)).isHeld
 
 async function readClaim(zk: ZooKeeper, { epoch, isCopied }: Claimant) {
   // The epoch comes first: every later election changes its version, and so fails the claim.
@@ -79,7 +82,7 @@ async function readClaim(zk: ZooKeeper, { epoch, isCopied }: Claimant) {
     )
   }
   const zkControllerEpoch = (zkEpoch ? decodeControllerEpoch(zkEpoch.data) : 0) + 1
-  return { zkEpoch, controller, migration, position, zkControllerEpoch }
+  return { zkEpoch, controller, migration, position, zkControllerEpoch, isHeld }
 }
 
 const leftOver = (paths: string[]): MigrationError =>
