@@ -20,7 +20,7 @@ async function afterFailover(znodes: ConstructorParameters<typeof Tree>[0]) {
   })
   const zk = connectDirectly(tree)
   const passwords = {
-    ...{ secret: undefined, keyFactoryAlgorithm: undefined },
+    ...{ secret: 'secret', keyFactoryAlgorithm: undefined },
     ...{ cipherAlgorithm: 'AES/CBC/PKCS5Padding', keyLength: 128, iterations: 1024 },
   }
   const attemptIn = (epoch: number): Attempt => ({
