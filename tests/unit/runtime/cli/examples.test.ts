@@ -10,8 +10,10 @@ import { readProperties } from '../../../../runtime/config/properties.ts'
 const test = suite('examples')
 const root = fileURLToPath(new URL('../../../..', import.meta.url))
 
+/** These have no property files of Samsa's nodes. */
+const OTHERS = ['prometheus', 'zookeeper']
 const shapes = readdirSync(join(root, 'examples'), { withFileTypes: true })
-  .filter((entry) => entry.isDirectory() && entry.name !== 'prometheus')
+  .filter((entry) => entry.isDirectory() && !OTHERS.includes(entry.name))
   .map(({ name }) => name)
 const filesOf = (shape: string) =>
   readdirSync(join(root, 'examples', shape)).filter((name) => name.endsWith('.properties'))
