@@ -105,11 +105,7 @@ export const sendMulti = (zk: ZooKeeper, operations: Operation[]): Promise<void>
 
 function explained(error: ZooKeeperError, operations: Operation[]): Error {
   const { code, operation } = error
-  if (code === 'NoAuth') {
-    return new MigrationError(
-      `ZooKeeper does not let this session write ${JSON.stringify(operation?.path ?? '/')}. Log in to ZooKeeper as the brokers do.`,
-    )
-  }
+  if (code === 'NoAuth') return new MigrationError(error.message)
   if (operation !== undefined && code !== 'Other' && CLAIM_PATHS.includes(operation.path)) {
     const message = `Another controller or an operator has changed ${operation.path} in ZooKeeper.`
     return new ZooKeeperError(code, message, operation)

@@ -170,7 +170,9 @@ export async function repairTopics(
 async function compareTopic(pass: Pass, topic: TopicView, hasAssignment: boolean): Promise<Step[]> {
   const folder = partitionsPath(topic.name)
   const paths = await pathsBelow(pass.source, folder)
-  const strays = paths.filter((path) => !topic.partition(Number(lastName(path))))
+  const isPartition = (name: string) =>
+    /^(0|[1-9]\d*)$/.test(name) && Number(name) < topic.partitionCount()
+  const strays = paths.filter((path) => !isPartition(lastName(path)))
   const steps: Step[] = []
   if (!hasAssignment) steps.push(() => pass.add(update(topicPath(topic.name), topicData(topic))))
   if (strays.length > 0) steps.push(() => deleteTrees(pass, strays))
