@@ -1,8 +1,9 @@
-/** Samsa reads the znodes that Kafka 3.9 writes, and gets the records that Kafka's controller gets. */
+/** Samsa and Kafka 3.9 read the znodes of each other, and get the same records. */
 import assert from 'node:assert/strict'
 import { layeredConfig } from '../../actors/config/layered-config.ts'
 import { createImage } from '../../actors/metadata/create-image.ts'
 import { readMetadata } from '../../actors/migration/read/read.ts'
+import { claimController } from '../../actors/migration/write/claim.ts'
 import { decryptPassword, encryptPassword } from '../../actors/migration/znodes/passwords.ts'
 import { systemClock as clock } from '../../runtime/system/clock.ts'
 import { systemRandom as random } from '../../runtime/system/random.ts'
@@ -37,10 +38,13 @@ test.after(async () => {
   await Promise.all([kafka?.stop(), zooKeeper?.stop()])
 })
 
-test("each record equals that of Kafka's migration, and the image accepts it", async () => {
+function zooKeeperAt(address: string) {
   const properties = { 'zookeeper.connect': address, 'password.encoder.secret': SECRET }
-  const config = layeredConfig(new Map(Object.entries(properties)))
-  const { connect, settings } = zooKeeperOf(config, { dial, clock, random })
+  return zooKeeperOf(layeredConfig(new Map(Object.entries(properties))), { dial, clock, random })
+}
+
+test("each record equals that of Kafka's migration, and the image accepts it", async () => {
+  const { connect, settings } = zooKeeperAt(address)
   const zk = connect()
   const records: MetadataRecord[] = []
   for await (const slice of readMetadata(zk, { settings, random })) records.push(...slice)
@@ -60,6 +64,24 @@ test("each record equals that of Kafka's migration, and the image accepts it", a
   })
   const image = createImage()
   for (const record of records) image.apply(record)
+})
+
+test('Kafka reads the same records from the znodes that Samsa writes', async () => {
+  const records = await kafka.read(address)
+  const image = createImage()
+  for (const record of records) image.apply(record)
+  const root = zooKeeperAt(zooKeeper.address).connect()
+  await root.multi([{ type: 'create', path: '/copy', data: Buffer.alloc(0), access: 'open' }])
+  root.close()
+  const copy = `${zooKeeper.address}/copy`
+  const { connect, settings } = zooKeeperAt(copy)
+  const zk = connect()
+  // The image does not keep the broker of the last producer ids, so the writer names itself.
+  const nodeId = records.find((record) => record.type === 'ProducerIdsRecord')!.brokerId
+  const claimant = { nodeId, epoch: 1, isCopied: false, settings, clock, random }
+  await (await claimController(zk, claimant)).writeAll(image)
+  zk.close()
+  assert.deepEqual(comparable(await kafka.read(copy)), comparable(records))
 })
 
 test('Samsa and Kafka decrypt the passwords of each other', async () => {

@@ -15,13 +15,12 @@ import {
   type ZkBroker,
 } from '../../../../actors/migration/znodes/cluster.ts'
 import {
-  INT,
-  LONG,
-  numberNamed,
-  optional,
-  parseJson,
-  required,
-} from '../../../../actors/migration/znodes/json.ts'
+  CONTROLLER_PATH,
+  decodeController,
+  decodeMigration,
+  MIGRATION_PATH,
+} from '../../../../actors/migration/znodes/controller.ts'
+import { INT, numberNamed, parseJson, required } from '../../../../actors/migration/znodes/json.ts'
 import {
   DELETIONS_PATH,
   decodeReassignments,
@@ -106,19 +105,13 @@ async function ofControllers(
   { withReplicas }: Contents,
   brokers: ZkBroker[],
 ): Promise<Findings> {
-  const kraftId = await readOne(source, '/controller', (data) => {
-    const json = parseJson('/controller', data)
-    const isKRaft = (optional(json, 'kraftControllerEpoch', INT) ?? -1) >= 0
-    return isKRaft ? required(json, 'brokerid', INT) : undefined
-  })
+  const controller = await readOne(source, CONTROLLER_PATH, decodeController)
   // Brokers in KRaft mode are not in ZooKeeper, so none counts as missing.
-  if (kraftId !== undefined) {
-    const note = `A migration is under way: KRaft controller ${kraftId} has the controller's role. Do not format new controllers; see samsa migrate status. If its quorum is gone for good, delete /controller and /migration with zookeeper-shell.sh.`
+  if (controller !== undefined && controller.kraftEpoch >= 0) {
+    const note = `A migration is under way: KRaft controller ${controller.nodeId} has the controller's role. Do not format new controllers; see samsa migrate status. If its quorum is gone for good, delete /controller and /migration with zookeeper-shell.sh.`
     return { obstacles: [], notes: [note] }
   }
-  const offset = await readOne(source, '/migration', (data) =>
-    required(parseJson('/migration', data), 'kraft_metadata_offset', LONG),
-  )
+  const migration = await readOne(source, MIGRATION_PATH, decodeMigration)
   const leftover =
     'An earlier migration has left the znode /migration. Stop its controllers, empty their folders, and delete /migration with zookeeper-shell.sh.'
   const missing = [...withReplicas].filter((id) => !brokers.some((broker) => broker.id === id))
@@ -126,7 +119,10 @@ async function ofControllers(
     'Brokers have replicas, but do not run',
     'The controller waits for each of them. Start them, or reassign their partitions.',
   )
-  return { obstacles: (offset ?? -1) >= 0 ? [leftover, ...dead] : dead, notes: [] }
+  return {
+    obstacles: (migration?.position.offset ?? -1) >= 0 ? [leftover, ...dead] : dead,
+    notes: [],
+  }
 }
 
 /** The formats of two znodes depend on inter.broker.protocol.version. */

@@ -66,6 +66,14 @@ function assertFindings(found: string[], expected: RegExp[]): void {
   assert.is(found.length, expected.length, found.join('\n'))
 }
 
+const LEFT_OVER = {
+  version: 0,
+  kraft_controller_id: 201,
+  kraft_controller_epoch: 3,
+  kraft_metadata_offset: 90,
+  kraft_metadata_epoch: 3,
+}
+
 test('a healthy cluster has no obstacle, stays unchanged, and gets lines that work', async () => {
   const tree = cluster()
   const before = tree.dump()
@@ -113,7 +121,7 @@ test('one run reports all obstacles and notes', async () => {
     '/kafka-acl/Group/a': acl('10.0.0.0/8'),
     '/kafka-acl/Group/a/b\x1b[2J': acl('*'),
     '/feature': { version: 1 },
-    '/migration': { kraft_metadata_offset: 90 },
+    '/migration': LEFT_OVER,
   })
   const report = await check(tree, { controllers: '1@a:9093' })
   assertFindings(report.obstacles, [
@@ -155,7 +163,7 @@ test('during dual writes, a broker that has left ZooKeeper is no obstacle', asyn
   const tree = cluster()
   tree.remove('/brokers/ids/1')
   tree.put('/controller', { brokerid: 201, kraftControllerEpoch: 3 })
-  tree.put('/migration', { kraft_metadata_offset: 90 })
+  tree.put('/migration', LEFT_OVER)
   const { obstacles, notes, plan } = await check(tree)
   assert.equal([obstacles, plan.kraftBrokers.map(({ id }) => id)], [[], [1, 102]])
   assert.match(notes[0] ?? '', 'under way: KRaft controller 201')
