@@ -55,7 +55,11 @@ function historyOf(seed: number, image: MetadataImage) {
     const [user, client] = [pick([null, ...NAMES]), pick([null, ...NAMES])]
     const value = pick([undefined, 1, 2 ** 30])
     if (below(4) === 0) return quota({ ip: pick([null, '::1']) }, 'connection_creation_rate', value)
-    const entity = pick<Record<string, string | null>>([{ user }, { 'client-id': client }, { user, 'client-id': client }])
+    const entity = pick<Record<string, string | null>>([
+      { user },
+      { 'client-id': client },
+      { user, 'client-id': client },
+    ])
     return quota(entity, pick(['producer_byte_rate', 'request_percentage']), value)
   }
 
