@@ -23,9 +23,9 @@ import { parseProperties } from '../../../../runtime/config/properties.ts'
 const test = suite('effects of configurations')
 
 const root = fileURLToPath(new URL('../../../..', import.meta.url))
-/** These files describe configurations and do not act on them. */
+/** These files describe configurations, or report on those of Kafka's brokers, and do not act on them. */
 const descriptions =
-  /config\/(tables|documentation)\/|config\/(effects|broker-config|broker-rules|describe|group-config|plug-ins|spelling)\.ts$/
+  /config\/(tables|documentation)\/|config\/(effects|broker-config|broker-rules|describe|group-config|plug-ins|spelling)\.ts$|migrate\/check\/broker-files\.ts$/
 
 const sources = ['actors', 'runtime']
   .flatMap((room) =>
