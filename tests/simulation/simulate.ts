@@ -10,6 +10,7 @@ import { areMoved } from './checkers/reassignment.ts'
 import { startSchemaUsers } from './clients/schema-users.ts'
 import { type Clients, createClients } from './clients/workload.ts'
 import { type DrawOptions, drawScript } from './draw/draw.ts'
+import { migrate } from './migration/story.ts'
 import type { MessageFault } from './world/paths.ts'
 import type { Action, Fault, Operation, Script } from './world/script.ts'
 import type { TraceEvent } from './world/trace.ts'
@@ -73,6 +74,7 @@ export const simulate = (options: SimulationOptions): Promise<Result> =>
 export async function play(script: Script, onTrace?: (event: TraceEvent) => void): Promise<Result> {
   const world = createWorld(script, onTrace)
   let begunAt = 0
+  if (script.migration) return settle(script, world, () => begunAt, () => migrate(world, script))
   let elections: number | undefined
   const result = await settle(
     script,

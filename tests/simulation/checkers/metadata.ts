@@ -23,6 +23,8 @@ export type KnownPartition = {
   partitionEpoch: number
   /** The size of the ISR by partition epoch. Each change adds an entry. */
   isrSizes: number[]
+  /** Members of the ISR that were fenced when it was copied from ZooKeeper. A job removes them later. */
+  copiedFenced: readonly number[]
 }
 
 export type KnownBroker = {
@@ -70,8 +72,20 @@ export function checkMetadata(
   /** The topics whose configuration allows unclean elections. */
   const uncleanTopics = new Set<string>()
   const elrs = createElrChecker()
+  let transaction: [MetadataRecord, offset: number][] | undefined
   let next = 0
   let leaderChanges = 0
+
+  /** The records of a transaction count only at its end. */
+  function take(record: MetadataRecord, offset: number): void {
+    if (record.type === 'BeginTransactionRecord') transaction = []
+    else if (record.type === 'AbortTransactionRecord') transaction = undefined
+    else if (record.type === 'EndTransactionRecord') {
+      for (const each of transaction ?? []) apply(...each)
+      transaction = undefined
+    } else if (transaction === undefined) apply(record, offset)
+    else transaction.push([record, offset])
+  }
 
   function apply(record: MetadataRecord, offset: number): void {
     const { type } = record
@@ -173,6 +187,7 @@ export function checkMetadata(
       leaderEpoch,
       partitionEpoch,
       isrSizes: [],
+      copiedFenced: transaction ? isr.filter((id) => brokers.get(id)?.isFenced) : [],
     }
     now.isrSizes[partitionEpoch] = isr.length
     partitions.set(keyOf(topicId, partition), now)
@@ -192,6 +207,7 @@ export function checkMetadata(
       leader: leader === -2 ? before.leader : leader,
       leaderEpoch: leader === -2 ? before.leaderEpoch : before.leaderEpoch + 1,
       partitionEpoch: before.partitionEpoch + 1,
+      copiedFenced: before.copiedFenced.filter((id) => isr?.includes(id) ?? true),
     }
     now.isrSizes[now.partitionEpoch] = now.isr.length
     partitions.set(keyOf(topicId, partitionId), now)
@@ -263,7 +279,7 @@ export function checkMetadata(
   /** Without ELR, the last member of an ISR stays in it, but no longer leads. */
   function checkMembers(now: KnownPartition): void {
     for (const id of now.isr) {
-      if (brokers.get(id)?.isFenced !== true) continue
+      if (brokers.get(id)?.isFenced !== true || now.copiedFenced.includes(id)) continue
       must(
         now.isr.length === 1 && now.leader < 0 && elrs.wasEverOff(),
         'P9',
@@ -300,7 +316,7 @@ export function checkMetadata(
           if (baseOffset !== next) return
           next = nextOffset
           events.committed(batch)
-          for (const [at, record] of records.entries()) apply(record, baseOffset + at)
+          for (const [at, record] of records.entries()) take(record, baseOffset + at)
           // A new min.insync.replicas must not leave an outdated ELR behind.
           if (!records.some(({ type }) => type === 'ConfigRecord')) return
           for (const partition of partitions.values()) elrs.changed(partition, undefined)

@@ -61,7 +61,7 @@ export type Client = {
 
 export type ClientPorts = {
   name: string
-  sockets: SimSockets
+  sockets: Pick<SimSockets, 'connect'>
   machine: Machine
   random: SeededRandom
   addresses: readonly string[]

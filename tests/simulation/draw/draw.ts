@@ -21,6 +21,7 @@ import {
 } from '../world/script.ts'
 import { drawFaults, drawWholeStops, type FaultName, faultNames } from './faults.ts'
 import { drawLogMoves } from './log-moves.ts'
+import { drawMigration } from './migration.ts'
 import { drawNats, drawShape, type ShapeOptions } from './shape.ts'
 import { drawThrottledMoves } from './throttles.ts'
 import { drawTransactions } from './transactions.ts'
@@ -70,10 +71,13 @@ export type DrawOptions = ShapeOptions &
     sendEveryMs?: number
     /** The partitions of transactions have one replica, which is away now and then. If absent, the seed decides. */
     isLedgerThin?: boolean
+    /** The history is a migration from ZooKeeper. Only the seed and `faultyMs` shape it. */
+    migration?: boolean
   }
 
 export function drawScript(options: DrawOptions): Script {
   const { seed, faultyMs, sendEveryMs } = options
+  if (options.migration) return drawMigration(seed, faultyMs)
   const random = seededRandom(seed).fork('script')
   const mix = options.mix ?? withRates(drawMix(random.fork('mix')), options.rates ?? {})
   const shape = drawShape(options, random.fork('shape'))

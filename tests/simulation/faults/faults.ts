@@ -31,6 +31,8 @@ export type Faults = {
   perform(fault: Fault): boolean
   /** Ends all faults and starts all nodes that are down. */
   heal(): void
+  /** Counts a fault that was performed elsewhere. */
+  happened(name: string): void
   injected(): ReadonlyMap<string, number>
   /** The sum of all steps of wall clocks, forwards or backwards. */
   steppedMs(): number
@@ -268,6 +270,7 @@ export function createFaults(ports: FaultPorts): Faults {
       for (const node of nodes) if (node.end === undefined) cluster.start(node)
       trace.note('healed', {}, HEALED)
     },
+    happened,
     injected: () => counts,
     steppedMs: () => steppedMs,
   }

@@ -29,7 +29,7 @@ const quotaOf = (entity: Entity, key: string) =>
   `quota ${entity.map(({ entityType, entityName }) => textOf(entityType, entityName)).sort()} ${key}`
 
 /** A parent of other znodes may have no data. */
-const jsonAt = (tree: Tree, path: string) => JSON.parse(tree.text(path) || '{}')
+export const jsonAt = (tree: Tree, path: string) => JSON.parse(tree.text(path) || '{}')
 const configAt = (tree: Tree, path: string) =>
   Object.entries<string>(jsonAt(tree, `/config/${path}`).config ?? {})
 

@@ -36,7 +36,8 @@ export function checkWrites(tree: Tree, fail: (why: unknown) => void): WriteChec
   /** A write of several multis may have brought some znodes further than the offset. */
   function checkOffset(): void {
     const named = numberAt('/migration', 'kraft_metadata_offset')
-    if (named < 0) return
+    // After the way back, /migration may stay while an old controller writes.
+    if (named < 0 || tree.node('/controller')?.owner !== undefined) return
     const from = history.findLastIndex(({ offset }) => offset <= named)
     const images = history.slice(Math.max(0, from)).map(({ facts }) => facts)
     const subjects = differences(factsOfZooKeeper(tree), images)

@@ -175,6 +175,11 @@ export function parseOptions(argv: readonly string[]): Options {
         'use the link for TCP, on simulated connections (default: as the seed draws)',
       ).conflicts('nats'),
     )
+    .addOption(
+      new Option('--migration', 'play migrations from ZooKeeper, with faults of their own').conflicts(
+        ['nodes', 'controllers', 'nats', 'faults', 'workload', 'sendEvery'],
+      ),
+    )
     .option(
       '--faulty <s>',
       'seconds with faults in each history, before all of them end',
@@ -219,6 +224,7 @@ export function parseOptions(argv: readonly string[]): Options {
     controllers?: number
     nats?: number
     tcp?: boolean
+    migration?: boolean
     faulty: number
     faults?: FaultRates
     workload?: WorkloadName[]
@@ -261,6 +267,7 @@ export function parseOptions(argv: readonly string[]): Options {
     return argv[at] === name ? [`${name} ${argv[at + 1]}`] : [argv[at]!]
   })
   if (options.tcp) given.push('--tcp')
+  if (options.migration) given.push('--migration')
   return {
     seeds: options.seed === undefined ? options.seeds : { first: options.seed, last: options.seed },
     minutes: options.minutes,
@@ -270,6 +277,7 @@ export function parseOptions(argv: readonly string[]): Options {
       ...(options.controllers === undefined ? {} : { controllers: options.controllers }),
       ...(options.nats === undefined ? {} : { nats: options.nats }),
       ...(options.tcp && { tcp: true }),
+      ...(options.migration && { migration: true }),
       ...(options.faults === undefined ? {} : { rates: options.faults }),
       ...(options.workload === undefined ? {} : { workload: options.workload }),
       ...(options.sendEvery === undefined ? {} : { sendEveryMs: options.sendEvery }),

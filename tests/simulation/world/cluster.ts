@@ -8,6 +8,7 @@ import type { MetadataImage } from '../../../actors/metadata/image.ts'
 import type { ReplicaKey } from '../../../actors/quorum/types.ts'
 import { nodeConfig } from '../../../runtime/config/config.ts'
 import { createKillSwitch, killableClock, killableDisk } from '../../../runtime/node/killable.ts'
+import * as migrationCode from '../../../runtime/node/migration/migration.ts'
 import { type RunningNode, startNode } from '../../../runtime/node/node.ts'
 import type { NodeParts } from '../../../runtime/observe/common/parts.ts'
 import type { TraceMark } from '../../../runtime/observe/model/trace.ts'
@@ -22,66 +23,21 @@ import {
 import { bootstrapRecords } from '../../../runtime/storage/format/features.ts'
 import { voterOf } from '../../../runtime/storage/format/voters.ts'
 import { UserError } from '../../../runtime/system/user-error.ts'
-import { dialNobody } from '../../../transport/tcp/dial.ts'
+import { type Dial, dialNobody } from '../../../transport/tcp/dial.ts'
 import { createSecondProcesses, type DuplicateProcess } from '../faults/second-process.ts'
-import { createDisk, type SimDisk } from './disk.ts'
+import { createDisk } from './disk.ts'
 import { createNatsNetwork } from './nats-network.ts'
 import { createNetwork, type SimNetwork } from './network.ts'
+import type { Formatted, SimLogDirectory, SimNode } from './node.ts'
 import type { SeededRandom } from './random.ts'
-import { createMachine, type Machine, type Scheduler } from './scheduler.ts'
+import { createMachine, type Scheduler } from './scheduler.ts'
 import { createSockets, type SimSockets } from './sockets.ts'
 import { createTcpNetwork, isForNodes, NODE_PORTS, tcpProperties } from './tcp-network.ts'
 import type { Trace } from './trace.ts'
 import { tracedDisk } from './traced-disk.ts'
 import { loggerOf } from './traced-log.ts'
 
-export type SimNode = {
-  readonly id: number
-  readonly isBroker: boolean
-  readonly isController: boolean
-  readonly address: string
-  readonly machine: Machine
-  readonly disk: SimDisk
-  /** The first log directory, which also holds the metadata log. */
-  readonly directory: string
-  /** The directory id from the latest formatting. A wiped disk gets a new one. */
-  directoryId: string
-  /** `log.dirs` */
-  readonly directories: readonly SimLogDirectory[]
-  /** Log directories that failed in this life. The node has to continue without them. */
-  readonly offline: Set<string>
-  running: RunningNode | undefined
-  /** Ends the node, also while it starts. Undefined if nothing runs. */
-  end: (() => void) | undefined
-  parts: NodeParts | undefined
-  /** How often the node was started. */
-  lives: number
-  /** Since when the node runs without a pause. */
-  awakeSinceMs: number
-  /** The disk failed in this life, so the node has to end. */
-  isStricken: boolean
-  /**
-   * Set while the node may refuse to start, because a file that it needs is missing. Called with
-   * the error; the next start has to succeed.
-   */
-  refused: ((why: unknown) => void) | undefined
-  /** Ends the other processes with the same node id. */
-  readonly duplicates: Set<() => void>
-  /** The error of the latest life that ended by itself. */
-  endedBy: unknown
-  /** The node was asked to stop in this life, so it asks to be fenced. */
-  isStopping: boolean
-  /** The disk lost data, and the broker has not registered since. */
-  isSuspect: boolean
-}
-
-/** The parts of a node that determine its configuration and its directories. */
-export type Formatted = Pick<
-  SimNode,
-  'id' | 'isBroker' | 'isController' | 'address' | 'machine' | 'disk' | 'directories'
->
-
-export type SimLogDirectory = { readonly path: string; id: string }
+export type { Formatted, SimNode } from './node.ts'
 
 export type SimCluster = {
   /** Steps between the requests of clients and their handlers, on nodes that start later. */
@@ -232,7 +188,7 @@ export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimClus
   const statics = founders.map(({ id }) => `${id}@node-${id}:${NODE_PORTS.controller}`).join()
 
   const configOf = (
-    { id, isBroker, isController, address, directories }: Formatted,
+    { id, isBroker, isController, address, directories, config }: Formatted,
     joins = false,
   ) => {
     const roles = [isBroker ? 'broker' : [], isController ? 'controller' : []].flat().join(',')
@@ -250,7 +206,7 @@ export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimClus
         ...('replica.selector.class' in shape.config ? [['broker.rack', rackOf(id)] as const] : []),
         ...(joins ? [['controller.quorum.auto.join.enable', 'true'] as const] : []),
         ...(shape.areVotersStatic ? [['controller.quorum.voters', statics] as const] : []),
-        ...Object.entries(shape.config),
+        ...Object.entries({ ...shape.config, ...config }),
       ]),
     )
   }
@@ -342,14 +298,28 @@ export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimClus
     }
     node.end = end
     const isCurrent = () => node.end === end
+    const own = {
+      clock: killableClock(machine, life),
+      random: random.fork(`node ${node.id} life ${number}`),
+      onEnd: life.onEnd,
+    }
+    const modelled = node.model && { nodeId: node.id, incarnationId: own.random.uuid() }
     const overTcp = tcp?.portsOf({
       id: node.id,
       machine,
       onEnd: life.onEnd,
-      self: () => (isCurrent() ? node.parts?.endpoint : undefined),
+      self: () => (isCurrent() ? (modelled ?? node.parts?.endpoint) : undefined),
     })
+    if (modelled && overTcp) {
+      node.model?.({ ...own, ...overTcp, ...modelled })
+      return
+    }
+    const [inside, outside] = [overTcp?.dial ?? dialNobody, node.dialOutside?.(own)]
+    const dial: Dial = (address, events) =>
+      (outside && !address.host.startsWith('node-') ? outside : inside)(address, events)
     const starting = startNode({
       tcpCode: overTcp?.code,
+      migrationCode,
       node: configOf(node, node.isController && shape.autoJoin),
       link(self, onHandlerError, onOlderProcess) {
         const link = network.link({ clusterId, self, machine, onHandlerError, onOlderProcess })
@@ -358,10 +328,10 @@ export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimClus
       },
       log: loggerOf(trace, { node: node.id }),
       world: {
-        clock: killableClock(machine, life),
+        clock: own.clock,
         disk: killableDisk(detail ? tracedDisk(disk, detail, node.id) : disk, life),
-        random: random.fork(`node ${node.id} life ${number}`),
-        dial: overTcp?.dial ?? dialNobody,
+        random: own.random,
+        dial,
         openListener(listenerOptions, accept) {
           const open =
             overTcp && isForNodes(listenerOptions)

@@ -11,6 +11,7 @@ import { must } from '../checkers/violation.ts'
 import type { Outcome } from '../clients/producer.ts'
 import type { Clients } from '../clients/workload.ts'
 import { resolve } from '../faults/faults.ts'
+import { type MigrationScenario, migrate, springAll } from '../migration/story.ts'
 import { comeRight, comeToRest, isOperation, prepare, type Result, settle } from '../simulate.ts'
 import type { SimNode } from './cluster.ts'
 import type { Message } from './network.ts'
@@ -118,16 +119,18 @@ export function quietScript(seed: number, shaped: Shaped = {}): Script {
 }
 
 export function playOnHarness(
-  { script, prepare: before, play }: Scenario,
+  scenario: Scenario | MigrationScenario,
   onTrace?: (event: TraceEvent) => void,
 ): Promise<Result> {
+  const { script } = scenario
   const world = createWorld(script, onTrace)
   const begunAt = () => 0
   return settle(script, world, begunAt, async () => {
+    if (!('play' in scenario)) return migrate(world, script, scenario.migrate ?? springAll)
     const fencings = watchFencings(world)
-    before?.(world)
+    scenario.prepare?.(world)
     const clients = await prepare(world, script)
-    await play(createHarness(world, clients, fencings))
+    await scenario.play(createHarness(world, clients, fencings))
     await comeRight(world, clients)
     await comeToRest(world, clients)
   })

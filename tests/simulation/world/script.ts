@@ -9,6 +9,7 @@ import type { TransactionProtocol } from '../clients/transaction-requests.ts'
 import type { ClientFaultName } from '../faults/client-faults.ts'
 import type { Damage } from '../faults/damage.ts'
 import type { ZombieFault } from '../faults/zombie-faults.ts'
+import type { MigrationPlan } from '../migration/plan.ts'
 import type { ClusterShape } from './cluster.ts'
 import type { NetworkFaults } from './paths.ts'
 
@@ -251,6 +252,8 @@ export type Script = {
   faultyMs: number
   /** Ordered by time, which counts from the moment when the topics exist. */
   actions: Timed<Action>[]
+  /** Makes the history a migration from ZooKeeper. It has no workload, and its actions are faults. */
+  migration?: MigrationPlan
 }
 
 /** @throws Error with one line that names the missing field */

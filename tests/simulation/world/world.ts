@@ -6,7 +6,7 @@ import { type Cleanup, cleanupFor } from '../checkers/cleanup.ts'
 import { must, Violation } from '../checkers/violation.ts'
 import { type Client, createClient } from '../clients/client.ts'
 import { createFaults, type Faults } from '../faults/faults.ts'
-import { createCluster, type SimCluster } from './cluster.ts'
+import { type ClusterPorts, createCluster, type SimCluster } from './cluster.ts'
 import { createFilm, type Film } from './film.ts'
 import { type SeededRandom, seededRandom } from './random.ts'
 import { createMachine, createScheduler, type Scheduler } from './scheduler.ts'
@@ -23,6 +23,8 @@ export type World = {
   checker: Checker
   faults: Faults
   client(name: string): Client
+  /** Calls the listener whenever a node is assembled and starts. */
+  onStarting(listener: ClusterPorts['onStarting']): void
   /** Reports a violation that was found outside a step. */
   fail(why: unknown): void
   failure(): unknown
@@ -56,6 +58,7 @@ export function createWorld(
   const fail = (why: unknown) => {
     failure ??= why
   }
+  const listeners: ClusterPorts['onStarting'][] = []
   const cluster = createCluster(script.shape, {
     scheduler,
     random,
@@ -63,6 +66,7 @@ export function createWorld(
     onStarting(node, parts) {
       checker.starting(node, parts)
       film?.add(parts)
+      for (const listener of listeners) listener(node, parts)
     },
     onFailure(node, why) {
       trace.note('node failed', { node: node.id, why: String(why) })
@@ -112,6 +116,7 @@ export function createWorld(
     fail,
     failure: () => failure,
     client,
+    onStarting: (listener) => void listeners.push(listener),
     async pass(ms) {
       await scheduler.run(() => failure !== undefined, ms)
       if (failure !== undefined) throw failure
