@@ -47,6 +47,7 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/simulation/simulation.test.ts': { run: 'all', seconds: 20, node24: 'no' },
   'tests/simulation/suites/first-seeds.test.ts': { seconds: 6 },
   'tests/simulation/suites/long-scenarios.test.ts': { run: 'all', seconds: 105 },
+  'tests/simulation/suites/migration-seeds.test.ts': { run: 'all', seconds: 8 },
   'tests/simulation/suites/mutants-': { run: 'all', seconds: 80 },
   'tests/simulation/suites/scenarios-': { run: 'all', seconds: 40 },
   // With a low priority, it would be left over at the end of the short run.

@@ -74,7 +74,13 @@ export const simulate = (options: SimulationOptions): Promise<Result> =>
 export async function play(script: Script, onTrace?: (event: TraceEvent) => void): Promise<Result> {
   const world = createWorld(script, onTrace)
   let begunAt = 0
-  if (script.migration) return settle(script, world, () => begunAt, () => migrate(world, script))
+  if (script.migration)
+    return settle(
+      script,
+      world,
+      () => begunAt,
+      () => migrate(world, script),
+    )
   let elections: number | undefined
   const result = await settle(
     script,

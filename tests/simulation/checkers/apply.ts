@@ -41,12 +41,17 @@ export function checkApplied(cluster: SimCluster, nowMs: () => number): ApplyChe
     starting(parts) {
       const progress: Progress = { next: 0, behindSince: undefined }
       progressOf.set(parts, progress)
+      // The offset of an image waits for the end of a metadata transaction.
+      let isInTransaction = false
       parts.quorum.listen({
-        handleCommit({ lastOffset }) {
-          progress.next = lastOffset + 1
+        handleCommit({ lastOffset, records }) {
+          const mark = records.findLast(({ type }) => type.endsWith('TransactionRecord'))
+          if (mark !== undefined) isInTransaction = mark.type === 'BeginTransactionRecord'
+          if (!isInTransaction) progress.next = lastOffset + 1
         },
         handleLoadSnapshot({ lastContainedOffset }) {
           progress.next = lastContainedOffset + 1
+          isInTransaction = false
           return undefined
         },
         handleLeaderChange() {},

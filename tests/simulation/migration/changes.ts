@@ -60,7 +60,9 @@ function topicChange(random: SeededRandom): Buffer {
   }
   function reassign(): Buffer {
     const replicas = random.chance(0.2) ? null : someBrokers(random)
-    const topics = [{ name: random.pick([name, 'first']), partitions: [{ partitionIndex: 0, replicas }] }]
+    const topics = [
+      { name: random.pick([name, 'first']), partitions: [{ partitionIndex: 0, replicas }] },
+    ]
     return encoded(AlterPartitionReassignments, 0, {
       ...{ timeoutMs, topics, allowReplicationFactorChange: true },
     })
@@ -128,7 +130,15 @@ function credentialChange(random: SeededRandom): Buffer {
   })
 }
 
-const CHANGES = [topicChange, topicChange, topicChange, configChange, aclChange, quotaChange, credentialChange]
+const CHANGES = [
+  topicChange,
+  topicChange,
+  topicChange,
+  configChange,
+  aclChange,
+  quotaChange,
+  credentialChange,
+]
 
 const ADMIN = Buffer.concat([
   Buffer.alloc(2),

@@ -51,7 +51,8 @@ export function checkMigration({ cluster, fail }: World, tree: Tree): MigrationC
       const details = () => ({ node: node.id, paths })
       must(!isLeftBehind, 'Z5', 'a quorum that was left behind writes nothing', details)
     } else if (paths.includes('/controller')) {
-      isLeftBehind ||= image.zkMigrationState() === 'migration' && paths.includes('/controller_epoch')
+      isLeftBehind ||=
+        image.zkMigrationState() === 'migration' && paths.includes('/controller_epoch')
     }
   }
   tree.onWrite(guarded(checkWriter))
@@ -95,7 +96,8 @@ export function checkMigration({ cluster, fail }: World, tree: Tree): MigrationC
         const isThere = jsonAt(tree, `/brokers/topics/${topicName}`).topic_id === topicId
         const stored = jsonAt(tree, statePath(topicName, partitionIndex)).leader_epoch ?? -1
         // A topic that is being deleted loses its states first.
-        const isKnown = isThere && image.topicById(topicId) ? stored >= leaderEpoch : topicIds.has(topicId)
+        const isKnown =
+          isThere && image.topicById(topicId) ? stored >= leaderEpoch : topicIds.has(topicId)
         const details = () => ({ broker, topicName, partitionIndex, leaderEpoch, stored })
         must(isKnown, 'Z4', 'ZooKeeper has a state before an old broker gets it', details)
       }),

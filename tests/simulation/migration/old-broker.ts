@@ -42,7 +42,11 @@ const CHANGE_MS = 400
 const TIMEOUT_MS = 2_000
 
 /** Resolves with undefined if there is no answer, or if another controller is active. */
-type Ask = <A extends Api>(api: A, version: number, request: Request<A>) => Promise<Response<A> | undefined>
+type Ask = <A extends Api>(
+  api: A,
+  version: number,
+  request: Request<A>,
+) => Promise<Response<A> | undefined>
 
 export function runOldBroker(old: OldCluster, node: SimNode, life: ModelLife): void {
   const replicas = old.brokers.get(node.id)!
@@ -62,10 +66,10 @@ export function runOldBroker(old: OldCluster, node: SimNode, life: ModelLife): v
   }
   repeat(HEARTBEAT_MS, async (ask) => {
     if (replicas.brokerEpoch >= 0) return heartbeat(old, node, replicas, ask)
-    const answer = await ask(BrokerRegistration, 1, {
+    const answer = await ask(BrokerRegistration, 3, {
       ...{ brokerId: node.id, clusterId: old.world.cluster.clusterId, rack: null },
       ...{ incarnationId: life.incarnationId, isMigratingZkBroker: true },
-      ...{ logDirs: [], previousBrokerEpoch: -1 },
+      ...{ logDirs: [node.directoryId], previousBrokerEpoch: -1 },
       listeners: [{ name: 'BROKERS', ...address, securityProtocol: 0 }],
       features: [
         {
@@ -104,7 +108,9 @@ async function expandIsrs(old: OldCluster, { id }: SimNode, replicas: Replicas, 
   for (const [name, log] of [...replicas.logs]) {
     const { role, topicId } = log
     if (!replicas.isForwarding || role?.leader !== id) continue
-    const joiner = role.replicas.find((each) => !role.isr.includes(each) && follows(each, name, log))
+    const joiner = role.replicas.find(
+      (each) => !role.isr.includes(each) && follows(each, name, log),
+    )
     if (joiner === undefined) continue
     const partitions = [{ ...role, newIsr: [...role.isr, joiner], newIsrWithEpochs: [] }]
     const sender = { brokerId: id, brokerEpoch: replicas.brokerEpoch }
@@ -122,9 +128,11 @@ function channelOf({ world }: OldCluster, node: SimNode, life: ModelLife): Ask {
   return async (api, version, request) => {
     for (const _ of addresses) {
       const address = addresses[turn % addresses.length]!
-      const answer = await client.request(address, api, version, request, TIMEOUT_MS).catch((why) => {
-        if (!(why instanceof NoAnswerError)) throw why
-      })
+      const answer = await client
+        .request(address, api, version, request, TIMEOUT_MS)
+        .catch((why) => {
+          if (!(why instanceof NoAnswerError)) throw why
+        })
       const errorCode = (answer as { errorCode: number } | undefined)?.errorCode
       if (answer && errorCode !== errorCodes.NOT_CONTROLLER) return answer
       turn++

@@ -2,6 +2,7 @@
 import type { Role, Topic } from '../../../actors/migration/old-brokers/requests.ts'
 import type { Tree } from '../../support/zookeeper/tree.ts'
 import type { World } from '../world/world.ts'
+import { oldChange } from './changes.ts'
 import type { Replicas } from './replicas.ts'
 
 export type OldCluster = {
@@ -11,6 +12,8 @@ export type OldCluster = {
   readonly brokers: Map<number, Replicas>
   /** The admin is at work. */
   isChanging: boolean
+  /** Draws the admin's next change in ZooKeeper mode. */
+  drawChange: typeof oldChange
   /** An old controller sends its view to all brokers that run. */
   tellBrokers(controllerId: number, controllerEpoch: number, topics: Topic<Role>[]): void
 }
@@ -22,6 +25,7 @@ export function createOldCluster(world: World, tree: Tree): OldCluster {
     tree,
     brokers,
     isChanging: true,
+    drawChange: oldChange,
     tellBrokers(controllerId, controllerEpoch, topics) {
       for (const [id, replicas] of brokers) {
         const { end, machine } = world.cluster.node(id)

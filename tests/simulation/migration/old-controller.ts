@@ -9,7 +9,6 @@ import { ACLS } from '../../../transport/zookeeper/protocol.ts'
 import { Refused, type Session, type TreeOperation } from '../../support/zookeeper/tree.ts'
 import type { Life, SimNode } from '../world/node.ts'
 import type { SeededRandom } from '../world/random.ts'
-import { oldChange } from './changes.ts'
 import { jsonAt } from './facts.ts'
 import type { OldCluster } from './old-cluster.ts'
 import { put, remove, statePath, stateZnode, topicsOf } from './znodes.ts'
@@ -58,7 +57,7 @@ export function runOldController(old: OldCluster, { id }: SimNode, life: Life): 
     old.tellBrokers(id, own.epoch, own.topics)
     if (reign === undefined) return
     const repair = nextRepair(old, own, life.random)
-    const change = repair ?? (old.isChanging ? oldChange(tree, life.random) : [])
+    const change = repair ?? (old.isChanging ? old.drawChange(tree, life.random) : [])
     // Kafka's brokers guard a change of a configuration only with the version of /controller.
     const guard = change.every(({ path }) => path.startsWith('/config/'))
       ? { path: '/controller', version: 0 }
@@ -93,7 +92,8 @@ function nextRepair({ tree }: OldCluster, { epoch, topics }: Reign, random: Seed
       const alive = state.isr.filter((id) => live.includes(id))
       const leader = alive.includes(state.leader) ? state.leader : (alive[0] ?? -1)
       const mayJoin = (id: number) => live.includes(id) && !state.addingReplicas.includes(id)
-      const isr = leader < 0 ? state.isr : [...new Set([...alive, ...state.replicas.filter(mayJoin)])]
+      const isr =
+        leader < 0 ? state.isr : [...new Set([...alive, ...state.replicas.filter(mayJoin)])]
       const isSame = leader === state.leader && isr.join() === state.isr.join()
       if (isSame && state.leaderEpoch >= 0) return []
       const leaderEpoch = state.leaderEpoch + 1

@@ -73,7 +73,8 @@ export class Replicas {
   leaderAndIsr(request: Request<typeof LeaderAndIsr>): Response<typeof LeaderAndIsr> {
     const errorCode = this.#admit(request)
     if (errorCode !== errorCodes.NONE) return { errorCode, topics: [] }
-    if (request.type === FULL) for (const name of this.#strays(request.topicStates)) this.#delete(name)
+    if (request.type === FULL)
+      for (const name of this.#strays(request.topicStates)) this.#delete(name)
     const topics = request.topicStates.map((topic) => ({
       topicId: topic.topicId,
       partitionErrors: topic.partitionStates.map((role) => {
@@ -93,7 +94,11 @@ export class Replicas {
         const known = this.logs.get(name)?.role?.leaderEpoch ?? -1
         const isFenced = leaderEpoch !== DURING_DELETE && leaderEpoch < known
         if (!isFenced) this.#delete(name)
-        return { topicName, partitionIndex, errorCode: isFenced ? errorCodes.FENCED_LEADER_EPOCH : 0 }
+        return {
+          topicName,
+          partitionIndex,
+          errorCode: isFenced ? errorCodes.FENCED_LEADER_EPOCH : 0,
+        }
       }),
     )
     return { errorCode, partitionErrors }

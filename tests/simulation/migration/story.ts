@@ -62,7 +62,10 @@ function untilNone(stage: Stage, rule: string, words: string, find: () => string
     calmLooks = find().length === 0 ? calmLooks + 1 : 0
     return calmLooks >= 3
   }
-  return stage.until(rule, words, LIMIT_MS / 2, isCalm, () => ({ found: find(), ...stage.status() }))
+  return stage.until(rule, words, LIMIT_MS / 2, isCalm, () => ({
+    found: find(),
+    ...stage.status(),
+  }))
 }
 
 const oldBrokersBehind = ({ old, tree }: Stage): string[] =>
@@ -73,8 +76,10 @@ const oldBrokersBehind = ({ old, tree }: Stage): string[] =>
 const unhealthy = ({ tree }: Stage): string[] =>
   topicsOf(tree).flatMap(({ topicName, partitionStates }) =>
     partitionStates
-      .filter(({ leader, isr, replicas, addingReplicas }) =>
-        leader < 0 || replicas.some((id) => !isr.includes(id) && !addingReplicas.includes(id)))
+      .filter(
+        ({ leader, isr, replicas, addingReplicas }) =>
+          leader < 0 || replicas.some((id) => !isr.includes(id) && !addingReplicas.includes(id)),
+      )
       .map((state) => `${topicName}: ${JSON.stringify(state)}`),
   )
 
@@ -121,7 +126,8 @@ async function finalize(stage: Stage): Promise<void> {
     old.brokers.delete(id)
     node.model = undefined
     cluster.start(node)
-    await until('L1', 'the broker runs in KRaft mode', LIMIT_MS, () => node.running !== undefined)
+    const isBack = () => node.parts?.broker?.state() === 'running'
+    await until('L1', 'the broker runs in KRaft mode', LIMIT_MS, isBack)
   }
   await comeToRest(stage)
   for (const node of controllers) {

@@ -10,6 +10,7 @@ import { edgeMutants } from './edges.ts'
 import { groupMutants } from './groups.ts'
 import { logMoveMutants } from './log-moves.ts'
 import { loginMutants } from './logins.ts'
+import { migrationMutants } from './migration.ts'
 import type { Mutant } from './mutant.ts'
 import { namedMutants } from './named.ts'
 import { nodeMutants } from './nodes.ts'
@@ -49,4 +50,5 @@ export const mutants: readonly Mutant[] = [
   ...unusedMutants,
   ...logMoveMutants,
   ...schemaMutants,
+  ...migrationMutants,
 ]

@@ -176,9 +176,10 @@ export function parseOptions(argv: readonly string[]): Options {
       ).conflicts('nats'),
     )
     .addOption(
-      new Option('--migration', 'play migrations from ZooKeeper, with faults of their own').conflicts(
-        ['nodes', 'controllers', 'nats', 'faults', 'workload', 'sendEvery'],
-      ),
+      new Option(
+        '--migration',
+        'play migrations from ZooKeeper, with faults of their own',
+      ).conflicts(['nodes', 'controllers', 'nats', 'faults', 'workload', 'sendEvery']),
     )
     .option(
       '--faulty <s>',

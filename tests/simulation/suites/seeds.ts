@@ -14,13 +14,13 @@ const seeds = Array.from({ length: 100 }, (_, index) => index + 1)
 export const firstSeeds = seeds.slice(0, 2)
 export const otherSeeds = seeds.slice(firstSeeds.length)
 
-export function testSeeds(chosen: readonly number[]): void {
+export function testSeeds(chosen: readonly number[], migration = false): void {
   const thread = threadOfSuite()
   for (const seed of chosen) {
     test(`seed ${seed} breaks no rule`, async () => {
-      const script = drawScript({ seed, faultyMs: FAULTY_SECONDS * 1_000 })
+      const script = drawScript({ seed, faultyMs: FAULTY_SECONDS * 1_000, migration })
       const { failure } = await thread().run('script', script)
-      const replay = `npm run simulate -- --seed ${seed} --faulty ${FAULTY_SECONDS}`
+      const replay = `npm run simulate -- --seed ${seed} --faulty ${FAULTY_SECONDS}${migration ? ' --migration' : ''}`
       assert.ok(failure === undefined, `${failure?.message}\n${replay}`)
     })
   }
