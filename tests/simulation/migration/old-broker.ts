@@ -65,7 +65,7 @@ export function runOldBroker(old: OldCluster, node: SimNode, life: ModelLife): v
     again()
   }
   repeat(HEARTBEAT_MS, async (ask) => {
-    if (replicas.brokerEpoch >= 0) return heartbeat(old, node, replicas, ask)
+    if (replicas.brokerEpoch >= 0) return void (await heartbeat(old, node, replicas, ask))
     const answer = await ask(BrokerRegistration, 3, {
       ...{ brokerId: node.id, clusterId: old.world.cluster.clusterId, rack: null },
       ...{ incarnationId: life.incarnationId, isMigratingZkBroker: true },

@@ -16,9 +16,10 @@ export const scenario: MigrationScenario = {
     for (const path of ['/brokers/topics/doomed', '/admin/delete_topics/doomed']) tree.remove(path)
     await pass(500)
     const node: number = jsonAt(tree, '/controller').brokerid
-    let isPaused = false
-    tree.onWrite(() => {
-      if (tree.node('/migration')) isPaused ||= faults.perform({ do: 'pause', node, forMs: 3_000 })
+    const stop = tree.onWrite(() => {
+      if (!tree.node('/migration')) return
+      stop()
+      faults.perform({ do: 'pause', node, forMs: 3_000 })
     })
     await reachDualWrite(stage)
     await pass(4_000)

@@ -37,7 +37,7 @@ import type { Trace } from './trace.ts'
 import { tracedDisk } from './traced-disk.ts'
 import { loggerOf } from './traced-log.ts'
 
-export type { Formatted, SimNode } from './node.ts'
+export type { Formatted, SimLogDirectory, SimNode } from './node.ts'
 
 export type SimCluster = {
   /** Steps between the requests of clients and their handlers, on nodes that start later. */
