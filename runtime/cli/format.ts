@@ -2,7 +2,7 @@
 
 import { nodeConfigOf } from '../config/node-file.ts'
 import type { NodeConfig } from '../config/types.ts'
-import { formatNodes } from '../storage/format/format.ts'
+import { formatNodes, migrates } from '../storage/format/format.ts'
 import { UserError } from '../system/user-error.ts'
 
 export type FormatCommand = {
@@ -42,12 +42,14 @@ function warnIfUnread(nodes: NodeConfig[], options: FormatCommand): void {
 
 /** @throws UserError */
 export async function format(options: FormatCommand): Promise<void> {
-  if (options.clusterId === undefined && options.config.length === 1 && !options.standalone) {
+  const nodes = options.config.map((file) => nodeConfigOf(file))
+  // A migration gets other advice, since a new id would be wrong there.
+  const needsId = nodes.length === 1 && !options.standalone && !nodes.some(migrates)
+  if (options.clusterId === undefined && needsId) {
     throw new UserError(
       '--cluster-id is missing. All nodes need the same one: take that in meta.properties of another node, or for a new cluster one from samsa random-uuid',
     )
   }
-  const nodes = options.config.map((file) => nodeConfigOf(file))
   checkVotersNamed(nodes, options)
   const { clusterId, directories } = formatNodes(
     nodes,

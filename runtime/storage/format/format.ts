@@ -233,14 +233,15 @@ function acceptDraft(disk: Disk, path: string): void {
   disk.syncDirectory(path)
 }
 
+export const migrates = ({ roles, config }: NodeConfig): boolean =>
+  roles.controller && isMigrationEnabled(config)
+
 function firstRecords(
   nodes: NodeConfig[],
   options: FormatOptions,
   voters: Voter[],
 ): MetadataRecord[] {
-  const isMigrating = nodes.some(
-    ({ roles, config }) => roles.controller && isMigrationEnabled(config),
-  )
+  const isMigrating = nodes.some(migrates)
   if (isMigrating && options.clusterId === undefined) {
     throw new UserError(
       '--cluster-id is missing. A migration needs the id of the cluster in ZooKeeper, which samsa migrate check shows',
