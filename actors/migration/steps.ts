@@ -45,6 +45,8 @@ export type Attempt = {
   isOver: boolean
   /** Ends the wait for the next commit. */
   wake?: () => void
+  /** The brokers that have run during the wait. One that restarts has no znode for a while. */
+  seen?: Set<number>
   /** The brokers that had replicas in the last trial, and when that was. */
   trial?: { assigned: Set<number>; atMs: number }
   writer?: ZkWriter
@@ -101,7 +103,8 @@ async function mayCopy(attempt: Attempt): Promise<boolean> {
   const { zk, mirror, ports } = attempt
   async function look() {
     const running = await runningBrokers(zk)
-    const missing = missingBrokers(mirror.image(), running, attempt.trial?.assigned ?? [])
+    attempt.seen = new Set([...(attempt.seen ?? []), ...running])
+    const missing = missingBrokers(mirror.image(), running, attempt.trial?.assigned ?? attempt.seen)
     attempt.report.missingBrokers(missing)
     const runningAreReady = running.length > 0 && !missing.some((id) => running.includes(id))
     return { runningAreReady, areReady: runningAreReady && missing.length === 0 }

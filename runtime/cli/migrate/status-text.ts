@@ -68,7 +68,8 @@ function brokerLines({ brokers }: MigrationReport): string[] {
 function controllersText({ controllers, activeController, phase }: MigrationReport): string {
   const texts = controllers.map(({ id, migrates }) => {
     if (id === activeController) return `${id} (active)`
-    return migrates || phase === 'finalized' ? id : `${id} (does not migrate)`
+    if (migrates || phase === 'finalized') return id
+    return `${id} (${phase === 'waiting' ? 'not ready' : 'does not migrate'})`
   })
   return texts.join(', ')
 }

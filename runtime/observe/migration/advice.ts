@@ -5,6 +5,7 @@ type Advice = Pick<MigrationReport, 'summary' | 'next'>
 type Facts = Omit<MigrationReport, keyof Advice>
 
 const SETTING = 'zookeeper.metadata.migration.enable'
+const ONE_AT_A_TIME = 'Restart one broker at a time, and wait until all replicas are in sync.'
 const IDS_MAX = 20
 
 /** @example 'broker 1', 'brokers 1, 2, 3' */
@@ -17,19 +18,29 @@ function named(noun: string, nodes: readonly { id: number }[]): string {
 const startOrUnregister = (brokers: readonly MigratingBroker[]): string =>
   `Start ${named('broker', brokers)}, or wait until the start is over. If a broker is gone for good, move its replicas, and remove it with kafka-cluster.sh unregister.`
 
-function whileWaiting({ step, controllers, brokers }: Facts): Advice {
-  const unready = controllers.filter(({ migrates }) => !migrates)
-  if (step !== 'waitForBrokers' && unready.length > 0) {
+/** The controllers that lack the setting. Below metadata.version 3.7, none registers, so that is unknown. */
+const lacking = ({ step, controllers }: Facts) =>
+  step === 'waitForControllerQuorum' || controllers.some(({ migrates }) => migrates)
+    ? controllers.filter(({ migrates }) => !migrates)
+    : []
+
+const startWithSetting = (controllers: Facts['controllers']): string =>
+  `Start ${named('controller', controllers)} with ${SETTING}=true and zookeeper.connect.`
+
+function whileWaiting(facts: Facts): Advice {
+  const { brokers } = facts
+  const unready = lacking(facts)
+  if (unready.length > 0) {
     return {
-      summary: `The migration waits for ${named('controller', unready)}.`,
-      next: `Start ${named('controller', unready)} with ${SETTING}=true and zookeeper.connect.`,
+      summary: `The migration needs ${named('controller', unready)}. ZooKeeper is still in charge.`,
+      next: startWithSetting(unready),
     }
   }
   const missing = brokers.filter(({ state }) => state === 'missing')
   if (missing.length > 0) {
     return {
       summary: `The migration waits for ${named('broker', missing)}. ZooKeeper is still in charge.`,
-      next: `Restart ${named('broker', missing)} with ${SETTING}=true and the other lines that samsa migrate check prints. Restart one broker at a time. The copy begins by itself after the last one.`,
+      next: `Restart ${named('broker', missing)} with ${SETTING}=true and the other lines that samsa migrate check prints. ${ONE_AT_A_TIME} The copy begins by itself after the last one.`,
     }
   }
   return {
@@ -38,14 +49,16 @@ function whileWaiting({ step, controllers, brokers }: Facts): Advice {
   }
 }
 
-function duringDualWrites({ brokers }: Facts): Advice {
+function duringDualWrites(facts: Facts): Advice {
+  const { brokers } = facts
   const old = brokers.filter(({ mode }) => mode !== 'kraft')
   const down = brokers.filter(({ state }) => state !== 'running')
   const summary = `The quorum is in charge. Brokers in KRaft mode: ${brokers.length - old.length} of ${brokers.length}.`
   if (down.length > 0) return { summary, next: startOrUnregister(down) }
+  if (lacking(facts).length > 0) return { summary, next: startWithSetting(lacking(facts)) }
   return {
     summary,
-    next: `Restart ${named('broker', old)} in KRaft mode, with the lines that samsa migrate check prints. Restart one broker at a time, and wait until all replicas are in sync.`,
+    next: `Restart ${named('broker', old)} in KRaft mode, with the lines that samsa migrate check prints. ${ONE_AT_A_TIME}`,
   }
 }
 
@@ -99,7 +112,7 @@ export function adviceOn(facts: Facts): Advice {
   if (problem !== null) {
     return {
       summary: phase === 'waiting' ? 'The copy cannot begin.' : 'The migration stands still.',
-      next: 'Remove the cause of the problem. The controller tries again by itself.',
+      next: 'Remove the cause of the problem. The controller tries again by itself, but it reads its file only when it starts.',
     }
   }
   if (phase === 'waiting' || phase === 'copy' || step === 'dualWrite') return advice

@@ -7,8 +7,10 @@ import { connectDirectly } from '../../../support/zookeeper/direct.ts'
 import { Tree } from '../../../support/zookeeper/tree.ts'
 import { active, countingRandom } from '../controller/world.ts'
 
-/** A former controller has claimed ZooKeeper, and has died before the end of its copy. */
-async function afterFailover(znodes: ConstructorParameters<typeof Tree>[0]) {
+type Znodes = ConstructorParameters<typeof Tree>[0]
+
+/** Broker 1 runs and has registered. */
+async function waiting(znodes: Znodes) {
   const it = await active({ 'zookeeper.metadata.migration.enable': 'true' })
   await it.beat(1, (await it.register(1, { isMigratingZkBroker: true })).epoch)
   const mirror = createMirror()
@@ -33,6 +35,12 @@ async function afterFailover(znodes: ConstructorParameters<typeof Tree>[0]) {
       driveOldBrokers: () => assert.unreachable() as never,
     },
   })
+  return { zk, attemptIn }
+}
+
+/** A former controller has claimed ZooKeeper, and has died before the end of its copy. */
+async function afterFailover(znodes: Znodes) {
+  const { zk, attemptIn } = await waiting(znodes)
   await claim(attemptIn(1))
   const outcome = await checkBrokers(attemptIn(2)).then(JSON.stringify, String)
   return { outcome, isHeld: (await zk.children('/'))?.includes('controller') }
@@ -54,6 +62,17 @@ test('the old brokers get their controller back while a znode stops the copy', a
   const { outcome, isHeld } = await afterFailover({ '/brokers/topics/t': '?' })
   assert.match(outcome, 'not JSON')
   assert.is(isHeld, false)
+})
+
+test('a broker stays missing while it restarts, so that the operator does not stop the next', async () => {
+  const { zk, attemptIn } = await waiting({ '/brokers/ids/2': '', '/brokers/ids/3': '' })
+  const attempt = attemptIn(1)
+  const reports: number[][] = []
+  attempt.report.missingBrokers = (ids) => reports.push(ids)
+  await checkBrokers(attempt)
+  await zk.multi([{ type: 'delete', path: '/brokers/ids/2', version: -1 }])
+  await checkBrokers(attempt)
+  assert.equal(reports.at(-1), [2, 3])
 })
 
 test.run()

@@ -1,6 +1,7 @@
 /** The milestones of a migration from ZooKeeper, as the timeline gets them. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
+import { adviceOn } from '../../../../runtime/observe/migration/advice.ts'
 import type { StateValue } from '../../../../runtime/observe/model/events.ts'
 import { createSummary } from '../../../../runtime/observe/model/metadata-changes.ts'
 import { isMilestone } from '../../../../runtime/observe/model/milestones.ts'
@@ -37,6 +38,19 @@ test('a new step and a failure are milestones, and a look at the brokers is not'
   assert.ok(is('failed', waiting('failed')))
   assert.ok(is('brokersChecked', { active: { becomeController: 'claiming' } }))
   assert.ok(is('deposed', 'inactive'))
+})
+
+test('the advice names a controller that has lost the setting before the brokers have moved', () => {
+  const next = (phase: 'waiting' | 'dual-write', step: string, migrating: number[]) =>
+    adviceOn({
+      ...{ clusterId: 'a', answeredBy: 101, activeController: 101, phase, step },
+      ...{ progress: null, zooKeeper: null, problem: null },
+      controllers: [101, 102].map((id) => ({ id, migrates: migrating.includes(id) })),
+      brokers: [{ id: 1, mode: 'zookeeper', state: 'running' }],
+    }).next ?? ''
+  assert.match(next('waiting', 'waitForBrokers', [101]), 'Start controller 102 with')
+  assert.match(next('dual-write', 'dualWrite', [101]), 'Start controller 102 with')
+  assert.match(next('dual-write', 'dualWrite', []), 'Restart broker 1 in KRaft mode')
 })
 
 test.run()
