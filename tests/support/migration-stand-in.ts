@@ -26,7 +26,8 @@ export type Moment = Partial<MigrationStatus> & {
 
 const IDS = [101, 102, 103]
 
-function pretend(parts: NodeParts, moment: Moment): void {
+/** Only observers see the made-up image. A controller that saw it would end, since it lacks the setting. */
+function pretend(parts: NodeParts, realImage: () => MetadataImage, moment: Moment): void {
   const { state, zk = [], kraft = [], fenced = [], ...given } = moment
   const status: MigrationStatus = {
     ...{ step: 'inactive', problem: null, missingControllers: [], missingBrokers: [] },
@@ -37,9 +38,10 @@ function pretend(parts: NodeParts, moment: Moment): void {
     return [id, { id, epoch: id, rack: null, endpoints: [], ...flags }] as const
   })
   const zkMigrationReady = state !== 'postMigration'
-  const image = parts.loader.image()
+  const image = realImage()
   for (const each of image.controllers().values()) Object.assign(each, { zkMigrationReady })
-  Object.assign(image, { zkMigrationState: () => state, brokers: () => new Map(brokers) })
+  const madeUp = { zkMigrationState: () => state, brokers: () => new Map(brokers) }
+  parts.loader.image = () => Object.assign(Object.create(realImage()), madeUp)
   parts.migration = {
     status: () => (parts.controller?.isActive() ? { ...status, ...given } : status),
   }
@@ -66,10 +68,17 @@ export async function startControllers() {
   const configs = configsIn(folder, ports)
   formatNodes(configs, { clusterId: 'MkU3OEVBNTcwNTJENDM2Qg' }, Date.now())
   const parts = new Map<number, NodeParts>()
-  const observe = (own: NodeParts) => void parts.set(own.node.nodeId, own)
+  const realImages = new Map<number, () => MetadataImage>()
+  function observe(own: NodeParts): void {
+    const { node, loader } = own
+    realImages.set(node.nodeId, loader.image)
+    parts.set(node.nodeId, Object.assign(own, { loader: { ...loader } }))
+  }
   const { answer } = describeMigration
-  describeMigration.answer = (request, caller, host, log) =>
-    answer(request, caller, { ...host, migration: parts.get(host.nodeId)?.migration }, log)
+  describeMigration.answer = (request, caller, host, log) => {
+    const { loader, migration } = parts.get(host.nodeId)!
+    return answer(request, caller, { ...host, image: loader.image, migration }, log)
+  }
   const nodes = await Promise.all(configs.map((node) => startNode({ node, log, observe })))
   const isActive = (id: number) => !parts.get(id)!.isOver() && parts.get(id)!.controller!.isActive()
   const isKnown = ({ loader }: NodeParts) => loader.image().controllers().size === IDS.length
@@ -82,7 +91,7 @@ export async function startControllers() {
     addressOf: (id: number) => `127.0.0.1:${ports[IDS.indexOf(id)]}`,
     stop: (id: number) => nodes[IDS.indexOf(id)]!.stop(),
     hold(moment: Moment) {
-      for (const each of parts.values()) pretend(each, moment)
+      for (const [id, each] of parts) pretend(each, realImages.get(id)!, moment)
     },
     /** It stays open until the process ends. */
     openConsole: async (id: number) =>
