@@ -1,27 +1,27 @@
 /** Checks whether a node migrates from ZooKeeper. `runtime/zookeeper/` checks the details if it does. */
 import { isOfZooKeeper } from '../../actors/config/tables/zookeeper.ts'
 import { isMigrationEnabled, MIGRATION_ENABLE } from '../../actors/metadata/zk-migration.ts'
-import { misconfigured } from './config-error.ts'
 import type { NodeConfig } from './types.ts'
 
 /**
- * @returns warnings
- * @throws ConfigError
+ * Why a controller with the setting cannot migrate. That is an error only in a new cluster and during a
+ * migration: earlier releases ignored the setting, so other clusters may still have it.
  */
-export function checkZooKeeper({ config, properties, roles, links }: NodeConfig): string[] {
+export function migrationLacks({ config, links }: NodeConfig): string | undefined {
+  if (!config.text('zookeeper.connect')) {
+    return `zookeeper.connect: ${MIGRATION_ENABLE} needs it; copy the brokers' line`
+  }
+  if (links.tcp) return undefined
+  return 'inter.node.link: brokers in ZooKeeper mode reach their controllers over TCP; set it to tcp'
+}
+
+/** @returns warnings */
+export function checkZooKeeper({ config, properties, roles }: NodeConfig): string[] {
   if (!roles.controller || !isMigrationEnabled(config)) {
     const names = [...properties.keys()].filter(isOfZooKeeper)
     const lines = names.length === 1 ? 'this line' : 'these lines'
     const advice = `no effect, except on a controller with ${MIGRATION_ENABLE}=true; remove ${lines}`
     return names.length === 0 ? [] : [`${names.join(', ')}: ${advice}`]
-  }
-  if (!config.text('zookeeper.connect')) {
-    misconfigured(`zookeeper.connect: ${MIGRATION_ENABLE} needs it; copy the brokers' line`)
-  }
-  if (!links.tcp) {
-    misconfigured(
-      'inter.node.link: brokers in ZooKeeper mode reach their controllers over TCP; set it to tcp',
-    )
   }
   if (!roles.broker) return []
   return [

@@ -15,7 +15,7 @@ import type { NodeBase } from './base.ts'
 import { features } from './features.ts'
 import { type BoundListener, endpointsOf } from './listeners.ts'
 import type { NodeMetadata } from './metadata.ts'
-import { checkMigrationBootstrap, migrationFault } from './zk-migration-checks.ts'
+import { BEGAN_WITHOUT, checkMigrationBootstrap, migrationFault } from './zk-migration-checks.ts'
 
 export type NodeController = { controller: Controller; host: ControllerHost }
 
@@ -36,7 +36,7 @@ export function openController(
   const isLogEmpty = store.log.endOffset() === 0
   const bootstrapRecords = bootstrapOf(formatting, isLogEmpty, base.disk)
   const isEnabled = isMigrationEnabled(config)
-  if (isEnabled && isLogEmpty) checkMigrationBootstrap(bootstrapRecords)
+  if (isEnabled && isLogEmpty) checkMigrationBootstrap(node, bootstrapRecords)
   const controller = hostController({
     ...{
       quorum,
@@ -58,8 +58,10 @@ export function openController(
   const isCurrent = () =>
     controller.isActive() ||
     loader.image().controllers().get(node.nodeId)?.incarnationId === base.self.incarnationId
-  loader.listen((image) => {
-    const fault = migrationFault(image, isEnabled, isCurrent)
+  loader.listen((image, { fromSnapshot, featuresChanged }) => {
+    const beganWithout = image.zkMigrationState() === 'none' && image.features().size > 0
+    if (isEnabled && beganWithout && (fromSnapshot || featuresChanged)) log.warn({}, BEGAN_WITHOUT)
+    const fault = migrationFault(image, node, isCurrent)
     if (fault !== undefined) base.halt(new UserError(fault))
   })
   const migration = migrationCode?.openMigration({ ...base, log, quorum, controller })

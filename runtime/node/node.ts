@@ -12,6 +12,7 @@ import type { Intercept } from '../../actors/connection/intercept.ts'
 import type { MetadataLoader } from '../../actors/metadata/loader.ts'
 import { isMigrationEnabled } from '../../actors/metadata/zk-migration.ts'
 import type { HandlerTable } from '../../actors/requests/dispatch.ts'
+import { migrationLacks } from '../config/zookeeper.ts'
 import type { NodeParts } from '../observe/common/parts.ts'
 import { serveQuestions } from '../observe/inbox.ts'
 import { brokerAuthorizer } from './authorizers.ts'
@@ -96,7 +97,7 @@ async function startParts(base: NodeBase, options: NodeOptions): Promise<Running
   const { observe, intercept, offer } = options
   const { node, lifecycle, link, loggers, clock, halt } = base
   let listeners: BoundListener[] = []
-  const migrates = node.roles.controller && isMigrationEnabled(node.config)
+  const migrates = node.roles.controller && isMigrationEnabled(node.config) && !migrationLacks(node)
   const migrationCode = migrates ? (options.migrationCode ?? (await loadMigration())) : undefined
   const metadata = await openMetadata(base)
   const { quorum, loader, config } = metadata

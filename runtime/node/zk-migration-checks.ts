@@ -4,12 +4,21 @@ import {
   METADATA_VERSION_ZK_MAX,
   STORES_TRANSACTIONS,
 } from '../../actors/metadata/metadata-version.ts'
-import { MIGRATION_ENABLE, zkBrokerIds } from '../../actors/metadata/zk-migration.ts'
+import {
+  isMigrating,
+  isMigrationEnabled,
+  MIGRATION_ENABLE,
+  zkBrokerIds,
+} from '../../actors/metadata/zk-migration.ts'
 import type { MetadataRecord } from '../../transport/records/metadata.ts'
+import type { NodeConfig } from '../config/types.ts'
+import { migrationLacks } from '../config/zookeeper.ts'
 import { UserError } from '../system/user-error.ts'
 
 const FORMAT_AGAIN =
   'empty the folders of the new controllers, and format them with --release-version 3.9, or the inter.broker.protocol.version of the brokers'
+
+export const BEGAN_WITHOUT = `${MIGRATION_ENABLE} has no effect, since this cluster began without it; remove the setting. To migrate, set it on all controllers before their first start: ${FORMAT_AGAIN}`
 
 function levelFault(level: number | undefined): string | undefined {
   if (level === undefined) return undefined
@@ -18,7 +27,12 @@ function levelFault(level: number | undefined): string | undefined {
 }
 
 /** @throws UserError if no migration can begin with these records */
-export function checkMigrationBootstrap(records: readonly MetadataRecord[]): void {
+export function checkMigrationBootstrap(
+  node: NodeConfig,
+  records: readonly MetadataRecord[],
+): void {
+  const lacks = migrationLacks(node)
+  if (lacks !== undefined) throw new UserError(lacks)
   for (const record of records) {
     if (record.type !== 'FeatureLevelRecord' || record.name !== 'metadata.version') continue
     const fault = levelFault(record.featureLevel)
@@ -33,15 +47,15 @@ export function checkMigrationBootstrap(records: readonly MetadataRecord[]): voi
  */
 export function migrationFault(
   image: MetadataImage,
-  isEnabled: boolean,
+  node: NodeConfig,
   isCurrent: () => boolean,
 ): string | undefined {
   const level = image.features().get('metadata.version')
   const state = image.zkMigrationState()
-  if (isEnabled && state === 'none' && level !== undefined) {
-    return `${MIGRATION_ENABLE} is set, but this cluster began without it; remove the setting. To migrate, set it on all controllers before their first start: ${FORMAT_AGAIN}`
+  if (isMigrationEnabled(node.config)) {
+    if (!isMigrating(state)) return undefined
+    return migrationLacks(node) ?? (state === 'preMigration' ? levelFault(level) : undefined)
   }
-  if (isEnabled) return state === 'preMigration' ? levelFault(level) : undefined
   const ids = state === 'migration' && isCurrent() ? zkBrokerIds(image) : []
   if (ids.length === 0) return undefined
   return `the migration cannot be finalized while brokers are in ZooKeeper mode (${ids.join(', ')}); set ${MIGRATION_ENABLE}=true again, then restart them in KRaft mode, or unregister those that are gone for good`

@@ -17,6 +17,7 @@ import { isMigrationEnabled } from '../../../actors/metadata/zk-migration.ts'
 import type { Voter } from '../../../actors/quorum/types.ts'
 import type { MetadataRecord } from '../../../transport/records/metadata.ts'
 import type { NodeConfig } from '../../config/types.ts'
+import { migrationLacks } from '../../config/zookeeper.ts'
 import type { Disk } from '../../system/disk/disk.ts'
 import { nodeDisk } from '../../system/disk/node-disk.ts'
 import { systemRandom } from '../../system/random.ts'
@@ -242,6 +243,8 @@ function firstRecords(
   voters: Voter[],
 ): MetadataRecord[] {
   const isMigrating = nodes.some(migrates)
+  const [lacks] = nodes.filter(migrates).flatMap((node) => migrationLacks(node) ?? [])
+  if (lacks !== undefined) throw new UserError(lacks)
   if (isMigrating && options.clusterId === undefined) {
     throw new UserError(
       '--cluster-id is missing. A migration needs the id of the cluster in ZooKeeper, which samsa migrate check shows',

@@ -72,12 +72,10 @@ test("the password encoder has Kafka's defaults", () => {
 
 const TLS = 'zookeeper.ssl.client.enable=true\n'
 const mistakes: [string, RegExp][] = [
-  ['zookeeper.connect=', /^zookeeper.connect: .* needs it/],
   ['zookeeper.connect=/kafka', /name a server/],
   ['zookeeper.connect=a:70000', /is not a server/],
   ['zookeeper.connect=a:1/kafka/', /is not a chroot/],
   ['zookeeper.connect=a:1/kafka,b:1/kafka', /is not a chroot/],
-  ['inter.node.link=nats', /^inter.node.link: .* set it to tcp/],
   ['zookeeper.metadata.migration.enable=yes', /either true or false/],
   ['zookeeper.session.timeout.ms=soon', /Not a number/],
   ['zookeeper.set.acl=true', /needs the brokers' login/],
