@@ -15,6 +15,7 @@ export type KnownPartition = {
   topic: string
   partition: number
   replicas: readonly number[]
+  removing: readonly number[]
   isr: readonly number[]
   elr: readonly number[]
   lastKnownElr: readonly number[]
@@ -180,6 +181,7 @@ export function checkMetadata(
       topic,
       partition,
       replicas,
+      removing: record.removingReplicas,
       isr,
       elr: [],
       lastKnownElr: [],
@@ -204,6 +206,7 @@ export function checkMetadata(
       elr: record.eligibleLeaderReplicas ?? before.elr,
       lastKnownElr: record.lastKnownElr ?? before.lastKnownElr,
       replicas: replicas ?? before.replicas,
+      removing: record.removingReplicas ?? before.removing,
       leader: leader === -2 ? before.leader : leader,
       leaderEpoch: leader === -2 ? before.leaderEpoch : before.leaderEpoch + 1,
       partitionEpoch: before.partitionEpoch + 1,
@@ -247,7 +250,10 @@ export function checkMetadata(
     if (leader >= 0) leaders.set(key, leader)
     if (before !== undefined && leader !== before.leader) {
       leaderChanges++
-      const isUnclean = leader >= 0 && !before.isr.includes(leader) && isr.length === 1
+      // One record may add a replica to the ISR and end a reassignment that removes all others.
+      const hasMoved = before.removing.includes(before.leader) && !replicas.includes(before.leader)
+      const isAlone = leader >= 0 && isr.length === 1
+      const isUnclean = isAlone && !before.isr.includes(leader) && !hasMoved
       must(
         !isUnclean || isNextInLine(before, leader) || uncleanTopics.has(now.topic),
         'P18',

@@ -3,9 +3,10 @@
  * happened. An entry without a name is covered elsewhere, or says why it is not covered.
  */
 import type { FaultName } from '../draw/faults.ts'
+import type { TrapFault } from '../migration/plan.ts'
 import type { MessageFault } from '../world/paths.ts'
 
-export type CoveredName = FaultName | MessageFault
+export type CoveredName = FaultName | MessageFault | TrapFault
 
 type Entry = { id: string; what: string; names: readonly CoveredName[]; note?: string }
 
@@ -168,6 +169,12 @@ export const coverage: readonly Entry[] = [
     what: 'rebalance storms',
     names: [],
     note: 'also part of the workload "groups"; scenario chained-groups-storm',
+  },
+  {
+    id: 'FZ1',
+    what: 'sessions with ZooKeeper expire, writes to it are late, and it stops',
+    names: ['sessionExpires', 'lateWrites', 'zooKeeperStops'],
+    note: 'only with --migration',
   },
 ]
 

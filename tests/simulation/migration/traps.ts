@@ -14,19 +14,23 @@ export type Traps = {
   clear(): void
 }
 
+/** A leader commits at least a NoOp in this time, and so has something to write. */
+const NEXT_WRITE_MS = 600
+
 export function createTraps(world: World, zooKeeper: SimZooKeeper): Traps {
   const { cluster, faults, scheduler, trace } = world
   /** Trap → the number of moments that it still lets pass. */
   const waiting = new Map<Trap, number>()
+  let isOn = true
 
   function perform({ do: fault, forMs }: Trap, node: SimNode): boolean {
     if (fault === 'kill' || fault === 'pause' || fault === 'isolate')
       return faults.perform({ do: fault, node: node.id, forMs })
     if (fault === 'lateWrites') {
-      zooKeeper.delay(node, forMs)
-      return faults.perform({ do: 'isolate', node: node.id, forMs, as: fault })
-    }
-    if (fault === 'zooKeeperStops') zooKeeper.stop(forMs)
+      zooKeeper.delay(node, NEXT_WRITE_MS + forMs)
+      const isolate = () => isOn && faults.perform({ do: 'isolate', node: node.id, forMs })
+      scheduler.after(NEXT_WRITE_MS, isolate)
+    } else if (fault === 'zooKeeperStops') zooKeeper.stop(forMs)
     else if (!zooKeeper.expire(node)) return false
     faults.happened(fault)
     return true
@@ -51,6 +55,9 @@ export function createTraps(world: World, zooKeeper: SimZooKeeper): Traps {
     },
     set: (trap) => void waiting.set(trap, trap.skip ?? 0),
     waiting: () => [...waiting.keys()],
-    clear: () => waiting.clear(),
+    clear() {
+      isOn = false
+      waiting.clear()
+    },
   }
 }

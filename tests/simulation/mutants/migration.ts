@@ -108,9 +108,13 @@ export const migrationMutants: Mutant[] = [
     name: 'a new controller does not send all partitions to the old brokers',
     rules: ['Z4'],
     patches: [
-      instead('actors/migration/old-brokers/old-brokers.ts', 'queueEverything', 'async () => {}'),
+      instead(
+        'actors/migration/old-brokers/orders.ts',
+        'piecesOf',
+        '(topics, wantsFull) => (wantsFull ? [] : original(topics, false))',
+      ),
     ],
-    run: { scenario: 'migration-dies-at-each-step' },
+    run: { scenario: 'migration-session-expires' },
   },
   {
     name: 'a quorum that was left behind claims the role again',

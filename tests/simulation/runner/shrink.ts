@@ -4,6 +4,7 @@
  * then topics, producers and nodes, and then ever smaller pieces of the list of actions.
  */
 
+import type { MigrationPlan } from '../migration/plan.ts'
 import { play } from '../simulate.ts'
 import { quietNetwork } from '../world/paths.ts'
 import {
@@ -76,8 +77,16 @@ export async function shrink(
   return best
 }
 
-/** Each result lacks one producer, topic, broker or controller, and the actions that need it. */
+function withoutTraps(script: Script, plan: MigrationPlan): Script[] {
+  return plan.traps.map((trap) => ({
+    ...script,
+    migration: { ...plan, traps: plan.traps.filter((each) => each !== trap) },
+  }))
+}
+
+/** Each result lacks one trap, producer, topic, broker or controller, and the actions that need it. */
 function withoutParts(script: Script): Script[] {
+  if (script.migration) return withoutTraps(script, script.migration)
   const { shape, workload, actions } = script
   const { topics, producers, groups, transactors = [] } = workload
   const { shareGroup, ...unshared } = workload

@@ -15,6 +15,8 @@ export const longScenarios = [
   'controller-dies-between-fence-batches',
   'kill-storm-keeps-topics',
   'logins-across-failover',
+  'migration-copy-breaks-off',
+  'migration-is-finalized',
   'minority-bit-flips',
   'nats-servers-in-turn',
   'offsets-while-loading',
