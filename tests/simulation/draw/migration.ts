@@ -15,6 +15,13 @@ const TRAP_FAULTS: TrapFault[] = [
   ...(['sessionExpires', 'sessionExpires', 'zooKeeperStops'] as const),
 ]
 
+/** A controller that was away then gets a snapshot instead of the log. */
+const MANY_SNAPSHOTS = {
+  'metadata.log.max.record.bytes.between.snapshots': '1500',
+  'internal.metadata.log.segment.bytes': '750',
+  'metadata.max.retention.bytes': '4500',
+}
+
 /** Half of the faults outlast the session of a broker. */
 const drawLength = (random: SeededRandom) =>
   Math.round(random.chance(0.5) ? random.between(50, 4_000) : random.between(4_000, 14_000))
@@ -30,6 +37,12 @@ function drawTrap(random: SeededRandom, faultyMs: number): Trap {
     forMs: drawLength(random),
   }
 }
+
+const drawExpiryOfBroker = (random: SeededRandom, faultyMs: number): Trap => ({
+  ...{ when: 'start', do: 'sessionExpires', forMs: 0 },
+  afterMs: random.below(faultyMs / 4),
+  node: 1 + random.below(3),
+})
 
 function drawFault(random: SeededRandom, faultyMs: number): Timed<Fault> {
   const anyNode = () => 1 + random.below(6)
@@ -66,5 +79,9 @@ export function drawMigration(seed: number, faultyMs: number): Script {
   })
   script.network.lossRate = random.pick([0, 0, 0.01])
   script.network.stallRate = random.pick([0, 0, 0.002])
-  return { ...script, faultyMs, actions: some(16, drawFault).sort((a, b) => a.at - b.at) }
+  const actions = some(16, drawFault).sort((a, b) => a.at - b.at)
+  if (random.chance(0.5)) Object.assign(script.shape.config, MANY_SNAPSHOTS)
+  if (random.chance(0.25)) script.shape.config['internal.slice.partitions'] = '2'
+  script.migration?.traps.push(...some(3, drawExpiryOfBroker))
+  return { ...script, faultyMs, actions }
 }

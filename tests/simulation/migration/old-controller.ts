@@ -66,7 +66,7 @@ export function runOldController(old: OldCluster, { id }: SimNode, life: Life): 
   }
 
   function turn(): void {
-    if (!session.isOpen) session = tree.openSession(`${id}`)
+    if (!session.isOpen) [session, reign] = [tree.openSession(`${id}`), undefined]
     if (reign !== undefined) govern(reign)
     const path = `/brokers/ids/${id}`
     if (!tree.node(path)) attempt([ephemeral(path, { version: 5 })])

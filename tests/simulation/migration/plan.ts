@@ -27,13 +27,15 @@ export type TrapFault =
   | 'lateWrites'
   | 'zooKeeperStops'
 
-/** A fault that happens once, to the active controller. If it finds no target, it waits for the next such moment. */
+/** A fault that happens once. If it finds no target, it waits for the next such moment. */
 export type Trap = {
   when: Moment
   /** So many of these moments pass first. */
   skip?: number
   afterMs?: number
   do: TrapFault
+  /** If absent, the active controller. */
+  node?: number
   forMs: number
 }
 

@@ -36,7 +36,8 @@ export function createTraps(world: World, zooKeeper: SimZooKeeper): Traps {
     return true
   }
 
-  function spring(trap: Trap, node = resolve(cluster, 'controller')): void {
+  function spring(trap: Trap, active = resolve(cluster, 'controller')): void {
+    const node = trap.node === undefined ? active : cluster.node(trap.node)
     if (!waiting.has(trap) || node?.end === undefined || !perform(trap, node)) return
     waiting.delete(trap)
     trace.note('trap', { ...trap, node: node.id })

@@ -123,6 +123,18 @@ export const migrationMutants: Mutant[] = [
     run: { scenario: 'migration-way-back' },
   },
   {
+    name: 'the role is kept after a copy that was aborted',
+    rules: ['scenario'],
+    patches: [
+      instead(
+        STEPS,
+        'writerOf',
+        '(attempt) => ({ ...original(attempt), release: async () => {} })',
+      ),
+    ],
+    run: { scenario: 'migration-unreadable-znode' },
+  },
+  {
     name: 'the role is claimed without a trial of the copy',
     rules: ['scenario'],
     patches: [instead('actors/migration/readiness.ts', 'tryCopy', 'async () => new Set()')],
