@@ -172,6 +172,7 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/real/schema-registry-nodes.test.ts': { needs: 'waits', seconds: 15 },
   'tests/real/tools.test.ts': { seconds: 65 },
   'tests/real/transfers.test.ts': { needs: 'alone', seconds: 35 },
+  'tests/real/zookeeper.test.ts': { needs: 'alone', seconds: 90 },
 }
 
 /** @param file a path from the root of the repository */

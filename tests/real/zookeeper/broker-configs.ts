@@ -1,5 +1,7 @@
 /** Dynamic configurations of brokers. ZooKeeper holds their passwords encrypted, and the log does not. */
 import assert from 'node:assert/strict'
+import { readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { alterConfigs, describeConfigs } from '../../../runtime/client/configs.ts'
 import { jaas, PASSWORD } from '../mixed/properties.ts'
 import type { Migrating } from './cluster.ts'
@@ -21,15 +23,20 @@ export function addGuest(cluster: Migrating, id: number): Promise<void> {
 export const setBackoff = (cluster: Migrating, id: number, backoffMs: number) =>
   alter(cluster, id, BACKOFF, `${backoffMs}`)
 
-export const checkBroker = (
-  { client, addressOf, nodes }: Migrating,
-  id: number,
-  backoffMs: number,
-) =>
+export const checkBackoff = ({ client }: Migrating, id: number, backoffMs: number) =>
   soon(`the configuration of broker ${id}`, async () => {
     const all = await describeConfigs(client, { type: 'broker', name: `${id}` })
     assert.equal(all.find(({ name }) => name === BACKOFF)?.value, `${backoffMs}`)
-    // Samsa takes JAAS lines only from the property file.
-    if (nodes.kindOf(id) === 'samsa') return
-    assert.deepEqual(await topicsSeenBy(GUEST, addressOf(id)), [])
+  })
+
+/** Only in ZooKeeper mode does a broker read its dynamic JAAS lines before it opens its listeners. */
+export async function checkGuest({ addressOf }: Migrating, id: number): Promise<void> {
+  assert.deepEqual(await soon('the guest', () => topicsSeenBy(GUEST, addressOf(id))), [])
+}
+
+/** Snapshots replace the files of the log all the time, so a read may fail. */
+export const checkDecrypted = ({ folder }: Migrating, controller: number) =>
+  soon('the password is in the metadata log', async () => {
+    const log = join(folder, `data-${controller}`, '__cluster_metadata-0')
+    assert.ok(readdirSync(log).some((name) => readFileSync(join(log, name)).includes('user_guest')))
   })

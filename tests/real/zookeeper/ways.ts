@@ -1,6 +1,6 @@
 /** The whole way from ZooKeeper to KRaft, and the way back from dual writes. */
 import assert from 'node:assert/strict'
-import { addGuest, checkBroker, setBackoff } from './broker-configs.ts'
+import { addGuest, checkBackoff, checkDecrypted, checkGuest, setBackoff } from './broker-configs.ts'
 import { type Migrating, samsa } from './cluster.ts'
 import { addTenant, checkTenants, type Tenant } from './metadata.ts'
 import { BROKERS, CONTROLLERS } from './properties.ts'
@@ -32,6 +32,7 @@ async function toDualWrites(cluster: Migrating): Promise<Tenant[]> {
   // The old brokers read all of this from ZooKeeper, except the partitions.
   await setBackoff(cluster, 3, DURING_MS)
   await checkBrokers(cluster)
+  await checkDecrypted(cluster, CONTROLLERS[0]!)
   const tenants = [before, await addTenantToBoth(cluster, 'during')]
   await checkTenants(cluster, tenants)
   assert.match((await cluster.shell('get', '/brokers/topics/during')).join(), /"topic_id"/)
@@ -39,7 +40,7 @@ async function toDualWrites(cluster: Migrating): Promise<Tenant[]> {
 }
 
 async function checkBrokers(cluster: Migrating): Promise<void> {
-  for (const id of BROKERS) await checkBroker(cluster, id, id === 3 ? DURING_MS : BEFORE_MS)
+  for (const id of BROKERS) await checkBackoff(cluster, id, id === 3 ? DURING_MS : BEFORE_MS)
 }
 
 export async function wholeWay(cluster: Migrating): Promise<void> {
@@ -77,4 +78,5 @@ export async function wayBack(cluster: Migrating): Promise<void> {
   tenants.push(await addTenant(cluster, 'after'))
   await checkTenants(cluster, tenants)
   await checkBrokers(cluster)
+  for (const id of BROKERS) await checkGuest(cluster, id)
 }
