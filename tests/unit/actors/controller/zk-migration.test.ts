@@ -4,6 +4,8 @@ import type { MutableImage } from '../../../../actors/metadata/create-image.ts'
 import { imageHash } from '../../../../actors/metadata/snapshot.ts'
 import { zkBrokerIds, zkMigrationRecord } from '../../../../actors/metadata/zk-migration.ts'
 import { copyMetadata } from '../../../../actors/migration/copy.ts'
+import { nodeConfig } from '../../../../runtime/config/config.ts'
+import { readProperties } from '../../../../runtime/config/properties.ts'
 import { migrationFault } from '../../../../runtime/node/zk-migration-checks.ts'
 import { bootstrapRecords } from '../../../../runtime/storage/format/features.ts'
 import { errorName } from '../../../../transport/protocol/errors.ts'
@@ -113,7 +115,8 @@ test('fencing and registrations wait for the end of the copy, and the partitions
   assert.equal(leaderAndIsr(it, 2), [2, [2], 6])
   assert.is((await it.register(4)).error, 'NONE')
   assertSameImages(it)
-  assert.match(migrationFault(it.committed(), false, () => true) ?? '', '(1, 2, 3)')
+  const withoutSetting = nodeConfig(readProperties('examples/three-combined/1.properties'))
+  assert.match(migrationFault(it.committed(), withoutSetting, () => true) ?? '', '(1, 2, 3)')
 })
 
 test('a copy that fails is aborted, and the next one succeeds', async () => {
