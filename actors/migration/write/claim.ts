@@ -92,7 +92,7 @@ const leftOver = (paths: string[]): MigrationError =>
 
 const wentBack = (sign: string): MigrationError =>
   new MigrationError(
-    `The cluster has gone back to ZooKeeper: ${sign}. The quorum's copy may be outdated, so it is not written to ZooKeeper. Stop the controllers. To migrate again, delete ${MIGRATION_PATH}, empty the controllers' folders and format them, and delete __cluster_metadata-0 on each broker.`,
+    `The cluster has gone back to ZooKeeper: ${sign}. The quorum's copy may be outdated, so it is not written to ZooKeeper. Stop the controllers. To migrate again, delete ${MIGRATION_PATH}, empty the controllers' folders and format them, and restart the brokers.`,
   )
 
 /** @throws MigrationError if it must not claim; ZooKeeperError if another controller came between */

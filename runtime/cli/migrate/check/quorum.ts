@@ -17,7 +17,7 @@ export type Quorum = Findings & {
   brokerIds: number[]
   controllerListener: string
   interBrokerListener: string
-  /** Of both listeners: the link to the controllers is as safe as that between brokers. */
+  /** Both listeners use it, so the link to the controllers is as safe as that between brokers. */
   protocol: string
   /** The protocols of the listeners that running brokers advertise. */
   advertised: ReadonlyMap<string, string>
