@@ -50,10 +50,10 @@ export function migrationFault(
   node: NodeConfig,
   isCurrent: () => boolean,
 ): string | undefined {
-  const level = image.features().get('metadata.version')
   const state = image.zkMigrationState()
+  if (!isMigrating(state)) return undefined
   if (isMigrationEnabled(node.config)) {
-    if (!isMigrating(state)) return undefined
+    const level = image.features().get('metadata.version')
     return migrationLacks(node) ?? (state === 'preMigration' ? levelFault(level) : undefined)
   }
   const ids = state === 'migration' && isCurrent() ? zkBrokerIds(image) : []
