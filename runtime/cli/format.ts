@@ -2,7 +2,8 @@
 
 import { nodeConfigOf } from '../config/node-file.ts'
 import type { NodeConfig } from '../config/types.ts'
-import { formatNodes, migrates } from '../storage/format/format.ts'
+import { migrates } from '../config/zookeeper.ts'
+import { formatNodes } from '../storage/format/format.ts'
 import { UserError } from '../system/user-error.ts'
 
 export type FormatCommand = {

@@ -3,6 +3,9 @@ import { isOfZooKeeper } from '../../actors/config/tables/zookeeper.ts'
 import { isMigrationEnabled, MIGRATION_ENABLE } from '../../actors/metadata/zk-migration.ts'
 import type { NodeConfig } from './types.ts'
 
+export const migrates = ({ roles, config }: NodeConfig): boolean =>
+  roles.controller && isMigrationEnabled(config)
+
 /**
  * Why a controller with the setting cannot migrate. That is an error only in a new cluster and during a
  * migration: earlier releases ignored the setting, so other clusters may still have it.
@@ -16,14 +19,14 @@ export function migrationLacks({ config, links }: NodeConfig): string | undefine
 }
 
 /** @returns warnings */
-export function checkZooKeeper({ config, properties, roles }: NodeConfig): string[] {
-  if (!roles.controller || !isMigrationEnabled(config)) {
-    const names = [...properties.keys()].filter(isOfZooKeeper)
+export function checkZooKeeper(node: NodeConfig): string[] {
+  if (!migrates(node)) {
+    const names = [...node.properties.keys()].filter(isOfZooKeeper)
     const lines = names.length === 1 ? 'this line' : 'these lines'
     const advice = `no effect, except on a controller with ${MIGRATION_ENABLE}=true; remove ${lines}`
     return names.length === 0 ? [] : [`${names.join(', ')}: ${advice}`]
   }
-  if (!roles.broker) return []
+  if (!node.roles.broker) return []
   return [
     'process.roles: a KRaft broker cannot register until the metadata is copied from ZooKeeper; begin the migration with nodes that are only controllers',
   ]

@@ -10,9 +10,8 @@ import type { Broker } from '../../actors/broker/broker.ts'
 import { createTap } from '../../actors/common/tap.ts'
 import type { Intercept } from '../../actors/connection/intercept.ts'
 import type { MetadataLoader } from '../../actors/metadata/loader.ts'
-import { isMigrationEnabled } from '../../actors/metadata/zk-migration.ts'
 import type { HandlerTable } from '../../actors/requests/dispatch.ts'
-import { migrationLacks } from '../config/zookeeper.ts'
+import { migrates, migrationLacks } from '../config/zookeeper.ts'
 import type { NodeParts } from '../observe/common/parts.ts'
 import { serveQuestions } from '../observe/inbox.ts'
 import { brokerAuthorizer } from './authorizers.ts'
@@ -97,8 +96,8 @@ async function startParts(base: NodeBase, options: NodeOptions): Promise<Running
   const { observe, intercept, offer } = options
   const { node, lifecycle, link, loggers, clock, halt } = base
   let listeners: BoundListener[] = []
-  const migrates = node.roles.controller && isMigrationEnabled(node.config) && !migrationLacks(node)
-  const migrationCode = migrates ? (options.migrationCode ?? (await loadMigration())) : undefined
+  const canMigrate = migrates(node) && !migrationLacks(node)
+  const migrationCode = canMigrate ? (options.migrationCode ?? (await loadMigration())) : undefined
   const metadata = await openMetadata(base)
   const { quorum, loader, config } = metadata
   const controller = node.roles.controller

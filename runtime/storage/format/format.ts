@@ -13,11 +13,10 @@ import { basename, dirname, join } from 'node:path'
 import { match } from 'ts-pattern'
 import { present } from '../../../actors/common/invariant.ts'
 import { METADATA_VERSION_ZK_MAX } from '../../../actors/metadata/metadata-version.ts'
-import { isMigrationEnabled } from '../../../actors/metadata/zk-migration.ts'
 import type { Voter } from '../../../actors/quorum/types.ts'
 import type { MetadataRecord } from '../../../transport/records/metadata.ts'
 import type { NodeConfig } from '../../config/types.ts'
-import { migrationLacks } from '../../config/zookeeper.ts'
+import { migrates, migrationLacks } from '../../config/zookeeper.ts'
 import type { Disk } from '../../system/disk/disk.ts'
 import { nodeDisk } from '../../system/disk/node-disk.ts'
 import { systemRandom } from '../../system/random.ts'
@@ -233,9 +232,6 @@ function acceptDraft(disk: Disk, path: string): void {
   disk.rename(join(path, META_DRAFT), join(path, META_PROPERTIES))
   disk.syncDirectory(path)
 }
-
-export const migrates = ({ roles, config }: NodeConfig): boolean =>
-  roles.controller && isMigrationEnabled(config)
 
 function firstRecords(
   nodes: NodeConfig[],
