@@ -6,6 +6,7 @@
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { drawScript } from './draw/draw.ts'
 import { coverageTable } from './faults/coverage.ts'
+import { branchTable, createBranchCounter } from './runner/branches.ts'
 import { type Options, parseOptions } from './runner/options.ts'
 import { type Outcome, outcomeOf } from './runner/outcome.ts'
 import { createPool } from './runner/pool.ts'
@@ -23,6 +24,7 @@ type Listen = (event: TraceEvent) => void
 const options = parseOptions(process.argv.slice(2))
 const isTTY = process.stdout.isTTY && !options.json
 const tally = createTally()
+const counter = options.branches && createBranchCounter(options.branches)
 
 /**
  * Writes lines to a file in blocks, and the last ones at the exit, so that a crash leaves the
@@ -88,7 +90,7 @@ async function playHere(playing: (onTrace?: Listen) => Promise<Result>): Promise
  */
 async function playOne(script: Script): Promise<void> {
   if (options.trace === undefined) {
-    const thread = createThread(await buildProgram())
+    const thread = createThread(await buildProgram([], counter))
     const outcome = await thread.run('script', script).finally(thread.end)
     if (outcome.failure === undefined || outcome.failure.rule !== undefined)
       return void take(outcome)
@@ -97,7 +99,7 @@ async function playOne(script: Script): Promise<void> {
 }
 
 async function playMany(): Promise<void> {
-  const pool = createPool(options.jobs)
+  const pool = createPool(options.jobs, counter)
   process.once('SIGINT', pool.end)
   const everyMs = isTTY ? 200 : 10_000
   const live = setInterval(() => {
@@ -141,4 +143,6 @@ else {
   if (options.json) console.log(JSON.stringify({ hits: Object.fromEntries(tally.hits()) }))
   else console.log(tally.line())
   if (!options.json && tally.seeds() > 1) console.log(coverageTable(tally.hits()))
+  const branches = counter?.branches()
+  if (branches) console.log(options.json ? JSON.stringify({ branches }) : branchTable(branches))
 }

@@ -2,6 +2,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { drawScript } from './draw/draw.ts'
+import { createBranchCounter } from './runner/branches.ts'
 import { createPool } from './runner/pool.ts'
 import { play, type Result, simulate } from './simulate.ts'
 import { createMachine, createScheduler } from './world/scheduler.ts'
@@ -49,6 +50,21 @@ test('a seed gives the same history in every thread, whether the code is bundled
     return true
   })
   for (const script of scripts) assert.is(hashes.get(script.seed), (await play(script)).hash)
+})
+
+test('counting branches tells how many seeds ran each, and changes no history', async () => {
+  const scripts = ([[], [], ['transactions']] as const).map((workload, seed) =>
+    drawScript({ seed, brokers: 3, controllers: 0, faultyMs: 2_000, mix: calm, workload }),
+  )
+  const counter = createBranchCounter(['actors/apis/00-produce.ts'])
+  const hashes: string[] = []
+  await createPool(1, counter).run(scripts[Symbol.iterator](), ({ hash }) => hashes.push(hash) > 0)
+  assert.is(hashes[0], (await play(scripts[0]!)).hash)
+  const branches = counter.branches()
+  const seedsOf = (name: string) =>
+    branches.find(({ text }) => text.includes(`function ${name}(`))?.seeds
+  assert.equal([seedsOf('checkBatch'), seedsOf('askForPermission')], [3, 1])
+  assert.is(branches[0]?.seeds, 0)
 })
 
 test('time passes even during the shortest timer', async () => {

@@ -18,11 +18,17 @@ const root = fileURLToPath(new URL('../../..', import.meta.url))
  * @returns the text of a CommonJS module
  * @throws if a patch names a function that its file does not declare exactly once
  */
-export async function bundle(entry: string, mutants: readonly Mutant[] = []): Promise<string> {
+export async function bundle(
+  entry: string,
+  mutants: readonly Mutant[] = [],
+  hasSourceMap = false,
+): Promise<string> {
   const url = new URL(entry, import.meta.url)
   const { outputFiles } = await build({
     entryPoints: [fileURLToPath(url)],
     bundle: true,
+    absWorkingDir: root,
+    sourcemap: hasSourceMap && 'inline',
     platform: 'node',
     format: 'cjs',
     banner: { js: `'use strict';` },

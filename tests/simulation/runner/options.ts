@@ -1,4 +1,5 @@
 /** The command line of `npm run simulate`. */
+import { existsSync, readdirSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { Command, InvalidArgumentError, Option } from 'commander'
 import type { DrawOptions, FaultRates } from '../draw/draw.ts'
@@ -20,6 +21,8 @@ export type Options = {
   shrink: number | undefined
   out: string | undefined
   keepGoing: boolean
+  /** Count the branches of the files whose paths begin with one of these. */
+  branches: string[] | undefined
   /** The given options that change the history of a seed, as they were written. */
   given: string[]
 }
@@ -66,6 +69,9 @@ Only kill nodes, every two seconds; then also lose messages:
 Measure how fast one core plays three nodes under a moderate load of six batches per second:
   $ npm run simulate -- --nodes 3 --controllers 0 --nats 0 --faults all=0 --workload plain \\
       --send-every 350 --jobs 1
+
+Count in how many of 100 seeds each branch of the transaction coordinator runs:
+  $ npm run simulate -- --seeds 1..100 --keep-going --branches actors/coordinators/transaction
 
 Find the smallest script that still fails like a seed, and play it:
   $ npm run simulate -- --shrink 4711 --out small.json
@@ -122,6 +128,16 @@ function workload(text: string): WorkloadName[] {
       throw new InvalidArgumentError(`Give plain, or some of ${workloadNames.join(',')}.`)
     }
     return [name]
+  })
+}
+
+/** A misspelt path would otherwise show only after the run, as an empty table. */
+function sourcePaths(text: string): string[] {
+  return text.split(',').map((path) => {
+    const [, folder = '', name = ''] = /^(.*\/)?(.*)$/.exec(path) ?? []
+    const url = new URL(`../../../${folder}`, import.meta.url)
+    if (existsSync(url) && readdirSync(url).some((each) => each.startsWith(name))) return path
+    throw new InvalidArgumentError(`No path in the repository begins with ${path}.`)
   })
 }
 
@@ -212,6 +228,14 @@ export function parseOptions(argv: readonly string[]): Options {
     )
     .option('--out <file>', 'the file that --shrink writes (default: shrunk-SEED.json)')
     .option('--keep-going', 'continue after a violation', false)
+    .addOption(
+      new Option(
+        '--branches <path,...>',
+        'end with a table of how many seeds ran each branch, in the files whose paths begin like this',
+      )
+        .argParser(sourcePaths)
+        .conflicts(['trace', 'scenario', 'script', 'shrink']),
+    )
     .allowExcessArguments(false)
     .showHelpAfterError('(npm run simulate -- --help tells what there is)')
     .addHelpText('after', help)
@@ -237,6 +261,7 @@ export function parseOptions(argv: readonly string[]): Options {
     shrink?: number
     out?: string
     keepGoing: boolean
+    branches?: string[]
   }>()
   const chosen = (['seed', 'seeds', 'script', 'scenario', 'shrink'] as const).filter(
     (name) => options[name] !== undefined,
@@ -291,6 +316,7 @@ export function parseOptions(argv: readonly string[]): Options {
     shrink: options.shrink,
     out: options.out,
     keepGoing: options.keepGoing,
+    branches: options.branches,
     given,
   }
 }

@@ -1,5 +1,6 @@
 /** Plays several histories at the same time, each in a thread. */
 import type { Script } from '../world/script.ts'
+import type { BranchCounter } from './branches.ts'
 import type { Outcome } from './outcome.ts'
 import { buildProgram, createThread, type Thread } from './thread.ts'
 
@@ -10,7 +11,7 @@ export type Pool = {
   end(): void
 }
 
-export function createPool(size: number): Pool {
+export function createPool(size: number, counter?: BranchCounter): Pool {
   let threads: Thread[] = []
   let finish: () => void = () => {}
   let isOver = false
@@ -30,7 +31,7 @@ export function createPool(size: number): Pool {
           if (isOver || !each(outcome)) return end()
         }
       }
-      const program = await buildProgram()
+      const program = await buildProgram([], counter)
       if (isOver) return
       threads = Array.from({ length: size }, () => createThread(program))
       const ended = new Promise<void>((resolve) => {

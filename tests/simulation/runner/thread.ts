@@ -2,9 +2,10 @@
 import { once } from 'node:events'
 import { Worker } from 'node:worker_threads'
 import type { Mutant } from '../mutants/mutant.ts'
+import type { BranchCounter } from './branches.ts'
 import { bundle } from './bundle.ts'
 import type { Jobs } from './jobs.ts'
-import type { JobRequest, JobResponse } from './worker.ts'
+import type { JobRequest, JobResponse, WorkerData } from './worker.ts'
 
 export type Thread = {
   /**
@@ -20,7 +21,7 @@ export type Thread = {
   end(): void
 }
 
-export type Program = { worker: string; jobs: string }
+export type Program = { worker: string; jobs: string; counter: BranchCounter | undefined }
 
 /**
  * Few objects outlive the step that creates them. So a large young generation saves garbage
@@ -28,9 +29,16 @@ export type Program = { worker: string; jobs: string }
  */
 const YOUNG_GENERATION_MB = 64
 
-export async function buildProgram(mutants: readonly Mutant[] = []): Promise<Program> {
-  const [worker, jobs] = await Promise.all([bundle('worker.ts'), bundle('jobs.ts', mutants)])
-  return { worker, jobs }
+/** @param counter gets the branches that each job has run */
+export async function buildProgram(
+  mutants: readonly Mutant[] = [],
+  counter?: BranchCounter,
+): Promise<Program> {
+  const [worker, jobs] = await Promise.all([
+    bundle('worker.ts'),
+    bundle('jobs.ts', mutants, counter !== undefined),
+  ])
+  return { worker, jobs, counter }
 }
 
 export function createThread(program: Program): Thread {
@@ -40,7 +48,10 @@ export function createThread(program: Program): Thread {
     return new Worker(program.worker, {
       eval: true,
       execArgv: [],
-      workerData: program.jobs,
+      workerData: {
+        jobs: program.jobs,
+        countsBranches: program.counter !== undefined,
+      } satisfies WorkerData,
       resourceLimits: { maxYoungGenerationSizeMb: YOUNG_GENERATION_MB },
     }).once('error', () => {
       worker = undefined
@@ -51,8 +62,9 @@ export function createThread(program: Program): Thread {
     async run(job, input, mutant) {
       worker ??= start()
       worker.postMessage({ job, input, mutant: mutant?.name } satisfies JobRequest)
-      const [{ result, mistake }] = (await once(worker, 'message')) as [JobResponse]
+      const [{ result, mistake, blocks }] = (await once(worker, 'message')) as [JobResponse]
       if (mistake !== undefined) throw new Error(`the replacement does not fit: ${mistake}`)
+      program.counter?.add(program.jobs, blocks)
       return result as never
     },
     end: () => void worker?.terminate(),
