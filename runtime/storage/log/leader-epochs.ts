@@ -5,7 +5,6 @@
  * completes. After a crash, missing epochs are read from the batches above the recovery point.
  */
 import { invariant } from '../../../actors/common/invariant.ts'
-import { NONE, partitionLeaderEpoch, storedOffset } from '../../../transport/records/batch.ts'
 import type { EpochEntry } from '../files/checkpoints.ts'
 
 export type LeaderEpochs = {
@@ -33,24 +32,6 @@ export function assignEpoch(epochs: LeaderEpochs, epoch: number, startOffset: nu
 export function epochAt(epochs: LeaderEpochs, offset: number): number | undefined {
   return epochs.entries.findLast(({ startOffset }) => startOffset <= offset)?.epoch
 }
-
-/**
- * Distinguishes the batches of a segment from old ones that were there before a truncation: another
- * epoch has written at their offsets since. The offset itself is checked, too, because no CRC
- * covers it and a disk may return zeros. It must not be below the base offset of the segment, and
- * only the first batch of the segment may have exactly that offset.
- *
- * Messages of formats 0 and 1 have no epoch, and neither have the batches that compaction makes of
- * them.
- */
-export const isOwnOf =
-  (epochs: LeaderEpochs, firstOffset: number) =>
-  (bytes: Buffer, at: number, position: number): boolean => {
-    const offset = storedOffset(bytes, at)
-    const isInPlace = offset >= firstOffset + (position === 0 ? 0 : 1)
-    const epoch = partitionLeaderEpoch(bytes, at)
-    return isInPlace && (epoch === NONE || epoch === epochAt(epochs, offset))
-  }
 
 /** An epoch that is older than all known ones ended where the first of them began. */
 export function endOffsetFor(epochs: LeaderEpochs, epoch: number, logEndOffset: number) {

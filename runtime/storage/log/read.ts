@@ -21,10 +21,9 @@ import {
 import { positionBefore } from '../segment/offset-index.ts'
 import { isWhole, readBatches } from '../segment/read-batches.ts'
 import { RELATIVE_OFFSET_MAX, type Segment } from '../segment/segment.ts'
-import { isOwnOf } from './leader-epochs.ts'
 import { type LogState, segmentAt, segmentIndexAt } from './state.ts'
 import { findInTail } from './tail-cache.ts'
-import { findPosition } from './walk.ts'
+import { findPosition, isOwnOf } from './walk.ts'
 
 const CURSORS_MAX = 4
 /**
@@ -152,7 +151,7 @@ function readOne(
 }
 
 function readSegment(
-  { epochs, shared }: LogState,
+  log: LogState,
   segment: Segment,
   position: number,
   bytesMax: number,
@@ -160,8 +159,8 @@ function readSegment(
 ): { bytes: Buffer; isSound: boolean } {
   const length = Math.min(bytesMax, segment.sizeBytes - position)
   const bytes = room(length)
-  const isOwn = isOwnOf(epochs, segment.baseOffset)
-  const { held, isSound } = readBatches(segment.log, shared.files, bytes, length, position, isOwn)
+  const isOwn = isOwnOf(log, segment)
+  const { held, isSound } = readBatches(segment, log.shared.files, bytes, length, position, isOwn)
   return { bytes: held === length ? bytes : bytes.subarray(0, held), isSound }
 }
 

@@ -16,8 +16,8 @@ import { type CompletedTransaction, type Producers, updateProducers } from '../p
 import { endVerifications } from '../producers/verification.ts'
 import { type AbortedTransaction, abortedFrom } from '../segment/aborted-index.ts'
 import { noteAborted, type Segment } from '../segment/segment.ts'
-import { walkBatches } from '../segment/walk.ts'
 import { type LogState, segmentAt, segmentIndexAt } from './state.ts'
+import { walkLog } from './walk.ts'
 
 function openIn(producers: Producers): Map<number, number> {
   const open: [number, number][] = []
@@ -57,7 +57,7 @@ export function rebuildAborted(
     const segment = segmentAt(log, at)
     const isRebuilt = at >= first
     if (isRebuilt && segment.aborted !== undefined) clearEntries(segment.aborted)
-    walkBatches(segment, log.shared.files, 0, 'headers', (b, position) => {
+    walkLog(log, segment, 0, 'headers', (b, position) => {
       if (storedOffset(b, position) >= from)
         noteBatch(log, b, position, isRebuilt ? segment : undefined)
       return true

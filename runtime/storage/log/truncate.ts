@@ -23,7 +23,7 @@ import {
 } from './state.ts'
 import { dropTail } from './tail-cache.ts'
 import { restoreTransactions } from './transactions.ts'
-import { findPosition, walkLog } from './walk.ts'
+import { findPosition, isOwnOf, walkLog } from './walk.ts'
 
 /** If `offset` lies inside a batch, the whole batch is removed. */
 export function truncateTo(log: LogState, offset: number) {
@@ -99,9 +99,9 @@ export function endsInGap(log: LogState): boolean {
   return !endsAt(log, active, active.sizeBytes, log.endOffset)
 }
 
-function cutSegment({ shared }: LogState, segment: Segment, position: number, end: number) {
-  truncateSegment(segment, shared.files, position, end)
-  segment.modifiedMs = shared.clock.now()
+function cutSegment(log: LogState, segment: Segment, position: number, end: number) {
+  truncateSegment(segment, log.shared.files, position, end, isOwnOf(log, segment))
+  segment.modifiedMs = log.shared.clock.now()
 }
 
 const NOTHING = Number.MAX_SAFE_INTEGER

@@ -25,28 +25,40 @@ import type { OpenFile, OpenFiles } from '../files/open-files.ts'
  */
 export type IsOwn = (bytes: Buffer, at: number, position: number) => boolean
 
+/** A segment, or another file of batches. */
+export type BatchFile = { log: OpenFile; sizeBytes: number }
+
 const anyBatch = () => true
 
 /** @returns how many bytes were read, and whether all of them are intact */
 export function readBatches(
-  file: OpenFile,
+  { log: file, sizeBytes }: BatchFile,
   files: OpenFiles,
   into: Buffer,
   length: number,
   position: number,
   isOwn: IsOwn = anyBatch,
 ): { held: number; isSound: boolean } {
-  const read = () => file.disk.read(files.fd(file), into, 0, length, position)
-  const held = read()
-  if (holds(() => areSound(into, held, position, isOwn))) return { held, isSound: true }
-  const heldAgain = read()
-  return { held: heldAgain, isSound: holds(() => areSound(into, heldAgain, position, isOwn)) }
+  function read() {
+    const held = file.disk.read(files.fd(file), into, 0, length, position)
+    return { held, isSound: holds(() => areSound(into, held, position, sizeBytes, isOwn)) }
+  }
+  const first = read()
+  return first.isSound ? first : read()
 }
 
-function areSound(bytes: Buffer, held: number, position: number, isOwn: IsOwn): boolean {
+function areSound(
+  bytes: Buffer,
+  held: number,
+  position: number,
+  sizeBytes: number,
+  isOwn: IsOwn,
+): boolean {
   let at = 0
   while (holdsHeader(bytes, at, held)) {
     const size = batchSize(bytes, at)
+    // No CRC covers the length of a batch.
+    if (position + at + size > sizeBytes) return false
     if (size > held - at) return isHeader(bytes, at, held) && isOwn(bytes, at, position + at)
     checkBatch(bytes, at)
     if (!isOwn(bytes, at, position + at)) return false

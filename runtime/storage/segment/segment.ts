@@ -37,6 +37,7 @@ import {
   OFFSET_ENTRY_BYTES,
   truncateOffsets,
 } from './offset-index.ts'
+import type { IsOwn } from './read-batches.ts'
 import { indexTime, lastIndexedTime, TIME_ENTRY_BYTES, truncateTimes } from './time-index.ts'
 import { walkBatches } from './walk.ts'
 
@@ -263,6 +264,7 @@ export function truncateSegment(
   files: OpenFiles,
   sizeBytes: number,
   endOffset: number,
+  isOwn: IsOwn,
 ) {
   segment.dirty = true
   segment.indexesDirty = true
@@ -271,7 +273,7 @@ export function truncateSegment(
   truncateOffsets(segment.offsets, files, sizeBytes)
   truncateTimes(segment.times, files, endOffset - segment.baseOffset)
   if (segment.aborted !== undefined) truncateAborted(segment.aborted, files, endOffset)
-  restoreTimestamps(segment, files)
+  restoreTimestamps(segment, files, isOwn)
 }
 
 /**
@@ -280,15 +282,16 @@ export function truncateSegment(
  *
  * @returns where the last whole batch ends, as offset and as position
  */
-export function restoreTimestamps(segment: Segment, files: OpenFiles) {
+export function restoreTimestamps(segment: Segment, files: OpenFiles, isOwn: IsOwn) {
   const indexed = lastIndexedTime(segment.times, files)
   segment.firstTimestamp = -1
   segment.maxTimestamp = indexed?.timestamp ?? -1
   segment.maxTimestampOffset = (indexed?.relativeOffset ?? -1) + segment.baseOffset
-  walkBatches(segment, files, 0, 'headers', (b, at) => {
+  function visitFirst(b: Buffer, at: number): boolean {
     segment.firstTimestamp = maxTimestamp(b, at)
     return false
-  })
+  }
+  walkBatches(segment, files, 0, 'headers', visitFirst, isOwn)
   const from = lastIndexedOffset(segment.offsets, files)?.position ?? 0
   segment.bytesSinceIndexed = segment.sizeBytes - from
   let endOffset = segment.baseOffset
@@ -297,9 +300,6 @@ export function restoreTimestamps(segment: Segment, files: OpenFiles) {
     endOffset = nextOffset(b, at)
     return true
   }
-  // No CRC covers the base offset, so zeros in its place need a second read, too.
-  const isOwn = (b: Buffer, at: number, start: number) =>
-    b.readBigInt64BE(at) !== 0n || (start === 0 && segment.baseOffset === 0)
   const position = walkBatches(segment, files, from, 'headers', visit, isOwn)
   return { endOffset, position }
 }

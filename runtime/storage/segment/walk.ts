@@ -12,8 +12,8 @@ import {
   MAGIC,
 } from '../../../transport/records/batch.ts'
 import { MESSAGE_BYTES_MIN } from '../../../transport/records/legacy.ts'
-import type { OpenFile, OpenFiles } from '../files/open-files.ts'
-import { type IsOwn, readBatches } from './read-batches.ts'
+import type { OpenFiles } from '../files/open-files.ts'
+import { type BatchFile, type IsOwn, readBatches } from './read-batches.ts'
 
 /** The size of one read: enough for many small batches, but little for the header of a big one. */
 const HEADER_READ_BYTES = 16 * 1024
@@ -30,14 +30,14 @@ export type Visit = (bytes: Buffer, at: number, position: number, isChecked: boo
  * @returns the position where the walk ended
  */
 export function walkBatches(
-  segment: { log: OpenFile; sizeBytes: number },
+  segment: BatchFile,
   files: OpenFiles,
   from: number,
   want: 'headers' | 'whole',
   visit: Visit,
   isOwn?: IsOwn,
 ): number {
-  const { log, sizeBytes } = segment
+  const { sizeBytes } = segment
   const readBytes = want === 'whole' ? WHOLE_READ_BYTES : HEADER_READ_BYTES
   let bytes = Buffer.allocUnsafeSlow(Math.max(0, Math.min(readBytes, sizeBytes - from)))
   let start = from // position of the first of `bytes`
@@ -54,7 +54,7 @@ export function walkBatches(
     if (position + needed > sizeBytes) return false
     const ahead = Math.min(Math.max(needed, readBytes), sizeBytes - position)
     if (ahead > bytes.length) bytes = Buffer.allocUnsafeSlow(ahead)
-    const read = readBatches(log, files, bytes, ahead, position, isOwn)
+    const read = readBatches(segment, files, bytes, ahead, position, isOwn)
     held = read.held
     isChecked = read.isSound
     start = position

@@ -46,7 +46,7 @@ import {
 import { emptyTail } from '../log/tail-cache.ts'
 import { rebuildAborted, restoreTransactions } from '../log/transactions.ts'
 import { cutOverlap, truncateFullyAndStartAt } from '../log/truncate.ts'
-import { findPosition } from '../log/walk.ts'
+import { findPosition, isOwnOf, walkLog } from '../log/walk.ts'
 import { isAbortedIndexSound } from '../segment/aborted-index.ts'
 import { lastIndexedOffset } from '../segment/offset-index.ts'
 import {
@@ -128,10 +128,13 @@ function complete(log: LogState): LogState {
 function trustAll(origin: LogOrigin, left: LogAsLeft): LogState | undefined {
   const log = blankLog(origin)
   const epochsKnown = findFiles(log, left)
+  // The log most likely ends there, so batches above it are read a second time.
+  log.endOffset = left.recoveryPoint
   try {
     for (const segment of log.segments) trust(log, segment)
     const active = activeSegment(log)
-    const { endOffset, position } = restoreTimestamps(active, log.shared.files)
+    const isOwn = isOwnOf(log, active)
+    const { endOffset, position } = restoreTimestamps(active, log.shared.files, isOwn)
     if (position < active.sizeBytes || left.recoveryPoint > endOffset) return undefined
     log.endOffset = endOffset
     // As in Kafka: a clean stop has synced everything, whatever the checkpoint says.
@@ -356,7 +359,7 @@ function areIndexesSound(log: LogState, segment: Segment): boolean {
 function rebuildIndexes(log: LogState, segment: Segment) {
   const { files } = log.shared
   clearIndexes(segment)
-  walkBatches(segment, files, 0, 'headers', (bytes, at, position) => {
+  walkLog(log, segment, 0, 'headers', (bytes, at, position) => {
     indexBatch(segment, files, bytes, at, position, log.config.indexIntervalBytes)
     return true
   })

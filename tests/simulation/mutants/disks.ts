@@ -59,6 +59,18 @@ export const diskMutants: Mutant[] = [
     run: { scenario: 'reads-of-older-bytes' },
   },
   {
+    name: 'a closed log is opened with batches from before a truncation',
+    rules: ['S1', 'error'],
+    patches: [
+      instead(
+        'runtime/storage/segment/read-batches.ts',
+        'areSound',
+        '(bytes, held, position) => original(bytes, held, position, Infinity, () => true)',
+      ),
+    ],
+    run: { scenario: 'closed-log-reads-older-bytes' },
+  },
+  {
     name: 'an index entry has the previous offset',
     rules: ['S7'],
     patches: [

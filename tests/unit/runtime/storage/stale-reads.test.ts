@@ -5,7 +5,10 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Log } from '../../../../actors/ports/partition-log.ts'
 import { nodeDisk } from '../../../../runtime/system/disk/node-disk.ts'
+import { staleReads } from '../../../simulation/faults/stale-reads.ts'
+import { seededRandom } from '../../../simulation/world/random.ts'
 import { withFaults } from '../../../support/disk.ts'
+import { simulatedStorage } from './simulated-storage.ts'
 import { append, batchOf, logConfig, of, readAll, topicId, withStorage } from './support.ts'
 
 /** Every second read of a segment goes through `alter`, if it is set. */
@@ -151,6 +154,40 @@ test('a base offset that is read as zeros in a later segment does not empty the 
       },
       { disk, tailBytesMax: 0 },
     )
+  }
+})
+
+/** Truncates and refills a log in new epochs, and closes it after each step. @returns its answers */
+async function refillAndReopen(seed: number, isStale: boolean) {
+  const random = seededRandom(seed)
+  const chosen = { ...config, segmentBytes: random.pick([2_000, 100_000]) }
+  const storage = simulatedStorage(seededRandom(seed), chosen)
+  const store = await storage.start()
+  const log = store.create(of, topicId, chosen)
+  if (isStale) storage.disk.faults.alter = staleReads(storage.disk, seed, () => {})
+  // Old and new batches of one size begin at the same positions, so the old ones look intact.
+  const sizes = random.pick([[65], [65, 193], [1, 30, 300]])
+  const found: unknown[] = []
+  for (let epoch = 0; epoch < 6; epoch++) {
+    log.truncateTo(random.below(log.endOffset() + 1))
+    for (let count = 1 + random.below(12); count > 0; count--) {
+      const values = Array(1 + random.below(2)).fill('x'.repeat(random.pick(sizes)))
+      const producer = { producerId: epoch * 100 + count, producerEpoch: 0, baseSequence: 0 }
+      append(log, batchOf(values, { ...producer, time: 1_000 + random.below(1_000) }), epoch)
+    }
+    const latest = log.maxTimestamp(log.endOffset())
+    for (const _ of [1, 2]) await storage.until(store.closeIdle())
+    assert.not.ok(log.isOpen())
+    const producers = log.producers().map(({ producerId }) => producerId)
+    found.push([latest, log.maxTimestamp(log.endOffset()), producers, readAll(log).toString('hex')])
+  }
+  return found
+}
+
+test('older bytes change nothing in a log that is truncated, closed and opened again', async () => {
+  for (let seed = 1; seed <= 100; seed++) {
+    const right = await refillAndReopen(seed, false)
+    assert.equal(await refillAndReopen(seed, true), right, `seed ${seed}`)
   }
 })
 
