@@ -5,6 +5,7 @@
  * Source: Kafka's ReplicaAlterLogDirsThread and LocalLeaderEndPoint.
  */
 import { KafkaError, refuse } from '../../../transport/protocol/errors.ts'
+import { batches, batchSize, nextOffset } from '../../../transport/records/batch.ts'
 import { appendAsFollower } from './append.ts'
 import { endOffsetFor, latestEpoch } from './leader-epochs.ts'
 import { read } from './read.ts'
@@ -40,6 +41,31 @@ function commonEnd(copy: LogState, log: Bounds): number {
   const theirs = endOffsetFor(log.epochs, epoch, log.endOffset) ?? { epoch: -1, ...log }
   const ours = endOffsetFor(copy.epochs, theirs.epoch, copy.endOffset)
   return Math.min(theirs.endOffset, ours?.endOffset ?? copy.endOffset)
+}
+
+/**
+ * Compares the next batches of the copy with those of the log, and cuts the copy at the first
+ * difference. Epochs do not show that the log was compacted while the directory of the copy was
+ * offline. The copy would then keep values whose tombstones are gone.
+ *
+ * @returns up to where both are equal now, and the size of the batches that were read
+ * @throws KafkaError if one of them is damaged there
+ */
+export function compareCopy(copy: LogState, log: LogState, from: number, maxBytes: number) {
+  const room = Buffer.allocUnsafeSlow
+  const request = { from, maxBytes, upTo: copy.endOffset, minOneBatch: true, room }
+  const [ours, theirs] = [read(copy, request), read(log, request)]
+  const bytes = Math.max(ours.length, theirs.length)
+  if (bytes === 0) return { equalTo: copy.endOffset, bytes }
+  let equalTo = from
+  for (const at of batches(ours)) {
+    const end = at + batchSize(ours, at)
+    if (!ours.subarray(at, end).equals(theirs.subarray(at, end))) break
+    equalTo = nextOffset(ours, at)
+  }
+  // A read ends with its segment, so only a difference in the first batch is certain.
+  if (equalTo === from) truncateTo(copy, from)
+  return { equalTo, bytes }
 }
 
 /**

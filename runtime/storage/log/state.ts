@@ -170,7 +170,10 @@ export function segmentIndexAt(log: LogState, offset: number): number {
 }
 
 /** Whether offsets may be missing because of compaction, here or at the leader. */
-export const mayHaveGaps = ({ cleanedTo, config }: LogState): boolean =>
+export const mayHaveGaps = ({
+  cleanedTo,
+  config,
+}: Pick<LogState, 'cleanedTo' | 'config'>): boolean =>
   cleanedTo !== undefined || config.cleanupPolicy.includes('compact')
 
 /** Checks that the last epoch begins in the log, or where its next batch will be (P14). */

@@ -8,8 +8,9 @@ import { KafkaError, refuse } from '../../../transport/protocol/errors.ts'
 import { joinPath } from '../../system/disk/disk.ts'
 import { ignoreOffline } from '../../system/disk/guarded-disk.ts'
 import { abortCleaning } from '../log/cleaning.ts'
-import { cutCopy, extendCopy } from '../log/copy.ts'
+import { compareCopy, cutCopy, extendCopy } from '../log/copy.ts'
 import { makeFolder } from '../log/folder.ts'
+import { mayHaveGaps } from '../log/state.ts'
 import { isClosed, originOf, use } from './closed-log.ts'
 import { createLog } from './load-log.ts'
 import { uniqueName } from './log-folders.ts'
@@ -44,6 +45,8 @@ export function attachFuture(logs: StoredLogs, log: StoredLog, copy: StoredLog):
   const state = use(copy)
   let failure: Error | undefined
   let onMirrored: ((bytes: number) => void) | undefined
+  /** Set until a copy that a start has found is compared with its compacted log. */
+  let comparedTo = mayHaveGaps(log.form) && state.endOffset > 0 ? 0 : undefined
   // The log has all that the copy may have lost.
   state.damage = undefined
   if (!isClosed(log.form)) abortCleaning(log.form)
@@ -66,11 +69,22 @@ export function attachFuture(logs: StoredLogs, log: StoredLog, copy: StoredLog):
     copy.highWatermark = log.highWatermark && Math.min(log.highWatermark, state.endOffset)
   }
 
+  /** The copy is known to be right below this offset. */
+  const knownEnd = () =>
+    Math.min(Math.max(comparedTo ?? state.endOffset, state.startOffset), state.endOffset)
+
+  function compare(bytesMax: number): number {
+    if (comparedTo === undefined) return 0
+    const { equalTo, bytes } = compareCopy(state, use(log), knownEnd(), bytesMax)
+    comparedTo = equalTo < state.endOffset ? equalTo : undefined
+    return bytes
+  }
+
   function extend(bytesMax: number): number {
     let bytes = 0
     attempt(() => {
       align()
-      bytes = extendCopy(state, use(log), bytesMax)
+      bytes = compare(bytesMax) || extendCopy(state, use(log), bytesMax)
     })
     return bytes
   }
@@ -91,7 +105,7 @@ export function attachFuture(logs: StoredLogs, log: StoredLog, copy: StoredLog):
   log.future = {
     directoryId: copy.directoryId,
     sizeBytes: () => copy.sizeBytes(),
-    lag: () => Math.max(0, log.endOffset() - state.endOffset),
+    lag: () => Math.max(0, log.endOffset() - knownEnd()),
     failure: () => failure ?? copy.place.directory.disk.failure(),
     copy: extend,
     mirror(listener) {

@@ -30,6 +30,18 @@ export const logMoveMutants: Mutant[] = [
     run: { scenario: 'log-moves-while-truncated' },
   },
   {
+    name: 'a future log from before a compaction is continued',
+    rules: ['S19', 'scenario'],
+    patches: [
+      instead(
+        'runtime/storage/store/future-log.ts',
+        'compare',
+        '() => { comparedTo = undefined; return 0 }',
+      ),
+    ],
+    run: { scenario: 'log-is-compacted-without-its-copy' },
+  },
+  {
     name: 'a future log replaces its log before its last records are synced',
     rules: ['S19'],
     patches: [instead('runtime/storage/store/swap-future.ts', 'syncRest', '() => {}')],

@@ -1,4 +1,3 @@
-import { calmCheck, DiskError } from '../world/disk.ts'
 import type { Scenario } from '../world/harness.ts'
 import { mover, movingScript } from '../world/log-move-setup.ts'
 
@@ -11,39 +10,26 @@ export const scenario: Scenario = {
   script: movingScript(343, [1]),
   async play(harness) {
     const { node, ...replica } = mover(harness)
-    function fail(directory: number) {
-      const { path: failing } = node.directories[directory]!
-      node.disk.faults.check = (operation, path) => {
-        if (operation !== 'write' || !path.startsWith(failing)) return
-        node.offline.add(failing)
-        throw new DiskError('EIO', path)
-      }
-    }
-    async function repair() {
-      harness.cluster.kill(node)
-      node.disk.faults.check = calmCheck
-      await replica.restart()
-    }
     await replica.send('a')
     await replica.move(1)
 
     await replica.moveUntilAssigned(2)
-    fail(2)
+    replica.fail(2)
     await replica.send('the new directory fails')
     replica.deliverAll()
     await replica.settled(1)
     await replica.send('b')
     // The future log comes back with its directory, and the move goes on.
-    await repair()
+    await replica.repair()
     await replica.settled(2)
 
     await replica.moveUntilAssigned(1)
-    fail(2)
+    replica.fail(2)
     const retried = harness.send(['the old directory fails'])
     await replica.until('the replica is offline', () => replica.log() === undefined)
     replica.deliverAll()
     await replica.until('the partition has no leader', () => harness.partition().leader < 0)
-    await repair()
+    await replica.repair()
     await replica.settled(2)
     await harness.within(30_000, 'the record is answered', retried)
 

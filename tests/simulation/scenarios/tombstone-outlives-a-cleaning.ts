@@ -1,72 +1,21 @@
-import { errorCodes } from '../../../transport/protocol/errors.ts'
-import { batches } from '../../../transport/records/batch.ts'
-import { records } from '../../../transport/records/records.ts'
-import { produceTo } from '../clients/raw-produce.ts'
-import type { SimNode } from '../world/cluster.ts'
+import { keyedWriter, valuesOn, withCompacted } from '../world/compacted-setup.ts'
 import { quietScript, type Scenario } from '../world/harness.ts'
 
-const topic = 'compacted'
 const key = 'k'
 const retentionMs = 10_000
-
-const compacted = {
-  name: topic,
-  partitions: 1,
-  configs: {
-    'cleanup.policy': 'compact',
-    'segment.ms': '300',
-    'min.cleanable.dirty.ratio': '0.01',
-    'delete.retention.ms': String(retentionMs),
-  },
-  replicas: [[1, 2, 3]],
-}
-const script = quietScript(59, { controllers: 3, config: { 'log.cleaner.backoff.ms': '500' } })
-
-/** All values of the key on the disk of this node, in order. Null is a tombstone. */
-function valuesOn({ disk }: SimNode): (string | null)[] {
-  const found: (string | null)[] = []
-  for (const path of [...disk.files()].sort()) {
-    if (!path.includes(`/${topic}-0/`) || !path.endsWith('.log')) continue
-    const bytes = Buffer.from(disk.file(path)!.data)
-    for (const at of batches(bytes)) {
-      for (const record of records(bytes, at)) {
-        if (String(record.key) === key) found.push(record.value && String(record.value))
-      }
-    }
-  }
-  return found
-}
 
 export const scenario: Scenario = {
   lesson:
     'S15, KIP-534: a key is deleted in a compacted topic. The cleaner removes its value, but must ' +
     'keep the tombstone for delete.retention.ms, so that a consumer that was away learns of the ' +
     'deletion.',
-  script: {
-    ...script,
-    workload: { ...script.workload, topics: [...script.workload.topics, compacted] },
-  },
+  script: withCompacted(quietScript(59, { controllers: 3 }), [1, 2, 3], {
+    'segment.ms': '300',
+    'delete.retention.ms': String(retentionMs),
+  }),
   async play(harness) {
-    const { cluster } = harness
-    const client = harness.client('keyed')
-    let others = 0
-    async function put(named: string, value: string | null): Promise<void> {
-      const batch = { topic, partition: 0, records: [{ key: named, value }] }
-      const sent = produceTo(client, cluster.node(1).address, batch)
-      const { error } = await harness.within(9_000, 'the record is answered', sent)
-      harness.require(error === errorCodes.NONE, 'the record is stored', { error })
-    }
-    /**
-     * The cleaner only cleans closed segments, and a segment is closed when a later record is
-     * written.
-     */
-    async function roll(forMs: number): Promise<void> {
-      for (let ms = 0; ms < forMs; ms += 400) {
-        await put(`other-${others}`, `other value ${others++}`)
-        await harness.pass(400)
-      }
-    }
-    const stored = () => [1, 2, 3].map((id) => valuesOn(cluster.node(id)))
+    const { put, roll } = keyedWriter(harness)
+    const stored = () => [1, 2, 3].map((id) => valuesOn(harness.node(id), key))
     const haveOnly = (values: (string | null)[]) =>
       stored().every((found) => JSON.stringify(found) === JSON.stringify(values))
     await put(key, 'value')

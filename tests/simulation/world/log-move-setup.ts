@@ -1,6 +1,7 @@
 /** A cluster for scenarios in which broker 1 moves its replica of `first-0` between log directories. */
 import { directoryOn } from '../../../actors/metadata/directory-ids.ts'
 import { moveLog } from '../clients/log-moves.ts'
+import { calmCheck, DiskError } from './disk.ts'
 import { type Harness, quietScript } from './harness.ts'
 import type { Script } from './script.ts'
 
@@ -14,19 +15,19 @@ export function movingScript(seed: number, replicas: number[], config = {}): Scr
   return { ...script, shape: { ...script.shape, directories: [3, 1, 1] } }
 }
 
-export function mover(harness: Harness) {
+export function mover(harness: Harness, topic = 'first') {
   const node = harness.node(1)
   const client = harness.client('mover')
   const indexOf = (id: string | undefined) => node.directories.findIndex((each) => each.id === id)
-  const log = () => harness.row(node).log
+  const log = () => harness.row(node, topic).log
   const place = () => indexOf(log()?.directoryId)
-  const assigned = () => indexOf(directoryOn(harness.partition(), 1))
+  const assigned = () => indexOf(directoryOn(harness.partition(topic), 1))
   const until = (words: string, holds: () => boolean) => harness.until('S19', words, 30_000, holds)
 
   async function begin(directory: number) {
     const asked = moveLog(client, harness.cluster, {
       node: 1,
-      topic: 'first',
+      topic,
       partition: 0,
       directory,
     })
@@ -40,9 +41,14 @@ export function mover(harness: Harness) {
       () => place() === directory && assigned() === directory && log()?.future === undefined,
     )
 
+  async function restart() {
+    harness.start(node)
+    await until('the broker is unfenced', () => harness.isUnfenced(node))
+  }
+
   return {
-    ...{ node, log, place, assigned, until, begin, settled },
-    /** The directories that have a folder of the partition or of its future log. */
+    ...{ node, log, place, assigned, until, begin, settled, restart },
+    /** The directories that have a folder of `first-0` or of its future log. */
     folders: (): string =>
       node.directories
         .flatMap(({ path }, index) =>
@@ -71,9 +77,19 @@ export function mover(harness: Harness) {
       )
       harness.require(acked, 'the records are acknowledged')
     },
-    async restart() {
-      harness.start(node)
-      await until('the broker is unfenced', () => harness.isUnfenced(node))
+    /** All writes to this directory fail, until `repair`. */
+    fail(directory: number) {
+      const { path: failing } = node.directories[directory]!
+      node.disk.faults.check = (operation, path) => {
+        if (operation !== 'write' || !path.startsWith(failing)) return
+        node.offline.add(failing)
+        throw new DiskError('EIO', path)
+      }
+    },
+    repair() {
+      harness.cluster.kill(node)
+      node.disk.faults.check = calmCheck
+      return restart()
     },
   }
 }

@@ -151,6 +151,47 @@ test('a start continues a move, and cuts the copy where the log has other record
   assert.equal(readAll(found), before)
 })
 
+test('a start cuts the copy where the log was compacted without it', async () => {
+  for (let seed = 1; seed <= 60; seed++) {
+    const random = seededRandom(seed)
+    const more: Partial<LogConfig> = { cleanupPolicy: ['compact'], deleteRetentionMs: 0 }
+    const { storage, store, log, source, target, restart } = await begin(more, seed)
+    const clean = (own: Log) =>
+      storage.until(own.clean(random.below(own.endOffset() + 1), 1_700_000_000_000, limits))
+    await clean(log)
+    const future = store.createFuture(of, target, false)
+    for (let slices = random.below(14); slices > 0; slices--) future.copy(1)
+    await storage.kill()
+    // Before it has settled its logs, a store acts as if the directory of the copy were offline.
+    const alone = (await storage.start()).get(of)!
+    for (let rounds = random.below(4); rounds > 0; rounds--) {
+      for (const key of [0, 1, 2, 3]) append(alone, keyed(`key ${random.below(key + 2)}`))
+      await clean(alone)
+    }
+    await storage.kill()
+
+    const found = (await restart(source)).get(of)!
+    const before = readAll(found)
+    while (found.future!.lag() > 0) found.future!.copy(random.pick([1, 200, 1e6]))
+    assert.ok(found.future!.replace())
+    assert.equal(readAll(found), before, `seed ${seed}`)
+  }
+})
+
+test('a start keeps the copy of a compacted log that has not changed', async () => {
+  const { storage, store, log, source, target, restart } = await begin({
+    cleanupPolicy: ['compact'],
+  })
+  await storage.until(log.clean(6, 1_700_000_000_000, limits))
+  store.createFuture(of, target, false)
+  copyAll(log)
+  await storage.kill()
+  const { future } = (await restart(source)).get(of)!
+  const sizeBytes = future!.sizeBytes()
+  while (future!.copy(1) > 0) assert.is(future!.sizeBytes(), sizeBytes)
+  assert.equal([future!.lag(), sizeBytes], [0, log.sizeBytes()])
+})
+
 test('a copy is deleted with its log, also if the topic was deleted while the node was down', async () => {
   const { storage, store, target, restart, names } = await begin()
   store.createFuture(of, target, false)
