@@ -10,18 +10,22 @@ import { createLogs, type Entry, type LogView } from './logs.ts'
 const folder = '/data/orders-0'
 const segment = (base: number) => `${folder}/${String(base).padStart(20, '0')}.log`
 
-function watched() {
+function watched(isCompacted = false) {
   const disk = createDisk(createMachine(createScheduler()), seededRandom(1))
   const heard: string[] = []
   const hear = (what: string) => (_: LogView, gone: Entry[]) =>
     void heard.push(`${what} ${gone.map(({ base }) => base)}`)
-  const logs = createLogs({
-    appended: (_, { base }) => void heard.push(`appended ${base}`),
-    truncated: hear('truncated'),
-    dropped: hear('dropped'),
-    restarted: ({ end }) => void heard.push(`restarted ${end}`),
-    damaged: () => assert.unreachable(),
-  })
+  const logs = createLogs(
+    {
+      appended: (_, { base }) => void heard.push(`appended ${base}`),
+      truncated: hear('truncated'),
+      dropped: hear('dropped'),
+      restarted: ({ end }) => void heard.push(`restarted ${end}`),
+      damaged: () => assert.unreachable(),
+    },
+    undefined,
+    () => isCompacted,
+  )
   disk.mkdir(folder)
   logs.watch(1, disk)
   const look = () => {
@@ -84,6 +88,16 @@ test('segments after the point of truncation count as truncated, not as dropped'
   hide(0)
   begin(3)
   assert.equal(look(), ['truncated 1,2', 'restarted 3', 'dropped 0'])
+})
+
+test('a compacted log is truncated if its last segment goes, but not if one in the middle goes', () => {
+  const { look, write, hide } = watched(true)
+  for (const base of [0, 1, 2]) write(base)
+  look()
+  hide(1)
+  assert.equal(look(), ['dropped 1'])
+  hide(2)
+  assert.equal(look(), ['truncated 2'])
 })
 
 test.run()

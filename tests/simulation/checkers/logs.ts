@@ -216,12 +216,15 @@ export function createLogs(
     isDirty = true
   }
 
-  /** The remaining segments show whether entries are missing at the start or at the end. */
+  /**
+   * The remaining segments show whether entries are missing at the start or at the end. The cleaner
+   * also replaces segments in the middle, but never the last one.
+   */
   function settle(view: LogView, out: Entry[]): void {
     const { nodeId, folder, entries } = view
     if (views.get(keyOf(nodeId, folder)) !== view) return
     const bases = basesIn(disks.get(nodeId)!, view.folder)
-    const first = bases[0] ?? 0
+    const first = bases.at(mayHaveGaps(view) ? -1 : 0) ?? 0
     const before = view.end
     view.end = endOf(entries) ?? bases.at(-1) ?? before
     if (entries.length === 0 && (view.end !== before || emptied.has(view))) events.restarted(view)

@@ -124,6 +124,22 @@ export const replicaMutants: Mutant[] = [
     run: { scenario: 'cut-takes-its-epoch-along' },
   },
   {
+    name: 'truncation leaves old entries in the leader epoch table of a compacted log',
+    rules: ['P14'],
+    patches: [
+      instead(
+        'runtime/storage/log/truncate.ts',
+        'truncateTo',
+        `(log, offset) => {
+          const { entries } = log.epochs
+          original(log, offset)
+          if (mayHaveGaps(log)) log.epochs.entries = entries
+        }`,
+      ),
+    ],
+    run: { scenario: 'compacted-after-an-empty-epoch' },
+  },
+  {
     name: 'acks=all is accepted although the ISR is below min.insync.replicas',
     rules: ['P16'],
     patches: [
