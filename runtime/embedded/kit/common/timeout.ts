@@ -10,13 +10,15 @@ export const timeoutFields = () => ({
   /**
    * How long to wait, in milliseconds, before the promise rejects with what was seen instead. Test runners
    * have limits of their own, 5 s in Jest and Vitest, so a warning tells it after 4 s.
-   * @default 10000
+   * @default 10000, or the environment variable SAMSA_WAIT_TIMEOUT_MS
    */
   timeoutMs: v.optional(numeral(milliseconds())),
 })
 export type TimeoutOptions = OptionsOf<typeof timeoutFields>
 
 const DEFAULT_MS = 10_000
+/** A slow machine needs more time for all waits at once. */
+const defaultMs = () => Number(process.env['SAMSA_WAIT_TIMEOUT_MS']) || DEFAULT_MS
 /** Jest and Vitest end a test after 5 s, and would hide why. Tell it before. */
 const WARN_AFTER_MS = 4_000
 
@@ -35,7 +37,7 @@ export function withTimeout<T>(
   const timers: ReturnType<typeof systemClock.setTimeout>[] = []
   const after = (ms: number, then: () => void) => timers.push(systemClock.setTimeout(then, ms))
   const late = new Promise<never>((_, reject) => {
-    const limitMs = Number(timeoutMs ?? DEFAULT_MS)
+    const limitMs = Number(timeoutMs ?? defaultMs())
     const fail = (why: string) => reject(new UserError(`${why}: ${printable(expected())}`))
     after(limitMs, () => fail(`waited ${limitMs / 1_000} s`))
     closed?.then(() => fail('the cluster was closed meanwhile'))

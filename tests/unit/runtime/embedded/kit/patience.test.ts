@@ -24,6 +24,18 @@ test('the error tells it, too', async () => {
   await assert.rejects(waiting, /waited 0.001 s: no group/)
 })
 
+test('the environment sets the limit of waits that have none', async () => {
+  const before = process.env['SAMSA_WAIT_TIMEOUT_MS']
+  process.env['SAMSA_WAIT_TIMEOUT_MS'] = '2'
+  const never = new Promise(() => {})
+  const waits = [
+    assert.rejects(withTimeout(never, String), /waited 0.002 s/),
+    assert.rejects(withTimeout(never, String, { timeoutMs: 3 }), /waited 0.003 s/),
+  ]
+  process.env['SAMSA_WAIT_TIMEOUT_MS'] = before
+  await Promise.all(waits)
+})
+
 test('names in errors and warnings can neither steer a terminal nor fake a line', async () => {
   const warned = once(process, 'warning')
   const cluster = await startCluster({ brokers: 1, config: { 'a.b\n\x1b[2J': 1 } })
