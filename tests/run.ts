@@ -10,6 +10,7 @@ import { type Job, plan, root, suiteFiles } from './runner/plan.ts'
 import { runQueue } from './runner/queue.ts'
 import { jsonReport, type Result, tableOf, textReport } from './runner/report.ts'
 import { bundleInBatches, bundleSamsa } from './support/bundles.ts'
+import { SUITE_HANG_MS } from './support/hang.ts'
 import { INSTALL_SCRIPT, missingPeers, node24 } from './support/peers.ts'
 import { PORT_RANGES } from './support/ports.ts'
 
@@ -26,12 +27,6 @@ const jobs = plan(suiteFiles(), {
 for (const word of words) {
   if (jobs.some(({ name }) => name.includes(word))) continue
   refuse(`no suite${isShort ? ' of the short run' : ''} has "${word}" in its path`)
-}
-
-/** A job that takes longer counts as hanging. */
-function limitSeconds({ name, needs }: Job): number {
-  if (needs === 'spare' || name.startsWith('tests/simulation/')) return 3_600
-  return name.startsWith('tests/real/') ? 900 : 300
 }
 
 const bundled = new Set(
@@ -65,7 +60,7 @@ async function run(job: Job): Promise<Result> {
     command,
     env: { ...env, SAMSA_PORT_RANGE: range?.toString() },
     cwd: root,
-    timeoutMs: (options.timeout ?? limitSeconds(job)) * 1_000,
+    timeoutMs: options.timeout === undefined ? SUITE_HANG_MS : options.timeout * 1_000,
     hasLowPriority: job.needs === 'spare',
   })
   if (range !== undefined) freeRanges.push(range)

@@ -28,7 +28,7 @@ const samsa = start(process.execPath, [
   '0',
   '--ephemeral',
 ])
-const ready = await samsa.line(/^ready/, 60_000)
+const ready = await samsa.line(/^ready/)
 const [, bootstrap = '', url = ''] = /servers=(\S+) +console=(\S+)/.exec(ready) ?? []
 console.error('creating 10,000 replicas')
 for (let topic = 0; topic < 11; topic++)

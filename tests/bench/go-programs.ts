@@ -22,5 +22,5 @@ export const buildNatsServer = (): Promise<void> =>
 async function build(program: string, of: string): Promise<void> {
   const files = readdirSync(source).map((name) => statSync(join(source, name)).mtimeMs)
   if (existsSync(program) && statSync(program).mtimeMs > Math.max(...files)) return
-  await run('go', ['build', '-o', program, of], { cwd: source, timeoutMs: 600_000 })
+  await run('go', ['build', '-o', program, of], { cwd: source })
 }

@@ -16,7 +16,7 @@ export async function javaClient(
   const java = ['java', '-Xmx512M', '-cp', `${kafkaLibs}/*`, `org.apache.kafka.tools.${tool}`]
   // `times` prints the CPU time of the shell's children.
   const script = '"$@" || exit $?; times'
-  const lines = await run('bash', ['-c', script, 'bash', ...java, ...args], { timeoutMs: 600_000 })
+  const lines = await run('bash', ['-c', script, 'bash', ...java, ...args])
   return { lines: lines.slice(0, -2), clientCpu: secondsOf(lines.at(-1) ?? '') }
 }
 

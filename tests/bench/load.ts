@@ -9,10 +9,10 @@ export async function load(
   bootstrap: string,
   command: string,
   flags: Record<string, string | number>,
-  timeoutMs = 600_000,
+  { isUnlimited = false } = {},
 ): Promise<LoadAnswer> {
   const args = Object.entries(flags).flatMap(([name, value]) => [`-${name}`, String(value)])
-  const lines = await run(loadGenerator, [command, '-b', bootstrap, ...args], { timeoutMs })
+  const lines = await run(loadGenerator, [command, '-b', bootstrap, ...args], { isUnlimited })
   const { why, ...answer } = JSON.parse(lines.at(-1)!) as LoadAnswer & { why?: string }
   if (answer.failed > 0) throw new Error(`${command}: ${answer.failed} records failed: ${why}`)
   return answer

@@ -17,7 +17,7 @@ async function compared(names: string[], args: string[] = [], env: NodeJS.Proces
   const lines = await run(
     process.execPath,
     ['--import', 'tsx/esm', 'tests/bench/run.ts', '--workload', ...names, ...size, ...args],
-    { cwd: root, env, timeoutMs: 580_000 },
+    { cwd: root, env },
   )
   const { fences } = JSON.parse(lines.pop()!) as { fences: BothFences }
   assert.is(fences.ours.false, 0)

@@ -19,7 +19,6 @@ if (skipUnless('java', 'kafka-jars', 'go')) {
   const bench = (...args: string[]) =>
     run(process.execPath, ['--import', 'tsx/esm', join(root, 'tests/bench/run.ts'), ...args], {
       env: quickJvms(),
-      timeoutMs: 400_000,
     })
 
   test('the benchmark compares a cold Kafka with three embedded nodes, and writes a report', async () => {

@@ -22,6 +22,7 @@ import { DeleteGroups } from '../../transport/schemas/42-delete-groups.ts'
 import { ListTransactions } from '../../transport/schemas/66-list-transactions.ts'
 import { ConsumerGroupHeartbeat } from '../../transport/schemas/68-consumer-group-heartbeat.ts'
 import { apisByName } from '../../transport/schemas/all.ts'
+import { eventually } from '../support/hang.ts'
 import {
   type Fields,
   naming,
@@ -31,7 +32,6 @@ import {
 import { handlers } from '../unit/actors/security/authorizer/trials.ts'
 import { type Peer, peerAt } from './differential/peer.ts'
 import { type Filling, flood, type List, listsOf } from './support/floods.ts'
-import { eventually } from './support/processes.ts'
 import { realSuite } from './support/real-suite.ts'
 import { frameOf, startWatched, type WatchedNode } from './support/watched-node.ts'
 

@@ -11,9 +11,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import * as assert from 'uvu/assert'
 import { startCluster } from '../../runtime/index.ts'
+import { eventually } from '../support/hang.ts'
 import { clientFolder, skipUnless } from '../support/peers.ts'
 import { freePorts } from '../support/ports.ts'
-import { eventually, start } from './support/processes.ts'
+import { start } from './support/processes.ts'
 import { realSuite } from './support/real-suite.ts'
 
 const test = realSuite('client matrix, Kafka Connect')
@@ -79,7 +80,6 @@ if (skipUnless('java', 'kafka-connect')) {
         `${lines} have arrived`,
         async () => (existsSync(output) ? readFileSync(output, 'utf8') : ''),
         (text) => text.length >= `${lines.join('\n')}\n`.length,
-        120_000,
       )
 
     const first = startWorker()
@@ -87,7 +87,6 @@ if (skipUnless('java', 'kafka-connect')) {
       'the worker serves',
       () => ask(''),
       (names) => names.length === 0,
-      120_000,
     )
     for (const [name, connector] of Object.entries(connectors(input, output))) {
       await ask(`/${name}/config`, {

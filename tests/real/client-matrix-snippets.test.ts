@@ -78,7 +78,7 @@ for (const [name, { peers, file, packages, command, env }] of Object.entries(run
     }
     const [program, ...args] = command(join(folder, file), first!)
     const running = start(program!, args, env === undefined ? {} : { env })
-    await running.line(/^hello$/, 60_000)
+    await running.line(/^hello$/)
     await running.stop()
     rmSync(folder, { recursive: true, force: true })
   })

@@ -37,7 +37,7 @@ if (skipUnless('java', 'kafka-jars')) {
           'java',
           javaArgs('org.apache.kafka.tools.VerifiableConsumer', [...server, ...args]),
         )
-        await consumer.line(/"offsets_committed".*"success":true/, 180_000)
+        await consumer.line(/"offsets_committed".*"success":true/)
         await cluster.until.lag('billing', 0)
 
         assert.match(await tool('GroupsCommand', '--list'), 'billing Consumer consumer')

@@ -3,17 +3,16 @@ import * as assert from 'uvu/assert'
 import { openClient } from '../../runtime/client/client.ts'
 import { describeGroup } from '../../runtime/client/group-members.ts'
 import type { Cluster } from '../../runtime/index.ts'
+import { eventually } from '../support/hang.ts'
 import { skipOneUnless } from '../support/peers.ts'
 import { withCluster } from '../unit/runtime/embedded/kit/support.ts'
 import { type Client, startClient } from './clients/client.ts'
 import { confluentPython, franz, javaClient, platformatic } from './clients/suite.ts'
-import { eventually } from './support/processes.ts'
 import { realSuite } from './support/real-suite.ts'
 
 const test = realSuite('consumer groups of KIP-848')
 const [group, topic] = ['billing', 'orders']
 const partitions = [0, 1, 2, 3]
-const timeoutMs = 60_000
 
 function membersOf(cluster: Cluster, client: Client) {
   const admin = openClient({ bootstrapServers: cluster.brokers })
@@ -52,16 +51,10 @@ function membersOf(cluster: Cluster, client: Client) {
           found.state === 'Stable' &&
           found.members.length === running.size &&
           found.members.every(({ assigned }) => assigned.length > 0),
-        timeoutMs,
       )
       await produce()
       const unread = async () => sent.filter((value) => !names.flatMap(valuesOf).includes(value))
-      await eventually(
-        `${[...running]} read all records`,
-        unread,
-        ({ length }) => length === 0,
-        timeoutMs,
-      )
+      await eventually(`${[...running]} read all records`, unread, ({ length }) => length === 0)
       return members.map(({ memberId }) => memberId).sort()
     },
   }

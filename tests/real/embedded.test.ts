@@ -1,10 +1,10 @@
 /** The main use, as a new user meets it: `samsa start` with independent clients and tools. */
 import { Kafka, logLevel } from 'kafkajs'
 import * as assert from 'uvu/assert'
+import { eventually } from '../support/hang.ts'
 import { skipUnless } from '../support/peers.ts'
 import { startEmbedded } from './support/clusters.ts'
 import { java, kcatRead, kcatWrite, topics } from './support/kafka-tools.ts'
-import { eventually } from './support/processes.ts'
 import { realSuite } from './support/real-suite.ts'
 
 const test = realSuite('samsa start, three nodes')
@@ -82,7 +82,6 @@ test('two members of a KafkaJS group share 100,000 lines', async () => {
     'all lines',
     async () => unique().size,
     (size) => size === written.length,
-    60_000,
   )
   for (const consumer of consumers) await consumer.disconnect()
   assert.equal([...unique()].sort(), written.sort())

@@ -7,10 +7,11 @@
 import { rmSync } from 'node:fs'
 import { Kafka, logLevel } from 'kafkajs'
 import * as assert from 'uvu/assert'
+import { eventually, sleep } from '../support/hang.ts'
 import { skipUnless } from '../support/peers.ts'
 import { inSync } from './support/cluster-state.ts'
 import { kcatRead } from './support/kafka-tools.ts'
-import { eventually, last, type Program, sleep } from './support/processes.ts'
+import { last, type Program } from './support/processes.ts'
 import { copyShape, foremen, killed, type ProcfileCopy } from './support/procfiles.ts'
 import { realSuite } from './support/real-suite.ts'
 import { groups, type Topic, type Writer, writers } from './support/transfers.ts'
@@ -85,7 +86,7 @@ if (skipUnless('foreman', 'nats-server', 'kcat')) {
   test.before(async () => {
     copy = await copyShape('three-combined', 'Procfile')
     foreman = last(foremen.foreman(copy.folder))
-    for (const id of copy.nodes) await foreman.line(new RegExp(`ready {2}node=${id}\\b`), 60_000)
+    for (const id of copy.nodes) await foreman.line(new RegExp(`ready {2}node=${id}\\b`))
   })
   test.after(async () => {
     await foreman.stop()
@@ -110,7 +111,6 @@ if (skipUnless('foreman', 'nats-server', 'kcat')) {
         'the group has read all lines',
         async () => read().size,
         (size) => size >= lines.length,
-        60_000,
       )
       await group.leave()
       console.log(`written in ${seconds} s; handed out ${group.read().length} times`)

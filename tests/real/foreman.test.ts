@@ -5,15 +5,13 @@
 import { rmSync } from 'node:fs'
 import { Kafka, logLevel } from 'kafkajs'
 import * as assert from 'uvu/assert'
+import { eventually } from '../support/hang.ts'
 import { skipUnless } from '../support/peers.ts'
-import { eventually, type Program } from './support/processes.ts'
+import type { Program } from './support/processes.ts'
 import { copyShape, foremen, killed, type ProcfileCopy } from './support/procfiles.ts'
 import { realSuite } from './support/real-suite.ts'
 
 const test = realSuite('Procfiles')
-
-/** Without a current build, up to six nodes compile the sources at once, beside other suites. */
-const READY_MS = 240_000
 
 let folder = ''
 let foreman: Program | undefined
@@ -75,9 +73,7 @@ for (const [shape, procfile, by] of shapes) {
     folder = copy.folder
     const program = foremen[by](folder)
     foreman = program
-    await Promise.all(
-      copy.nodes.map((id) => program.line(new RegExp(`ready {2}node=${id}\\b`), READY_MS)),
-    )
+    await Promise.all(copy.nodes.map((id) => program.line(new RegExp(`ready {2}node=${id}\\b`))))
     await roundTrip(copy)
     await killed(program, copy.nodes[0]!)
     program.child.kill('SIGINT')

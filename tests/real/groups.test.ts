@@ -6,10 +6,11 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Kafka, logLevel } from 'kafkajs'
 import * as assert from 'uvu/assert'
+import { eventually } from '../support/hang.ts'
 import { node24, peersFolder, skipUnless } from '../support/peers.ts'
 import { startEmbedded } from './support/clusters.ts'
 import { kcatWrite, python } from './support/kafka-tools.ts'
-import { eventually, type Program, run, start } from './support/processes.ts'
+import { type Program, run, start } from './support/processes.ts'
 import { realSuite } from './support/real-suite.ts'
 
 const test = realSuite('consumer groups of other clients')
@@ -113,7 +114,7 @@ if (skipUnless('node24', 'platformatic-kafka', 'kcat')) {
       `,
     )
     const reader = start(node24, [script, cluster.bootstrap, 'platformatic', '100000'])
-    await reader.line(/^read 100000$/, 60_000)
+    await reader.line(/^read 100000$/)
     await reader.exited
   })
 }

@@ -4,8 +4,9 @@
 import { connect, type Socket } from 'node:net'
 import { Kafka, logLevel } from 'kafkajs'
 import * as assert from 'uvu/assert'
+import { eventually, sleep, within } from '../support/hang.ts'
 import { startEmbedded } from './support/clusters.ts'
-import { eventually, residentBytes, sleep } from './support/processes.ts'
+import { residentBytes } from './support/processes.ts'
 import { realSuite } from './support/real-suite.ts'
 
 const test = realSuite('hostile peers')
@@ -39,13 +40,15 @@ function dial(): Promise<Socket> {
  * Sends bytes. Resolves with 'closed' when the peer closes the connection, or with 'open' after
  * `waitMs`.
  */
-async function send(bytes: Buffer, waitMs = 2_000): Promise<'closed' | 'open'> {
+async function send(bytes: Buffer, waitMs?: number): Promise<'closed' | 'open'> {
   const socket = await dial()
   socket.on('error', () => {})
   const closed = new Promise<'closed'>((resolve) => socket.on('close', () => resolve('closed')))
   socket.resume()
   socket.write(bytes)
-  const how = await Promise.race([closed, sleep(waitMs).then((): 'open' => 'open')])
+  const how = await (waitMs === undefined
+    ? within('the broker closes the connection', closed)
+    : Promise.race([closed, sleep(waitMs).then((): 'open' => 'open')]))
   socket.destroy()
   return how
 }

@@ -112,7 +112,7 @@ if (skipUnless('nats-server', 'kcat', 'java', 'kafka-jars', 'python-clients')) {
     /** Makes transfers, and ends with one that is neither committed nor aborted. */
     async function transfers() {
       const teller = client('teller.py', 'anna', String(transfer))
-      await teller.line(new RegExp(`"n": ${transfer + 20},`), 60_000)
+      await teller.line(new RegExp(`"n": ${transfer + 20},`))
       teller.child.kill('SIGKILL')
       await teller.exited
       transfer += 100
@@ -128,7 +128,7 @@ if (skipUnless('nats-server', 'kcat', 'java', 'kafka-jars', 'python-clients')) {
     async function audit() {
       const auditor = client('auditor.py')
       auditor.child.stdin?.write('\n')
-      const { balances, transfers: read } = JSON.parse(await auditor.line(/"balances"/, 60_000))
+      const { balances, transfers: read } = JSON.parse(await auditor.line(/"balances"/))
       auditor.child.kill()
       assert.equal(
         auditor.lines.filter((line) => line.includes('"wrong"')),

@@ -3,13 +3,13 @@
  * broker, and a single node. Each loses a node to `kill -9` under load, but no acknowledged record.
  */
 import * as assert from 'uvu/assert'
+import { eventually, sleep } from '../support/hang.ts'
 import { skipUnless } from '../support/peers.ts'
 import { inSync } from './support/cluster-state.ts'
 import { combined, type ProcessCluster, startProcesses } from './support/clusters.ts'
 import { activeController, type Watch, watchFences } from './support/fences.ts'
 import { assertNothingLost, longestGap, startProducer } from './support/history.ts'
 import { python } from './support/kafka-tools.ts'
-import { eventually, sleep } from './support/processes.ts'
 import { realSuite } from './support/real-suite.ts'
 
 const test = realSuite('layouts over NATS')
@@ -26,7 +26,6 @@ async function started(layout: Parameters<typeof startProcesses>[0]): Promise<Pr
     async () =>
       nodes.filter(({ program }) => program!.lines.some((line) => line.startsWith('ready'))),
     (ready) => ready.length === nodes.length,
-    60_000,
   )
   const creator = python('create_topics.py', [
     cluster.bootstrap,
@@ -50,7 +49,7 @@ async function killed(of: ProcessCluster, id: number, replicas: number) {
   await of.node(id).kill()
   await sleep(2_000)
   of.node(id).start()
-  await of.node(id).program!.line(/^ready/, 60_000)
+  await of.node(id).program!.line(/^ready/)
   const then = producer.acknowledged().length
   await eventually(
     'writes go on',

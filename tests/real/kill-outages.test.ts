@@ -6,13 +6,13 @@
  * Times are printed, and asserted only where Kafka's own timeouts promise them.
  */
 import * as assert from 'uvu/assert'
+import { eventually, sleep } from '../support/hang.ts'
 import { skipUnless } from '../support/peers.ts'
 import { inSync, leaderOf, partitionsOf } from './support/cluster-state.ts'
 import { combined, type ProcessCluster, startProcesses } from './support/clusters.ts'
 import { activeController, type Watch, watchFences } from './support/fences.ts'
 import { assertNothingLost, longestGap, startProducer } from './support/history.ts'
 import { topics } from './support/kafka-tools.ts'
-import { eventually, sleep } from './support/processes.ts'
 import { realSuite } from './support/real-suite.ts'
 
 /** Kafka's session timeout and quorum fetch timeout, plus a second for the steps after them. */
@@ -39,7 +39,6 @@ const create = (topic: string, partitions: number, replicas = 3) =>
         String(replicas),
       ),
     () => true,
-    60_000,
   )
 
 async function producing(topic: string, partitions: number, rate: number) {

@@ -5,13 +5,13 @@
  * Times are printed, and asserted only where Kafka's own timeouts promise them.
  */
 import * as assert from 'uvu/assert'
+import { eventually, sleep } from '../support/hang.ts'
 import { skipUnless } from '../support/peers.ts'
 import { inSync, leaderOf } from './support/cluster-state.ts'
 import { combined, type ProcessCluster, startProcesses } from './support/clusters.ts'
 import { activeController, type Watch, watchFences } from './support/fences.ts'
 import { assertNothingLost, longestGap, startProducer } from './support/history.ts'
 import { python, topics } from './support/kafka-tools.ts'
-import { eventually, sleep } from './support/processes.ts'
 import { realSuite } from './support/real-suite.ts'
 
 const suite = realSuite('kill -9 over NATS')
@@ -47,7 +47,6 @@ if (skipUnless('nats-server', 'kcat', 'java', 'kafka-jars', 'python-librdkafka')
           '3',
         ),
       () => true,
-      60_000,
     )
     await inSync(cluster.bootstrap, 'kill', 3)
   })

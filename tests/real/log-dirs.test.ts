@@ -2,9 +2,9 @@
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
 import * as assert from 'uvu/assert'
 import { alterConfigs, describeConfigs } from '../../runtime/client/configs.ts'
+import { until } from '../support/hang.ts'
 import { skipUnless } from '../support/peers.ts'
 import { inSync } from './support/cluster-state.ts'
 import { combined, startProcesses } from './support/clusters.ts'
@@ -19,12 +19,6 @@ const test = realSuite('moves between log directories')
 const config = { 'replica.fetch.max.bytes': '2000' }
 const RATE = 'replica.alter.log.dirs.io.max.bytes.per.second'
 const lines = Array.from({ length: 300 }, (_, index) => `${index} ${'x'.repeat(500)}`)
-
-async function until(what: string, holds: () => boolean | Promise<boolean>) {
-  for (const deadline = Date.now() + 120_000; !(await holds()); await sleep(50)) {
-    assert.ok(Date.now() < deadline, what)
-  }
-}
 
 if (skipUnless('nats-server', 'kcat', 'java', 'kafka-jars')) {
   test('a throttled move is shown, cancelled, and continued by Kafka and by Samsa', async () => {
@@ -52,16 +46,16 @@ if (skipUnless('nats-server', 'kcat', 'java', 'kafka-jars')) {
       withClient(bootstrap, async (admin) => {
         const broker = { type: 'broker', name: '1' } as const
         await alterConfigs(admin, broker, new Map([[RATE, rate]]))
-        await until('the broker has the rate', async () => {
+        await until(async () => {
           const all = await describeConfigs(admin, broker)
           return all.some(({ name, value }) => name === RATE && value === rate)
-        })
+        }, 'the broker has the rate')
       })
     /** No request names the directory again, so only the future log can tell the broker. */
     async function finish(dir: string) {
       await inSync(bootstrap, 'orders', 1)
       await throttle('100000000')
-      await until('the move ends', () => hasLog(dir) && dirs.filter(hasLog).length === 1)
+      await until(() => hasLog(dir) && dirs.filter(hasLog).length === 1, 'the move ends')
       assert.match(await reassign(dir, '--verify'), /orders-0-1 completed successfully/)
       assert.equal(await kcatRead(bootstrap, 'orders'), lines)
     }

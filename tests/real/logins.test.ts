@@ -5,7 +5,6 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { setTimeout } from 'node:timers/promises'
 import { stringify } from 'dot-properties'
 import { Kafka, logLevel } from 'kafkajs'
 import * as assert from 'uvu/assert'
@@ -13,6 +12,7 @@ import { writeClientFiles } from '../../runtime/cli/client-files.ts'
 import { saslMechanisms } from '../../runtime/config/listeners.ts'
 import type { Cluster, ClusterOptions } from '../../runtime/index.ts'
 import { CreateDelegationToken } from '../../transport/schemas/38-create-delegation-token.ts'
+import { sleep } from '../support/hang.ts'
 import { type LogLine, loggedTo } from '../support/logger.ts'
 import { clientFolder, skipUnless } from '../support/peers.ts'
 import {
@@ -110,7 +110,7 @@ if (
       const write = (value: string) => producer.send({ topic: 'kafkajs', messages: [{ value }] })
       await producer.connect()
       await write('before')
-      await setTimeout(sessionMs)
+      await sleep(sessionMs)
       await write('after')
       await producer.disconnect()
     }

@@ -7,10 +7,11 @@ import { chmodSync, copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSy
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import * as assert from 'uvu/assert'
+import { eventually } from '../support/hang.ts'
 import { skipUnless } from '../support/peers.ts'
 import { samsaFile } from '../support/samsa.ts'
 import { createHosts, type Hosts, hasHosts } from './support/hosts.ts'
-import { eventually, type Program, root, run } from './support/processes.ts'
+import { type Program, root, run } from './support/processes.ts'
 import { realSuite } from './support/real-suite.ts'
 
 const test = realSuite('a cluster on three machines')
@@ -54,7 +55,7 @@ if (skipUnless('nats-server', 'openssl', 'kcat') && hasHosts()) {
     await Promise.all(hosts.map((host) => host.run(format)))
     const servers = hosts.map((host) => host.start(startNats))
     const nodes = hosts.map((host) => host.start(startNode))
-    await Promise.all(nodes.map((node) => node.line(/^ready/, 60_000)))
+    await Promise.all(nodes.map((node) => node.line(/^ready/)))
 
     const [first, second, third] = hosts
     const write = (count: number) =>

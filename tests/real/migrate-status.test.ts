@@ -5,10 +5,10 @@ import { openControllers } from '../../runtime/cli/migrate/controllers.ts'
 import { statusText } from '../../runtime/cli/migrate/status-text.ts'
 import { addressesOf } from '../../runtime/client/client.ts'
 import { startCluster } from '../../runtime/index.ts'
+import { eventually } from '../support/hang.ts'
 import { type Controllers, type Moment, startControllers } from '../support/migration-stand-in.ts'
 import { freePorts } from '../support/ports.ts'
 import { samsaArgs } from '../support/samsa.ts'
-import { eventually } from './support/processes.ts'
 import { realSuite } from './support/real-suite.ts'
 
 const test = realSuite('samsa migrate status')

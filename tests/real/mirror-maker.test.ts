@@ -6,11 +6,12 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import * as assert from 'uvu/assert'
+import { eventually } from '../support/hang.ts'
 import { mirrorMakerLibs, skipUnless } from '../support/peers.ts'
 import { createTopic, withAdmin } from '../unit/runtime/embedded/cluster/support/clients.ts'
 import { startEmbedded } from './support/clusters.ts'
 import { kcatRead, kcatWrite } from './support/kafka-tools.ts'
-import { eventually, last, type Program, run, start } from './support/processes.ts'
+import { last, type Program, run, start } from './support/processes.ts'
 import { realSuite } from './support/real-suite.ts'
 
 const test = realSuite('MirrorMaker 2')
@@ -21,7 +22,6 @@ let target: Embedded
 let mirrorMaker: Program
 let folder: string
 
-const patienceMs = 120_000
 const numbers = (from: number, to: number) =>
   Array.from({ length: to - from }, (_, i) => `${from + i}`)
 const sorted = (lines: string[]) => lines.sort((a, b) => Number(a) - Number(b))
@@ -88,7 +88,6 @@ if (skipUnless('java', 'kafka-jars', 'mirror-maker', 'kcat')) {
         `${count} records`,
         () => kcatRead(target.bootstrap, 'source.orders'),
         (lines) => lines.length >= count,
-        patienceMs,
       )
     assert.equal(sorted(await arrived(300)), numbers(0, 300))
     await kcatWrite(source.bootstrap, 'orders', numbers(300, 320))
@@ -104,7 +103,6 @@ if (skipUnless('java', 'kafka-jars', 'mirror-maker', 'kcat')) {
         'retention.ms of the original',
         () => admin.describeConfigs({ resources: [resource], includeSynonyms: false }),
         ({ resources }) => resources[0]!.configEntries[0]!.configValue === '7200000',
-        patienceMs,
       )
     })
   })
@@ -114,7 +112,6 @@ if (skipUnless('java', 'kafka-jars', 'mirror-maker', 'kcat')) {
       'the offsets of the group',
       () => offsetsOf(target, 'readers', 'source.orders'),
       (sum) => sum === 300,
-      patienceMs,
     )
   })
 

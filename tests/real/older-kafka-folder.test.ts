@@ -15,11 +15,12 @@ import {
   describeTopics,
   setPartitionCount,
 } from '../../runtime/client/topics.ts'
+import { eventually } from '../support/hang.ts'
 import { olderKafkaLibs, skipUnless } from '../support/peers.ts'
 import { inSync } from './support/cluster-state.ts'
 import { combined, startProcesses } from './support/clusters.ts'
 import { kcatRead, kcatWrite } from './support/kafka-tools.ts'
-import { eventually, run, start } from './support/processes.ts'
+import { run, start } from './support/processes.ts'
 import { realSuite } from './support/real-suite.ts'
 import { withClient } from './support/share-worker.ts'
 
@@ -77,7 +78,6 @@ async function fillOnKafka(bootstrap: string) {
     'Kafka starts',
     () => withClient(bootstrap, (client) => client.metadata([])),
     ({ brokers }) => brokers.length === 1,
-    120_000,
   )
   await withClient(bootstrap, async (client) => {
     await createTopic(client, { topic: 'orders' })
@@ -127,7 +127,6 @@ async function findOnKafka(bootstrap: string) {
     'Kafka starts again',
     () => inSync(bootstrap, 'orders', 1),
     () => true,
-    120_000,
   )
   await transact(bootstrap, 'e')
   assert.equal(await consume(bootstrap, 'billing'), ['d', 'e'])

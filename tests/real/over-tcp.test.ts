@@ -16,10 +16,11 @@ import { systemWorld } from '../../runtime/node/world.ts'
 import type { ClusterObserver } from '../../runtime/observe/cluster.ts'
 import { observeOverLink } from '../../runtime/observe/over-link.ts'
 import { type FormatOptions, formatNodes } from '../../runtime/storage/format/format.ts'
+import { eventually } from '../support/hang.ts'
 import { type LogLine, loggedTo } from '../support/logger.ts'
 import { skipOneUnless } from '../support/peers.ts'
 import { freePorts } from '../support/ports.ts'
-import { eventually, start } from './support/processes.ts'
+import { start } from './support/processes.ts'
 import { realSuite } from './support/real-suite.ts'
 
 type Properties = Record<string, string>

@@ -7,14 +7,14 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { openClient } from '../../runtime/client/client.ts'
 import { type Cluster, startCluster } from '../../runtime/index.ts'
+import { eventually } from '../support/hang.ts'
 import { skipUnless } from '../support/peers.ts'
 import { freePorts } from '../support/ports.ts'
 import { setQuotas } from '../unit/actors/quota/support.ts'
-import { eventually, last, type Program, root, run, start } from './support/processes.ts'
+import { last, type Program, root, run, start } from './support/processes.ts'
 
 const examples = join(root, 'examples/prometheus')
 const PASSWORD = 'a password'
-const WAIT_MS = 90_000
 
 let cluster: Cluster
 let prometheus: Program
@@ -69,7 +69,6 @@ const untilTrue = (text: string) =>
     text,
     () => query(text),
     (found) => found.length > 0,
-    WAIT_MS,
   )
 
 /** Each row of the manual that begins with a prefix lists endings in its second cell. */
@@ -155,7 +154,7 @@ test('Prometheus has data for each name of the manual, and for no other', async 
     const found = await names()
     return ofTargets.filter((name) => !found.includes(name))
   }
-  await eventually('data for each name', missing, ({ length }) => length === 0, WAIT_MS)
+  await eventually('data for each name', missing, ({ length }) => length === 0)
   assert.equal((await names()).sort(), ofTargets.sort())
   const inRules = readFileSync(join(examples, 'alerts.yml'), 'utf8').matchAll(/(\w+)\{job=/g)
   for (const [, name = ''] of inRules) assert.ok(name === 'up' || ofTargets.includes(name), name)

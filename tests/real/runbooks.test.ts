@@ -9,16 +9,16 @@ import { type Client, openClient } from '../../runtime/client/client.ts'
 import { describeCluster } from '../../runtime/client/nodes.ts'
 import { produce } from '../../runtime/client/produce.ts'
 import { records } from '../../runtime/client/records.ts'
+import { eventually, HANG_MS } from '../support/hang.ts'
 import { skipUnless } from '../support/peers.ts'
 import { freePorts } from '../support/ports.ts'
 import { samsaFile } from '../support/samsa.ts'
 import { combined, type ProcessCluster, startProcesses } from './support/clusters.ts'
-import { eventually, last, type Program, root, run, start } from './support/processes.ts'
+import { last, type Program, root, run, start } from './support/processes.ts'
 import { realSuite } from './support/real-suite.ts'
 
 const test = realSuite('runbooks')
 
-const PATIENCE_MS = 90_000
 const manual = readFileSync(join(root, 'docs/operating.md'), 'utf8')
 
 function blocksOf(heading: string): string[] {
@@ -38,7 +38,7 @@ async function runOn(id: number, command: string): Promise<string[]> {
   if (command === 'systemctl start samsa') {
     const service = last(start(process.execPath, [samsaFile, 'node', configOf(id)]))
     services.set(id, service)
-    return [await service.line(/^ready/, PATIENCE_MS)]
+    return [await service.line(/^ready/)]
   }
   if (command === 'systemctl stop samsa') {
     await services.get(id)?.stop()
@@ -76,7 +76,7 @@ async function lose(...ids: number[]): Promise<void> {
 }
 
 async function withClient<T>(work: (client: Client) => Promise<T>): Promise<T> {
-  const client = openClient({ bootstrapServers: cluster.bootstrap, apiTimeoutMs: PATIENCE_MS })
+  const client = openClient({ bootstrapServers: cluster.bootstrap, apiTimeoutMs: HANG_MS })
   return work(client).finally(client.close)
 }
 
@@ -96,7 +96,7 @@ const isWhole = (ids: number[]) =>
       ].map((some) => [...some].sort().join())
     }
     const isExpected = (sets: string[]) => sets.every((set) => set === ids.join())
-    await eventually('voters and replicas', state, isExpected, PATIENCE_MS)
+    await eventually('voters and replicas', state, isExpected)
     const texts = (await records(client, 'orders')).map((record) => record.text())
     assert.equal(texts.sort(), written)
   })
@@ -105,7 +105,7 @@ test.before(async () => {
   const config = { 'default.replication.factor': '3', 'min.insync.replicas': '2' }
   cluster = await startProcesses(combined(3), { ...config, 'num.partitions': '3' })
   for (const { id, program } of cluster.nodes) services.set(id, program!)
-  for (const service of services.values()) await service.line(/^ready/, PATIENCE_MS)
+  for (const service of services.values()) await service.line(/^ready/)
   await isWhole([1, 2, 3])
 })
 test.after(async () => {

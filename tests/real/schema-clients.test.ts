@@ -88,7 +88,6 @@ if (skipUnless('node24', 'schema-clients')) {
       [...args, JSON.stringify({ ...job, ...versionsFor(client) })],
       {
         env: ENV,
-        timeoutMs: 180_000,
       },
     )
     reports.set(client, JSON.parse(output.join('')))

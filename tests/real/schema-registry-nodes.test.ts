@@ -7,21 +7,20 @@ import { securityOf } from '../../runtime/client/security.ts'
 import { aclsOf } from '../../runtime/embedded/kit/security/acl-rules.ts'
 import { createAuthority } from '../support/certificates.ts'
 import { callConsole } from '../support/console.ts'
+import { eventually } from '../support/hang.ts'
 import { skipUnless } from '../support/peers.ts'
 import { combined, type NodeProcess, startProcesses } from './support/clusters.ts'
-import { eventually } from './support/processes.ts'
 import { realSuite } from './support/real-suite.ts'
 
 const test = realSuite('the Schema Registry on nodes')
 
 const PLAIN = 'org.apache.kafka.common.security.plain.PlainLoginModule required'
-const PATIENCE_MS = 120_000
 const asAdmin = { authorization: `Basic ${btoa('admin:admin-secret')}` }
 
 type Answer = { id?: number; schema?: string; error_code?: number; message?: string }
 
 async function urlOf({ program }: NodeProcess): Promise<string> {
-  return /schema\.registry\.url=(\S+)/.exec(await program!.line(/^ready/, PATIENCE_MS))![1]!
+  return /schema\.registry\.url=(\S+)/.exec(await program!.line(/^ready/))![1]!
 }
 
 async function ask(url: string, body?: object): Promise<Answer> {
@@ -43,7 +42,7 @@ async function registerAmid(urls: string[], amid: () => Promise<void>) {
       const name = `s${first}_${count}`
       // A client turns to the next registry when one fails.
       const attempt = () => register(urls[at % urls.length]!, name).finally(() => at++)
-      const { id = 0 } = await eventually(name, attempt, (one) => 'id' in one, PATIENCE_MS)
+      const { id = 0 } = await eventually(name, attempt, (one) => 'id' in one)
       assert.equal(names.get(id), undefined, `the id of ${name} is new`)
       if (names.set(id, name).size === 10) happened = amid()
     }
@@ -105,9 +104,9 @@ test('with TLS, logins and ACLs, no id is given twice while the leader of _schem
       }
     }
 
-    const [, consoleUrl] = /console=(\S+)/.exec(await killed.program!.line(/^ready/, PATIENCE_MS))!
+    const [, consoleUrl] = /console=(\S+)/.exec(await killed.program!.line(/^ready/))!
     const listed = () => callConsole(consoleUrl, 'subjectList', { contains: '' }, asAdmin)
-    await eventually('the console', listed, ({ list }) => list.subjects.length === 45, PATIENCE_MS)
+    await eventually('the console', listed, ({ list }) => list.subjects.length === 45)
 
     assert.equal(await killed.stop(), 0)
     const taken = urls[killed.id % 3]!

@@ -15,6 +15,7 @@ import type { Cluster } from '../../runtime/index.ts'
 import { FindCoordinator } from '../../transport/schemas/10-find-coordinator.ts'
 import { CreateTopics } from '../../transport/schemas/19-create-topics.ts'
 import { DescribeShareGroupOffsets } from '../../transport/schemas/90-describe-share-group-offsets.ts'
+import { eventually } from '../support/hang.ts'
 import { clientFolder, type Peer, skipOneUnless } from '../support/peers.ts'
 import { samsaArgs } from '../support/samsa.ts'
 import { range } from '../unit/actors/share-partition/member.ts'
@@ -22,7 +23,7 @@ import { withCluster } from '../unit/runtime/embedded/kit/support.ts'
 import { program } from './clients/suite.ts'
 import { combined, startProcesses } from './support/clusters.ts'
 import { java, javaArgs } from './support/kafka-tools.ts'
-import { eventually, root, run, start } from './support/processes.ts'
+import { root, run, start } from './support/processes.ts'
 import { realSuite } from './support/real-suite.ts'
 import { withClient, workOnce } from './support/share-worker.ts'
 
@@ -85,7 +86,6 @@ const untilEmpty = (admin: Client) =>
     'an empty queue',
     () => lags(admin),
     (found) => found === '0,0,0',
-    90_000,
   )
 
 const deliveriesOf = (jobs: string[]) =>
@@ -176,7 +176,7 @@ if (skipOneUnless('dead letters over NATS', ['nats-server', 'kcat'])) {
     }))
     try {
       const isUp = (lines: string[]) => lines.includes(' 3 brokers:')
-      await eventually('three brokers', () => shell('kcat -L -b "$0"'), isUp, 60_000)
+      await eventually('three brokers', () => shell('kcat -L -b "$0"'), isUp)
       await withClient(cluster.bootstrap, async (admin) => {
         await alterConfigs(admin, { type: 'group', name: 'jobs' }, groupConfigs)
         await admin.request(CreateTopics, { topics, timeoutMs: 30_000 })

@@ -8,17 +8,16 @@ import { check } from '../../runtime/client/failures.ts'
 import { askCoordinator } from '../../runtime/client/groups.ts'
 import { startCluster } from '../../runtime/index.ts'
 import { StreamsGroupDescribe } from '../../transport/schemas/89-streams-group-describe.ts'
+import { eventually } from '../support/hang.ts'
 import { skipUnless } from '../support/peers.ts'
 import { samsaOn } from '../unit/runtime/cli/support/daily.ts'
 import { followCounts, input, output, startCounting } from './clients/count-words.ts'
 import { openTopics } from './clients/in-process.ts'
 import { java } from './support/kafka-tools.ts'
-import { eventually } from './support/processes.ts'
 import { realSuite } from './support/real-suite.ts'
 
 const test = realSuite('streams groups')
 const group = 'count-words'
-const patience = { timeoutMs: 90_000 }
 
 const config = {
   'offsets.topic.num.partitions': 1,
@@ -45,7 +44,6 @@ async function untilShared(bootstrapServers: string) {
       found!.members.filter(
         ({ assignment: of }) => of.activeTasks.length === 2 && of.standbyTasks.length === 1,
       ).length === 2,
-    patience.timeoutMs,
   ).finally(() => client.close())
 }
 
@@ -87,10 +85,10 @@ if (skipUnless('javac', 'java-clients', 'kafka-jars')) {
         `application.server=${name}.invalid:80`,
       ),
     )
-    for (const each of [first!, second!]) await each.line(/RUNNING/, 2 * patience.timeoutMs)
+    for (const each of [first!, second!]) await each.line(/RUNNING/)
     await countMore()
     await untilShared(bootstrapServers)
-    await until.group(group, 'Stable', patience)
+    await until.group(group, 'Stable')
 
     await cluster.node(await until.leader('__consumer_offsets', 0)).kill()
     await countMore()
@@ -104,16 +102,16 @@ if (skipUnless('javac', 'java-clients', 'kafka-jars')) {
         Array.from({ length: lines }, (_, at) => at + 1),
       )
 
-    await until.lag(group, 0, patience)
+    await until.lag(group, 0)
     const samsa = async (...args: string[]) =>
       (await samsaOn(bootstrapServers)(args)).lines.join('\n')
     assert.match(await samsa('groups'), /count-words +streams +Stable/)
     assert.match(await samsa('lag', group), /counts-repartition .* 0$/m)
     second!.child.stdin!.end()
-    await until.group(group, 'Empty', patience)
+    await until.group(group, 'Empty')
     await Promise.all([second!.exited, topics.close(), checkRecords(dataDir)])
     await cluster.reset()
-    await until.group(group, 'Dead', patience)
+    await until.group(group, 'Dead')
     await cluster.close()
     rmSync(folder, { recursive: true, force: true })
   })

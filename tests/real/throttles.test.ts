@@ -8,9 +8,9 @@ import { alterConfigs, describeConfigs } from '../../runtime/client/configs.ts'
 import { type Cluster, startCluster } from '../../runtime/index.ts'
 import { Fetch } from '../../transport/schemas/01-fetch.ts'
 import { CreateTopics } from '../../transport/schemas/19-create-topics.ts'
+import { eventually } from '../support/hang.ts'
 import { skipUnless } from '../support/peers.ts'
 import { manyTools } from './support/many-tools.ts'
-import { eventually } from './support/processes.ts'
 import { realSuite } from './support/real-suite.ts'
 
 const test = realSuite('replication throttles')

@@ -5,10 +5,10 @@
 import { readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import * as assert from 'uvu/assert'
+import { eventually } from '../support/hang.ts'
 import { skipUnless } from '../support/peers.ts'
 import { combined, type ProcessCluster, startProcesses } from './support/clusters.ts'
 import { java, kcatWrite, topics } from './support/kafka-tools.ts'
-import { eventually } from './support/processes.ts'
 import { realSuite } from './support/real-suite.ts'
 
 const test = realSuite('Kafka’s tools')

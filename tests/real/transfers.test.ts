@@ -6,11 +6,12 @@
  */
 import { join } from 'node:path'
 import * as assert from 'uvu/assert'
+import { eventually, sleep } from '../support/hang.ts'
 import { clientFolder, skipUnless } from '../support/peers.ts'
 import { inSync } from './support/cluster-state.ts'
 import { combined, type ProcessCluster, startProcesses } from './support/clusters.ts'
 import { topics } from './support/kafka-tools.ts'
-import { eventually, type Program, root, sleep, start } from './support/processes.ts'
+import { type Program, root, start } from './support/processes.ts'
 import { realSuite } from './support/real-suite.ts'
 
 const topic = 'accounts'
@@ -77,7 +78,6 @@ async function goesOn(auditor: Program) {
     'transfers can be read',
     async () => read(),
     (count) => count > before + 20,
-    60_000,
   )
   assert.equal(wrong(auditor), [])
 }
@@ -122,7 +122,7 @@ if (
 
     for (const teller of team) await teller.finish()
     auditor.child.stdin?.write('\n')
-    const told = JSON.parse(await auditor.line(/"balances"/, 60_000)) as {
+    const told = JSON.parse(await auditor.line(/"balances"/)) as {
       balances: number
       transfers: string[]
     }

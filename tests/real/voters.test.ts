@@ -6,12 +6,13 @@ import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { join } from 'node:path'
 import * as assert from 'uvu/assert'
+import { eventually } from '../support/hang.ts'
 import { skipUnless } from '../support/peers.ts'
 import { freePorts } from '../support/ports.ts'
 import { samsaArgs } from '../support/samsa.ts'
 import { combined, type ProcessCluster, startProcesses } from './support/clusters.ts'
 import { manyTools } from './support/many-tools.ts'
-import { eventually, run, start } from './support/processes.ts'
+import { run, start } from './support/processes.ts'
 import { realSuite } from './support/real-suite.ts'
 
 const test = realSuite('voters change')
@@ -35,7 +36,7 @@ async function joiningController(cluster: ProcessCluster, id: number) {
     const format = ['format', '-t', 'AAAAAAAAQACAAAAAAAAAAQ', '-c', file]
     await run(process.execPath, [...samsaArgs, ...format, '--no-initial-controllers'])
     const program = start(process.execPath, [...samsaArgs, 'node', file])
-    await program.line(/^ready/, 60_000)
+    await program.line(/^ready/)
     return program
   }
   return { file, address: `127.0.0.1:${port}`, startEmpty }
@@ -61,7 +62,7 @@ function toolsFor(cluster: ProcessCluster) {
       const voter = ['--controller-id', `${id}`, '--controller-directory-id', directoryId]
       // The leader refuses while the change of an auto-join is not committed.
       const ask = () => quorum(...at, 'remove-controller', ...voter, ...more)
-      await eventually('the voter is removed', ask, (said) => /^Removed/m.test(said), 60_000)
+      await eventually('the voter is removed', ask, (said) => /^Removed/m.test(said))
     },
   }
 }
@@ -90,7 +91,7 @@ async function replaceAllVoters(link: string): Promise<void> {
   try {
     const { atBroker, quorum, voters, features, remove } = toolsFor(cluster)
     const away = cluster.node(9)
-    for (const { program } of cluster.nodes) await program!.line(/^ready/, 60_000)
+    for (const { program } of cluster.nodes) await program!.line(/^ready/)
     await away.stop()
     const upgraded = await features('upgrade', '--release-version', '4.4')
     assert.match(upgraded, 'kraft.version was upgraded to 1')
@@ -117,19 +118,19 @@ async function replaceAllVoters(link: string): Promise<void> {
     appendFileSync(three.file, 'controller.quorum.auto.join.enable=true\n')
     await three.startEmpty()
     const isNew = ({ directoryId }: Replica) => !JSON.stringify(before).includes(directoryId)
-    await eventually('the new disk is a voter', voters, (now) => now.some(isNew), 60_000)
+    await eventually('the new disk is a voter', voters, (now) => now.some(isNew))
 
     // The broker that forwards this request is the leader that resigns.
     await remove(atBroker, 1, '--unregister')
-    await eventually('the others have a leader', voters, (now) => now.length === 2, 60_000)
+    await eventually('the others have a leader', voters, (now) => now.length === 2)
     await remove(atController, 2, '--unregister')
-    await eventually('one voter is left', voters, (now) => now.length === 1, 60_000)
+    await eventually('one voter is left', voters, (now) => now.length === 1)
 
     // This broker knows only the first voter.
     await cluster.node(1).kill()
     appendFileSync(away.file, `controller.quorum.bootstrap.servers=${three.address}\n`)
     away.start()
-    await away.program!.line(/^ready/, 60_000)
+    await away.program!.line(/^ready/)
   } finally {
     await cluster.close()
   }

@@ -15,12 +15,12 @@ import {
   type ZooKeeperError,
 } from '../../transport/zookeeper/zookeeper.ts'
 import { type Authority, createAuthority } from '../support/certificates.ts'
+import { eventually } from '../support/hang.ts'
 import { skipOneUnless } from '../support/peers.ts'
 import { connectDirectly } from '../support/zookeeper/direct.ts'
 import { listenOnLoopback } from '../support/zookeeper/loopback.ts'
 import { type RealZooKeeper, startZooKeeper } from '../support/zookeeper/real.ts'
 import { Tree } from '../support/zookeeper/tree.ts'
-import { eventually } from './support/processes.ts'
 
 type Properties = Record<string, string>
 type Connect = (options?: { user?: keyof typeof users; chroot?: string }) => ZooKeeper

@@ -4,6 +4,8 @@ export type Outcome = { passed: number; failed: number; skipped: number; why: st
 
 export type Ended = { output: string; code: number | null; timedOut: boolean; strict: boolean }
 
+const HUNG = 'the hang limit of a suite ended it'
+
 const count = (output: string, label: string): number =>
   [...output.matchAll(new RegExp(`^ {2}${label}: +(\\d+)`, 'gm'))].reduce(
     (sum, [, digits]) => sum + Number(digits),
@@ -25,7 +27,7 @@ export function outcomeOf({ output, code, timedOut, strict }: Ended): Outcome {
   const skipped = count(text, 'Skipped') + reasons.length
   const outcome = { passed, failed: total - passed, skipped, why: undefined }
   const broken = (why: string) => ({ ...outcome, failed: Math.max(1, outcome.failed), why })
-  if (timedOut) return broken('ran out of time')
+  if (timedOut) return broken(HUNG)
   if (code !== 0 && outcome.failed === 0) return broken(`ended with code ${code}`)
   if (total === 0 && skipped === 0) {
     return /^LATER /m.test(text) ? { ...outcome, why: 'left to test:all' } : broken('ran no tests')
@@ -46,5 +48,5 @@ export const checkOutcomeOf = ({ code, timedOut }: Pick<Ended, 'code' | 'timedOu
   passed: code === 0 ? 1 : 0,
   failed: code === 0 ? 0 : 1,
   skipped: 0,
-  why: timedOut ? 'ran out of time' : undefined,
+  why: timedOut ? HUNG : undefined,
 })

@@ -4,6 +4,7 @@ import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { type BrowserContextOptions, chromium, type Page } from 'playwright-core'
+import { HANG_MS, until } from './hang.ts'
 
 export const wide = { width: 1440, height: 900 }
 export const narrow = { width: 420, height: 860 }
@@ -11,6 +12,7 @@ export const narrow = { width: 420, height: 860 }
 export async function openBrowser() {
   const browser = await chromium.launch({
     executablePath: execFileSync('which', ['chromium'], { encoding: 'utf8' }).trim(),
+    timeout: HANG_MS,
     // The page needs no network, and the browser's own services must not look for one.
     args: [
       '--no-sandbox',
@@ -23,7 +25,7 @@ export async function openBrowser() {
     /** @param address such as `${cluster.consoleUrl}/#/topics` */
     async open(address: string, options: BrowserContextOptions = {}): Promise<Page> {
       const context = await browser.newContext({ viewport: wide, timezoneId: 'UTC', ...options })
-      context.setDefaultTimeout(30_000)
+      context.setDefaultTimeout(HANG_MS)
       const page = await context.newPage()
       page.on('pageerror', (error) => problems.push(String(error.stack)))
       page.on('console', (message) => {
@@ -73,7 +75,6 @@ export async function assertAccessible(page: Page): Promise<void> {
   await page.setViewportSize(narrow)
   const fits = () => page.evaluate<boolean>('document.documentElement.scrollWidth <= innerWidth')
   // Pictures take their new size in a later frame.
-  for (let tries = 0; tries < 100 && !(await fits()); tries++) await page.waitForTimeout(50)
-  assert.ok(await fits(), 'the page is wider than a phone')
+  await until(fits, 'the page is no wider than a phone')
   await page.setViewportSize(wide)
 }

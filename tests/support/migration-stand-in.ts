@@ -14,6 +14,7 @@ import { startNode } from '../../runtime/node/node.ts'
 import type { NodeParts } from '../../runtime/observe/common/parts.ts'
 import { formatNodes } from '../../runtime/storage/format/format.ts'
 import { silentLogger as log } from '../../runtime/system/logging.ts'
+import { until } from './hang.ts'
 import { freePorts } from './ports.ts'
 
 export type Moment = Partial<MigrationStatus> & {
@@ -82,9 +83,7 @@ export async function startControllers() {
   const nodes = await Promise.all(configs.map((node) => startNode({ node, log, observe })))
   const isActive = (id: number) => !parts.get(id)!.isOver() && parts.get(id)!.controller!.isActive()
   const isKnown = ({ loader }: NodeParts) => loader.image().controllers().size === IDS.length
-  while (![...parts.values()].every(isKnown) || !IDS.some(isActive)) {
-    await new Promise((resolve) => setTimeout(resolve, 20))
-  }
+  await until(() => [...parts.values()].every(isKnown) && IDS.some(isActive))
   return {
     active: () => IDS.find(isActive)!,
     standby: () => IDS.find((id) => !isActive(id) && !parts.get(id)!.isOver())!,

@@ -70,7 +70,7 @@ function trialOf(cluster: Cluster, run: SizedRun) {
   const step = (name: string | undefined, work: () => Promise<unknown>) =>
     steps.timed(name, cluster.pids(), work)
   const ask = (command: string, flags: Record<string, string | number>) =>
-    load(cluster.bootstrap, command, flags, DAY_MS)
+    load(cluster.bootstrap, command, flags, { isUnlimited: true })
   const all = { t: 'scale', n: partitions, p: TOPIC_PARTITIONS }
   return {
     ...run,

@@ -27,8 +27,6 @@ export type RaftLoad = {
   seconds: number
 }
 
-/** Enough for a JVM, its classes and an election on a busy machine. */
-const firstCommitMs = 240_000
 /**
  * The last rate of a search in records per second, and whether a higher one is known to be too
  * much.
@@ -98,7 +96,7 @@ async function kafkaRaftAt(folder: string, load: RaftLoad): Promise<Measures | u
     ])
   })
   try {
-    await Promise.race(servers.map((server) => server.line(/^Throughput/, firstCommitMs)))
+    await Promise.race(servers.map((server) => server.line(/^Throughput/)))
     await sleep(load.warmUpSeconds * 1_000)
     const pids = servers.map(({ child }) => child.pid!)
     const before = cpuSeconds(pids)
@@ -140,12 +138,11 @@ export async function samsaRaft(folder: string, form: Form, load: RaftLoad): Pro
       ...['--seconds', String(load.seconds)],
       ...(nats === undefined ? [] : ['--nats', nats.at]),
     ])
-    const longMs = 60_000 + (load.warmUpSeconds + load.seconds) * 1_000
-    const { pids } = JSON.parse(await perf.line(/"warming"/, longMs)) as { pids: number[] }
+    const { pids } = JSON.parse(await perf.line(/"warming"/)) as { pids: number[] }
     if (nats !== undefined) pids.push(nats.program.child.pid!)
-    await perf.line(/"measuring"/, longMs)
+    await perf.line(/"measuring"/)
     const before = cpuSeconds(pids)
-    const measured = JSON.parse(await perf.line(/"measured"/, longMs)) as Record<string, number>
+    const measured = JSON.parse(await perf.line(/"measured"/)) as Record<string, number>
     const cores = (cpuSeconds(pids) - before) / load.seconds
     await perf.exited
     const { recordsPerSecond, p75, p99, p999 } = measured

@@ -38,7 +38,7 @@ export const firstTest: OnSystem = {
     const BENCH = JSON.stringify(await beginsWith(system, join(folder, 'nodes')))
     const beganAt = performance.now()
     const tests = start('npm', ['test'], { cwd: project, env: { BENCH } })
-    await tests.line(/^produced/, 240_000)
+    await tests.line(/^produced/)
     const time = (performance.now() - beganAt) / 1e3
     const code = await tests.exited
     if (code !== 0) throw new Error(`npm test ended with ${code}: ${tests.errors.join('\n')}`)

@@ -11,7 +11,7 @@ const mixedFlags = { rate: 4_000, s: 100, producers: 20, consumers: 20, linger: 
 async function mixed(bench: Bench, seconds: number): Promise<Measures> {
   const { cluster, topic, used } = bench
   const { answer, cpu, peak } = await used(() =>
-    load(cluster.bootstrap, 'mixed', { ...mixedFlags, t: topic, seconds }, (seconds + 600) * 1_000),
+    load(cluster.bootstrap, 'mixed', { ...mixedFlags, t: topic, seconds }, { isUnlimited: true }),
   )
   const { p50, p99, p999, clientCpu } = answer as Record<string, number>
   return { p50: p50!, p99: p99!, p999: p999!, cpuSeconds: cpu, peak, clientCpu: clientCpu! }

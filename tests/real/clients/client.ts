@@ -3,7 +3,7 @@
  * lines, and prints answers and the records of its group members. `matrix/` has one short program
  * for each client.
  */
-import { last, type Program, start } from '../support/processes.ts'
+import { endOf, last, type Program, start } from '../support/processes.ts'
 
 export type Codec = 'none' | 'gzip' | 'snappy' | 'lz4' | 'zstd'
 
@@ -85,11 +85,7 @@ export type About = {
 
 export type Client = {
   about: About
-  ask<C extends keyof Commands>(
-    command: C,
-    request: Commands[C][0],
-    timeoutMs?: number,
-  ): Promise<Commands[C][1]>
+  ask<C extends keyof Commands>(command: C, request: Commands[C][0]): Promise<Commands[C][1]>
   /** The latest assignment of a group member. */
   owns(member: string): number[]
   /** All records that a group member has received. */
@@ -108,7 +104,7 @@ export async function startClient(
 ): Promise<Client> {
   const [file, ...args] = command
   const program = last(start(file!, [...args, bootstrap], { env }))
-  const about = JSON.parse(await program.line(/^\{"client"/, 60_000)) as About
+  const about = JSON.parse(await program.line(/^\{"client"/)) as About
   const events = (member: string): Event[] =>
     program.lines
       .filter((line) => line.startsWith('{"member"'))
@@ -118,10 +114,10 @@ export async function startClient(
   return {
     about,
     program,
-    async ask(name, request, timeoutMs = 60_000) {
+    async ask(name, request) {
       const id = ++lastId
       program.child.stdin!.write(`${JSON.stringify({ id, do: name, ...request })}\n`)
-      const line = await program.line(new RegExp(`^\\{"id":${id}[,}]`), timeoutMs)
+      const line = await program.line(new RegExp(`^\\{"id":${id}[,}]`))
       const { answer } = JSON.parse(line)
       if (answer?.error !== undefined) throw new Error(`${about.client}, ${name}: ${answer.error}`)
       return answer
@@ -130,9 +126,7 @@ export async function startClient(
     seen: (member) => events(member).filter(({ owns }) => owns === undefined),
     close() {
       program.child.stdin!.end()
-      const timer = setTimeout(() => program.child.kill('SIGKILL'), 20_000)
-      program.exited.finally(() => clearTimeout(timer)).catch(() => {})
-      return program.exited
+      return endOf(program)
     },
   }
 }

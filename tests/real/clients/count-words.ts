@@ -1,6 +1,8 @@
 /** Runs the Kafka Streams application that counts words, and follows its results. */
+
+import { eventually } from '../../support/hang.ts'
 import { clientFolder } from '../../support/peers.ts'
-import { eventually, start } from '../support/processes.ts'
+import { start } from '../support/processes.ts'
 import type { Topics } from './in-process.ts'
 import { program } from './suite.ts'
 
@@ -31,7 +33,6 @@ export async function followCounts(topics: Topics) {
         async () =>
           Object.fromEntries(Object.keys(expected).map((word) => [word, of(word).at(-1)])),
         (seen) => Object.entries(expected).every(([word, count]) => seen[word] === count),
-        90_000,
       ),
   }
 }

@@ -1,7 +1,7 @@
 /** The scenarios that every client of the matrix plays, each with its own topics. */
 import * as assert from 'uvu/assert'
 import type { Cluster } from '../../../runtime/index.ts'
-import { eventually, sleep } from '../support/processes.ts'
+import { eventually, sleep } from '../../support/hang.ts'
 import type { Client, Codec, Commands, Produced, Seen } from './client.ts'
 import { storedCodecs } from './stored-codecs.ts'
 
@@ -110,14 +110,12 @@ async function sharesAGroup(stage: Stage) {
       (owns) =>
         owns.every(({ length }) => length === partitions / members.length) &&
         new Set(owns.flat()).size === partitions,
-      45_000,
     )
   const allSeen = (count: number) =>
     eventually(
       `${count} records are read`,
       async () => new Set(values([...client.seen('one'), ...client.seen('two')])).size,
       (size) => size === count,
-      45_000,
     )
   await produce(0, 50)
   await client.ask('join', { member: 'one', group, topic })
@@ -198,7 +196,7 @@ async function survivesARollingRestart(stage: Stage) {
       const list = written[partition]!
       const batch = Array.from({ length: 5 }, (_, i) => `${partition}:${list.length + i}`)
       const records = batch.map((value) => ({ partition, key: null, value }))
-      await client.ask('produce', { topic, codec: 'none', records }, 60_000)
+      await client.ask('produce', { topic, codec: 'none', records })
       list.push(...batch)
       await sleep(10)
     }
@@ -225,7 +223,6 @@ async function survivesARollingRestart(stage: Stage) {
     'the group reads everything',
     async () => new Set(values(client.seen('watcher'))).size,
     (size) => size === everything.size,
-    45_000,
   )
   await client.ask('leave', { member: 'watcher' })
 }

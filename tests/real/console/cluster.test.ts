@@ -3,6 +3,7 @@ import type { Page } from 'playwright-core'
 import { test } from 'uvu'
 import { type Cluster, startCluster } from '../../../runtime/index.ts'
 import { assertAccessible, type Browser, openBrowser } from '../../support/browser.ts'
+import { until } from '../../support/hang.ts'
 import { skipUnless } from '../../support/peers.ts'
 
 let cluster: Cluster
@@ -77,11 +78,10 @@ test('the plots show the records that a client writes', async () => {
   const legend = page
     .getByRole('figure', { name: 'Records and requests' })
     .getByText(/records [\d.]*[1-9]/)
-  for (let tries = 0; tries < 300 && !(await legend.isVisible()); tries++) {
+  await until(async () => {
     await cluster.produce('orders', [{ value: 'a' }, { value: 'b' }])
-    await page.waitForTimeout(100)
-  }
-  assert.ok(await legend.isVisible())
+    return legend.isVisible()
+  }, 'the plot shows records')
 })
 
 test('without a running node, the figures are unknown rather than 0', async () => {

@@ -15,10 +15,11 @@ import type { ClusterStatus } from '../../../runtime/observe/model/status.ts'
 import { observeOverLink } from '../../../runtime/observe/over-link.ts'
 import { formatNodes } from '../../../runtime/storage/format/format.ts'
 import { silentLogger } from '../../../runtime/system/logging.ts'
+import { eventually } from '../../support/hang.ts'
 import { clusterId, writeNatsConfig } from '../../support/nats-config.ts'
 import { skipUnless } from '../../support/peers.ts'
 import { freePorts } from '../../support/ports.ts'
-import { eventually, last, type Program, start } from '../support/processes.ts'
+import { last, type Program, start } from '../support/processes.ts'
 import { realSuite } from '../support/real-suite.ts'
 
 const test = realSuite('over the link')

@@ -55,7 +55,7 @@ const showsLeader = (page: Page, id: number | undefined) =>
 
 test('samsa replay opens at the failure, and the pages follow the time in both directions', async () => {
   const program = start(process.execPath, [...samsaArgs, 'replay', file])
-  const [, url = ''] = /console=(\S+)/.exec(await program.line(/^ready/, 60_000)) ?? []
+  const [, url = ''] = /console=(\S+)/.exec(await program.line(/^ready/)) ?? []
   const page = await browser.open(url)
   const bar = barOf(page)
   await page.getByRole('alert').getByText(`scenario: ${RULE}`).waitFor()

@@ -72,7 +72,7 @@ if (skipOneUnless('the metrics of a Java client', ['java', 'kafka-jars'])) {
     await page.getByText('No client has pushed yet.').waitFor()
     const reading = ['--bootstrap-server', broker, '--topic', 'orders']
     start('java', javaArgs('org.apache.kafka.tools.consumer.ConsoleConsumer', reading))
-    await page.getByText('apache-kafka-java 4.4.0').waitFor({ timeout: 120_000 })
+    await page.getByText('apache-kafka-java 4.4.0').waitFor()
     await page.getByLabel('Search the metrics').fill('assigned.partitions')
     await page.getByText('consumer.coordinator.assigned.partitions').first().waitFor()
     await assertAccessible(page)

@@ -6,12 +6,12 @@
  */
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { setTimeout as pause } from 'node:timers/promises'
 import { Kafka, logLevel, Partitioners } from 'kafkajs'
 import type { Page } from 'playwright-core'
 import { type Cluster, startCluster } from '../../../runtime/index.ts'
 import { narrow, openBrowser, wide } from '../../support/browser.ts'
 import { watchConsole } from '../../support/console.ts'
+import { sleep } from '../../support/hang.ts'
 import { startControllers } from '../../support/migration-stand-in.ts'
 
 const [folder] = process.argv.slice(2)
@@ -52,7 +52,7 @@ async function runShop({ brokers }: Cluster): Promise<void> {
     for (let step = 0; ; step++) {
       const length = Math.round(24 + 12 * Math.sin(step / 25))
       await shop.send({ topic: 'orders', messages: Array.from({ length }, order) }).catch(() => {})
-      await pause(50)
+      await sleep(50)
     }
   })()
 }
@@ -62,7 +62,7 @@ async function failOver(cluster: Cluster): Promise<void> {
   close()
   const leader = cluster.node(first.nodes[0].status.quorum.leaderId)
   leader.kill()
-  await pause(5_000)
+  await sleep(5_000)
   await leader.start()
   await cluster.until.inSync('orders')
 }
@@ -102,7 +102,7 @@ async function save(page: Page, name: string): Promise<void> {
     await page.setViewportSize(viewport)
     for (const colorScheme of ['dark', 'light'] as const) {
       await page.emulateMedia({ colorScheme })
-      await pause(300)
+      await sleep(300)
       await page.screenshot({
         path: join(to, `${name}-${size}-${colorScheme}.png`),
         fullPage: true,
@@ -132,15 +132,15 @@ await runShop(cluster)
 // The plots begin when the page opens, so one page stays open through all views.
 const page = await browser.open(`${cluster.consoleUrl}/`, { reducedMotion: 'reduce' })
 console.error('letting the cluster work for a minute')
-await pause(25_000)
+await sleep(25_000)
 await failOver(cluster)
-await pause(25_000)
+await sleep(25_000)
 for (const [name, { address, prepare, isInDocs }] of Object.entries(views)) {
   if (folder === undefined && !isInDocs) continue
   console.error(name)
   await page.goto(`${cluster.consoleUrl}/#/${address}`)
   await prepare?.(page)
-  await pause(2_500)
+  await sleep(2_500)
   await save(page, name)
 }
 const quorum = await startControllers()

@@ -32,9 +32,7 @@ test('a controller serves its console over TLS, and lets the broker check its us
     },
   )
   try {
-    const lines = await Promise.all(
-      cluster.nodes.map(({ program }) => program!.line(/^ready/, 60_000)),
-    )
+    const lines = await Promise.all(cluster.nodes.map(({ program }) => program!.line(/^ready/)))
     const urls = lines.map((line) => /console=(https:\S+)/.exec(line)![1]!)
     async function ask(address: string, auth?: string, body?: object) {
       const options = { ca: readFileSync(authority.caFile), auth, method: body ? 'POST' : 'GET' }

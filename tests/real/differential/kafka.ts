@@ -3,10 +3,11 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { until } from '../../support/hang.ts'
 import { kafkaLibs } from '../../support/peers.ts'
 import { freePorts } from '../../support/ports.ts'
 import { java } from '../support/kafka-tools.ts'
-import { last, sleep, start } from '../support/processes.ts'
+import { last, start } from '../support/processes.ts'
 
 /** @param more further listeners, such as `SASL_SSL://127.0.0.1:9094` */
 export async function startKafka(config: Record<string, string>, more: readonly string[] = []) {
@@ -48,12 +49,10 @@ export async function startKafka(config: Record<string, string>, more: readonly 
     await program.exited
     rmSync(folder, { recursive: true, force: true })
   }
-  for (let tries = 0; !(await accepts(port)); tries++) {
-    if (tries > 600 || program.child.exitCode !== null) {
-      await stop()
-      throw new Error(`Kafka did not start\n${program.lines.slice(-30).join('\n')}`)
-    }
-    await sleep(100)
+  await until(() => program.child.exitCode !== null || accepts(port), 'Kafka listens')
+  if (program.child.exitCode !== null) {
+    await stop()
+    throw new Error(`Kafka did not start\n${program.lines.slice(-30).join('\n')}`)
   }
   return { port, controllerPort, stop, lines: program.lines }
 }

@@ -25,6 +25,7 @@ import {
   type Struct,
 } from '../../../transport/protocol/schema.ts'
 import { frameReader } from '../../../transport/tcp/frames.ts'
+import { within } from '../../support/hang.ts'
 import { type Plain, plain, type Symbols, symbols } from './normalise.ts'
 
 export type Part<T> = Sparse<T>
@@ -32,7 +33,7 @@ export type Part<T> = Sparse<T>
 export type Entry = { what: string; answer: Plain }
 
 /** A response frame, or the reason why none arrived. */
-type Outcome = Buffer | 'closed' | 'silence'
+type Outcome = Buffer | 'closed'
 
 export type Peer = {
   readonly name: string
@@ -53,8 +54,6 @@ export type Peer = {
   /** Returns the entries since the last call. */
   transcript(): Entry[]
 }
-
-const answerTimeoutMs = 8_000
 
 /** Fills all missing fields that the version has with their defaults. */
 export function whole(of: Node, part: unknown, version: number): unknown {
@@ -111,27 +110,17 @@ function connection(shared: Shared, clientId: string): Peer {
     })
   }
 
-  async function exchange(frame: Buffer[], timeoutMs: number): Promise<Outcome> {
+  async function exchange(frame: Buffer[]): Promise<Outcome> {
     const { socket, waiting } = await dial()
-    return new Promise((resolve) => {
-      const settle = (outcome: Outcome) => {
-        clearTimeout(timer)
-        resolve(outcome)
-      }
-      const timer = setTimeout(() => {
-        waiting.splice(waiting.indexOf(settle), 1)
-        resolve('silence')
-        socket.destroy()
-      }, timeoutMs)
-      waiting.push(settle)
-      socket.write(Buffer.concat(framed(frame)))
-    })
+    const outcome = new Promise<Outcome>((resolve) => waiting.push(resolve))
+    socket.write(Buffer.concat(framed(frame)))
+    return within(`${shared.name} answers, or closes the connection`, outcome)
   }
 
   async function answer<A extends Api>(of: A, version: number, request: Part<Request<A>>) {
     const message = whole(nodeOf(of.request.struct), request, version) as Request<A>
     const frame = encodeRequest(of, version, { correlationId: ++correlationId, clientId }, message)
-    const outcome = await exchange(frame, answerTimeoutMs)
+    const outcome = await exchange(frame)
     if (typeof outcome === 'string') return { outcome, response: nothing(of) }
     if (peekCorrelationId(outcome) !== correlationId) throw new Error('an answer out of order')
     return { outcome: undefined, response: decodeResponse(of, version, outcome) }
@@ -154,7 +143,7 @@ function connection(shared: Shared, clientId: string): Peer {
       return response
     },
     async raw(what, frame) {
-      const outcome = await exchange([frame], 3_000)
+      const outcome = await exchange([frame])
       const value = typeof outcome === 'string' ? outcome : outcome.toString('hex')
       shared.entries.push({ what, answer: value })
       return outcome

@@ -3,7 +3,7 @@ import type { Api } from '../../../transport/protocol/api.ts'
 import { ListOffsets } from '../../../transport/schemas/02-list-offsets.ts'
 import { Metadata } from '../../../transport/schemas/03-metadata.ts'
 import { CreateTopics } from '../../../transport/schemas/19-create-topics.ts'
-import { sleep } from '../support/processes.ts'
+import { eventually, until } from '../../support/hang.ts'
 import type { Peer } from './peer.ts'
 
 export type Scenario = {
@@ -58,30 +58,19 @@ export async function makeTopic(
 }
 
 /** Repeats the attempt until it does not throw. */
-export async function untilDone(attempt: () => Promise<void>): Promise<void> {
-  const deadline = Date.now() + 10_000
-  for (;;) {
-    try {
-      return await attempt()
-    } catch (why) {
-      if (Date.now() > deadline) throw why
-      await sleep(10)
-    }
-  }
-}
+export const untilDone = (attempt: () => Promise<void>): Promise<void> =>
+  eventually(String(attempt), attempt, () => true)
 
 /** Waits until each partition of a topic has a leader. */
 export async function ready(peer: Peer, name: string, partitions = 1): Promise<void> {
-  for (let tries = 0; tries < 500; tries++) {
+  await until(async () => {
     const { topics } = await peer.quietly(Metadata, 12, {
       topics: [{ name }],
       allowAutoTopicCreation: false,
     })
     const led = topics[0]!.partitions.filter(({ leaderId }) => leaderId >= 0)
-    if (led.length === partitions && (await serves(peer, name, partitions))) return
-    await sleep(10)
-  }
-  throw new Error(`${peer.name} knows no leaders of ${name}`)
+    return led.length === partitions && serves(peer, name, partitions)
+  }, `${peer.name} knows the leaders of ${name}`)
 }
 
 /** In Kafka, leaders are listed a little before they serve. */

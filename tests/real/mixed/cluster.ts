@@ -9,15 +9,13 @@ import { type Client, openClient } from '../../../runtime/client/client.ts'
 import { ElectLeaders } from '../../../transport/schemas/43-elect-leaders.ts'
 import { DescribeQuorum } from '../../../transport/schemas/55-describe-quorum.ts'
 import { dialBy } from '../../../transport/tcp/dial.ts'
-import { sleep } from '../support/processes.ts'
+import { until } from '../../support/hang.ts'
 import { type Load, prepareLoad, startLoad } from './load.ts'
 import { formatNodes, GUEST, type Kind, type Nodes, type Processes } from './nodes.ts'
 import { PASSWORD, type Properties, type Release, SCRAM, VOTERS } from './properties.ts'
 
 export type Mixed = ReturnType<typeof operate>
 export type Options = { release: Release; isSecured: boolean; report?: (line: string) => void }
-
-const PATIENCE_MS = 240_000
 
 function adminOf({ ports, security }: Nodes): Client {
   const ca = security && readFileSync(security.caFile)
@@ -31,22 +29,24 @@ function adminOf({ ports, security }: Nodes): Client {
 }
 
 /** Asks until the answer is true. It fails at once if a node ends by itself. */
-export async function until(
+export async function whileAlive(
   nodes: Processes,
   what: string,
   isSo: () => Promise<boolean> | boolean,
 ) {
-  let failure: unknown
-  for (const deadline = performance.now() + PATIENCE_MS; performance.now() < deadline; ) {
-    nodes.checkAlive()
-    const answer = isSo()
-    const failed = (why: unknown) => {
-      failure = why
-    }
-    if (answer instanceof Promise ? await answer.catch(failed) : answer) return
-    await sleep(200)
+  let failure: unknown = 'no error'
+  const failed = (why: unknown) => {
+    failure = why
+    return false
   }
-  throw new Error(`${what}: not within ${PATIENCE_MS} ms`, { cause: failure })
+  await until(
+    () => {
+      nodes.checkAlive()
+      const answer = isSo()
+      return answer instanceof Promise ? answer.catch(failed) : answer
+    },
+    () => `${what}; last: ${failure}`,
+  )
 }
 
 /** Whether the running nodes are the brokers, and each is in the ISRs of all its partitions. */
@@ -79,12 +79,13 @@ export async function untilLoadGoesOn(nodes: Processes, load: Load, step: string
   const before = load.progress()
   for (const [name, count] of Object.entries(before)) {
     const goal = Math.max(count, before['numbers']!) + 30
-    await until(nodes, `${step}: ${name} goes on`, () => load.progress()[name]! >= goal)
+    await whileAlive(nodes, `${step}: ${name} goes on`, () => load.progress()[name]! >= goal)
   }
 }
 
 function operate(nodes: Nodes, client: Client, load: Load, { report = () => {} }: Options) {
-  const wait = (what: string, isSo: () => Promise<boolean> | boolean) => until(nodes, what, isSo)
+  const wait = (what: string, isSo: () => Promise<boolean> | boolean) =>
+    whileAlive(nodes, what, isSo)
 
   async function quorum() {
     const topics = [{ topicName: TOPIC_NAME, partitions: [{ partitionIndex: 0 }] }]
@@ -173,8 +174,8 @@ export async function withMixedCluster(options: Options, work: (cluster: Mixed) 
   let hasFailed = true
   try {
     for (const id of VOTERS) nodes.start(id, 'kafka')
-    await until(nodes, 'Kafka starts', () => isInSync(client, nodes.ids()))
-    await until(nodes, 'the load is prepared', () => prepareLoad(nodes, client))
+    await whileAlive(nodes, 'Kafka starts', () => isInSync(client, nodes.ids()))
+    await whileAlive(nodes, 'the load is prepared', () => prepareLoad(nodes, client))
     load = startLoad(nodes)
     const cluster = operate(nodes, client, load, options)
     await cluster.settle('start the load')

@@ -22,8 +22,6 @@ type Target = {
   security?: Pick<Security, 'ofLoad'>
 }
 
-const RESULT_TIMEOUT_MS = 300_000
-
 const acls = (['Topic', 'Group', 'TransactionalId'] as const).map((resource) => ({
   resourceType: resources[resource].code,
   resourceName: '*',
@@ -83,7 +81,7 @@ export function startLoad(nodes: Target) {
     /** @returns the count of acknowledged numbers. Each group must have got each of them once. */
     async audit(): Promise<number> {
       program.child.stdin?.end()
-      const { acknowledged, findings } = parsed(await program.line(/^result/, RESULT_TIMEOUT_MS))
+      const { acknowledged, findings } = parsed(await program.line(/^result/))
       const flawless = ['numbers', ...types].map((name) => [name, { lost: [], doubled: [] }])
       assert.deepEqual(findings, Object.fromEntries(flawless))
       return acknowledged

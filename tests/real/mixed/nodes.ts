@@ -5,7 +5,7 @@ import { delimiter, join } from 'node:path'
 import { kafkaLibs, olderKafkaLibs } from '../../support/peers.ts'
 import { freePorts } from '../../support/ports.ts'
 import { samsaArgs } from '../../support/samsa.ts'
-import { type Program, run, start } from '../support/processes.ts'
+import { endOf, type Program, run, start } from '../support/processes.ts'
 import {
   createSecurity,
   PASSWORD,
@@ -53,10 +53,8 @@ export function processesIn(folder: string, release: Release, jvm: string[] = []
   async function end(id: number, signal: 'SIGTERM' | 'SIGKILL'): Promise<void> {
     const { program } = running.get(id)!
     running.delete(id)
-    const timer = setTimeout(() => program.child.kill('SIGKILL'), 120_000)
     program.child.kill(signal)
-    await program.exited
-    clearTimeout(timer)
+    await endOf(program)
   }
 
   return {

@@ -6,9 +6,10 @@
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { parse } from 'yaml'
+import { eventually } from '../../support/hang.ts'
 import { node24 } from '../../support/peers.ts'
 import type { Host } from '../support/hosts.ts'
-import { eventually, type Program, root, run, start } from '../support/processes.ts'
+import { type Program, root, run, start } from '../support/processes.ts'
 
 type Step = { instruction: string; text: string }
 
@@ -32,8 +33,6 @@ export type Container = Program & {
   /** Sends a signal to process 1, if that runs. @returns the exit code */
   end(signal: 'SIGTERM' | 'SIGKILL'): Promise<number | null>
 }
-
-export const PATIENCE_MS = 60_000
 
 const quoted = (word: string): string => `'${word.replaceAll("'", "'\\''")}'`
 
@@ -165,14 +164,13 @@ export function startContainer(
         'the health check',
         ask,
         ({ code, lines }) => code === expected && lines.length > 0,
-        PATIENCE_MS,
       )
       return lines.join('\n')
     },
     async end(signal) {
       const hasEnded = () => (program.child.exitCode ?? program.child.signalCode) !== null
       if (!hasEnded()) process.kill(Number.parseInt(firstProcess(), 10), signal)
-      await eventually('the container ends', async () => hasEnded(), Boolean, PATIENCE_MS)
+      await eventually('the container ends', async () => hasEnded(), Boolean)
       return program.exited
     },
   }

@@ -5,14 +5,14 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Test } from 'uvu'
 import * as assert from 'uvu/assert'
+import { eventually } from '../../support/hang.ts'
 import { skipUnless } from '../../support/peers.ts'
 import { createHosts, type Host, type Hosts, hasHosts } from '../support/hosts.ts'
-import { eventually, root } from '../support/processes.ts'
+import { root } from '../support/processes.ts'
 import {
   buildImage,
   type Container,
   type Image,
-  PATIENCE_MS,
   type Service,
   servicesOf,
   startContainer,
@@ -39,7 +39,7 @@ function up(name: string, service: Service): Container {
 
 /** Waits for the line first, because each health check is a process. */
 async function healthy(container: Container): Promise<Container> {
-  await container.line(/^ready/, PATIENCE_MS)
+  await container.line(/^ready/)
   assert.is(await container.untilHealth(0), 'ready')
   return container
 }
@@ -160,7 +160,6 @@ async function threeNodes(): Promise<void> {
     'the node waits for NATS',
     async () => early.errors.join(),
     (log) => /nats/i.test(log),
-    PATIENCE_MS,
   )
   assert.match(await early.untilHealth(1), 'not ready: Samsa is still starting')
   assert.is(await early.end('SIGTERM'), 130)
@@ -217,7 +216,7 @@ async function besideContainers(): Promise<void> {
     command: command.replace('$ samsa ', ''),
     environment: { SAMSA_CONTAINER: '' },
   })
-  await samsa.line(/in containers/, PATIENCE_MS)
+  await samsa.line(/in containers/)
   assert.equal(samsa.lines.slice(1), shown)
   assert.equal(await brokersAt(`${HOST}:19092`), [`${HOST}:19092`])
   assert.equal(await brokersAt('localhost:9092', hostOf(HOST).run), ['localhost:9092'])

@@ -37,7 +37,7 @@ export function createProject(folder: string): Project {
   mkdirSync(folder, { recursive: true })
   const write = (file: string, text: string) => writeFileSync(join(folder, file), text)
   write('package.json', JSON.stringify({ name: 'project', version: '1.0.0', private: true }))
-  const within = { cwd: folder, timeoutMs: 600_000 }
+  const within = { cwd: folder }
   return {
     folder,
     write,

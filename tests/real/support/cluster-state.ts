@@ -1,10 +1,12 @@
 /** Leaders and in-sync replicas as clients see them, read with kcat, which starts fast. */
-import { eventually, run } from './processes.ts'
+
+import { eventually } from '../../support/hang.ts'
+import { run } from './processes.ts'
 
 export type PartitionSeen = { partition: number; leader: number; isrs: { id: number }[] }
 
 export async function partitionsOf(bootstrap: string, topic: string): Promise<PartitionSeen[]> {
-  const lines = await run('kcat', ['-L', '-J', '-b', bootstrap, '-t', topic], { timeoutMs: 20_000 })
+  const lines = await run('kcat', ['-L', '-J', '-b', bootstrap, '-t', topic])
   const { topics } = JSON.parse(lines.join('')) as {
     topics: { topic: string; partitions: PartitionSeen[] }[]
   }
@@ -20,5 +22,4 @@ export const inSync = (bootstrap: string, topic: string, replicas: number) =>
     `every ISR of ${topic} has ${replicas} members`,
     () => partitionsOf(bootstrap, topic),
     (seen) => seen.length > 0 && seen.every(({ isrs }) => isrs.length === replicas),
-    60_000,
   )

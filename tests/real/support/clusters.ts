@@ -6,6 +6,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { until } from '../../support/hang.ts'
 import { freePorts } from '../../support/ports.ts'
 import { samsaArgs } from '../../support/samsa.ts'
 import { last, type Program, run, start } from './processes.ts'
@@ -13,7 +14,7 @@ import { last, type Program, run, start } from './processes.ts'
 /** Runs `samsa start` on free ports. */
 export async function startEmbedded(...args: string[]) {
   const program = last(start(process.execPath, [...samsaArgs, 'start', '--port', '0', ...args]))
-  const ready = await program.line(/^ready/, 60_000)
+  const ready = await program.line(/^ready/)
   const bootstrap = /bootstrap\.servers=(\S+)/.exec(ready)?.[1]
   if (bootstrap === undefined) throw new Error(`no bootstrap.servers in: ${ready}`)
   return {
@@ -156,16 +157,13 @@ export const combined = (count: number): Layout[] =>
 
 async function reachable(port: number) {
   const { connect } = await import('node:net')
-  for (let tries = 0; tries < 100; tries++) {
-    const open = await new Promise<boolean>((resolve) => {
+  const isOpen = () =>
+    new Promise<boolean>((resolve) => {
       const socket = connect(port, '127.0.0.1', () => {
         socket.destroy()
         resolve(true)
       })
       socket.on('error', () => resolve(false))
     })
-    if (open) return
-    await new Promise((resolve) => setTimeout(resolve, 50))
-  }
-  throw new Error(`nothing listens on port ${port}`)
+  await until(isOpen, `a server on port ${port}`)
 }

@@ -115,7 +115,7 @@ export function createHosts(names: string[], path: string): Hosts {
       address: addressOf(at),
       folder: (of) => (of === '/etc/samsa' ? join(etc, 'samsa') : join(lib, 'samsa')),
       start: (script) => last(start('ip', inside(`exec ${script.trim()}`), { env })),
-      run: (script) => run('ip', inside(script), { env, timeoutMs: 60_000 }),
+      run: (script) => run('ip', inside(script), { env }),
       lose(to) {
         // A link-layer address on the bridge that no host has.
         const nobody = ['lladdr', '02:00:00:00:00:01', 'nud', 'permanent']

@@ -10,7 +10,7 @@ export function manyTools(): (type: string, ...args: string[]) => Promise<string
   return async (type, ...args) => {
     const from = jvm.lines.length
     jvm.child.stdin?.write(`org.apache.kafka.tools.${type} ${args.join(' ')}\n`)
-    await jvm.line(new RegExp(`^done ${++count}$`), 180_000)
+    await jvm.line(new RegExp(`^done ${++count}$`))
     return jvm.lines.slice(from, -1)
   }
 }

@@ -1,7 +1,8 @@
 /** Child processes of tests: they are started, read line by line, and always ended. */
-import { type ChildProcess, spawn } from 'node:child_process'
+import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
+import { HANG_MS, hangError, sleep, within } from '../../support/hang.ts'
 
 export const root = fileURLToPath(new URL('../../../', import.meta.url))
 
@@ -10,11 +11,13 @@ export type Program = {
   lines: string[]
   errors: string[]
   /** Resolves with the first line of standard output that matches, including earlier lines. */
-  line(pattern: RegExp, timeoutMs?: number): Promise<string>
+  line(pattern: RegExp): Promise<string>
   exited: Promise<number | null>
-  /** Sends SIGTERM, and SIGKILL after twenty seconds. */
+  /** Sends SIGTERM, and waits for the end. */
   stop(): Promise<number | null>
 }
+
+type Options = { cwd?: string; env?: NodeJS.ProcessEnv; input?: string | Buffer }
 
 const running = new Set<ChildProcess>()
 const lasting = new WeakSet<ChildProcess>()
@@ -33,14 +36,11 @@ export async function endScenario(): Promise<void> {
   const left = [...running].filter((child) => !lasting.has(child))
   const ended = left.map((child) => new Promise((resolve) => child.once('close', resolve)))
   for (const child of left) child.kill('SIGKILL')
+  // Their children may hold the output open for ever. The runner ends those with the suite.
   await Promise.race([Promise.all(ended), sleep(10_000)])
 }
 
-export function start(
-  command: string,
-  args: string[],
-  options: { cwd?: string; env?: NodeJS.ProcessEnv; input?: string | Buffer } = {},
-): Program {
+export function start(command: string, args: string[], options: Options = {}): Program {
   const child = spawn(command, args, {
     cwd: options.cwd ?? root,
     env: { ...process.env, ...options.env },
@@ -66,44 +66,43 @@ export function start(
   })
   exited.catch(() => {})
 
-  return {
+  const program: Program = {
     child,
     lines,
     errors,
     exited,
-    line: (pattern, timeoutMs = 30_000) =>
-      new Promise((resolve, reject) => {
-        const failed = (why: string) =>
-          reject(
-            new Error(
-              `${why} for ${pattern} from ${command} ${args.join(' ')}\n${lines.slice(-20).join('\n')}\n${errors.slice(-20).join('\n')}`,
-            ),
-          )
+    line(pattern) {
+      const what = () => `${pattern} from ${shown(program)}`
+      const found = new Promise<string>((resolve, reject) => {
         const look = () => {
-          const found = lines.find((line) => pattern.test(line))
-          if (found === undefined && child.exitCode === null && child.signalCode === null) return
+          const line = lines.find((each) => pattern.test(each))
+          if (line === undefined && running.has(child)) return
           waiting.delete(look)
-          clearTimeout(timer)
-          if (found !== undefined) resolve(found)
-          else failed(`ended with ${child.exitCode ?? child.signalCode} while waiting`)
+          const end = child.exitCode ?? child.signalCode
+          if (line !== undefined) resolve(line)
+          else reject(new Error(`ended with ${end} while waiting for ${what()}`))
         }
-        const timer = setTimeout(() => {
-          waiting.delete(look)
-          failed(`${timeoutMs} ms passed while waiting`)
-        }, timeoutMs)
         waiting.add(look)
         look()
-      }),
-    stop: () => {
-      if (child.exitCode === null && child.signalCode === null) {
-        child.kill('SIGTERM')
-        const timer = setTimeout(() => child.kill('SIGKILL'), 20_000)
-        exited.finally(() => clearTimeout(timer)).catch(() => {})
-      }
-      return exited
+      })
+      return within(what, found)
+    },
+    stop() {
+      child.kill('SIGTERM')
+      return endOf(program)
     },
   }
+  return program
 }
+
+const shown = ({ child, lines, errors }: Program): string =>
+  [child.spawnargs.join(' '), ...lines.slice(-30), ...errors.slice(-30)].join('\n')
+
+/** Waits for the exit code. At the hang limit, it kills the program and fails. */
+export const endOf = (program: Program): Promise<number | null> =>
+  within(() => `the end of ${shown(program)}`, program.exited).finally(() =>
+    program.child.kill('SIGKILL'),
+  )
 
 function collect(stream: NodeJS.ReadableStream, into: string[], told: () => void) {
   let rest = ''
@@ -121,58 +120,34 @@ function collect(stream: NodeJS.ReadableStream, into: string[], told: () => void
   })
 }
 
-/** Runs a program to its end. Fails with its output unless it exits with 0. */
+/**
+ * Runs a program to its end. Fails with its output unless it exits with 0.
+ *
+ * @param options.isUnlimited for a measurement that may outlast the hang limit
+ */
 export async function run(
   command: string,
   args: string[],
-  options: {
-    cwd?: string
-    env?: NodeJS.ProcessEnv
-    input?: string | Buffer
-    timeoutMs?: number
-  } = {},
+  options: Options & { isUnlimited?: boolean } = {},
 ): Promise<string[]> {
   const program = start(command, args, { input: '', ...options })
-  const timeoutMs = options.timeoutMs ?? 120_000
-  const timer = setTimeout(() => program.child.kill('SIGKILL'), timeoutMs)
-  const code = await program.exited
-  clearTimeout(timer)
-  if (code !== 0) {
-    throw new Error(
-      `${command} ${args.join(' ')} ended with ${code ?? program.child.signalCode}\n${program.lines.slice(-30).join('\n')}\n${program.errors.slice(-30).join('\n')}`,
-    )
-  }
+  const code = await (options.isUnlimited ? program.exited : endOf(program))
+  if (code !== 0)
+    throw new Error(`ended with ${code ?? program.child.signalCode}: ${shown(program)}`)
   return program.lines
+}
+
+/** Runs a program to its end, whatever its exit code. This process stands still meanwhile. */
+export function runSync(command: string, args: string[], env: NodeJS.ProcessEnv = {}) {
+  const options = { cwd: root, env: { ...process.env, ...env }, encoding: 'utf8' } as const
+  const ended = spawnSync(command, args, { ...options, timeout: HANG_MS, killSignal: 'SIGKILL' })
+  if (ended.error === undefined) return ended
+  if (!ended.error.message.includes('ETIMEDOUT')) throw ended.error
+  throw hangError(`the end of ${[command, ...args].join(' ')}\n${ended.stdout}\n${ended.stderr}`)
 }
 
 /** The resident memory, which Linux reports as VmRSS. */
 export function residentBytes({ child }: Program): number {
   const status = readFileSync(`/proc/${child.pid}/status`, 'utf8')
   return Number(/VmRSS:\s+(\d+)/.exec(status)![1]) * 1024
-}
-
-export const sleep = (ms: number) => new Promise<void>((resolve) => setTimeout(resolve, ms))
-
-/** Repeats a query until its answer is accepted. A failure contains the last answer. */
-export async function eventually<T>(
-  what: string,
-  ask: () => Promise<T>,
-  good: (answer: T) => boolean,
-  timeoutMs = 30_000,
-): Promise<T> {
-  const deadline = performance.now() + timeoutMs
-  let last: unknown
-  while (performance.now() < deadline) {
-    try {
-      const answer = await ask()
-      if (good(answer)) return answer
-      last = answer
-    } catch (why) {
-      last = why
-    }
-    await sleep(100)
-  }
-  throw new Error(
-    `${what}: not within ${timeoutMs} ms; last: ${last instanceof Error ? last.message : JSON.stringify(last)}`,
-  )
 }

@@ -3,8 +3,9 @@ import { cpSync, mkdtempSync, readdirSync, readFileSync, symlinkSync, writeFileS
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseProperties } from '../../../runtime/config/properties.ts'
+import { eventually } from '../../support/hang.ts'
 import { freePorts } from '../../support/ports.ts'
-import { eventually, type Program, root, start } from './processes.ts'
+import { type Program, root, start } from './processes.ts'
 
 export type ProcfileCopy = {
   folder: string
@@ -74,7 +75,6 @@ export async function killed(program: Program, id: number) {
     `node ${id} is ready again`,
     async () => program.lines.filter((line) => ready.test(line)).map(pidOf),
     (pids) => pids.at(-1) !== before,
-    60_000,
   ).catch((why: Error) => {
     const output = program.lines.filter((line) => line.includes(`node${id}.1`)).slice(-10)
     throw new Error(`${why.message}\n${output.join('\n')}`)

@@ -2,8 +2,8 @@
 import { type Client, openClient } from '../../../runtime/client/client.ts'
 import { askCoordinator } from '../../../runtime/client/groups.ts'
 import { ShareGroupHeartbeat } from '../../../transport/schemas/76-share-group-heartbeat.ts'
+import { eventually } from '../../support/hang.ts'
 import { type RawMember, rawMember } from '../../unit/actors/share-partition/member.ts'
-import { eventually } from './processes.ts'
 
 const identity = { groupId: 'jobs', memberId: 'd29ya2VyLW9mLWpvYnMtMQ' }
 
@@ -20,7 +20,6 @@ export const workOnce = (bootstrap: string, acknowledgements: Parameters<RawMemb
       'a partition for the worker',
       () => askCoordinator(client, 'jobs', { api: ShareGroupHeartbeat, body }, { checked() {} }),
       (answer) => answer.assignment?.topicPartitions.length === 1,
-      60_000,
     )
     const { topicId } = assignment!.topicPartitions[0]!
     const member = rawMember((api, request) => client.request(api, request, { node: 1 }), {

@@ -4,9 +4,10 @@
  */
 import { join } from 'node:path'
 import { type Kafka, Partitioners } from 'kafkajs'
+import { eventually } from '../../support/hang.ts'
 import { node24, peersFolder } from '../../support/peers.ts'
 import { javaArgs, kcatProducer } from './kafka-tools.ts'
-import { eventually, type Program, root, start } from './processes.ts'
+import { type Program, root, start } from './processes.ts'
 
 export type Topic = { bootstrap: string; kafka: Kafka; name: string; partitions: number }
 
@@ -34,7 +35,6 @@ function fed(program: Program): Writer {
         'the producer takes more',
         async () => input.writableNeedDrain,
         (full) => !full,
-        120_000,
       )
     },
     async finish() {

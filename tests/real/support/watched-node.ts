@@ -6,11 +6,12 @@ import { readFileSync } from 'node:fs'
 import { STANDARD_AUTHORIZER } from '../../../runtime/config/authorizer.ts'
 import { type Api, encodeRequest, framed, type Request } from '../../../transport/protocol/api.ts'
 import { ApiVersions } from '../../../transport/schemas/18-api-versions.ts'
+import { sleep, within } from '../../support/hang.ts'
 import { freePorts } from '../../support/ports.ts'
 import { samsaArgs } from '../../support/samsa.ts'
 import { client } from '../../unit/actors/connection/support.ts'
 import { requestOf } from '../../unit/actors/security/authorizer/requests.ts'
-import { last, sleep, start } from './processes.ts'
+import { last, start } from './processes.ts'
 
 export type WatchedNode = Awaited<ReturnType<typeof startWatched>>
 
@@ -37,7 +38,7 @@ export async function startWatched() {
       ...Object.entries(config).flatMap(([name, value]) => ['--config', `${name}=${value}`]),
     ]),
   )
-  await program.line(/^ready/, 60_000)
+  await program.line(/^ready/)
   const { pid } = program.child
   function cpuMs(): number {
     const fields = readFileSync(`/proc/${pid}/task/${pid}/stat`, 'utf8').split(') ')[1]!.split(' ')
@@ -62,14 +63,13 @@ export async function startWatched() {
     async send(port: number, bytes: Buffer, count = 1) {
       const sender = await client(port)
       const answers: (Buffer | 'closed')[] = []
-      const deadline = performance.now() + 120_000
       sender.raw(bytes)
-      const all = (async () => {
+      const reading = (async () => {
         while (answers.length < count) answers.push(await sender.next())
       })()
+      const all = within('an answer or a close', reading)
       let waitedMs = 0
       do {
-        if (performance.now() > deadline) throw new Error('neither an answer nor a close')
         await Promise.race([all, sleep(20)])
         waitedMs = Math.max(waitedMs, await askOther())
       } while (answers.length < count)

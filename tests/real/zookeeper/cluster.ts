@@ -6,10 +6,11 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type Client, openClient } from '../../../runtime/client/client.ts'
+import { HANG_MS } from '../../support/hang.ts'
 import { freePorts } from '../../support/ports.ts'
 import { samsaArgs } from '../../support/samsa.ts'
 import { startZooKeeper } from '../../support/zookeeper/real.ts'
-import { isInSync, leadsEverywhere, until, untilLoadGoesOn } from '../mixed/cluster.ts'
+import { isInSync, leadsEverywhere, untilLoadGoesOn, whileAlive } from '../mixed/cluster.ts'
 import { type Load, prepareLoad, startLoad } from '../mixed/load.ts'
 import { type Kind, kafkaArgs, processesIn } from '../mixed/nodes.ts'
 import { jaas, PASSWORD, SCRAM, writeProperties } from '../mixed/properties.ts'
@@ -40,8 +41,7 @@ const ofLoad = {
   'sasl.jaas.config': jaas('scram.Scram', 'load'),
 }
 
-export const samsa = (...args: string[]) =>
-  run(process.execPath, [...samsaArgs, ...args], { timeoutMs: 300_000 })
+export const samsa = (...args: string[]) => run(process.execPath, [...samsaArgs, ...args])
 
 export async function formatController(kind: Kind, clusterId: string, file: string) {
   const format = ['format', `--cluster-id=${clusterId}`, '--config', file]
@@ -69,7 +69,8 @@ async function createSite() {
 
 function operate(site: Site, client: Client, load: Load, { controllers, report }: Options) {
   const { nodes, fileOf, folder } = site
-  const wait = (what: string, isSo: () => Promise<boolean> | boolean) => until(nodes, what, isSo)
+  const wait = (what: string, isSo: () => Promise<boolean> | boolean) =>
+    whileAlive(nodes, what, isSo)
   const shell = (...command: string[]) =>
     run(
       'java',
@@ -87,7 +88,7 @@ function operate(site: Site, client: Client, load: Load, { controllers, report }
   async function restart(id: number, mode: Mode, kind: Kind, signal?: 'SIGKILL'): Promise<void> {
     await nodes.end(id, signal ?? 'SIGTERM')
     nodes.start(id, kind, fileOf(id, mode))
-    if (kind === 'samsa') await nodes.programOf(id).line(/^ready/, 240_000)
+    if (kind === 'samsa') await nodes.programOf(id).line(/^ready/)
     await settle(`${signal ? 'kill' : 'restart'} ${id}: ${kind}, ${mode}`)
   }
 
@@ -106,7 +107,7 @@ function operate(site: Site, client: Client, load: Load, { controllers, report }
     writeProperties(file, { ...ofLoad, ...login })
     const where = ['--bootstrap-controller', CONTROLLERS.map(site.addressOf).join()]
     if (controllers === 'samsa') {
-      const goal = ['--until', phase, '--timeout', '240']
+      const goal = ['--until', phase, '--timeout', String(HANG_MS / 1_000)]
       await samsa('migrate', 'status', ...where, '--command-config', file, ...goal)
     } else if (phase === 'dual-write') {
       const isCopied = /"kraft_metadata_offset":\d/
@@ -144,9 +145,9 @@ export async function withZooKeeperCluster(
   let hasFailed = true
   try {
     for (const id of BROKERS) nodes.start(id, 'kafka', site.fileOf(id, 'zookeeper'))
-    await until(nodes, 'Kafka starts', () => isInSync(client, BROKERS))
+    await whileAlive(nodes, 'Kafka starts', () => isInSync(client, BROKERS))
     await addUser(client, 'load')
-    await until(nodes, 'the load is prepared', () => prepareLoad(site, client))
+    await whileAlive(nodes, 'the load is prepared', () => prepareLoad(site, client))
     load = startLoad(site)
     const cluster = operate(site, client, load, options)
     await cluster.settle('start the load')

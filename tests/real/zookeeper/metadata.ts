@@ -14,15 +14,14 @@ import { setCredential } from '../../../runtime/client/users.ts'
 import { systemRandom } from '../../../runtime/system/random.ts'
 import { CreateDelegationToken } from '../../../transport/schemas/38-create-delegation-token.ts'
 import { DescribeClientQuotas } from '../../../transport/schemas/48-describe-client-quotas.ts'
+import { eventually } from '../../support/hang.ts'
 import { PASSWORD, SCRAM } from '../mixed/properties.ts'
-import { eventually } from '../support/processes.ts'
 import { BROKERS } from './properties.ts'
 
 type Cluster = { client: Client; addressOf(id: number): string }
 /** A topic, a user and a group have the same name. */
 export type Tenant = { name: string; logins: Credentials[] }
 
-const PATIENCE_MS = 120_000
 const RETENTION = new Map([['retention.ms', '86400000']])
 const QUOTA = new Map([['producer_byte_rate', 5_000_000]])
 
@@ -39,8 +38,7 @@ const aclOf = (name: string) => ({
 })
 
 /** Brokers learn of a change a moment after its answer. */
-export const soon = <T>(what: string, work: () => Promise<T>) =>
-  eventually(what, work, () => true, PATIENCE_MS)
+export const soon = <T>(what: string, work: () => Promise<T>) => eventually(what, work, () => true)
 
 export const addUser = (client: Client, user: string) =>
   setCredential(

@@ -13,18 +13,18 @@ import { systemRandom } from '../../../runtime/system/random.ts'
 import { BrokerRegistration } from '../../../transport/schemas/62-broker-registration.ts'
 import { BrokerHeartbeat } from '../../../transport/schemas/63-broker-heartbeat.ts'
 import { cpuSeconds, peakMb } from '../../bench/gauge.ts'
+import { eventually, sleep } from '../../support/hang.ts'
 import { freePorts } from '../../support/ports.ts'
 import { samsaArgs } from '../../support/samsa.ts'
 import { startZooKeeper } from '../../support/zookeeper/real.ts'
 import { CLUSTER_ID, type Kind, kafkaArgs, processesIn } from '../mixed/nodes.ts'
 import { writeProperties } from '../mixed/properties.ts'
-import { endScenario, eventually, root, sleep, start } from '../support/processes.ts'
+import { endScenario, root, start } from '../support/processes.ts'
 import { formatController } from './cluster.ts'
 import { BROKERS } from './properties.ts'
 
 const CONTROLLER = 101
 const LEVEL_OF_3_9 = 21
-const PATIENCE_MS = 900_000
 const HEARTBEAT_MS = 500
 /** The copy of fewer partitions may end between two reports. */
 const SLOW_PARTITIONS = 100_000
@@ -48,12 +48,7 @@ async function standIn(brokerId: number, controller: string, port: number) {
     logDirs: [systemRandom.uuid()],
   }
   const register = () => client.request(BrokerRegistration, registration)
-  const { brokerEpoch } = await eventually(
-    'register',
-    register,
-    (to) => to.errorCode === 0,
-    120_000,
-  )
+  const { brokerEpoch } = await eventually('register', register, (to) => to.errorCode === 0)
   let isRunning = true
   const unfencedAt = [performance.now()]
   const beating = (async () => {
@@ -126,12 +121,12 @@ export async function timeMigration(kind: Kind, partitions: number): Promise<voi
       'java',
       kafkaArgs('3.9', source, server.address, CLUSTER_ID, `${partitions}`),
     )
-    await fill.line(/^filled/, PATIENCE_MS)
+    await fill.line(/^filled/)
     const file = controllerFile(folder, address, server.address)
     await formatController(kind, CLUSTER_ID, file)
     nodes.start(CONTROLLER, kind, file)
     const status = ['migrate', 'status', '--bootstrap-controller', address, '--watch', '--json']
-    if (kind === 'samsa') await nodes.programOf(CONTROLLER).line(/^ready/, PATIENCE_MS)
+    if (kind === 'samsa') await nodes.programOf(CONTROLLER).line(/^ready/)
     const shown =
       kind === 'samsa'
         ? start(process.execPath, [...samsaArgs, ...status])
@@ -139,8 +134,8 @@ export async function timeMigration(kind: Kind, partitions: number): Promise<voi
     const brokers = await Promise.all(BROKERS.map((id) => standIn(id, address, brokerPort)))
     const pids = [nodes.programOf(CONTROLLER).child.pid!]
     const sinceRegistration = stopwatch(pids)
-    const sinceClaim = await fill.line(/^claimed/, PATIENCE_MS).then(() => stopwatch(pids))
-    await shown.line(/to DUAL_WRITE|"step": ?"dualWrite"/, PATIENCE_MS)
+    const sinceClaim = await fill.line(/^claimed/).then(() => stopwatch(pids))
+    await shown.line(/to DUAL_WRITE|"step": ?"dualWrite"/)
     console.log(`${kind}: ${partitions} partitions reach dual writes`)
     console.log(`  after the last registration: ${sinceRegistration()}`)
     console.log(`  after the claim: ${sinceClaim()}`)

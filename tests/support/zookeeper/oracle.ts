@@ -19,7 +19,7 @@ export function startOracle() {
   async function ask(...words: (string | number)[]): Promise<string[]> {
     const from = jvm.lines.length
     jvm.child.stdin?.write(`${words.join(' ')}\n`)
-    await jvm.line(new RegExp(`^done ${++count}$`), 180_000)
+    await jvm.line(new RegExp(`^done ${++count}$`))
     const lines = jvm.lines.slice(from)
     if (lines.some((line) => line.startsWith('failed: '))) throw new Error(lines.join('\n'))
     return lines.filter((line) => line.startsWith('= ')).map((line) => line.slice(2))

@@ -78,7 +78,7 @@ export async function startZooKeeper({ users, tls, properties, jvm = [] }: RealO
     rmSync(folder, { recursive: true, force: true })
   }
   // The server creates its ContainerManager after it has opened both ports.
-  await program.line(/ContainerManager/, 120_000).catch(async (error) => {
+  await program.line(/ContainerManager/).catch(async (error) => {
     await stop()
     throw error
   })

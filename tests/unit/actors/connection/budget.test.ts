@@ -30,8 +30,9 @@ import { DeleteGroups } from '../../../../transport/schemas/42-delete-groups.ts'
 import { ShareAcknowledge } from '../../../../transport/schemas/79-share-acknowledge.ts'
 import { flood, type List } from '../../../real/support/floods.ts'
 import { type FakeClock, fakeClock } from '../../../support/clock.ts'
+import { until } from '../../../support/hang.ts'
 import { naming, requestOf } from '../security/authorizer/requests.ts'
-import { serve, clock as systemClock, until } from './support.ts'
+import { serve, clock as systemClock } from './support.ts'
 
 const MIB = 1024 * 1024
 const callerOf = (node: Budgets) => ({

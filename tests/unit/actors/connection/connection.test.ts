@@ -11,7 +11,8 @@ import { Produce } from '../../../../transport/schemas/00-produce.ts'
 import { FindCoordinator } from '../../../../transport/schemas/10-find-coordinator.ts'
 import { Heartbeat } from '../../../../transport/schemas/12-heartbeat.ts'
 import { ApiVersions } from '../../../../transport/schemas/18-api-versions.ts'
-import { type Client, correlationOf, serve, until } from './support.ts'
+import { sleep, until } from '../../../support/hang.ts'
+import { type Client, correlationOf, serve } from './support.ts'
 
 type Served = Awaited<ReturnType<typeof serve>>
 const test = suite<{ served: Served }>('connections')
@@ -128,7 +129,7 @@ test('a client that does not read its answers is not read from', async ({
   let before = -1
   while (before !== host.begun.length) {
     before = host.begun.length
-    await new Promise((resolve) => setTimeout(resolve, 100))
+    await sleep(100)
   }
   assert.ok(host.begun.length < asked, 'its requests wait in its own socket')
   client.socket.resume()
@@ -143,7 +144,7 @@ test('requests that waited behind a slow one are not all answered into memory at
   const asked = 250
   for (let id = 1; id <= asked; id++) find(client, id, 'big')
   await until(() => host.held.length === 1)
-  await new Promise((resolve) => setTimeout(resolve, 200))
+  await sleep(200)
   client.socket.pause()
   host.held.shift()!()
   await null

@@ -10,7 +10,8 @@ import { FindCoordinator } from '../../../../transport/schemas/10-find-coordinat
 import { SaslHandshake } from '../../../../transport/schemas/17-sasl-handshake.ts'
 import { ApiVersions } from '../../../../transport/schemas/18-api-versions.ts'
 import { SaslAuthenticate } from '../../../../transport/schemas/36-sasl-authenticate.ts'
-import { type Client, serve, until } from './support.ts'
+import { until } from '../../../support/hang.ts'
+import { type Client, serve } from './support.ts'
 
 const users = new Map([['client', 'a secret']])
 const begin = plain((user) => users.get(user))

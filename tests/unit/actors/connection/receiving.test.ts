@@ -9,9 +9,10 @@ import { Heartbeat } from '../../../../transport/schemas/12-heartbeat.ts'
 import { tcpListener } from '../../../../transport/tcp/listener.ts'
 import { createReceiving } from '../../../../transport/tcp/receiving.ts'
 import { fakeClock } from '../../../support/clock.ts'
+import { until } from '../../../support/hang.ts'
 import { type LogLine, loggedTo } from '../../../support/logger.ts'
 import { requestOf } from '../security/authorizer/requests.ts'
-import { type Client, client, correlationOf, clock as realClock, serve, until } from './support.ts'
+import { type Client, client, correlationOf, clock as realClock, serve } from './support.ts'
 
 const MIB = 1024 * 1024
 

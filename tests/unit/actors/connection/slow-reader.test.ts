@@ -7,7 +7,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { tcpListener } from '../../../../transport/tcp/listener.ts'
 import type { Socket } from '../../../../transport/tcp/socket.ts'
-import { until, within } from '../../transport/links/patience.ts'
+import { sleep, until, within } from '../../../support/hang.ts'
 import { clock } from './support.ts'
 
 const mebibyte = 1024 * 1024
@@ -85,7 +85,7 @@ test('a client that continues reading is not idle', async () => {
   const { read, readUpTo, close } = await sending(300)
   for (let mebibytes = 2; mebibytes <= 48; mebibytes += 2) {
     await readUpTo(mebibytes * mebibyte)
-    await new Promise((resolve) => setTimeout(resolve, 50))
+    await sleep(50)
   }
   assert.is(read(), answerBytes)
   await close()

@@ -224,7 +224,3 @@ export async function client(
 
 export const correlationOf = (frame: Buffer | 'closed'): number | 'closed' =>
   frame === 'closed' ? frame : frame.readInt32BE(0)
-
-export async function until(what: () => boolean): Promise<void> {
-  while (!what()) await new Promise((resolve) => setTimeout(resolve, 2))
-}

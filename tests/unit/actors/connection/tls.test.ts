@@ -2,14 +2,14 @@
 
 import { X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
-import { setTimeout } from 'node:timers/promises'
 import { connect } from 'node:tls'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createAuthority } from '../../../../runtime/embedded/kit/security/certificate.ts'
 import { FindCoordinator } from '../../../../transport/schemas/10-find-coordinator.ts'
 import { Heartbeat } from '../../../../transport/schemas/12-heartbeat.ts'
-import { type Client, correlationOf, serve, until } from './support.ts'
+import { sleep, until } from '../../../support/hang.ts'
+import { type Client, correlationOf, serve } from './support.ts'
 
 const authority = createAuthority()
 const own = authority.issue('broker')
@@ -122,7 +122,7 @@ test('requests of all sizes arrive whole and in order, also after the client was
     client.ask(FindCoordinator, 3, 1, { key, keyType: 0, coordinatorKeys: [] })
   await until(() => served.host.held.length === 1)
   // The connection is muted once 256 requests wait behind the held one.
-  await setTimeout(100)
+  await sleep(100)
   served.host.held[0]?.()
   await until(() => served.host.begun.length > keys.length)
   assert.ok(keys.every((key, at) => served.host.begun[at + 1] === `find ${key}`))

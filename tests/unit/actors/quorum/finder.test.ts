@@ -5,6 +5,8 @@ import { findQuorum } from '../../../../runtime/node/quorum-finder.ts'
 import { systemClock } from '../../../../runtime/system/clock.ts'
 import { silentLogger } from '../../../../runtime/system/logging.ts'
 import { LinkError } from '../../../../transport/links/link.ts'
+import { fakeClock } from '../../../support/clock.ts'
+import { until } from '../../../support/hang.ts'
 
 test('the finder asks again if the leader that it found has ended', async () => {
   const answers = [[1], [], [2]]
@@ -12,12 +14,13 @@ test('the finder asks again if the leader that it found has ended', async () => 
     ...{ self: { nodeId: 3, incarnationId: '' }, isUp: () => true, inboxes: undefined },
     askBootstrapServer: async () => answers.shift() ?? [2],
   }
-  const finder = findQuorum(['127.0.0.1:1'], { clock: systemClock, log: silentLogger, link })
+  const clock = fakeClock()
+  const finder = findQuorum(['127.0.0.1:1'], { clock, log: silentLogger, link })
   const seen = new Set<string>()
   try {
-    for (const until = Date.now() + 30_000; Date.now() < until && !seen.has('2'); ) {
+    for (let passedMs = 0; passedMs < 30_000 && !seen.has('2'); passedMs += 20) {
       seen.add(finder.ids().join())
-      await new Promise((done) => setTimeout(done, 20))
+      await clock.advance(20)
     }
     assert.equal([...seen], ['', '1', '2'])
   } finally {
@@ -41,9 +44,7 @@ test('nodes are found over the link where no address is known, whatever their id
   }
   const finder = findQuorum([], { clock: systemClock, log: silentLogger, link })
   try {
-    for (const until = Date.now() + 10_000; Date.now() < until && finder.ids().length === 0; ) {
-      await new Promise((done) => setTimeout(done, 20))
-    }
+    await until(() => finder.ids().length > 0)
     assert.equal(finder.ids(), [3000, 3001])
     assert.is(asked.has(1), false, 'it does not ask itself')
     assert.ok(Math.max(...asked) < 4096, 'it goes no further')

@@ -21,6 +21,7 @@ import { memoryNetwork } from '../../../../transport/links/memory/memory.ts'
 import { linkOver } from '../../../../transport/links/rpc.ts'
 import type { MetadataRecord } from '../../../../transport/records/metadata.ts'
 import { javaArgs } from '../../../real/support/kafka-tools.ts'
+import { NEVER_MS, until } from '../../../support/hang.ts'
 import { skipUnless } from '../../../support/peers.ts'
 import { config, directoryOf, record, voterOf } from './support/quorum-world.ts'
 
@@ -69,7 +70,8 @@ async function run(id: number): Promise<Running> {
     random: systemRandom,
     logger: silentLogger,
     halt,
-    config: { ...config, fetchSnapshotMaxBytes: 1024, retentionBytes: 1 },
+    // The prober finds a killed leader. No other election may come between the steps of the test.
+    config: { ...config, fetchTimeoutMs: NEVER_MS, fetchSnapshotMaxBytes: 1024, retentionBytes: 1 },
     prober: createProber({ link, clock, random: systemRandom, intervalMs: 50, graceMs: 150, halt }),
   })
   serveQuorum(quorum)
@@ -102,14 +104,6 @@ async function run(id: number): Promise<Running> {
       store.abandon()
       release()
     },
-  }
-}
-
-async function until(holds: () => boolean): Promise<void> {
-  const deadline = Date.now() + 8_000
-  while (!holds()) {
-    if (Date.now() > deadline) throw new Error(`not in time: ${holds}`)
-    await new Promise((done) => setTimeout(done, 5))
   }
 }
 

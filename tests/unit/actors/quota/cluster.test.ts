@@ -10,8 +10,8 @@ import { DeleteTopics } from '../../../../transport/schemas/20-delete-topics.ts'
 import { CreatePartitions } from '../../../../transport/schemas/37-create-partitions.ts'
 import { DescribeClientQuotas } from '../../../../transport/schemas/48-describe-client-quotas.ts'
 import { AlterClientQuotas } from '../../../../transport/schemas/49-alter-client-quotas.ts'
-import { eventually } from '../../../real/support/processes.ts'
 import { dialRaw } from '../../../real/support/raw.ts'
+import { eventually } from '../../../support/hang.ts'
 import { entryOf, filterOf, type Names, setQuotas, type Values } from './support.ts'
 
 let cluster: Cluster

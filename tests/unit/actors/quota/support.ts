@@ -5,8 +5,8 @@ import { createImage } from '../../../../actors/metadata/create-image.ts'
 import type { Client } from '../../../../runtime/client/client.ts'
 import { DescribeClientQuotas } from '../../../../transport/schemas/48-describe-client-quotas.ts'
 import { AlterClientQuotas } from '../../../../transport/schemas/49-alter-client-quotas.ts'
-import { eventually } from '../../../real/support/processes.ts'
 import { fakeClock } from '../../../support/clock.ts'
+import { eventually } from '../../../support/hang.ts'
 
 /** Names by entity type. null is the default. */
 export type Names = Record<string, string | null>

@@ -7,7 +7,7 @@ import { describeLogDirs } from '../../../../actors/apis/35-describe-log-dirs.ts
 import { errorName } from '../../../../transport/protocol/errors.ts'
 import { AlterReplicaLogDirs } from '../../../../transport/schemas/34-alter-replica-log-dirs.ts'
 import { DescribeLogDirs } from '../../../../transport/schemas/35-describe-log-dirs.ts'
-import { until } from '../../runtime/storage/support.ts'
+import { until } from '../../../support/hang.ts'
 import { change } from './changes.ts'
 import { producedError, produceTo } from './clients.ts'
 import { batchOf, type Rig, withBrokers } from './rig.ts'
@@ -55,12 +55,13 @@ function brokerOf(rig: Rig) {
     return topicId
   }
   /** Syncs take real time. */
-  async function moved() {
-    while (rig.node(1).store.get({ topic: 'orders', partition: 0 })?.future !== undefined) {
-      await new Promise((resolve) => setTimeout(resolve, 2))
+  const moved = () =>
+    until(async () => {
+      if (rig.node(1).store.get({ topic: 'orders', partition: 0 })?.future === undefined)
+        return true
       await rig.clock.advance(5)
-    }
-  }
+      return false
+    }, 'the end of the move')
   return { rig, own, spare, move, described, write, create, moved }
 }
 
@@ -118,10 +119,10 @@ test("a request gets Kafka's errors", () =>
     assert.is(await move(spare, 'x'.repeat(213)), 'UNKNOWN_TOPIC_OR_PARTITION')
     await move(spare)
     rmSync(spare, { recursive: true })
-    await until('the directory has failed', () => {
+    await until(() => {
       void rig.node(1).store.checkpointRecoveryPoints()
       return rig.node(1).store.hasOfflineDirectory()
-    })
+    }, 'the directory has failed')
     assert.equal([await move(spare), await move(own)], ['KAFKA_STORAGE_ERROR', 'NONE'])
   }))
 

@@ -36,6 +36,7 @@ import type { MetadataRecord } from '../../../../transport/records/metadata.ts'
 import { encodeBatch, type NewBatch } from '../../../../transport/records/records.ts'
 import { type FakeClock, fakeClock } from '../../../support/clock.ts'
 import { SystemError, withFaults } from '../../../support/disk.ts'
+import { sleep } from '../../../support/hang.ts'
 import { loggerTo } from '../../../support/logger.ts'
 import { countingRandom } from '../../runtime/storage/support.ts'
 import { directoryOf, fencing } from './changes.ts'
@@ -231,7 +232,7 @@ export async function withBrokers(
   } finally {
     for (const node of nodes.values()) node.kill()
     for (const directories of opened) directories.release()
-    await new Promise((resolve) => setTimeout(resolve, 5))
+    await sleep(5)
     rmSync(root, { recursive: true, force: true })
   }
 

@@ -17,7 +17,7 @@ import { CreateDelegationToken } from '../../../../transport/schemas/38-create-d
 import { RenewDelegationToken } from '../../../../transport/schemas/39-renew-delegation-token.ts'
 import { IncrementalAlterConfigs } from '../../../../transport/schemas/44-incremental-alter-configs.ts'
 import { AlterUserScramCredentials } from '../../../../transport/schemas/51-alter-user-scram-credentials.ts'
-import { eventually } from '../../../real/support/processes.ts'
+import { eventually } from '../../../support/hang.ts'
 import { loggerTo } from '../../../support/logger.ts'
 import {
   admin,

@@ -4,7 +4,7 @@ import { saltPassword, scramMechanisms } from '../../../../actors/security/scram
 import { type Client, openClient } from '../../../../runtime/client/client.ts'
 import { securityOf } from '../../../../runtime/client/security.ts'
 import { type Cluster, type ClusterOptions, startCluster } from '../../../../runtime/index.ts'
-import { eventually } from '../../../real/support/processes.ts'
+import { eventually } from '../../../support/hang.ts'
 
 export const tokenSecret = 'the key of all tokens'
 

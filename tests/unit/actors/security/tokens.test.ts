@@ -9,7 +9,7 @@ import { CreateDelegationToken as Create } from '../../../../transport/schemas/3
 import { RenewDelegationToken as Renew } from '../../../../transport/schemas/39-renew-delegation-token.ts'
 import { ExpireDelegationToken as Expire } from '../../../../transport/schemas/40-expire-delegation-token.ts'
 import { DescribeDelegationToken as Describe } from '../../../../transport/schemas/41-describe-delegation-token.ts'
-import { eventually } from '../../../real/support/processes.ts'
+import { eventually } from '../../../support/hang.ts'
 import {
   admin,
   clientOf,

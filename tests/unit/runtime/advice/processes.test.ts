@@ -19,7 +19,7 @@ const clusterId = 'AAAAAAAAQACAAAAAAAAAAQ'
 let cluster: ProcessCluster
 let client: Client
 const folder = (id: number) => join(cluster.folder, `data-${id}`)
-const ready = (id: number) => cluster.node(id).program!.line(/^ready/, 60_000)
+const ready = (id: number) => cluster.node(id).program!.line(/^ready/)
 
 test.before(async () => {
   cluster = await startProcesses(combined(3), { 'default.replication.factor': '3' })

@@ -4,8 +4,8 @@ import { chmodSync, mkdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import * as assert from 'uvu/assert'
-import { eventually } from '../../../real/support/processes.ts'
 import { realSuite } from '../../../real/support/real-suite.ts'
+import { eventually } from '../../../support/hang.ts'
 import { createTopic, kafkaOf, readAll } from '../embedded/cluster/support/clients.ts'
 import { lastWords, samsa, scratch, serving, toldOn, within } from './support/limited.ts'
 
@@ -75,7 +75,6 @@ onVolumes('a full disk keeps all acknowledged records', async () => {
     'the cluster serves again, with more space',
     async () => program.lines.filter(isReady),
     (ready) => ready.length === 2,
-    60_000,
   )
   const [line] = toldOn(program)
   assert.match(line ?? '', `log directory ${join(data, 'node-1')} failed: No space left on device`)

@@ -12,9 +12,10 @@ import { probe } from '../../../../machines/probe.ts'
 import { openInspector } from '../../../../runtime/cli/inspect/inspector.ts'
 import type { StatelyMessage } from '../../../../runtime/cli/inspect/stately.ts'
 import { silentLogger } from '../../../../runtime/system/logging.ts'
-import { eventually, start } from '../../../real/support/processes.ts'
+import { start } from '../../../real/support/processes.ts'
 import { realSuite } from '../../../real/support/real-suite.ts'
 import { fakeClock } from '../../../support/clock.ts'
+import { eventually } from '../../../support/hang.ts'
 import { samsaArgs } from '../../../support/samsa.ts'
 
 const test = realSuite('the inspector')

@@ -5,8 +5,9 @@ import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import * as assert from 'uvu/assert'
-import { eventually, type Program, start } from '../../../real/support/processes.ts'
+import { type Program, start } from '../../../real/support/processes.ts'
 import { realSuite } from '../../../real/support/real-suite.ts'
+import { eventually, sleep } from '../../../support/hang.ts'
 import { freePorts } from '../../../support/ports.ts'
 import { samsaFile } from '../../../support/samsa.ts'
 
@@ -27,7 +28,6 @@ const within = (port: number, serving: boolean) =>
     `port ${port} ${serving ? 'serves' : 'is free'}`,
     () => isServing(port),
     (now) => now === serving,
-    30_000,
   )
 
 /** Creates a project with the command `samsa` and this npm script. */
@@ -72,7 +72,7 @@ test('a command in the background continues when its shell ends', async () => {
   for (const { child } of ended) {
     if (child.exitCode === null) await new Promise((resolve) => child.once('exit', resolve))
   }
-  await new Promise((resolve) => setTimeout(resolve, 1_500))
+  await sleep(1_500)
   assert.ok(await isServing(first))
   assert.ok(await isServing(second))
   for (const name of ['first', 'second']) {

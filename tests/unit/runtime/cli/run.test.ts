@@ -70,7 +70,7 @@ test('with --schema-registry, the command finds it, and the control port can bre
 test('a signal is forwarded to the command, and a killed command gives the exit code that shells use', async () => {
   const trap = `trap 'echo told; exit 3' TERM; echo waits; while :; do sleep 0.1; done`
   const program = samsa('--brokers', '1', '--', 'sh', '-c', trap)
-  await program.line(/waits/, 60_000)
+  await program.line(/waits/)
   program.child.kill('SIGTERM')
   assert.is(await program.exited, 3)
   assert.equal(program.lines, ['waits', 'told'])

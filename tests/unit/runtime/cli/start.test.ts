@@ -8,9 +8,10 @@ import { dirname, join } from 'node:path'
 import { Kafka, logLevel } from 'kafkajs'
 import * as assert from 'uvu/assert'
 import { ApiVersions } from '../../../../transport/schemas/18-api-versions.ts'
-import { eventually, start } from '../../../real/support/processes.ts'
+import { start } from '../../../real/support/processes.ts'
 import { dialRaw } from '../../../real/support/raw.ts'
 import { realSuite } from '../../../real/support/real-suite.ts'
+import { eventually } from '../../../support/hang.ts'
 import { samsaArgs } from '../../../support/samsa.ts'
 
 const test = realSuite('samsa start')
@@ -78,7 +79,7 @@ test('the ready line names the console, and a port that is taken does not stop t
   )
   const [, registry, control, url] =
     /schema.registry.url=(\S+) {2}control=(\S+) {2}console=(\S+)$/.exec(
-      await program.line(/^ready/, 60_000),
+      await program.line(/^ready/),
     )!
   assert.equal(await (await fetch(`${registry}/subjects`)).json(), [])
   taken.close()
@@ -106,7 +107,7 @@ test('--no-console opens no port, and its options are refused then', async () =>
     '--allow-host has no effect',
   )
   const program = here('--brokers', '1', '--no-console')
-  assert.match(await program.line(/^ready/, 60_000), /^ready {2}bootstrap\.servers=\S+$/)
+  assert.match(await program.line(/^ready/), /^ready {2}bootstrap\.servers=\S+$/)
   await ctrlC(program)
 })
 
@@ -114,7 +115,7 @@ test('--kafka-version offers an older release, and refuses one that does not exi
   const line = await refused(here('--kafka-version', '3.10'))
   assert.match(line, "--kafka-version: there is no '3.10'; choose 2.8, 3.0, 3.1")
   const program = here('--brokers', '1', '--kafka-version', '2.8')
-  const client = await dialRaw(bootstrapOf(await program.line(/^ready/, 60_000)))
+  const client = await dialRaw(bootstrapOf(await program.line(/^ready/)))
   const { apiKeys } = await client.send(ApiVersions, 0, {
     ...{ clientSoftwareName: '', clientSoftwareVersion: '' },
     ...{ clusterId: null, nodeId: -1 },
@@ -126,7 +127,7 @@ test('--kafka-version offers an older release, and refuses one that does not exi
 
 test('a folder of another process or of another cluster is refused', async () => {
   const first = here('--brokers', '1')
-  await first.line(/^ready/, 60_000)
+  await first.line(/^ready/)
   const used = await refused(here('--brokers', '1'))
   assert.match(used, `process ${first.child.pid}`)
   await ctrlC(first)
@@ -140,14 +141,14 @@ test('--data keeps records over Ctrl-C and the next start', async () => {
   const kafka = (line: string) =>
     new Kafka({ brokers: [bootstrapOf(line)], logLevel: logLevel.NOTHING })
   const before = here('--brokers', '1')
-  const producer = kafka(await before.line(/^ready/, 60_000)).producer()
+  const producer = kafka(await before.line(/^ready/)).producer()
   await producer.connect()
   await producer.send({ topic: 'kept', messages: written.map((value) => ({ value })) })
   await producer.disconnect()
   await ctrlC(before)
 
   const after = here('--brokers', '1')
-  const ready = await after.line(/^ready/, 60_000)
+  const ready = await after.line(/^ready/)
   const consumer = kafka(ready).consumer({ groupId: 'readers', maxWaitTimeInMs: 100 })
   const read: string[] = []
   await consumer.connect()
@@ -171,7 +172,7 @@ test('--ephemeral --json with a dedicated controller prints one object per line,
   const program = samsa(
     ...['--brokers', '1', '--controllers', '1', '--port', '0', '--ephemeral', '--json'],
   )
-  await program.line(/"event":"ready"/, 60_000)
+  await program.line(/"event":"ready"/)
   assert.is.not(readdirSync(folder).length, 0)
   await ctrlC(program)
   const events = program.lines.map((line) => JSON.parse(line))
@@ -189,7 +190,7 @@ test('--ephemeral --json with a dedicated controller prints one object per line,
 
 test('--ephemeral also leaves no folder if a node fails', async () => {
   const program = samsa('--brokers', '1', '--port', '0', '--ephemeral')
-  await program.line(/^ready/, 60_000)
+  await program.line(/^ready/)
   const [data] = readdirSync(folder).filter((name) => name.startsWith('samsa'))
   rmSync(join(folder, data!, 'node-1'), { recursive: true })
   const line = await failed(program)
@@ -200,7 +201,7 @@ test('--ephemeral also leaves no folder if a node fails', async () => {
 
 test('a cluster whose log output was closed still stops cleanly', async () => {
   const program = here('--brokers', '1', '--log-level', 'info')
-  await program.line(/^ready/, 60_000)
+  await program.line(/^ready/)
   program.child.stderr!.destroy()
   program.child.kill('SIGHUP')
   assert.is(await program.exited, 0)
@@ -221,9 +222,9 @@ test('--json also prints a failure as an object', async () => {
 
 test('with --security, it writes what kcat and Kafka’s tools need to log in', async () => {
   const program = here('--brokers', '1', '--security', 'sasl_ssl')
-  const line = await program.line(/^clients/, 60_000)
+  const line = await program.line(/^clients/)
   const [, kcat = '', java = ''] = /kcat -F (\S+) {2}--command-config (\S+)/.exec(line) ?? []
-  await program.line(/^login .* admin, with the password admin-secret$/, 60_000)
+  await program.line(/^login .* admin, with the password admin-secret$/)
   const asked = ['topics', '--command-config', java, '--json']
   assert.match(readFileSync(kcat, 'utf8'), /^sasl\.mechanisms=PLAIN$/m)
   const listed = start(process.execPath, [
@@ -239,7 +240,7 @@ test('with --security, it writes what kcat and Kafka’s tools need to log in', 
 
 test('the password of a temporary cluster is in a folder that nobody else can make or read', async () => {
   const program = samsa('--port', '0', '--ephemeral', '--brokers', '1', '--security', 'sasl_ssl')
-  const line = await program.line(/^clients/, 60_000)
+  const line = await program.line(/^clients/)
   const [, kcat = ''] = /kcat -F (\S+)/.exec(line) ?? []
   const own = dirname(kcat)
   assert.match(own, /samsa-\w{6}$/)

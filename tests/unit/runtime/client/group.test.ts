@@ -17,7 +17,7 @@ import { produce } from '../../../../runtime/client/produce.ts'
 import { createTopic } from '../../../../runtime/client/topics.ts'
 import { type Cluster, startCluster } from '../../../../runtime/index.ts'
 import { ZERO_UUID } from '../../../../transport/protocol/schema.ts'
-import { eventually } from '../../../real/support/processes.ts'
+import { eventually } from '../../../support/hang.ts'
 import { kafkaOf } from '../embedded/cluster/support/clients.ts'
 
 const test = suite<{ cluster: Cluster; client: Client }>('groups of the client')

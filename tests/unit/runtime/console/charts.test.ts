@@ -15,8 +15,8 @@ import {
 import { ShareFetch } from '../../../../transport/schemas/78-share-fetch.ts'
 import { peerAt } from '../../../real/differential/peer.ts'
 import { makeTopic } from '../../../real/differential/scenario.ts'
-import { sleep } from '../../../real/support/processes.ts'
 import { callConsole } from '../../../support/console.ts'
+import { eventually } from '../../../support/hang.ts'
 import {
   type Client,
   findCoordinators,
@@ -58,9 +58,7 @@ const linesOf = (lists: Lists | undefined = []): string[] =>
 async function untilStates(chart: string, search: string, expected: string[]): Promise<void> {
   const ask = async () =>
     linesOf(await callConsole(cluster.consoleUrl, 'chartStates', { chart, search }))
-  for (let tries = 0; tries < 1_500 && !isDeepStrictEqual(await ask(), expected); tries++)
-    await sleep(20)
-  assert.deepEqual(await ask(), expected)
+  await eventually(`the states ${expected}`, ask, (lines) => isDeepStrictEqual(lines, expected))
 }
 
 const make = (kind: string, id: string) =>

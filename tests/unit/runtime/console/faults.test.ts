@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
-import { setTimeout as delay } from 'node:timers/promises'
 import { test } from 'uvu'
 import { type Cluster, startCluster } from '../../../../runtime/index.ts'
 import { callConsole, watchConsole } from '../../../support/console.ts'
+import { until } from '../../../support/hang.ts'
 
 let cluster: Cluster
 
@@ -72,14 +72,6 @@ test('the status names the pairs of nodes that cannot reach each other', async (
 })
 
 const inForce = async () => (await call('inForce')).shown
-
-async function until<T>(look: () => Promise<T | undefined | false>): Promise<T> {
-  for (const deadline = Date.now() + 60_000; Date.now() < deadline; await delay(10)) {
-    const found = await look()
-    if (found) return found
-  }
-  throw new Error(`in vain: ${look}`)
-}
 
 test('each control shows the line of a test that does the same', async () => {
   const controls = [

@@ -13,8 +13,8 @@ import { ShareFetch } from '../../../../transport/schemas/78-share-fetch.ts'
 import { ShareAcknowledge } from '../../../../transport/schemas/79-share-acknowledge.ts'
 import { peerAt } from '../../../real/differential/peer.ts'
 import { makeTopic } from '../../../real/differential/scenario.ts'
-import { eventually } from '../../../real/support/processes.ts'
 import { callConsole } from '../../../support/console.ts'
+import { eventually } from '../../../support/hang.ts'
 import { findCoordinators, idleKinds, TOPIC } from '../embedded/cluster/support/idle.ts'
 
 const send = { key: '', value: 'followed', acks: -1 }

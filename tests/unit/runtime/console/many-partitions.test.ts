@@ -7,8 +7,8 @@ import { describeTopics } from '../../../../runtime/client/topics.ts'
 import { type Cluster, startCluster } from '../../../../runtime/index.ts'
 import { partitionLimits } from '../../../../runtime/metrics/common/replicas.ts'
 import { DescribeLogDirs } from '../../../../transport/schemas/35-describe-log-dirs.ts'
-import { eventually } from '../../../real/support/processes.ts'
 import { callConsole } from '../../../support/console.ts'
+import { eventually } from '../../../support/hang.ts'
 import { scrape } from '../metrics/support.ts'
 
 /** Together they are more than one CreateTopics request may have. */

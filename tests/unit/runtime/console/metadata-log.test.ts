@@ -7,8 +7,8 @@ import type { EventOf } from '../../../../runtime/observe/model/events.ts'
 import { createSummary } from '../../../../runtime/observe/model/metadata-changes.ts'
 import type { LogPage, LogQuery } from '../../../../runtime/observe/model/metadata-log.ts'
 import { AlterUserScramCredentials } from '../../../../transport/schemas/51-alter-user-scram-credentials.ts'
-import { eventually } from '../../../real/support/processes.ts'
 import { callConsole } from '../../../support/console.ts'
+import { eventually } from '../../../support/hang.ts'
 
 let cluster: Cluster
 

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict'
-import { setTimeout } from 'node:timers/promises'
 import { test } from 'uvu'
 import { openClient } from '../../../../runtime/client/client.ts'
 import { commitOffsets } from '../../../../runtime/client/committed.ts'
@@ -18,6 +17,7 @@ import {
   ShareUpdateValue,
 } from '../../../../transport/schemas/records/share-state.ts'
 import { callConsole } from '../../../support/console.ts'
+import { until } from '../../../support/hang.ts'
 import { kafkaOf, withCluster } from '../embedded/kit/support.ts'
 
 let cluster: Cluster
@@ -163,7 +163,7 @@ test('records tell how their transaction ended, also behind an open one', async 
     await (await begin(0, 'committed')).commit()
     await (await begin(0, 'aborted')).abort()
     // The marker is written after the answer, and must come before the other producer's record.
-    while ((await partition()).end < 6) await setTimeout(10)
+    await until(async () => (await partition()).end >= 6)
     await begin(1, 'open')
     await (await begin(0, 'aborted')).abort()
     await (await begin(0, 'committed')).commit()

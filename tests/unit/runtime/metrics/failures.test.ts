@@ -3,7 +3,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type Client, openClient } from '../../../../runtime/client/client.ts'
 import { type Cluster, startCluster } from '../../../../runtime/index.ts'
-import { eventually } from '../../../real/support/processes.ts'
+import { eventually } from '../../../support/hang.ts'
 import { commit, type Scraped, scrape, untilScraped } from './support.ts'
 
 let cluster: Cluster
@@ -41,7 +41,7 @@ test.before(async () => {
 test.after.each(async () => {
   cluster.heal()
   for (const node of cluster.nodes) if (!node.isRunning()) await node.start()
-  await cluster.until.inSync(undefined, { timeoutMs: 60_000 })
+  await cluster.until.inSync()
 })
 test.after(async () => {
   client.close()

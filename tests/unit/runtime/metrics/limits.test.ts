@@ -17,8 +17,8 @@ import {
   quantilesOf,
 } from '../../../../runtime/observe/counters/durations.ts'
 import { ACCOUNTS_MAX, countQuotas } from '../../../../runtime/observe/counters/quotas.ts'
-import { eventually } from '../../../real/support/processes.ts'
 import { fakeClock } from '../../../support/clock.ts'
+import { eventually } from '../../../support/hang.ts'
 
 /** A response whose client never reads. */
 class Unread extends EventEmitter {

@@ -4,7 +4,7 @@ import type { Client } from '../../../../runtime/client/client.ts'
 import type { Cluster } from '../../../../runtime/index.ts'
 import { OffsetCommit } from '../../../../transport/schemas/08-offset-commit.ts'
 import { FindCoordinator } from '../../../../transport/schemas/10-find-coordinator.ts'
-import { eventually } from '../../../real/support/processes.ts'
+import { eventually } from '../../../support/hang.ts'
 
 type Labels = Record<string, string | number>
 export type Series = { name: string; labels: Record<string, string>; value: number }
@@ -62,7 +62,6 @@ export const untilScraped = (cluster: Cluster, check: (scraped: Scraped) => void
     'the metrics',
     async () => check(await scrape(cluster, path)),
     () => true,
-    60_000,
   )
 
 /** Commits the same offset in some partitions, as a tool does. */

@@ -5,6 +5,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createKillSwitch, killableDisk } from '../../../../runtime/node/killable.ts'
 import type { Disk } from '../../../../runtime/system/disk/disk.ts'
+import { sleep } from '../../../support/hang.ts'
 
 test('the memory of a killed node is freed, even if the node was waiting for its disk', async () => {
   const life = createKillSwitch()
@@ -28,7 +29,7 @@ test('the memory of a killed node is freed, even if the node was waiting for its
   synced()
   setFlagsFromString('--expose-gc')
   const collectGarbage = runInNewContext('gc') as () => void
-  await new Promise((resolve) => setTimeout(resolve, 10))
+  await sleep(10)
   collectGarbage()
   assert.is(held.deref(), undefined)
 })

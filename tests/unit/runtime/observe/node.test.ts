@@ -12,9 +12,9 @@ import type { EventOf, EventQuery } from '../../../../runtime/observe/model/even
 import { outerStateOf } from '../../../../runtime/observe/model/milestones.ts'
 import type { NodeStatus } from '../../../../runtime/observe/model/status.ts'
 import { type NodeObserver, observeNode } from '../../../../runtime/observe/node.ts'
-import { eventually } from '../../../real/support/processes.ts'
 import { fakeClock } from '../../../support/clock.ts'
 import { callConsole, watchConsole } from '../../../support/console.ts'
+import { eventually } from '../../../support/hang.ts'
 import { type LogLine, loggedTo } from '../../../support/logger.ts'
 
 const observers = new Map<number, NodeObserver>()

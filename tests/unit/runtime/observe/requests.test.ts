@@ -12,8 +12,8 @@ import { ListGroups } from '../../../../transport/schemas/16-list-groups.ts'
 import { ApiVersions } from '../../../../transport/schemas/18-api-versions.ts'
 import { GetTelemetrySubscriptions } from '../../../../transport/schemas/71-get-telemetry-subscriptions.ts'
 import { PushTelemetry } from '../../../../transport/schemas/72-push-telemetry.ts'
-import { eventually } from '../../../real/support/processes.ts'
 import { callConsole, watchConsole } from '../../../support/console.ts'
+import { eventually } from '../../../support/hang.ts'
 import { consuming, kafkaOf, sendOne } from '../embedded/kit/support.ts'
 
 let cluster: Cluster

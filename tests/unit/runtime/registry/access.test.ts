@@ -3,12 +3,12 @@ import assert from 'node:assert/strict'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { suite } from 'uvu'
 import { openClient } from '../../../../runtime/client/client.ts'
 import { createAuthority } from '../../../../runtime/embedded/kit/security/certificate.ts'
 import { type Cluster, type ClusterOptions, startCluster } from '../../../../runtime/index.ts'
 import { AlterUserScramCredentials } from '../../../../transport/schemas/51-alter-user-scram-credentials.ts'
+import { sleep, until } from '../../../support/hang.ts'
 import { apiAt, order, record } from './support.ts'
 
 const test = suite('access to the Schema Registry')
@@ -171,10 +171,7 @@ test('it trusts the authorities that the brokers trust now, and shows a renewed 
     const dismissed = customerOf(old)
     await dismissed.gives('GET /subjects', [])
     install(next)
-    for (let tries = 0; tries < 200; tries++) {
-      if ((await dismissed.answerTo('GET /subjects')).status !== 200) break
-      await sleep(100)
-    }
+    await until(async () => (await dismissed.answerTo('GET /subjects')).status !== 200)
     assert.match(await dismissed.refused(401, 'GET /subjects'), /trust store/)
     await customerOf(next).gives('GET /subjects', [])
     await apiAt(url, { ca: next.certificate }).refused(401, 'GET /subjects')

@@ -9,9 +9,10 @@ import * as assert from 'uvu/assert'
 import { type Log, StorageError } from '../../../../actors/ports/partition-log.ts'
 import { nodeDisk } from '../../../../runtime/system/disk/node-disk.ts'
 import { withFaults } from '../../../support/disk.ts'
+import { sleep, until } from '../../../support/hang.ts'
 import { compact, compacted, HOUR, limits, named, put, show, withLog } from './compacted.ts'
 import { faultyDisk } from './faulty-disk.ts'
-import { batchOf, of, readAll, topicId, until, withStorage } from './support.ts'
+import { batchOf, of, readAll, topicId, withStorage } from './support.ts'
 
 test('the cleaner offset is stored in Kafka’s format, and a truncation lowers it', async () => {
   await withLog(async (log, bench) => {
@@ -152,7 +153,7 @@ test('a removal or a truncation during a cleaning does no harm', async () => {
       fill(log)
       await log.flush()
       const running = log.clean(40, clock.now(), limits)
-      await new Promise((resolve) => setTimeout(resolve, 5))
+      await sleep(5)
       end(log, { remove: () => store.remove(of) })
       assert.is(await running, undefined, name)
       assert.ok(store.directories()[0]?.online, name)
@@ -217,7 +218,7 @@ test('a stop at any moment of a cleaning leaves an intact log', async () => {
         log.roll()
         await log.flush()
         const running = log.clean(8, bench.clock.now(), limits)
-        for (let i = 0; i < turns; i++) await new Promise((resolve) => setTimeout(resolve, 1))
+        for (let i = 0; i < turns; i++) await sleep(1)
         await bench.stop()
         await running
         const again = (await bench.start()).get(of)!
@@ -271,8 +272,8 @@ test('after a process dies at any disk call, the last value of each key is still
         await compact(again, bench)
         assert.is(show(again).length, 4, `after ${left}`)
         await until(
-          'no leftovers',
           () => !named(bench, '').some((name) => /swap|cleaned/.test(name)),
+          'no leftovers',
         )
       },
       { disk },

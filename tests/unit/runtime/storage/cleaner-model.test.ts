@@ -9,6 +9,7 @@ import * as assert from 'uvu/assert'
 import { type Log, type LogConfig, StorageError } from '../../../../actors/ports/partition-log.ts'
 import type { Compression } from '../../../../transport/records/compression.ts'
 import { encodeBatch } from '../../../../transport/records/records.ts'
+import { sleep } from '../../../support/hang.ts'
 import { lastByKey, type Row, rowsOf } from './compacted.ts'
 import { faultyDisk } from './faulty-disk.ts'
 import { logConfig, logIn, of, topicId, withStorage } from './support.ts'
@@ -239,7 +240,7 @@ test('random steps', async () => {
             }
             const running = log.clean(upTo, clock.now(), limits)
             for (const each of step.meanwhile) {
-              await new Promise((resolve) => setTimeout(resolve, 0))
+              await sleep(0)
               change(each)
             }
             const done = await running

@@ -2,7 +2,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { startCluster } from '../../../../runtime/index.ts'
-import { eventually } from '../../../real/support/processes.ts'
+import { eventually } from '../../../support/hang.ts'
 import { createTopic, fullIsr, kafkaOf, withAdmin } from '../embedded/cluster/support/clients.ts'
 
 const test = suite('a compacted topic')
@@ -76,7 +76,6 @@ const compacted = (bootstrap: string, topic: string) =>
     `${topic} is compacted`,
     () => readTopic(bootstrap, topic),
     ({ count }) => count <= KEYS + 3,
-    30_000,
   )
 
 function checkLast({ last }: Seen, name: string, rounds: number) {

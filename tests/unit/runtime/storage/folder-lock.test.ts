@@ -8,12 +8,11 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync 
 import { readFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { nodeDisk } from '../../../../runtime/system/disk/node-disk.ts'
 import { thisProcess } from '../../../../runtime/system/processes.ts'
-import { eventually } from '../../../real/support/processes.ts'
+import { eventually, until } from '../../../support/hang.ts'
 import { skipUnless } from '../../../support/peers.ts'
 
 const test = suite('the lock of a folder')
@@ -76,13 +75,13 @@ function isFree(): boolean {
 if (process.platform === 'linux') {
   test('a zombie process does not hold the lock', async () => {
     // The shell becomes a program that never reads the exit code of its child.
-    const shell = ['sh', '-c', '"$@" & echo $!; exec sleep 100', 'sh', ...takeIt()]
+    const shell = ['sh', '-c', '"$@" & echo $!; exec sleep 86400', 'sh', ...takeIt()]
     const { output } = await begin(shell)
     const pid = Number(output)
-    while (!existsSync(path)) await sleep(20)
+    await until(() => existsSync(path))
     assert.is(nodeDisk.lock(path), `process ${pid}`)
     process.kill(pid, 'SIGKILL')
-    while (!isZombie(pid)) await sleep(5)
+    await until(() => isZombie(pid))
     assert.ok(isFree())
   })
 }
@@ -99,7 +98,7 @@ if (canUnshare) {
     const second = await begin(inContainer())
     assert.match(second.output, /^process \d+ of host /)
     await end(first.child)
-    while (!isFree()) await sleep(5)
+    await until(isFree)
   })
 
   test('a container sees that a process outside holds the lock', async () => {
@@ -116,7 +115,7 @@ if (process.platform === 'linux' && skipUnless('perl')) {
     my $range = pack("ssx4qqlx4", 1, 0, 0, 0, 0);
     $| = 1;
     print fcntl($file, 6, $range) ? "taken" : "refused";
-    sleep 100`
+    sleep`
 
   test('a Kafka that uses the folder holds the lock, whatever the file contains', async () => {
     const ended = spawnSync('true').pid

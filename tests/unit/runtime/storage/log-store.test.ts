@@ -9,6 +9,7 @@ import { writeMetaProperties } from '../../../../runtime/storage/files/meta-prop
 import { openDirectories } from '../../../../runtime/storage/store/directories.ts'
 import { nodeDisk } from '../../../../runtime/system/disk/node-disk.ts'
 import { withFaults } from '../../../support/disk.ts'
+import { until } from '../../../support/hang.ts'
 import {
   append,
   type Bench,
@@ -19,7 +20,6 @@ import {
   readAll,
   refused,
   topicId,
-  until,
   withStorage,
 } from './support.ts'
 
@@ -122,7 +122,7 @@ test('before logs lose segments, one write off the event loop stores the starts 
       }
       events.length = 0
       for (const log of logs) assert.is(log.applyRetention(3, clock.now()).deletedSegments, 3)
-      await until('all are gone', () => events.filter((event) => event === 'gone').length === 9)
+      await until(() => events.filter((event) => event === 'gone').length === 9, 'all are gone')
       assert.equal(events, ['written', ...Array(9).fill('gone')])
       assert.is(text(folder, name), '0\n3\norders 0 3\norders 1 3\norders 2 3\n')
     },
@@ -186,7 +186,7 @@ test('a removed log is gone at once, and its files are deleted a little later', 
     await flushing
     assert.throws(() => append(log, batchOf(['b'])), /a removed log/)
     const left = () => readdirSync(folder).filter((name) => name.startsWith('orders'))
-    await until('its files are gone', () => left().length === 0)
+    await until(() => left().length === 0, 'its files are gone')
     assert.ok(store.directories()[0]?.online, 'no harm to the directory')
     assert.is(store.create(of, topicId, logConfig).endOffset(), 0)
   })
@@ -209,7 +209,7 @@ test('many logs are removed, or set aside, with two syncs, both off the event lo
     inPool = 0
     for (const each of all) store[go](each)
     assert.is(onLoop, 0, go)
-    await until('they are synced', () => inPool === 2)
+    await until(() => inPool === 2, 'they are synced')
     assert.not(readdirSync(bench.folder).some((name) => /^wide-\d+$/.test(name)))
   }
   await withStorage(scenario('remove'), { disk })
@@ -249,7 +249,7 @@ test('the next run deletes the files that a stop left', async () => {
     assert.ok(readdirSync(folder).some((name) => name.endsWith('-delete')))
     await start()
     const left = () => readdirSync(folder).filter((name) => name.endsWith('-delete'))
-    await until('they are gone', () => left().length === 0)
+    await until(() => left().length === 0, 'they are gone')
   })
 })
 

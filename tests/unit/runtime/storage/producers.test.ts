@@ -11,6 +11,7 @@ import { endMarker } from '../../../../actors/coordinators/transaction/end-marke
 import type { Log } from '../../../../actors/ports/partition-log.ts'
 import { nodeDisk } from '../../../../runtime/system/disk/node-disk.ts'
 import { withFaults } from '../../../support/disk.ts'
+import { sleep } from '../../../support/hang.ts'
 import { forgetfulDisk } from './forgetful-disk.ts'
 import { append, batchOf, logConfig, logIn, of, readAll, topicId, withStorage } from './support.ts'
 
@@ -176,7 +177,7 @@ test('producers whose batches retention removed are still known after a power cu
         clock.advance(20_000)
         log.applyRetention(2, clock.now())
         assert.is(log.startOffset(), 2)
-        await new Promise((resolve) => setTimeout(resolve, waitMs))
+        await sleep(waitMs)
         crash()
         powerCut()
         const again = (await start(aged)).get(of)!
@@ -202,7 +203,7 @@ test('a producer snapshot of a killed run is synced before retention relies on i
       const again = (await start(aged)).get(of)!
       clock.advance(20_000)
       assert.is(again.applyRetention(2, clock.now()).deletedSegments, 1)
-      await new Promise((resolve) => setTimeout(resolve, 50))
+      await sleep(50)
       crash()
       powerCut()
       assert.equal(offsets((await start(aged)).get(of)!, from(0)), [0, 1, true])

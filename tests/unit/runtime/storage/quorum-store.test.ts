@@ -12,7 +12,8 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { openQuorumStore } from '../../../../runtime/storage/quorum/store.ts'
 import { UserError } from '../../../../runtime/system/user-error.ts'
-import { batchOf, readAll, until, withStorage } from './support.ts'
+import { until } from '../../../support/hang.ts'
+import { batchOf, readAll, withStorage } from './support.ts'
 
 const raft = { leaderEpoch: 1, nowMs: 0, origin: 'raft' } as const
 const vote = {
@@ -298,7 +299,7 @@ test('old segments that partly come back after a power cut do not harm the later
     writer.append(batchOf(['first eight']))
     writer.freeze()
     store.log.advanceStartOffset(8)
-    await until('it is gone', () => !existsSync(file))
+    await until(() => !existsSync(file), 'it is gone')
     store.abandon()
     crash()
     writeFileSync(file, kept)

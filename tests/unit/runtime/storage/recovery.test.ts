@@ -14,6 +14,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { nodeDisk } from '../../../../runtime/system/disk/node-disk.ts'
 import { withFaults } from '../../../support/disk.ts'
+import { until } from '../../../support/hang.ts'
 import {
   append,
   type Bench,
@@ -23,7 +24,6 @@ import {
   of,
   readAll,
   topicId,
-  until,
   withStorage,
 } from './support.ts'
 
@@ -268,7 +268,7 @@ test('old segments that partly come back after a power cut are removed (P15)', a
     const names = readdirSync(path).filter((name) => name.startsWith('00000000000000000002.'))
     for (const name of names) cpSync(join(path, name), join(folder, name))
     log.advanceStartOffset(6)
-    await until('they are gone', () => !names.some((name) => existsSync(join(path, name))))
+    await until(() => !names.some((name) => existsSync(join(path, name))), 'they are gone')
     crash()
     for (const name of names) cpSync(join(folder, name), join(path, name))
     const again = (await start()).get(of)!
@@ -339,7 +339,7 @@ test('a log start stays in the checkpoint until the removal of earlier segments 
       log.roll()
       log.advanceStartOffset(1)
       const first = join(folder, 'orders-0', '00000000000000000000.log')
-      await until('it is gone', () => !existsSync(first))
+      await until(() => !existsSync(first), 'it is gone')
       if (isClean) await stop()
       else crash()
       // As after a run of Kafka: no summary says that the removal is durable.

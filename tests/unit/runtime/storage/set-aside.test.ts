@@ -19,6 +19,7 @@ import { nodeDisk } from '../../../../runtime/system/disk/node-disk.ts'
 import { layout } from '../../../../transport/records/batch.ts'
 import { encodeControlRecord } from '../../../../transport/records/control.ts'
 import { withFaults } from '../../../support/disk.ts'
+import { until } from '../../../support/hang.ts'
 import { type LogLine, loggedTo } from '../../../support/logger.ts'
 import { oldMessages } from '../../../support/old-messages.ts'
 import { decoded, writeSegments } from './old-log.ts'
@@ -31,7 +32,6 @@ import {
   readAll,
   refused,
   topicId,
-  until,
   withStorage,
 } from './support.ts'
 
@@ -217,7 +217,7 @@ test('only the newest finds are kept', async () => {
     for (const text of texts) {
       write(bench, { [segment(0)]: text })
       await bench.start()
-      await until('the oldest is gone', () => namesAside(path).length <= SET_ASIDE_MAX)
+      await until(() => namesAside(path).length <= SET_ASIDE_MAX, 'the oldest is gone')
       bench.crash()
     }
     assert.equal(aside(path).map(String).sort(), texts.slice(3).sort())
@@ -270,7 +270,7 @@ test('files and folders of other programs are left alone', async () => {
     const deleted = join(bench.folder, `zoo-0.${'0'.repeat(32)}-delete`)
     for (const folder of [...folders, deleted]) mkdirSync(folder)
     assert.equal(readAll((await bench.start()).get(of)!), run(0, 1))
-    await until('a deleted partition is gone', () => !existsSync(deleted))
+    await until(() => !existsSync(deleted), 'a deleted partition is gone')
     for (const each of [...names.map((name) => join(path, name)), ...folders]) {
       assert.ok(existsSync(each), each)
     }

@@ -17,6 +17,7 @@ import { nodeDisk } from '../../../../runtime/system/disk/node-disk.ts'
 import { silentLogger } from '../../../../runtime/system/logging.ts'
 import { encodeBatch, type NewBatch } from '../../../../transport/records/records.ts'
 import type { Timer } from '../../../../transport/timers.ts'
+import { sleep } from '../../../support/hang.ts'
 
 export const clusterId = 'AAAAAAAAQACAAAAAAAAAAQ'
 export const topicId = 'b1c2d3e4QACAAAAAAAAAAQ'
@@ -145,7 +146,7 @@ export async function withStorage(
   } finally {
     bench.crash()
     // Let running syncs end before their files are deleted.
-    await new Promise((resolve) => setTimeout(resolve, 5))
+    await sleep(5)
     rmSync(root, { recursive: true, force: true })
   }
 }
@@ -153,14 +154,6 @@ export async function withStorage(
 /** The log after a start. Without records it had no folder, so it is created again. */
 export const logIn = (store: LogStore, config: Partial<LogConfig> = {}): Log =>
   store.get(of) ?? store.create(of, topicId, { ...logConfig, ...config })
-
-/** Waits for work in the background. */
-export async function until(what: string, isSo: () => boolean): Promise<void> {
-  for (let tries = 0; !isSo(); tries++) {
-    if (tries === 1000) throw new Error(`in vain: ${what}`)
-    await new Promise((resolve) => setTimeout(resolve, 10))
-  }
-}
 
 /** A batch with one record per value, as a producer sends it. */
 export function batchOf(

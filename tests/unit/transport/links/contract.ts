@@ -5,7 +5,7 @@ import type { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Bus } from '../../../../transport/links/bus.ts'
 import { LinkError, type RequestOptions } from '../../../../transport/links/link.ts'
-import { until, within } from './patience.ts'
+import { until, within } from '../../../support/hang.ts'
 
 export const clusterId = 'AAAAAAAAQACAAAAAAAAAAQ'
 export const mebibyte = 1024 * 1024

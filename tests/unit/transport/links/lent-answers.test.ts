@@ -6,8 +6,8 @@ import { systemClock } from '../../../../runtime/system/clock.ts'
 import type { Bus } from '../../../../transport/links/bus.ts'
 import { natsLink } from '../../../../transport/links/nats/nats.ts'
 import { giveBack, roomFor } from '../../../../transport/message-memory.ts'
+import { within } from '../../../support/hang.ts'
 import { hasNatsServer, type NatsServer, natsServer } from './nats-server.ts'
-import { within } from './patience.ts'
 
 const test = suite('lent answers')
 const bytes = 300 * 1024

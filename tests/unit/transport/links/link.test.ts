@@ -3,6 +3,7 @@ import * as assert from 'uvu/assert'
 import { systemClock } from '../../../../runtime/system/clock.ts'
 import type { Bus } from '../../../../transport/links/bus.ts'
 import { memoryNetwork } from '../../../../transport/links/memory/memory.ts'
+import { sleep, until } from '../../../support/hang.ts'
 import {
   clusterId,
   connected,
@@ -16,7 +17,6 @@ import {
 } from './contract.ts'
 import { hasNatsServer } from './nats-server.ts'
 import { natsSuite } from './nats-suite.ts'
-import { until } from './patience.ts'
 
 function memorySuite(): () => void {
   const test = suite('the link in memory')
@@ -106,7 +106,7 @@ function memorySuite(): () => void {
     const chat = (async () => {
       while (running) await a.request(2, 'Echo', text(''), soon)
     })()
-    await new Promise((resolve) => setTimeout(resolve, 1))
+    await sleep(1)
     running = false
     await chat
   })

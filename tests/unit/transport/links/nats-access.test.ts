@@ -7,9 +7,9 @@ import { LinkError } from '../../../../transport/links/link.ts'
 import { RefusalError } from '../../../../transport/links/nats/connection.ts'
 import { natsLink } from '../../../../transport/links/nats/nats.ts'
 import type { NatsOptions } from '../../../../transport/links/nats/servers.ts'
+import { sleep, until } from '../../../support/hang.ts'
 import { freePorts } from '../../../support/ports.ts'
 import { hasNatsServer, natsServer } from './nats-server.ts'
-import { until } from './patience.ts'
 
 const clusterId = 'AAAAAAAAQACAAAAAAAAAAQ'
 
@@ -204,7 +204,7 @@ if (hasNatsServer()) {
     const two = node(2, { servers: [other.url] })
     await Promise.all([one.connect(), two.connect()])
     await until(async () => (await one.probe(two.self, 1_000)) === 'alive')
-    await new Promise((resolve) => setTimeout(resolve, 1_500)) // a server announces new ones late
+    await sleep(1_500) // a server announces new ones late
     await known.kill()
     await until(async () => one.isUp() && (await one.probe(two.self, 1_000)) === 'alive')
     await Promise.all([one.close(), two.close()])
@@ -219,7 +219,7 @@ if (hasNatsServer()) {
     server.configure(users.replace('first', 'changed'))
     server.reload()
     await until(() => !one.isUp())
-    await new Promise((resolve) => setTimeout(resolve, 2_000))
+    await sleep(2_000)
     const refusal = `NATS at ${server.url} refuses us: Authorization Violation; retrying`
     assert.equal(troubles, [refusal])
     server.configure(users)
@@ -241,7 +241,7 @@ if (hasNatsServer()) {
       server.reload()
     }
     await until(() => !one.isUp())
-    await new Promise((resolve) => setTimeout(resolve, 4_000))
+    await sleep(4_000)
     assert.is(troubles.length, 1, troubles.join('\n'))
     assert.match(troubles[0]!, 'refuses us: Authorization Violation; retrying')
     await one.close()

@@ -7,9 +7,9 @@ import * as assert from 'uvu/assert'
 import { systemClock } from '../../../../runtime/system/clock.ts'
 import { RefusalError } from '../../../../transport/links/nats/connection.ts'
 import { natsLink } from '../../../../transport/links/nats/nats.ts'
+import { until, within } from '../../../support/hang.ts'
 import { createAccounts } from '../../../support/nats-accounts.ts'
 import { hasNatsServer, type NatsServer, natsServer } from './nats-server.ts'
-import { until, within } from './patience.ts'
 
 const test = suite('credentials files of NATS')
 

@@ -8,8 +8,8 @@ import { type NatsMessage, subscribe } from '../../../../transport/links/nats/re
 import { publish } from '../../../../transport/links/nats/writing.ts'
 import { crc32c } from '../../../../transport/records/crc32c.ts'
 import { changeSocketOption } from '../../../support/changed-internals.ts'
+import { until, within } from '../../../support/hang.ts'
 import { hasNatsServer, type NatsServer, natsServer } from './nats-server.ts'
-import { until, within } from './patience.ts'
 
 const test = suite('the private parts of nats.js')
 let server: NatsServer

@@ -6,9 +6,9 @@ import * as assert from 'uvu/assert'
 import { systemClock } from '../../../../runtime/system/clock.ts'
 import { LinkError } from '../../../../transport/links/link.ts'
 import { natsLink } from '../../../../transport/links/nats/nats.ts'
+import { sleep, until } from '../../../support/hang.ts'
 import { freePorts } from '../../../support/ports.ts'
 import { hasNatsServer, type NatsServer, natsServer } from './nats-server.ts'
-import { until } from './patience.ts'
 
 const test = suite('a route between two NATS servers breaks')
 
@@ -105,11 +105,11 @@ if (hasNatsServer()) {
       }
       await until(everybodyHears)
       // Until then, each node has also looked at the other server.
-      await new Promise((resolve) => setTimeout(resolve, 1_000))
+      await sleep(1_000)
       relay.become(how)
       assert.is(await hears(one, 2), false)
       await until(everybodyHears)
-      await new Promise((resolve) => setTimeout(resolve, 3_000))
+      await sleep(3_000)
       assert.is(troubles.length, 1, troubles.join('\n'))
       assert.ok(
         /^1: .* does not reach node 2, 3, but .* does; moving to it$/.test(troubles[0]!),
@@ -127,7 +127,7 @@ if (hasNatsServer()) {
     await until(async () => (await one.probe(two.self, 500)) === 'noResponders')
     for (let tries = 0; tries < 10; tries++) {
       assert.is(await hears(one, 2), false)
-      await new Promise((resolve) => setTimeout(resolve, 400))
+      await sleep(400)
     }
     assert.equal(troubles, [])
   })

@@ -19,12 +19,12 @@ import { kinds, PREFIX_BYTES, prefixWriter } from '../../../../transport/links/n
 import { call, serveApi } from '../../../../transport/links/rpc.ts'
 import type { Request } from '../../../../transport/protocol/api.ts'
 import { BrokerHeartbeat } from '../../../../transport/schemas/63-broker-heartbeat.ts'
-import { eventually, type Program, start } from '../../../real/support/processes.ts'
+import { type Program, start } from '../../../real/support/processes.ts'
 import { type Authority, type Certificate, createAuthority } from '../../../support/certificates.ts'
+import { eventually, until } from '../../../support/hang.ts'
 import { clusterId, writeNatsConfig } from '../../../support/nats-config.ts'
 import { skipUnless } from '../../../support/peers.ts'
 import { freePorts } from '../../../support/ports.ts'
-import { until } from './patience.ts'
 
 const root = `samsa.${clusterId}.node`
 const control = { timeoutMs: 10_000, lane: 'control' } as const

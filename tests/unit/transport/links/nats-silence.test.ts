@@ -9,7 +9,7 @@ import { systemClock } from '../../../../runtime/system/clock.ts'
 import { LinkError } from '../../../../transport/links/link.ts'
 import { natsConnection } from '../../../../transport/links/nats/connection.ts'
 import { natsServers } from '../../../../transport/links/nats/servers.ts'
-import { until, within } from './patience.ts'
+import { sleep, until, within } from '../../../support/hang.ts'
 
 const test = suite('a NATS server that is silent')
 
@@ -109,7 +109,7 @@ test('an abandoned connection attempt has no later effect', async () => {
   await until(() => connection.isUp())
   await until(() => server.open().length === 1)
   server.dialled[1]!.destroy()
-  await new Promise((resolve) => setTimeout(resolve, 200))
+  await sleep(200)
   assert.equal(changes, [true, false, true])
   assert.is(server.dialled.length, 3)
 })
@@ -138,7 +138,7 @@ test('a busy server that still sends messages is not considered dead', async () 
   const end = performance.now() + 5_000
   while (performance.now() < end) {
     server.tell('MSG note 1 7\r\nrecords\r\n')
-    await new Promise((resolve) => setTimeout(resolve, 100))
+    await sleep(100)
   }
   assert.equal(changes, [true])
 })

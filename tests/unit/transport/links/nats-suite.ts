@@ -6,6 +6,7 @@ import * as assert from 'uvu/assert'
 import { systemClock } from '../../../../runtime/system/clock.ts'
 import type { Bus } from '../../../../transport/links/bus.ts'
 import { natsLink } from '../../../../transport/links/nats/nats.ts'
+import { sleep, until, within } from '../../../support/hang.ts'
 import {
   bulk,
   clusterId,
@@ -19,7 +20,6 @@ import {
   uuid,
 } from './contract.ts'
 import { type NatsServer, natsServer } from './nats-server.ts'
-import { until, within } from './patience.ts'
 
 /**
  * A small limit tests that all messages are split. Behaviour of servers is tested only with the
@@ -121,7 +121,7 @@ export function natsSuite(maxPayload: number): () => void {
     await server.pause()
     const late = failure(a.request(2, 'Note', text('too late'), { ...soon, timeoutMs: 100 }))
     assert.is(await late, 'timeout')
-    await new Promise((resolve) => setTimeout(resolve, 300))
+    await sleep(300)
     server.resume()
     await until(() => b.dropped.stale === 1)
     assert.not.ok(received.includes('too late'))
@@ -148,7 +148,7 @@ export function natsSuite(maxPayload: number): () => void {
     await server.kill()
     const a = network.link(1)
     const connecting = failure(connected(a))
-    await new Promise((resolve) => setTimeout(resolve, 50))
+    await sleep(50)
     await a.close()
     assert.is(await connecting, 'closed')
     await server.start()
@@ -169,10 +169,10 @@ export function natsSuite(maxPayload: number): () => void {
     }
     const elder = link('elder')
     await connected(elder)
-    await new Promise((resolve) => setTimeout(resolve, 500))
+    await sleep(500)
     await connected(link('younger'))
     await until(() => stopped.length > 0)
-    await new Promise((resolve) => setTimeout(resolve, 1_500))
+    await sleep(1_500)
     assert.equal(stopped, [`younger by ${elder.self.incarnationId}`])
   })
 

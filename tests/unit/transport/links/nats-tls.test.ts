@@ -10,9 +10,9 @@ import { RefusalError } from '../../../../transport/links/nats/connection.ts'
 import { natsLink } from '../../../../transport/links/nats/nats.ts'
 import type { NatsOptions } from '../../../../transport/links/nats/servers.ts'
 import { type Authority, createAuthority } from '../../../support/certificates.ts'
+import { until, within } from '../../../support/hang.ts'
 import { skipUnless } from '../../../support/peers.ts'
 import { hasNatsServer, natsServer } from './nats-server.ts'
-import { until, within } from './patience.ts'
 
 const test = suite('TLS to a NATS server')
 

@@ -1,6 +1,5 @@
 /** Requests that are under way, and nodes that are away, while ACLs change. */
 import assert from 'node:assert/strict'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { suite } from 'uvu'
 import { openClient } from '../../../../../runtime/client/client.ts'
 import type { AclRule, Cluster } from '../../../../../runtime/index.ts'
@@ -8,6 +7,7 @@ import { errorName } from '../../../../../transport/protocol/errors.ts'
 import { Fetch } from '../../../../../transport/schemas/01-fetch.ts'
 import { DescribeAcls } from '../../../../../transport/schemas/29-describe-acls.ts'
 import { allAcls } from '../../../../support/authorizer.ts'
+import { NEVER_MS, until } from '../../../../support/hang.ts'
 import { freePorts, isFree } from '../../../../support/ports.ts'
 import { withCluster } from '../../../runtime/embedded/kit/support.ts'
 import { withQueue } from '../../share-partition/queue.ts'
@@ -46,8 +46,8 @@ test('a fetch session loses an idle partition with the right, and gets it back',
 
 test('a waiting fetch gets no record that is written after its right was removed', () =>
   withCluster(withOrders, async (cluster) => {
-    const waiting = fetcherOf(cluster)({ maxWaitMs: 60_000, minBytes: 1 })
-    while (cluster.requests({ api: 'Fetch' }).length === 0) await sleep(5)
+    const waiting = fetcherOf(cluster)({ maxWaitMs: NEVER_MS, minBytes: 1 })
+    await until(() => cluster.requests({ api: 'Fetch' }).length > 0)
     await cluster.setAcls([])
     await cluster.produce('orders', [{ value: 'a' }])
     assert.deepEqual((await waiting).outcome, ['TOPIC_AUTHORIZATION_FAILED', false])
@@ -61,7 +61,7 @@ for (const resource of ['topic', 'group']) {
       await add(1)
       assert.equal(await a.take(), '0-0#1')
       const waiting = a.take({ maxWaitMs: 1_000 })
-      while (cluster.requests({ api: 'ShareFetch' }).length < 2) await sleep(5)
+      await until(() => cluster.requests({ api: 'ShareFetch' }).length >= 2)
       await cluster.setAcls([{ deny: 'Read', [resource]: 'jobs' }])
       await add(1)
       assert.equal(await waiting, '')
@@ -83,15 +83,14 @@ test('a controller that has not caught up allows nothing by its old ACLs (A3)', 
   }
   await withCluster({ acls: [], config }, async (cluster) => {
     const client = openClient({ bootstrapServers: `127.0.0.1:${port}` })
-    async function answerAfter(passing: string): Promise<string> {
-      for (; ; await sleep(10)) {
+    const answerAfter = (passing: string) =>
+      until(async () => {
         const error = await client.request(DescribeAcls, allAcls).then(
           ({ errorCode }) => errorName(errorCode),
           () => 'no answer',
         )
-        if (error !== passing) return error
-      }
-    }
+        return error !== passing && error
+      }, `another answer than ${passing}`)
     cluster.node(1).kill()
     await cluster.setAcls([{ deny: 'Describe', cluster: true }])
     cluster.partition([[1], [2, 3]])

@@ -1,5 +1,4 @@
 /** Creates, lists and deletes ACLs with all kinds of filters, and notes what these ACLs allow. */
-import { setTimeout as sleep } from 'node:timers/promises'
 import type { AclFilter } from '../../../../../actors/security/authorizer/filter.ts'
 import type { Client } from '../../../../../runtime/client/client.ts'
 import { aclsOf } from '../../../../../runtime/embedded/kit/security/acl-rules.ts'
@@ -11,6 +10,7 @@ import { DeleteAcls } from '../../../../../transport/schemas/31-delete-acls.ts'
 import { DescribeCluster } from '../../../../../transport/schemas/60-describe-cluster.ts'
 import { seededRandom } from '../../../../simulation/world/random.ts'
 import { allAcls } from '../../../../support/authorizer.ts'
+import { until } from '../../../../support/hang.ts'
 
 const random = seededRandom(3)
 const word = () =>
@@ -82,7 +82,7 @@ export async function manageAcls(admin: Client, ann: Client) {
   const created = await admin.request(CreateAcls, { creations: [...mistakes, ...valid, ...valid] })
   // A broker that has a later ACL has applied all of these.
   await admin.request(CreateAcls, { creations: [{ ...valid[0], principal: 'User:last' }] })
-  while ((await list({ ...allAcls, principalFilter: 'User:last' })).length === 0) await sleep(20)
+  await until(async () => (await list({ ...allAcls, principalFilter: 'User:last' })).length > 0)
   const { topics } = await ann.request(Metadata, {
     topics: names.map((name) => ({ name })),
     allowAutoTopicCreation: false,

@@ -6,7 +6,6 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { brokerTable } from '../../../../../actors/apis/tables/broker.ts'
 import { controllerTable } from '../../../../../actors/apis/tables/controller.ts'
 import { patternTypes, permissionTypes } from '../../../../../actors/metadata/acls.ts'
@@ -31,6 +30,7 @@ import { apisByName } from '../../../../../transport/schemas/all.ts'
 import { DescribeMigration } from '../../../../../transport/schemas/describe-migration.ts'
 import { config } from '../../../../real/differential/config.ts'
 import { type Plain, plain, symbols } from '../../../../real/differential/normalise.ts'
+import { eventually } from '../../../../support/hang.ts'
 import { freePorts } from '../../../../support/ports.ts'
 import { type Fields, naming, requestOf } from './requests.ts'
 import { type Row, table } from './table.ts'
@@ -196,15 +196,11 @@ function connections(ports: Ports) {
     async prepare(name: string, fields: Fields, text = ''): Promise<Fields> {
       const { api, versions } = handlers.broker.find((each) => each.api.name === name)!
       const version = versions[1]
-      for (let tries = 0; ; tries++) {
-        const answer = await clientOf('admin').request(api, requestOf(api, version, fields), {
-          upTo: version,
-        })
-        const shown = JSON.stringify(answer)
-        if (errorsIn(answer).length === 0 && shown.includes(text)) return answer
-        if (tries === 600) throw new Error(`${name} does not succeed: ${shown}`)
-        await sleep(50)
-      }
+      return eventually(
+        `${name} succeeds`,
+        () => clientOf('admin').request(api, requestOf(api, version, fields), { upTo: version }),
+        (answer) => errorsIn(answer).length === 0 && JSON.stringify(answer).includes(text),
+      )
     },
     close() {
       for (const client of clients.values()) client.close()

@@ -11,7 +11,7 @@ import { startObservedCluster } from '../../../../../runtime/embedded/cluster/cl
 import { type ClusterOptions, startCluster } from '../../../../../runtime/index.ts'
 import type { NodeParts } from '../../../../../runtime/observe/common/parts.ts'
 import { createLogger } from '../../../../../runtime/system/logging.ts'
-import { eventually } from '../../../../real/support/processes.ts'
+import { eventually } from '../../../../support/hang.ts'
 import { samsaOn } from '../support/daily.ts'
 
 const test = suite('hosts and health')

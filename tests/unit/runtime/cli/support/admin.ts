@@ -14,7 +14,7 @@ import { encodeBatch } from '../../../../../transport/records/records.ts'
 import { Produce } from '../../../../../transport/schemas/00-produce.ts'
 import { InitProducerId } from '../../../../../transport/schemas/22-init-producer-id.ts'
 import { AddPartitionsToTxn } from '../../../../../transport/schemas/24-add-partitions-to-txn.ts'
-import { eventually } from '../../../../real/support/processes.ts'
+import { eventually } from '../../../../support/hang.ts'
 import { refused, samsaOn, succeeded } from './daily.ts'
 import { inProcess } from './in-process.ts'
 

@@ -27,7 +27,7 @@ export const samsa = (data: string, brokers: number): string[] => [
 ]
 
 export const serving = async (program: Program): Promise<string> =>
-  /bootstrap\.servers=(\S+)/.exec(await program.line(/^ready/, 60_000))![1]!
+  /bootstrap\.servers=(\S+)/.exec(await program.line(/^ready/))![1]!
 
 /** Lines on stderr that do not belong to the log, which is JSON. */
 export const toldOn = ({ errors }: Program) => errors.filter((line) => !line.startsWith('{'))

@@ -20,7 +20,7 @@ import { SyncGroup } from '../../../../../transport/schemas/14-sync-group.ts'
 import { ConsumerGroupHeartbeat } from '../../../../../transport/schemas/68-consumer-group-heartbeat.ts'
 import { ShareGroupHeartbeat } from '../../../../../transport/schemas/76-share-group-heartbeat.ts'
 import { StreamsGroupHeartbeat } from '../../../../../transport/schemas/88-streams-group-heartbeat.ts'
-import { eventually } from '../../../../real/support/processes.ts'
+import { eventually } from '../../../../support/hang.ts'
 import { rawMember } from '../../../actors/share-partition/member.ts'
 
 /** No session ends unless a test moves the clock that far. */

@@ -6,8 +6,8 @@ import { ACCEPT } from '../../../../../actors/share-partition/acknowledge.ts'
 import { type Cluster, startCluster } from '../../../../../runtime/index.ts'
 import { Heartbeat } from '../../../../../transport/schemas/12-heartbeat.ts'
 import { AlterClientQuotas } from '../../../../../transport/schemas/49-alter-client-quotas.ts'
-import { eventually } from '../../../../real/support/processes.ts'
 import { callConsole } from '../../../../support/console.ts'
+import { eventually } from '../../../../support/hang.ts'
 import { range } from '../../../actors/share-partition/member.ts'
 import {
   classicMember,

@@ -1,8 +1,8 @@
 /** Waits for the findings about a group. */
 import type { Cause, Diagnosis } from '../../../../../runtime/console/model/groups.ts'
 import type { Cluster } from '../../../../../runtime/index.ts'
-import { eventually } from '../../../../real/support/processes.ts'
 import { callConsole } from '../../../../support/console.ts'
+import { eventually } from '../../../../support/hang.ts'
 
 export const records = (count: number) =>
   Array.from({ length: count }, (_, index) => ({ value: `${index}` }))
@@ -22,7 +22,6 @@ export function examining(cluster: Cluster, group: string, headers = {}) {
         return diagnosis()
       },
       isGood,
-      60_000,
     )
   }
   return {

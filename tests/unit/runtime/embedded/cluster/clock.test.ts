@@ -1,8 +1,8 @@
 /** The clock of a real process: a timer without a delay runs in the next turn of the event loop. */
-import { setTimeout as sleep } from 'node:timers/promises'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { systemClock } from '../../../../../runtime/system/clock.ts'
+import { sleep } from '../../../../support/hang.ts'
 
 test('a timer without a delay runs in the next turn of the event loop, never in the same', async () => {
   const order: string[] = []

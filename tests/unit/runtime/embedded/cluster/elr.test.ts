@@ -9,8 +9,8 @@ import { alterConfigs, describeConfigs } from '../../../../../runtime/client/con
 import type { TopicDetail } from '../../../../../runtime/console/model/topics.ts'
 import type { Cluster, ClusterOptions } from '../../../../../runtime/index.ts'
 import type { MetadataChange } from '../../../../../runtime/observe/model/metadata-changes.ts'
-import { eventually } from '../../../../real/support/processes.ts'
 import { callConsole } from '../../../../support/console.ts'
+import { eventually } from '../../../../support/hang.ts'
 import { samsaOn } from '../../cli/support/daily.ts'
 import { withCluster } from '../kit/support.ts'
 

@@ -15,6 +15,7 @@ import type { Disk } from '../../../../../runtime/system/disk/disk.ts'
 import { nodeDisk } from '../../../../../runtime/system/disk/node-disk.ts'
 import { silentLogger } from '../../../../../runtime/system/logging.ts'
 import { memoryNetwork } from '../../../../../transport/links/memory/memory.ts'
+import { within } from '../../../../support/hang.ts'
 
 const test = suite('a disk that fails')
 
@@ -41,15 +42,11 @@ function lonelyNode(folder: string, broken: Partial<Disk>) {
 }
 
 async function outcomeOf(work: Promise<unknown>): Promise<string> {
-  let timer: NodeJS.Timeout | undefined
-  const late = new Promise((resolve) => {
-    timer = setTimeout(resolve, 30_000, 'it hangs')
-  })
   const ended = work.then(
     () => 'nothing was wrong',
     (why: Error) => why.message,
   )
-  return String(await Promise.race([ended, late]).finally(() => clearTimeout(timer)))
+  return within('the failure', ended)
 }
 
 let folder = ''

@@ -6,7 +6,7 @@ import { decodeResponse } from '../../../../../transport/protocol/api.ts'
 import { errorName } from '../../../../../transport/protocol/errors.ts'
 import { ZERO_UUID } from '../../../../../transport/protocol/schema.ts'
 import { Produce } from '../../../../../transport/schemas/00-produce.ts'
-import { eventually, sleep } from '../../../../real/support/processes.ts'
+import { eventually, sleep } from '../../../../support/hang.ts'
 import { client } from '../../../actors/connection/support.ts'
 import { batchOf } from '../../../actors/replica/rig.ts'
 import {

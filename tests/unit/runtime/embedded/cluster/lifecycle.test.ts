@@ -17,7 +17,8 @@ import * as assert from 'uvu/assert'
 import { startCluster } from '../../../../../runtime/index.ts'
 import { createLogger } from '../../../../../runtime/system/logging.ts'
 import { failureLine } from '../../../../../runtime/system/system-errors.ts'
-import { root } from '../../../../real/support/processes.ts'
+import { root, runSync } from '../../../../real/support/processes.ts'
+import { until } from '../../../../support/hang.ts'
 import { freePorts } from '../../../../support/ports.ts'
 import { createTopic, describe, kafkaOf, readAll, withAdmin } from './support/clients.ts'
 
@@ -318,7 +319,7 @@ test('a node that is killed during its start does not run, and can be started ag
 
   for (const { id } of cluster.nodes) cluster.node(id).kill()
   const alone = rejection(node.start())
-  while (!node.isRunning()) await new Promise((resolve) => setTimeout(resolve, 10))
+  await until(() => node.isRunning())
   node.kill()
   assert.match(await alone, 'node 2 ended before it served')
   await Promise.all(cluster.nodes.map((each) => each.start()))
@@ -379,10 +380,10 @@ test('close removes the temporary folder, and nothing keeps the process alive', 
     console.log('folders', readdirSync(process.env.TMPDIR).filter((name) => name.startsWith('samsa-')).join())
   `
   const TMPDIR = mkdtempSync(join(scratch, 'tmp-'))
-  const { status, stdout, stderr } = spawnSync(
+  const { status, stdout, stderr } = runSync(
     process.execPath,
     ['--import', 'tsx/esm', '--input-type=module', '-e', script],
-    { cwd: root, encoding: 'utf8', timeout: 30_000, env: { ...process.env, TMPDIR } },
+    { TMPDIR },
   )
   assert.is(status, 0, `${stdout}\n${stderr}`)
   assert.match(stdout, /^left (PipeWrap,?)*$/m)

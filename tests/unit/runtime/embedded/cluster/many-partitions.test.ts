@@ -6,7 +6,6 @@
 import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { test } from 'uvu'
@@ -14,7 +13,7 @@ import * as assert from 'uvu/assert'
 import { startObservedCluster } from '../../../../../runtime/embedded/cluster/cluster.ts'
 import type { Cluster } from '../../../../../runtime/index.ts'
 import type { NodeParts } from '../../../../../runtime/observe/common/parts.ts'
-import { eventually } from '../../../../real/support/processes.ts'
+import { eventually, sleep } from '../../../../support/hang.ts'
 
 setFlagsFromString('--expose-gc')
 const collect = runInNewContext('gc')
@@ -30,7 +29,6 @@ const USED = usedTopics.length * usedPartitions.length
 const LOADED_UNUSED_MAX = 3 * 500
 const BYTES_MAX = 500
 const UPKEEP_MS = 100
-const patiently = { timeoutMs: 120_000 }
 
 const dataDir = mkdtempSync(join(tmpdir(), 'samsa-many-'))
 const parts = new Map<number, NodeParts>()
@@ -86,7 +84,7 @@ function assertCosts(): void {
 
 /** All ISRs are whole, no record is missing, and the cluster costs no more than before. */
 async function assertWhole(): Promise<void> {
-  for (const topic of topics) await cluster.until.inSync(topic, patiently)
+  for (const topic of topics) await cluster.until.inSync(topic)
   const expected = usedPartitions.flatMap((at) => written.map((value) => `${at} ${value}`))
   for (const topic of usedTopics) {
     const records = await cluster.records(topic)

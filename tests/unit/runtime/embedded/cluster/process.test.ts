@@ -1,14 +1,14 @@
 /**
  * The end of a process whose cluster was never closed, and the removal of its temporary folders.
  */
-import { spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { eventually, root, start } from '../../../../real/support/processes.ts'
+import { runSync, start } from '../../../../real/support/processes.ts'
 import { bundleAll } from '../../../../support/bundles.ts'
+import { eventually, sleep } from '../../../../support/hang.ts'
 
 const test = suite('a cluster that was never closed')
 
@@ -30,12 +30,7 @@ function script(text: string): string[] {
 }
 
 const toItsEnd = (text: string) =>
-  spawnSync(process.execPath, script(text), {
-    cwd: root,
-    encoding: 'utf8',
-    timeout: 30_000,
-    env: { ...process.env, TMPDIR, NODE_TEST_CONTEXT: undefined },
-  })
+  runSync(process.execPath, script(text), { TMPDIR, NODE_TEST_CONTEXT: undefined })
 
 test('a node:test process ends although a failed test did not close its cluster', () => {
   const { status, signal, stdout } = toItsEnd(`
@@ -104,7 +99,7 @@ test('a script that only starts a cluster keeps running, unless keepAlive is fal
     { env: { TMPDIR } },
   )
   await serving.line(/^127/)
-  await new Promise((resolve) => setTimeout(resolve, 1_500))
+  await sleep(1_500)
   assert.is(serving.child.exitCode, null)
   await serving.stop()
   const { status, stderr } = toItsEnd(`await startCluster({ brokers: 1, keepAlive: false })`)

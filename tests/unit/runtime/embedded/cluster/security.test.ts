@@ -6,12 +6,12 @@ import { Kafka, type KafkaConfig, logLevel } from 'kafkajs'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type ClusterOptions, startCluster } from '../../../../../runtime/index.ts'
-import { eventually } from '../../../../real/support/processes.ts'
 import {
   type Authority,
   type Certificate,
   createAuthority,
 } from '../../../../support/certificates.ts'
+import { eventually } from '../../../../support/hang.ts'
 import { skipUnless } from '../../../../support/peers.ts'
 
 const test = suite('TLS and logins')

@@ -9,7 +9,7 @@ import { askCoordinator } from '../../../../../runtime/client/groups.ts'
 import type { Cluster, ClusterOptions } from '../../../../../runtime/index.ts'
 import { errorName, refuse } from '../../../../../transport/protocol/errors.ts'
 import { ConsumerGroupHeartbeat } from '../../../../../transport/schemas/68-consumer-group-heartbeat.ts'
-import { eventually } from '../../../../real/support/processes.ts'
+import { eventually } from '../../../../support/hang.ts'
 import {
   type Consumer,
   consumer,

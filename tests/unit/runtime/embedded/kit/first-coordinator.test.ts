@@ -3,8 +3,8 @@ import assert from 'node:assert/strict'
 import { suite } from 'uvu'
 import { errorName } from '../../../../../transport/protocol/errors.ts'
 import { FindCoordinator } from '../../../../../transport/schemas/10-find-coordinator.ts'
-import { eventually } from '../../../../real/support/processes.ts'
 import { dialRaw } from '../../../../real/support/raw.ts'
+import { eventually } from '../../../../support/hang.ts'
 import { consuming, kafkaOf, withCluster } from './support.ts'
 
 const test = suite('the first coordinators')

@@ -5,12 +5,12 @@
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type Cluster, startCluster } from '../../../../../runtime/index.ts'
+import { until } from '../../../../support/hang.ts'
 
 const clusters = 50
 /** Until then, code is still compiled and tables are filled. */
@@ -48,7 +48,7 @@ const clustersLeft = (): number => {
 /** Measures the resources that remain once the timers and promises of the last cluster have ended. */
 async function remains() {
   const isDue = () => process.getActiveResourcesInfo().includes('Immediate')
-  for (let looks = 0; looks < 500 && (isDue() || clustersLeft() > 0); looks++) await sleep(20)
+  await until(() => !isDue() && clustersLeft() === 0, 'closed clusters are collected')
   return {
     clusters: clustersLeft(),
     handles: process.getActiveResourcesInfo().sort(),

@@ -4,8 +4,8 @@ import type { Cluster } from '../../../../../runtime/index.ts'
 import { startCluster } from '../../../../../runtime/index.ts'
 import { ZERO_UUID } from '../../../../../transport/protocol/schema.ts'
 import { Metadata } from '../../../../../transport/schemas/03-metadata.ts'
-import { eventually } from '../../../../real/support/processes.ts'
 import { dialRaw } from '../../../../real/support/raw.ts'
+import { eventually } from '../../../../support/hang.ts'
 import { consuming, kafkaOf, sendOne, withCluster } from './support.ts'
 
 const test = suite('faults of nodes, disks, network and time')
@@ -23,12 +23,12 @@ test('a frozen leader is replaced, and follows when it is thawed', async () => {
   const leader = await cluster.until.leader('orders', 0)
   cluster.node(leader).freeze()
   assert.equal(cluster.node(leader).isRunning(), true)
-  const next = await cluster.until.leader('orders', 0, { not: leader, timeoutMs: 30_000 })
+  const next = await cluster.until.leader('orders', 0, { not: leader })
   // A client that first asks the frozen broker would wait for it.
   const brokers = cluster.brokers.filter((_, at) => at !== leader - 1)
   assert.equal(await sendOne(kafkaOf(cluster, { brokers }), 'orders', 'while frozen'), '0')
   cluster.node(leader).thaw()
-  await cluster.until.inSync('orders', { timeoutMs: 30_000 })
+  await cluster.until.inSync('orders')
   assert.notEqual(await cluster.until.leader('orders', 0), undefined)
   assert.notEqual(next, leader)
   assert.equal((await cluster.records('orders')).length, 1)

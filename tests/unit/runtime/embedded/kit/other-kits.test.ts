@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { suite } from 'uvu'
 import type { Cluster } from '../../../../../runtime/index.ts'
 import { startCluster } from '../../../../../runtime/index.ts'
-import { eventually } from '../../../../real/support/processes.ts'
+import { eventually } from '../../../../support/hang.ts'
 import { consuming, kafkaOf, sendOne } from './support.ts'
 
 const test = suite('controls of other test kits')

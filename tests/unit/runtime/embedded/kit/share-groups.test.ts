@@ -8,7 +8,7 @@ import { askCoordinator, listGroups } from '../../../../../runtime/client/groups
 import { groupLag } from '../../../../../runtime/client/lag.ts'
 import type { Cluster } from '../../../../../runtime/index.ts'
 import { ShareGroupHeartbeat } from '../../../../../transport/schemas/76-share-group-heartbeat.ts'
-import { eventually } from '../../../../real/support/processes.ts'
+import { eventually } from '../../../../support/hang.ts'
 import { range, rawMember } from '../../../actors/share-partition/member.ts'
 import { numbered } from '../../../actors/share-partition/queue.ts'
 import { samsaOn } from '../../cli/support/daily.ts'

@@ -2,7 +2,7 @@
  * KafkaJS clients for tests: they retry for long, log nothing, and count only acknowledged records.
  */
 import { type Admin, type ITopicConfig, Kafka, logLevel } from 'kafkajs'
-import { eventually } from '../../../../../real/support/processes.ts'
+import { eventually } from '../../../../../support/hang.ts'
 
 export const kafkaOf = (bootstrapServers: string): Kafka =>
   new Kafka({
@@ -114,7 +114,6 @@ export async function readAll(bootstrap: string, topic: string, wanted: Iterable
       `all acknowledged records of ${topic}`,
       async () => [...missing].slice(0, 5),
       (some) => some.length === 0,
-      20_000,
     )
   } finally {
     await consumer.disconnect()

@@ -17,7 +17,7 @@ import { ShareAcknowledge } from '../../../../../../transport/schemas/79-share-a
 import { StreamsGroupHeartbeat } from '../../../../../../transport/schemas/88-streams-group-heartbeat.ts'
 import { batchOf } from '../../../../../real/differential/batches.ts'
 import type { Part, Peer } from '../../../../../real/differential/peer.ts'
-import { sleep } from '../../../../../real/support/processes.ts'
+import { sleep, until } from '../../../../../support/hang.ts'
 
 export type Client = { peer: Peer; topicId: string }
 export type IdleKind = {
@@ -33,13 +33,12 @@ const firstError = (answer: unknown): number =>
 
 /** Repeats the request while its coordinator is not ready. */
 async function ask<A extends Api>(peer: Peer, api: A, version: number, request: Part<Request<A>>) {
-  for (;;) {
+  return until(async () => {
     const answer: Response<A> = await peer.quietly(api, version, request)
     const error = errorName(firstError(answer))
-    if (error === 'NONE') return answer
-    if (!/COORDINATOR|CONCURRENT/.test(error)) throw new Error(`${api.name}: ${error}`)
-    await sleep(5)
-  }
+    if (!/^NONE$|COORDINATOR|CONCURRENT/.test(error)) throw new Error(`${api.name}: ${error}`)
+    return error === 'NONE' && answer
+  }, `the coordinator for ${api.name}`)
 }
 
 export async function findCoordinators(peer: Peer): Promise<void> {

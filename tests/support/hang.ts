@@ -1,0 +1,83 @@
+/**
+ * The one time limit of the tests, and the waits that it ends. The limit only guards against a
+ * hang, so it is far above what any step needs on a slow and busy machine.
+ */
+
+/** `SAMSA_HANG_SECONDS=20 npm test -- WORD` shows sooner where a broken test hangs. */
+export const HANG_MS = 1_000 * (Number(process.env['SAMSA_HANG_SECONDS']) || 600)
+
+/** The limit of a whole suite, which has many waits. It also ends a wait that has no limit. */
+export const SUITE_HANG_MS = 3_600_000
+
+/** For a timeout that must not be the cause of what a test sees. The hang limit comes first. */
+export const NEVER_MS = 24 * SUITE_HANG_MS
+
+// `cluster.until` and `fault.used` get the same limit, also in child processes.
+process.env['SAMSA_WAIT_TIMEOUT_MS'] = String(HANG_MS)
+
+const PAUSE_MS_MAX = 100
+
+export const hangError = (what: string): Error =>
+  new Error(`the hang limit of ${HANG_MS / 1_000} s ended the test; it waited for: ${what}`)
+
+/** Paces a load, or gives something that must not happen the time to happen. */
+export const sleep = (ms: number) => new Promise<void>((resolve) => setTimeout(resolve, ms))
+
+/** Returns the same promise, but fails at the hang limit. */
+export async function within<T>(what: string | (() => string), promise: Promise<T>): Promise<T> {
+  let timer: NodeJS.Timeout | undefined
+  const hung = new Promise<never>((_, reject) => {
+    timer = setTimeout(() => reject(hangError(typeof what === 'string' ? what : what())), HANG_MS)
+  })
+  try {
+    return await Promise.race([promise, hung])
+  } finally {
+    clearTimeout(timer)
+  }
+}
+
+type Found<T> = T | false | undefined
+
+/**
+ * Repeats `look` until it finds something, and returns that. An error of `look` ends the wait.
+ *
+ * @param what for the error; by default the source text of `look`
+ */
+export async function until<T>(
+  look: () => Found<T> | Promise<Found<T>>,
+  what: string | (() => string) = String(look),
+): Promise<T> {
+  let isOver = false
+  async function repeat(): Promise<T> {
+    for (let pauseMs = 1; !isOver; pauseMs = Math.min(pauseMs + 1, PAUSE_MS_MAX)) {
+      const found = await look()
+      if (found !== false && found !== undefined) return found
+      await sleep(pauseMs)
+    }
+    throw new Error('the wait is over')
+  }
+  return within(what, repeat()).finally(() => {
+    isOver = true
+  })
+}
+
+/** Repeats a query, also after an error, until its answer is good. A failure shows the last one. */
+export async function eventually<T>(
+  what: string,
+  ask: () => Promise<T>,
+  isGood: (answer: T) => boolean,
+): Promise<T> {
+  let last: unknown
+  async function look() {
+    try {
+      const answer = await ask()
+      last = answer
+      return isGood(answer) && { answer }
+    } catch (why) {
+      last = why
+      return false
+    }
+  }
+  const shown = () => (last instanceof Error ? last.message : JSON.stringify(last))
+  return (await until(look, () => `${what}; last: ${shown()}`)).answer
+}
