@@ -8,17 +8,19 @@ import type { Comparison } from '../bench/compare.ts'
 import { controllersWorkload } from '../bench/scale/controllers.ts'
 import type { SizedResult } from '../bench/scale/sized.ts'
 import type { BothFences } from '../bench/table.ts'
+import { bundle } from '../support/bundles.ts'
 import { skipUnless } from '../support/peers.ts'
 import { quickJvms } from './support/kafka-tools.ts'
 import { root, run } from './support/processes.ts'
 
+const bench = await bundle('tests/bench/run.ts')
+
 async function compared(names: string[], args: string[] = [], env: NodeJS.ProcessEnv = {}) {
   const size = ['--heat', 'warm', '--shared', '--scale', '0.01', '--pairs', '1', '--json']
-  const lines = await run(
-    process.execPath,
-    ['--import', 'tsx/esm', 'tests/bench/run.ts', '--workload', ...names, ...size, ...args],
-    { cwd: root, env },
-  )
+  const lines = await run(process.execPath, [bench, '--workload', ...names, ...size, ...args], {
+    cwd: root,
+    env,
+  })
   const { fences } = JSON.parse(lines.pop()!) as { fences: BothFences }
   assert.is(fences.ours.false, 0)
   const found = lines.map((line) => {
@@ -85,12 +87,7 @@ if (skipUnless('java', 'kafka-jars', 'go', 'nats-server')) {
         '0.1',
         '--json',
       ]
-      const [line] = await run(process.execPath, [
-        '--import',
-        'tsx/esm',
-        'tests/bench/run.ts',
-        ...args,
-      ])
+      const [line] = await run(process.execPath, [bench, ...args])
       const { measures } = JSON.parse(line!) as SizedResult
       assert.equal(Object.keys(measures), Object.keys(controllersWorkload.figures))
     })

@@ -10,14 +10,16 @@ import type { Comparison } from '../bench/compare.ts'
 import { partitionsWorkload } from '../bench/scale/partitions.ts'
 import type { SizedResult } from '../bench/scale/sized.ts'
 import type { BothFences } from '../bench/table.ts'
+import { bundle } from '../support/bundles.ts'
 import { skipUnless } from '../support/peers.ts'
 import { quickJvms } from './support/kafka-tools.ts'
-import { root, run } from './support/processes.ts'
+import { run } from './support/processes.ts'
 
 if (skipUnless('java', 'kafka-jars', 'go')) {
   const test = suite('The benchmark')
+  const program = await bundle('tests/bench/run.ts')
   const bench = (...args: string[]) =>
-    run(process.execPath, ['--import', 'tsx/esm', join(root, 'tests/bench/run.ts'), ...args], {
+    run(process.execPath, [program, ...args], {
       env: quickJvms(),
     })
 

@@ -60,6 +60,9 @@ export async function bundleAll(files: string[], options: { splitting?: boolean 
   return (file: string): string => join(outdir, file.replace(/\.ts$/, '.js'))
 }
 
+/** Bundles one file, for a child process to run or import. @returns the path of the bundle */
+export const bundle = async (file: string): Promise<string> => (await bundleAll([file]))(file)
+
 /** Each batch parses the product again, but one batch of all suites needs much more memory. */
 const BATCH_SIZE = 40
 

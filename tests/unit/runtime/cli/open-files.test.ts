@@ -8,7 +8,7 @@ import { connect, type Socket } from 'node:net'
 import { join } from 'node:path'
 import * as assert from 'uvu/assert'
 import { realSuite } from '../../../real/support/real-suite.ts'
-import { bundleAll } from '../../../support/bundles.ts'
+import { bundle } from '../../../support/bundles.ts'
 import { eventually } from '../../../support/hang.ts'
 import { createTopic, kafkaOf, readAll } from '../embedded/cluster/support/clients.ts'
 import { samsa, scratch, serving, within } from './support/limited.ts'
@@ -58,8 +58,7 @@ test('three brokers serve 300 partitions with 256 open files, and refuse only fu
 })
 
 test('if a process has no open files left, the error of an embedded cluster names the limit', async () => {
-  // With an empty cache, tsx would use up the files while it loads the sources.
-  const library = (await bundleAll(['runtime/index.ts']))('runtime/index.ts')
+  const library = await bundle('runtime/index.ts')
   const script = join(folder, 'script.mjs')
   writeFileSync(
     script,

@@ -12,6 +12,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { nodeDisk } from '../../../../runtime/system/disk/node-disk.ts'
 import { thisProcess } from '../../../../runtime/system/processes.ts'
+import { bundle } from '../../../support/bundles.ts'
 import { eventually, until } from '../../../support/hang.ts'
 import { skipUnless } from '../../../support/peers.ts'
 
@@ -32,14 +33,14 @@ test.after.each(() => {
   rmSync(folder, { recursive: true })
 })
 
+const diskModule = await bundle('runtime/system/disk/node-disk.ts')
+
 /** Takes the lock in another process, which prints `taken` or the holder. */
 const takeIt = () => [
   process.execPath,
-  '--import',
-  'tsx',
   '--input-type=module',
   '-e',
-  `import { nodeDisk } from './runtime/system/disk/node-disk.ts'
+  `import { nodeDisk } from ${JSON.stringify(diskModule)}
    const lock = nodeDisk.lock(${JSON.stringify(path)})
    console.log(typeof lock === 'string' ? lock : 'taken')
    setInterval(() => {}, 1000)`,

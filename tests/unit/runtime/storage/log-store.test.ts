@@ -8,6 +8,7 @@ import type { Log } from '../../../../actors/ports/partition-log.ts'
 import { writeMetaProperties } from '../../../../runtime/storage/files/meta-properties.ts'
 import { openDirectories } from '../../../../runtime/storage/store/directories.ts'
 import { nodeDisk } from '../../../../runtime/system/disk/node-disk.ts'
+import { bundle } from '../../../support/bundles.ts'
 import { withFaults } from '../../../support/disk.ts'
 import { until } from '../../../support/hang.ts'
 import {
@@ -327,13 +328,14 @@ test('only one user at a time can open a directory, in this process or in anothe
     await start()
     const options = { disk: nodeDisk, logDirs: [folder], nodeId: 1 }
     assert.throws(() => openDirectories(options), /is in use by process \d+: stop it/)
+    const diskModule = await bundle('runtime/system/disk/node-disk.ts')
     const tryLock = (exit: string) => {
       const code = `
-        import { nodeDisk } from './runtime/system/disk/node-disk.ts'
+        import { nodeDisk } from ${JSON.stringify(diskModule)}
         const lock = nodeDisk.lock(${JSON.stringify(join(folder, '.lock'))})
         console.log(typeof lock === 'string' ? lock : 'taken')
         ${exit}`
-      const argv = ['--import', 'tsx', '--input-type=module', '-e', code]
+      const argv = ['--input-type=module', '-e', code]
       return spawnSync(process.execPath, argv, { encoding: 'utf8' }).stdout.trim()
     }
     assert.is(tryLock(''), `process ${process.pid}`)

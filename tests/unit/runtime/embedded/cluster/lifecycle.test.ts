@@ -17,7 +17,8 @@ import * as assert from 'uvu/assert'
 import { startCluster } from '../../../../../runtime/index.ts'
 import { createLogger } from '../../../../../runtime/system/logging.ts'
 import { failureLine } from '../../../../../runtime/system/system-errors.ts'
-import { root, runSync } from '../../../../real/support/processes.ts'
+import { runSync } from '../../../../real/support/processes.ts'
+import { bundle } from '../../../../support/bundles.ts'
 import { until } from '../../../../support/hang.ts'
 import { freePorts } from '../../../../support/ports.ts'
 import { createTopic, describe, kafkaOf, readAll, withAdmin } from './support/clients.ts'
@@ -366,10 +367,10 @@ test('if one node fails while its cluster closes, the others still stop cleanly'
   }
 })
 
-test('close removes the temporary folder, and nothing keeps the process alive', () => {
+test('close removes the temporary folder, and nothing keeps the process alive', async () => {
   const script = `
     import { readdirSync } from 'node:fs'
-    import { startCluster } from ${JSON.stringify(join(root, 'runtime/index.ts'))}
+    import { startCluster } from ${JSON.stringify(await bundle('runtime/index.ts'))}
     const cluster = await startCluster({ brokers: 3 })
     cluster.node(2).kill()
     await cluster.node(2).start()
@@ -382,7 +383,7 @@ test('close removes the temporary folder, and nothing keeps the process alive', 
   const TMPDIR = mkdtempSync(join(scratch, 'tmp-'))
   const { status, stdout, stderr } = runSync(
     process.execPath,
-    ['--import', 'tsx/esm', '--input-type=module', '-e', script],
+    ['--input-type=module', '-e', script],
     { TMPDIR },
   )
   assert.is(status, 0, `${stdout}\n${stderr}`)

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { runSync, start } from '../../../../real/support/processes.ts'
-import { bundleAll } from '../../../../support/bundles.ts'
+import { bundle } from '../../../../support/bundles.ts'
 import { eventually, sleep } from '../../../../support/hang.ts'
 
 const test = suite('a cluster that was never closed')
@@ -20,7 +20,7 @@ test.after.each(() => rmSync(TMPDIR, { recursive: true, force: true }))
 
 const folders = () => readdirSync(TMPDIR).filter((name) => /^samsa-\w{6}$/.test(name))
 
-const library = (await bundleAll(['runtime/index.ts']))('runtime/index.ts')
+const library = await bundle('runtime/index.ts')
 const importing = `import { startCluster } from ${JSON.stringify(library)}\n`
 
 function script(text: string): string[] {
