@@ -14,8 +14,11 @@ import { FindCoordinator } from '../../../transport/schemas/10-find-coordinator.
 import { sleep } from '../../../transport/timers.ts'
 import { fieldsOf, groupsOf, transactionsOf } from '../../observe/common/subjects.ts'
 
-/** If no broker can be the coordinator, the client learns so after this time. */
-const TIMEOUT_MS = 1_000
+/**
+ * If no broker can be the coordinator, the client learns so after about a second. Looks are counted,
+ * so that the time in which a busy machine lets the process stand still does not count.
+ */
+const LOOKS_MAX = 500
 const LOOK_EVERY_MS = 2
 
 type Coordinators = Pick<BrokerHost, 'groups' | 'transactions'>
@@ -51,8 +54,7 @@ export function awaitingCoordinators(clock: Clock, brokers: () => readonly Coord
       ...asked,
       async handle(request) {
         await asked.handle(request) // creates the topic
-        const deadline = clock.monotonic() + TIMEOUT_MS
-        while (!areFound() && clock.monotonic() < deadline) {
+        for (let looks = 0; looks < LOOKS_MAX && !areFound(); looks++) {
           await sleep(clock, LOOK_EVERY_MS)
         }
         return asked.handle(request)

@@ -1,7 +1,11 @@
 /** The first consumers of a cluster, before there is a coordinator for them. */
 import assert from 'node:assert/strict'
 import { suite } from 'uvu'
-import { errorName } from '../../../../../transport/protocol/errors.ts'
+import type { BrokerHost } from '../../../../../actors/apis/hosts/broker.ts'
+import type { Intercepted } from '../../../../../actors/connection/intercept.ts'
+import { awaitingCoordinators } from '../../../../../runtime/embedded/kit/first-coordinator.ts'
+import { systemClock } from '../../../../../runtime/system/clock.ts'
+import { errorName, refuse } from '../../../../../transport/protocol/errors.ts'
 import { FindCoordinator } from '../../../../../transport/schemas/10-find-coordinator.ts'
 import { dialRaw } from '../../../../real/support/raw.ts'
 import { eventually } from '../../../../support/hang.ts'
@@ -22,6 +26,18 @@ test('a consumer finds its coordinator at once, also after a reset', async () =>
       await cluster.reset()
     }
   })
+})
+
+test('the answer still waits for the coordinator after the process has stood still', async () => {
+  let [looks, nowMs] = [0, 0]
+  const clock = { ...systemClock, monotonic: () => (nowMs += 60_000) }
+  const isLoaded = () => looks > 5
+  const describeGroup = () => ++looks > 5 || refuse('COORDINATOR_NOT_AVAILABLE', 'loads')
+  const brokers = [{ groups: { describeGroup } } as unknown as BrokerHost]
+  const request = { key: 'billing', keyType: 0, coordinatorKeys: [] }
+  const asked = { handler: { api: FindCoordinator }, request, caller: {}, handle: isLoaded }
+  const { handle } = awaitingCoordinators(clock, () => brokers)(asked as unknown as Intercepted)
+  assert.equal(await handle(request), true)
 })
 
 test('a test chooses the coordinator before the first consumer starts', async () => {
