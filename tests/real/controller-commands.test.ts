@@ -6,7 +6,7 @@ import { openClient } from '../../runtime/client/client.ts'
 import { describeQuorum } from '../../runtime/client/quorum.ts'
 import { startCluster } from '../../runtime/index.ts'
 import { UpdateFeatures } from '../../transport/schemas/57-update-features.ts'
-import { eventually } from '../support/hang.ts'
+import { eventually, HANG_MS } from '../support/hang.ts'
 import { skipUnless } from '../support/peers.ts'
 import { freePorts } from '../support/ports.ts'
 import { samsaArgs } from '../support/samsa.ts'
@@ -119,7 +119,7 @@ if (skipUnless('nats-server')) {
     assert.match(await failure('nodes remove-controller 2'), /upgrade --feature kraft.version=1$/)
     const client = openClient({ bootstrapServers: cluster.bootstrap })
     const featureUpdates = [{ feature: 'kraft.version', maxVersionLevel: 1, upgradeType: 1 }]
-    const upgrade = () => client.request(UpdateFeatures, { featureUpdates, timeoutMs: 5_000 })
+    const upgrade = () => client.request(UpdateFeatures, { featureUpdates, timeoutMs: HANG_MS })
     await eventually('the level is raised', upgrade, ({ errorCode }) => errorCode === 0)
     client.close()
     assert.match(await said('nodes remove-controller 2'), 'the voters are 1')

@@ -1,7 +1,8 @@
 /** The main use, as a new user meets it: `samsa start` with independent clients and tools. */
-import { Kafka, logLevel } from 'kafkajs'
+import { logLevel } from 'kafkajs'
 import * as assert from 'uvu/assert'
 import { eventually } from '../support/hang.ts'
+import { Kafka } from '../support/patient/kafkajs.ts'
 import { skipUnless } from '../support/peers.ts'
 import { startEmbedded } from './support/clusters.ts'
 import { java, kcatRead, kcatWrite, topics } from './support/kafka-tools.ts'

@@ -5,9 +5,10 @@
  * TRANSFERS=kafkajs,console/platformatic selects other clients: a writer, or a writer and a reader.
  */
 import { rmSync } from 'node:fs'
-import { Kafka, logLevel } from 'kafkajs'
+import { logLevel } from 'kafkajs'
 import * as assert from 'uvu/assert'
-import { eventually, sleep } from '../support/hang.ts'
+import { eventually, sleep, until } from '../support/hang.ts'
+import { Kafka } from '../support/patient/kafkajs.ts'
 import { skipUnless } from '../support/peers.ts'
 import { inSync } from './support/cluster-state.ts'
 import { kcatRead } from './support/kafka-tools.ts'
@@ -27,7 +28,7 @@ const sliceOf = 500
 async function feed(writer: Writer, killing: () => boolean) {
   for (let from = 0; from < lines.length; from += sliceOf) {
     const isLast = from + sliceOf >= lines.length
-    while (isLast && killing()) await sleep(50)
+    if (isLast) await until(() => !killing(), 'the end of the kills')
     await writer.write(lines.slice(from, from + sliceOf))
     await sleep(killing() ? 100 : 0)
   }

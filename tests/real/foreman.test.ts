@@ -3,9 +3,10 @@
  * formats itself, serves a client, and ends with Ctrl-C.
  */
 import { rmSync } from 'node:fs'
-import { Kafka, logLevel } from 'kafkajs'
+import { logLevel } from 'kafkajs'
 import * as assert from 'uvu/assert'
 import { eventually } from '../support/hang.ts'
+import { Kafka } from '../support/patient/kafkajs.ts'
 import { skipUnless } from '../support/peers.ts'
 import type { Program } from './support/processes.ts'
 import { copyShape, foremen, killed, type ProcfileCopy } from './support/procfiles.ts'

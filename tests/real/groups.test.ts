@@ -4,9 +4,10 @@
  */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { Kafka, logLevel } from 'kafkajs'
+import { logLevel } from 'kafkajs'
 import * as assert from 'uvu/assert'
 import { eventually } from '../support/hang.ts'
+import { Kafka } from '../support/patient/kafkajs.ts'
 import { node24, peersFolder, skipUnless } from '../support/peers.ts'
 import { startEmbedded } from './support/clusters.ts'
 import { kcatWrite, python } from './support/kafka-tools.ts'

@@ -1,6 +1,6 @@
 /** Invalid record batches, clients that read no answers, and excessive requests (W1-W5). */
 import { connect, type Socket } from 'node:net'
-import { Kafka, logLevel } from 'kafkajs'
+import { logLevel } from 'kafkajs'
 import * as assert from 'uvu/assert'
 import { errorName } from '../../transport/protocol/errors.ts'
 import { encodeAttributes, layout } from '../../transport/records/batch.ts'
@@ -10,7 +10,8 @@ import { encodeBatch } from '../../transport/records/records.ts'
 import { Produce } from '../../transport/schemas/00-produce.ts'
 import { Fetch } from '../../transport/schemas/01-fetch.ts'
 import { ApiVersions } from '../../transport/schemas/18-api-versions.ts'
-import { eventually, sleep } from '../support/hang.ts'
+import { eventually, HANG_MS, sleep } from '../support/hang.ts'
+import { Kafka } from '../support/patient/kafkajs.ts'
 import { startEmbedded } from './support/clusters.ts'
 import { residentBytes as resident } from './support/processes.ts'
 import { dialRaw } from './support/raw.ts'
@@ -51,7 +52,7 @@ function resealed(batch: Buffer): Buffer {
 const produceOf = (records: Buffer, acks = -1) => ({
   transactionalId: null,
   acks,
-  timeoutMs: 5_000,
+  timeoutMs: HANG_MS,
   topicData: [{ name: topic, partitionData: [{ index: 0, records }] }],
 })
 

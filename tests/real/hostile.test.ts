@@ -2,9 +2,10 @@
  * Clients that break the protocol lose their connection, and no other client is affected (W1, W2).
  */
 import { connect, type Socket } from 'node:net'
-import { Kafka, logLevel } from 'kafkajs'
+import { logLevel } from 'kafkajs'
 import * as assert from 'uvu/assert'
 import { eventually, sleep, within } from '../support/hang.ts'
+import { Kafka } from '../support/patient/kafkajs.ts'
 import { startEmbedded } from './support/clusters.ts'
 import { residentBytes } from './support/processes.ts'
 import { realSuite } from './support/real-suite.ts'

@@ -6,7 +6,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { stringify } from 'dot-properties'
-import { Kafka, logLevel } from 'kafkajs'
+import { logLevel } from 'kafkajs'
 import * as assert from 'uvu/assert'
 import { writeClientFiles } from '../../runtime/cli/client-files.ts'
 import { saslMechanisms } from '../../runtime/config/listeners.ts'
@@ -14,6 +14,7 @@ import type { Cluster, ClusterOptions } from '../../runtime/index.ts'
 import { CreateDelegationToken } from '../../transport/schemas/38-create-delegation-token.ts'
 import { sleep } from '../support/hang.ts'
 import { type LogLine, loggedTo } from '../support/logger.ts'
+import { Kafka } from '../support/patient/kafkajs.ts'
 import { clientFolder, skipUnless } from '../support/peers.ts'
 import {
   admin,
@@ -105,7 +106,6 @@ if (
       const producer = new Kafka({
         ...cluster.access().kafkajs,
         ...options,
-        connectionTimeout: 10_000,
       }).producer()
       const write = (value: string) => producer.send({ topic: 'kafkajs', messages: [{ value }] })
       await producer.connect()

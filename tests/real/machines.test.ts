@@ -7,7 +7,7 @@ import { chmodSync, copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSy
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import * as assert from 'uvu/assert'
-import { eventually } from '../support/hang.ts'
+import { eventually, HANG_MS } from '../support/hang.ts'
 import { skipUnless } from '../support/peers.ts'
 import { samsaFile } from '../support/samsa.ts'
 import { createHosts, type Hosts, hasHosts } from './support/hosts.ts'
@@ -60,7 +60,7 @@ if (skipUnless('nats-server', 'openssl', 'kcat') && hasHosts()) {
     const [first, second, third] = hosts
     const write = (count: number) =>
       third!.run(
-        `seq ${count} | kcat -P -b kafka3.example.org:9092 -t numbers -X acks=all -X message.timeout.ms=20000`,
+        `seq ${count} | kcat -P -b kafka3.example.org:9092 -t numbers -X acks=all -X message.timeout.ms=${HANG_MS}`,
       )
     const read = async () => {
       const script = 'kcat -C -b kafka3.example.org:9092 -t numbers -o beginning -e -q'

@@ -2,9 +2,10 @@
  * Clients with a rack read from the replica there (KIP-392), and from the leader when that replica
  * is gone.
  */
-import { Kafka, logLevel, type RequestEvent } from 'kafkajs'
+import { logLevel, type RequestEvent } from 'kafkajs'
 import * as assert from 'uvu/assert'
 import { type Cluster, startCluster } from '../../runtime/index.ts'
+import { Kafka } from '../support/patient/kafkajs.ts'
 import { skipUnless } from '../support/peers.ts'
 import { start } from './support/processes.ts'
 import { realSuite } from './support/real-suite.ts'

@@ -16,7 +16,7 @@ import { systemWorld } from '../../runtime/node/world.ts'
 import type { ClusterObserver } from '../../runtime/observe/cluster.ts'
 import { observeOverLink } from '../../runtime/observe/over-link.ts'
 import { type FormatOptions, formatNodes } from '../../runtime/storage/format/format.ts'
-import { eventually } from '../support/hang.ts'
+import { eventually, HANG_MS } from '../support/hang.ts'
 import { type LogLine, loggedTo } from '../support/logger.ts'
 import { skipOneUnless } from '../support/peers.ts'
 import { freePorts } from '../support/ports.ts'
@@ -191,7 +191,7 @@ test('nodes log in with TLS, PLAIN and SCRAM, and one that cannot is told why', 
   const ports = { ...systemWorld, node, log: loggedTo([]), known: () => undefined }
   await eventually(
     'a bootstrap server names the leader to a node that uses NATS',
-    () => askBootstrapServer(ports, { host: '127.0.0.1', port: cluster.ports[0]! }, 30_000),
+    () => askBootstrapServer(ports, { host: '127.0.0.1', port: cluster.ports[0]! }, HANG_MS),
     (ids) => ids.length > 0,
   )
 })

@@ -15,7 +15,7 @@ import type { Cluster } from '../../runtime/index.ts'
 import { FindCoordinator } from '../../transport/schemas/10-find-coordinator.ts'
 import { CreateTopics } from '../../transport/schemas/19-create-topics.ts'
 import { DescribeShareGroupOffsets } from '../../transport/schemas/90-describe-share-group-offsets.ts'
-import { eventually } from '../support/hang.ts'
+import { eventually, HANG_MS } from '../support/hang.ts'
 import { clientFolder, type Peer, skipOneUnless } from '../support/peers.ts'
 import { samsaArgs } from '../support/samsa.ts'
 import { range } from '../unit/actors/share-partition/member.ts'
@@ -179,7 +179,7 @@ if (skipOneUnless('dead letters over NATS', ['nats-server', 'kcat'])) {
       await eventually('three brokers', () => shell('kcat -L -b "$0"'), isUp)
       await withClient(cluster.bootstrap, async (admin) => {
         await alterConfigs(admin, { type: 'group', name: 'jobs' }, groupConfigs)
-        await admin.request(CreateTopics, { topics, timeoutMs: 30_000 })
+        await admin.request(CreateTopics, { topics, timeoutMs: HANG_MS })
       })
       await shell('echo poison | kcat -P -b "$0" -t jobs')
       assert.is(await workOnce(cluster.bootstrap, [range(0, 0, REJECT)]), '0-0#1 NONE')

@@ -8,7 +8,7 @@ import { alterConfigs, describeConfigs } from '../../runtime/client/configs.ts'
 import { type Cluster, startCluster } from '../../runtime/index.ts'
 import { Fetch } from '../../transport/schemas/01-fetch.ts'
 import { CreateTopics } from '../../transport/schemas/19-create-topics.ts'
-import { eventually } from '../support/hang.ts'
+import { eventually, HANG_MS } from '../support/hang.ts'
 import { skipUnless } from '../support/peers.ts'
 import { manyTools } from './support/many-tools.ts'
 import { realSuite } from './support/real-suite.ts'
@@ -35,7 +35,7 @@ test.after(async () => {
 async function createFilled(name: string, brokerIds: number[]): Promise<void> {
   const assignments = [{ partitionIndex: 0, brokerIds }]
   const topics = [{ name, numPartitions: -1, replicationFactor: -1, assignments }]
-  await client.request(CreateTopics, { topics, timeoutMs: 30_000 })
+  await client.request(CreateTopics, { topics, timeoutMs: HANG_MS })
   for (let batch = 0; batch < BATCHES; batch++)
     await cluster.produce(name, [{ value: 'x'.repeat(100_000) }])
 }

@@ -40,7 +40,7 @@ function createFolder(): string {
  * @param options.splitting load the modules of `import()` on first use, as the package does
  * @returns a function that gives the path of a file's bundle
  */
-export async function bundleAll(files: string[], options: { splitting?: boolean } = {}) {
+async function bundleAll(files: string[], options: { splitting?: boolean } = {}) {
   bundles ??= createFolder()
   const outdir = bundles
   await build({

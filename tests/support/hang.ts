@@ -12,7 +12,7 @@ export const SUITE_HANG_MS = 3_600_000
 /** For a timeout that must not be the cause of what a test sees. The hang limit comes first. */
 export const NEVER_MS = 24 * SUITE_HANG_MS
 
-// `cluster.until` and `fault.used` get the same limit, also in child processes.
+// `cluster.until`, `fault.used` and the programs that tests start get the same limit.
 process.env['SAMSA_WAIT_TIMEOUT_MS'] = String(HANG_MS)
 
 const PAUSE_MS_MAX = 100

@@ -1,7 +1,8 @@
 /** The voters of an embedded cluster, as a client sees them. */
-import { openClient } from '../../runtime/client/client.ts'
+
 import { describeCluster } from '../../runtime/client/nodes.ts'
 import type { Cluster } from '../../runtime/index.ts'
+import { openClient } from './patient/client.ts'
 
 export async function quorumOf(cluster: Cluster): Promise<{ voters: number[]; leader: number }> {
   const client = openClient({ bootstrapServers: cluster.brokers })

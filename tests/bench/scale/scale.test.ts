@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { HANG_MS } from '../../support/hang.ts'
 import { writeSizedResult } from '../report.ts'
 import type { SizedResult } from './sized.ts'
 import { createSteps } from './steps.ts'
@@ -47,7 +48,7 @@ test('a step fails when the time limit passes', async () => {
 
 test('a step fails when a node ends, with the cause from its log', async () => {
   writeFileSync(join(folder, '2.log'), 'java.io.IOException: Too many open files\n'.repeat(2))
-  const failure = await failureOf([0x7fff_ffff], 60)
+  const failure = await failureOf([0x7fff_ffff], HANG_MS / 1_000)
   assert.is(failure, 'resting: a node ended; its log says "Too many open files"')
 })
 

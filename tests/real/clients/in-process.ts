@@ -1,5 +1,6 @@
 /** KafkaJS in the test's own process: writes input for another program and reads its output. */
-import { Kafka, logLevel } from 'kafkajs'
+import { logLevel } from 'kafkajs'
+import { Kafka } from '../../support/patient/kafkajs.ts'
 
 export type Topics = {
   create(topic: string, partitions: number): Promise<void>

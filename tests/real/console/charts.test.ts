@@ -1,11 +1,12 @@
 /** The page Charts in Chromium. */
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
-import { Kafka, logLevel } from 'kafkajs'
+import { logLevel } from 'kafkajs'
 import type { Page } from 'playwright-core'
 import { test } from 'uvu'
 import { type Cluster, startCluster } from '../../../runtime/index.ts'
 import { assertAccessible, type Browser, openBrowser } from '../../support/browser.ts'
+import { Kafka } from '../../support/patient/kafkajs.ts'
 import { skipUnless } from '../../support/peers.ts'
 
 let cluster: Cluster
@@ -120,7 +121,7 @@ test('1,000 topics are a heat map, in which the keyboard opens a partition', asy
     topic: `many-${index}`,
     replicationFactor: index === 999 ? 3 : 1,
   }))
-  await admin.createTopics({ topics, waitForLeaders: false, timeout: 60_000 })
+  await admin.createTopics({ topics, waitForLeaders: false })
   await admin.disconnect()
   const page = await open('/replica?search=many')
   await page.getByText('1,002 replicas of 1,000 topics').waitFor()

@@ -1,10 +1,11 @@
 /** The page Follow a record in Chromium. `timeline.test.ts` opens it on a trace. */
 import assert from 'node:assert/strict'
-import { Kafka, logLevel } from 'kafkajs'
+import { logLevel } from 'kafkajs'
 import type { Page } from 'playwright-core'
 import { test } from 'uvu'
 import { type Cluster, startCluster } from '../../../runtime/index.ts'
 import { assertAccessible, type Browser, openBrowser } from '../../support/browser.ts'
+import { Kafka } from '../../support/patient/kafkajs.ts'
 import { skipUnless } from '../../support/peers.ts'
 
 const SCRIPT = '<script>alert(1)</script>'

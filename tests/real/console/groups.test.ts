@@ -1,9 +1,10 @@
 /** The page Groups in Chromium, with a consumer of KafkaJS. */
 import assert from 'node:assert/strict'
-import { Kafka, logLevel, Partitioners } from 'kafkajs'
+import { logLevel, Partitioners } from 'kafkajs'
 import { test } from 'uvu'
 import { type Cluster, startCluster } from '../../../runtime/index.ts'
 import { assertAccessible, type Browser, openBrowser } from '../../support/browser.ts'
+import { Kafka } from '../../support/patient/kafkajs.ts'
 import { skipUnless } from '../../support/peers.ts'
 
 const groupId = '<script>alert(1)</script>/a?b#c'

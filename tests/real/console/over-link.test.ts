@@ -15,7 +15,7 @@ import type { ClusterStatus } from '../../../runtime/observe/model/status.ts'
 import { observeOverLink } from '../../../runtime/observe/over-link.ts'
 import { formatNodes } from '../../../runtime/storage/format/format.ts'
 import { silentLogger } from '../../../runtime/system/logging.ts'
-import { eventually } from '../../support/hang.ts'
+import { eventually, HANG_MS } from '../../support/hang.ts'
 import { clusterId, writeNatsConfig } from '../../support/nats-config.ts'
 import { skipUnless } from '../../support/peers.ts'
 import { freePorts } from '../../support/ports.ts'
@@ -98,7 +98,7 @@ test('the events of all nodes that answer are merged', async () => {
 
 test('a node refuses invalid questions, and keeps answering', async () => {
   const refusalOf = async (text: string): Promise<string> => {
-    const options = { timeoutMs: 30_000, lane: 'bulk' } as const
+    const options = { timeoutMs: HANG_MS, lane: 'bulk' } as const
     const reply = await here.link.inboxes!.request(
       BROKER,
       OBSERVE_INBOX,

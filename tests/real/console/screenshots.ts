@@ -6,13 +6,14 @@
  */
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { Kafka, logLevel, Partitioners } from 'kafkajs'
+import { logLevel, Partitioners } from 'kafkajs'
 import type { Page } from 'playwright-core'
 import { type Cluster, startCluster } from '../../../runtime/index.ts'
 import { narrow, openBrowser, wide } from '../../support/browser.ts'
 import { watchConsole } from '../../support/console.ts'
 import { sleep } from '../../support/hang.ts'
 import { startControllers } from '../../support/migration-stand-in.ts'
+import { Kafka } from '../../support/patient/kafkajs.ts'
 
 const [folder] = process.argv.slice(2)
 const items = ['a book', 'a lamp', 'a kettle', 'two chairs', 'a bicycle']

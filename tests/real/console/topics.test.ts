@@ -1,12 +1,14 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
-import { Kafka, logLevel } from 'kafkajs'
+import { logLevel } from 'kafkajs'
 import type { Page } from 'playwright-core'
 import { test } from 'uvu'
 import { openClient } from '../../../runtime/client/client.ts'
 import { createTopics } from '../../../runtime/client/topics.ts'
 import { type Cluster, startCluster } from '../../../runtime/index.ts'
 import { assertAccessible, type Browser, openBrowser } from '../../support/browser.ts'
+import { HANG_MS } from '../../support/hang.ts'
+import { Kafka } from '../../support/patient/kafkajs.ts'
 import { skipUnless } from '../../support/peers.ts'
 
 const SCRIPT = '<script>alert(1)</script>'
@@ -195,7 +197,7 @@ test('JSON is encoded by a subject and shown decoded, and leads to the changes o
 })
 
 test('the list of 1,000 topics renders only the visible ones, and is filtered', async () => {
-  const client = openClient({ bootstrapServers: cluster.brokers, requestTimeoutMs: 120_000 })
+  const client = openClient({ bootstrapServers: cluster.brokers, requestTimeoutMs: HANG_MS })
   const names = Array.from({ length: 1_000 }, (_, n) => `many-${n}`)
   await createTopics(
     client,

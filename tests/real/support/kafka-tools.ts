@@ -2,6 +2,7 @@
 import { randomUUID } from 'node:crypto'
 import { existsSync, readFileSync, renameSync } from 'node:fs'
 import { join } from 'node:path'
+import { HANG_MS } from '../../support/hang.ts'
 import { kafkaLibs } from '../../support/peers.ts'
 import { type Program, root, run, start } from './processes.ts'
 
@@ -78,7 +79,7 @@ export const patient = [
   '-X',
   'reconnect.backoff.max.ms=200',
   '-X',
-  'message.timeout.ms=120000',
+  `message.timeout.ms=${HANG_MS}`,
 ]
 
 /** Reads a topic to its end. `format` is that of kcat's option -f. */

@@ -4,11 +4,14 @@ import { CompressionTypes, Kafka, logLevel } from 'kafkajs'
 import { bootstrap, print, serve, textOf } from './serve.mjs'
 
 const { version } = createRequire(import.meta.url)('kafkajs/package.json')
+const hangMs = Number(process.env.SAMSA_WAIT_TIMEOUT_MS ?? 60_000)
 const kafka = new Kafka({
   clientId: 'matrix',
   brokers: bootstrap.split(','),
   logLevel: logLevel.ERROR,
-  retry: { retries: 50, initialRetryTime: 50, maxRetryTime: 500 },
+  connectionTimeout: hangMs,
+  requestTimeout: hangMs,
+  retry: { retries: hangMs / 500, initialRetryTime: 50, maxRetryTime: 500 },
 })
 const admin = kafka.admin()
 const producer = kafka.producer({ idempotent: true })
@@ -34,7 +37,7 @@ async function begin(transactionalId) {
 const commands = {
   async create({ topic, partitions, replicas }) {
     const topics = [{ topic, numPartitions: partitions, replicationFactor: replicas }]
-    return { created: await admin.createTopics({ topics, waitForLeaders: true }) }
+    return { created: await admin.createTopics({ topics, waitForLeaders: true, timeout: hangMs }) }
   },
 
   topics: async () => ({ topics: await admin.listTopics() }),

@@ -7,8 +7,8 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { tcpListener } from '../../../../transport/tcp/listener.ts'
 import type { Socket } from '../../../../transport/tcp/socket.ts'
-import { sleep, until, within } from '../../../support/hang.ts'
-import { clock } from './support.ts'
+import { fakeClock } from '../../../support/clock.ts'
+import { until, within } from '../../../support/hang.ts'
 
 const mebibyte = 1024 * 1024
 const answerBytes = 48 * mebibyte
@@ -18,6 +18,7 @@ const answerBytes = 48 * mebibyte
  * partition.
  */
 async function sending(idleMs: number) {
+  const clock = fakeClock()
   let socket: Socket | undefined
   let isDone = false
   const limits = () => ({
@@ -45,6 +46,7 @@ async function sending(idleMs: number) {
   client.pause()
   await until(() => socket !== undefined)
   return {
+    clock,
     unsentBytes: () => socket!.unsentBytes(),
     read: () => read,
     isDone: () => isDone,
@@ -82,10 +84,10 @@ test('a response is done when the operating system has taken all of it, or its c
 })
 
 test('a client that continues reading is not idle', async () => {
-  const { read, readUpTo, close } = await sending(300)
+  const { clock, read, readUpTo, close } = await sending(300)
   for (let mebibytes = 2; mebibytes <= 48; mebibytes += 2) {
     await readUpTo(mebibytes * mebibyte)
-    await sleep(50)
+    await clock.advance(50)
   }
   assert.is(read(), answerBytes)
   await close()

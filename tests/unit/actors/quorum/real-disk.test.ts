@@ -21,7 +21,7 @@ import { memoryNetwork } from '../../../../transport/links/memory/memory.ts'
 import { linkOver } from '../../../../transport/links/rpc.ts'
 import type { MetadataRecord } from '../../../../transport/records/metadata.ts'
 import { javaArgs } from '../../../real/support/kafka-tools.ts'
-import { NEVER_MS, until } from '../../../support/hang.ts'
+import { until } from '../../../support/hang.ts'
 import { skipUnless } from '../../../support/peers.ts'
 import { config, directoryOf, record, voterOf } from './support/quorum-world.ts'
 
@@ -70,8 +70,13 @@ async function run(id: number): Promise<Running> {
     random: systemRandom,
     logger: silentLogger,
     halt,
-    // The prober finds a killed leader. No other election may come between the steps of the test.
-    config: { ...config, fetchTimeoutMs: NEVER_MS, fetchSnapshotMaxBytes: 1024, retentionBytes: 1 },
+    // A pause of this process must not start an election between two steps of the test.
+    config: {
+      ...config,
+      fetchTimeoutMs: 10_000,
+      fetchSnapshotMaxBytes: 1024,
+      retentionBytes: 1,
+    },
     prober: createProber({ link, clock, random: systemRandom, intervalMs: 50, graceMs: 150, halt }),
   })
   serveQuorum(quorum)

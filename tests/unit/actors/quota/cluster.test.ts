@@ -1,9 +1,10 @@
 /** Quotas in a running cluster: their apis, and their effect on requests and connections. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { type Client, openClient } from '../../../../runtime/client/client.ts'
+import type { Client } from '../../../../runtime/client/client.ts'
 import { alterConfigs } from '../../../../runtime/client/configs.ts'
-import { type Cluster, startCluster } from '../../../../runtime/index.ts'
+import type { Cluster } from '../../../../runtime/index.ts'
+import { startCluster } from '../../../../runtime/index.ts'
 import { errorName } from '../../../../transport/protocol/errors.ts'
 import { CreateTopics } from '../../../../transport/schemas/19-create-topics.ts'
 import { DeleteTopics } from '../../../../transport/schemas/20-delete-topics.ts'
@@ -11,7 +12,8 @@ import { CreatePartitions } from '../../../../transport/schemas/37-create-partit
 import { DescribeClientQuotas } from '../../../../transport/schemas/48-describe-client-quotas.ts'
 import { AlterClientQuotas } from '../../../../transport/schemas/49-alter-client-quotas.ts'
 import { dialRaw } from '../../../real/support/raw.ts'
-import { eventually } from '../../../support/hang.ts'
+import { eventually, HANG_MS } from '../../../support/hang.ts'
+import { openClient } from '../../../support/patient/client.ts'
 import { entryOf, filterOf, type Names, setQuotas, type Values } from './support.ts'
 
 let cluster: Cluster
@@ -76,7 +78,7 @@ test('an invalid entry changes nothing, and neither does a validation', async ()
 
 test('above the mutation quota, new versions are refused and old ones only throttled', async () => {
   await setQuotas(admin, { 'client-id': 'eager' }, { controller_mutation_rate: 0.001 })
-  const timeoutMs = 30_000
+  const timeoutMs = HANG_MS
   const outcome = (
     { throttleTimeMs }: { throttleTimeMs: number },
     results: { errorCode: number }[],

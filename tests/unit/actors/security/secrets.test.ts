@@ -4,7 +4,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:f
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { inspect } from 'node:util'
-import { Kafka, logLevel, type SASLOptions } from 'kafkajs'
+import { logLevel, type SASLOptions } from 'kafkajs'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { present } from '../../../../actors/common/invariant.ts'
@@ -19,6 +19,7 @@ import { IncrementalAlterConfigs } from '../../../../transport/schemas/44-increm
 import { AlterUserScramCredentials } from '../../../../transport/schemas/51-alter-user-scram-credentials.ts'
 import { eventually } from '../../../support/hang.ts'
 import { loggerTo } from '../../../support/logger.ts'
+import { Kafka } from '../../../support/patient/kafkajs.ts'
 import {
   admin,
   clientWith,
@@ -105,7 +106,6 @@ async function use(cluster: Cluster): Promise<(string | Buffer)[]> {
       sasl,
       logLevel: logLevel.NOTHING,
       retry: { retries: 0 },
-      connectionTimeout: 10_000,
     }).admin()
     tell(await kafka.connect().then(kafka.listTopics).catch(String).finally(kafka.disconnect))
   }

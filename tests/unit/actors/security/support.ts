@@ -1,10 +1,12 @@
 /** Clusters with SCRAM and delegation tokens, and clients that log in to them. */
 
 import { saltPassword, scramMechanisms } from '../../../../actors/security/scram-keys.ts'
-import { type Client, openClient } from '../../../../runtime/client/client.ts'
+import type { Client } from '../../../../runtime/client/client.ts'
 import { securityOf } from '../../../../runtime/client/security.ts'
-import { type Cluster, type ClusterOptions, startCluster } from '../../../../runtime/index.ts'
+import type { Cluster, ClusterOptions } from '../../../../runtime/index.ts'
+import { startCluster } from '../../../../runtime/index.ts'
 import { eventually } from '../../../support/hang.ts'
+import { openClient } from '../../../support/patient/client.ts'
 
 export const tokenSecret = 'the key of all tokens'
 

@@ -15,6 +15,7 @@ import { UpdateFeatures } from '../../../../transport/schemas/57-update-features
 import { DeleteShareGroupState } from '../../../../transport/schemas/86-delete-share-group-state.ts'
 import { AlterShareGroupOffsets } from '../../../../transport/schemas/91-alter-share-group-offsets.ts'
 import { untilDone } from '../../../real/differential/scenario.ts'
+import { HANG_MS, NEVER_MS } from '../../../support/hang.ts'
 import { kafkaOf } from '../../runtime/embedded/kit/support.ts'
 import { exactly, range } from './member.ts'
 import { type Queue, withQueue } from './queue.ts'
@@ -91,7 +92,7 @@ test('sessions are bounded, and so are their unknown partitions', () => {
 test('waiting members take turns, and MinBytes lets a fetch wait for more', () =>
   withQueue({}, async ({ add, member, cluster }) => {
     const [a, b] = [member('a'), member('b')]
-    const long = { maxWaitMs: 60_000 }
+    const long = { maxWaitMs: NEVER_MS }
     const first = a.take(long)
     await fetchesArrived({ cluster }, 1)
     const second = b.take(long)
@@ -132,7 +133,10 @@ test('one unfinished record holds up the partition at the limit of locks, which 
     assert.is(await a.peek(a.naming([range(1, 99, ACCEPT)])), '')
     await queue.configure({ 'share.partition.max.record.locks': '200' })
     await untilDone(async () => assert.is(await a.peek(), '100-199#1'))
-    assert.is(await a.take({ maxWaitMs: 60_000, ...a.naming([range(0, 0, ACCEPT)]) }), '200-299#1')
+    assert.is(
+      await a.take({ maxWaitMs: NEVER_MS, ...a.naming([range(0, 0, ACCEPT)]) }),
+      '200-299#1',
+    )
   }))
 
 test('by_duration starts at the first record that is new enough', () =>
@@ -214,7 +218,7 @@ test('a waiting fetch learns the new leader, which keeps the start offset of `la
     let first = ''
     while (first === '') first = (await a.peek()) || (await add(1).then(() => a.peek()))
     assert.ok(Number.parseInt(first, 10) >= 5, first)
-    const waiting = a.fetch({ maxWaitMs: 60_000 })
+    const waiting = a.fetch({ maxWaitMs: NEVER_MS })
     await cluster.moveLeader('jobs', 0, 2)
     const { responses, nodeEndpoints } = await waiting
     assert.is(responses[0]?.partitions[0]?.currentLeader.leaderId, 2)
@@ -273,7 +277,7 @@ test('a waiting fetch ends when its topic is deleted', () =>
     const a = member('a')
     await add(1)
     await a.take()
-    const waiting = a.take({ maxWaitMs: 60_000 })
+    const waiting = a.take({ maxWaitMs: NEVER_MS })
     await fetchesArrived({ cluster }, 2)
     await cluster.deleteTopic('jobs')
     assert.is(await waiting, 'UNKNOWN_TOPIC_ID')
@@ -302,10 +306,10 @@ test('each request of a session needs Read on the topic and on the group', () =>
 test('share.version 0 ends the sessions', () =>
   withQueue({}, async ({ member, admin, cluster }) => {
     const a = member('a')
-    const waiting = a.take({ maxWaitMs: 60_000 })
+    const waiting = a.take({ maxWaitMs: NEVER_MS })
     await fetchesArrived({ cluster }, 1)
     const featureUpdates = [{ feature: 'share.version', maxVersionLevel: 0, upgradeType: 2 }]
-    await admin.request(UpdateFeatures, { timeoutMs: 5_000, featureUpdates })
+    await admin.request(UpdateFeatures, { timeoutMs: HANG_MS, featureUpdates })
     assert.is(await waiting, '')
     assert.is(await a.take(), 'UNSUPPORTED_VERSION')
   }))

@@ -1,11 +1,12 @@
 /** A topic and a share group in an embedded cluster. Both are called `jobs`. */
-import { openClient } from '../../../../runtime/client/client.ts'
+
 import { alterConfigs } from '../../../../runtime/client/configs.ts'
 import type { TopicOptions } from '../../../../runtime/embedded/kit/topics.ts'
 import type { Cluster, ClusterOptions } from '../../../../runtime/index.ts'
 import { errorName, refuse } from '../../../../transport/protocol/errors.ts'
 import { FindCoordinator } from '../../../../transport/schemas/10-find-coordinator.ts'
 import { InitializeShareGroupState } from '../../../../transport/schemas/83-initialize-share-group-state.ts'
+import { openClient } from '../../../support/patient/client.ts'
 import { withCluster } from '../../runtime/embedded/kit/support.ts'
 import { rawMember } from './member.ts'
 

@@ -23,6 +23,7 @@ import {
   startCluster,
   UserError,
 } from '../../../../runtime/index.ts'
+import { until } from '../../../support/hang.ts'
 import { type LogLine, loggedTo, loggerTo } from '../../../support/logger.ts'
 import {
   damagedBootstrap,
@@ -139,11 +140,12 @@ test('the snapshot of another node replaces the one with which a shortened log b
     await using cluster = await startCluster({ ...options, config })
     const isShortened = (id: number) =>
       !readdirSync(metadataOf(node(id))).some((name) => /^0{20}.*\.(log|checkpoint)$/.test(name))
-    for (let round = 0; ![1, 2, 3].every(isShortened); round++) {
-      assert.ok(round < 20, 'retention has removed the beginning of the metadata log')
-      await cluster.createTopic(`filler-${round}`)
+    let round = 0
+    await until(async () => {
+      await cluster.createTopic(`filler-${round++}`)
       await cluster.clock.advance('2m')
-    }
+      return [1, 2, 3].every(isShortened)
+    }, 'retention has removed the beginning of the metadata log')
     await cluster.node(3).stop()
   }
   damagedSnapshot.cause(node(3))

@@ -1,7 +1,8 @@
 /** `samsa acls`, `users`, `quotas` and `transactions` on a cluster of Samsa. */
 import * as assert from 'uvu/assert'
 import { type ClientFiles, writeClientFiles } from '../../../../runtime/cli/client-files.ts'
-import { type Cluster, startCluster } from '../../../../runtime/index.ts'
+import type { Cluster } from '../../../../runtime/index.ts'
+import { startCluster } from '../../../../runtime/index.ts'
 import { realSuite } from '../../../real/support/real-suite.ts'
 import {
   addAclScenarios,

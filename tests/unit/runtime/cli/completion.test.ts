@@ -5,9 +5,11 @@ import { type AddressInfo, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import * as assert from 'uvu/assert'
-import { type Cluster, startCluster } from '../../../../runtime/index.ts'
+import type { Cluster } from '../../../../runtime/index.ts'
+import { startCluster } from '../../../../runtime/index.ts'
 import { start } from '../../../real/support/processes.ts'
 import { realSuite } from '../../../real/support/real-suite.ts'
+import { HANG_MS } from '../../../support/hang.ts'
 import { samsaFile } from '../../../support/samsa.ts'
 import { succeeded } from './support/daily.ts'
 import { inProcess } from './support/in-process.ts'
@@ -20,7 +22,7 @@ const home = mkdtempSync(join(tmpdir(), 'samsa-completion-'))
 let cluster: Cluster
 const variables = () => ({
   XDG_CONFIG_HOME: home,
-  SAMSA_COMPLETION_TIMEOUT_MS: '60000',
+  SAMSA_COMPLETION_TIMEOUT_MS: String(HANG_MS),
   KAFKA_BOOTSTRAP_SERVERS: cluster.bootstrapServers,
 })
 

@@ -1,6 +1,7 @@
 /** The daily commands on a cluster of Samsa, and their mistakes. */
 import * as assert from 'uvu/assert'
-import { type Cluster, startCluster } from '../../../../runtime/index.ts'
+import type { Cluster } from '../../../../runtime/index.ts'
+import { startCluster } from '../../../../runtime/index.ts'
 import { realSuite } from '../../../real/support/real-suite.ts'
 import { addDailyScenarios, samsaOn } from './support/daily.ts'
 

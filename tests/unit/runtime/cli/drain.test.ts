@@ -1,13 +1,15 @@
 /** `samsa nodes drain` empties brokers of an embedded cluster. */
 import * as assert from 'uvu/assert'
 import { status } from '../../../../runtime/cli/daily/progress.ts'
-import { type Client, openClient } from '../../../../runtime/client/client.ts'
+import type { Client } from '../../../../runtime/client/client.ts'
 import { alterConfigs, describeConfigs } from '../../../../runtime/client/configs.ts'
 import { listReassignments } from '../../../../runtime/client/drain/requests.ts'
-import { type Cluster, startCluster } from '../../../../runtime/index.ts'
+import type { Cluster } from '../../../../runtime/index.ts'
+import { startCluster } from '../../../../runtime/index.ts'
 import { start } from '../../../real/support/processes.ts'
 import { realSuite } from '../../../real/support/real-suite.ts'
 import { eventually } from '../../../support/hang.ts'
+import { openClient } from '../../../support/patient/client.ts'
 import { samsaFile } from '../../../support/samsa.ts'
 import { refused, samsaOn, succeeded } from './support/daily.ts'
 

@@ -65,11 +65,12 @@ test('the command ends when its npx is killed', async () => {
 
 test('a command in the background continues when its shell ends', async () => {
   const [first = 0, second = 0] = await freePorts(2)
-  const cwd = projectWith(`samsa ${options(first)} & echo $! > first.pid; sleep 3`)
-  const script = `npx samsa ${options(second)} > /dev/null 2>&1 & echo $! > second.pid; sleep 3`
+  const cwd = projectWith(`samsa ${options(first)} & echo $! > first.pid; read line`)
+  const script = `npx samsa ${options(second)} > /dev/null 2>&1 & echo $! > second.pid; read line`
   const ended = [start('npm', ['run', 'kafka'], { cwd }), start('sh', ['-c', script], { cwd })]
   await Promise.all([within(first, true), within(second, true)])
   for (const { child } of ended) {
+    child.stdin!.end('\n')
     if (child.exitCode === null) await new Promise((resolve) => child.once('exit', resolve))
   }
   await sleep(1_500)

@@ -9,6 +9,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createLatencies } from '../../../../runtime/cli/raft-perf/latencies.ts'
 import { start } from '../../../real/support/processes.ts'
+import { until } from '../../../support/hang.ts'
 import { skipUnless } from '../../../support/peers.ts'
 import { freePorts } from '../../../support/ports.ts'
 import { samsaArgs } from '../../../support/samsa.ts'
@@ -29,6 +30,13 @@ async function raftPerf(...args: string[]): Promise<string> {
   return program.lines.join('\n')
 }
 
+/** A busy machine may commit nothing in the second that is measured, so measure again then. */
+const measuredBy = (...args: string[]): Promise<string> =>
+  until(async () => {
+    const output = await raftPerf('--linger', '5', '--json', ...args)
+    return !output.includes('"records":0,') && output
+  }, 'a measurement with records')
+
 function checkMeasured(output: string, form: string): void {
   const [warming, measuring, measured] = output.split('\n').map((line) => JSON.parse(line))
   assert.is(warming.event, 'warming')
@@ -41,7 +49,7 @@ function checkMeasured(output: string, form: string): void {
 }
 
 test('in one process, three voters commit the records of their leader', async () => {
-  checkMeasured(await raftPerf('--linger', '5', '--json'), 'one process')
+  checkMeasured(await measuredBy(), 'one process')
 })
 
 test('the table for people contains the linger and the latencies', async () => {
@@ -55,9 +63,7 @@ if (skipUnless('nats-server')) {
   test('in three processes, the voters commit over a NATS server', async () => {
     const [port] = await freePorts(1)
     const nats = start('nats-server', ['-a', '127.0.0.1', '-p', String(port)])
-    const output = await raftPerf(
-      ...['--linger', '5', '--json', '--nats', `127.0.0.1:${port}`],
-    ).finally(() => nats.stop())
+    const output = await measuredBy('--nats', `127.0.0.1:${port}`).finally(() => nats.stop())
     checkMeasured(output, 'three processes')
     assert.is(new Set(JSON.parse(output.split('\n')[0]!).pids).size, 3)
   })

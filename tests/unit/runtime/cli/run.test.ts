@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import * as assert from 'uvu/assert'
 import { start } from '../../../real/support/processes.ts'
 import { realSuite } from '../../../real/support/real-suite.ts'
+import { HANG_MS } from '../../../support/hang.ts'
 import { samsaArgs } from '../../../support/samsa.ts'
 
 const test = realSuite('samsa run')
@@ -22,7 +23,7 @@ test('the command gets the addresses and its own options, and its exit code is r
   const script = `
     import { Kafka, logLevel } from 'kafkajs'
     const brokers = process.env.KAFKA_BROKERS.split(',')
-    const admin = new Kafka({ brokers, logLevel: logLevel.NOTHING }).admin()
+    const admin = new Kafka({ brokers, logLevel: logLevel.NOTHING, connectionTimeout: ${HANG_MS} }).admin()
     await admin.connect()
     const found = await admin.describeCluster()
     await admin.disconnect()
@@ -40,7 +41,7 @@ test('with --acls, a client may do only what POST /acls has allowed', async () =
     import { Kafka, logLevel } from 'kafkajs'
     const { KAFKA_BROKERS, SAMSA_CONTROL } = process.env
     const post = (path, body) => fetch(SAMSA_CONTROL + path, { method: 'POST', body: JSON.stringify(body) })
-    const admin = new Kafka({ brokers: [KAFKA_BROKERS], logLevel: logLevel.NOTHING }).admin()
+    const admin = new Kafka({ brokers: [KAFKA_BROKERS], logLevel: logLevel.NOTHING, connectionTimeout: ${HANG_MS} }).admin()
     for (const name of ['orders', 'salaries']) await post('/topics/' + name, {})
     console.log('before:', ...await admin.listTopics())
     await post('/acls', { rules: [{ allow: 'Read', topic: 'orders' }] })

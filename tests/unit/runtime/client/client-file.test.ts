@@ -5,10 +5,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { openClient } from '../../../../runtime/client/client.ts'
 import { readClientFile } from '../../../../runtime/client/client-file.ts'
 import { type Cluster, startCluster, UserError } from '../../../../runtime/index.ts'
 import { CreateDelegationToken } from '../../../../transport/schemas/38-create-delegation-token.ts'
+import { openClient } from '../../../support/patient/client.ts'
 import { skipUnless } from '../../../support/peers.ts'
 
 const test = suite('client property files')

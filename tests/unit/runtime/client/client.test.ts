@@ -2,14 +2,17 @@
 import { createServer, type Server } from 'node:net'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { type Client, type ClientOptions, openClient } from '../../../../runtime/client/client.ts'
+import type { Client, ClientOptions } from '../../../../runtime/client/client.ts'
 import { leadersOf } from '../../../../runtime/client/leaders.ts'
 import { produce } from '../../../../runtime/client/produce.ts'
 import { read } from '../../../../runtime/client/reading.ts'
 import { records } from '../../../../runtime/client/records.ts'
 import { createTopic, deleteTopics } from '../../../../runtime/client/topics.ts'
-import { type Cluster, startCluster } from '../../../../runtime/index.ts'
+import type { Cluster } from '../../../../runtime/index.ts'
+import { startCluster } from '../../../../runtime/index.ts'
 import { refuse } from '../../../../transport/protocol/errors.ts'
+import { NEVER_MS } from '../../../support/hang.ts'
+import { openClient } from '../../../support/patient/client.ts'
 
 const test = suite('client')
 
@@ -76,8 +79,8 @@ test('a silent broker does not hold up what another one can answer', async () =>
     assert.is(answers.length, 2)
     cluster.node(1).thaw()
   }
-  // After this time, the client would ask another broker anyway. The suite ends long before.
-  await withClient({ brokers: 2 }, work, { requestTimeoutMs: 3_600_000 })
+  // After this time, the client would ask another broker anyway.
+  await withClient({ brokers: 2 }, work, { requestTimeoutMs: NEVER_MS })
 })
 
 test('a batch is stored once although its answer was lost', async () => {

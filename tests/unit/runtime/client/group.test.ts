@@ -2,7 +2,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { rangeAssignment } from '../../../../runtime/client/assign.ts'
-import { type Client, openClient } from '../../../../runtime/client/client.ts'
+import type { Client } from '../../../../runtime/client/client.ts'
 import { committedOffsets } from '../../../../runtime/client/committed.ts'
 import {
   assignedIn,
@@ -15,9 +15,11 @@ import { readAsMember } from '../../../../runtime/client/group-reading.ts'
 import { groupLag } from '../../../../runtime/client/lag.ts'
 import { produce } from '../../../../runtime/client/produce.ts'
 import { createTopic } from '../../../../runtime/client/topics.ts'
-import { type Cluster, startCluster } from '../../../../runtime/index.ts'
+import type { Cluster } from '../../../../runtime/index.ts'
+import { startCluster } from '../../../../runtime/index.ts'
 import { ZERO_UUID } from '../../../../transport/protocol/schema.ts'
 import { eventually } from '../../../support/hang.ts'
+import { openClient } from '../../../support/patient/client.ts'
 import { kafkaOf } from '../embedded/cluster/support/clients.ts'
 
 const test = suite<{ cluster: Cluster; client: Client }>('groups of the client')

@@ -3,11 +3,13 @@ import { once } from 'node:events'
 import { request } from 'node:http'
 import { createRequire, syncBuiltinESMExports } from 'node:module'
 import { type AddressInfo, connect, createServer } from 'node:net'
-import { Kafka, logLevel } from 'kafkajs'
+import { logLevel } from 'kafkajs'
 import { test } from 'uvu'
-import { type Cluster, type ClusterOptions, startCluster } from '../../../../runtime/index.ts'
+import type { Cluster, ClusterOptions } from '../../../../runtime/index.ts'
+import { startCluster } from '../../../../runtime/index.ts'
 import { SCRAPES_MAX } from '../../../../runtime/metrics/endpoints.ts'
 import { callConsole, watchConsole } from '../../../support/console.ts'
+import { Kafka } from '../../../support/patient/kafkajs.ts'
 
 const clusters: Cluster[] = []
 async function started(options: ClusterOptions) {

@@ -5,7 +5,8 @@ import { test } from 'uvu'
 import type { ChartCalls } from '../../../../runtime/console/model/charts.ts'
 import { chartAnswers } from '../../../../runtime/console/page/replay/answers/charts.ts'
 import { momentOf, type Trace } from '../../../../runtime/console/page/replay/common/trace.ts'
-import { type Cluster, startCluster } from '../../../../runtime/index.ts'
+import type { Cluster } from '../../../../runtime/index.ts'
+import { startCluster } from '../../../../runtime/index.ts'
 import type { Entity, EventBody } from '../../../../runtime/observe/model/events.ts'
 import {
   collectReplicas,

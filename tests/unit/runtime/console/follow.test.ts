@@ -1,12 +1,13 @@
 /** The console follows exactly one record, also in a busy partition and with clocks that differ. */
 import assert from 'node:assert/strict'
 import { test } from 'uvu'
-import { type Client, openClient } from '../../../../runtime/client/client.ts'
+import type { Client } from '../../../../runtime/client/client.ts'
 import { produce } from '../../../../runtime/client/produce.ts'
 import { followCalls } from '../../../../runtime/console/calls/follow.ts'
 import type { CallContext } from '../../../../runtime/console/common/call.ts'
 import type { Journey } from '../../../../runtime/console/model/timeline.ts'
-import { type Cluster, startCluster } from '../../../../runtime/index.ts'
+import type { Cluster } from '../../../../runtime/index.ts'
+import { startCluster } from '../../../../runtime/index.ts'
 import { covers } from '../../../../runtime/observe/model/passages.ts'
 import { Fetch } from '../../../../transport/schemas/01-fetch.ts'
 import { ShareFetch } from '../../../../transport/schemas/78-share-fetch.ts'
@@ -15,6 +16,7 @@ import { peerAt } from '../../../real/differential/peer.ts'
 import { makeTopic } from '../../../real/differential/scenario.ts'
 import { callConsole } from '../../../support/console.ts'
 import { eventually } from '../../../support/hang.ts'
+import { openClient } from '../../../support/patient/client.ts'
 import { findCoordinators, idleKinds, TOPIC } from '../embedded/cluster/support/idle.ts'
 
 const send = { key: '', value: 'followed', acks: -1 }

@@ -1,14 +1,16 @@
 /** Tools, metrics and the console show all replicas of a large cluster, and load none of them. */
 import assert from 'node:assert/strict'
 import { test } from 'uvu'
-import { type Client, openClient } from '../../../../runtime/client/client.ts'
+import type { Client } from '../../../../runtime/client/client.ts'
 import { alterConfigs } from '../../../../runtime/client/configs.ts'
 import { describeTopics } from '../../../../runtime/client/topics.ts'
-import { type Cluster, startCluster } from '../../../../runtime/index.ts'
+import type { Cluster } from '../../../../runtime/index.ts'
+import { startCluster } from '../../../../runtime/index.ts'
 import { partitionLimits } from '../../../../runtime/metrics/common/replicas.ts'
 import { DescribeLogDirs } from '../../../../transport/schemas/35-describe-log-dirs.ts'
 import { callConsole } from '../../../support/console.ts'
 import { eventually } from '../../../support/hang.ts'
+import { openClient } from '../../../support/patient/client.ts'
 import { scrape } from '../metrics/support.ts'
 
 /** Together they are more than one CreateTopics request may have. */

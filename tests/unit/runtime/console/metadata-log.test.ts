@@ -1,14 +1,15 @@
 /** The console reads the metadata log, sums it up, and keeps the rare messages between nodes. */
 import assert from 'node:assert/strict'
 import { test } from 'uvu'
-import { openClient } from '../../../../runtime/client/client.ts'
-import { type Cluster, startCluster } from '../../../../runtime/index.ts'
+import type { Cluster } from '../../../../runtime/index.ts'
+import { startCluster } from '../../../../runtime/index.ts'
 import type { EventOf } from '../../../../runtime/observe/model/events.ts'
 import { createSummary } from '../../../../runtime/observe/model/metadata-changes.ts'
 import type { LogPage, LogQuery } from '../../../../runtime/observe/model/metadata-log.ts'
 import { AlterUserScramCredentials } from '../../../../transport/schemas/51-alter-user-scram-credentials.ts'
 import { callConsole } from '../../../support/console.ts'
 import { eventually } from '../../../support/hang.ts'
+import { openClient } from '../../../support/patient/client.ts'
 
 let cluster: Cluster
 

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict'
 import { test } from 'uvu'
-import { openClient } from '../../../../runtime/client/client.ts'
 import { commitOffsets } from '../../../../runtime/client/committed.ts'
 import { decodedOf } from '../../../../runtime/console/calls/topics/internal.ts'
 import type {
@@ -10,7 +9,8 @@ import type {
 } from '../../../../runtime/console/model/records.ts'
 import { replayedTopics } from '../../../../runtime/console/model/replayed-topics.ts'
 import type { Reader } from '../../../../runtime/console/model/topics.ts'
-import { type Cluster, startCluster } from '../../../../runtime/index.ts'
+import type { Cluster } from '../../../../runtime/index.ts'
+import { startCluster } from '../../../../runtime/index.ts'
 import { encodeRecord } from '../../../../transport/protocol/record.ts'
 import {
   ShareUpdateKey,
@@ -18,6 +18,7 @@ import {
 } from '../../../../transport/schemas/records/share-state.ts'
 import { callConsole } from '../../../support/console.ts'
 import { until } from '../../../support/hang.ts'
+import { openClient } from '../../../support/patient/client.ts'
 import { kafkaOf, withCluster } from '../embedded/kit/support.ts'
 
 let cluster: Cluster
@@ -145,7 +146,7 @@ test('a batch that decompresses to too much is named, and the others are still f
 test('records tell how their transaction ended, also behind an open one', async () => {
   await cluster.createTopic('paid', { partitions: 1 })
   const producers = ['one', 'two'].map((transactionalId) =>
-    kafkaOf(cluster, { retry: { initialRetryTime: 10, retries: 15 } }).producer({
+    kafkaOf(cluster).producer({
       transactionalId,
       transactionTimeout: 600_000,
     }),

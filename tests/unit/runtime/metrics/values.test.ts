@@ -1,11 +1,13 @@
 /** The metrics of a healthy cluster say what its clients did. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { type Client, openClient } from '../../../../runtime/client/client.ts'
-import { type Cluster, startCluster } from '../../../../runtime/index.ts'
+import type { Client } from '../../../../runtime/client/client.ts'
+import type { Cluster } from '../../../../runtime/index.ts'
+import { startCluster } from '../../../../runtime/index.ts'
 import { Fetch } from '../../../../transport/schemas/01-fetch.ts'
 import { DeleteGroups } from '../../../../transport/schemas/42-delete-groups.ts'
 import { watchConsole } from '../../../support/console.ts'
+import { openClient } from '../../../support/patient/client.ts'
 import { setQuotas } from '../../actors/quota/support.ts'
 import { commit, scrape, untilScraped } from './support.ts'
 

@@ -1,10 +1,11 @@
 /** A node's status, and which of its transitions are recorded when. */
 
 import assert from 'node:assert/strict'
-import { Kafka, logLevel } from 'kafkajs'
+import { logLevel } from 'kafkajs'
 import { test } from 'uvu'
 import { startObservedCluster } from '../../../../runtime/embedded/cluster/cluster.ts'
-import { type Cluster, startCluster } from '../../../../runtime/index.ts'
+import type { Cluster } from '../../../../runtime/index.ts'
+import { startCluster } from '../../../../runtime/index.ts'
 import { createBudget } from '../../../../runtime/observe/common/budget.ts'
 import { createHistory } from '../../../../runtime/observe/common/history.ts'
 import type { NodeParts } from '../../../../runtime/observe/common/parts.ts'
@@ -16,6 +17,7 @@ import { fakeClock } from '../../../support/clock.ts'
 import { callConsole, watchConsole } from '../../../support/console.ts'
 import { eventually } from '../../../support/hang.ts'
 import { type LogLine, loggedTo } from '../../../support/logger.ts'
+import { Kafka } from '../../../support/patient/kafkajs.ts'
 
 const observers = new Map<number, NodeObserver>()
 const beforeStart: Promise<NodeStatus>[] = []

@@ -2,9 +2,10 @@
 import assert from 'node:assert/strict'
 import { gzipSync } from 'node:zlib'
 import { test } from 'uvu'
-import { type Client, openClient } from '../../../../runtime/client/client.ts'
+import type { Client } from '../../../../runtime/client/client.ts'
 import { alterConfigs } from '../../../../runtime/client/configs.ts'
-import { type Cluster, startCluster } from '../../../../runtime/index.ts'
+import type { Cluster } from '../../../../runtime/index.ts'
+import { startCluster } from '../../../../runtime/index.ts'
 import type { EventOf } from '../../../../runtime/observe/model/events.ts'
 import type { RequestSum } from '../../../../runtime/observe/model/requests.ts'
 import { Metadata } from '../../../../transport/schemas/03-metadata.ts'
@@ -14,6 +15,7 @@ import { GetTelemetrySubscriptions } from '../../../../transport/schemas/71-get-
 import { PushTelemetry } from '../../../../transport/schemas/72-push-telemetry.ts'
 import { callConsole, watchConsole } from '../../../support/console.ts'
 import { eventually } from '../../../support/hang.ts'
+import { openClient } from '../../../support/patient/client.ts'
 import { consuming, kafkaOf, sendOne } from '../embedded/kit/support.ts'
 
 let cluster: Cluster

@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { suite } from 'uvu'
-import { type Cluster, startCluster } from '../../../../runtime/index.ts'
+import type { Cluster } from '../../../../runtime/index.ts'
+import { startCluster } from '../../../../runtime/index.ts'
 import { apiAt, type Fields, NEW_FIELDS, order, record } from './support.ts'
 
 const test = suite('the API of the Schema Registry')

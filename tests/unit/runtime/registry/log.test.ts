@@ -2,13 +2,16 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Logger } from '../../../../actors/ports/logger.ts'
-import { type Client, openClient } from '../../../../runtime/client/client.ts'
+import type { Client } from '../../../../runtime/client/client.ts'
 import { alterConfigs } from '../../../../runtime/client/configs.ts'
 import { produce } from '../../../../runtime/client/produce.ts'
 import { createTopic, deleteTopics } from '../../../../runtime/client/topics.ts'
-import { type Cluster, startCluster } from '../../../../runtime/index.ts'
+import type { Cluster } from '../../../../runtime/index.ts'
+import { startCluster } from '../../../../runtime/index.ts'
 import { SchemaLogError } from '../../../../runtime/registry/log/failure.ts'
 import { openSchemaLog, type SchemaLogPorts } from '../../../../runtime/registry/log/schema-log.ts'
+import { HANG_MS } from '../../../support/hang.ts'
+import { openClient } from '../../../support/patient/client.ts'
 
 const test = suite('the log of schemas')
 const TOPIC = '_schemas'
@@ -23,7 +26,7 @@ function open(ports: Partial<SchemaLogPorts> = {}) {
   const schemas = openSchemaLog({
     client: openClient({ bootstrapServers: cluster.bootstrapServers }),
     log,
-    timeoutMs: 60_000,
+    timeoutMs: HANG_MS,
     ...ports,
     apply(key, value) {
       if (key === 'broken') throw new Error('no JSON')

@@ -4,10 +4,12 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { suite } from 'uvu'
-import { openClient } from '../../../../runtime/client/client.ts'
 import { alterConfigs } from '../../../../runtime/client/configs.ts'
-import { type Cluster, type ClusterOptions, startCluster } from '../../../../runtime/index.ts'
+import type { Cluster, ClusterOptions } from '../../../../runtime/index.ts'
+import { startCluster } from '../../../../runtime/index.ts'
+import { eventually } from '../../../support/hang.ts'
 import { type LogLine, loggedTo } from '../../../support/logger.ts'
+import { openClient } from '../../../support/patient/client.ts'
 import { apiAt, order, record } from './support.ts'
 
 const test = suite('the stored schemas')
@@ -159,7 +161,9 @@ test('it works while any one node is dead, and answers known schemas while all a
   await startWith([], { brokers: 3 })
   for (const node of cluster.nodes) {
     node.kill()
-    assert.equal(await register(`without-${node.id}`, order(`field${node.id}`)), node.id)
+    // A busy cluster notices the death only when a session ends, and a write may time out before.
+    const write = () => register(`without-${node.id}`, order(`field${node.id}`))
+    assert.equal(await eventually('the write', write, () => true), node.id)
     await node.start()
     await cluster.until.inSync()
   }

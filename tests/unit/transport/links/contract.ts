@@ -5,12 +5,12 @@ import type { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Bus } from '../../../../transport/links/bus.ts'
 import { LinkError, type RequestOptions } from '../../../../transport/links/link.ts'
-import { until, within } from '../../../support/hang.ts'
+import { HANG_MS, until, within } from '../../../support/hang.ts'
 
 export const clusterId = 'AAAAAAAAQACAAAAAAAAAAQ'
 export const mebibyte = 1024 * 1024
-export const soon: RequestOptions = { timeoutMs: 5_000, lane: 'control' }
-export const bulk: RequestOptions = { timeoutMs: 20_000, lane: 'bulk' }
+export const soon: RequestOptions = { timeoutMs: HANG_MS, lane: 'control' }
+export const bulk: RequestOptions = { timeoutMs: HANG_MS, lane: 'bulk' }
 
 /** Creates links of one network, which are closed after each test. */
 export type Network = { link(nodeId: number, incarnationId?: string): Bus; failures: unknown[] }
@@ -92,19 +92,18 @@ export function linkContract(test: ReturnType<typeof suite>, network: () => Netw
   })
 
   test('a request without an answer until its deadline is a timeout, and a late answer is dropped', async () => {
-    let release = () => {}
+    const releases: (() => void)[] = []
     await serving(1, {
-      Silent: () =>
-        new Promise((resolve) => {
-          release = () => resolve(text('too late'))
-        }),
+      Silent: () => new Promise((resolve) => releases.push(() => resolve(text('too late')))),
       ...echo,
     })
     const caller = await serving(2, {})
-    assert.is(
-      await failure(caller.request(1, 'Silent', text(''), { ...soon, timeoutMs: 30 })),
-      'timeout',
-    )
+    // On a busy machine, the deadline can pass before the request has reached its handler.
+    const release = await until(async () => {
+      const asking = caller.request(1, 'Silent', text(''), { ...soon, timeoutMs: 30 })
+      assert.is(await failure(asking), 'timeout')
+      return releases[0]
+    })
     release()
     await until(() => caller.dropped.unasked === 1)
   })
@@ -134,7 +133,7 @@ export function linkContract(test: ReturnType<typeof suite>, network: () => Netw
   test('a closed node is missing at once, for requests and probes', async () => {
     const asked = await serving(1, echo)
     const caller = await serving(2, {})
-    assert.is(await caller.probe(asked.self, 5_000), 'alive')
+    assert.is(await caller.probe(asked.self, HANG_MS), 'alive')
     await asked.close()
     await until(async () => (await caller.probe(asked.self, 5_000)) === 'noResponders')
     assert.is(await failure(caller.request(1, 'Echo', text(''), soon)), 'noResponders')

@@ -6,7 +6,7 @@ import { systemClock } from '../../../../runtime/system/clock.ts'
 import type { Bus } from '../../../../transport/links/bus.ts'
 import { natsLink } from '../../../../transport/links/nats/nats.ts'
 import { giveBack, roomFor } from '../../../../transport/message-memory.ts'
-import { within } from '../../../support/hang.ts'
+import { HANG_MS, within } from '../../../support/hang.ts'
 import { hasNatsServer, type NatsServer, natsServer } from './nats-server.ts'
 
 const test = suite('lent answers')
@@ -48,7 +48,7 @@ if (hasNatsServer()) {
     const ask = async () => {
       while (next < requests) {
         const content = Buffer.alloc(1, next++)
-        const options = { timeoutMs: 10_000, lane: 'bulk' } as const
+        const options = { timeoutMs: HANG_MS, lane: 'bulk' } as const
         const chunks = await caller.request(1, 'Fetch', [content], options)
         assert.ok(
           Buffer.concat(chunks).equals(Buffer.alloc(bytes, content)),

@@ -3,7 +3,7 @@ import * as assert from 'uvu/assert'
 import { systemClock } from '../../../../runtime/system/clock.ts'
 import type { Bus } from '../../../../transport/links/bus.ts'
 import { memoryNetwork } from '../../../../transport/links/memory/memory.ts'
-import { sleep, until } from '../../../support/hang.ts'
+import { HANG_MS, NEVER_MS, sleep, until } from '../../../support/hang.ts'
 import {
   clusterId,
   connected,
@@ -69,8 +69,8 @@ function memorySuite(): () => void {
     assert.is(await failure(b.request(1, 'Echo', text(''), short)), 'timeout')
     assert.is(await a.probe(b.self, 20), 'silent')
     net.heal()
-    assert.is(await failure(a.request(2, 'Echo', text(''), short)), 'none')
-    assert.is(await a.probe(b.self, 20), 'alive')
+    assert.is(await failure(a.request(2, 'Echo', text(''), soon)), 'none')
+    assert.is(await a.probe(b.self, HANG_MS), 'alive')
   })
 
   test('an answer that is sent into a partition is lost', async () => {
@@ -94,7 +94,7 @@ function memorySuite(): () => void {
     })
     await connected(a)
     await connected(b)
-    const open = failure(a.request(2, 'Silent', text(''), { ...soon, timeoutMs: 3_600_000 }))
+    const open = failure(a.request(2, 'Silent', text(''), { ...soon, timeoutMs: NEVER_MS }))
     await until(() => asked)
     await b.close()
     assert.is(await open, 'timeout')

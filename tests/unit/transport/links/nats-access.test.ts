@@ -7,7 +7,7 @@ import { LinkError } from '../../../../transport/links/link.ts'
 import { RefusalError } from '../../../../transport/links/nats/connection.ts'
 import { natsLink } from '../../../../transport/links/nats/nats.ts'
 import type { NatsOptions } from '../../../../transport/links/nats/servers.ts'
-import { sleep, until } from '../../../support/hang.ts'
+import { HANG_MS, sleep, until } from '../../../support/hang.ts'
 import { freePorts } from '../../../support/ports.ts'
 import { hasNatsServer, natsServer } from './nats-server.ts'
 
@@ -41,9 +41,9 @@ if (hasNatsServer()) {
     const one = node(1, { servers, user: 'one', pass: 'first' }, troubles)
     const two = node(2, { servers, user: 'two', pass: 'second' }, troubles)
     await Promise.all([one.connect(), two.connect()])
-    const options = { timeoutMs: 5_000, lane: 'control' } as const
+    const options = { timeoutMs: HANG_MS, lane: 'control' } as const
     assert.is(String(await one.request(2, 'Who', [Buffer.from('?')], options)), 'node 2')
-    assert.is(await two.probe(one.self, 5_000), 'alive')
+    assert.is(await two.probe(one.self, HANG_MS), 'alive')
     assert.equal(troubles, [])
     await Promise.all([one.close(), two.close()])
     await server.stop()
@@ -56,7 +56,7 @@ if (hasNatsServer()) {
     const impostor = node(2, { servers, user: 'one', pass: 'first' }, troubles)
     const one = node(1, { servers, user: 'one', pass: 'first' })
     await Promise.all([impostor.connect(), one.connect()])
-    const asked = one.request(2, 'Who', [], { timeoutMs: 5_000, lane: 'control' })
+    const asked = one.request(2, 'Who', [], { timeoutMs: HANG_MS, lane: 'control' })
     await asked.then(
       () => assert.unreachable(),
       (error) => {
@@ -76,7 +76,7 @@ if (hasNatsServer()) {
     const one = node(1, { servers, user: 'one', pass: 'first' })
     const two = node(2, { servers, user: 'two', pass: 'second' })
     await Promise.all([one.connect(), two.connect()])
-    assert.is(await one.probe(two.self, 5_000), 'noResponders')
+    assert.is(await one.probe(two.self, HANG_MS), 'noResponders')
     await server.kill()
     server.configure(users)
     await server.start()
@@ -102,7 +102,7 @@ if (hasNatsServer()) {
     await until(async () => (await one.probe(two.self, 5_000)) === 'alive')
     await until(() => troubles.filter((what) => what.includes('again')).length === 2)
     for (const lane of ['control', 'bulk'] as const) {
-      assert.is(String(await one.request(2, 'Who', [], { timeoutMs: 5_000, lane })), 'node 2')
+      assert.is(String(await one.request(2, 'Who', [], { timeoutMs: HANG_MS, lane })), 'node 2')
     }
     assert.is(troubles.length, 4, `one line per lane for each change, not ${troubles}`)
     assert.equal(changes, [])

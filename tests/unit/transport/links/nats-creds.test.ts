@@ -7,7 +7,7 @@ import * as assert from 'uvu/assert'
 import { systemClock } from '../../../../runtime/system/clock.ts'
 import { RefusalError } from '../../../../transport/links/nats/connection.ts'
 import { natsLink } from '../../../../transport/links/nats/nats.ts'
-import { until, within } from '../../../support/hang.ts'
+import { HANG_MS, until, within } from '../../../support/hang.ts'
 import { createAccounts } from '../../../support/nats-accounts.ts'
 import { hasNatsServer, type NatsServer, natsServer } from './nats-server.ts'
 
@@ -56,7 +56,7 @@ if (hasNatsServer()) {
     const one = node(1, server, () => first)
     const two = node(2, server, () => second)
     await Promise.all([one.link.connect(), two.link.connect()])
-    assert.is(await one.link.probe(two.link.self, 5_000), 'alive')
+    assert.is(await one.link.probe(two.link.self, HANG_MS), 'alive')
     assert.equal([...one.troubles, ...two.troubles], [])
     await Promise.all([one.link.close(), two.link.close()])
     await server.stop()

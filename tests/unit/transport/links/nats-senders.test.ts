@@ -21,13 +21,13 @@ import type { Request } from '../../../../transport/protocol/api.ts'
 import { BrokerHeartbeat } from '../../../../transport/schemas/63-broker-heartbeat.ts'
 import { type Program, start } from '../../../real/support/processes.ts'
 import { type Authority, type Certificate, createAuthority } from '../../../support/certificates.ts'
-import { eventually, until } from '../../../support/hang.ts'
+import { eventually, HANG_MS, until } from '../../../support/hang.ts'
 import { clusterId, writeNatsConfig } from '../../../support/nats-config.ts'
 import { skipUnless } from '../../../support/peers.ts'
 import { freePorts } from '../../../support/ports.ts'
 
 const root = `samsa.${clusterId}.node`
-const control = { timeoutMs: 10_000, lane: 'control' } as const
+const control = { timeoutMs: HANG_MS, lane: 'control' } as const
 const troubles: string[] = []
 /** The senders and texts of the requests that reached a handler. */
 const handled: string[] = []
@@ -79,7 +79,7 @@ function requestFrom(sender: Endpoint, text: string): Buffer {
     ...{ kind: kinds.request, connection: 1, incarnationId: null, correlationId: 1 },
     ...{
       sentAt: systemClock.monotonic(),
-      timeoutMs: 60_000,
+      timeoutMs: HANG_MS,
       total: text.length,
       offset: 0,
       transfer: 0,

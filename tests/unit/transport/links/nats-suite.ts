@@ -6,7 +6,7 @@ import * as assert from 'uvu/assert'
 import { systemClock } from '../../../../runtime/system/clock.ts'
 import type { Bus } from '../../../../transport/links/bus.ts'
 import { natsLink } from '../../../../transport/links/nats/nats.ts'
-import { sleep, until, within } from '../../../support/hang.ts'
+import { NEVER_MS, sleep, until, within } from '../../../support/hang.ts'
 import {
   bulk,
   clusterId,
@@ -102,7 +102,7 @@ export function natsSuite(maxPayload: number): () => void {
     })
     await connected(a)
     await connected(b)
-    const open = failure(a.request(2, 'Silent', text(''), { ...soon, timeoutMs: 3_600_000 }))
+    const open = failure(a.request(2, 'Silent', text(''), { ...soon, timeoutMs: NEVER_MS }))
     await until(() => asked)
     await server.kill()
     assert.is(await open, 'timeout')

@@ -14,6 +14,7 @@ import {
   string,
   tagged,
 } from '../../../../transport/protocol/schema.ts'
+import { HANG_MS } from '../../../support/hang.ts'
 
 const Greet = api(
   { key: 900, name: 'Greet', versions: [0, 2], flexible: 1, listeners: ['broker'] },
@@ -29,7 +30,7 @@ const Carry = api(
     aside: since(1, tagged(0, bytes), Buffer.alloc(0)),
   },
 )
-const options = { timeoutMs: 1_000, lane: 'control' } as const
+const options = { timeoutMs: HANG_MS, lane: 'control' } as const
 
 let carried: Response<typeof Carry> = { before: '', loads: [], aside: Buffer.alloc(0) }
 

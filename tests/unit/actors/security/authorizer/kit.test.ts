@@ -2,13 +2,14 @@
 import assert from 'node:assert/strict'
 import kafkajs from 'kafkajs'
 import { suite } from 'uvu'
-import { openClient } from '../../../../../runtime/client/client.ts'
-import { type AclRule, type Cluster, startCluster } from '../../../../../runtime/index.ts'
+import type { AclRule, Cluster } from '../../../../../runtime/index.ts'
+import { startCluster } from '../../../../../runtime/index.ts'
 import { CreateDelegationToken } from '../../../../../transport/schemas/38-create-delegation-token.ts'
 import { DescribeDelegationToken } from '../../../../../transport/schemas/41-describe-delegation-token.ts'
 import { DescribeUserScramCredentials } from '../../../../../transport/schemas/50-describe-user-scram-credentials.ts'
 import { AlterUserScramCredentials } from '../../../../../transport/schemas/51-alter-user-scram-credentials.ts'
 import { type LogLine, loggedTo } from '../../../../support/logger.ts'
+import { openClient } from '../../../../support/patient/client.ts'
 import { consuming, kafkaOf, sendOne, withCluster } from '../../../runtime/embedded/kit/support.ts'
 
 const { AclOperationTypes, AclPermissionTypes, AclResourceTypes, ResourcePatternTypes } = kafkajs

@@ -17,7 +17,7 @@ import {
   type Right,
   resources,
 } from '../../../../../actors/security/authorizer/rights.ts'
-import { type Client, openClient } from '../../../../../runtime/client/client.ts'
+import type { Client } from '../../../../../runtime/client/client.ts'
 import { STANDARD_AUTHORIZER } from '../../../../../runtime/config/authorizer.ts'
 import { nodeConfig } from '../../../../../runtime/config/config.ts'
 import { startNode } from '../../../../../runtime/node/node.ts'
@@ -31,6 +31,7 @@ import { DescribeMigration } from '../../../../../transport/schemas/describe-mig
 import { config } from '../../../../real/differential/config.ts'
 import { type Plain, plain, symbols } from '../../../../real/differential/normalise.ts'
 import { eventually } from '../../../../support/hang.ts'
+import { openClient } from '../../../../support/patient/client.ts'
 import { freePorts } from '../../../../support/ports.ts'
 import { type Fields, naming, requestOf } from './requests.ts'
 import { type Row, table } from './table.ts'

@@ -5,7 +5,7 @@
 import { isDeepStrictEqual, stripVTControlCharacters } from 'node:util'
 import type { Test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { type Client, openClient } from '../../../../../runtime/client/client.ts'
+import type { Client } from '../../../../../runtime/client/client.ts'
 import { readClientFile } from '../../../../../runtime/client/client-file.ts'
 import { check } from '../../../../../runtime/client/failures.ts'
 import { askCoordinator } from '../../../../../runtime/client/groups.ts'
@@ -14,7 +14,8 @@ import { encodeBatch } from '../../../../../transport/records/records.ts'
 import { Produce } from '../../../../../transport/schemas/00-produce.ts'
 import { InitProducerId } from '../../../../../transport/schemas/22-init-producer-id.ts'
 import { AddPartitionsToTxn } from '../../../../../transport/schemas/24-add-partitions-to-txn.ts'
-import { eventually } from '../../../../support/hang.ts'
+import { eventually, HANG_MS } from '../../../../support/hang.ts'
+import { openClient } from '../../../../support/patient/client.ts'
 import { refused, samsaOn, succeeded } from './daily.ts'
 import { inProcess } from './in-process.ts'
 
@@ -63,7 +64,7 @@ async function openTransaction(
   await client.retrying(
     async () => {
       const to = { node: (await leadersOf(client, topic)).get(0), upTo: 11 }
-      const request = { transactionalId, acks: -1, timeoutMs: 30_000, topicData }
+      const request = { transactionalId, acks: -1, timeoutMs: HANG_MS, topicData }
       const { responses } = await client.request(Produce, request, to)
       check(responses[0]?.partitionResponses[0]?.errorCode ?? -1, topic)
     },

@@ -1,10 +1,6 @@
 /** Consumers that send single requests on command, so that a test can stop them at any step. */
 
-import {
-  type Client,
-  type ClientOptions,
-  openClient,
-} from '../../../../../runtime/client/client.ts'
+import type { Client, ClientOptions } from '../../../../../runtime/client/client.ts'
 import { commitOffsets } from '../../../../../runtime/client/committed.ts'
 import { assignmentTo, subscriptionTo } from '../../../../../runtime/client/consumer-protocol.ts'
 import { check } from '../../../../../runtime/client/failures.ts'
@@ -21,6 +17,7 @@ import { ConsumerGroupHeartbeat } from '../../../../../transport/schemas/68-cons
 import { ShareGroupHeartbeat } from '../../../../../transport/schemas/76-share-group-heartbeat.ts'
 import { StreamsGroupHeartbeat } from '../../../../../transport/schemas/88-streams-group-heartbeat.ts'
 import { eventually } from '../../../../support/hang.ts'
+import { openClient } from '../../../../support/patient/client.ts'
 import { rawMember } from '../../../actors/share-partition/member.ts'
 
 /** No session ends unless a test moves the clock that far. */
@@ -46,7 +43,6 @@ export function seatAt(cluster: Cluster, name: string, options: Partial<ClientOp
   const { clientId = name } = options
   const client = openClient({
     bootstrapServers: cluster.brokers,
-    requestTimeoutMs: 60_000,
     ...options,
     clientId,
   })

@@ -1,13 +1,15 @@
 /** Each cause for a consumer that stands still is brought about, found, and removed as its advice says. */
 import assert from 'node:assert/strict'
-import { Kafka, logLevel, Partitioners } from 'kafkajs'
+import { logLevel, Partitioners } from 'kafkajs'
 import { test } from 'uvu'
 import { ACCEPT } from '../../../../../actors/share-partition/acknowledge.ts'
-import { type Cluster, startCluster } from '../../../../../runtime/index.ts'
+import type { Cluster } from '../../../../../runtime/index.ts'
+import { startCluster } from '../../../../../runtime/index.ts'
 import { Heartbeat } from '../../../../../transport/schemas/12-heartbeat.ts'
 import { AlterClientQuotas } from '../../../../../transport/schemas/49-alter-client-quotas.ts'
 import { callConsole } from '../../../../support/console.ts'
-import { eventually } from '../../../../support/hang.ts'
+import { eventually, HANG_MS } from '../../../../support/hang.ts'
+import { Kafka } from '../../../../support/patient/kafkajs.ts'
 import { range } from '../../../actors/share-partition/member.ts'
 import {
   classicMember,
@@ -342,7 +344,7 @@ test('the records of a share group are locked, and then fill the limit', async (
   await member.peek()
   await cluster.until.group('jobs', 'Stable')
   await cluster.produce('jobs', records(100))
-  assert.equal(await member.take({ maxWaitMs: 30_000 }), '0-99#1')
+  assert.equal(await member.take({ maxWaitMs: HANG_MS }), '0-99#1')
   assert.match(
     await finds(['lockedRecords'], passTime),
     /member worker has locked 100 records for another/,
@@ -353,7 +355,7 @@ test('the records of a share group are locked, and then fill the limit', async (
     /100 offsets are in flight and the limit is 100/,
   )
   assert.equal(await member.acknowledge([range(0, 99, ACCEPT)]), 'NONE')
-  assert.equal(await member.take({ maxWaitMs: 30_000 }), '100-100#1')
+  assert.equal(await member.take({ maxWaitMs: HANG_MS }), '100-100#1')
   await member.acknowledge([range(100, 100, ACCEPT)])
   await isHealthy()
   await member.close()

@@ -1,9 +1,11 @@
 /** The findings about missing rights, and the rights that the page itself demands. */
 import assert from 'node:assert/strict'
-import { Kafka, logLevel, Partitioners } from 'kafkajs'
+import { logLevel, Partitioners } from 'kafkajs'
 import { test } from 'uvu'
-import { type Cluster, startCluster } from '../../../../../runtime/index.ts'
+import type { Cluster } from '../../../../../runtime/index.ts'
+import { startCluster } from '../../../../../runtime/index.ts'
 import { callConsole } from '../../../../support/console.ts'
+import { Kafka } from '../../../../support/patient/kafkajs.ts'
 import { classicMember, closeClients, fetchAt, seatAt } from './consumers.ts'
 import { examining, records } from './support.ts'
 

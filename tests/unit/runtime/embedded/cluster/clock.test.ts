@@ -2,7 +2,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { systemClock } from '../../../../../runtime/system/clock.ts'
-import { sleep } from '../../../../support/hang.ts'
+import { until } from '../../../../support/hang.ts'
 
 test('a timer without a delay runs in the next turn of the event loop, never in the same', async () => {
   const order: string[] = []
@@ -24,7 +24,7 @@ test('a cleared timer does not run, with or without a delay', async () => {
     systemClock.clearTimeout(systemClock.setTimeout(() => fired.push(ms), ms))
   }
   systemClock.setTimeout(() => fired.push(2), 2)
-  await sleep(20)
+  await until(() => fired.includes(2))
   assert.equal(fired, [2])
 })
 

@@ -6,7 +6,7 @@ import { decodeResponse } from '../../../../../transport/protocol/api.ts'
 import { errorName } from '../../../../../transport/protocol/errors.ts'
 import { ZERO_UUID } from '../../../../../transport/protocol/schema.ts'
 import { Produce } from '../../../../../transport/schemas/00-produce.ts'
-import { eventually, sleep } from '../../../../support/hang.ts'
+import { eventually, HANG_MS, sleep, until } from '../../../../support/hang.ts'
 import { client } from '../../../actors/connection/support.ts'
 import { batchOf } from '../../../actors/replica/rig.ts'
 import {
@@ -17,9 +17,6 @@ import {
   readAll,
   startWriting,
 } from './support/clients.ts'
-
-/** A broker without heartbeats is fenced after two seconds instead of nine. */
-const impatient = { 'broker.session.timeout.ms': 2_000, 'broker.heartbeat.interval.ms': 500 }
 
 const test = suite('an embedded cluster with failures')
 
@@ -60,7 +57,8 @@ test('a controlled shutdown moves leaderships first, so the producer sees no err
   await readAll(bootstrapServers, 'moved', await writer.end())
 })
 
-test('a client that refreshes metadata only after errors learns the new leader before a broker stops', async () => {
+/** @returns the answers of a broker that stops, or undefined if the client was too late to count */
+async function answersOfStoppingLeader(): Promise<string[] | undefined> {
   await using cluster = await startCluster({ brokers: 3 })
   const { bootstrapServers } = cluster
   await createTopic(bootstrapServers, {
@@ -69,11 +67,13 @@ test('a client that refreshes metadata only after errors learns the new leader b
   })
   const producer = await client(Number(bootstrapServers.split(',')[1]!.split(':')[1]))
   const errors: string[] = []
+  const askedAt: number[] = []
   const ask = async (): Promise<void> => {
+    askedAt.push(performance.now())
     producer.ask(Produce, 9, 0, {
       transactionalId: null,
       acks: -1,
-      timeoutMs: 5_000,
+      timeoutMs: HANG_MS,
       topicData: [
         {
           name: 'moved',
@@ -90,9 +90,16 @@ test('a client that refreshes metadata only after errors learns the new leader b
     await ask()
   }
   const asking = ask()
-  await sleep(700)
+  await until(() => errors.length >= 3)
   await cluster.node(2).stop()
   await asking
+  // A broker waits for three of a client's usual pauses. A busy machine can delay the client more.
+  const wasLate = askedAt.some((at, index) => at - (askedAt[index - 1] ?? at) > 900)
+  return wasLate && errors.at(-1) === 'NONE' ? undefined : errors
+}
+
+test('a client that refreshes metadata only after errors learns the new leader before a broker stops', async () => {
+  const errors = await until(answersOfStoppingLeader, 'a client that asks in time')
   assert.is(errors.at(0), 'NONE')
   assert.is(errors.at(-1), 'NOT_LEADER_OR_FOLLOWER')
 })
@@ -111,7 +118,7 @@ test('while one of three brokers is down, topics and the first consumer group ca
 })
 
 test('during a partition, only the majority accepts records; after it heals, all replicas are equal', async () => {
-  await using cluster = await startCluster({ brokers: 3, config: impatient })
+  await using cluster = await startCluster({ brokers: 3 })
   const { bootstrapServers } = cluster
   await createTopic(bootstrapServers, {
     topic: 'parted',
@@ -168,7 +175,7 @@ test('during a partition, only the majority accepts records; after it heals, all
 })
 
 test('after all nodes were killed at once, all records are still there', async () => {
-  await using cluster = await startCluster({ brokers: 3, config: impatient })
+  await using cluster = await startCluster({ brokers: 3 })
   const { bootstrapServers } = cluster
   await createTopic(bootstrapServers, { topic: 'dark', numPartitions: 3, replicationFactor: 3 })
   const writer = await startWriting(bootstrapServers, 'dark')

@@ -1,5 +1,5 @@
 /** A data folder of the release 321e4ba can still be opened, with all its data. */
-import { Kafka, logLevel } from 'kafkajs'
+import { logLevel } from 'kafkajs'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { askCoordinator } from '../../../../../runtime/client/groups.ts'
@@ -10,6 +10,7 @@ import { DescribeClientQuotas } from '../../../../../transport/schemas/48-descri
 import { ConsumerGroupDescribe } from '../../../../../transport/schemas/69-consumer-group-describe.ts'
 import { withClient } from '../../../../real/support/share-worker.ts'
 import { eventually } from '../../../../support/hang.ts'
+import { Kafka } from '../../../../support/patient/kafkajs.ts'
 import { rawMember } from '../../../actors/share-partition/member.ts'
 import { kafkaOf, withAdmin } from './support/clients.ts'
 import { releasedFolder } from './support/released.ts'

@@ -9,7 +9,9 @@ import { errorName } from '../../../../../transport/protocol/errors.ts'
 import { ApiVersions } from '../../../../../transport/schemas/18-api-versions.ts'
 import { UpdateFeatures } from '../../../../../transport/schemas/57-update-features.ts'
 import { dialRaw } from '../../../../real/support/raw.ts'
+import { HANG_MS } from '../../../../support/hang.ts'
 import { loggedTo } from '../../../../support/logger.ts'
+import { retry } from '../../../../support/patient/kafkajs.ts'
 import { votersOf } from '../../../../support/voters.ts'
 import { createTopic, kafkaOf, withAdmin } from './support/clients.ts'
 import { releasedFolder } from './support/released.ts'
@@ -93,7 +95,6 @@ const upgrade = { allowDowngrade: false, upgradeType: 1 }
 
 /** Writes a record in a transaction, and reads the topic with read_committed, as KafkaJS does. */
 async function commitOne(bootstrap: string, value: string) {
-  const retry = { retries: 50, initialRetryTime: 20, maxRetryTime: 200 }
   const producer = kafkaOf(bootstrap).producer({ transactionalId: 'mine', idempotent: true, retry })
   await producer.connect()
   const topic = value.replaceAll(' ', '-')
@@ -170,7 +171,7 @@ test('its features can be upgraded to those of 4.4, and stay upgraded', async ()
     await using cluster = await startCluster({ dataDir })
     const client = await dialRaw(cluster.bootstrapServers.split(',')[0]!)
     const { errorCode, errorMessage } = await client.send(UpdateFeatures, 2, {
-      timeoutMs: 10_000,
+      timeoutMs: HANG_MS,
       featureUpdates: [
         { feature: 'metadata.version', maxVersionLevel: 33, ...upgrade },
         { feature: 'transaction.version', maxVersionLevel: 2, ...upgrade },

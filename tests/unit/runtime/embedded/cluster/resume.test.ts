@@ -4,7 +4,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { type Cluster, startCluster } from '../../../../../runtime/index.ts'
+import type { Cluster } from '../../../../../runtime/index.ts'
+import { startCluster } from '../../../../../runtime/index.ts'
 import { describe } from './support/clients.ts'
 
 const dataDir = mkdtempSync(join(tmpdir(), 'samsa-test-'))

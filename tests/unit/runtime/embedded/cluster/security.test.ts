@@ -2,16 +2,18 @@
 import { once } from 'node:events'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { connect } from 'node:tls'
-import { Kafka, type KafkaConfig, logLevel } from 'kafkajs'
+import { type KafkaConfig, logLevel } from 'kafkajs'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { type ClusterOptions, startCluster } from '../../../../../runtime/index.ts'
+import type { ClusterOptions } from '../../../../../runtime/index.ts'
+import { startCluster } from '../../../../../runtime/index.ts'
 import {
   type Authority,
   type Certificate,
   createAuthority,
 } from '../../../../support/certificates.ts'
 import { eventually } from '../../../../support/hang.ts'
+import { Kafka } from '../../../../support/patient/kafkajs.ts'
 import { skipUnless } from '../../../../support/peers.ts'
 
 const test = suite('TLS and logins')

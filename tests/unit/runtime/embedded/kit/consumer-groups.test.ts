@@ -2,7 +2,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Heartbeat } from '../../../../../actors/coordinators/group/consumer/heartbeat.ts'
-import { type Client, openClient } from '../../../../../runtime/client/client.ts'
+import type { Client } from '../../../../../runtime/client/client.ts'
 import { alterConfigs } from '../../../../../runtime/client/configs.ts'
 import { describeGroup } from '../../../../../runtime/client/group-members.ts'
 import { askCoordinator } from '../../../../../runtime/client/groups.ts'
@@ -10,6 +10,7 @@ import type { Cluster, ClusterOptions } from '../../../../../runtime/index.ts'
 import { errorName, refuse } from '../../../../../transport/protocol/errors.ts'
 import { ConsumerGroupHeartbeat } from '../../../../../transport/schemas/68-consumer-group-heartbeat.ts'
 import { eventually } from '../../../../support/hang.ts'
+import { openClient } from '../../../../support/patient/client.ts'
 import {
   type Consumer,
   consumer,

@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict'
 import { suite } from 'uvu'
 import { type ControlServer, serveControl } from '../../../../../runtime/embedded/control/server.ts'
-import { type Cluster, startCluster } from '../../../../../runtime/index.ts'
+import type { Cluster } from '../../../../../runtime/index.ts'
+import { startCluster } from '../../../../../runtime/index.ts'
 import { type Operation, operationsOf, type Schema, sampleOf } from './operations.ts'
 
 const test = suite('every operation of the control port')

@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { suite } from 'uvu'
-import { type Cluster, startCluster } from '../../../../../runtime/index.ts'
+import type { Cluster } from '../../../../../runtime/index.ts'
+import { startCluster } from '../../../../../runtime/index.ts'
 import { consuming, kafkaOf } from './support.ts'
 
 function between(page: string, from: string, to: string): string {
@@ -30,9 +31,7 @@ let cluster: Cluster
 
 test.before(async () => {
   const records = Array.from({ length: 100 }, (_, at) => ({ value: String(at) }))
-  const config = { 'broker.session.timeout.ms': 3_000, 'broker.heartbeat.interval.ms': 300 }
   cluster = await startCluster({
-    config,
     schemaRegistry: true,
     topics: { orders: { partitions: 1, records } },
   })

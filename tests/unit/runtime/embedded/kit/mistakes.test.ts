@@ -1,13 +1,13 @@
 /** The errors that a test in plain JavaScript gets when it calls the kit in a wrong way. */
 import assert from 'node:assert/strict'
 import { suite } from 'uvu'
-import {
-  type Cluster,
-  type ClusterOptions,
-  type FaultEffect,
-  type FaultMatch,
-  startCluster,
+import type {
+  Cluster,
+  ClusterOptions,
+  FaultEffect,
+  FaultMatch,
 } from '../../../../../runtime/index.ts'
+import { startCluster } from '../../../../../runtime/index.ts'
 
 const test = suite('mistakes of tests')
 let cluster: Cluster

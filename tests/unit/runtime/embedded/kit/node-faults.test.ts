@@ -6,15 +6,14 @@ import { ZERO_UUID } from '../../../../../transport/protocol/schema.ts'
 import { Metadata } from '../../../../../transport/schemas/03-metadata.ts'
 import { dialRaw } from '../../../../real/support/raw.ts'
 import { eventually } from '../../../../support/hang.ts'
-import { consuming, kafkaOf, sendOne, withCluster } from './support.ts'
+import { assertTimeout, consuming, kafkaOf, sendOne, withCluster } from './support.ts'
 
 const test = suite('faults of nodes, disks, network and time')
 let cluster: Cluster
 const orders = { orders: { partitions: 1 } }
 
 test.before(async () => {
-  const config = { 'broker.session.timeout.ms': 3_000, 'broker.heartbeat.interval.ms': 300 }
-  cluster = await startCluster({ topics: orders, config })
+  cluster = await startCluster({ topics: orders })
 })
 test.before.each(() => cluster.reset())
 test.after(() => cluster.close())
@@ -26,7 +25,9 @@ test('a frozen leader is replaced, and follows when it is thawed', async () => {
   const next = await cluster.until.leader('orders', 0, { not: leader })
   // A client that first asks the frozen broker would wait for it.
   const brokers = cluster.brokers.filter((_, at) => at !== leader - 1)
-  assert.equal(await sendOne(kafkaOf(cluster, { brokers }), 'orders', 'while frozen'), '0')
+  // Another one may still name it as the leader, so the client must give a request up and repeat it.
+  const kafka = kafkaOf(cluster, { brokers, requestTimeout: 30_000 })
+  assert.equal(await sendOne(kafka, 'orders', 'while frozen'), '0')
   cluster.node(leader).thaw()
   await cluster.until.inSync('orders')
   assert.notEqual(await cluster.until.leader('orders', 0), undefined)
@@ -160,8 +161,8 @@ test('the lag of a group is unknown while a partition has no leader', async () =
   await cluster.moveCoordinator('billing', 1)
   await cluster.produce('single', [{ value: 'unread' }])
   cluster.node(3).kill()
-  await assert.rejects(
-    cluster.until.lag('billing', 0, { timeoutMs: 1_000 }),
+  await assertTimeout(
+    (timeoutMs) => cluster.until.lag('billing', 0, { timeoutMs }),
     /reads single-0, which has no leader that answers/,
   )
   await cluster.node(3).start()

@@ -21,7 +21,7 @@ test.after(() => cluster.close())
 test('librdkafka: errors that were pushed come one after the other, also late', async () => {
   const errors = ['NOT_LEADER_OR_FOLLOWER', 'NOT_ENOUGH_REPLICAS'] as const
   const faults = errors.map((error) => cluster.fault({ api: 'Produce' }, { error, delayMs: 20 }))
-  const kafka = kafkaOf(cluster, { retry: { initialRetryTime: 10 } })
+  const kafka = kafkaOf(cluster)
   assert.equal(await sendOne(kafka, 'orders', 'a book'), '0')
   assert.deepEqual(
     faults.map(({ count }) => count),

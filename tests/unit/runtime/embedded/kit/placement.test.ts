@@ -1,8 +1,9 @@
 /** A test that kills a leader meets the same cluster in each run, and learns why a group is stuck. */
 import assert from 'node:assert/strict'
 import { suite } from 'uvu'
-import { type Cluster, startCluster } from '../../../../../runtime/index.ts'
-import { consuming, kafkaOf, withCluster } from './support.ts'
+import type { Cluster } from '../../../../../runtime/index.ts'
+import { startCluster } from '../../../../../runtime/index.ts'
+import { assertTimeout, consuming, kafkaOf, withCluster } from './support.ts'
 
 const test = suite('leaders and coordinators of a test cluster')
 
@@ -36,7 +37,6 @@ async function groupAt(cluster: Cluster, coordinator: number): Promise<void> {
 }
 
 const topics = { orders: { replicas: [[1]], records: [{ value: 'a book' }] } }
-const briefly = { timeoutMs: 300 }
 
 test('a wait says that the coordinator is frozen or dead, and its group is not taken for gone', () =>
   withCluster({ topics, config: { 'offsets.topic.replication.factor': 1 } }, async (cluster) => {
@@ -44,13 +44,19 @@ test('a wait says that the coordinator is frozen or dead, and its group is not t
     await cluster.createTopic('probe', { replicas: [[2, 1]] })
     await groupAt(cluster, 2)
     cluster.node(2).freeze()
-    await assert.rejects(until.lag('billing', 0, briefly), /its coordinator, broker 2, is frozen/)
+    await assertTimeout(
+      (timeoutMs) => until.lag('billing', 0, { timeoutMs }),
+      /its coordinator, broker 2, is frozen/,
+    )
     cluster.node(2).kill()
-    await assert.rejects(until.group('billing', 'Stable', briefly), /its coordinator.* is dead/)
+    await assertTimeout(
+      (timeoutMs) => until.group('billing', 'Stable', { timeoutMs }),
+      /its coordinator.* is dead/,
+    )
     await until.leader('probe', 0, { is: 1 })
     const dead = /unknown .*; its coordinator is dead: broker 2 is dead/
-    await assert.rejects(until.group('billing', 'Dead', briefly), dead)
-    await assert.rejects(until.lag('billing', 0, briefly), dead)
+    await assertTimeout((timeoutMs) => until.group('billing', 'Dead', { timeoutMs }), dead)
+    await assertTimeout((timeoutMs) => until.lag('billing', 0, { timeoutMs }), dead)
   }))
 
 test('a wait that begins just after a kill goes on with the next coordinator', () =>
@@ -59,7 +65,7 @@ test('a wait that begins just after a kill goes on with the next coordinator', (
     cluster.node(2).kill()
     await cluster.until.group('billing', 'Empty')
     const why = /its first coordinator, broker 2, is dead, so its members must find broker [13]/
-    await assert.rejects(cluster.until.group('billing', 'Stable', briefly), why)
+    await assertTimeout((timeoutMs) => cluster.until.group('billing', 'Stable', { timeoutMs }), why)
   }))
 
 test.run()

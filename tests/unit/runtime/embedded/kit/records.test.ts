@@ -4,7 +4,8 @@ import { once } from 'node:events'
 import { type AddressInfo, createServer } from 'node:net'
 import { runInNewContext } from 'node:vm'
 import { suite } from 'uvu'
-import { type Cluster, type RecordsOptions, startCluster } from '../../../../../runtime/index.ts'
+import type { Cluster, RecordsOptions } from '../../../../../runtime/index.ts'
+import { startCluster } from '../../../../../runtime/index.ts'
 import { withCluster, writeTransactions } from './support.ts'
 
 const test = suite('records of the kit')

@@ -8,8 +8,9 @@ import { suite } from 'uvu'
 import { askByHttp } from '../../../../../runtime/client/schemas/http.ts'
 import { registryClient } from '../../../../../runtime/client/schemas/registry.ts'
 import { type ControlServer, serveControl } from '../../../../../runtime/embedded/control/server.ts'
-import { type Cluster, type ClusterOptions, startCluster } from '../../../../../runtime/index.ts'
-import { kafkaOf } from './support.ts'
+import type { Cluster, ClusterOptions } from '../../../../../runtime/index.ts'
+import { startCluster } from '../../../../../runtime/index.ts'
+import { assertTimeout, kafkaOf } from './support.ts'
 
 const test = suite('schemas and records in tests')
 const folder = mkdtempSync(join(tmpdir(), 'samsa-schemas-'))
@@ -129,15 +130,6 @@ test('until.records waits for a topic that is created later, and tells what it s
   const mistaken = cluster.until.records('later', () => assert.fail('my own mistake'))
   await assert.rejects(mistaken, /my own mistake/)
 })
-
-/** On a busy machine, a short wait ends before it has seen the topic. */
-async function assertTimeout(wait: (timeoutMs: number) => Promise<unknown>, expected: RegExp) {
-  let message = ''
-  for (let timeoutMs = 50; timeoutMs < 20_000 && !expected.test(message); timeoutMs *= 2) {
-    message = await wait(timeoutMs).then(() => assert.fail('the wait has ended'), String)
-  }
-  assert.match(message, expected)
-}
 
 test('until.records counts only committed records', async () => {
   await cluster.createTopic('paid', { records: [{ value: 'first' }] })

@@ -1,9 +1,11 @@
 /** The option `security`: a test uses a cluster that asks for TLS and a password, as production does. */
 import { X509Certificate } from 'node:crypto'
-import { Kafka, logLevel } from 'kafkajs'
+import { logLevel } from 'kafkajs'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { type ClusterOptions, startCluster } from '../../../../../runtime/index.ts'
+import type { ClusterOptions } from '../../../../../runtime/index.ts'
+import { startCluster } from '../../../../../runtime/index.ts'
+import { Kafka } from '../../../../support/patient/kafkajs.ts'
 
 const test = suite('secured test clusters')
 

@@ -2,17 +2,18 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { ACCEPT } from '../../../../../actors/share-partition/acknowledge.ts'
-import { type Client, openClient } from '../../../../../runtime/client/client.ts'
+import type { Client } from '../../../../../runtime/client/client.ts'
 import { check } from '../../../../../runtime/client/failures.ts'
 import { askCoordinator, listGroups } from '../../../../../runtime/client/groups.ts'
 import { groupLag } from '../../../../../runtime/client/lag.ts'
 import type { Cluster } from '../../../../../runtime/index.ts'
 import { ShareGroupHeartbeat } from '../../../../../transport/schemas/76-share-group-heartbeat.ts'
 import { eventually } from '../../../../support/hang.ts'
+import { openClient } from '../../../../support/patient/client.ts'
 import { range, rawMember } from '../../../actors/share-partition/member.ts'
 import { numbered } from '../../../actors/share-partition/queue.ts'
 import { samsaOn } from '../../cli/support/daily.ts'
-import { withCluster } from './support.ts'
+import { assertTimeout, withCluster } from './support.ts'
 
 const groupId = 'workers'
 
@@ -62,8 +63,10 @@ test(
   'a share group is stable only when it would miss no new record',
   scenario(1, async (cluster, client) => {
     await join(client, 'a')
-    const why = await cluster.until.group(groupId, 'Stable', { timeoutMs: 200 }).catch(String)
-    assert.match(`${why}`, 'not Stable')
+    await assertTimeout(
+      (timeoutMs) => cluster.until.group(groupId, 'Stable', { timeoutMs }),
+      /not Stable/,
+    )
     await work(cluster, client)
   }),
 )

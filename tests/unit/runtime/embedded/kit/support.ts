@@ -1,7 +1,10 @@
 /** A cluster and a KafkaJS client for the tests of the kit. */
-import { Kafka, type KafkaConfig, logLevel, type RetryOptions } from 'kafkajs'
-import type { Cluster } from '../../../../../runtime/index.ts'
-import { type ClusterOptions, startCluster } from '../../../../../runtime/index.ts'
+import assert from 'node:assert/strict'
+import { type KafkaConfig, logLevel, type RetryOptions } from 'kafkajs'
+import type { Cluster, ClusterOptions } from '../../../../../runtime/index.ts'
+import { startCluster } from '../../../../../runtime/index.ts'
+import { until } from '../../../../support/hang.ts'
+import { Kafka, retry } from '../../../../support/patient/kafkajs.ts'
 
 export const kafkaOf = (cluster: Cluster, options: Partial<KafkaConfig> = {}): Kafka =>
   new Kafka({
@@ -24,6 +27,21 @@ export async function withCluster(
   }
 }
 
+/** On a busy machine, a short wait ends before its first look. So repeat it with more time. */
+export async function assertTimeout(
+  wait: (timeoutMs: number) => Promise<unknown>,
+  expected: RegExp,
+) {
+  let timeoutMs = 25
+  let message = ''
+  const tellsWhy = async () => {
+    timeoutMs *= 2
+    message = await wait(timeoutMs).then(() => assert.fail('the wait has ended'), String)
+    return expected.test(message)
+  }
+  await until(tellsWhy, () => `an error like ${expected}; last: ${message}`)
+}
+
 /** Sends one record, and returns its offset. */
 export async function sendOne(kafka: Kafka, topic: string, value: string): Promise<string> {
   const producer = kafka.producer()
@@ -41,9 +59,9 @@ export async function consuming(
   kafka: Kafka,
   groupId: string,
   topic: string,
-  retry: RetryOptions = { retries: 20 },
+  retries: RetryOptions = retry,
 ) {
-  const consumer = kafka.consumer({ groupId, maxWaitTimeInMs: 100, retry })
+  const consumer = kafka.consumer({ groupId, maxWaitTimeInMs: 100, retry: retries })
   const values: string[] = []
   await consumer.connect()
   await consumer.subscribe({ topic, fromBeginning: true })
@@ -55,8 +73,7 @@ export async function consuming(
 
 /** Writes the value 'aborted' in a transaction that is aborted, and 'committed' in the next one. */
 export async function writeTransactions(cluster: Cluster, topic: string): Promise<void> {
-  const retry = { initialRetryTime: 10, retries: 20 }
-  const producer = kafkaOf(cluster, { retry }).producer({ transactionalId: 'shop', retry })
+  const producer = kafkaOf(cluster).producer({ transactionalId: 'shop', retry })
   await producer.connect()
   for (const value of ['aborted', 'committed']) {
     const transaction = await producer.transaction()
@@ -65,7 +82,7 @@ export async function writeTransactions(cluster: Cluster, topic: string): Promis
   }
   // The next transaction begins only when the markers of the last one are written.
   await producer.disconnect()
-  const next = kafkaOf(cluster, { retry }).producer({ transactionalId: 'shop', retry })
+  const next = kafkaOf(cluster).producer({ transactionalId: 'shop', retry })
   await next.connect()
   await (await next.transaction()).abort()
   await next.disconnect()

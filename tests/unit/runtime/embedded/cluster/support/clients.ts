@@ -1,14 +1,14 @@
 /**
  * KafkaJS clients for tests: they retry for long, log nothing, and count only acknowledged records.
  */
-import { type Admin, type ITopicConfig, Kafka, logLevel } from 'kafkajs'
+import { type Admin, type ITopicConfig, logLevel } from 'kafkajs'
 import { eventually } from '../../../../../support/hang.ts'
+import { Kafka } from '../../../../../support/patient/kafkajs.ts'
 
 export const kafkaOf = (bootstrapServers: string): Kafka =>
   new Kafka({
     brokers: bootstrapServers.split(','),
     logLevel: logLevel.NOTHING,
-    retry: { initialRetryTime: 30, maxRetryTime: 300, retries: 40 },
   })
 
 export async function withAdmin<T>(bootstrap: string, work: (admin: Admin) => Promise<T>) {

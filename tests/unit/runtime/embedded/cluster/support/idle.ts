@@ -17,7 +17,7 @@ import { ShareAcknowledge } from '../../../../../../transport/schemas/79-share-a
 import { StreamsGroupHeartbeat } from '../../../../../../transport/schemas/88-streams-group-heartbeat.ts'
 import { batchOf } from '../../../../../real/differential/batches.ts'
 import type { Part, Peer } from '../../../../../real/differential/peer.ts'
-import { sleep, until } from '../../../../../support/hang.ts'
+import { HANG_MS, sleep, until } from '../../../../../support/hang.ts'
 
 export type Client = { peer: Peer; topicId: string }
 export type IdleKind = {
@@ -66,7 +66,7 @@ async function produceOnce(client: Client) {
   await ask(client.peer, Produce, 9, {
     transactionalId: null,
     acks: -1,
-    timeoutMs: 5_000,
+    timeoutMs: HANG_MS,
     topicData,
   })
 }

@@ -1,0 +1,6 @@
+/** Samsa's client, with the hang limit in place of its timeouts. */
+import { type ClientOptions, openClient as openPlain } from '../../../runtime/client/client.ts'
+import { HANG_MS } from '../hang.ts'
+
+export const openClient = (options: ClientOptions) =>
+  openPlain({ requestTimeoutMs: HANG_MS, apiTimeoutMs: HANG_MS, ...options })
