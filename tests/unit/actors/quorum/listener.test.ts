@@ -16,6 +16,7 @@ import { errorName } from '../../../../transport/protocol/errors.ts'
 import { batches } from '../../../../transport/records/batch.ts'
 import { Fetch } from '../../../../transport/schemas/01-fetch.ts'
 import { Vote } from '../../../../transport/schemas/52-vote.ts'
+import { eventually } from '../../../support/hang.ts'
 import { openClient } from '../../../support/patient/client.ts'
 import { freePorts } from '../../../support/ports.ts'
 
@@ -96,6 +97,12 @@ test('only a client with ClusterAction reads the log or votes, and only if nodes
 test('each version is answered as Kafka does, with the address of the same listener', async () => {
   await using controller = await startController('tcp', withAcls)
   const { node, port } = controller
+  // The first fetch must not come before the controller has written its first records.
+  await eventually(
+    'the first batches',
+    () => fetchLog(node, 18),
+    ({ responses }) => [...batches(responses[0]!.partitions[0]!.records!)].length > 1,
+  )
   for (let version = 7; version <= 12; version++) {
     assert.equal(errorName((await fetchLog(node, version)).errorCode), 'INVALID_REQUEST')
   }

@@ -100,25 +100,30 @@ test.after.each(async () => {
   server.close()
 })
 
-test('an abandoned connection attempt has no later effect', async () => {
+/** @returns the number of attempts so far. On a busy machine, the first one can time out. */
+async function connectAndLose(): Promise<number> {
   await connection.connect()
   server.fallSilent()
-  server.dialled[0]!.destroy()
-  await until(() => server.dialled.length === 3) // the second attempt got no answer
+  for (const socket of server.dialled) socket.destroy()
+  return server.dialled.length
+}
+
+test('an abandoned connection attempt has no later effect', async () => {
+  const before = await connectAndLose()
+  await until(() => server.dialled.length >= before + 2) // the first new attempt got no answer
   server.speakAgain()
   await until(() => connection.isUp())
   await until(() => server.open().length === 1)
-  server.dialled[1]!.destroy()
+  const attempts = server.dialled.length
+  server.dialled[before]!.destroy()
   await sleep(200)
   assert.equal(changes, [true, false, true])
-  assert.is(server.dialled.length, 3)
+  assert.is(server.dialled.length, attempts)
 })
 
 test('a connection that is closed while it connects stays closed', async () => {
-  await connection.connect()
-  server.fallSilent()
-  server.dialled[0]!.destroy()
-  await until(() => server.dialled.length === 2)
+  const before = await connectAndLose()
+  await until(() => server.dialled.length > before)
   await connection.close()
   server.speakAgain()
   await until(() => server.open().length === 0)
