@@ -4,7 +4,8 @@
  * cannot.
  */
 import {
-  NONE,
+  batchSize,
+  isLegacy,
   nextOffset,
   partitionLeaderEpoch,
   storedOffset,
@@ -14,23 +15,31 @@ import type { IsOwn } from '../segment/read-batches.ts'
 import { RELATIVE_OFFSET_MAX, type Segment } from '../segment/segment.ts'
 import { type Visit, walkBatches } from '../segment/walk.ts'
 import { epochAt } from './leader-epochs.ts'
-import { type LogState, segmentIndexAt } from './state.ts'
+import { type LogState, mayHaveGaps, segmentIndexAt } from './state.ts'
 
 /**
  * Distinguishes the batches of a segment from old ones that were there before a truncation: another
- * epoch has written at their offsets since. The offset itself is checked, too, because no CRC
- * covers it. It must lie within the segment, and only the first batch may have the base offset.
+ * epoch has written at their offsets since. No CRC covers the offset, so it is checked, too. It must
+ * lie within the segment and continue the batch before it.
  *
- * Messages of formats 0 and 1 have no epoch, and neither have the batches that compaction makes of
- * them.
+ * The epoch table begins after the messages of formats 0 and 1, which have no epoch.
  */
 export function isOwnOf(log: LogState, { baseOffset }: Segment): IsOwn {
   const endOffset = log.segments[segmentIndexAt(log, baseOffset) + 1]?.baseOffset ?? log.endOffset
+  const isDense = !mayHaveGaps(log)
+  let nextPosition = 0
+  let expected = baseOffset
   return (bytes, at, position) => {
     const offset = storedOffset(bytes, at)
-    const isInPlace = offset >= baseOffset + (position === 0 ? 0 : 1) && offset < endOffset
-    const epoch = partitionLeaderEpoch(bytes, at)
-    return isInPlace && (epoch === NONE || epoch === epochAt(log.epochs, offset))
+    if (offset < baseOffset + (position === 0 ? 0 : 1) || offset >= endOffset) return false
+    // A wrapper of formats 0 and 1 has the offset of its last message.
+    const continues = isDense && !isLegacy(bytes, at) ? offset === expected : offset >= expected
+    if (position === nextPosition && !continues) return false
+    const epoch = epochAt(log.epochs, offset)
+    if (epoch !== undefined && epoch !== partitionLeaderEpoch(bytes, at)) return false
+    nextPosition = position + batchSize(bytes, at)
+    expected = nextOffset(bytes, at)
+    return true
   }
 }
 

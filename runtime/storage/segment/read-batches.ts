@@ -28,6 +28,9 @@ export type IsOwn = (bytes: Buffer, at: number, position: number) => boolean
 /** A segment, or another file of batches. */
 export type BatchFile = { log: OpenFile; sizeBytes: number }
 
+/** How often to read before a result counts as damage, where one more read is not enough. */
+export const READS_MAX = 3
+
 const anyBatch = () => true
 
 /** @returns how many bytes were read, and whether all of them are intact */

@@ -107,8 +107,14 @@ export function use(log: Held): LogState {
 }
 
 function reopen(origin: LogOrigin, closed: ClosedLog): LogState {
-  const { startOffset, endOffset, cleanedTo, summary } = closed
-  const left = { startOffset, recoveryPoint: endOffset, cleanedTo, isClean: true }
+  const { startOffset, endOffset, cleanedTo, summary, epochs } = closed
+  const left = {
+    startOffset,
+    recoveryPoint: endOffset,
+    cleanedTo,
+    isClean: true,
+    epochs: epochs.entries,
+  }
   const state = reopenLog(origin, left)
   if (state?.endOffset !== endOffset) throw failDirectory(origin, endOffset)
   activeSegment(state).createdMs = summary.activeMs

@@ -10,7 +10,7 @@ import {
 } from '../../../transport/records/batch.ts'
 import { joinPath } from '../../system/disk/disk.ts'
 import { CLEANED, finishSwaps, SWAP } from '../cleaner/swap.ts'
-import { readEpochs } from '../files/checkpoints.ts'
+import { type EpochEntry, readEpochs } from '../files/checkpoints.ts'
 import { DELETED_SUFFIX } from '../files/deletions.ts'
 import { entryCount } from '../files/entry-file.ts'
 import type { Pause } from '../files/pause.ts'
@@ -49,6 +49,7 @@ import { cutOverlap, truncateFullyAndStartAt } from '../log/truncate.ts'
 import { findPosition, isOwnOf, walkLog } from '../log/walk.ts'
 import { isAbortedIndexSound } from '../segment/aborted-index.ts'
 import { lastIndexedOffset } from '../segment/offset-index.ts'
+import { READS_MAX } from '../segment/read-batches.ts'
 import {
   ABORTED_INDEX_SUFFIX,
   clearIndexes,
@@ -86,6 +87,8 @@ export type LogAsLeft = {
   isClean: boolean
   /** The log is never compacted. */
   isDense?: boolean
+  /** The table of a closed log. A tiny one has no file for it. */
+  epochs?: readonly EpochEntry[]
 }
 
 /** An empty log that begins at 0, and has no folder yet. */
@@ -128,13 +131,12 @@ function complete(log: LogState): LogState {
 function trustAll(origin: LogOrigin, left: LogAsLeft): LogState | undefined {
   const log = blankLog(origin)
   const epochsKnown = findFiles(log, left)
-  // The log most likely ends there, so batches above it are read a second time.
+  // The log should end at its recovery point. A batch above it may be stale, so it is read again.
   log.endOffset = left.recoveryPoint
   try {
     for (const segment of log.segments) trust(log, segment)
     const active = activeSegment(log)
-    const isOwn = isOwnOf(log, active)
-    const { endOffset, position } = restoreTimestamps(active, log.shared.files, isOwn)
+    const { endOffset, position } = findEnd(log)
     if (position < active.sizeBytes || left.recoveryPoint > endOffset) return undefined
     log.endOffset = endOffset
     // As in Kafka: a clean stop has synced everything, whatever the checkpoint says.
@@ -145,6 +147,19 @@ function trustAll(origin: LogOrigin, left: LogAsLeft): LogState | undefined {
   } catch (error) {
     if (error instanceof KafkaError) return undefined
     throw error
+  }
+}
+
+/**
+ * Reads the last batches again if they do not end where the log should. Some wrong bytes pass all
+ * checks, for example in the header of a batch that is too large to be read as a whole.
+ */
+function findEnd(log: LogState) {
+  const active = activeSegment(log)
+  for (let reads = 1; ; reads++) {
+    const end = restoreTimestamps(active, log.shared.files, isOwnOf(log, active))
+    const isExpected = end.endOffset === log.endOffset && end.position === active.sizeBytes
+    if (isExpected || reads === READS_MAX) return end
   }
 }
 
@@ -201,7 +216,7 @@ async function verifyFrom(
 
 /** @returns whether the epoch table could be read */
 function findFiles(log: LogState, left: LogAsLeft): boolean {
-  const epochsKnown = restoreEpochs(log)
+  const epochsKnown = restoreEpochs(log) || takeEpochs(log, left)
   finishSwaps(log)
   findSegments(log)
   dropBelow(log, left.startOffset)
@@ -277,6 +292,11 @@ function restoreEpochs(log: LogState): boolean {
     keepUnreadable(log.directory.disk, error, log.shared.logger)
     return false
   }
+}
+
+function takeEpochs(log: LogState, { epochs }: LogAsLeft): boolean {
+  if (epochs !== undefined) log.epochs = { entries: [...epochs], changed: true }
+  return epochs !== undefined
 }
 
 /** How the names begin that Samsa or Kafka give to files. All other files are left alone (S16). */

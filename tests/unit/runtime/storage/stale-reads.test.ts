@@ -5,9 +5,12 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Log } from '../../../../actors/ports/partition-log.ts'
 import { nodeDisk } from '../../../../runtime/system/disk/node-disk.ts'
+import { batchSize } from '../../../../transport/records/batch.ts'
 import { staleReads } from '../../../simulation/faults/stale-reads.ts'
+import { calmAlter } from '../../../simulation/world/disk.ts'
 import { seededRandom } from '../../../simulation/world/random.ts'
 import { withFaults } from '../../../support/disk.ts'
+import { bytesOf, oldLog } from './old-log.ts'
 import { simulatedStorage } from './simulated-storage.ts'
 import { append, batchOf, logConfig, of, readAll, topicId, withStorage } from './support.ts'
 
@@ -190,6 +193,79 @@ test('older bytes change nothing in a log that is truncated, closed and opened a
     assert.equal(await refillAndReopen(seed, true), right, `seed ${seed}`)
   }
 })
+
+/** A batch of exactly this size. */
+function sized(size: number, records = 1): Buffer {
+  for (let length = 0; ; length++) {
+    const batch = batchOf([...Array(records - 1).fill(''), 'x'.repeat(length)])
+    if (batch.length >= size) return batch
+  }
+}
+
+/** Each fills a log. @returns where a sector begins, and the bytes that it had before */
+const closedLogs: Record<string, (log: Log) => [number, Buffer]> = {
+  'zeros in a log without a file of epochs'(log) {
+    for (const value of ['a', 'b']) append(log, batchOf([value]))
+    return [0, Buffer.alloc(0)]
+  },
+  'older epochs in a log without a file of epochs'(log) {
+    for (const value of ['a', 'b', 'c']) append(log, batchOf([value]))
+    const older = readAll(log)
+    log.truncateTo(1)
+    for (const epoch of [1, 2]) append(log, batchOf(['d']), epoch)
+    return [0, older]
+  },
+  'an older end of the header of a large batch'(log) {
+    append(log, sized(512 - 16))
+    append(log, batchOf(['x'.repeat(20_000), 'y']))
+    const older = readAll(log)
+    log.truncateTo(1)
+    append(log, batchOf(['z'.repeat(20_000)]), 1)
+    return [512, older]
+  },
+  'zeros in all bytes of an offset but the last'(log) {
+    append(log, sized(5_120 - 7, 300))
+    append(log, batchOf(['last']))
+    return [5_120 - 512, Buffer.alloc(0)]
+  },
+  'truncated messages of an old format'(log) {
+    log.appendAsFollower(bytesOf(oldLog()), 0, true)
+    const older = readAll(log)
+    let size = 0
+    while (size < 100) size += batchSize(older, size)
+    log.truncateTo(0)
+    append(log, sized(size, 5), 1)
+    return [0, older]
+  },
+}
+
+for (const [what, prepare] of Object.entries(closedLogs)) {
+  test(`no single wrong read changes a log that is opened again: ${what}`, async () => {
+    for (let wrong = 1, reads = 1; wrong <= reads; wrong++) {
+      const storage = simulatedStorage(seededRandom(1), logConfig)
+      const store = await storage.start()
+      const log = store.create(of, topicId, logConfig)
+      // A tiny log that is closed among many others gets no indexes and no file of epochs.
+      for (let partition = 1; partition < 70; partition++) {
+        append(store.create({ ...of, partition }, topicId, logConfig), batchOf(['other']))
+      }
+      const [sector, older] = prepare(log)
+      const facts = () => [readAll(log), [0, 1].map((epoch) => log.endOffsetFor(epoch))]
+      const before = facts()
+      for (const _ of [1, 2]) await storage.until(store.closeIdle())
+      reads = 0
+      storage.disk.faults.alter = (bytes, path, position) => {
+        if (!path.endsWith('.log') || ++reads !== wrong) return
+        for (let at = Math.max(position, sector); at < sector + 512; at++) {
+          bytes[at - position] = older[at] ?? 0
+        }
+      }
+      log.producers()
+      storage.disk.faults.alter = calmAlter
+      assert.equal(facts(), before, `read ${wrong}`)
+    }
+  })
+}
 
 test('permanently damaged batches are refused, and the batches before them are served', async () => {
   await withStorage(
