@@ -6,6 +6,7 @@
  */
 import { KafkaError, refuse } from '../../../transport/protocol/errors.ts'
 import { batches, batchSize, nextOffset } from '../../../transport/records/batch.ts'
+import { READS_MAX } from '../segment/read-batches.ts'
 import { appendAsFollower } from './append.ts'
 import { endOffsetFor, latestEpoch } from './leader-epochs.ts'
 import { read } from './read.ts'
@@ -17,8 +18,6 @@ import { truncateFullyAndStartAt, truncateTo } from './truncate.ts'
 /** A closed log has these, too. */
 type Bounds = Pick<LogState, 'startOffset' | 'endOffset' | 'epochs'>
 
-/** A disk may return wrong bytes once, although the file is intact. */
-const READS_MAX = 3
 /** The batches were checked against the epoch of their leader when the log stored them. */
 const ANY_EPOCH = Number.MAX_SAFE_INTEGER
 
@@ -48,13 +47,20 @@ function commonEnd(copy: LogState, log: Bounds): number {
  * difference. Epochs do not show that the log was compacted while the directory of the copy was
  * offline. The copy would then keep values whose tombstones are gone.
  *
- * @returns up to where both are equal now, and the size of the batches that were read
- * @throws KafkaError if one of them is damaged there
+ * @returns the offset below which both are equal, and the size of the batches that were read
+ * @throws KafkaError if the log is damaged there
  */
 export function compareCopy(copy: LogState, log: LogState, from: number, maxBytes: number) {
   const room = Buffer.allocUnsafeSlow
   const request = { from, maxBytes, upTo: copy.endOffset, minOneBatch: true, room }
-  const [ours, theirs] = [read(copy, request), read(log, request)]
+  const theirs = read(log, request)
+  let ours: Buffer = Buffer.alloc(0)
+  try {
+    ours = read(copy, request)
+  } catch (error) {
+    // Damage in the copy is a difference like any other.
+    if (!(error instanceof KafkaError)) throw error
+  }
   const bytes = Math.max(ours.length, theirs.length)
   if (bytes === 0) return { equalTo: copy.endOffset, bytes }
   let equalTo = from
@@ -63,7 +69,8 @@ export function compareCopy(copy: LogState, log: LogState, from: number, maxByte
     if (!ours.subarray(at, end).equals(theirs.subarray(at, end))) break
     equalTo = nextOffset(ours, at)
   }
-  // A read ends with its segment, so only a difference in the first batch is certain.
+  // The two reads may end at different batches. So cut only if the first batch differs, and let the
+  // next call check the rest.
   if (equalTo === from) truncateTo(copy, from)
   return { equalTo, bytes }
 }

@@ -10,6 +10,7 @@ import { ignoreOffline } from '../../system/disk/guarded-disk.ts'
 import { abortCleaning } from '../log/cleaning.ts'
 import { compareCopy, cutCopy, extendCopy } from '../log/copy.ts'
 import { makeFolder } from '../log/folder.ts'
+import { latestEpoch } from '../log/leader-epochs.ts'
 import { mayHaveGaps } from '../log/state.ts'
 import { isClosed, originOf, use } from './closed-log.ts'
 import { createLog } from './load-log.ts'
@@ -45,8 +46,8 @@ export function attachFuture(logs: StoredLogs, log: StoredLog, copy: StoredLog):
   const state = use(copy)
   let failure: Error | undefined
   let onMirrored: ((bytes: number) => void) | undefined
-  /** Set until a copy that a start has found is compared with its compacted log. */
-  let comparedTo = mayHaveGaps(log.form) && state.endOffset > 0 ? 0 : undefined
+  /** How far a copy that a start has found was compared. Undefined if nothing is left to compare. */
+  let comparedTo = state.endOffset > 0 ? 0 : undefined
   // The log has all that the copy may have lost.
   state.damage = undefined
   if (!isClosed(log.form)) abortCleaning(log.form)
@@ -70,13 +71,19 @@ export function attachFuture(logs: StoredLogs, log: StoredLog, copy: StoredLog):
   }
 
   /** The copy is known to be right below this offset. */
-  const knownEnd = () =>
-    Math.min(Math.max(comparedTo ?? state.endOffset, state.startOffset), state.endOffset)
+  function knownEnd(): number {
+    // Ask late, since the log gets the configuration of its topic after the copy is attached.
+    const doEpochsSuffice = !mayHaveGaps(log.form) && latestEpoch(state.epochs) !== undefined
+    if (comparedTo === undefined || doEpochsSuffice) return state.endOffset
+    return Math.min(Math.max(comparedTo, state.startOffset), state.endOffset)
+  }
 
   function compare(bytesMax: number): number {
-    if (comparedTo === undefined) return 0
-    const { equalTo, bytes } = compareCopy(state, use(log), knownEnd(), bytesMax)
-    comparedTo = equalTo < state.endOffset ? equalTo : undefined
+    const from = knownEnd()
+    comparedTo = undefined
+    if (from === state.endOffset) return 0
+    const { equalTo, bytes } = compareCopy(state, use(log), from, bytesMax)
+    if (equalTo < state.endOffset) comparedTo = equalTo
     return bytes
   }
 

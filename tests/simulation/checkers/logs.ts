@@ -224,12 +224,12 @@ export function createLogs(
     const { nodeId, folder, entries } = view
     if (views.get(keyOf(nodeId, folder)) !== view) return
     const bases = basesIn(disks.get(nodeId)!, view.folder)
-    const first = bases.at(mayHaveGaps(view) ? -1 : 0) ?? 0
+    const boundary = bases.at(mayHaveGaps(view) ? -1 : 0) ?? 0
     const before = view.end
     view.end = endOf(entries) ?? bases.at(-1) ?? before
     if (entries.length === 0 && (view.end !== before || emptied.has(view))) events.restarted(view)
-    const front = out.filter(({ last }) => last < first)
-    const back = out.filter(({ last }) => last >= first)
+    const front = out.filter(({ last }) => last < boundary)
+    const back = out.filter(({ last }) => last >= boundary)
     if (front.length > 0) events.dropped(view, front)
     if (back.length > 0) events.truncated(view, back)
   }
