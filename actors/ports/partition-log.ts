@@ -168,6 +168,11 @@ export type Log = TopicPartition & {
   /** Set while the log moves. It is not compacted meanwhile. */
   readonly future?: FutureLog | undefined
   /**
+   * This is only the future log of a replica whose log may lie in an offline directory. It may lack
+   * the last records, and must not be used before `LogStore.promote`.
+   */
+  readonly isFuture?: boolean
+  /**
    * False until the log stores something: its first records, or a log start above 0. True for a log
    * whose folder was lost, which is empty and suspect (S18).
    */
@@ -380,6 +385,8 @@ export type LogStore = {
    * this call, `get` returns any of them. Future logs return to their logs, or replace lost ones.
    */
   settleCopies(directoryOf: (copy: Log) => string | undefined): void
+  /** Replaces a log with `isFuture` by an ordinary one that has its records. */
+  promote(of: TopicPartition): void
   /** Sets a log aside, by renaming it, for example if its topic id is outdated (S11). */
   setAside(of: TopicPartition): void
   /** The high watermark in `replication-offset-checkpoint` at the start. */

@@ -99,8 +99,16 @@ export function createLocalLogs({ nodeId, store, log, settingsOf, wishes }: Port
     /** @throws StorageError if the log directory fails */
     open(assigned: Assigned): Opened {
       const { topic, partition, topicId, directoryId, state } = assigned
-      const own = findOwn(assigned)
       const isLastInSync = isAwaited(state, nodeId)
+      if (findOwn(assigned)?.isFuture && !isLastInSync) store.promote(assigned)
+      const own = store.get(assigned)
+      if (own?.isFuture) {
+        log.error(
+          { topic, partition },
+          'the last in-sync replica was moving, and its log may be in an offline directory; repair that directory, or remove it from log.dirs to continue with the copy',
+        )
+        return { log: undefined, isWithheld: true, isDamaged: false }
+      }
       if (isLastInSync && own !== undefined && isDamaged(assigned, own)) {
         log.error(
           { topic, partition },

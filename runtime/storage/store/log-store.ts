@@ -25,7 +25,7 @@ import { createFuture } from './future-log.ts'
 import { loadLogs } from './load-logs.ts'
 import { logOf } from './log.ts'
 import { settleCopies } from './log-copies.ts'
-import { settleFutures } from './settle-futures.ts'
+import { settleFutures, takeOver } from './settle-futures.ts'
 import { closeShared, createShared } from './shared.ts'
 import { CHECKPOINTS, checkpointFiles, readCheckpoints } from './store-checkpoints.ts'
 import {
@@ -71,6 +71,8 @@ export async function openLogStore(options: LogStoreOptions): Promise<LogStore> 
   await loadLogs(logs, directories, configOf)
   const isIntact = places.every((place) => ![...place.logs].some((log) => log.isSuspect()))
 
+  const hasOfflineDirectory = () => directories.failed.length > 0 || !places.every(isOnline)
+
   function noteHighWatermarks(given: Iterable<OffsetEntry>) {
     for (const entry of given) {
       const log = byName.get(partitionName(entry))
@@ -86,7 +88,7 @@ export async function openLogStore(options: LogStoreOptions): Promise<LogStore> 
         online: isOnline(place),
         cordoned: isCordoned(place.directory.path),
       })),
-    hasOfflineDirectory: () => directories.failed.length > 0 || !places.every(isOnline),
+    hasOfflineDirectory,
     unreadablePaths: () => directories.failed.map(({ directory }) => directory),
     space(directoryId) {
       const place = places.find(({ directory }) => directory.id === directoryId)
@@ -123,9 +125,10 @@ export async function openLogStore(options: LogStoreOptions): Promise<LogStore> 
     },
     settleCopies(directoryOf) {
       settleCopies(logs, directoryOf)
-      settleFutures(logs, directoryOf)
+      settleFutures(logs, directoryOf, hasOfflineDirectory())
       reportLost(logs, directoryOf)
     },
+    promote: (of) => takeOver(logs, present(byName.get(partitionName(of)), 'the copy is stored')),
     remove: (of) => take(logs, of, 'delete'),
     setAside: (of) => take(logs, of, 'stray'),
     checkpointedHighWatermark: (of) => byName.get(partitionName(of))?.highWatermark ?? 0,

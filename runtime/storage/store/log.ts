@@ -41,7 +41,7 @@ function ifOpen(log: Held): LogState | undefined {
   return isClosed(form) ? undefined : form
 }
 
-type Methods = Omit<Log, 'topic' | 'partition' | 'topicId' | 'directoryId' | 'future'>
+type Methods = Omit<Log, 'topic' | 'partition' | 'topicId' | 'directoryId' | 'future' | 'isFuture'>
 
 const methods: Methods & ThisType<Held & Log> = {
   hasFolder() {

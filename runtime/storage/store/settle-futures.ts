@@ -10,33 +10,66 @@ import { attachFuture } from './future-log.ts'
 import { discard, isOnline, type StoredLog, type StoredLogs } from './stored-logs.ts'
 import { promote } from './swap-future.ts'
 
-/** @param directoryOf the directory that the controller knows for a log; undefined if it has none */
-export function settleFutures(logs: StoredLogs, directoryOf: (copy: Log) => string | undefined) {
+/**
+ * @param directoryOf the directory that the controller knows for a log; undefined if it has none
+ * @param hasOfflineDirectory a log that was not found may be there
+ */
+export function settleFutures(
+  logs: StoredLogs,
+  directoryOf: (copy: Log) => string | undefined,
+  hasOfflineDirectory: boolean,
+) {
   for (const copy of logs.futures.splice(0)) {
     try {
-      if (isOnline(copy.place)) settle(logs, copy, directoryOf(copy))
+      if (isOnline(copy.place)) settle(logs, copy, directoryOf(copy), hasOfflineDirectory)
     } catch (error) {
       ignoreOffline(error)
     }
   }
 }
 
-function settle(logs: StoredLogs, copy: StoredLog, assigned: string | undefined) {
+function settle(
+  logs: StoredLogs,
+  copy: StoredLog,
+  assigned: string | undefined,
+  hasOfflineDirectory: boolean,
+) {
   if (assigned === undefined) return discard(logs, copy, 'delete')
   const found = logs.byName.get(copy.name)
   const log = found?.topicId === copy.topicId && isOnline(found.place) ? found : undefined
-  const fields = { log: copy.name, directory: copy.place.directory.path }
   if (log?.place === copy.place || log?.future !== undefined) return discard(logs, copy, 'delete')
   if (assigned === copy.directoryId && isOnlyWholeOne(copy, log)) {
-    logs.logger.warn(fields, 'the log of a replica that was moving is gone; its copy takes over')
     if (found !== undefined) discard(logs, found, 'stray')
-    logs.byName.delete(copy.name)
-    return promote(logs, copy)
+    logs.byName.set(copy.name, copy)
+    if (!mayBeBehind(log, hasOfflineDirectory)) takeOver(logs, copy)
+    return
   }
   if (log?.form.hasFolder) return void attachFuture(logs, log, copy)
-  logs.logger.warn(fields, 'unfinished copy of a log set aside, because the log itself is gone')
+  logs.logger.warn(
+    fieldsOf(copy),
+    'unfinished copy of a log set aside, because the log itself is gone',
+  )
   discard(logs, copy, 'stray')
 }
+
+/** Makes a future log that stands in for its log the log of the partition. @throws StorageError */
+export function takeOver(logs: StoredLogs, copy: StoredLog) {
+  logs.logger.warn(
+    fieldsOf(copy),
+    'the log of a replica that was moving is gone; its copy takes over',
+  )
+  logs.byName.delete(copy.name)
+  promote(logs, copy)
+}
+
+const fieldsOf = ({ name, place }: StoredLog) => ({ log: name, directory: place.directory.path })
+
+/**
+ * If the directory of the copy failed in the last run, only the log got the appends until the
+ * controller heard of that. So the copy does not replace a log that may still come back.
+ */
+const mayBeBehind = (log: StoredLog | undefined, hasOfflineDirectory: boolean): boolean =>
+  log === undefined && hasOfflineDirectory
 
 /** A copy gets every append as long as the controller may know its directory (S19). */
 const isOnlyWholeOne = (copy: StoredLog, log: StoredLog | undefined): boolean =>

@@ -48,6 +48,12 @@ export const logMoveMutants: Mutant[] = [
     run: { scenario: 'log-moves-through-crashes' },
   },
   {
+    name: 'a future log takes over from a log in an offline directory',
+    rules: ['P2', 'P1', 'scenario'],
+    patches: [instead('runtime/storage/store/settle-futures.ts', 'mayBeBehind', '() => false')],
+    run: { scenario: 'copy-is-behind-an-offline-log' },
+  },
+  {
     name: 'a future log does not take over from a log that is gone',
     rules: ['S19', 'P2', 'P3'],
     patches: [instead('runtime/storage/store/settle-futures.ts', 'isOnlyWholeOne', '() => false')],

@@ -15,13 +15,14 @@ const limits = { mapBytesMax: 100_000, mapLoadFactor: 0.9, bytesPerSecondMax: 1e
 /** A log in `/old` with twelve batches in several segments. */
 async function begin(more: Partial<LogConfig> = {}, seed = 1) {
   const config = { ...logConfig, segmentBytes: 250, retentionMs: -1, fileDeleteDelayMs: 0, ...more }
-  const storage = simulatedStorage(seededRandom(seed), config, folders)
+  const logDirs = [...folders]
+  const storage = simulatedStorage(seededRandom(seed), config, logDirs)
   const store = await storage.start()
   const [source, target] = store.directories().map(({ id }) => id) as [string, string]
   const log = store.create(of, topicId, config, source)
   for (let count = 0; count < 12; count++) append(log, keyed(`key ${count % 3}`))
   return {
-    ...{ storage, store, log, source, target },
+    ...{ storage, store, log, source, target, logDirs },
     /** Starts as a broker does whose controller knows this directory. */
     async restart(assigned: string | undefined): Promise<LogStore> {
       const next = await storage.start()
@@ -191,6 +192,84 @@ test('a start keeps the copy of a compacted log that has not changed', async () 
   while (future!.copy(1) > 0) assert.is(future!.sizeBytes(), sizeBytes)
   assert.equal([future!.lag(), sizeBytes], [0, log.sizeBytes()])
 })
+
+test('a found copy is compared even if only the configuration tells that its log is compacted', async () => {
+  const { storage, store, log, source, target, restart } = await begin()
+  const compacted: LogConfig = { ...log.config(), cleanupPolicy: ['compact'] }
+  store.createFuture(of, target, false)
+  copyAll(log)
+  await storage.kill()
+  const next = await storage.start()
+  next.get(of)!.reconfigure(compacted)
+  await storage.until(next.get(of)!.clean(12, 1_700_000_000_000, limits))
+  await storage.until(next.closeCleanly(1, []))
+  await storage.kill()
+  storage.disk.unlink('/old/cleaner-offset-checkpoint')
+  const found = (await restart(source)).get(of)!
+  found.reconfigure(compacted)
+  const before = readAll(found)
+  assert.ok(found.future!.replace())
+  assert.equal(readAll(found), before)
+})
+
+test('a found copy without leader epochs is cut where the log has other records by now', async () => {
+  const { storage, store, source, target, restart } = await begin({ segmentBytes: 1e6 })
+  store.remove(of)
+  const log = store.create(of, topicId, logConfig, source)
+  log.appendAsFollower(bytesOf(oldLog().slice(0, 5)), 0, true)
+  store.createFuture(of, target, false)
+  copyAll(log)
+  await storage.kill()
+  const alone = (await storage.start()).get(of)!
+  alone.truncateTo(1)
+  append(alone, batchOf(Array(log.endOffset() - 1).fill('new')), 1)
+  await storage.kill()
+  const found = (await restart(source)).get(of)!
+  const before = readAll(found)
+  assert.ok(found.future!.replace())
+  assert.equal(readAll(found), before)
+})
+
+test('damage that the comparison finds in the copy is copied again', async () => {
+  const { storage, store, log, source, target, restart } = await begin({
+    cleanupPolicy: ['compact'],
+  })
+  store.createFuture(of, target, false)
+  copyAll(log)
+  const before = readAll(log)
+  await storage.until(store.closeCleanly(1, []))
+  await storage.kill()
+  storage.disk.flip([...storage.disk.files()].find((path) => /future\/0+\.log$/.test(path))!, 70, 1)
+  const found = (await restart(source)).get(of)!
+  assert.ok(found.future!.replace())
+  assert.equal(readAll(found), before)
+})
+
+for (const way of ['repaired', 'removed from log.dirs', 'not needed'] as const) {
+  test(`a copy waits while its log may be in an offline directory, until that is ${way}`, async () => {
+    const { storage, store, log, target, restart, logDirs } = await begin()
+    store.createFuture(of, target, false)
+    copyAll(log)
+    append(log, keyed('only in the log'))
+    await storage.kill()
+    storage.disk.faults.check = (_, path) => {
+      if (path.startsWith('/old')) throw new DiskError('EIO', path)
+    }
+    logDirs.reverse() // the first directory is that of the metadata log
+    let next = await restart(target)
+    assert.ok(next.get(of)!.isFuture)
+    if (way === 'not needed') next.promote(of)
+    else {
+      await storage.until(next.closeCleanly(1, []))
+      await storage.kill()
+      if (way === 'repaired') storage.disk.faults.check = calmCheck
+      else logDirs.pop()
+      next = await restart(target)
+    }
+    const found = next.get(of)!
+    assert.equal([found.isFuture, found.endOffset()], [false, way === 'repaired' ? 13 : 12])
+  })
+}
 
 test('a copy is deleted with its log, also if the topic was deleted while the node was down', async () => {
   const { storage, store, target, restart, names } = await begin()
