@@ -184,6 +184,8 @@ const operations: readonly string[] = [
   'transact',
   'replaceTransactor',
   'killTransactor',
+  'denyTransactor',
+  'takeProducerIds',
 ] satisfies Operation['do'][]
 
 export const isOperation = (action: Action): action is Operation => operations.includes(action.do)

@@ -1,6 +1,6 @@
 /**
  * Compares what transactional producers were told with what `read_committed` consumers and groups see, and at the
- * end with the logs: T1, T2, T4, T6, T8, T10.
+ * end with the logs: T1, T2, T4, T6, T8, T9, T10.
  */
 import { partitionOf } from '../../../actors/coordinators/base/partition.ts'
 import { OFFSETS_TOPIC } from '../../../actors/coordinators/group/types.ts'
@@ -8,6 +8,7 @@ import { errorCodes } from '../../../transport/protocol/errors.ts'
 import { records } from '../../../transport/records/records.ts'
 import type { ProducerName } from '../clients/transaction-requests.ts'
 import type { TransactionEvents, TransactionOutcome } from '../clients/transactional-producer.ts'
+import { lastEpoch } from '../clients/worn-ids.ts'
 import type { SimCluster } from '../world/cluster.ts'
 import type { Entry, Logs, PartitionOf } from './logs.ts'
 import { must } from './violation.ts'
@@ -33,6 +34,7 @@ export type Tracked = {
   committingOffset: TransactionEvents['committingOffset']
   ending(isCommit: boolean): void
   ended(outcome: TransactionOutcome): void
+  endedAgain: TransactionEvents['endedAgain']
 }
 
 export type TransactionChecker = {
@@ -165,6 +167,12 @@ export function checkTransactions(cluster: SimCluster, logs: Logs): TransactionC
         least: new Map(),
       }
       transactions.set(name, known)
+      must(
+        producer.producerEpoch <= lastEpoch,
+        'T9',
+        'a producer can always be fenced',
+        () => known,
+      )
       if (isFenced(known)) known.outcome = 'aborted'
       return {
         flown: (partition, errors) => checkFlight(name, partition, errors),
@@ -178,6 +186,15 @@ export function checkTransactions(cluster: SimCluster, logs: Logs): TransactionC
         },
         ending(isCommit) {
           known.isCommitAsked = isCommit
+        },
+        endedAgain(first, again) {
+          const isSame =
+            first.producerId === again.producerId && first.producerEpoch === again.producerEpoch
+          must(isSame, 'T9', 'a repeated EndTxn gets the same answer', () => ({
+            known,
+            first,
+            again,
+          }))
         },
         ended(outcome) {
           const isRight = known.outcome !== 'aborted' || outcome !== 'committed'

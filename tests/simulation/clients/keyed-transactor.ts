@@ -7,7 +7,7 @@ import type { PartitionOf } from '../checkers/logs.ts'
 import type { Send } from '../checkers/partition.ts'
 import { BALANCES } from '../world/script.ts'
 import type { World } from '../world/world.ts'
-import { createTransactionalProducer } from './transactional-producer.ts'
+import { createTransactionalProducer, unheard } from './transactional-producer.ts'
 
 export type KeyedTransactor = {
   /** Begins no further transaction. */
@@ -51,14 +51,11 @@ export function startKeyedTransactor(
     await producer.perform(
       { name, padding, topic: place, group: '', firstOffset: 0, rounds, end, holdMs },
       {
+        ...unheard,
         sending: (_, values) => (baseOffset) => {
           const send = { ...place, producer: name, order: order++, values: [...values] }
           if (baseOffset !== undefined) stored.push([send, baseOffset])
         },
-        flown() {},
-        committingOffset: () => () => {},
-        ending() {},
-        refused() {},
         ended(outcome) {
           if (outcome !== 'committed') return
           for (const [send, baseOffset] of stored) world.checker.partitions.acked(send, baseOffset)

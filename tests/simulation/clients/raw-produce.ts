@@ -1,8 +1,9 @@
 /** Single requests of a producer. Each is sent once to one broker, whatever the answer is. */
+import { errorCodes } from '../../../transport/protocol/errors.ts'
 import { encodeBatch, type NewRecord } from '../../../transport/records/records.ts'
 import { Produce } from '../../../transport/schemas/00-produce.ts'
 import { InitProducerId } from '../../../transport/schemas/22-init-producer-id.ts'
-import { type Client, NO_TOPIC_ID } from './client.ts'
+import { type Client, NO_TOPIC_ID, NoAnswerError } from './client.ts'
 
 export type RawBatch = {
   topic: string
@@ -26,6 +27,27 @@ export const takeProducerId = (client: Client, address: string) =>
     enable2Pc: false,
     keepPreparedTxn: false,
   })
+
+/** Takes many ids from one broker, which then needs its next block. Gives up when an answer is lost. */
+export async function takeProducerIds(
+  client: Client,
+  { node, count }: { node: number; count: number },
+  given: (producerId: number) => void,
+): Promise<void> {
+  const together = 50
+  try {
+    for (let asked = 0; asked < count; asked += together) {
+      const requests = Array.from({ length: together }, () =>
+        takeProducerId(client, client.addressOf(node)),
+      )
+      for (const { errorCode, producerId } of await Promise.all(requests)) {
+        if (errorCode === errorCodes.NONE) given(producerId)
+      }
+    }
+  } catch (why) {
+    if (!(why instanceof NoAnswerError)) throw why
+  }
+}
 
 /** @returns the broker's answer for the batch */
 export async function produceTo(

@@ -24,14 +24,27 @@ export const unnamed: ProducerName = { producerId: -1, producerEpoch: -1 }
 /** The newest versions need the id. */
 export type NamedTopic = { topic: string; topicId?: string }
 
-export type PartitionBatch = { partition: number; baseSequence: number; values: readonly string[] }
+export type PartitionBatch = {
+  partition: number
+  baseSequence: number
+  values: readonly string[]
+  /** Replaces the producer of the request. */
+  producer?: ProducerName
+}
 
 export type KeyOf = (value: string) => string
 
 export type Produced = { error: number; baseOffset: number }
 
 /** The same offset for each of these partitions. */
-export type GroupOffsets = NamedTopic & { group: string; partitions: number[]; offset: number }
+export type GroupOffsets = NamedTopic & {
+  group: string
+  partitions: number[]
+  offset: number
+  metadata?: string
+  /** The consumer that has read the records. */
+  member?: { memberId: string; generationId: number } | undefined
+}
 
 export type Versions = Record<'init' | 'add' | 'addGroup' | 'produce' | 'commit' | 'end', number>
 
@@ -53,6 +66,8 @@ export function drawVersions(protocol: TransactionProtocol, random: SeededRandom
 const timeoutMs = 3_000
 /** Older producers cannot ask for their next epoch. They begin anew. */
 const NAMES_ITSELF_SINCE = 3
+/** The version of TxnOffsetCommit (KIP-447). */
+export const NAMES_MEMBER_SINCE = 3
 
 /** OPERATION_NOT_ATTEMPTED only says that another partition has an error. */
 const firstError = (errors: number[]): number =>
@@ -60,13 +75,22 @@ const firstError = (errors: number[]): number =>
     (error) => error !== errorCodes.NONE && error !== errorCodes.OPERATION_NOT_ATTEMPTED,
   ) ?? errorCodes.NONE
 
+type RequestOptions = {
+  versions?: Versions
+  keyOf?: KeyOf | undefined
+  /** The timestamps of records lie this far in the past. */
+  ageMs?: number | undefined
+  /** Produce requests lack the transactional id. */
+  hidesId?: boolean
+}
+
 export type TransactionRequests = ReturnType<typeof transactionRequests>
 
 export function transactionRequests(
   client: Client,
   transactionalId: string,
   protocol: TransactionProtocol,
-  { versions = usual[protocol], keyOf }: { versions?: Versions; keyOf?: KeyOf | undefined } = {},
+  { versions = usual[protocol], keyOf, ageMs = 0, hidesId = false }: RequestOptions = {},
 ) {
   /** Sends one request. @returns the result of each batch */
   async function produceAll(
@@ -77,10 +101,15 @@ export function transactionRequests(
   ): Promise<Produced[]> {
     const partitionData = batches.map((batch) => ({
       index: batch.partition,
-      records: encoded(producer, batch, client.machine.now(), keyOf),
+      records: encoded(batch.producer ?? producer, batch, client.machine.now() - ageMs, keyOf),
     }))
     const topicData = [{ name, topicId, partitionData }]
-    const message = { transactionalId, acks: -1, timeoutMs, topicData }
+    const message = {
+      transactionalId: hidesId ? null : transactionalId,
+      acks: -1,
+      timeoutMs,
+      topicData,
+    }
     const answer = await client.request(at, Produce, versions.produce, message, timeoutMs + 2_000)
     const { partitionResponses } = answer.responses[0]!
     return partitionResponses.map(({ errorCode: error, baseOffset }) => ({ error, baseOffset }))
@@ -115,18 +144,19 @@ export function transactionRequests(
       (await produceAll(at, producer, batch, [batch]))[0]!,
     async commitOffsets(at: string, producer: ProducerName, of: GroupOffsets): Promise<number> {
       const { group: groupId, topic: name, topicId = NO_TOPIC_ID, offset } = of
+      const member = versions.commit < NAMES_MEMBER_SINCE ? undefined : of.member
       const partitions = of.partitions.map((partitionIndex) => ({
         partitionIndex,
         committedOffset: offset,
         committedLeaderEpoch: -1,
-        committedMetadata: null,
+        committedMetadata: of.metadata ?? null,
       }))
       const { topics } = await client.request(at, TxnOffsetCommit, versions.commit, {
         transactionalId,
         groupId,
         ...producer,
-        generationIdOrMemberEpoch: -1,
-        memberId: '',
+        generationIdOrMemberEpoch: member?.generationId ?? -1,
+        memberId: member?.memberId ?? '',
         groupInstanceId: null,
         topics: [{ name, topicId, partitions }],
       })

@@ -5,11 +5,14 @@
  *
  * It is less patient than those clients: it may send EndTxn while batches and offsets are in flight, and its
  * first batches while AddPartitionsToTxn is. It may miss answers of its coordinator, and repeat an old EndTxn.
+ * Before and after the end of a transaction, it may send wrong requests.
  */
 import { errorCodes, errorName, isRetriable } from '../../../transport/protocol/errors.ts'
 import type { TransactionPlan, TransactionRound } from '../world/script.ts'
 import { type Client, NoAnswerError } from './client.ts'
+import type { Identity } from './group-requests.ts'
 import { createLocator, findCoordinatorOf } from './locator.ts'
+import { makeMistakes, type Standing } from './transaction-mistakes.ts'
 import {
   drawVersions,
   type KeyOf,
@@ -30,6 +33,8 @@ export type PlannedTransaction = TransactionPlan & {
   group: string
   /** The first round commits this offset, and each later round a higher one. */
   firstOffset: number
+  /** The consumer whose offsets it commits. */
+  member?: Identity | undefined
 }
 
 /** `unknown`: the producer asked for the commit, and never learned the result. */
@@ -43,8 +48,21 @@ export type TransactionEvents = {
   committingOffset(partitions: number[], offset: number): (hasStray: boolean) => void
   ending(isCommit: boolean): void
   ended(outcome: TransactionOutcome): void
+  /** A copy of EndTxn was answered, too. Both answers name the producer of the next transaction. */
+  endedAgain(first: ProducerName, again: ProducerName): void
   /** A request was refused for good, so the transaction cannot be committed. */
   refused(what: string, error: number): void
+}
+
+/** For callers that need only some of the events. */
+export const unheard: TransactionEvents = {
+  sending: () => () => {},
+  flown() {},
+  committingOffset: () => () => {},
+  ending() {},
+  ended() {},
+  endedAgain() {},
+  refused() {},
 }
 
 export type TransactionalProducer = {
@@ -68,6 +86,8 @@ export type TransactionalOptions = {
   keyOf?: KeyOf
   /** The share of its coordinator's answers that get lost. */
   lossRate?: number
+  /** The timestamps of its records lie this far in the past. */
+  ageMs?: number | undefined
 }
 
 const retryMs = 50
@@ -97,11 +117,17 @@ export function createTransactionalProducer(
   const { transactionalId, protocol, transactionTimeoutMs, topic, keyOf, lossRate = 0 } = options
   const locator = createLocator(client)
   const versions = drawVersions(protocol, client.random)
-  const ask = transactionRequests(client, transactionalId, protocol, { versions, keyOf })
+  const ask = transactionRequests(client, transactionalId, protocol, {
+    versions,
+    keyOf,
+    ageMs: options.ageMs,
+  })
   const sequences = new Map<number, number>()
   let self: ProducerName = unnamed
   let coordinator: string | undefined
   let groupCoordinator: string | undefined
+  /** The coordinator that gave `self` its epoch. */
+  let grantedAt = ''
   let isDead = false
   let isFenced = false
 
@@ -149,7 +175,7 @@ export function createTransactionalProducer(
           producerId,
           producerEpoch,
         } = await ask.init(at, transactionTimeoutMs, from)
-        return { error, producer: { producerId, producerEpoch } }
+        return { error, producer: { producerId, producerEpoch }, at }
       }),
     )
     if (answer?.error !== errorCodes.NONE) {
@@ -157,6 +183,7 @@ export function createTransactionalProducer(
       return false
     }
     self = answer.producer
+    grantedAt = answer.at
     sequences.clear()
     return true
   }
@@ -207,13 +234,19 @@ export function createTransactionalProducer(
 
   async function commitOffsets(running: Running, partitions: number[], offset: number) {
     if (partitions.length === 0) return true
-    const { producer, topic, group, events } = running
+    const { producer, topic, group, member, events } = running
     const stored = events.committingOffset(partitions, offset)
     const { answer, tries } = await insist(async () => {
       const at = groupCoordinator ?? (await findCoordinatorOf(client, 'group', group))
       groupCoordinator = undefined
       if (at === undefined) return undefined
-      const error = await ask.commitOffsets(at, producer, { ...topic, group, partitions, offset })
+      const error = await ask.commitOffsets(at, producer, {
+        ...topic,
+        group,
+        member,
+        partitions,
+        offset,
+      })
       if (error === errorCodes.NONE) groupCoordinator = at
       return { error }
     }, patience(running))
@@ -241,10 +274,30 @@ export function createTransactionalProducer(
     running.isEnded = true
     // In the classic protocol, such a copy would end the next transaction.
     const { repeatMs, producer } = running
-    if (repeatMs === undefined || protocol === 'classic' || isFenced) return
-    void client
-      .sleep(repeatMs)
-      .then(() => once((at) => ask.end(at, producer, isCommit), coordinator))
+    if (repeatMs !== undefined && protocol === 'raising' && !isFenced) {
+      const next = self
+      const repeat = async (at: string) => {
+        const again = await ask.end(at, producer, isCommit)
+        if (again.error === errorCodes.NONE) running.events.endedAgain(next, again.producer)
+      }
+      void client.sleep(repeatMs).then(() => once(repeat, coordinator))
+    }
+    if (outcome !== 'unknown') await err(running, { ended: { producer, isCommit } })
+  }
+
+  /** Sends the wrong requests of the plan. */
+  async function err(running: Running, known: Partial<Standing>): Promise<void> {
+    const { mistakes, topic, group, member, rounds } = running
+    if (mistakes === undefined || isDead || isFenced) return
+    const partition = rounds[0]?.partitions[0] ?? 0
+    const nodeId = locator.leader(topic.topic, partition)?.nodeId
+    const leader = nodeId === undefined ? undefined : client.addressOf(nodeId)
+    const standing: Standing = {
+      ...{ client, transactionalId, protocol, self, coordinator: grantedAt },
+      ...{ topic, group, member, partition, leader },
+      ...{ isOpen: false, groupCoordinator: undefined, ended: undefined, ...known },
+    }
+    if (!(await makeMistakes(standing, mistakes))) running.hasStray = true
   }
 
   /** Sends a request whose result does not matter. @returns whether it was answered */
@@ -295,6 +348,10 @@ export function createTransactionalProducer(
       } else isComplete = await send(running, index)
     }
     if (isComplete && touches !== undefined && protocol === 'classic') await touch(running, touches)
+    if (isComplete && rounds.length > 0) {
+      const hasOffsets = rounds.some(({ offsets }) => offsets.length > 0)
+      await err(running, { isOpen: true, ...(hasOffsets && { groupCoordinator }) })
+    }
     if (holdMs > 0) await client.sleep(holdMs)
     if (wanted === 'none') isDead = true
     await finish(running, wanted === 'commit' && isComplete)
@@ -302,9 +359,12 @@ export function createTransactionalProducer(
   }
 
   async function end(isCommit: boolean): Promise<TransactionOutcome> {
-    const { answer, tries } = await insist(() => coordinated((at) => ask.end(at, self, isCommit)))
+    const { answer, tries } = await insist(() =>
+      coordinated(async (at) => ({ ...(await ask.end(at, self, isCommit)), at })),
+    )
     if (answer?.error === errorCodes.NONE) {
       self = answer.producer
+      grantedAt = answer.at
       return isCommit ? 'committed' : 'aborted'
     }
     isFenced = answer !== undefined

@@ -13,7 +13,10 @@ import type {
 import type { World } from '../world/world.ts'
 import { type Client, NoAnswerError } from './client.ts'
 import { createConsumer } from './consumer.ts'
+import { createDeniedTransactor, type DeniedTransactor } from './denied-transactor.ts'
 import { groupRequests } from './group-requests.ts'
+import { takeProducerIds } from './raw-produce.ts'
+import { startTransactionMember, type TransactionMember } from './transaction-member.ts'
 import {
   createTransactionalProducer,
   type PlannedTransaction,
@@ -21,6 +24,7 @@ import {
   type TransactionEvents,
   type TransactionOutcome,
 } from './transactional-producer.ts'
+import { wearIds } from './worn-ids.ts'
 
 export type Transactions = {
   begin(partitions: readonly PartitionOf[]): void
@@ -45,6 +49,9 @@ type Process = {
 type Transactor = TransactorSpec & {
   processes: Process[]
   transactions: number
+  /** Its next transactional ids. */
+  worn: string[]
+  consumer?: TransactionMember
 }
 
 const transactionTimeoutMs = 5_000
@@ -52,20 +59,29 @@ const offsetsEveryMs = 700
 const retryMs = 200
 const lossRate = 0.05
 
+function nextId({ name, changesId, worn, processes }: Transactor): string {
+  if (changesId !== true) return name
+  // The list has the ids of one coordinator after the other.
+  return (processes.length % 2 === 0 ? worn.shift() : worn.pop()) ?? `${name}/${processes.length}`
+}
+
 export function createTransactions(
   specs: readonly TransactorSpec[],
   topic: string,
-  { checker, client, cluster, fail, trace }: World,
+  world: World,
 ): Transactions {
+  const { checker, client, cluster, fail, trace } = world
   const transactors: Transactor[] = specs.map((spec) => ({
     ...spec,
     processes: [],
     transactions: 0,
+    worn: [],
   }))
   const { transactions } = checker
   let partitions: readonly PartitionOf[] = []
   let isStopped = false
   let sends = 0
+  let suspect: DeniedTransactor | undefined
 
   function guarded(check: () => void): void {
     try {
@@ -92,9 +108,9 @@ export function createTransactions(
   }
 
   /** Starts a process, which fences the others with the same transactional id. */
-  function start(transactor: Transactor): Process {
-    const { name, protocol, processes } = transactor
-    const id = transactor.changesId === true ? `${name}/${processes.length}` : name
+  function start(transactor: Transactor, keepsId = false): Process {
+    const { name, protocol, processes, ageMs } = transactor
+    const id = (keepsId ? processes.at(-1)?.id : undefined) ?? nextId(transactor)
     const own = client(`${name}/${processes.length}`)
     const producer = createTransactionalProducer(own, {
       transactionalId: id,
@@ -102,6 +118,7 @@ export function createTransactions(
       transactionTimeoutMs,
       topic,
       lossRate,
+      ageMs,
     })
     const ready = producer.init().then((isReady) => {
       if (!isReady) return
@@ -137,6 +154,7 @@ export function createTransactions(
       flown: (partition, errors) => guarded(() => tracked.flown(partition, errors)),
       committingOffset: tracked.committingOffset,
       ending: tracked.ending,
+      endedAgain: (first, again) => guarded(() => tracked.endedAgain(first, again)),
       refused: (request, error) => trace.note('transaction refused', { name, request, error }),
       ended(outcome) {
         result = outcome
@@ -153,8 +171,8 @@ export function createTransactions(
       ?.name ?? prefix
 
   async function transact(transactor: Transactor, operation: Plan): Promise<TransactionOutcome> {
-    const last = transactor.processes.at(-1)
-    const process = last?.producer.isUsable() === true ? last : start(transactor)
+    const candidates = transactor.processes.slice(operation.isOfZombie === true ? -2 : -1)
+    const process = candidates.find(({ producer }) => producer.isUsable()) ?? start(transactor)
     if (process.isBusy) return 'unknown'
     process.isBusy = true
     await process.ready
@@ -165,6 +183,7 @@ export function createTransactions(
     const planned: PlannedTransaction = {
       ...{ ...operation, name, group: transactor.name, firstOffset: number * roundsMax },
       topic: { topic, topicId: partitions[0]!.topicId },
+      member: transactor.consumer?.identity(),
       ...(operation.touches !== undefined && { touches: presentName(operation.touches) }),
     }
     if (producer.isUsable()) await producer.perform(planned, events)
@@ -204,14 +223,33 @@ export function createTransactions(
       if (transactors.length === 0) return
       for (const partition of partitions) consumer.read(partition)
       for (const transactor of transactors) {
-        if (transactor.changesId !== true) watchOffsets(transactor).catch(fail)
+        const { name, changesId, isWorn, member } = transactor
+        if (changesId !== true) watchOffsets(transactor).catch(fail)
+        if (isWorn === true) transactor.worn = wearIds(name, world)
+        if (member === undefined) continue
+        const group = { groupId: name, topic, partitions: partitions.length }
+        transactor.consumer = startTransactionMember(
+          client(`member of ${name}`),
+          member,
+          group,
+          fail,
+        )
       }
     },
     perform(operation) {
+      if (operation.do === 'denyTransactor') {
+        suspect ??= createDeniedTransactor(world)
+        return suspect.perform(operation)
+      }
+      if (operation.do === 'takeProducerIds') {
+        const owner = { acks: -1, topic, topicId: undefined, partition: -1 }
+        const given = (id: number) => checker.producers.given(id, owner)
+        return void takeProducerIds(client('collector of ids'), operation, given).catch(fail)
+      }
       const transactor = transactors.find(({ name }) => name === operation.producer)
       if (transactor === undefined) return
       if (operation.do === 'transact') transact(transactor, operation).catch(fail)
-      else if (operation.do === 'replaceTransactor') start(transactor)
+      else if (operation.do === 'replaceTransactor') start(transactor, operation.keepsId)
       else transactor.processes.at(-1)?.producer.die()
     },
     probe() {
@@ -237,6 +275,7 @@ export function createTransactions(
     },
     areOver: () =>
       transactors.every(({ processes }) => processes.every(({ isBusy }) => !isBusy)) &&
+      suspect?.isOver() !== false &&
       transactions.open().length === 0 &&
       partitions.every((partition) => {
         const leader = cluster
@@ -251,6 +290,7 @@ export function createTransactions(
     stop() {
       isStopped = true
       consumer.stop()
+      for (const transactor of transactors) transactor.consumer?.stop()
       for (const { processes } of transactors) for (const { producer } of processes) producer.die()
     },
   }

@@ -247,6 +247,8 @@ export function createClients(world: World, workload: Workload): Clients {
         case 'transact':
         case 'replaceTransactor':
         case 'killTransactor':
+        case 'denyTransactor':
+        case 'takeProducerIds':
           transactions.perform(operation)
           return
         default:

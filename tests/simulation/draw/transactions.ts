@@ -1,11 +1,16 @@
 /** Draws transactional producers from a seed: their topic, their transactions, and faults that aim at them. */
+
+import { partitionOf } from '../../../actors/coordinators/base/partition.ts'
 import { OFFSETS_TOPIC } from '../../../actors/coordinators/group/types.ts'
 import { TRANSACTION_TOPIC } from '../../../actors/coordinators/transaction/types.ts'
+import { withAuthorizer } from '../clients/acls.ts'
+import type { TransactionProtocol } from '../clients/transaction-requests.ts'
 import type { ClusterShape } from '../world/cluster.ts'
 import { type SeededRandom, someOf } from '../world/random.ts'
 import {
   type Action,
   LEDGER,
+  SUSPECT,
   type Timed,
   type TopicSpec,
   type TransactionPlan,
@@ -16,6 +21,7 @@ import { round, times } from './times.ts'
 import { drawTopicLifetimes } from './workload.ts'
 
 export const roundsMax = 3
+const DAY_MS = 86_400_000
 
 type Draw = {
   /** Gets the features and the configuration of transactions. */
@@ -64,6 +70,8 @@ export function drawTransactions(draw: Draw): Drawn {
     { name: 'teller-1', protocol: 'classic' },
     { name: 'visitor', protocol: random.pick([newest, 'classic', 'classic']), changesId: true },
   ]
+  const traits = random.fork('traits')
+  for (const each of transactors) drawTraits(each, { ...draw, random: traits })
   const isThin = draw.isThin ?? (!isMixGiven && random.chance(0.25))
   const replicas = drawReplicas(draw, isThin)
   const actions = transactors.flatMap((each) => drawWork(each, replicas.length, draw))
@@ -80,8 +88,29 @@ export function drawTransactions(draw: Draw): Drawn {
     for (const plan of plans) plan.holdMs += round(random.exponential(500))
     actions.push(...drawOutages(replicas, draw))
   } else if (!isMixGiven && random.chance(0.5)) actions.push(...drawAimed(draw))
+  const more = { ...draw, random: random.fork('more') }
+  if (transactors.some(({ isWorn }) => isWorn)) actions.push(...drawMoves(more))
+  if (!isMixGiven && more.random.chance(0.5)) actions.push(...drawRestarts(more))
+  if (more.random.chance(0.3)) actions.push(...drawDenials(newest, more))
+  if (more.random.chance(0.2)) {
+    const [at, node] = [
+      round(more.random.between(0, draw.faultyMs)),
+      1 + more.random.below(shape.brokers),
+    ]
+    // A block has 1 000 ids.
+    actions.push({ at, do: 'takeProducerIds', node, count: 1_050 })
+  }
   const topic = { name: LEDGER, partitions: replicas.length, configs: {}, replicas }
   return { topic, transactors, actions, without: isThin ? losingData : [] }
+}
+
+function drawTraits(transactor: TransactorSpec, { shape, random }: Draw): void {
+  if (transactor.changesId === true) transactor.isWorn = random.chance(0.6)
+  else if (random.chance(0.5)) transactor.member = random.pick(['classic', 'consumer'] as const)
+  if (!random.chance(0.25)) return
+  // By these timestamps, the producer has expired. Only its open transaction keeps it in the partition.
+  transactor.ageMs = 2 * DAY_MS
+  shape.config['producer.id.expiration.check.interval.ms'] = '500'
 }
 
 /**
@@ -96,16 +125,21 @@ function drawReplicas({ shape, random }: Draw, isThin: boolean): number[][] {
   return random.chance(0.6) ? [shared, shared, some()] : [shared, shared]
 }
 
-/** Now and then, a process is replaced or dies. */
+/** Now and then, a process is replaced or dies. Two may start at the same time. */
 function drawWork(transactor: TransactorSpec, partitions: number, draw: Draw): Timed<Action>[] {
-  const { name: producer, changesId = false } = transactor
+  const { name: producer, changesId = false, isWorn = false } = transactor
   const { faultyMs, random } = draw
   const meanMs = changesId ? random.between(500, 1_500) : random.between(200, 800)
   return [...times({ faultyMs, meanMs, random })].flatMap((at): Timed<Action>[] => {
     const plan = drawPlan(upTo(partitions), !changesId, random)
     const transact: Timed<Action> = { at, do: 'transact', producer, ...plan }
-    if (changesId) return [{ at, do: 'replaceTransactor', producer }, transact]
-    if (random.chance(0.05)) return [{ at, do: 'replaceTransactor', producer }]
+    const replace: Timed<Action> = { at, do: 'replaceTransactor', producer }
+    const twin: Timed<Action> = { ...replace, keepsId: true }
+    const starts = random.chance(0.3) ? [replace, twin] : [replace]
+    // A worn id needs a few transactions to use up its epochs.
+    if (isWorn && random.chance(0.6)) return random.chance(0.15) ? [twin] : [transact]
+    if (changesId) return [...starts, transact]
+    if (random.chance(0.05)) return starts
     return [random.chance(0.03) ? { at, do: 'killTransactor', producer } : transact]
   })
 }
@@ -136,6 +170,8 @@ function drawPlan(all: number[], hasGroup: boolean, random: SeededRandom): Trans
   if (end !== 'none' && random.chance(0.5))
     plan.overtakeMs = round(random.between(-scaleMs, scaleMs / 2))
   if (random.chance(0.3)) plan.repeatMs = round(random.exponential(random.pick([2, 300])))
+  if (random.chance(0.25)) plan.mistakes = 1 + random.below(3)
+  if (random.chance(0.2)) plan.isOfZombie = true
   return plan
 }
 
@@ -187,4 +223,56 @@ function drawDelays({ shape, faultyMs, random }: Draw): Timed<Action>[] {
       { at: round(at + forMs / 2), do: 'electLeader', ...place },
     ]
   })
+}
+
+/** Coordinators hand their partitions over, and their successors load them. The first moves come early. */
+function drawMoves({ shape, faultyMs, random }: Draw): Timed<Action>[] {
+  const factor = Number(shape.config['transaction.state.log.replication.factor'])
+  const later = times({ faultyMs, meanMs: 10_000, random })
+  return [2_000, 2_500, 4_000, 4_500, ...later].flatMap((at, index): Timed<Action>[] => {
+    const place = { topic: TRANSACTION_TOPIC, partition: index % 2 }
+    const replicas = someOf(upTo(shape.brokers, 1), factor, random)
+    return [
+      { at, do: 'reassign', ...place, replicas },
+      { at: at + 500, do: 'electLeader', ...place },
+    ]
+  })
+}
+
+/** A coordinator restarts and takes its partition back. It has no producer ids then, and the controller's are late. */
+function drawRestarts({ faultyMs, random }: Draw): Timed<Action>[] {
+  return [...times({ faultyMs, meanMs: 15_000, random })].flatMap((at): Timed<Action>[] => {
+    const place = { topic: TRANSACTION_TOPIC, partition: random.below(2) }
+    const what = 'AllocateProducerIds answer'
+    return [
+      { at, do: 'stop', node: `leader of ${place.topic}-${place.partition}`, forMs: 500 },
+      {
+        at: at + 1_000,
+        do: 'delay',
+        node: 'controller',
+        what,
+        forMs: round(random.between(2_000, 12_000)),
+      },
+      ...[2_000, 3_500].map((ms): Timed<Action> => ({ at: at + ms, do: 'electLeader', ...place })),
+    ]
+  })
+}
+
+/** A producer loses a right while the answers of its coordinator to the leaders are late. */
+function drawDenials(
+  newest: TransactionProtocol,
+  { shape, faultyMs, random }: Draw,
+): Timed<Action>[] {
+  Object.assign(shape.config, withAuthorizer)
+  const node = `leader of ${TRANSACTION_TOPIC}-${partitionOf(SUSPECT, 2)}`
+  return [...times({ faultyMs, meanMs: 3_000, random })].flatMap((at): Timed<Action>[] => [
+    { at, do: 'delay', node, what: 'AddPartitionsToTxn answer', forMs: 600 },
+    {
+      at,
+      do: 'denyTransactor',
+      resource: random.pick(['transactionalId', 'topic', 'group'] as const),
+      protocol: random.pick([newest, 'classic']),
+      afterMs: round(random.between(0, 200)),
+    },
+  ])
 }

@@ -8,11 +8,10 @@ import { must } from '../checkers/violation.ts'
 import { NO_TOPIC_ID } from '../clients/client.ts'
 import { takeProducerId } from '../clients/raw-produce.ts'
 import { startTransactor } from '../clients/scripted-transactor.ts'
+import { lastEpoch } from '../clients/worn-ids.ts'
 import { type Harness, quietScript, type Scenario } from '../world/harness.ts'
 
 const id = 'teller'
-/** Clients never see a later one. */
-const lastEpoch = 32_766
 const log = '__transaction_state'
 
 /** Writes the state of an id that has ended many transactions. Coordinators see it when they load the log. */

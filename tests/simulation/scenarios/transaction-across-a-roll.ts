@@ -1,7 +1,7 @@
 import { errorCodes } from '../../../transport/protocol/errors.ts'
 import { uncompacted } from '../checkers/cleanup.ts'
 import { produceTo } from '../clients/raw-produce.ts'
-import { createTransactionalProducer } from '../clients/transactional-producer.ts'
+import { createTransactionalProducer, unheard } from '../clients/transactional-producer.ts'
 import { quietScript, type Scenario } from '../world/harness.ts'
 
 const compacted = (name: string) => ({
@@ -41,11 +41,7 @@ export const scenario: Scenario = {
     const committed = producer.perform(
       { ...values, group: '', firstOffset: 0, rounds, end: 'commit', holdMs: 0 },
       {
-        sending: () => () => {},
-        flown() {},
-        committingOffset: () => () => {},
-        ending() {},
-        refused() {},
+        ...unheard,
         ended: (outcome) =>
           harness.require(outcome === 'committed', 'the transaction is committed'),
       },

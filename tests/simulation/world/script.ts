@@ -145,6 +145,10 @@ export type TransactionPlan = {
   repeatMs?: number
   /** Before its end, the transaction also adds this topic, and an offset for it. */
   touches?: string
+  /** The producer sends this many wrong requests before the end, and as many after it. */
+  mistakes?: number
+  /** The process before the newest one performs it, unless it knows that it is fenced. */
+  isOfZombie?: boolean
   /** `none`: the producer dies before it ends the transaction. */
   end: 'commit' | 'abort' | 'none'
   /** The producer waits for this time before it ends the transaction. */
@@ -153,7 +157,17 @@ export type TransactionPlan = {
 export type TransactionOperation =
   | ({ do: 'transact'; producer: string } & TransactionPlan)
   /** Starts another process with the same transactional id, or kills the newest one. */
-  | { do: 'replaceTransactor' | 'killTransactor'; producer: string }
+  | { do: 'replaceTransactor' | 'killTransactor'; producer: string; keepsId?: boolean }
+  | Denial
+  /** A client takes this many producer ids from one broker. */
+  | { do: 'takeProducerIds'; node: number; count: number }
+/** The producer `suspect` begins a transaction, and this much later an ACL denies it one resource. */
+export type Denial = {
+  do: 'denyTransactor'
+  resource: 'transactionalId' | 'topic' | 'group'
+  protocol: TransactionProtocol
+  afterMs: number
+}
 export type Growth = { do: 'growTopic'; partitions: number }
 /** `directory` is an index, modulo the number of the node's log directories. */
 export type LogMove = {
@@ -186,6 +200,9 @@ export const SPARSE = 'sparse'
 /** The topic of transactional producers. Others write to it, too. */
 export const LEDGER = 'ledger'
 
+/** The transactional id, the topic and the group of the producer that loses its rights. */
+export const SUSPECT = 'suspect'
+
 /** If a script has this compacted topic, a transactional producer writes to it. */
 export const BALANCES = 'balances'
 
@@ -210,8 +227,14 @@ export type TransactorSpec = {
   /** The transactional id, and the group whose offsets it commits. */
   name: string
   protocol: TransactionProtocol
-  /** Each process takes a new transactional id, so no partition knows its producer. */
+  /** Each process without `keepsId` takes a new transactional id, so no partition knows its producer. */
   changesId?: boolean
+  /** The epochs of these new ids are nearly used up. */
+  isWorn?: boolean
+  /** Its group has a consumer of this protocol. */
+  member?: 'classic' | 'consumer'
+  /** The timestamps of its records lie this far in the past. */
+  ageMs?: number
 }
 export type GroupSpec = {
   id: string

@@ -1,0 +1,260 @@
+/**
+ * Wrong requests of a transactional producer, between its right ones. Each must be refused with Kafka's error (T11).
+ * A request without an answer may arrive at any later time, so each of them stays wrong. The only exception is
+ * EndTxn in the classic protocol, where the producer then takes a new epoch.
+ */
+import { TRANSACTION_TOPIC } from '../../../actors/coordinators/transaction/types.ts'
+import {
+  type ErrorName,
+  errorCodes,
+  errorName,
+  isRetriable,
+} from '../../../transport/protocol/errors.ts'
+import { must } from '../checkers/violation.ts'
+import { type Client, NoAnswerError } from './client.ts'
+import type { Identity } from './group-requests.ts'
+import { produceTo } from './raw-produce.ts'
+import {
+  drawVersions,
+  type GroupOffsets,
+  NAMES_MEMBER_SINCE,
+  type NamedTopic,
+  type ProducerName,
+  type TransactionProtocol,
+  transactionRequests,
+  unnamed,
+} from './transaction-requests.ts'
+
+/** The facts that a producer knows between two requests. */
+export type Standing = {
+  client: Client
+  transactionalId: string
+  protocol: TransactionProtocol
+  self: ProducerName
+  /** It gave the producer its epoch. Another broker may be a former coordinator that knows only an older one. */
+  coordinator: string
+  topic: NamedTopic
+  group: string
+  partition: number
+  leader: string | undefined
+  /** The partition has stored a batch of a transaction that the producer has not ended. */
+  isOpen: boolean
+  /** Set if the open transaction has stored offsets. */
+  groupCoordinator: string | undefined
+  member: Identity | undefined
+  /** Set if the producer has just ended a transaction. */
+  ended: { producer: ProducerName; isCommit: boolean } | undefined
+}
+
+type Mistake = { what: string; errors: ErrorName[]; send(): Promise<number> }
+
+/** The id may have expired, or another process may have taken it over. */
+const fenced: ErrorName[] = [
+  'PRODUCER_FENCED',
+  'INVALID_PRODUCER_EPOCH',
+  'INVALID_PRODUCER_ID_MAPPING',
+]
+const notOpen: ErrorName[] = [...fenced, 'INVALID_TXN_STATE', 'TRANSACTION_ABORTABLE']
+/** No producer gets as far as this sequence number or offset. */
+const far = 1_000_000_000
+const timeoutMs = 5_000
+
+/** Sends some wrong requests, one after the other. @returns whether all were answered */
+export async function makeMistakes(standing: Standing, count: number): Promise<boolean> {
+  const { client, transactionalId, self } = standing
+  const kinds = [asAnother, asAnother, malformed, outOfTurn, inGroup]
+    .map((kind) => kind(standing))
+    .filter(({ length }) => length > 0)
+  for (let made = 0; made < count; made++) {
+    const { what, errors, send } = client.random.pick(client.random.pick(kinds))
+    try {
+      const error = errorName(await send())
+      must(
+        errors.includes(error) || isRetriable(error),
+        'T11',
+        'a wrong request is refused',
+        () => ({
+          what,
+          error,
+          errors,
+          transactionalId,
+          self,
+        }),
+      )
+    } catch (why) {
+      if (!(why instanceof NoAnswerError)) throw why
+      return false
+    }
+  }
+  return true
+}
+
+const requestsOf = ({ client, protocol }: Standing, transactionalId: string) =>
+  transactionRequests(client, transactionalId, protocol, {
+    versions: drawVersions(protocol, client.random),
+  })
+
+const batchOf = ({ topic, partition }: Standing) => ({
+  ...topic,
+  partition,
+  baseSequence: 0,
+  values: ['mistake'],
+})
+
+const offsetsOf = ({ topic, group, partition }: Standing): GroupOffsets => ({
+  ...topic,
+  group,
+  partitions: [partition],
+  offset: far,
+})
+
+/** Every request, with another transactional id, producer id or epoch. */
+function asAnother(standing: Standing): Mistake[] {
+  const { client, self, coordinator, topic, group, leader, groupCoordinator } = standing
+  const { producerId, producerEpoch } = self
+  const wrong = client.random.pick(['id', 'producer', 'epoch', 'epoch'])
+  const isOld = wrong === 'epoch' && producerEpoch >= 2 && client.random.chance(0.7)
+  const producer = {
+    // As in Kafka, a partition with an open transaction does not look at the transactional id.
+    producerId: wrong === 'epoch' ? producerId : producerId + 2 * far,
+    // A request with the last epoch but one may be a valid retry.
+    producerEpoch: wrong !== 'epoch' ? producerEpoch : isOld ? producerEpoch - 2 : 20_000,
+  }
+  const ask = requestsOf(standing, `${standing.transactionalId}${wrong === 'id' ? ' unknown' : ''}`)
+  const errors: ErrorName[] = wrong === 'epoch' ? fenced : ['INVALID_PRODUCER_ID_MAPPING']
+  const sends: Record<string, Mistake['send']> = {
+    AddPartitionsToTxn: () => ask.addPartitions(coordinator, producer, topic.topic, [0]),
+    AddOffsetsToTxn: () => ask.addGroup(coordinator, producer, group),
+    commit: async () => (await ask.end(coordinator, producer, true)).error,
+    abort: async () => (await ask.end(coordinator, producer, false)).error,
+  }
+  // A leader may ask a former coordinator, for which an old epoch is still right.
+  if (leader !== undefined && !isOld) {
+    sends.Produce = async () => (await ask.produce(leader, producer, batchOf(standing))).error
+  }
+  if (groupCoordinator !== undefined && !isOld) {
+    sends.TxnOffsetCommit = () => ask.commitOffsets(groupCoordinator, producer, offsetsOf(standing))
+  }
+  const mistakes = Object.entries(sends).map(
+    ([name, send]): Mistake => ({ what: `${name} with a wrong ${wrong}`, errors, send }),
+  )
+  return wrong === 'id' ? mistakes : [...mistakes, initAs(standing, producer)]
+}
+
+/** As in Kafka, this aborts the open transaction of the same producer id before it is refused. */
+function initAs(standing: Standing, producer: ProducerName): Mistake {
+  const { client, transactionalId, protocol, coordinator, self } = standing
+  return {
+    what: `InitProducerId as ${JSON.stringify(producer)}`,
+    errors: ['PRODUCER_FENCED'],
+    async send() {
+      const ask = transactionRequests(client, transactionalId, protocol)
+      const answer = await ask.init(coordinator, timeoutMs, producer)
+      // An id that has expired begins anew, whichever producer asks.
+      const isAnew = answer.producerEpoch === 0 && answer.producerId !== self.producerId
+      return isAnew ? errorCodes.PRODUCER_FENCED : answer.errorCode
+    },
+  }
+}
+
+function malformed(standing: Standing): Mistake[] {
+  const { client, transactionalId, protocol, self, coordinator, leader } = standing
+  const ask = requestsOf(standing, transactionalId)
+  const init = (id: string, ms: number, producer: ProducerName) => async () =>
+    (await transactionRequests(client, id, protocol).init(coordinator, ms, producer)).errorCode
+  const add = (topic: string, partitions: number[]) => () =>
+    ask.addPartitions(coordinator, self, topic, partitions)
+  const wrongMs = client.random.pick([0, -1, 900_001])
+  const mistakes = [
+    mistake('an empty id', 'INVALID_REQUEST', init('', timeoutMs, unnamed)),
+    mistake(
+      'a wrong timeout',
+      'INVALID_TRANSACTION_TIMEOUT',
+      init(transactionalId, wrongMs, unnamed),
+    ),
+    mistake(
+      'no epoch',
+      'INVALID_REQUEST',
+      init(transactionalId, timeoutMs, { ...self, producerEpoch: -1 }),
+    ),
+    mistake('an internal topic', 'TOPIC_AUTHORIZATION_FAILED', add(TRANSACTION_TOPIC, [0])),
+    mistake(
+      'an unknown partition',
+      'UNKNOWN_TOPIC_OR_PARTITION',
+      add(standing.topic.topic, [0, 99]),
+    ),
+    mistake('an empty group id', 'INVALID_GROUP_ID', () =>
+      ask.commitOffsets(coordinator, self, { ...offsetsOf(standing), group: '' }),
+    ),
+  ]
+  if (leader === undefined) return mistakes
+  const batch = batchOf(standing)
+  // The first two partitions have the same leader.
+  const ofTwo = [
+    { ...batch, partition: 0, baseSequence: far, producer: { ...self, producerId: 3 * far } },
+    { ...batch, partition: 1, baseSequence: far, producer: { ...self, producerId: 4 * far } },
+  ]
+  const nameless = transactionRequests(client, transactionalId, protocol, { hidesId: true })
+  return [
+    ...mistakes,
+    mistake(
+      'batches of two producers',
+      'INVALID_PRODUCER_ID_MAPPING',
+      async () => (await ask.produceAll(leader, self, batch, ofTwo))[1]!.error,
+    ),
+    mistake(
+      'a batch without a transactional id',
+      'TRANSACTIONAL_ID_AUTHORIZATION_FAILED',
+      async () => (await nameless.produce(leader, self, batch)).error,
+    ),
+  ]
+}
+
+/** Requests of the right producer that contradict its transaction. */
+function outOfTurn(standing: Standing): Mistake[] {
+  const { client, transactionalId, self, coordinator, leader, isOpen, ended } = standing
+  if (ended !== undefined) {
+    const ask = requestsOf(standing, transactionalId)
+    const send = async () => (await ask.end(coordinator, ended.producer, !ended.isCommit)).error
+    return [{ what: 'EndTxn with the other outcome', errors: notOpen, send }]
+  }
+  if (!isOpen || leader === undefined) return []
+  const plain = {
+    ...batchOf(standing),
+    ...self,
+    baseSequence: far,
+    records: [{ value: 'mistake' }],
+  }
+  const send = async () => (await produceTo(client, leader, plain)).error
+  return [{ what: 'a plain batch in a transaction', errors: notOpen, send }]
+}
+
+/** Offsets of a consumer that the group does not have, or not in this generation (KIP-447). */
+function inGroup(standing: Standing): Mistake[] {
+  const { client, transactionalId, protocol, self, groupCoordinator, member } = standing
+  if (groupCoordinator === undefined) return []
+  const versions = drawVersions(protocol, client.random)
+  versions.commit = Math.max(versions.commit, NAMES_MEMBER_SINCE)
+  const ask = transactionRequests(client, transactionalId, protocol, { versions })
+  const commit = (what: string, errors: ErrorName[], more: Partial<GroupOffsets>): Mistake => ({
+    what,
+    errors: [...errors, ...notOpen],
+    send: () => ask.commitOffsets(groupCoordinator, self, { ...offsetsOf(standing), ...more }),
+  })
+  const unknown: ErrorName[] = ['UNKNOWN_MEMBER_ID', 'ILLEGAL_GENERATION', 'GROUP_ID_NOT_FOUND']
+  const stranger = { memberId: 'stranger', generationId: member?.generationId ?? 1 }
+  const mistakes = [
+    commit('offsets of a stranger', unknown, { member: stranger }),
+    commit('too much metadata', ['OFFSET_METADATA_TOO_LARGE'], { metadata: 'x'.repeat(4_097) }),
+  ]
+  if (member === undefined) return mistakes
+  const generationId = client.random.pick([0, 20_000])
+  const stale = { member: { ...member, generationId } }
+  return [...mistakes, commit('a wrong generation', [...unknown, 'STALE_MEMBER_EPOCH'], stale)]
+}
+
+const mistake = (what: string, error: ErrorName, send: Mistake['send']): Mistake => ({
+  what,
+  errors: [error],
+  send,
+})

@@ -1,0 +1,76 @@
+/**
+ * Transactional ids whose epochs are nearly used up (T9). It takes 32 767 transactions to get there, so a client
+ * writes their states into `__transaction_state`. A coordinator sees them the next time that it loads its partition.
+ */
+import { partitionOf } from '../../../actors/coordinators/base/partition.ts'
+import { noPartitions } from '../../../actors/coordinators/transaction/partitions.ts'
+import { transactionRecord } from '../../../actors/coordinators/transaction/records.ts'
+import { TRANSACTION_TOPIC } from '../../../actors/coordinators/transaction/types.ts'
+import { newTransaction } from '../../../machines/transaction-rules.ts'
+import { errorCodes } from '../../../transport/protocol/errors.ts'
+import { encodeBatch } from '../../../transport/records/records.ts'
+import { Produce } from '../../../transport/schemas/00-produce.ts'
+import type { World } from '../world/world.ts'
+import { type Client, NO_TOPIC_ID, NoAnswerError } from './client.ts'
+
+/** Clients never see a later one. */
+export const lastEpoch = 32_766
+const idCount = 60
+/** The controller never gets as far. */
+const firstProducerId = 500_000_000
+/** The ids must not expire before their first use. */
+const aheadMs = 600_000
+
+/** @returns the ids. The list grows when their states are stored */
+export function wearIds(prefix: string, { client, cluster, fail }: World): string[] {
+  // Brokers let only this client write to internal topics.
+  const own = client('__admin_client')
+  const worn: string[] = []
+
+  /** A write without an answer may still arrive, so each attempt has ids of its own. */
+  async function attempt(number: number): Promise<void> {
+    const topic = cluster.newestImage()?.topicByName(TRANSACTION_TOPIC)
+    if (topic === undefined) return
+    const partition = number % topic.partitionCount()
+    const leader = topic.partition(partition)?.leader ?? -1
+    if (leader < 0) return
+    const serials = Array.from({ length: idCount }, (_, index) => number * idCount + index)
+    const states = serials
+      .map((serial) => ({ id: `${prefix}/worn-${serial}`, producerId: firstProducerId + serial }))
+      .filter(({ id }) => partitionOf(id, topic.partitionCount()) === partition)
+    if (await write(own, own.addressOf(leader), partition, states))
+      worn.push(...states.map(({ id }) => id))
+  }
+
+  async function run(): Promise<void> {
+    for (let number = 0; number < 40 && worn.length < idCount * 0.75; number++) {
+      await attempt(number).catch((why: unknown) => {
+        if (!(why instanceof NoAnswerError)) throw why
+      })
+      await own.sleep(250)
+    }
+  }
+  run().catch(fail)
+  return worn
+}
+
+/** @returns whether the states are stored */
+async function write(
+  client: Client,
+  at: string,
+  index: number,
+  states: { id: string; producerId: number }[],
+): Promise<boolean> {
+  const timestamp = client.machine.now()
+  const all = states.map(({ id, producerId }) => {
+    const producerEpoch = lastEpoch - client.random.pick([0, 1, 1, 1, 2, 2, 3])
+    const state = { ...newTransaction(producerId, timestamp + aheadMs), producerEpoch }
+    return { ...transactionRecord(id, state, noPartitions, 0), timestamp }
+  })
+  const records = encodeBatch({ baseOffset: 0, leaderEpoch: -1, records: all })
+  const partitionData = [{ index, records }]
+  const topicData = [{ name: TRANSACTION_TOPIC, topicId: NO_TOPIC_ID, partitionData }]
+  const message = { transactionalId: null, acks: -1, timeoutMs: 3_000, topicData }
+  const { responses } = await client.request(at, Produce, 11, message)
+  return responses[0]?.partitionResponses[0]?.errorCode === errorCodes.NONE
+}
