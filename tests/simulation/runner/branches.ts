@@ -80,6 +80,8 @@ function locator(bundle: string): (offset: number) => Omit<Branch, 'seeds'> | un
     // The code that esbuild adds has no entry, and gets that of an earlier line.
     if (!('originalSource' in entry) || entry.generatedLine !== line) return undefined
     const { originalSource: file, originalLine, originalColumn } = entry
+    // esbuild wraps each module in a function, which runs only when the bundle is loaded.
+    if (originalLine === 0 && originalColumn === 0) return undefined
     const text = lines.get(file)![originalLine]!
     return { file, line: originalLine + 1, column: originalColumn + 1, text }
   }
