@@ -14,7 +14,11 @@ import { type Denial, SUSPECT } from '../world/script.ts'
 import type { World } from '../world/world.ts'
 import { createTopic, NoAnswerError } from './client.ts'
 import type { TransactionProtocol } from './transaction-requests.ts'
-import { createTransactionalProducer, unheard } from './transactional-producer.ts'
+import {
+  createTransactionalProducer,
+  type TransactionalProducer,
+  unheard,
+} from './transactional-producer.ts'
 
 export type DeniedTransactor = {
   /** Begins a transaction, unless the last one still runs. */
@@ -72,13 +76,19 @@ export function createDeniedTransactor(world: World): DeniedTransactor {
     })
   }
 
+  /** A producer whose id is denied would look for its coordinator for ever. */
+  function forAWhile<T>(producer: TransactionalProducer, work: Promise<T>): Promise<T> {
+    const timer = client.machine.setTimeout(producer.die, 3_000)
+    return work.finally(() => client.machine.clearTimeout(timer))
+  }
+
   /** Lifts all denials and takes a new epoch, which aborts the open transaction. */
   async function recover(protocol: TransactionProtocol) {
     const filters = [{ ...allAcls, resourceNameFilter: SUSPECT }]
     for (;;) {
       await answered(admin.request(admin.anyAddress(), DeleteAcls, 3, { filters }))
       const producer = start(protocol)
-      if (await producer.init()) return producer
+      if (await forAWhile(producer, producer.init())) return producer
       await admin.sleep(200)
     }
   }
@@ -93,7 +103,7 @@ export function createDeniedTransactor(world: World): DeniedTransactor {
     const rounds = [{ partitions: [0], batches: [1], offsets: [0] }]
     const plan = { name: SUSPECT, topic, group: SUSPECT, firstOffset: 0, rounds, holdMs: 0 }
     await Promise.all([
-      producer.perform({ ...plan, end: 'commit' }, unheard),
+      forAWhile(producer, producer.perform({ ...plan, end: 'commit' }, unheard)),
       admin
         .sleep(afterMs)
         .then(() => answered(admin.request(admin.anyAddress(), CreateAcls, 3, { creations }))),

@@ -3,6 +3,7 @@
  * A request without an answer may arrive at any later time, so each of them stays wrong. The only exception is
  * EndTxn in the classic protocol, where the producer then takes a new epoch.
  */
+import { partitionOf } from '../../../actors/coordinators/base/partition.ts'
 import { TRANSACTION_TOPIC } from '../../../actors/coordinators/transaction/types.ts'
 import {
   type ErrorName,
@@ -30,6 +31,8 @@ export type Standing = {
   client: Client
   transactionalId: string
   protocol: TransactionProtocol
+  /** The cluster has transaction.version 0. */
+  isRaisingRefused: boolean | undefined
   self: ProducerName
   /** It gave the producer its epoch. Another broker may be a former coordinator that knows only an older one. */
   coordinator: string
@@ -194,6 +197,11 @@ function malformed(standing: Standing): Mistake[] {
     { ...batch, partition: 0, baseSequence: far, producer: { ...self, producerId: 3 * far } },
     { ...batch, partition: 1, baseSequence: far, producer: { ...self, producerId: 4 * far } },
   ]
+  if (standing.isRaisingRefused === true) {
+    const raising = transactionRequests(client, transactionalId, 'raising')
+    const send = async () => (await raising.produce(leader, self, batch)).error
+    mistakes.push(mistake('a batch of the newer protocol', 'UNSUPPORTED_VERSION', send))
+  }
   const nameless = transactionRequests(client, transactionalId, protocol, { hidesId: true })
   return [
     ...mistakes,
@@ -245,6 +253,10 @@ function inGroup(standing: Standing): Mistake[] {
   const stranger = { memberId: 'stranger', generationId: member?.generationId ?? 1 }
   const mistakes = [
     commit('offsets of a stranger', unknown, { member: stranger }),
+    commit('offsets of an unknown group', unknown, {
+      member: stranger,
+      group: beside(standing.group),
+    }),
     commit('too much metadata', ['OFFSET_METADATA_TOO_LARGE'], { metadata: 'x'.repeat(4_097) }),
   ]
   if (member === undefined) return mistakes
@@ -252,6 +264,10 @@ function inGroup(standing: Standing): Mistake[] {
   const stale = { member: { ...member, generationId } }
   return [...mistakes, commit('a wrong generation', [...unknown, 'STALE_MEMBER_EPOCH'], stale)]
 }
+
+/** A group that does not exist, in the same of the two partitions of offsets. */
+const beside = (group: string): string =>
+  [`${group} a`, `${group} b`].find((name) => partitionOf(name, 2) === partitionOf(group, 2))!
 
 const mistake = (what: string, error: ErrorName, send: Mistake['send']): Mistake => ({
   what,

@@ -88,6 +88,7 @@ export type TransactionalOptions = {
   lossRate?: number
   /** The timestamps of its records lie this far in the past. */
   ageMs?: number | undefined
+  isRaisingRefused?: boolean | undefined
 }
 
 const retryMs = 50
@@ -294,7 +295,7 @@ export function createTransactionalProducer(
     const leader = nodeId === undefined ? undefined : client.addressOf(nodeId)
     const standing: Standing = {
       ...{ client, transactionalId, protocol, self, coordinator: grantedAt },
-      ...{ topic, group, member, partition, leader },
+      ...{ topic, group, member, partition, leader, isRaisingRefused: options.isRaisingRefused },
       ...{ isOpen: false, groupCoordinator: undefined, ended: undefined, ...known },
     }
     if (!(await makeMistakes(standing, mistakes))) running.hasStray = true

@@ -109,7 +109,7 @@ export function createTransactions(
 
   /** Starts a process, which fences the others with the same transactional id. */
   function start(transactor: Transactor, keepsId = false): Process {
-    const { name, protocol, processes, ageMs } = transactor
+    const { name, protocol, processes, ageMs, isRaisingRefused } = transactor
     const id = (keepsId ? processes.at(-1)?.id : undefined) ?? nextId(transactor)
     const own = client(`${name}/${processes.length}`)
     const producer = createTransactionalProducer(own, {
@@ -119,6 +119,7 @@ export function createTransactions(
       topic,
       lossRate,
       ageMs,
+      isRaisingRefused,
     })
     const ready = producer.init().then((isReady) => {
       if (!isReady) return

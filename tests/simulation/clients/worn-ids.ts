@@ -1,12 +1,13 @@
 /**
  * Transactional ids whose epochs are nearly used up (T9). It takes 32 767 transactions to get there, so a client
  * writes their states into `__transaction_state`. A coordinator sees them the next time that it loads its partition.
+ * Half of them have an open transaction without partitions, which times out within a minute.
  */
 import { partitionOf } from '../../../actors/coordinators/base/partition.ts'
 import { noPartitions } from '../../../actors/coordinators/transaction/partitions.ts'
 import { transactionRecord } from '../../../actors/coordinators/transaction/records.ts'
 import { TRANSACTION_TOPIC } from '../../../actors/coordinators/transaction/types.ts'
-import { newTransaction } from '../../../machines/transaction-rules.ts'
+import { newTransaction, type Transaction } from '../../../machines/transaction-rules.ts'
 import { errorCodes } from '../../../transport/protocol/errors.ts'
 import { encodeBatch } from '../../../transport/records/records.ts'
 import { Produce } from '../../../transport/schemas/00-produce.ts'
@@ -15,11 +16,14 @@ import { type Client, NO_TOPIC_ID, NoAnswerError } from './client.ts'
 
 /** Clients never see a later one. */
 export const lastEpoch = 32_766
-const idCount = 60
+const idCount = 100
 /** The controller never gets as far. */
 const firstProducerId = 500_000_000
 /** The ids must not expire before their first use. */
 const aheadMs = 600_000
+
+/** No client may use such an id: a coordinator that has not loaded it would overwrite its open transaction. */
+const isAbandoned = (place: number): boolean => place % 2 === 1
 
 /** @returns the ids. The list grows when their states are stored */
 export function wearIds(prefix: string, { client, cluster, fail }: World): string[] {
@@ -39,11 +43,11 @@ export function wearIds(prefix: string, { client, cluster, fail }: World): strin
       .map((serial) => ({ id: `${prefix}/worn-${serial}`, producerId: firstProducerId + serial }))
       .filter(({ id }) => partitionOf(id, topic.partitionCount()) === partition)
     if (await write(own, own.addressOf(leader), partition, states))
-      worn.push(...states.map(({ id }) => id))
+      worn.push(...states.filter((_, place) => !isAbandoned(place)).map(({ id }) => id))
   }
 
   async function run(): Promise<void> {
-    for (let number = 0; number < 40 && worn.length < idCount * 0.75; number++) {
+    for (let number = 0; number < 40 && worn.length < idCount * 0.375; number++) {
       await attempt(number).catch((why: unknown) => {
         if (!(why instanceof NoAnswerError)) throw why
       })
@@ -62,10 +66,16 @@ async function write(
   states: { id: string; producerId: number }[],
 ): Promise<boolean> {
   const timestamp = client.machine.now()
-  const all = states.map(({ id, producerId }) => {
-    const producerEpoch = lastEpoch - client.random.pick([0, 1, 1, 1, 2, 2, 3])
-    const state = { ...newTransaction(producerId, timestamp + aheadMs), producerEpoch }
-    return { ...transactionRecord(id, state, noPartitions, 0), timestamp }
+  const all = states.flatMap(({ id, producerId }, place) => {
+    const left = isAbandoned(place) ? 0 : client.random.pick([0, 1, 1, 1, 2, 2, 3])
+    const producerEpoch = lastEpoch - left
+    const empty = { ...newTransaction(producerId, timestamp + aheadMs), producerEpoch }
+    const timeoutMs = client.random.below(60_000)
+    const open: Transaction = { ...empty, state: 'Ongoing', startMs: timestamp, timeoutMs }
+    return (isAbandoned(place) ? [empty, open] : [empty]).map((state) => ({
+      ...transactionRecord(id, state, noPartitions, 0),
+      timestamp,
+    }))
   })
   const records = encodeBatch({ baseOffset: 0, leaderEpoch: -1, records: all })
   const partitionData = [{ index, records }]

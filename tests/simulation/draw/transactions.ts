@@ -1,16 +1,11 @@
-/** Draws transactional producers from a seed: their topic, their transactions, and faults that aim at them. */
+/** Draws transactional producers from a seed: their topic, their transactions, and which faults aim at them. */
 
-import { partitionOf } from '../../../actors/coordinators/base/partition.ts'
 import { OFFSETS_TOPIC } from '../../../actors/coordinators/group/types.ts'
 import { TRANSACTION_TOPIC } from '../../../actors/coordinators/transaction/types.ts'
-import { withAuthorizer } from '../clients/acls.ts'
-import type { TransactionProtocol } from '../clients/transaction-requests.ts'
-import type { ClusterShape } from '../world/cluster.ts'
 import { type SeededRandom, someOf } from '../world/random.ts'
 import {
   type Action,
   LEDGER,
-  SUSPECT,
   type Timed,
   type TopicSpec,
   type TransactionPlan,
@@ -18,20 +13,21 @@ import {
 } from '../world/script.ts'
 import type { FaultName } from './faults.ts'
 import { round, times } from './times.ts'
+import {
+  type Draw,
+  drawAimed,
+  drawDelays,
+  drawDenials,
+  drawFailedWrites,
+  drawMoves,
+  drawOutages,
+  drawRestarts,
+  upTo,
+} from './transaction-faults.ts'
 import { drawTopicLifetimes } from './workload.ts'
 
 export const roundsMax = 3
 const DAY_MS = 86_400_000
-
-type Draw = {
-  /** Gets the features and the configuration of transactions. */
-  shape: ClusterShape
-  faultyMs: number
-  /** The caller has chosen the faults, so none is added. */
-  isMixGiven: boolean
-  isThin: boolean | undefined
-  random: SeededRandom
-}
 
 type Drawn = {
   topic: TopicSpec
@@ -49,8 +45,6 @@ const losingData: readonly FaultName[] = [
 
 /** It is deleted and created again while transactions name it. */
 const fleeting: TopicSpec = { name: 'fleeting', partitions: 1, configs: {} }
-
-const upTo = (length: number, from = 0) => Array.from({ length }, (_, index) => from + index)
 
 export function drawTransactions(draw: Draw): Drawn {
   const { shape, isMixGiven, random } = draw
@@ -70,6 +64,7 @@ export function drawTransactions(draw: Draw): Drawn {
     { name: 'teller-1', protocol: 'classic' },
     { name: 'visitor', protocol: random.pick([newest, 'classic', 'classic']), changesId: true },
   ]
+  for (const each of transactors) each.isRaisingRefused = level === 0
   const traits = random.fork('traits')
   for (const each of transactors) drawTraits(each, { ...draw, random: traits })
   const isThin = draw.isThin ?? (!isMixGiven && random.chance(0.25))
@@ -88,20 +83,28 @@ export function drawTransactions(draw: Draw): Drawn {
     for (const plan of plans) plan.holdMs += round(random.exponential(500))
     actions.push(...drawOutages(replicas, draw))
   } else if (!isMixGiven && random.chance(0.5)) actions.push(...drawAimed(draw))
-  const more = { ...draw, random: random.fork('more') }
-  if (transactors.some(({ isWorn }) => isWorn)) actions.push(...drawMoves(more))
-  if (!isMixGiven && more.random.chance(0.5)) actions.push(...drawRestarts(more))
-  if (more.random.chance(0.3)) actions.push(...drawDenials(newest, more))
-  if (more.random.chance(0.2)) {
-    const [at, node] = [
-      round(more.random.between(0, draw.faultyMs)),
-      1 + more.random.below(shape.brokers),
-    ]
+  actions.push(...drawRarer(transactors, { ...draw, isThin, random: random.fork('rarer') }))
+  const topic = { name: LEDGER, partitions: replicas.length, configs: {}, replicas }
+  return { topic, transactors, actions, without: isThin ? losingData : [] }
+}
+
+/** Each seed gets some of the stories that need several events at the right time. */
+function drawRarer(transactors: TransactorSpec[], draw: Draw): Timed<Action>[] {
+  const { shape, faultyMs, isMixGiven, isThin, random } = draw
+  const actions: Timed<Action>[] = []
+  const hasWorn = transactors.some(({ isWorn }) => isWorn)
+  if (hasWorn) actions.push(...drawMoves(TRANSACTION_TOPIC, draw))
+  if (random.chance(0.3)) actions.push(...drawDenials(transactors[0]!.protocol, draw))
+  if (random.chance(0.2)) {
+    const [at, node] = [round(random.between(0, faultyMs)), 1 + random.below(shape.brokers)]
     // A block has 1 000 ids.
     actions.push({ at, do: 'takeProducerIds', node, count: 1_050 })
   }
-  const topic = { name: LEDGER, partitions: replicas.length, configs: {}, replicas }
-  return { topic, transactors, actions, without: isThin ? losingData : [] }
+  if (isMixGiven) return actions
+  if (random.chance(0.35)) actions.push(...drawMoves(OFFSETS_TOPIC, draw))
+  if (hasWorn && random.chance(0.5)) actions.push(...drawRestarts(draw))
+  else if (!isThin && random.chance(0.5)) actions.push(...drawFailedWrites(draw))
+  return actions
 }
 
 function drawTraits(transactor: TransactorSpec, { shape, random }: Draw): void {
@@ -173,106 +176,4 @@ function drawPlan(all: number[], hasGroup: boolean, random: SeededRandom): Trans
   if (random.chance(0.25)) plan.mistakes = 1 + random.below(3)
   if (random.chance(0.2)) plan.isOfZombie = true
   return plan
-}
-
-/** The only replica of a partition is away for so long that open transactions end meanwhile. */
-function drawOutages(replicas: number[][], { faultyMs, random }: Draw): Timed<Action>[] {
-  const [node] = random.pick(replicas) as [number]
-  const outages: Timed<Action>[] = []
-  for (let at = random.between(2_000, 5_000); at < faultyMs; at += random.between(2_000, 5_000)) {
-    const forMs = round(random.between(2_000, 7_000))
-    outages.push({ at: round(at), do: 'kill', node, forMs })
-    at += forMs
-  }
-  return outages
-}
-
-/** Leaders and coordinators of the transactions die, stand still or are cut off. */
-function drawAimed({ faultyMs, random }: Draw): Timed<Action>[] {
-  const meanMs = random.between(3_000, 8_000)
-  const partitions = [
-    ...upTo(2).flatMap((index) => [`${TRANSACTION_TOPIC}-${index}`, `${OFFSETS_TOPIC}-${index}`]),
-    `${LEDGER}-0`,
-  ]
-  return [...times({ faultyMs, meanMs, random })].map((at) => ({
-    at,
-    do: random.pick(['kill', 'kill', 'pause', 'isolate'] as const),
-    node: `leader of ${random.pick(partitions)}`,
-    forMs: round(random.between(50, 5_000)),
-  }))
-}
-
-/**
- * The markers or the verifications of a coordinator are late. If its partition moves meanwhile, its markers follow
- * those of its successor.
- */
-function drawDelays({ shape, faultyMs, random }: Draw): Timed<Action>[] {
-  const meanMs = random.between(1_500, 4_000)
-  const factor = Number(shape.config['transaction.state.log.replication.factor'])
-  return [...times({ faultyMs, meanMs, random })].flatMap((at): Timed<Action>[] => {
-    const place = { topic: TRANSACTION_TOPIC, partition: random.below(2) }
-    const node = `leader of ${place.topic}-${place.partition}`
-    const what = random.pick(['WriteTxnMarkers', 'AddPartitionsToTxn answer'])
-    const forMs = round(random.between(100, 4_000))
-    const delay: Timed<Action> = { at, do: 'delay', node, what, forMs }
-    if (what !== 'WriteTxnMarkers' || random.chance(0.3)) return [delay]
-    const replicas = someOf(upTo(shape.brokers, 1), factor, random)
-    return [
-      delay,
-      { at, do: 'reassign', ...place, replicas },
-      { at: round(at + forMs / 2), do: 'electLeader', ...place },
-    ]
-  })
-}
-
-/** Coordinators hand their partitions over, and their successors load them. The first moves come early. */
-function drawMoves({ shape, faultyMs, random }: Draw): Timed<Action>[] {
-  const factor = Number(shape.config['transaction.state.log.replication.factor'])
-  const later = times({ faultyMs, meanMs: 10_000, random })
-  return [2_000, 2_500, 4_000, 4_500, ...later].flatMap((at, index): Timed<Action>[] => {
-    const place = { topic: TRANSACTION_TOPIC, partition: index % 2 }
-    const replicas = someOf(upTo(shape.brokers, 1), factor, random)
-    return [
-      { at, do: 'reassign', ...place, replicas },
-      { at: at + 500, do: 'electLeader', ...place },
-    ]
-  })
-}
-
-/** A coordinator restarts and takes its partition back. It has no producer ids then, and the controller's are late. */
-function drawRestarts({ faultyMs, random }: Draw): Timed<Action>[] {
-  return [...times({ faultyMs, meanMs: 15_000, random })].flatMap((at): Timed<Action>[] => {
-    const place = { topic: TRANSACTION_TOPIC, partition: random.below(2) }
-    const what = 'AllocateProducerIds answer'
-    return [
-      { at, do: 'stop', node: `leader of ${place.topic}-${place.partition}`, forMs: 500 },
-      {
-        at: at + 1_000,
-        do: 'delay',
-        node: 'controller',
-        what,
-        forMs: round(random.between(2_000, 12_000)),
-      },
-      ...[2_000, 3_500].map((ms): Timed<Action> => ({ at: at + ms, do: 'electLeader', ...place })),
-    ]
-  })
-}
-
-/** A producer loses a right while the answers of its coordinator to the leaders are late. */
-function drawDenials(
-  newest: TransactionProtocol,
-  { shape, faultyMs, random }: Draw,
-): Timed<Action>[] {
-  Object.assign(shape.config, withAuthorizer)
-  const node = `leader of ${TRANSACTION_TOPIC}-${partitionOf(SUSPECT, 2)}`
-  return [...times({ faultyMs, meanMs: 3_000, random })].flatMap((at): Timed<Action>[] => [
-    { at, do: 'delay', node, what: 'AddPartitionsToTxn answer', forMs: 600 },
-    {
-      at,
-      do: 'denyTransactor',
-      resource: random.pick(['transactionalId', 'topic', 'group'] as const),
-      protocol: random.pick([newest, 'classic']),
-      afterMs: round(random.between(0, 200)),
-    },
-  ])
 }

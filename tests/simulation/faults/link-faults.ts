@@ -47,21 +47,22 @@ export function createLinkFaults(ports: LinkFaultPorts): Pick<Performed, LinkFau
     })
   }
 
-  const delays = new Set<{ from: number; what: string; held: Message[] }>()
+  const delays = new Set<{ from: number; what: string; most: number; held: Message[] }>()
 
   function isDelayed(message: Message): boolean {
     const found = [...delays].find(
-      ({ from, what }) => from === message.from && what === message.what,
+      ({ from, what, most, held }) =>
+        from === message.from && what === message.what && held.length < most,
     )
     found?.held.push(message)
     return found !== undefined
   }
 
   return {
-    delay({ node: target, what, forMs }) {
+    delay({ node: target, what, most = Infinity, forMs }) {
       const node = find(target)
       if (node === undefined) return false
-      const delay = { from: node.id, what, held: [] as Message[] }
+      const delay = { from: node.id, what, most, held: [] as Message[] }
       delays.add(delay)
       network.intercept = isDelayed
       return lasting(forMs, () => {

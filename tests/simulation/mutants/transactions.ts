@@ -212,6 +212,37 @@ export const transactionMutants: Mutant[] = [
     run: { scenario: 'next-transaction-before-the-marker' },
   },
   {
+    name: 'a leader does not check the transactional id again after the verification',
+    rules: ['A1'],
+    patches: [
+      instead(
+        'actors/apis/00-produce.ts',
+        'checkTransactionalId',
+        `(request, caller) => {
+          if (!request.isChecked) original(request, caller)
+          request.isChecked = true
+        }`,
+      ),
+    ],
+    run: tellers,
+  },
+  {
+    name: 'a transaction commits the offsets of a consumer that its group does not have',
+    rules: ['T11'],
+    patches: [
+      instead('actors/coordinators/group/classic/offset-rules.ts', 'checkConsumer', '() => {}'),
+    ],
+    run: tellers,
+  },
+  {
+    name: 'a producer gets the last epoch, so that it cannot be fenced',
+    rules: ['T9'],
+    patches: [
+      instead('machines/transaction-rules.ts', 'isExhausted', '(epoch) => epoch >= EPOCH_MAX'),
+    ],
+    run: tellers,
+  },
+  {
     name: 'no transaction times out',
     rules: ['T7'],
     patches: [instead('machines/transaction-rules.ts', 'isTimedOut', '() => false')],

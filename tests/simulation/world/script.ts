@@ -31,8 +31,8 @@ export type Fault = { as?: string } & (
   | { do: 'stopAll'; forMs: number }
   /** No message gets from the nodes in `from` to those in `to`. */
   | { do: 'oneWay'; from: Target[]; to: Target[]; forMs: number }
-  /** Messages of this kind from this node arrive only when the time is over. */
-  | { do: 'delay'; node: Target; what: string; forMs: number }
+  /** Messages of this kind from this node arrive only when the time is over; with `most`, only the first ones do. */
+  | { do: 'delay'; node: Target; what: string; most?: number; forMs: number }
   /** Separates these nodes from all others. */
   | { do: 'halves'; nodes: Target[]; forMs: number }
   /**
@@ -231,6 +231,8 @@ export type TransactorSpec = {
   changesId?: boolean
   /** The epochs of these new ids are nearly used up. */
   isWorn?: boolean
+  /** The cluster has transaction.version 0, so it must refuse the newer protocol. */
+  isRaisingRefused?: boolean
   /** Its group has a consumer of this protocol. */
   member?: 'classic' | 'consumer'
   /** The timestamps of its records lie this far in the past. */

@@ -1,0 +1,175 @@
+/** Draws the faults that aim at transactions: their leaders and coordinators die or move, and their messages are late. */
+import { partitionOf } from '../../../actors/coordinators/base/partition.ts'
+import { OFFSETS_TOPIC } from '../../../actors/coordinators/group/types.ts'
+import { TRANSACTION_TOPIC } from '../../../actors/coordinators/transaction/types.ts'
+import { withAuthorizer } from '../clients/acls.ts'
+import type { TransactionProtocol } from '../clients/transaction-requests.ts'
+import type { ClusterShape } from '../world/cluster.ts'
+import { type SeededRandom, someOf } from '../world/random.ts'
+import { type Action, LEDGER, SUSPECT, type Timed } from '../world/script.ts'
+import { round, times } from './times.ts'
+
+export type Draw = {
+  /** Gets the features and the configuration of transactions. */
+  shape: ClusterShape
+  faultyMs: number
+  /** The caller has chosen the faults, so none is added. */
+  isMixGiven: boolean
+  isThin: boolean | undefined
+  random: SeededRandom
+}
+
+export const upTo = (length: number, from = 0) => Array.from({ length }, (_, index) => from + index)
+
+/** The only replica of a partition is away for so long that open transactions end meanwhile. */
+export function drawOutages(replicas: number[][], { faultyMs, random }: Draw): Timed<Action>[] {
+  const [node] = random.pick(replicas) as [number]
+  const outages: Timed<Action>[] = []
+  for (let at = random.between(2_000, 5_000); at < faultyMs; at += random.between(2_000, 5_000)) {
+    const forMs = round(random.between(2_000, 7_000))
+    outages.push({ at: round(at), do: 'kill', node, forMs })
+    at += forMs
+  }
+  return outages
+}
+
+/** Leaders and coordinators of the transactions die, stand still or are cut off. */
+export function drawAimed({ faultyMs, random }: Draw): Timed<Action>[] {
+  const meanMs = random.between(3_000, 8_000)
+  const partitions = [
+    ...upTo(2).flatMap((index) => [`${TRANSACTION_TOPIC}-${index}`, `${OFFSETS_TOPIC}-${index}`]),
+    `${LEDGER}-0`,
+  ]
+  return [...times({ faultyMs, meanMs, random })].map((at) => ({
+    at,
+    do: random.pick(['kill', 'kill', 'pause', 'isolate'] as const),
+    node: `leader of ${random.pick(partitions)}`,
+    forMs: round(random.between(50, 5_000)),
+  }))
+}
+
+/**
+ * The markers or the verifications of a coordinator are late. If its partition moves meanwhile, its markers follow
+ * those of its successor.
+ */
+export function drawDelays({ shape, faultyMs, random }: Draw): Timed<Action>[] {
+  const meanMs = random.between(1_500, 4_000)
+  const factor = Number(shape.config['transaction.state.log.replication.factor'])
+  return [...times({ faultyMs, meanMs, random })].flatMap((at): Timed<Action>[] => {
+    const place = { topic: TRANSACTION_TOPIC, partition: random.below(2) }
+    const node = `leader of ${place.topic}-${place.partition}`
+    const what = random.pick(['WriteTxnMarkers', 'AddPartitionsToTxn answer'])
+    const forMs = round(random.between(100, 4_000))
+    const delay: Timed<Action> = { at, do: 'delay', node, what, forMs }
+    if (what !== 'WriteTxnMarkers') return [delay]
+    // Over TCP, this marker arrives after its own retry.
+    if (random.chance(0.4))
+      return [{ ...delay, most: 1, forMs: round(random.between(2_000, 5_000)) }]
+    const replicas = someOf(upTo(shape.brokers, 1), factor, random)
+    return [
+      delay,
+      { at, do: 'reassign', ...place, replicas },
+      { at: round(at + forMs / 2), do: 'electLeader', ...place },
+    ]
+  })
+}
+
+/** A coordinator restarts and takes its partition back. It has no producer ids then, and the controller's are late. */
+export function drawRestarts({ faultyMs, random }: Draw): Timed<Action>[] {
+  return [...times({ faultyMs, meanMs: 15_000, random })].flatMap((at): Timed<Action>[] => {
+    const place = { topic: TRANSACTION_TOPIC, partition: random.below(2) }
+    const what = 'AllocateProducerIds answer'
+    return [
+      { at, do: 'stop', node: `leader of ${place.topic}-${place.partition}`, forMs: 500 },
+      {
+        at: at + 1_000,
+        do: 'delay',
+        node: 'controller',
+        what,
+        forMs: round(random.between(2_000, 12_000)),
+      },
+      ...[2_000, 3_500].map((ms): Timed<Action> => ({ at: at + ms, do: 'electLeader', ...place })),
+    ]
+  })
+}
+
+/** A producer loses a right while the answers of its coordinator to the leaders are late. */
+export function drawDenials(
+  newest: TransactionProtocol,
+  { shape, faultyMs, random }: Draw,
+): Timed<Action>[] {
+  Object.assign(shape.config, withAuthorizer)
+  const node = `leader of ${TRANSACTION_TOPIC}-${partitionOf(SUSPECT, 2)}`
+  return [...times({ faultyMs, meanMs: 3_000, random })].flatMap((at): Timed<Action>[] => [
+    { at, do: 'delay', node, what: 'AddPartitionsToTxn answer', forMs: 600 },
+    {
+      at,
+      do: 'denyTransactor',
+      resource: random.pick(['transactionalId', 'topic', 'group'] as const),
+      protocol: random.pick([newest, 'classic']),
+      afterMs: round(random.between(0, 200)),
+    },
+  ])
+}
+
+/**
+ * Coordinators hand their partition to the next replica, which loads it. The markers of a former coordinator arrive
+ * after those of its successor, and a new group coordinator gets markers while it loads.
+ */
+export function drawMoves(
+  topic: string,
+  { shape, faultyMs, isMixGiven, random }: Draw,
+): Timed<Action>[] {
+  const factor = Number(shape.config['transaction.state.log.replication.factor'])
+  const orders = upTo(2).map(() => someOf(upTo(shape.brokers, 1), factor, random))
+  const actions: Timed<Action>[] = []
+  for (let turn = 0, at = 1_500; at < faultyMs; turn++) {
+    const place = { topic, partition: turn % 2 }
+    const order = orders[place.partition]!
+    order.push(order.shift()!)
+    const electedAt = at + 1_000
+    actions.push({ at, do: 'reassign', ...place, replicas: [...order] })
+    actions.push({ at: electedAt, do: 'electLeader', ...place })
+    // Coordinators see the worn ids only after a move, so the first moves come early.
+    at = round(electedAt + (turn < 3 ? 0 : random.exponential(2_000)))
+    if (isMixGiven) continue
+    if (topic === TRANSACTION_TOPIC) {
+      actions.push(lateMarkers(place.partition, electedAt - round(random.between(200, 700)), 1_900))
+      continue
+    }
+    // The new coordinator loads until this follower has the marker that its predecessor appended.
+    actions.push({
+      at: electedAt - 300,
+      do: 'delay',
+      node: order[1] ?? 1,
+      what: 'Fetch',
+      forMs: 800,
+    })
+    actions.push(...upTo(2).map((partition) => lateMarkers(partition, electedAt - 900, 850)))
+  }
+  return actions
+}
+
+function lateMarkers(partition: number, at: number, forMs: number): Timed<Action> {
+  const node = `leader of ${TRANSACTION_TOPIC}-${partition}`
+  return { at, do: 'delay', node, what: 'WriteTxnMarkers', forMs }
+}
+
+/** A log directory of a coordinator fails while its transactions wait for their markers. */
+export function drawFailedWrites({ shape, faultyMs, random }: Draw): Timed<Action>[] {
+  // The broker continues only if it has another directory.
+  shape.directories = upTo(shape.brokers).map(() => 2)
+  const failure = { directory: 1, operation: 'write', code: 'EIO', share: 0, forMs: 1_500 } as const
+  const actions: Timed<Action>[] = []
+  for (let at = 3_000; at < faultyMs; at += round(random.between(5_000, 10_000))) {
+    const partition = random.below(2)
+    const node = `leader of ${TRANSACTION_TOPIC}-${partition}`
+    actions.push(lateMarkers(partition, at - 1_000, 1_000), {
+      at,
+      do: 'diskError',
+      node,
+      ...failure,
+    })
+  }
+  return actions
+}
