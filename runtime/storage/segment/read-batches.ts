@@ -67,7 +67,8 @@ function areSound(
     if (!isOwn(bytes, at, position + at)) return false
     at += size
   }
-  return true
+  // Only the end of a read may cut a header in two. The end of the file may not.
+  return at === held || position + held < sizeBytes
 }
 
 /** @param isChecked the CRC has been checked already */

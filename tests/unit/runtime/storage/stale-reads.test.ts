@@ -267,6 +267,27 @@ for (const [what, prepare] of Object.entries(closedLogs)) {
   })
 }
 
+test('older batches that end just before the end of the file do not stop a cleaning', async () => {
+  const compacted = { ...logConfig, cleanupPolicy: ['compact' as const] }
+  const storage = simulatedStorage(seededRandom(1), compacted)
+  const log = (await storage.start()).create(of, topicId, compacted)
+  const keyed = (value: string) => {
+    const record = { key: Buffer.from('k'), value: Buffer.from(value), timestamp: 1_000 }
+    return batchOf([], { records: [record] })
+  }
+  append(log, keyed('short'))
+  const older = readAll(log)
+  log.truncateTo(0)
+  append(log, keyed('a little longer'))
+  log.roll()
+  let reads = 0
+  storage.disk.faults.alter = (bytes, path) => {
+    if (path.endsWith('.log') && reads++ % 2 === 0) older.copy(bytes.fill(0))
+  }
+  const limits = { mapBytesMax: 1_000, mapLoadFactor: 0.9, bytesPerSecondMax: 1e12 }
+  assert.is((await storage.until(log.clean(1, 2_000, limits)))?.cleanedTo, 1)
+})
+
 test('permanently damaged batches are refused, and the batches before them are served', async () => {
   await withStorage(
     async ({ start, folder }) => {
