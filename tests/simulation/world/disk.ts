@@ -100,7 +100,8 @@ export function createDisk(machine: Machine, random: SeededRandom): SimDisk {
   let root = newDirectory()
   const open = new Map<number, { file: SimFile; path: string }>()
   const locks = new Set<string>()
-  const former = new Map<string, Buffer>()
+  /** By file, since a cleaned segment takes the path of another one but never had its bytes. */
+  const former = new WeakMap<object, Buffer>()
   let lastFd = 2
   /** The number of processes that used this disk before. */
   let ended = 0
@@ -130,8 +131,9 @@ export function createDisk(machine: Machine, random: SeededRandom): SimDisk {
     file.modifiedMs = machine.now()
   }
 
-  function leaves(path: string, { data }: SimFile): void {
-    if (path.endsWith('.log') && data.size > 0) former.set(path, data.bytes.subarray(0, data.size))
+  function leaves(path: string, file: SimFile): void {
+    const { data } = file
+    if (path.endsWith('.log') && data.size > 0) former.set(file, data.bytes.subarray(0, data.size))
   }
 
   function syncNames(path: string, directory: SimDirectory, changes = directory.pending.length) {
@@ -351,7 +353,10 @@ export function createDisk(machine: Machine, random: SeededRandom): SimDisk {
       open.clear()
       locks.clear()
     },
-    former: (path) => former.get(path),
+    former(path) {
+      const found = find(path)
+      return found && former.get(found)
+    },
     powerCut: (chance) => ({ lost: cut(root, chance) }),
     flip(path, position, bit) {
       const found = find(path)
