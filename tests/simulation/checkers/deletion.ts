@@ -1,6 +1,9 @@
 /**
  * P23: records below the offset of an acknowledged DeleteRecords do not come back, even after a
  * change of leader. The check looks at the current leaders.
+ *
+ * As in Kafka, the answer does not wait for fenced replicas. Such a replica may be elected from the
+ * ELR, or uncleanly, before it has heard of the deletion.
  */
 import type { SimCluster } from '../world/cluster.ts'
 import type { PartitionOf } from './logs.ts'
@@ -12,21 +15,32 @@ export type DeletionChecker = {
   sometimes(): void
 }
 
-export function checkDeletions(cluster: SimCluster): DeletionChecker {
-  const known = new Map<string, PartitionOf & { below: number }>()
+/** `unaware`: the replicas that were outside the ISR at the answer, and have not followed since. */
+type Deletion = PartitionOf & { below: number; unaware: number[] }
 
-  function check(partition: PartitionOf, below: number): void {
-    const state = cluster
-      .newestImage()
-      ?.topicById(partition.topicId)
-      ?.partition(partition.partition)
+export function checkDeletions(cluster: SimCluster): DeletionChecker {
+  const known = new Map<string, Deletion>()
+  const stateOf = ({ topicId, partition }: PartitionOf) =>
+    cluster.newestImage()?.topicById(topicId)?.partition(partition)
+  const rowAt = (id: number, of: PartitionOf) =>
+    cluster.node(id).parts?.broker?.host.replicas.peek(of)
+
+  function check(deletion: Deletion): void {
+    const state = stateOf(deletion)
     if (state === undefined || state.leader < 0) return
-    const row = cluster.node(state.leader).parts?.broker?.host.replicas.find(partition)
+    const { below, unaware } = deletion
+    const hasFollowed = (id: number) =>
+      state.isr.includes(id) && (rowAt(id, deletion)?.log?.startOffset() ?? -1) >= below
+    deletion.unaware = unaware.filter((id) => !hasFollowed(id))
+    const row = rowAt(state.leader, deletion)
     // The broker may not know yet that it is the leader.
     if (row?.role !== 'leader' || row.context.leaderEpoch !== state.leaderEpoch) return
     const start = row.log?.startOffset()
-    must(start === undefined || start >= below, 'P23', 'deleted records do not come back', () => ({
-      partition: `${partition.topic}-${partition.partition}`,
+    if (start === undefined || start >= below) return
+    // Its followers may now copy the deleted records, too.
+    deletion.below = start
+    must(unaware.includes(state.leader), 'P23', 'deleted records do not come back', () => ({
+      partition: `${deletion.topic}-${deletion.partition}`,
       state,
       start,
       below,
@@ -34,13 +48,15 @@ export function checkDeletions(cluster: SimCluster): DeletionChecker {
   }
 
   return {
-    removed({ topicId, topic, partition }, below) {
-      const key = `${topicId}-${partition}`
-      const before = known.get(key)?.below ?? 0
-      known.set(key, { topicId, topic, partition, below: Math.max(before, below) })
+    removed(of, below) {
+      const key = `${of.topicId}-${of.partition}`
+      if (below <= (known.get(key)?.below ?? 0)) return
+      const state = stateOf(of)
+      const unaware = state?.replicas.filter((id) => !state.isr.includes(id)) ?? []
+      known.set(key, { ...of, below, unaware })
     },
     sometimes() {
-      for (const { below, ...partition } of known.values()) check(partition, below)
+      for (const deletion of known.values()) check(deletion)
     },
   }
 }
