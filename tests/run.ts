@@ -61,7 +61,8 @@ async function run(job: Job): Promise<Result> {
     env: { ...env, SAMSA_PORT_RANGE: range?.toString() },
     cwd: root,
     timeoutMs: options.timeout === undefined ? SUITE_HANG_MS : options.timeout * 1_000,
-    hasLowPriority: job.needs === 'spare',
+    // Other programs could starve such a suite, and the short run must pass on a busy machine.
+    hasLowPriority: job.needs === 'spare' && !isShort,
   })
   if (range !== undefined) freeRanges.push(range)
   const outcome = job.kind === 'check' ? checkOutcomeOf(exit) : outcomeOf({ ...exit, strict })

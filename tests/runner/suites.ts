@@ -50,7 +50,6 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/simulation/suites/migration-seeds.test.ts': { run: 'all', seconds: 8 },
   'tests/simulation/suites/mutants-': { run: 'all', seconds: 80 },
   'tests/simulation/suites/scenarios-': { run: 'all', seconds: 40 },
-  // With a low priority, it would be left over at the end of the short run.
   'tests/simulation/suites/scenarios-1.test.ts': { run: 'short', needs: 'core' },
   'tests/simulation/suites/seeds-': { run: 'all', seconds: 95 },
 
