@@ -1,6 +1,6 @@
 /** Waits for something that a test expects, and reports the actual state at the timeout. */
 import * as v from 'valibot'
-import { milliseconds, numeral, type OptionsOf } from '../../../config/shape.ts'
+import { check, milliseconds, numeral, type OptionsOf } from '../../../config/shape.ts'
 import { systemClock } from '../../../system/clock.ts'
 import { printable } from '../../../system/printable.ts'
 import { UserError } from '../../../system/user-error.ts'
@@ -17,10 +17,15 @@ export const timeoutFields = () => ({
 export type TimeoutOptions = OptionsOf<typeof timeoutFields>
 
 const DEFAULT_MS = 10_000
-/** A slow machine needs more time for all waits at once. */
-const defaultMs = () => Number(process.env['SAMSA_WAIT_TIMEOUT_MS']) || DEFAULT_MS
 /** Jest and Vitest end a test after 5 s, and would hide why. Tell it before. */
 const WARN_AFTER_MS = 4_000
+
+/** A slow machine needs more time for all waits at once. @throws UserError */
+function defaultMs(): number {
+  const given = process.env['SAMSA_WAIT_TIMEOUT_MS'] || DEFAULT_MS
+  check(numeral(milliseconds()), given, 'SAMSA_WAIT_TIMEOUT_MS')
+  return given
+}
 
 /** `closed` settles when the cluster is closed, so that nothing more can come. */
 type Waiting = TimeoutOptions & { closed?: Promise<void> | undefined }

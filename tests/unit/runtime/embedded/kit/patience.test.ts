@@ -32,6 +32,10 @@ test('the environment sets the limit of waits that have none', async () => {
     assert.rejects(withTimeout(never, String), /waited 0.002 s/),
     assert.rejects(withTimeout(never, String, { timeoutMs: 3 }), /waited 0.003 s/),
   ]
+  for (const wrong of ['30s', '-1', '1e10']) {
+    process.env['SAMSA_WAIT_TIMEOUT_MS'] = wrong
+    waits.push(assert.rejects(withTimeout(never, String), /SAMSA_WAIT_TIMEOUT_MS.*from 0 to/))
+  }
   process.env['SAMSA_WAIT_TIMEOUT_MS'] = before
   await Promise.all(waits)
 })
