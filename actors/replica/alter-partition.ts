@@ -96,6 +96,7 @@ export function createAlterPartitions(ports: Ports) {
   const wanted = new Map<Partition, Proposal>()
   const leftCopies = new WeakMap<Partition, LeftCopy>()
   const committed: IsrChanges = { shrinks: 0, expands: 0 }
+  let lastRequest: Promise<unknown> = Promise.resolve()
   let asking = false
   let stopped = false
 
@@ -151,8 +152,18 @@ export function createAlterPartitions(ports: Ports) {
     })
   }
 
+  /**
+   * Sends one request at a time, as Kafka does. A chart may take over a proposal that is on its way.
+   * If its own request were refused first, it would stop waiting for a member that the other may add (P1).
+   */
+  function ask(proposals: readonly IsrProposal[], onCopyLeft?: () => void): Promise<Answer[]> {
+    const answers = lastRequest.then(() => askNow(proposals, onCopyLeft))
+    lastRequest = answers
+    return answers
+  }
+
   /** @returns an answer for each proposal, in their order */
-  async function ask(
+  async function askNow(
     proposals: readonly IsrProposal[],
     onCopyLeft?: () => void,
   ): Promise<Answer[]> {
