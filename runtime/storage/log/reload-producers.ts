@@ -37,6 +37,10 @@ export function loadProducers(log: LogState): Producers {
   const { offset, producers } = newestSnapshot(log, log.endOffset)
   log.producerChanges = []
   replay(log, producers, offset)
+  // The snapshot at the end is damaged, and closing the log would not replace it.
+  if (offset < log.endOffset && producerSnapshotOffsets(log).includes(log.endOffset)) {
+    writeProducerSnapshot(log, log.endOffset, producers)
+  }
   const { config, shared } = log
   expireProducers(producers, shared.clock.now(), config.producerIdExpirationMs)
   return producers

@@ -25,6 +25,22 @@ test('if a crash leaves too many entries in an index, a clean stop removes them'
   })
 })
 
+test('a damaged producer snapshot at the log end is written anew (S7)', async () => {
+  await withStorage(async (bench) => {
+    await crashedLog(bench, 60, small)
+    await bench.start(small)
+    await bench.stop()
+    const folder = join(bench.folder, 'orders-0')
+    const snapshots = readdirSync(folder).filter((name) => name.endsWith('.snapshot'))
+    const path = join(folder, snapshots.sort().at(-1)!)
+    const intact = readFileSync(path)
+    writeFileSync(path, '')
+    ;(await bench.start(small)).get(of)!.producers()
+    await bench.stop()
+    assert.equal(readFileSync(path), intact)
+  })
+})
+
 test('missing and damaged indexes, snapshots and epochs are rebuilt (S7)', async () => {
   await withStorage(async (bench) => {
     await crashedLog(bench, 60, small)
