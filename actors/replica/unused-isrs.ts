@@ -9,6 +9,7 @@
 import { type Link, LinkError } from '../../transport/links/link.ts'
 import { ListUnusedReplicas } from '../../transport/schemas/unused-replicas.ts'
 import type { Timer } from '../../transport/timers.ts'
+import type { Config } from '../config/config.ts'
 import { directoryOn, isOnlineDirectory } from '../metadata/directory-ids.ts'
 import { unloadsReplicas } from '../metadata/features.ts'
 import type { MetadataImage, PartitionState, Shareable } from '../metadata/image.ts'
@@ -22,6 +23,7 @@ type Ports = {
   nodeId: number
   link: Link
   clock: Clock
+  config: Config
   image(): MetadataImage
   brokerEpoch(): number
   table: Pick<ReplicaTable, 'find'>
@@ -46,6 +48,7 @@ export type UnusedIsrs = ReturnType<typeof createUnusedIsrs>
 
 export function createUnusedIsrs(ports: Ports) {
   const { nodeId, link, clock, image, table, alterPartitions, halt } = ports
+  const batchMax = Math.min(CANDIDATES_MAX, 2 * ports.config.int('internal.slice.partitions'))
   /** The ids of topics to look through, now and after a pause. */
   const due = new Set<string>()
   const postponed = new Set<string>()
@@ -81,7 +84,7 @@ export function createUnusedIsrs(ports: Ports) {
         if (missing.length > 0 && table.find(of) === undefined && !isProposed()) {
           batch.push({ topicId, partition, state, missing, joining: [] })
         }
-        if (batch.length < CANDIDATES_MAX && ++looks < LOOKS_MAX) continue
+        if (batch.length < batchMax && ++looks < LOOKS_MAX) continue
         yield batch
         batch = []
         looks = 0
