@@ -143,7 +143,7 @@ export function checkMessages(
     for (const { topicId, partitions } of answerOf(Fetch, request, answer).responses) {
       for (const { partitionIndex, errorCode } of partitions) {
         const epoch = asked.get(`${topicId}/${partitionIndex}`)
-        const row = node.parts?.broker?.host.replicas.find({ topicId, partition: partitionIndex })
+        const row = node.parts?.broker?.host.replicas.peek({ topicId, partition: partitionIndex })
         if (errorCode !== errorCodes.NONE || epoch === undefined || row === undefined) continue
         const own = row.context.leaderEpoch
         const before = epochBefore(node, row)

@@ -125,7 +125,7 @@ export function checkPartitions(
   function startOf(partition: Known): number {
     if (cleanupOf(partition.topic) === 'deletes') {
       for (const { parts } of cluster.nodes) {
-        const log = parts?.broker?.host.replicas.find(partition)?.log
+        const log = parts?.broker?.host.replicas.peek(partition)?.log
         partition.start = Math.max(partition.start, log?.startOffset() ?? 0)
       }
     }
@@ -155,7 +155,7 @@ export function checkPartitions(
     const isAway = place !== undefined && node.offline.has(place.path)
     // An eligible replica may start anew elsewhere. It leaves the ELR when it reports that.
     if (state.elr.includes(node.id)) return isAway
-    return isAway && node.parts?.broker?.host.replicas.find(partition)?.log === undefined
+    return isAway && node.parts?.broker?.host.replicas.peek(partition)?.log === undefined
   }
 
   function checkReplicas(image: MetadataImage): void {

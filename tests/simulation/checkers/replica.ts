@@ -381,8 +381,10 @@ export function checkReplicas(ports: ReplicaPorts): ReplicaChecker {
       )
     },
     appended(view, entry) {
-      if (view.name === METADATA || entry.producerId < 0) return
       const node = cluster.node(view.nodeId)
+      // A request may have loaded the replica since the last image.
+      if (entry.base === 0 && watched.has(node)) watch(node)
+      if (view.name === METADATA || entry.producerId < 0) return
       // After a power cut, the log is read again from its start.
       if (node.parts === undefined) return
       const watching = watched.get(node)
