@@ -176,6 +176,7 @@ const operations: readonly string[] = [
   'electLeader',
   'reassign',
   'moveLog',
+  'race',
   'deleteRecords',
   'joinGroup',
   'leaveGroup',

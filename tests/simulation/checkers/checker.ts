@@ -28,6 +28,7 @@ import { checkStored } from './stored-files.ts'
 import { checkThrottles } from './throttle.ts'
 import { checkTransactions, type TransactionChecker } from './transaction.ts'
 import { checkTransactionLogs, type TransactionLogChecker } from './transaction-log.ts'
+import { checkUnused, type UnusedChecker } from './unused.ts'
 import { must, Violation } from './violation.ts'
 
 export type Checker = {
@@ -39,6 +40,7 @@ export type Checker = {
   readonly offsets: OffsetsChecker
   readonly transactions: TransactionChecker
   readonly transactionLogs: TransactionLogChecker
+  readonly unused: UnusedChecker
   /** A node is assembled and starts now. */
   starting(node: SimNode, parts: NodeParts): void
   /** The node lost its power: forget what was known about its disk, and read it again. */
@@ -219,10 +221,14 @@ export function createChecker(cluster: SimCluster, options: CheckerOptions): Che
   const sessions = checkSessions(cluster, nowMs)
   const idle = checkIdle(cluster)
   const throttles = checkThrottles(cluster)
+  const unused = checkUnused(cluster, logs)
   const metadata: MetadataChecker = checkMetadata(
     cluster,
     {
-      changed: replicas.changed,
+      changed(now, before) {
+        replicas.changed(now, before)
+        unused.changed(now, before)
+      },
       committed(batch) {
         quorum.committed(batch)
         snapshots.committed(batch)
@@ -235,6 +241,7 @@ export function createChecker(cluster: SimCluster, options: CheckerOptions): Che
   cluster.network.onDelivery = (from, to, api) => {
     messages.delivered(from, to, api)
     sessions.delivered(from, to, api)
+    guarded(() => unused.delivered(from, api))
   }
   cluster.network.onAnswer = (asked, caller, api, request, answer) => {
     messages.answered(asked, caller, api, request, answer)
@@ -266,6 +273,7 @@ export function createChecker(cluster: SimCluster, options: CheckerOptions): Che
     offsets,
     transactions,
     transactionLogs,
+    unused,
     starting(node, parts) {
       metadata.starting(node, parts)
       applied.starting(parts)

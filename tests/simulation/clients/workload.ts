@@ -13,6 +13,7 @@ import {
   type Produce,
   type ProducerSpec,
   RECREATED,
+  SPARE,
   SPARSE,
   type Workload,
 } from '../world/script.ts'
@@ -27,6 +28,7 @@ import { createGroups } from './groups.ts'
 import { type KeyedTransactor, startKeyedTransactor } from './keyed-transactor.ts'
 import { moveLog } from './log-moves.ts'
 import { createProducer, type Outcome, type Producer, type SendTo } from './producer.ts'
+import { createRaces } from './races.ts'
 import { type RackConsumer, startRackConsumer } from './rack-consumer.ts'
 import { createShareGroup, type ShareGroup } from './share-group.ts'
 import { createStreamsGroups } from './streams-groups.ts'
@@ -83,6 +85,7 @@ export function createClients(world: World, workload: Workload): Clients {
   const acksOf = new Map<string, number>()
   let bookkeeper: KeyedTransactor | undefined
   let mover: Client | undefined
+  let races: ReturnType<typeof createRaces> | undefined
   let created = 0
   let sends = 0
   const acls = workload.changesAcls ? startAclClients(world) : undefined
@@ -110,8 +113,8 @@ export function createClients(world: World, workload: Workload): Clients {
   const transactions = createTransactions(transactors, LEDGER, world)
   const shareGroup = workload.shareGroup && createShareGroup(workload.shareGroup, world)
   let remover: ReturnType<typeof startGroupRemover> | undefined
-  /** The partitions of the growing and the sparse topic that the consumer reads. */
-  const followed = new Set([`${GROWING}-0`])
+  /** The partitions that the consumer has begun to read, by topic id. */
+  const followed = new Set<string>()
   for (const topic of topics) {
     guarded(async () => {
       if (await createTopic(creator, { ...topic, replicationFactor: -1 }, topicsMs)) created++
@@ -179,7 +182,8 @@ export function createClients(world: World, workload: Workload): Clients {
   }
 
   const inFlight = () =>
-    [...running.values()].reduce((sum, each) => sum + each.inFlight(), admin.inFlight())
+    [...running.values()].reduce((sum, each) => sum + each.inFlight(), admin.inFlight()) +
+    (races?.inFlight() ?? 0)
 
   function produce({ producer, label, topic, partition, bytes }: Produce): void {
     const from = running.get(producer)
@@ -190,13 +194,18 @@ export function createClients(world: World, workload: Workload): Clients {
     guarded(async () => void (await send(producer, to, values)))
   }
 
+  function follow(partition: PartitionOf): void {
+    const key = `${partition.topicId}-${partition.partition}`
+    if (!followed.has(key)) consumer.read(partition, partition.topic.startsWith(SPARE))
+    followed.add(key)
+  }
+
   /** Undefined if the topic or partition does not exist at present. */
   function target(topic: string, partition: number): SendTo | undefined {
-    if ((topic === GROWING || topic === SPARSE) && !followed.has(`${topic}-${partition}`)) {
+    if (topic === GROWING || topic === SPARSE) {
       if (cluster.newestImage()?.topicByName(topic)?.partition(partition) === undefined)
         return undefined
-      followed.add(`${topic}-${partition}`)
-      consumer.read({ topic, partition, topicId: idOf(topic) })
+      follow({ topic, partition, topicId: idOf(topic) })
     }
     if (!topic.startsWith(RECREATED)) return { topic, partition, keyOf: keyed.get(topic) }
     const found = admin.find(topic)
@@ -212,7 +221,7 @@ export function createClients(world: World, workload: Workload): Clients {
       if (workload.removesGroups)
         remover = startGroupRemover(world, { hasShares: shareGroup !== undefined })
       for (const partition of partitions.filter(({ topic }) => topic !== SPARSE))
-        consumer.read({ ...partition, topicId: idOf(partition.topic) })
+        follow({ ...partition, topicId: idOf(partition.topic) })
       const ledger = partitions.filter(({ topic }) => topic === LEDGER)
       transactions.begin(ledger.map((of) => ({ ...of, topicId: idOf(LEDGER) })))
       const balances = partitions
@@ -233,6 +242,10 @@ export function createClients(world: World, workload: Workload): Clients {
         case 'moveLog':
           mover ??= client('log mover')
           moveLog(mover, cluster, operation).catch(fail)
+          return
+        case 'race':
+          races ??= createRaces(world, { admin, follow })
+          races.perform(operation)
           return
         case 'growTopic':
           shareGroup?.grow(operation.partitions)

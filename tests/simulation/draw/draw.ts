@@ -25,6 +25,7 @@ import { drawMigration } from './migration.ts'
 import { drawNats, drawShape, type ShapeOptions } from './shape.ts'
 import { drawThrottledMoves } from './throttles.ts'
 import { drawTransactions } from './transactions.ts'
+import { drawUnused } from './unused.ts'
 import {
   consumerGroups,
   consumerTimes,
@@ -38,7 +39,6 @@ import {
   drawParts,
   drawRecreated,
   drawSends,
-  drawSparse,
   drawTopicLifetimes,
   GROWER,
   type Parts,
@@ -142,9 +142,10 @@ export function drawScript(options: DrawOptions): Script {
     Object.assign(shape.config, consumerTimes)
   }
   const unused = random.fork('unused')
-  const unloads = options.mix === undefined && unused.chance(0.4)
-  if (unloads) shape.config['replica.unused.loaded.max'] ??= String(unused.pick([0, 0, 4]))
-  const sparse = unloads ? [drawSparse(faultyMs, unused)] : []
+  const unloads =
+    parts.has('unused') && (options.workload !== undefined || options.mix === undefined)
+  const races = { hasFaults: options.rates === undefined, without: ledger?.without ?? [] }
+  const sparse = unloads ? [drawUnused({ shape, faultyMs, ...races, random: unused })] : []
   const allTopics = [...topics, ...sparse.map(({ topic }) => topic)]
   const large = random.fork('large')
   const isLarge = options.mix === undefined && options.rates === undefined && large.chance(0.25)
@@ -185,7 +186,7 @@ export function drawScript(options: DrawOptions): Script {
         })
       : []),
     ...(ledger?.actions ?? []),
-    ...sparse.flatMap(({ actions: sends }) => sends),
+    ...sparse.flatMap((drawn) => drawn.actions),
     ...drawMembers({ groups, faultyMs, random: random.fork('groups') }),
     ...drawMembers({ groups: hasShares ? [workers] : [], faultyMs, random: random.fork('shares') }),
     ...(grows ? drawGrowth(faultyMs, random.fork('growth')) : []),
@@ -220,6 +221,8 @@ export function drawScript(options: DrawOptions): Script {
   }
   const registersSchemas =
     parts.has('schemas') && (options.workload !== undefined || random.fork('schemas').chance(0.5))
+  const leadMs = sparse[0]?.leadMs ?? 0
+  for (const action of actions) action.at += leadMs
   actions.sort((a, b) => a.at - b.at)
   if (grows) producers.push({ name: GROWER, acks: -1, inFlightMax: 5 })
   const nearest = isRackAware ? { nearest: 1 + racks.below(shape.brokers) } : {}
@@ -239,7 +242,7 @@ export function drawScript(options: DrawOptions): Script {
       ...(registersSchemas && { registersSchemas }),
     },
     network,
-    faultyMs,
+    faultyMs: leadMs + faultyMs,
     actions,
   }
 }

@@ -11,7 +11,6 @@ import {
   type GroupSpec,
   type ProducerSpec,
   RECREATED,
-  SPARSE,
   type Timed,
   type TopicSpec,
 } from '../world/script.ts'
@@ -31,6 +30,7 @@ export const workloadNames = [
   'acls',
   'consumers',
   'schemas',
+  'unused',
 ] as const
 export type WorkloadName = (typeof workloadNames)[number]
 
@@ -73,24 +73,6 @@ export function drawSends(sends: Sends): Timed<Action>[] {
       bytes: Array.from({ length: 1 + random.below(4) }, () => random.below(size)),
     }
   })
-}
-
-/** Most partitions get one batch at some time. Before that, their replicas are unused. */
-export function drawSparse(faultyMs: number, random: SeededRandom) {
-  const topic: TopicSpec = { name: SPARSE, partitions: 4 + random.below(12), configs: {} }
-  const actions = Array.from(
-    { length: topic.partitions },
-    (_, partition): Timed<Action> => ({
-      at: round(random.between(0, 1.3 * faultyMs)),
-      do: 'produce',
-      producer: 'producer-0',
-      label: partition * 10 + 9,
-      topic: SPARSE,
-      partition,
-      bytes: [10],
-    }),
-  )
-  return { topic, actions: actions.filter(({ at }) => at < faultyMs) }
 }
 
 /** The producer that writes to the topics which are deleted and created again. */

@@ -31,6 +31,9 @@ export type Faults = {
   perform(fault: Fault): boolean
   /** Ends all faults and starts all nodes that are down. */
   heal(): void
+  isHealed(): boolean
+  /** Some fault has not ended yet. */
+  isLasting(): boolean
   /** Counts a fault that was performed elsewhere. */
   happened(name: string): void
   injected(): ReadonlyMap<string, number>
@@ -270,6 +273,8 @@ export function createFaults(ports: FaultPorts): Faults {
       for (const node of nodes) if (node.end === undefined) cluster.start(node)
       trace.note('healed', {}, HEALED)
     },
+    isHealed: () => isHealed,
+    isLasting: () => endings.size > 0,
     happened,
     injected: () => counts,
     steppedMs: () => steppedMs,

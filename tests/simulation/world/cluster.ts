@@ -30,7 +30,7 @@ import { createNatsNetwork } from './nats-network.ts'
 import { createNetwork, type SimNetwork } from './network.ts'
 import type { Formatted, SimLogDirectory, SimNode } from './node.ts'
 import type { SeededRandom } from './random.ts'
-import { createMachine, type Scheduler } from './scheduler.ts'
+import { createMachine, type Scheduler, withTurns } from './scheduler.ts'
 import { createSockets, type SimSockets } from './sockets.ts'
 import { createTcpNetwork, isForNodes, NODE_PORTS, tcpProperties } from './tcp-network.ts'
 import type { Trace } from './trace.ts'
@@ -102,6 +102,8 @@ export type ClusterShape = {
   nats?: { maxPayload: number }
   /** Use the production link over simulated TCP connections instead. */
   link?: 'tcp'
+  /** How long a node's timer of 0 ms takes. If absent, no time, so no message arrives between two slices. */
+  turnMs?: number
 }
 
 export const WITHOUT_ELR = 'eligible.leader.replicas.version=0'
@@ -299,7 +301,7 @@ export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimClus
     node.end = end
     const isCurrent = () => node.end === end
     const own = {
-      clock: killableClock(machine, life),
+      clock: killableClock(withTurns(machine, shape.turnMs), life),
       random: random.fork(`node ${node.id} life ${number}`),
       onEnd: life.onEnd,
     }

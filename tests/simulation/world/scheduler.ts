@@ -250,3 +250,9 @@ export function createMachine(scheduler: Scheduler, tell?: TraceListener, node =
   }
   return machine
 }
+
+/** A real node reads its sockets before it runs a timer of 0 ms. */
+export const withTurns = (clock: Clock, turnMs = 0): Clock =>
+  turnMs === 0
+    ? clock
+    : { ...clock, setTimeout: (run, ms) => clock.setTimeout(run, Math.max(ms, turnMs)) }

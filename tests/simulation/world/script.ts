@@ -12,6 +12,7 @@ import type { ZombieFault } from '../faults/zombie-faults.ts'
 import type { MigrationPlan } from '../migration/plan.ts'
 import type { ClusterShape } from './cluster.ts'
 import type { NetworkFaults } from './paths.ts'
+import type { Race } from './race.ts'
 
 /**
  * A node by its id, or by its role at the time of the action: `controller`, or `leader of first-0`.
@@ -181,6 +182,7 @@ export type Operation =
   | Produce
   | Growth
   | LogMove
+  | Race
   | AdminOperation
   | GroupOperation
   | TransactionOperation
@@ -196,6 +198,9 @@ export const GROWING = 'growing'
 
 /** Each partition of this topic is read only after its first record, so it stays unused for long. */
 export const SPARSE = 'sparse'
+
+/** Races grow, delete and create this topic. It is read as the sparse one is. */
+export const SPARE = 'spare'
 
 /** The topic of transactional producers. Others write to it, too. */
 export const LEDGER = 'ledger'

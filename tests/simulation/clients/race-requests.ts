@@ -1,0 +1,170 @@
+/**
+ * The requests of a race. Those for a broker go straight to it, once and on a connection of their own,
+ * because a producer that first asks for its id and its leader would come too late.
+ */
+import { errorCodes } from '../../../transport/protocol/errors.ts'
+import { encodeBatch } from '../../../transport/records/records.ts'
+import { Produce } from '../../../transport/schemas/00-produce.ts'
+import { Fetch } from '../../../transport/schemas/01-fetch.ts'
+import { ListOffsets } from '../../../transport/schemas/02-list-offsets.ts'
+import { DeleteRecords } from '../../../transport/schemas/21-delete-records.ts'
+import { DescribeLogDirs } from '../../../transport/schemas/35-describe-log-dirs.ts'
+import type { PartitionOf } from '../checkers/logs.ts'
+import { must } from '../checkers/violation.ts'
+import type { RaceRequest } from '../world/race.ts'
+import { SPARE, SPARSE } from '../world/script.ts'
+import type { World } from '../world/world.ts'
+import type { Admin } from './admin.ts'
+import { type Client, NoAnswerError } from './client.ts'
+import { fetchRequest } from './consumer.ts'
+import { moveLog } from './log-moves.ts'
+import { reassign } from './single-requests.ts'
+
+export type Scene = { of: PartitionOf; leader: number; follower: number }
+
+export type RacePorts = {
+  admin: Admin
+  /** The consumer reads this partition from now on. */
+  follow(of: PartitionOf): void
+}
+
+type Request = (scene: Scene, client: Client, nodeId: number) => unknown
+
+const timeoutMs = 5_000
+const LATEST = -1
+/** The spare topic begins with this many partitions, and grows by as many. */
+const SPARE_STEP = 3
+
+export function createRaceRequests(world: World, { admin, follow }: RacePorts) {
+  const { cluster, checker } = world
+  let count = 0
+  let inFlight = 0
+
+  const stateOf = ({ topicId, partition }: PartitionOf) =>
+    cluster.newestImage()?.topicById(topicId)?.partition(partition)
+
+  async function write({ of: named }: Scene, client: Client, nodeId: number, acks: -1 | 1) {
+    // The topic may have been created again since the race began.
+    const topicId = cluster.newestImage()?.topicByName(named.topic)?.id
+    if (topicId === undefined) return
+    const of = { ...named, topicId }
+    const leader = topicId === named.topicId ? nodeId : (stateOf(of)?.leader ?? -1)
+    if (leader < 0) return
+    const record = { key: null, value: Buffer.from(client.name), timestamp: client.machine.now() }
+    const records = encodeBatch({ baseOffset: 0, leaderEpoch: -1, records: [record] })
+    const topicData = [{ name: '', topicId, partitionData: [{ index: of.partition, records }] }]
+    const request = { transactionalId: null, acks, timeoutMs, topicData }
+    const { responses } = await client.request(client.addressOf(leader), Produce, 13, request)
+    const { errorCode, baseOffset } = responses[0]!.partitionResponses[0]!
+    if (errorCode !== errorCodes.NONE || acks !== -1) return
+    const send = { ...of, producer: client.name, order: 0, values: [client.name] }
+    checker.partitions.acked(send, baseOffset)
+    follow(of)
+  }
+
+  async function listOffsets(of: PartitionOf, client: Client, nodeId: number) {
+    const isCurrent = (cluster.newestImage()?.offset ?? -1) + 1 >= checker.quorum.committedEnd()
+    const isSame = (each: PartitionOf) =>
+      each.topicId === of.topicId && each.partition === of.partition
+    const acked = checker.partitions.ackedEnds().find(isSame)?.end ?? 0
+    const currentLeaderEpoch = stateOf(of)?.leaderEpoch ?? -1
+    const partitions = [{ partitionIndex: of.partition, currentLeaderEpoch, timestamp: LATEST }]
+    const { topics } = await client.request(client.addressOf(nodeId), ListOffsets, 7, {
+      replicaId: -1,
+      isolationLevel: 0,
+      topics: [{ name: of.topic, partitions }],
+      timeoutMs,
+    })
+    const { errorCode, offset } = topics[0]!.partitions[0]!
+    // A former leader, or a former topic of this name, may have fewer records.
+    if (errorCode !== errorCodes.NONE || !isCurrent || of.topic !== SPARSE) return
+    const details = () => ({ nodeId, ...of, offset, acked })
+    must(offset >= acked, 'P24', 'the latest offset counts all acknowledged records', details)
+  }
+
+  async function describeLogDirs(of: PartitionOf, client: Client, nodeId: number) {
+    const hasRecords = () => checker.unused.holdsRecords(nodeId, of)
+    const hadRecords = hasRecords()
+    const topics = [{ topic: of.topic, partitions: [of.partition] }]
+    const { results } = await client.request(client.addressOf(nodeId), DescribeLogDirs, 4, {
+      topics,
+    })
+    const isEmpty = results
+      .flatMap((directory) => [...directory.topics])
+      .flatMap(({ partitions }) => [...partitions])
+      .some(({ partitionSize, isFutureKey }) => partitionSize === 0 && !isFutureKey)
+    must(
+      !(isEmpty && hadRecords && hasRecords() && of.topic === SPARSE),
+      'P24',
+      'a replica with records is not described as empty',
+      () => ({ nodeId, ...of }),
+    )
+  }
+
+  const move = ({ of, leader }: Scene, client: Client, replicas: number[] | null) =>
+    reassign(client, { ...of, address: client.addressOf(leader) }, replicas)
+
+  /** The leader and one more replica. With these, records are committed without the follower. */
+  function othersOf({ of, leader, follower }: Scene): number[] {
+    const rest = stateOf(of)?.replicas.filter((id) => id !== leader && id !== follower) ?? []
+    return [leader, ...rest.slice(0, 1)]
+  }
+
+  function recreate(): void {
+    admin.perform({ do: 'deleteTopic', topic: SPARE })
+    admin.perform({ do: 'createTopic', topic: SPARE, partitions: SPARE_STEP })
+  }
+
+  /** Makes new partitions without records. */
+  function renewSpare(): void {
+    const partitions = (admin.find(SPARE)?.partitions ?? Infinity) + SPARE_STEP
+    if (partitions > 3 * SPARE_STEP) recreate()
+    else admin.perform({ do: 'createPartitions', topic: SPARE, partitions })
+  }
+
+  const requests: Record<RaceRequest, Request> = {
+    write: (...all) => write(...all, -1),
+    writeLoosely: (...all) => write(...all, 1),
+    fetch: ({ of }, client, nodeId) =>
+      client.request(client.addressOf(nodeId), Fetch, 13, fetchRequest({ ...of, offset: 0 }, -1)),
+    subscribe: ({ of }) => follow(of),
+    look: ({ of }, client, nodeId) =>
+      Promise.all([listOffsets(of, client, nodeId), describeLogDirs(of, client, nodeId)]),
+    moveLog: ({ of }, client, node) =>
+      moveLog(client, cluster, { ...of, node, directory: client.random.below(6) }),
+    deleteRecords({ of }, client, nodeId) {
+      const topics = [{ name: of.topic, partitions: [{ partitionIndex: of.partition, offset: 0 }] }]
+      return client.request(client.addressOf(nodeId), DeleteRecords, 2, { topics, timeoutMs })
+    },
+    configure({ of: { topic } }) {
+      admin.perform({ do: 'alterConfig', topic, key: 'segment.bytes', value: `${2e6 + count}` })
+    },
+    async elect(scene, client) {
+      const { topic, partition } = scene.of
+      await move(scene, client, [scene.follower, ...othersOf(scene)])
+      admin.perform({ do: 'electLeader', topic, partition })
+    },
+    async addFollower(scene, client) {
+      const others = othersOf(scene)
+      const isReplica = stateOf(scene.of)?.replicas.includes(scene.follower)
+      if (isReplica && others.length > 1) await move(scene, client, others)
+      await move(scene, client, [...others, scene.follower])
+    },
+    cancel: (scene, client) => move(scene, client, null),
+    recreate,
+  }
+
+  async function perform(what: RaceRequest, scene: Scene, nodeId: number): Promise<void> {
+    const client = world.client(`racer-${count++}`)
+    inFlight++
+    try {
+      await requests[what](scene, client, nodeId)
+    } catch (why) {
+      if (!(why instanceof NoAnswerError)) world.fail(why)
+    }
+    inFlight--
+    client.closeIdle()
+  }
+
+  return { perform, renewSpare, inFlight: () => inFlight }
+}

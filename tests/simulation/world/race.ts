@@ -1,0 +1,42 @@
+/** A race aims requests and faults at one moment in the life of a partition without records. */
+import type { Fault, Target, Timed } from './script.ts'
+
+/** The partition's leader when the race begins, one of its followers, or the active controller. */
+export type Role = 'leader' | 'follower' | 'controller'
+
+export type RaceRequest =
+  /** One record with `acks=all`, or with `acks=1`. */
+  | 'write'
+  | 'writeLoosely'
+  /** One Fetch, or a consumer that stays. */
+  | 'fetch'
+  | 'subscribe'
+  /** ListOffsets and DescribeLogDirs, which load nothing. */
+  | 'look'
+  | 'moveLog'
+  | 'deleteRecords'
+  | 'configure'
+  /** Makes the follower the preferred leader, and elects it. */
+  | 'elect'
+  /** Adds the follower by a reassignment. If it is a replica already, it is removed first. */
+  | 'addFollower'
+  | 'cancel'
+  /** Deletes the spare topic, and creates it again. */
+  | 'recreate'
+
+/** A `diskError` in the directory -1 hits the one that has the partition. */
+type NodeFault = Extract<Fault, { node: Target; forMs: number }>
+export type RaceStep = Timed<(NodeFault | { do: RaceRequest }) & { node: Role }>
+
+export type Race = {
+  do: 'race'
+  /** These steps cause the moment. */
+  before: RaceStep[]
+  /**
+   * A follower answers this request for the partition, the leader unloads it, a broker that has
+   * restarted loads its first log, or a log directory fails.
+   */
+  moment: 'ListUnusedReplicas' | 'StartFetching' | 'unloaded' | 'starting' | 'offline'
+  /** Their times count from the moment. */
+  after: RaceStep[]
+}
