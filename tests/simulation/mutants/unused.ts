@@ -1,18 +1,20 @@
 /** Mutants of replicas that have no records and are not loaded. */
-import { instead, type Mutant } from './mutant.ts'
+import { calm, instead, type Mutant } from './mutant.ts'
 
-const firstRecord = { scenario: 'first-record-of-an-unused-partition' }
+/** The races bring their own faults. */
+const races = { workload: ['unused'], mix: calm, faultyMs: 30_000, sendEveryMs: 1_000 } as const
+const missesRecords = ['P8', 'P10', 'P1', 'P2'] as const
 
 export const unusedMutants: Mutant[] = [
   {
     name: 'a leader tells its followers only once to fetch',
-    rules: ['scenario', 'L3'],
+    rules: ['L2', 'L3', 'L4', 'P19'],
     patches: [instead('actors/replica/start-fetching.ts', 'repeatAfter', '() => {}')],
-    run: firstRecord,
+    run: races,
   },
   {
     name: 'a leader relies on the fetches of a follower from before its disk was lost',
-    rules: ['scenario', 'L2'],
+    rules: ['L2'],
     patches: [
       instead(
         'actors/replica/start-fetching.ts',
@@ -20,33 +22,51 @@ export const unusedMutants: Mutant[] = [
         '(image, row, follower) => follower.logEndOffset <= 0 && original(image, row, follower)',
       ),
     ],
-    run: firstRecord,
+    run: races,
   },
   {
     name: 'followers that need not fetch count as lagging',
-    rules: ['scenario'],
+    rules: ['P24'],
     patches: [instead('actors/replica/leader.ts', 'mayRest', '() => false')],
-    run: firstRecord,
+    run: races,
   },
   {
     name: 'a replica with records is unloaded',
-    rules: ['P1', 'P2', 'P3', 'P6', 'scenario'],
+    rules: ['P1', 'P2', 'P3', 'P6', 'P8', 'P10'],
     patches: [
       instead('actors/replica/unloading.ts', 'forgetUsed', '() => {}'),
       instead('actors/replica/unloading.ts', 'isIdle', '() => true'),
     ],
-    run: firstRecord,
+    run: races,
   },
   {
     name: 'a replica that is loaded forgets the open proposal for its ISR',
-    rules: ['P8', 'P1', 'scenario'],
+    rules: missesRecords,
     patches: [instead('actors/replica/loading.ts', 'takeOverProposal', '() => {}')],
-    run: { scenario: 'loaded-during-a-proposal' },
+    run: races,
   },
   {
     name: 'a follower with records says that it is unused',
-    rules: ['scenario', 'P10'],
+    rules: ['P24'],
     patches: [instead('actors/replica/hosting.ts', 'isUnusedIn', '() => true')],
-    run: { scenario: 'unused-leader-meets-old-records' },
+    run: races,
+  },
+  {
+    name: 'a leader proposes an unused follower although a first record has come since it asked',
+    rules: missesRecords,
+    patches: [instead('actors/replica/unused-isrs.ts', 'isStillUnused', '() => true')],
+    run: races,
+  },
+  {
+    name: 'a leader asks an unused follower only once',
+    rules: ['L2', 'P19'],
+    patches: [instead('actors/replica/unused-isrs.ts', 'retryLater', '() => {}')],
+    run: races,
+  },
+  {
+    name: 'a chart sends the proposal that it takes over while the first request is open',
+    rules: missesRecords,
+    patches: [instead('actors/replica/alter-partition.ts', 'ask', 'askNow')],
+    run: { scenario: 'proposal-outlives-its-takeover' },
   },
 ]
