@@ -3,7 +3,8 @@
  * restarts, a process is paused, or a node is restarted at once. No broker may be fenced without a
  * reason.
  *
- * Times are printed, and asserted only where Kafka's own timeouts promise them.
+ * Times are only printed. The scenarios `restart-inside-grace` and
+ * `paused-nodes-are-replaced-in-time` bound them in simulated time.
  */
 import * as assert from 'uvu/assert'
 import { eventually, sleep } from '../support/hang.ts'
@@ -14,10 +15,6 @@ import { activeController, type Watch, watchFences } from './support/fences.ts'
 import { assertNothingLost, longestGap, startProducer } from './support/history.ts'
 import { topics } from './support/kafka-tools.ts'
 import { realSuite } from './support/real-suite.ts'
-
-/** Kafka's session timeout and quorum fetch timeout, plus a second for the steps after them. */
-const sessionBoundMs = 9_000 + 1_000
-const quorumBoundMs = 2_000 + 1_000
 
 const suite = realSuite('outages over NATS')
 let cluster: ProcessCluster
@@ -77,7 +74,7 @@ if (skipUnless('nats-server', 'kcat', 'java', 'kafka-jars', 'python-librdkafka')
   })
   suite.after(() => cluster.close())
 
-  test('a node that is killed and restarted at once registers before its old session ends', async () => {
+  test('a node that is killed and restarted at once registers again', async () => {
     const node = cluster.nodes.find(({ id }) => id !== activeController(watch).id)!
     const before = registrations()
     await node.kill()
@@ -90,7 +87,6 @@ if (skipUnless('nats-server', 'kcat', 'java', 'kafka-jars', 'python-librdkafka')
     )
     const tookMs = Math.round(performance.now() - killedAt)
     console.log(`registered ${tookMs} ms after kill -9, start of the process included`)
-    assert.ok(tookMs < 9_000, 'long before its old session would have ended')
     await inSync(cluster.bootstrap, 'outages', 3)
   })
 
@@ -156,7 +152,7 @@ if (skipUnless('nats-server', 'kcat', 'java', 'kafka-jars', 'python-librdkafka')
     assert.equal([...watch.fences()], before)
   })
 
-  test('a paused active controller is replaced in time, and does no harm when it returns', async () => {
+  test('a paused active controller is replaced, and does no harm when it returns', async () => {
     await create('stopped-controller', 3)
     await inSync(cluster.bootstrap, 'stopped-controller', 3)
     const producer = await producing('stopped-controller', 3, 600)
@@ -171,7 +167,6 @@ if (skipUnless('nats-server', 'kcat', 'java', 'kafka-jars', 'python-librdkafka')
     const tookMs = Math.round(performance.now() - stoppedAt)
     signal(old.id, 'SIGCONT')
     console.log(`another controller is active ${tookMs} ms after SIGSTOP`)
-    assert.ok(tookMs <= quorumBoundMs, `within the fetch timeout and a second, not ${tookMs} ms`)
     await inSync(cluster.bootstrap, 'stopped-controller', 3)
     await finished(producer, 'stopped-controller', 'controller stopped')
   })
@@ -194,8 +189,6 @@ if (skipUnless('nats-server', 'kcat', 'java', 'kafka-jars', 'python-librdkafka')
     signal(leader, 'SIGCONT')
     watch.expectFence(leader)
     console.log(`fenced ${tookMs} ms after SIGSTOP${wasActive ? ', the controller with it' : ''}`)
-    const boundMs = sessionBoundMs + (wasActive ? quorumBoundMs : 0)
-    assert.ok(tookMs <= boundMs, `within Kafka's timeouts and a second, not ${tookMs} ms`)
     await inSync(cluster.bootstrap, 'stopped-leader', 3)
     await finished(producer, 'stopped-leader', 'leader stopped')
   })
