@@ -46,6 +46,18 @@ export const unusedMutants: Mutant[] = [
     run: races,
   },
   {
+    name: 'a replica is unloaded while its proposal is open',
+    rules: [...missesRecords, 'scenario'],
+    patches: [
+      instead(
+        'actors/replica/unloading.ts',
+        'isIdle',
+        '(row, image) => original({ ...row, actor: undefined, context: { ...row.context, proposedIsr: row.context.isr } }, image)',
+      ),
+    ],
+    run: { scenario: 'idle-during-a-proposal' },
+  },
+  {
     name: 'a follower with records says that it is unused',
     rules: ['P24'],
     patches: [instead('actors/replica/hosting.ts', 'isUnusedIn', '() => true')],
