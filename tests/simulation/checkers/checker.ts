@@ -199,7 +199,7 @@ export function createChecker(cluster: SimCluster, options: CheckerOptions): Che
   )
   const partitions = checkPartitions(cluster, logs, cleanupOf)
   const logMoves = checkLogMoves(cluster, logs)
-  const deletions = checkDeletions(cluster)
+  const deletions = checkDeletions(cluster, nowMs)
   const producers = checkProducers(cluster, logs, isCompacted)
   const transactions = checkTransactions(cluster, logs)
   const transactionLogs = checkTransactionLogs(cluster, logs)

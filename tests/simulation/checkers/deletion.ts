@@ -15,15 +15,27 @@ export type DeletionChecker = {
   sometimes(): void
 }
 
-/** `unaware`: the replicas that were outside the ISR at the answer, and have not followed since. */
+/** `unaware`: the replicas that were fenced around the answer, and have not followed since. */
 type Deletion = PartitionOf & { below: number; unaware: number[] }
 
-export function checkDeletions(cluster: SimCluster): DeletionChecker {
+/** A client waits no longer for its answer. */
+const ANSWER_MS_MAX = 15_000
+
+export function checkDeletions(cluster: SimCluster, nowMs: () => number): DeletionChecker {
+  /** When the image of any node last had this broker as fenced. A leader decides by its own image. */
+  const fencedMs = new Map<number, number>()
   const known = new Map<string, Deletion>()
   const stateOf = ({ topicId, partition }: PartitionOf) =>
     cluster.newestImage()?.topicById(topicId)?.partition(partition)
   const rowAt = (id: number, of: PartitionOf) =>
     cluster.node(id).parts?.broker?.host.replicas.peek(of)
+
+  function noteFenced(): void {
+    const images = cluster.nodes.flatMap(({ parts }) => parts?.loader.image() ?? [])
+    for (const { id } of cluster.nodes) {
+      if (images.some((image) => image.brokers().get(id)?.fenced)) fencedMs.set(id, nowMs())
+    }
+  }
 
   function check(deletion: Deletion): void {
     const state = stateOf(deletion)
@@ -52,10 +64,13 @@ export function checkDeletions(cluster: SimCluster): DeletionChecker {
       const key = `${of.topicId}-${of.partition}`
       if (below <= (known.get(key)?.below ?? 0)) return
       const state = stateOf(of)
-      const unaware = state?.replicas.filter((id) => !state.isr.includes(id)) ?? []
+      noteFenced()
+      const wasFenced = (id: number) => nowMs() - (fencedMs.get(id) ?? -Infinity) < ANSWER_MS_MAX
+      const unaware = state?.replicas.filter((id) => !state.isr.includes(id) && wasFenced(id)) ?? []
       known.set(key, { ...of, below, unaware })
     },
     sometimes() {
+      noteFenced()
       for (const deletion of known.values()) check(deletion)
     },
   }
