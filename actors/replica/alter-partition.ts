@@ -169,6 +169,8 @@ export function createAlterPartitions(ports: Ports) {
   ): Promise<Answer[]> {
     const results = createPartitionMap<PartitionResult>()
     let missing: ErrorName = 'NETWORK_EXCEPTION'
+    // The broker may have stopped while this request waited for the one before it.
+    if (stopped) return proposals.map((proposal) => answerTo(proposal, undefined, missing))
     try {
       const topics = byTopic(proposals, requestedChange)
       const request = { brokerId: nodeId, brokerEpoch: brokerEpoch(), topics }
