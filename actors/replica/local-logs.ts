@@ -100,7 +100,9 @@ export function createLocalLogs({ nodeId, store, log, settingsOf, wishes }: Port
     open(assigned: Assigned): Opened {
       const { topic, partition, topicId, directoryId, state } = assigned
       const isLastInSync = isAwaited(state, nodeId)
-      if (findOwn(assigned)?.isFuture && !isLastInSync) store.promote(assigned)
+      // The controller knows a working directory, so it would elect no other replica uncleanly.
+      const mayLackRecords = !isLastInSync || settingsOf(topic).mayElectUncleanly
+      if (findOwn(assigned)?.isFuture && mayLackRecords) store.promote(assigned)
       const own = store.get(assigned)
       if (own?.isFuture) {
         log.error(

@@ -1,10 +1,10 @@
 /** The configuration of a topic's replicas: the topic's own values, then the node's. */
 import type { Config } from '../config/config.ts'
-import { effectiveTopicConfig, topicInt } from '../config/topic-config.ts'
+import { effectiveTopicConfig, topicBool, topicInt } from '../config/topic-config.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import type { LogConfig } from '../ports/partition-log.ts'
 
-export type TopicSettings = { log: LogConfig; minIsr: number }
+export type TopicSettings = { log: LogConfig; minIsr: number; mayElectUncleanly: boolean }
 
 /**
  * Returns the current configuration. The last result is cached, since the partitions of a topic
@@ -19,7 +19,8 @@ export function topicSettings(config: Config, image: () => MetadataImage) {
       const overrides = image().configs({ type: 'topic', name: topic })
       const log = effectiveTopicConfig(config, overrides)
       const minIsr = topicInt(config, overrides, 'min.insync.replicas')
-      known = { topic, offset, settings: { log, minIsr } }
+      const mayElectUncleanly = topicBool(config, overrides, 'unclean.leader.election.enable')
+      known = { topic, offset, settings: { log, minIsr, mayElectUncleanly } }
     }
     return known.settings
   }

@@ -58,6 +58,7 @@ export function takeOver(logs: StoredLogs, copy: StoredLog) {
     fieldsOf(copy),
     'the log of a replica that was moving is gone; its copy takes over',
   )
+  copy.future?.drop()
   logs.byName.delete(copy.name)
   promote(logs, copy)
 }

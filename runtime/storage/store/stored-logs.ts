@@ -42,7 +42,7 @@ export type StoredLog = Log &
     highWatermark: number | undefined
     /** The text for the list of logs. undefined until the folder is durable. */
     listed: string | undefined
-    /** It is the copy of a log that moves. `byName` never has it. */
+    /** It is the copy of a log that moves. `byName` has it only while that log may be offline. */
     readonly isFuture: boolean
   }
 

@@ -1,4 +1,3 @@
-import { DiskError } from '../world/disk.ts'
 import type { Scenario } from '../world/harness.ts'
 import { mover, movingScript } from '../world/log-move-setup.ts'
 
@@ -10,22 +9,13 @@ export const scenario: Scenario = {
     'not take over.',
   script: movingScript(404, [1]),
   async play(harness) {
-    const { node, ...replica } = mover(harness)
+    const replica = mover(harness)
     await replica.send('a')
     await replica.move(1)
     await replica.moveUntilAssigned(2)
     replica.fail(2)
     await replica.send('only in the old directory')
-    harness.cluster.kill(node)
-
-    const { path: source } = node.directories[1]!
-    node.disk.faults.check = (_, path) => {
-      if (!path.startsWith(source)) return
-      node.offline.add(source)
-      throw new DiskError('EIO', path)
-    }
-    replica.deliverAll()
-    await replica.restart()
+    await replica.restartWithout(1)
     await harness.pass(3_000)
     harness.require(replica.log() === undefined, 'the replica is offline')
 

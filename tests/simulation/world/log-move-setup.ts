@@ -86,6 +86,18 @@ export function mover(harness: Harness, topic = 'first') {
         throw new DiskError('EIO', path)
       }
     },
+    /** Kills the broker, and starts it while this directory is unreadable, until `repair`. */
+    restartWithout(directory: number) {
+      const { path: failing } = node.directories[directory]!
+      harness.cluster.kill(node)
+      node.disk.faults.check = (_, path) => {
+        if (!path.startsWith(failing)) return
+        node.offline.add(failing)
+        throw new DiskError('EIO', path)
+      }
+      harness.intercept(() => false)
+      return restart()
+    },
     repair() {
       harness.cluster.kill(node)
       node.disk.faults.check = calmCheck

@@ -271,6 +271,27 @@ for (const way of ['repaired', 'removed from log.dirs', 'not needed'] as const) 
   })
 }
 
+test('a copy that takes over deletes the copy of an earlier move', async () => {
+  const storage = simulatedStorage(seededRandom(1), logConfig, ['/meta', '/old', '/a', '/b'])
+  let store = await storage.start()
+  const [, old, a, b] = store.directories().map(({ id }) => id)
+  async function restartWithout(failing: string, assigned: string) {
+    await storage.kill()
+    storage.disk.faults.check = (_, path) => {
+      if (path.startsWith(failing)) throw new DiskError('EIO', path)
+    }
+    store = await storage.start()
+    store.settleCopies(() => assigned)
+  }
+  append(store.create(of, topicId, logConfig, old), keyed('key'))
+  store.createFuture(of, b!, true).copy(1e6)
+  await restartWithout('/b', old!)
+  store.createFuture(of, a!, true).copy(1e6)
+  await restartWithout('/old', a!)
+  store.promote(of)
+  assert.not.match(storage.disk.names('/b').join(), '-future')
+})
+
 test('a copy is deleted with its log, also if the topic was deleted while the node was down', async () => {
   const { storage, store, target, restart, names } = await begin()
   store.createFuture(of, target, false)
