@@ -1,6 +1,6 @@
 /** Waits for something that a test expects, and reports the actual state at the timeout. */
 import * as v from 'valibot'
-import { check, milliseconds, numeral, type OptionsOf } from '../../../config/shape.ts'
+import { INT32_MAX, milliseconds, numeral, type OptionsOf, shown } from '../../../config/shape.ts'
 import { systemClock } from '../../../system/clock.ts'
 import { printable } from '../../../system/printable.ts'
 import { UserError } from '../../../system/user-error.ts'
@@ -22,9 +22,11 @@ const WARN_AFTER_MS = 4_000
 
 /** A slow machine needs more time for all waits at once. @throws UserError */
 function defaultMs(): number {
-  const given = process.env['SAMSA_WAIT_TIMEOUT_MS'] || DEFAULT_MS
-  check(numeral(milliseconds()), given, 'SAMSA_WAIT_TIMEOUT_MS')
-  return given
+  const given = process.env['SAMSA_WAIT_TIMEOUT_MS'] || String(DEFAULT_MS)
+  if (/^[1-9]\d*$/.test(given) && Number(given) <= INT32_MAX) return Number(given)
+  throw new UserError(
+    `SAMSA_WAIT_TIMEOUT_MS is ${shown(given)}; give milliseconds from 1 to ${INT32_MAX}`,
+  )
 }
 
 /** `closed` settles when the cluster is closed, so that nothing more can come. */

@@ -32,9 +32,11 @@ test('the environment sets the limit of waits that have none', async () => {
     assert.rejects(withTimeout(never, String), /waited 0.002 s/),
     assert.rejects(withTimeout(never, String, { timeoutMs: 3 }), /waited 0.003 s/),
   ]
-  for (const wrong of ['30s', '-1', '1e10']) {
+  for (const wrong of ['30s', '0', '-1', '3000000000']) {
     process.env['SAMSA_WAIT_TIMEOUT_MS'] = wrong
-    waits.push(assert.rejects(withTimeout(never, String), /SAMSA_WAIT_TIMEOUT_MS.*from 0 to/))
+    waits.push(
+      assert.rejects(withTimeout(never, String), /SAMSA_WAIT_TIMEOUT_MS.*milliseconds from 1/),
+    )
   }
   process.env['SAMSA_WAIT_TIMEOUT_MS'] = before
   await Promise.all(waits)
