@@ -1,6 +1,8 @@
 /** The command line of `npm run simulate`. */
-import { existsSync, readdirSync } from 'node:fs'
+import { readdirSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
+import { join, normalize, sep } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { Command, InvalidArgumentError, Option } from 'commander'
 import type { DrawOptions, FaultRates } from '../draw/draw.ts'
 import { faultNames } from '../draw/faults.ts'
@@ -133,11 +135,19 @@ function workload(text: string): WorkloadName[] {
 
 /** A misspelt path would otherwise show only after the run, as an empty table. */
 function sourcePaths(text: string): string[] {
-  return text.split(',').map((path) => {
-    const [, folder = '', name = ''] = /^(.*\/)?(.*)$/.exec(path) ?? []
-    const url = new URL(`../../../${folder}`, import.meta.url)
-    if (existsSync(url) && readdirSync(url).some((each) => each.startsWith(name))) return path
-    throw new InvalidArgumentError(`No path in the repository begins with ${path}.`)
+  const root = fileURLToPath(new URL('../../..', import.meta.url))
+  const sources = ['actors', 'machines', 'runtime', 'transport', 'tests/simulation'].flatMap(
+    (folder) =>
+      readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' }).map((name) =>
+        join(folder, name),
+      ),
+  )
+  return text.split(',').map((given) => {
+    const path = normalize(given.startsWith(root) ? given.slice(root.length) : given)
+    if (sources.some((file) => file.startsWith(path))) return path.replaceAll(sep, '/')
+    throw new InvalidArgumentError(
+      `No source of the simulation begins with "${given}". Give paths from the root of the repository.`,
+    )
   })
 }
 
@@ -231,7 +241,7 @@ export function parseOptions(argv: readonly string[]): Options {
     .addOption(
       new Option(
         '--branches <path,...>',
-        'end with a table of how many seeds ran each branch, in the files whose paths begin like this',
+        'end with a table of how many seeds ran each branch, in the files whose paths begin like this; only with seeds, and not with --trace',
       )
         .argParser(sourcePaths)
         .conflicts(['trace', 'scenario', 'script', 'shrink']),
