@@ -25,7 +25,8 @@ test('a process that dies after its tests counts as a failure', () => {
 })
 
 test('a process without any output counts as a failure', () => {
-  assert.equal(ended(''), { passed: 0, failed: 1, skipped: 0, why: 'ran no tests' })
+  const why = 'ran no tests; a suite uses uvu, and ends with test.run()'
+  assert.equal(ended(''), { passed: 0, failed: 1, skipped: 0, why })
 })
 
 test('a process that hangs counts as a failure', () => {

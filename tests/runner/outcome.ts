@@ -6,6 +6,8 @@ export type Ended = { output: string; code: number | null; timedOut: boolean; st
 
 const HUNG = 'the hang limit of a suite ended it'
 
+const NO_TESTS = 'ran no tests; a suite uses uvu, and ends with test.run()'
+
 const count = (output: string, label: string): number =>
   [...output.matchAll(new RegExp(`^ {2}${label}: +(\\d+)`, 'gm'))].reduce(
     (sum, [, digits]) => sum + Number(digits),
@@ -30,7 +32,7 @@ export function outcomeOf({ output, code, timedOut, strict }: Ended): Outcome {
   if (timedOut) return broken(HUNG)
   if (code !== 0 && outcome.failed === 0) return broken(`ended with code ${code}`)
   if (total === 0 && skipped === 0) {
-    return /^LATER /m.test(text) ? { ...outcome, why: 'left to test:all' } : broken('ran no tests')
+    return /^LATER /m.test(text) ? { ...outcome, why: 'left to test:all' } : broken(NO_TESTS)
   }
   if (strict && skipped > 0) {
     return {

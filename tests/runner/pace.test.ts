@@ -15,19 +15,23 @@ const sources = ['unit', 'real', 'charts', 'support']
   .map((file) => ({ file, text: readFileSync(join(root, file), 'utf8') }))
 
 const rules: Record<string, RegExp> = {
-  'a child gets the code of `bundle`, and does not compile the sources': /'--import',\s+'tsx/,
+  'a child gets the code of `bundle`, and does not compile the sources':
+    /'--import',\s+'tsx|'npx',\s+\['tsx'/,
   'a wait uses `until`, `eventually` or `within`, and has no deadline of its own':
-    /deadline = (Date|performance)\.now|while \(.*\) await sleep\(\d+\)/,
+    /deadline = (Date|performance)\.now|while \(.*(Date|performance)\.now\(\) - \w+ <.*\{$|while \(.*\) await sleep\(\d+\)/m,
   'a child is ended by `run`, `runSync` or `endOf`, and has no limit of its own':
     /setTimeout\(.*\.kill\(|(spawn|exec)\w*\([^)]*\btimeout: \d/,
-  'a wait of the kit has no long limit of its own': /\.(until\.\w+|used)\(.*timeoutMs: \d+_000/,
+  'a wait of the kit has no long limit of its own': /\.(until\.\w+|used)\(.*timeoutMs: \d+_?000/,
   'KafkaJS comes from tests/support/patient/':
     /^import \{[^}]*(?<!type )\bKafka\b[^}]*\} from 'kafkajs'/m,
 }
 
 for (const [rule, breach] of Object.entries(rules)) {
   test(rule, () => {
-    const found = sources.filter(({ text }) => breach.test(text)).map(({ file }) => file)
+    const found = sources.flatMap(({ file, text }) => {
+      const match = breach.exec(text)
+      return match ? `${file}:${text.slice(0, match.index).split('\n').length}: ${match[0]}` : []
+    })
     assert.equal(found, [])
   })
 }

@@ -3,8 +3,16 @@
  * hang, so it is far above what any step needs on a slow and busy machine.
  */
 
+const seconds = process.env['SAMSA_HANG_SECONDS'] || '600'
+if (!/^[1-9]\d{0,5}$/.test(seconds)) {
+  console.error(
+    `SAMSA_HANG_SECONDS is ${JSON.stringify(seconds)}; give a whole number from 1 to 999999`,
+  )
+  process.exit(2)
+}
+
 /** `SAMSA_HANG_SECONDS=20 npm test -- WORD` shows sooner where a broken test hangs. */
-export const HANG_MS = 1_000 * (Number(process.env['SAMSA_HANG_SECONDS']) || 600)
+export const HANG_MS = 1_000 * Number(seconds)
 
 /** The limit of a whole suite, which has many waits. It also ends a wait that has no limit. */
 export const SUITE_HANG_MS = 3_600_000
@@ -39,11 +47,11 @@ export async function within<T>(what: string | (() => string), promise: Promise<
 type Found<T> = T | false | undefined
 
 /**
- * Repeats `look` until it finds something, and returns that. An error of `look` ends the wait.
+ * Repeats `look` until it returns something but false or undefined, and returns that. An error of `look` ends the wait.
  *
  * @param what for the error; by default the source text of `look`
  */
-export async function until<T>(
+export async function until<T extends NonNullable<unknown>>(
   look: () => Found<T> | Promise<Found<T>>,
   what: string | (() => string) = String(look),
 ): Promise<T> {
