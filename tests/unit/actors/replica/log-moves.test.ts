@@ -4,6 +4,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { alterReplicaLogDirs } from '../../../../actors/apis/34-alter-replica-log-dirs.ts'
 import { describeLogDirs } from '../../../../actors/apis/35-describe-log-dirs.ts'
+import { UNASSIGNED_DIRECTORY } from '../../../../actors/metadata/directory-ids.ts'
 import { errorName } from '../../../../transport/protocol/errors.ts'
 import { AlterReplicaLogDirs } from '../../../../transport/schemas/34-alter-replica-log-dirs.ts'
 import { DescribeLogDirs } from '../../../../transport/schemas/35-describe-log-dirs.ts'
@@ -125,6 +126,17 @@ test("a request gets Kafka's errors", () =>
     }, 'the directory has failed')
     assert.equal([await move(spare), await move(own)], ['KAFKA_STORAGE_ERROR', 'NONE'])
   }))
+
+test('an unloaded replica is described although the controller knows no directory for it', () =>
+  withBroker(
+    async ({ rig, described, create }) => {
+      const topicId = await create(0)
+      rig.apply(change(topicId, 0, { directories: [UNASSIGNED_DIRECTORY] }))
+      assert.equal(await described(), ['own'])
+      assert.equal([...rig.node(1).broker.host.replicas.rows()], [])
+    },
+    { 'replica.unused.loaded.max': '0' },
+  ))
 
 for (const loadedMax of ['500', '0']) {
   const properties = { 'replica.unused.loaded.max': loadedMax }

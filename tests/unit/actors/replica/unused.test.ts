@@ -1,4 +1,5 @@
 /** Replicas without records behave alike, whether their broker has loaded them or not. */
+import { writeFileSync } from 'node:fs'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { listOffsets } from '../../../../actors/apis/02-list-offsets.ts'
@@ -9,7 +10,7 @@ import { ListOffsets } from '../../../../transport/schemas/02-list-offsets.ts'
 import { OffsetForLeaderEpoch } from '../../../../transport/schemas/23-offset-for-leader-epoch.ts'
 import { DescribeProducers } from '../../../../transport/schemas/61-describe-producers.ts'
 import { change } from './changes.ts'
-import { fetchedPartition, fetchFrom } from './clients.ts'
+import { fetchedPartition, fetchFrom, produceTo } from './clients.ts'
 import { deleteBefore, endsAt, of, produced, rowAt, soFar } from './orders.ts'
 import { batchOf, type Rig, withBrokers } from './rig.ts'
 
@@ -85,6 +86,46 @@ test('a waiting consumer keeps the leader loaded, and gets the first record', as
     assert.equal(endsAt(rig, [1, 2, 3]), [1, 1, 1])
   }
   await withBrokers([1, 2, 3], scenario, keeping(0))
+})
+
+test('a share partition keeps its replica loaded', async () => {
+  const scenario = async (rig: Rig) => {
+    rig.createTopic('orders')
+    const shares = new Set([{ wake() {} }])
+    rowAt(rig, 1).sharePartitions = shares
+    await rig.clock.advance(20_000)
+    assert.equal(loaded(rig), [1])
+    shares.clear()
+    await rig.clock.advance(20_000)
+    assert.equal(loaded(rig), [0])
+  }
+  await withBrokers([1], scenario, keeping(0))
+})
+
+test('a start keeps the row that a request has loaded after a directory failed', async () => {
+  await withBrokers([], async (rig) => {
+    await rig.start(1, {}, 'both')
+    await rig.clock.advance(500)
+    const topics = ['first', 'second', 'third']
+    const ids = topics.map((topic) => rig.createTopic(topic, { replicas: [[1]] }))
+    for (const topic of topics) await produceTo(rig, 1, topic, batchOf(['a']))
+    rig.node(1).kill()
+    const slowly = { ...keeping(0), 'internal.slice.partitions': '1' }
+    const { store, broker, folder } = await rig.start(1, slowly, 'both')
+    assert.equal(loaded(rig), [1])
+    writeFileSync(`${folder}/other-0`, 'a file has the name of the folder')
+    const first = store.get({ topic: 'first', partition: 0 })!
+    const other = { topic: 'other', partition: 0 }
+    const log = store.create(other, ids[0]!, first.config(), first.directoryId)
+    assert.throws(() => log.appendAsFollower(batchOf(['a'], { leaderEpoch: 0 }), 0))
+    const findAll = () => ids.map((topicId) => broker.host.replicas.find({ topicId, partition: 0 }))
+    const found = findAll()
+    await rig.clock.advance(500)
+    assert.equal(
+      findAll().map((row, index) => [row?.role, row === found[index]]),
+      topics.map(() => ['offline', true]),
+    )
+  })
 })
 
 test('a replica with records leaves its place to another unused one', async () => {
