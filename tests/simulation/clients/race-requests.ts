@@ -7,10 +7,14 @@ import { encodeBatch } from '../../../transport/records/records.ts'
 import { Produce } from '../../../transport/schemas/00-produce.ts'
 import { Fetch } from '../../../transport/schemas/01-fetch.ts'
 import { ListOffsets } from '../../../transport/schemas/02-list-offsets.ts'
+import { CreateTopics } from '../../../transport/schemas/19-create-topics.ts'
 import { DeleteRecords } from '../../../transport/schemas/21-delete-records.ts'
+import { AlterReplicaLogDirs } from '../../../transport/schemas/34-alter-replica-log-dirs.ts'
 import { DescribeLogDirs } from '../../../transport/schemas/35-describe-log-dirs.ts'
+import { IncrementalAlterConfigs } from '../../../transport/schemas/44-incremental-alter-configs.ts'
 import type { PartitionOf } from '../checkers/logs.ts'
 import { must } from '../checkers/violation.ts'
+import type { SimNode } from '../world/cluster.ts'
 import type { RaceRequest } from '../world/race.ts'
 import { SPARE, SPARSE } from '../world/script.ts'
 import type { World } from '../world/world.ts'
@@ -32,6 +36,8 @@ type Request = (scene: Scene, client: Client, nodeId: number) => unknown
 
 const timeoutMs = 5_000
 const LATEST = -1
+const BROKER = 4
+const SET = 0
 /** The spare topic begins with this many partitions, and grows by as many. */
 const SPARE_STEP = 3
 
@@ -132,6 +138,16 @@ export function createRaceRequests(world: World, { admin, follow }: RacePorts) {
       Promise.all([listOffsets(of, client, nodeId), describeLogDirs(of, client, nodeId)]),
     moveLog: ({ of }, client, node) =>
       moveLog(client, cluster, { ...of, node, directory: client.random.below(6) }),
+    async moveOthers({ of }, client, node) {
+      const partitions = cluster.newestImage()?.topicById(of.topicId)?.partitionCount() ?? 0
+      const others = Array.from({ length: partitions }, (_, partition) => ({ ...of, partition }))
+      const moveOne = (other: PartitionOf) =>
+        moveLog(client, cluster, { ...other, node, directory: client.random.below(6) })
+      await Promise.all(others.filter(({ partition }) => partition !== of.partition).map(moveOne))
+    },
+    moveWrongly: ({ of }, client, nodeId) => moveWrongly(of, client, cluster.node(nodeId)),
+    cordon: (_, client, nodeId) => cordon(client, cluster.node(nodeId)),
+    createSingle: (_, client, nodeId) => createSingle(client, nodeId),
     deleteRecords({ of }, client, nodeId) {
       const topics = [{ name: of.topic, partitions: [{ partitionIndex: of.partition, offset: 0 }] }]
       return client.request(client.addressOf(nodeId), DeleteRecords, 2, { topics, timeoutMs })
@@ -167,4 +183,33 @@ export function createRaceRequests(world: World, { admin, follow }: RacePorts) {
   }
 
   return { perform, renewSpare, inFlight: () => inFlight }
+}
+
+async function moveWrongly(of: PartitionOf, client: Client, { address, directory }: SimNode) {
+  const [path, name] = client.random.pick([
+    ['/elsewhere', of.topic],
+    [directory, 'x'.repeat(249)],
+  ] as const)
+  const dirs = [{ path, topics: [{ name, partitions: [of.partition] }] }]
+  const { results } = await client.request(address, AlterReplicaLogDirs, 2, { dirs })
+  const isRefused = results[0]!.partitions[0]!.errorCode !== errorCodes.NONE
+  must(isRefused, 'P24', 'an impossible move is refused', () => ({ path, name }))
+}
+
+/** The broker keeps a directory for new replicas, so nobody needs to lift the cordon. */
+async function cordon(client: Client, { id, address, directories }: SimNode) {
+  if (directories.length < 2) return
+  const { path } = client.random.pick(directories)
+  const configs = [{ name: 'cordoned.log.dirs', configOperation: SET, value: path }]
+  await client.request(address, IncrementalAlterConfigs, 1, {
+    resources: [{ resourceType: BROKER, resourceName: String(id), configs }],
+    validateOnly: false,
+  })
+}
+
+function createSingle(client: Client, nodeId: number) {
+  const assignments = [0, 1, 2].map((partitionIndex) => ({ partitionIndex, brokerIds: [nodeId] }))
+  const topic = { name: `single-${nodeId}`, numPartitions: -1, replicationFactor: -1, assignments }
+  const request = { topics: [{ ...topic, configs: [] }], timeoutMs, validateOnly: false }
+  return client.request(client.addressOf(nodeId), CreateTopics, 7, request)
 }

@@ -89,6 +89,7 @@ const requests: readonly RaceRequest[] = [
   'subscribe',
   'look',
   'moveLog',
+  'moveWrongly',
   'deleteRecords',
   'configure',
   'elect',
@@ -227,27 +228,62 @@ const stories: readonly Story[] = [
   ({ ask, someMs, anyBroker }, random) => {
     const node = anyBroker()
     const during = ['look', 'fetch', 'moveLog', 'recreate'] as const
+    // A deletion takes several round trips. With these pauses, each slice lasts for one of them.
+    const pauses = [0, 41, 62, 83].map(
+      (at): RaceStep => ({ at, do: 'pause', node, forMs: at === 0 ? 40 : 20 }),
+    )
     return {
       before: [ask('write'), { at: 50, do: 'kill', node, forMs: someMs() }],
       moment: 'starting',
-      after: during.filter(() => random.chance(0.5)).map((what) => ask(what, 0, node)),
+      after: [
+        ...during.filter(() => random.chance(0.6)).map((what) => ask(what, 0, node)),
+        ...pauses,
+      ],
     }
   },
-  // A directory fails, and the controller learns that late.
-  ({ ask, late, someMs, soonMs }) => {
-    const error = { directory: -1, operation: 'write', code: 'EIO', share: 0 } as const
-    const during = ['look', 'moveLog', 'fetch', 'look'] as const
+  // A directory fails, and the controller learns that late. It may not know of some moves either.
+  ({ ask, late, someMs, soonMs }, random) => {
+    const during = ['look', 'moveLog', 'fetch', 'look', 'moveOthers'] as const
+    const moves = [late('leader', 'AssignReplicasToDirs', 500 + someMs()), ask('moveOthers')]
     return {
       before: [
+        ...(random.chance(0.5) ? moves : [ask('cordon')]),
         late('leader', 'BrokerHeartbeat'),
-        { at: 0, do: 'diskError', node: 'leader', ...error, forMs: 1_000 + someMs() },
-        ask('write', 1),
+        failing('write', random.pick([0, 30]), 1_000 + someMs()),
+        ask('write', 31),
       ],
       moment: 'offline',
       after: during.map((what) => ask(what, soonMs())),
     }
   },
+  // A broker starts without one of its directories, in which some partitions have their only replica.
+  ({ ask, someMs }) => ({
+    before: [
+      ask('createSingle'),
+      ask('cordon'),
+      { at: 100, do: 'kill', node: 'leader', forMs: 100 },
+      failing('read', 101, 6_000 + someMs()),
+    ],
+    moment: 'starting',
+    after: [ask('moveOthers', 300), ask('look', 300)],
+  }),
+  // The follower misses so much metadata that it may learn of a deletion from a snapshot.
+  ({ ask, late, someMs }) => ({
+    before: [ask('write')],
+    moment: 'StartFetching',
+    after: [
+      late('follower', 'Fetch.metadata', 2_500 + someMs()),
+      ask('configure'),
+      ...Array.from({ length: 8 }, () => ask('recreate', 20)),
+    ],
+  }),
 ]
+
+/** The leader's directory with the partition fails. */
+function failing(operation: 'read' | 'write', at: number, forMs: number): RaceStep {
+  const error = { directory: -1, operation, code: 'EIO', share: 0 } as const
+  return { at, do: 'diskError', node: 'leader', ...error, forMs }
+}
 
 function drawRace(random: SeededRandom): Omit<Race, 'do'> {
   const steps = drawSteps(random)

@@ -14,6 +14,14 @@ export type RaceRequest =
   /** ListOffsets and DescribeLogDirs, which load nothing. */
   | 'look'
   | 'moveLog'
+  /** Moves each other partition of the topic to some log directory. */
+  | 'moveOthers'
+  /** Names a path that is no log directory, or a topic whose name is too long for a move. */
+  | 'moveWrongly'
+  /** Cordons one of several log directories, in place of any other. */
+  | 'cordon'
+  /** Creates a topic whose only replicas are on this broker. It never gets records. */
+  | 'createSingle'
   | 'deleteRecords'
   | 'configure'
   /** Makes the follower the preferred leader, and elects it. */
