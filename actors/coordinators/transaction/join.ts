@@ -72,7 +72,9 @@ async function ask(host: Joiner, join: Join): Promise<ErrorName[]> {
         .find(({ name }) => name === topic)
         ?.resultsByPartition.find(({ partitionIndex }) => partitionIndex === partition)
       if (result !== undefined) return errorName(result.partitionErrorCode)
-      return errorCode === 0 ? 'UNKNOWN_SERVER_ERROR' : errorName(errorCode)
+      const error = errorCode === 0 ? 'UNKNOWN_SERVER_ERROR' : errorName(errorCode)
+      // This broker lacks the right, not the producer. Kafka answers the same.
+      return error === 'CLUSTER_AUTHORIZATION_FAILED' ? 'INVALID_TXN_STATE' : error
     })
   } catch (why) {
     if (why instanceof LinkError) return all('COORDINATOR_NOT_AVAILABLE')

@@ -104,6 +104,20 @@ test('without a coordinator, producers get an error that they retry', async () =
   }
 })
 
+test('no batch is let through if the coordinator refuses the whole request or omits its partition', async () => {
+  const cases = [
+    ['CLUSTER_AUTHORIZATION_FAILED', 'INVALID_TXN_STATE'],
+    ['NONE', 'UNKNOWN_SERVER_ERROR'],
+  ] as const
+  for (const [error, expected] of cases) {
+    const askBroker = async () => ({ errorCode: errorCodes[error], resultsByTransaction: [] })
+    const host = Object.assign(leader(() => 'NONE').host, { askBroker })
+    const appending = [{ partition: partitionOf(0), records }]
+    const asking = permissions(host, { transactionalId: 't', verifyOnly: true }, appending)
+    assert.equal(await errorsOf(asking), [[0, expected]])
+  }
+})
+
 test('a partition that was not led during the verification is refused', async () => {
   const { host, asked } = leader(() => 'NONE')
   const appending = [partitionOf(0), partitionOf(1, 'follower')].map((partition) => ({
