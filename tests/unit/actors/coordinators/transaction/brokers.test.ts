@@ -398,6 +398,21 @@ test('a marker of an older coordinator or epoch is refused', () =>
     assert.is(await mark(2, 2), 'TRANSACTION_COORDINATOR_FENCED')
   }))
 
+test('the last result of a producer names the partitions of all its markers in a request', () =>
+  scenario(2, async (rig) => {
+    const { producerId } = await begin(rig)
+    const markers = [0, 1].map((partition) => ({
+      ...{ producerId, producerEpoch: 1, coordinatorEpoch: 3 },
+      ...{ transactionResult: false, transactionVersion: 2 },
+      topics: [{ name: 'orders', partitionIndexes: [partition] }],
+    }))
+    const answer = await soon(rig, rig.ask(1, writeTxnMarkers, WriteTxnMarkers, 2, { markers }))
+    const named = answer!.markers.map(({ topics }) =>
+      topics.flatMap(({ partitions }) => partitions.map((one) => one.partitionIndex)),
+    )
+    assert.equal(named, [[0], [1, 0]])
+  }))
+
 test('transactions are described and listed', () =>
   scenario(2, async (rig) => {
     const describe = async (id: string) => {

@@ -310,7 +310,8 @@ test('ids that nobody uses for a week get a tombstone', async () => {
 })
 
 test('an id that is used while others expire stays', async () => {
-  const names = Array.from({ length: 150 }, (_, i) => `producer ${i}`)
+  // The second batch has only the last id, so nothing is left of it.
+  const names = Array.from({ length: 101 }, (_, i) => `producer ${i}`)
   const last = { ...anew, transactionalId: names.at(-1)! }
   const expiry = { 'transactional.id.expiration.ms': 1_000 }
   const { on, it } = await coordinated(expiry)
@@ -328,7 +329,7 @@ test('an id that is used while others expire stays', async () => {
   }
   await on.clock.advance(3_600_000)
   assert.equal(it.failures, [])
-  assert.equal((await used) as Producer, { producerId: 1_149, producerEpoch: 1 })
+  assert.equal((await used) as Producer, { producerId: 1_100, producerEpoch: 1 })
   assert.equal(
     it.list().map((one) => one.transactionalId),
     [last.transactionalId],
