@@ -13,6 +13,7 @@ import { Violation } from '../checkers/violation.ts'
 import { type Denial, SUSPECT } from '../world/script.ts'
 import type { World } from '../world/world.ts'
 import { createTopic, NoAnswerError } from './client.ts'
+import { addAsImpostor } from './transaction-mistakes.ts'
 import type { TransactionProtocol } from './transaction-requests.ts'
 import {
   createTransactionalProducer,
@@ -108,6 +109,7 @@ export function createDeniedTransactor(world: World): DeniedTransactor {
         .sleep(afterMs)
         .then(() => answered(admin.request(admin.anyAddress(), CreateAcls, 3, { creations }))),
     ])
+    await addAsImpostor(client, SUSPECT, SUSPECT)
     await recover(protocol)
     isBusy = false
   }

@@ -65,31 +65,50 @@ const timeoutMs = 5_000
 /** Sends some wrong requests, one after the other. @returns whether all were answered */
 export async function makeMistakes(standing: Standing, count: number): Promise<boolean> {
   const { client, transactionalId, self } = standing
-  const kinds = [asAnother, asAnother, malformed, outOfTurn, inGroup]
+  const kinds = [asAnother, asAnother, malformed, outOfTurn, inGroup, inGroup]
     .map((kind) => kind(standing))
     .filter(({ length }) => length > 0)
   for (let made = 0; made < count; made++) {
-    const { what, errors, send } = client.random.pick(client.random.pick(kinds))
-    try {
-      const error = errorName(await send())
-      must(
-        errors.includes(error) || isRetriable(error),
-        'T11',
-        'a wrong request is refused',
-        () => ({
-          what,
-          error,
-          errors,
-          transactionalId,
-          self,
-        }),
-      )
-    } catch (why) {
-      if (!(why instanceof NoAnswerError)) throw why
-      return false
-    }
+    const one = client.random.pick(client.random.pick(kinds))
+    if (!(await make(one, { transactionalId, self }))) return false
   }
   return true
+}
+
+/** @returns whether it was answered */
+async function make({ what, errors, send }: Mistake, sender: object): Promise<boolean> {
+  try {
+    const error = errorName(await send())
+    const details = () => ({ what, error, errors, ...sender })
+    must(errors.includes(error) || isRetriable(error), 'T11', 'a wrong request is refused', details)
+    return true
+  } catch (why) {
+    if (!(why instanceof NoAnswerError)) throw why
+    return false
+  }
+}
+
+/** No coordinator has given out this producer id. */
+const impostor: ProducerName = { producerId: 5 * far, producerEpoch: 0 }
+
+/** A producer writes before anyone has looked for a coordinator, so `__transaction_state` may not exist yet. */
+export function produceTooEarly(client: Client, leader: string, topic: string): Promise<boolean> {
+  const ask = transactionRequests(client, 'early', 'classic')
+  const batch = { topic, partition: 0, baseSequence: 0, values: ['mistake'] }
+  const send = async () => (await ask.produce(leader, impostor, batch)).error
+  return make(mistake('a batch before InitProducerId', 'INVALID_PRODUCER_ID_MAPPING', send), {})
+}
+
+/** Adds a partition to a transaction of an id that may be denied. */
+export function addAsImpostor(client: Client, id: string, topic: string): Promise<boolean> {
+  const ask = transactionRequests(client, id, 'classic')
+  const errors: ErrorName[] = [
+    'TRANSACTIONAL_ID_AUTHORIZATION_FAILED',
+    'TOPIC_AUTHORIZATION_FAILED',
+    'INVALID_PRODUCER_ID_MAPPING',
+  ]
+  const send = () => ask.addPartitions(client.anyAddress(), impostor, topic, [0])
+  return make({ what: 'AddPartitionsToTxn after a denial', errors, send }, { id })
 }
 
 const requestsOf = ({ client, protocol }: Standing, transactionalId: string) =>
@@ -262,7 +281,9 @@ function inGroup(standing: Standing): Mistake[] {
   if (member === undefined) return mistakes
   const generationId = client.random.pick([0, 20_000])
   const stale = { member: { ...member, generationId } }
-  return [...mistakes, commit('a wrong generation', [...unknown, 'STALE_MEMBER_EPOCH'], stale)]
+  const wrong = commit('a wrong generation', [...unknown, 'STALE_MEMBER_EPOCH'], stale)
+  // Few transactions have both offsets and a member.
+  return client.random.chance(0.7) ? [wrong] : mistakes
 }
 
 /** A group that does not exist, in the same of the two partitions of offsets. */

@@ -17,6 +17,7 @@ import { createDeniedTransactor, type DeniedTransactor } from './denied-transact
 import { groupRequests } from './group-requests.ts'
 import { takeProducerIds } from './raw-produce.ts'
 import { startTransactionMember, type TransactionMember } from './transaction-member.ts'
+import { produceTooEarly } from './transaction-mistakes.ts'
 import {
   createTransactionalProducer,
   type PlannedTransaction,
@@ -223,6 +224,9 @@ export function createTransactions(
       partitions = all
       if (transactors.length === 0) return
       for (const partition of partitions) consumer.read(partition)
+      const early = client('early producer')
+      const leader = cluster.newestImage()?.topicByName(topic)?.partition(0)?.leader ?? -1
+      if (leader >= 0) produceTooEarly(early, early.addressOf(leader), topic).catch(fail)
       for (const transactor of transactors) {
         const { name, changesId, isWorn, member } = transactor
         if (changesId !== true) watchOffsets(transactor).catch(fail)

@@ -19,6 +19,8 @@ export type Draw = {
   random: SeededRandom
 }
 
+export const tellers = ['teller-0', 'teller-1'] as const
+
 export const upTo = (length: number, from = 0) => Array.from({ length }, (_, index) => from + index)
 
 /** The only replica of a partition is away for so long that open transactions end meanwhile. */
@@ -137,7 +139,7 @@ export function drawMoves(
       actions.push(lateMarkers(place.partition, electedAt - round(random.between(200, 700)), 1_900))
       continue
     }
-    // The new coordinator loads until this follower has the marker that its predecessor appended.
+    // The new coordinator loads until this follower has the last record that its predecessor appended.
     actions.push({
       at: electedAt - 300,
       do: 'delay',
@@ -145,9 +147,40 @@ export function drawMoves(
       what: 'Fetch',
       forMs: 800,
     })
-    actions.push(...upTo(2).map((partition) => lateMarkers(partition, electedAt - 900, 850)))
+    // That record is a marker, or an offset that its producer then sends to the new coordinator.
+    const last = random.chance(0.5)
+      ? upTo(2).map((partition) => lateMarkers(partition, electedAt - 900, 850))
+      : tellers.map((producer) => brief(producer, electedAt - 200, [0]))
+    actions.push(...last)
   }
   return actions
+}
+
+/** A transaction that writes to the first two partitions and commits at once. */
+function brief(producer: string, at: number, offsets: number[] = []): Timed<Action> {
+  const rounds = [{ partitions: [0, 1], batches: [1], offsets }]
+  return { at, do: 'transact', producer, rounds, end: 'commit', holdMs: 0 }
+}
+
+/**
+ * A transaction ends when markers begin to be late, and the next one is still open when they arrive. With KIP-890, a
+ * late marker then has the epoch of the open transaction. This changes the plans in `actions`.
+ */
+export function drawOverlaps(actions: Timed<Action>[], { random }: Draw): Timed<Action>[] {
+  const [producer] = tellers
+  const node = `leader of ${TRANSACTION_TOPIC}-${partitionOf(producer, 2)}`
+  const plans = actions
+    .filter((one) => one.do === 'transact')
+    .filter((one) => one.producer === producer)
+  return actions.flatMap((delay) => {
+    if (delay.do !== 'delay' || delay.what !== 'WriteTxnMarkers' || delay.node !== node) return []
+    if (delay.forMs < 1_500 || random.chance(0.3)) return []
+    const endsAt = delay.at + delay.forMs
+    for (const plan of plans) {
+      if (delay.at < plan.at && plan.at < endsAt) plan.holdMs = round(endsAt - plan.at)
+    }
+    return [brief(producer, delay.at + 1)]
+  })
 }
 
 function lateMarkers(partition: number, at: number, forMs: number): Timed<Action> {
@@ -155,21 +188,44 @@ function lateMarkers(partition: number, at: number, forMs: number): Timed<Action
   return { at, do: 'delay', node, what: 'WriteTxnMarkers', forMs }
 }
 
-/** A log directory of a coordinator fails while its transactions wait for their markers. */
+/** A log directory of a coordinator fails just before it learns that its markers are written. */
 export function drawFailedWrites({ shape, faultyMs, random }: Draw): Timed<Action>[] {
   // The broker continues only if it has another directory.
   shape.directories = upTo(shape.brokers).map(() => 2)
   const failure = { directory: 1, operation: 'write', code: 'EIO', share: 0, forMs: 1_500 } as const
   const actions: Timed<Action>[] = []
   for (let at = 3_000; at < faultyMs; at += round(random.between(5_000, 10_000))) {
-    const partition = random.below(2)
-    const node = `leader of ${TRANSACTION_TOPIC}-${partition}`
-    actions.push(lateMarkers(partition, at - 1_000, 1_000), {
-      at,
-      do: 'diskError',
-      node,
-      ...failure,
-    })
+    const producer = random.pick(tellers)
+    const node = `leader of ${TRANSACTION_TOPIC}-${partitionOf(producer, 2)}`
+    const late = { at: at - 1_000, what: 'WriteTxnMarkers answer', forMs: 1_001 }
+    for (const leader of upTo(shape.brokers, 1))
+      actions.push({ ...late, do: 'delay', node: leader })
+    actions.push(brief(producer, at - 900), { at, do: 'diskError', node, ...failure })
   }
   return actions
+}
+
+/** A broker uses up its producer ids. Its requests for the next block may be late, so that it has none for a while. */
+export function drawShortage({ shape, faultyMs, isMixGiven, random }: Draw): Timed<Action>[] {
+  const [at, node] = [round(random.between(0, faultyMs)), 1 + random.below(shape.brokers)]
+  // A block has 1 000 ids.
+  const take: Timed<Action> = { at, do: 'takeProducerIds', node, count: 1_050 }
+  if (isMixGiven || random.chance(0.2)) return [take]
+  const forMs = round(random.between(5_000, 12_000))
+  // The broker gets its first block before the delay begins.
+  const first = { ...take, at: round(at / 2), count: 1 }
+  return [first, { at, do: 'delay', node, what: 'AllocateProducerIds', forMs }, take]
+}
+
+/** A leader loses its newest snapshot of producers, so it begins in an earlier segment to find the aborted transactions. */
+export function drawLostSnapshot({ faultyMs, random }: Draw): Timed<Action> {
+  return {
+    at: round(random.between(faultyMs / 4, faultyMs)),
+    do: 'fileLost',
+    node: `leader of ${LEDGER}-0`,
+    how: random.pick(['missing', 'empty'] as const),
+    seed: 0,
+    lastOf: `/${LEDGER}-0/\\d+\\.snapshot$`,
+    forMs: round(random.between(50, 2_000)),
+  }
 }

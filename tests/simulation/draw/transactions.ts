@@ -19,9 +19,13 @@ import {
   drawDelays,
   drawDenials,
   drawFailedWrites,
+  drawLostSnapshot,
   drawMoves,
   drawOutages,
+  drawOverlaps,
   drawRestarts,
+  drawShortage,
+  tellers,
   upTo,
 } from './transaction-faults.ts'
 import { drawTopicLifetimes } from './workload.ts'
@@ -60,8 +64,8 @@ export function drawTransactions(draw: Draw): Drawn {
   // Brokers refuse the new protocol at level 0.
   const newest = level === 0 ? 'classic' : 'raising'
   const transactors: TransactorSpec[] = [
-    { name: 'teller-0', protocol: newest },
-    { name: 'teller-1', protocol: 'classic' },
+    { name: tellers[0], protocol: newest },
+    { name: tellers[1], protocol: 'classic' },
     { name: 'visitor', protocol: random.pick([newest, 'classic', 'classic']), changesId: true },
   ]
   for (const each of transactors) each.isRaisingRefused = level === 0
@@ -84,23 +88,27 @@ export function drawTransactions(draw: Draw): Drawn {
     actions.push(...drawOutages(replicas, draw))
   } else if (!isMixGiven && random.chance(0.5)) actions.push(...drawAimed(draw))
   actions.push(...drawRarer(transactors, { ...draw, isThin, random: random.fork('rarer') }))
-  const topic = { name: LEDGER, partitions: replicas.length, configs: {}, replicas }
+  if (level === 2) actions.push(...drawOverlaps(actions, draw))
+  const rolls = !isMixGiven && random.chance(0.4)
+  const configs: TopicSpec['configs'] = rolls
+    ? { 'segment.ms': String(random.pick([1_000, 3_000])) }
+    : {}
+  if (rolls && !isThin) actions.push(drawLostSnapshot(draw))
+  const topic = { name: LEDGER, partitions: replicas.length, configs, replicas }
   return { topic, transactors, actions, without: isThin ? losingData : [] }
 }
 
 /** Each seed gets some of the stories that need several events at the right time. */
 function drawRarer(transactors: TransactorSpec[], draw: Draw): Timed<Action>[] {
-  const { shape, faultyMs, isMixGiven, isThin, random } = draw
+  const { shape, isMixGiven, isThin, random } = draw
   const actions: Timed<Action>[] = []
   const hasWorn = transactors.some(({ isWorn }) => isWorn)
   if (hasWorn) actions.push(...drawMoves(TRANSACTION_TOPIC, draw))
   if (random.chance(0.3)) actions.push(...drawDenials(transactors[0]!.protocol, draw))
-  if (random.chance(0.2)) {
-    const [at, node] = [round(random.between(0, faultyMs)), 1 + random.below(shape.brokers)]
-    // A block has 1 000 ids.
-    actions.push({ at, do: 'takeProducerIds', node, count: 1_050 })
-  }
+  if (random.chance(0.2)) actions.push(...drawShortage(draw))
   if (isMixGiven) return actions
+  // Markers wait for one turn, in which their coordinator may be unloaded or a second retry may join them.
+  if (random.chance(0.5)) shape.turnMs = random.pick([2, 5])
   if (random.chance(0.35)) actions.push(...drawMoves(OFFSETS_TOPIC, draw))
   if (hasWorn && random.chance(0.5)) actions.push(...drawRestarts(draw))
   else if (!isThin && random.chance(0.5)) actions.push(...drawFailedWrites(draw))

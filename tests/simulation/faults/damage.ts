@@ -124,12 +124,12 @@ export type Lost = { path: string; bytes: Buffer }
 /** Deletes or empties one of the small files. @returns its original content */
 export function loseFile(
   { disk }: SimNode,
-  how: 'missing' | 'empty',
-  seed: number,
+  { how, seed, lastOf }: { how: 'missing' | 'empty'; seed: number; lastOf?: string },
 ): Lost | undefined {
   const small = [...disk.files()].filter((path) => !/\.(log|deleted|lock)$/.test(path)).sort()
-  if (small.length === 0) return undefined
-  const path = seededRandom(seed).pick(small)
+  const among = lastOf === undefined ? small : small.filter((path) => path.match(lastOf)).slice(-1)
+  if (among.length === 0) return undefined
+  const path = seededRandom(seed).pick(among)
   const bytes = Buffer.from(disk.file(path)!.data)
   if (how === 'missing') disk.unlink(path)
   else disk.writeFile(path, Buffer.alloc(0))

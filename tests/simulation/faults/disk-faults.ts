@@ -170,12 +170,13 @@ export function createDiskFaults(ports: DiskFaultPorts): Pick<Performed, DiskFau
       checker.lost(node.id)
       return startRefusing(node, forMs, done?.lost)
     },
-    fileLost({ node: target, how, seed, forMs }) {
+    fileLost(fault) {
+      const { node: target, how, forMs } = fault
       const node = find(target)
       if (node?.end === undefined || !mayLose(node)) return false
       cluster.kill(node)
       node.isSuspect = node.isBroker
-      const lost = loseFile(node, how, seed)
+      const lost = loseFile(node, fault)
       trace.note('file lost', { node: node.id, how, path: lost?.path })
       checker.lost(node.id)
       return startRefusing(node, forMs, lost)

@@ -84,7 +84,15 @@ export type Fault = { as?: string } & (
   /** The node is killed, and restarts with damaged data on its disk. */
   | ({ do: 'bitFlip'; node: Target; forMs: number } & Damage)
   /** The node is killed, and restarts with one of its small files missing or empty. */
-  | { do: 'fileLost'; node: Target; how: 'missing' | 'empty'; seed: number; forMs: number }
+  | {
+      do: 'fileLost'
+      node: Target
+      how: 'missing' | 'empty'
+      seed: number
+      /** A pattern. The last file whose path matches it is lost, instead of a random one. */
+      lastOf?: string
+      forMs: number
+    }
   /**
    * The node stops cleanly and restarts. Later it is killed, and restarts with the content that its
    * disk had at the clean stop. The copy of a voter leaves out the directory with the metadata log,
