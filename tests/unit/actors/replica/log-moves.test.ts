@@ -1,5 +1,5 @@
 /** AlterReplicaLogDirs at a broker with two log directories: its errors, and what DescribeLogDirs shows. */
-import { existsSync, readdirSync, rmSync } from 'node:fs'
+import { existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { alterReplicaLogDirs } from '../../../../actors/apis/34-alter-replica-log-dirs.ts'
@@ -9,7 +9,7 @@ import { errorName } from '../../../../transport/protocol/errors.ts'
 import { AlterReplicaLogDirs } from '../../../../transport/schemas/34-alter-replica-log-dirs.ts'
 import { DescribeLogDirs } from '../../../../transport/schemas/35-describe-log-dirs.ts'
 import { until } from '../../../support/hang.ts'
-import { change } from './changes.ts'
+import { change, directoryOf } from './changes.ts'
 import { producedError, produceTo } from './clients.ts'
 import { batchOf, type Rig, withBrokers } from './rig.ts'
 
@@ -134,6 +134,29 @@ test('an unloaded replica is described although the controller knows no director
       rig.apply(change(topicId, 0, { directories: [UNASSIGNED_DIRECTORY] }))
       assert.equal(await described(), ['own'])
       assert.equal([...rig.node(1).broker.host.replicas.rows()], [])
+    },
+    { 'replica.unused.loaded.max': '0' },
+  ))
+
+test('a directory that fails as the copy is created refuses the move', () =>
+  withBroker(async ({ spare, move, create, described }) => {
+    await create(1)
+    rmSync(spare, { recursive: true })
+    writeFileSync(spare, 'a file has the name of the directory')
+    assert.equal([await move(spare), await described()], ['KAFKA_STORAGE_ERROR', ['own']])
+    rmSync(spare)
+  }))
+
+test('an unloaded replica whose directory is offline goes to the one that was named before', () =>
+  withBroker(
+    async ({ rig, spare, move, described }) => {
+      const topicId = rig.createTopic('orders', { replicas: [[2]] })
+      await rig.clock.advance(50)
+      await move(spare)
+      const directories = [...rig.partition('orders').directories, directoryOf('offline')]
+      rig.apply(change(topicId, 0, { replicas: [2, 1], directories }))
+      await rig.clock.advance(1_000)
+      assert.equal(await described(), ['spare'])
     },
     { 'replica.unused.loaded.max': '0' },
   ))
