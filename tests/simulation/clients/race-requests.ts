@@ -12,6 +12,7 @@ import { DeleteRecords } from '../../../transport/schemas/21-delete-records.ts'
 import { AlterReplicaLogDirs } from '../../../transport/schemas/34-alter-replica-log-dirs.ts'
 import { DescribeLogDirs } from '../../../transport/schemas/35-describe-log-dirs.ts'
 import { IncrementalAlterConfigs } from '../../../transport/schemas/44-incremental-alter-configs.ts'
+import { DescribeProducers } from '../../../transport/schemas/61-describe-producers.ts'
 import type { PartitionOf } from '../checkers/logs.ts'
 import { must } from '../checkers/violation.ts'
 import type { SimNode } from '../world/cluster.ts'
@@ -135,7 +136,13 @@ export function createRaceRequests(world: World, { admin, follow }: RacePorts) {
       client.request(client.addressOf(nodeId), Fetch, 13, fetchRequest({ ...of, offset: 0 }, -1)),
     subscribe: ({ of }) => follow(of),
     look: ({ of }, client, nodeId) =>
-      Promise.all([listOffsets(of, client, nodeId), describeLogDirs(of, client, nodeId)]),
+      Promise.all([
+        listOffsets(of, client, nodeId),
+        describeLogDirs(of, client, nodeId),
+        client.request(client.addressOf(nodeId), DescribeProducers, 0, {
+          topics: [{ name: of.topic, partitionIndexes: [of.partition] }],
+        }),
+      ]),
     moveLog: ({ of }, client, node) =>
       moveLog(client, cluster, { ...of, node, directory: client.random.below(6) }),
     async moveOthers({ of }, client, node) {

@@ -227,13 +227,13 @@ const stories: readonly Story[] = [
   // Requests and changes arrive while a broker gives its logs their rows.
   ({ ask, someMs, anyBroker }, random) => {
     const node = anyBroker()
-    const during = ['look', 'fetch', 'moveLog', 'recreate'] as const
+    const during = ['look', 'fetch', 'moveLog', 'recreate', 'recreate'] as const
     // A deletion takes several round trips. With these pauses, each slice lasts for one of them.
-    const pauses = [0, 41, 62, 83].map(
-      (at): RaceStep => ({ at, do: 'pause', node, forMs: at === 0 ? 40 : 20 }),
+    const pauses = [0, 301, 362, 423].map(
+      (at): RaceStep => ({ at, do: 'pause', node, forMs: at === 0 ? 300 : 60 }),
     )
     return {
-      before: [ask('write'), { at: 50, do: 'kill', node, forMs: someMs() }],
+      before: [ask('write'), { at: 200, do: 'kill', node, forMs: someMs() }],
       moment: 'starting',
       after: [
         ...during.filter(() => random.chance(0.6)).map((what) => ask(what, 0, node)),
@@ -244,12 +244,12 @@ const stories: readonly Story[] = [
   // A directory fails, and the controller learns that late. It may not know of some moves either.
   ({ ask, late, someMs, soonMs }, random) => {
     const during = ['look', 'moveLog', 'fetch', 'look', 'moveOthers'] as const
-    const moves = [late('leader', 'AssignReplicasToDirs', 500 + someMs()), ask('moveOthers')]
+    const moves = [late('leader', 'AssignReplicasToDirs', 2_500 + someMs()), ask('moveOthers')]
     return {
       before: [
         ...(random.chance(0.5) ? moves : [ask('cordon')]),
         late('leader', 'BrokerHeartbeat'),
-        failing('write', random.pick([0, 30]), 1_000 + someMs()),
+        failing('write', random.pick([0, 30]), 2_000 + someMs()),
         ask('write', 31),
       ],
       moment: 'offline',
@@ -272,9 +272,9 @@ const stories: readonly Story[] = [
     before: [ask('write')],
     moment: 'StartFetching',
     after: [
-      late('follower', 'Fetch.metadata', 2_500 + someMs()),
+      late('follower', 'Fetch.metadata', 3_500 + someMs()),
       ask('configure'),
-      ...Array.from({ length: 8 }, () => ask('recreate', 20)),
+      ...Array.from({ length: 20 }, () => ask('recreate', 20)),
     ],
   }),
 ]

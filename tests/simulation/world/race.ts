@@ -11,7 +11,7 @@ export type RaceRequest =
   /** One Fetch, or a consumer that stays. */
   | 'fetch'
   | 'subscribe'
-  /** ListOffsets and DescribeLogDirs, which load nothing. */
+  /** ListOffsets, DescribeLogDirs and DescribeProducers, which load nothing. */
   | 'look'
   | 'moveLog'
   /** Moves each other partition of the topic to some log directory. */
