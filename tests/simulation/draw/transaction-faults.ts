@@ -19,6 +19,8 @@ export type Draw = {
   random: SeededRandom
 }
 
+type Transact = Extract<Action, { do: 'transact' }>
+
 export const tellers = ['teller-0', 'teller-1'] as const
 
 export const upTo = (length: number, from = 0) => Array.from({ length }, (_, index) => from + index)
@@ -157,7 +159,7 @@ export function drawMoves(
 }
 
 /** A transaction that writes to the first two partitions and commits at once. */
-function brief(producer: string, at: number, offsets: number[] = []): Timed<Action> {
+function brief(producer: string, at: number, offsets: number[] = []): Timed<Transact> {
   const rounds = [{ partitions: [0, 1], batches: [1], offsets }]
   return { at, do: 'transact', producer, rounds, end: 'commit', holdMs: 0 }
 }
@@ -177,9 +179,11 @@ export function drawOverlaps(actions: Timed<Action>[], { random }: Draw): Timed<
     if (delay.forMs < 1_500 || random.chance(0.3)) return []
     const endsAt = delay.at + delay.forMs
     for (const plan of plans) {
-      if (delay.at < plan.at && plan.at < endsAt) plan.holdMs = round(endsAt - plan.at)
+      if (plan.at < delay.at || endsAt < plan.at) continue
+      Object.assign(plan, brief(producer, plan.at), { holdMs: round(endsAt + 100 - plan.at) })
     }
-    return [brief(producer, delay.at + 1)]
+    const next = { ...brief(producer, delay.at + 300), holdMs: delay.forMs }
+    return [brief(producer, delay.at + 1), next]
   })
 }
 
@@ -205,6 +209,12 @@ export function drawFailedWrites({ shape, faultyMs, random }: Draw): Timed<Actio
   return actions
 }
 
+/** Amid faults, few transactions get as far as their offsets. These short ones then name their member wrongly. */
+export function drawWrongMembers(producer: string, { faultyMs, random }: Draw): Timed<Action>[] {
+  const moments = [...times({ faultyMs, meanMs: 2_000, random })]
+  return moments.map((at) => ({ ...brief(producer, at, [0]), mistakes: 4 }))
+}
+
 /** A broker uses up its producer ids. Its requests for the next block may be late, so that it has none for a while. */
 export function drawShortage({ shape, faultyMs, isMixGiven, random }: Draw): Timed<Action>[] {
   const [at, node] = [round(random.between(0, faultyMs)), 1 + random.below(shape.brokers)]
@@ -218,8 +228,10 @@ export function drawShortage({ shape, faultyMs, isMixGiven, random }: Draw): Tim
 }
 
 /** A leader loses its newest snapshot of producers, so it begins in an earlier segment to find the aborted transactions. */
-export function drawLostSnapshot({ faultyMs, random }: Draw): Timed<Action> {
-  return {
+export function drawLostSnapshots({ shape, faultyMs, random }: Draw): Timed<Action>[] {
+  // Without a checkpoint, a recovery begins at the first segment.
+  shape.config['log.flush.offset.checkpoint.interval.ms'] = '1000'
+  return upTo(2).map(() => ({
     at: round(random.between(faultyMs / 4, faultyMs)),
     do: 'fileLost',
     node: `leader of ${LEDGER}-0`,
@@ -227,5 +239,5 @@ export function drawLostSnapshot({ faultyMs, random }: Draw): Timed<Action> {
     seed: 0,
     lastOf: `/${LEDGER}-0/\\d+\\.snapshot$`,
     forMs: round(random.between(50, 2_000)),
-  }
+  }))
 }

@@ -19,12 +19,13 @@ import {
   drawDelays,
   drawDenials,
   drawFailedWrites,
-  drawLostSnapshot,
+  drawLostSnapshots,
   drawMoves,
   drawOutages,
   drawOverlaps,
   drawRestarts,
   drawShortage,
+  drawWrongMembers,
   tellers,
   upTo,
 } from './transaction-faults.ts'
@@ -93,7 +94,7 @@ export function drawTransactions(draw: Draw): Drawn {
   const configs: TopicSpec['configs'] = rolls
     ? { 'segment.ms': String(random.pick([1_000, 3_000])) }
     : {}
-  if (rolls && !isThin) actions.push(drawLostSnapshot(draw))
+  if (rolls && !isThin) actions.push(...drawLostSnapshots(draw))
   const topic = { name: LEDGER, partitions: replicas.length, configs, replicas }
   return { topic, transactors, actions, without: isThin ? losingData : [] }
 }
@@ -109,6 +110,8 @@ function drawRarer(transactors: TransactorSpec[], draw: Draw): Timed<Action>[] {
   if (isMixGiven) return actions
   // Markers wait for one turn, in which their coordinator may be unloaded or a second retry may join them.
   if (random.chance(0.5)) shape.turnMs = random.pick([2, 5])
+  for (const { name, member } of transactors)
+    if (member === 'consumer') actions.push(...drawWrongMembers(name, draw))
   if (random.chance(0.35)) actions.push(...drawMoves(OFFSETS_TOPIC, draw))
   if (hasWorn && random.chance(0.5)) actions.push(...drawRestarts(draw))
   else if (!isThin && random.chance(0.5)) actions.push(...drawFailedWrites(draw))

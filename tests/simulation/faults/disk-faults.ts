@@ -171,10 +171,14 @@ export function createDiskFaults(ports: DiskFaultPorts): Pick<Performed, DiskFau
       return startRefusing(node, forMs, done?.lost)
     },
     fileLost(fault) {
-      const { node: target, how, forMs } = fault
+      const { node: target, how, forMs, lastOf } = fault
       const node = find(target)
-      if (node?.end === undefined || !mayLose(node)) return false
+      if (node?.end === undefined || (lastOf === undefined && !mayLose(node))) return false
       cluster.kill(node)
+      if (lastOf !== undefined) {
+        trace.note('file lost', { node: node.id, how, path: loseFile(node, fault)?.path })
+        return startLater(node, forMs)
+      }
       node.isSuspect = node.isBroker
       const lost = loseFile(node, fault)
       trace.note('file lost', { node: node.id, how, path: lost?.path })

@@ -89,7 +89,10 @@ export type Fault = { as?: string } & (
       node: Target
       how: 'missing' | 'empty'
       seed: number
-      /** A pattern. The last file whose path matches it is lost, instead of a random one. */
+      /**
+       * A pattern. The last file whose path matches it is lost, instead of a random one. The node must be able to
+       * rebuild that file, so the checkers excuse nothing.
+       */
       lastOf?: string
       forMs: number
     }
