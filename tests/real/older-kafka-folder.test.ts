@@ -15,7 +15,7 @@ import {
   describeTopics,
   setPartitionCount,
 } from '../../runtime/client/topics.ts'
-import { eventually } from '../support/hang.ts'
+import { eventually, HANG_MS } from '../support/hang.ts'
 import { olderKafkaLibs, skipUnless } from '../support/peers.ts'
 import { inSync } from './support/cluster-state.ts'
 import { combined, startProcesses } from './support/clusters.ts'
@@ -50,7 +50,8 @@ const transact = (bootstrap: string, ...lines: string[]) =>
     '-X',
     'transactional.id=till',
     '-X',
-    'transaction.timeout.ms=120000',
+    // librdkafka refuses a transaction timeout below the message timeout.
+    `transaction.timeout.ms=${HANG_MS}`,
   ])
 
 /** Reads what the group has not read yet, and commits that. */
