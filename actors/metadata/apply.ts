@@ -287,7 +287,7 @@ function directoriesOf(named: string[], replicas: number, record: MetadataRecord
 const keptDirectories = (before: PartitionState, replicas: readonly number[] | null): string[] =>
   replicas?.map((id) => directoryOn(before, id) ?? MIGRATING_DIRECTORY) ?? before.directories
 
-const NO_LEADER_CHANGE = -2
+export const NO_LEADER_CHANGE = -2
 
 /** The partition after this record. Fields that the record lacks stay as they were. */
 export function changedPartition(

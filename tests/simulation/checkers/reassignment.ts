@@ -3,6 +3,7 @@
  * ISR, and its end never shrinks the ISR below min.insync.replicas. A cancelled reassignment may do
  * so, since it removes all adding replicas at once.
  */
+import { NO_LEADER_CHANGE } from '../../../actors/metadata/apply.ts'
 import type { CommittedBatch } from '../../../actors/metadata/committed.ts'
 import type { MetadataRecord } from '../../../transport/records/metadata.ts'
 import type { SimCluster } from '../world/cluster.ts'
@@ -10,6 +11,7 @@ import { must } from './violation.ts'
 
 type Known = {
   topic: string
+  leader: number
   replicas: number[]
   isr: number[]
   adding: number[]
@@ -44,8 +46,10 @@ export function checkReassignments(minIsrOf: (topic: string) => number): Reassig
       from.filter((id) => !gone.includes(id))
     const isMoving = now.adding.length + now.removing.length > 0
     const isAsked = now.adding.join() !== before.adding.join() && isMoving
+    // Any change of a partition without a leader may also elect one. P18 checks who that is.
+    const elected = before.leader < 0 ? [now.leader] : []
     must(
-      !isAsked || without(now.isr, before.isr).length === 0,
+      !isAsked || without(now.isr, [...before.isr, ...elected]).length === 0,
       'P19',
       'a reassignment adds no member to an ISR',
       details,
@@ -71,6 +75,7 @@ export function checkReassignments(minIsrOf: (topic: string) => number): Reassig
         else if (record.type === 'PartitionRecord') {
           partitions.set(`${record.topicId}/${record.partitionId}`, {
             topic: topics.get(record.topicId)!,
+            leader: record.leader,
             replicas: record.replicas,
             isr: record.isr,
             adding: record.addingReplicas,
@@ -81,6 +86,7 @@ export function checkReassignments(minIsrOf: (topic: string) => number): Reassig
           const before = partitions.get(key)!
           const now = {
             topic: before.topic,
+            leader: record.leader === NO_LEADER_CHANGE ? before.leader : record.leader,
             replicas: record.replicas ?? before.replicas,
             isr: record.isr ?? before.isr,
             adding: record.addingReplicas ?? before.adding,

@@ -266,6 +266,18 @@ export const replicaMutants: Mutant[] = [
     run: { scenario: 'batch-too-large' },
   },
   {
+    name: 'a reassignment puts its new replicas into the ISR beside the leader that it elects',
+    rules: ['P19', 'P10'],
+    patches: [
+      instead(
+        'actors/controller/reassignments.ts',
+        'startReassignment',
+        '(cluster, of, target, more) => ({ ...original(cluster, of, target, more), isr: [...target] })',
+      ),
+    ],
+    run: { scenario: 'reassigned-before-its-election' },
+  },
+  {
     name: 'a reassignment shrinks the ISR below min.insync.replicas',
     rules: ['P19'],
     patches: [
