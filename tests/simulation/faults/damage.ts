@@ -131,8 +131,12 @@ export function loseFile(
   if (among.length === 0) return undefined
   const path = seededRandom(seed).pick(among)
   const bytes = Buffer.from(disk.file(path)!.data)
+  // The errors of a failing disk are meant for the node, not for this fault.
+  const { check } = disk.faults
+  disk.faults.check = () => {}
   if (how === 'missing') disk.unlink(path)
   else disk.writeFile(path, Buffer.alloc(0))
   disk.syncAll()
+  disk.faults.check = check
   return { path, bytes }
 }
