@@ -38,7 +38,9 @@ export function createRaces(world: World, ports: RacePorts) {
 
   /** The index of the log directory in which the controller expects this replica. */
   function directoryOf(of: PartitionOf, id: number): number {
-    const assigned = directoryOn(stateOf(of), id)
+    // Another race may have deleted the topic since this one began.
+    const state = cluster.newestImage()?.topicById(of.topicId)?.partition(of.partition)
+    const assigned = state && directoryOn(state, id)
     return cluster.node(id).directories.findIndex((each) => each.id === assigned)
   }
 
