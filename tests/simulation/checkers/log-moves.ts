@@ -14,16 +14,20 @@ function assignedDirectory(cluster: SimCluster, node: SimNode, { topicId, partit
 }
 
 export function checkLogMoves(cluster: SimCluster, logs: Logs) {
-  /** A future log that a start has found may be behind, until the broker has corrected the controller. */
-  const complete = new WeakSet<FutureLog>()
+  /**
+   * Whether a future log may be behind in the directory that the controller knows. Only one that a
+   * start has found may, since its broker stays fenced until it has corrected the controller.
+   */
+  const mayBeBehind = new WeakMap<FutureLog, boolean>()
 
   function checkMirror(node: SimNode, row: Partition) {
     const future = row.log?.future
     if (future === undefined || future.failure() !== undefined) return
-    if (assignedDirectory(cluster, node, row) !== future.directoryId) return
-    if (future.lag() === 0) complete.add(future)
+    const isAssigned = assignedDirectory(cluster, node, row) === future.directoryId
+    const isFenced = cluster.newestImage()?.brokers().get(node.id)?.fenced !== false
+    mayBeBehind.set(future, isAssigned && isFenced && (mayBeBehind.get(future) ?? true))
     must(
-      future.lag() === 0 || !complete.has(future),
+      !isAssigned || future.lag() === 0 || mayBeBehind.get(future) === true,
       'S19',
       'a future log in the directory that the controller knows has all records',
       () => ({ node: node.id, topic: row.topic, partition: row.partition, lag: future.lag() }),

@@ -24,6 +24,18 @@ export const logMoveMutants: Mutant[] = [
     run: { scenario: 'log-move-cancelled-late' },
   },
   {
+    name: 'a broker is unfenced before it has corrected the directories of its replicas',
+    rules: ['S19'],
+    patches: [
+      instead(
+        'actors/replica/directories.ts',
+        'createDirectoryAssignments',
+        '(ports) => ({ ...original(ports), whenTold: (then) => then() })',
+      ),
+    ],
+    run: { scenario: 'found-copy-waits-for-its-turn' },
+  },
+  {
     name: 'a future log is not truncated with its log',
     rules: ['S19'],
     patches: [instead('runtime/storage/log/copy.ts', 'commonEnd', '(copy) => copy.endOffset')],

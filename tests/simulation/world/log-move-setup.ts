@@ -73,7 +73,7 @@ export function mover(harness: Harness, topic = 'first') {
       const { acked } = await harness.within(
         20_000,
         'the records are answered',
-        harness.send(values),
+        harness.send(values, 0, topic),
       )
       harness.require(acked, 'the records are acknowledged')
     },
