@@ -18,13 +18,14 @@ export type DeletionChecker = {
 /** `unaware`: the replicas that were fenced around the answer, and have not followed since. */
 type Deletion = PartitionOf & { below: number; unaware: number[] }
 
-/** A client waits no longer for its answer. */
-const ANSWER_MS_MAX = 15_000
+/** A client waits 8 s for its answer, and the images are seen twice a second. */
+const ANSWER_MS_MAX = 9_000
 
 export function checkDeletions(cluster: SimCluster, nowMs: () => number): DeletionChecker {
   /** When the image of any node last had this broker as fenced. A leader decides by its own image. */
   const fencedMs = new Map<number, number>()
-  const known = new Map<string, Deletion>()
+  /** Each answer counts by itself, since a replica that has missed one may have confirmed another. */
+  const known: Deletion[] = []
   const stateOf = ({ topicId, partition }: PartitionOf) =>
     cluster.newestImage()?.topicById(topicId)?.partition(partition)
   const rowAt = (id: number, of: PartitionOf) =>
@@ -61,17 +62,15 @@ export function checkDeletions(cluster: SimCluster, nowMs: () => number): Deleti
 
   return {
     removed(of, below) {
-      const key = `${of.topicId}-${of.partition}`
-      if (below <= (known.get(key)?.below ?? 0)) return
       const state = stateOf(of)
       noteFenced()
       const wasFenced = (id: number) => nowMs() - (fencedMs.get(id) ?? -Infinity) < ANSWER_MS_MAX
       const unaware = state?.replicas.filter((id) => !state.isr.includes(id) && wasFenced(id)) ?? []
-      known.set(key, { ...of, below, unaware })
+      known.push({ ...of, below, unaware })
     },
     sometimes() {
       noteFenced()
-      for (const deletion of known.values()) check(deletion)
+      for (const deletion of known) check(deletion)
     },
   }
 }
