@@ -46,8 +46,9 @@ export function checkReassignments(minIsrOf: (topic: string) => number): Reassig
       from.filter((id) => !gone.includes(id))
     const isMoving = now.adding.length + now.removing.length > 0
     const isAsked = now.adding.join() !== before.adding.join() && isMoving
-    // Any change of a partition without a leader may also elect one. P18 checks who that is.
-    const elected = before.leader < 0 ? [now.leader] : []
+    // Any change of a partition without a leader may also elect one. P18 checks who that is,
+    // if it is alone in the ISR.
+    const elected = before.leader < 0 && now.isr.length === 1 ? [now.leader] : []
     must(
       !isAsked || without(now.isr, [...before.isr, ...elected]).length === 0,
       'P19',
