@@ -63,6 +63,9 @@ export type CoordinatorLog = {
 /** The coordinator's error code for an error of its log. */
 export function coordinatorError(error: ErrorName): ErrorName {
   switch (error) {
+    // The transaction coordinator did not answer. After this error, the producer retries without a lookup.
+    case 'NETWORK_EXCEPTION':
+      return 'COORDINATOR_LOAD_IN_PROGRESS'
     case 'UNKNOWN_TOPIC_OR_PARTITION':
     case 'NOT_ENOUGH_REPLICAS':
     case 'NOT_ENOUGH_REPLICAS_AFTER_APPEND':

@@ -54,6 +54,7 @@ const notLed = ({ role, topic, partition }: Partition): KafkaError =>
 const ofCoordinator: ReadonlySet<ErrorName> = new Set([
   'COORDINATOR_LOAD_IN_PROGRESS',
   'COORDINATOR_NOT_AVAILABLE',
+  'NETWORK_EXCEPTION',
   'NOT_COORDINATOR',
 ])
 

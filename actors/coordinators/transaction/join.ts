@@ -77,7 +77,7 @@ async function ask(host: Joiner, join: Join): Promise<ErrorName[]> {
       return error === 'CLUSTER_AUTHORIZATION_FAILED' ? 'INVALID_TXN_STATE' : error
     })
   } catch (why) {
-    if (why instanceof LinkError) return all('COORDINATOR_NOT_AVAILABLE')
+    if (why instanceof LinkError) return all('NETWORK_EXCEPTION')
     throw why
   }
 }

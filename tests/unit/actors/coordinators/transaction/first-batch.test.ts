@@ -2,11 +2,20 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { layeredConfig } from '../../../../../actors/config/layered-config.ts'
-import { permissions } from '../../../../../actors/coordinators/transaction/first-batch.ts'
+import { coordinatorError } from '../../../../../actors/coordinators/base/log.ts'
+import {
+  askForOne,
+  permissions,
+} from '../../../../../actors/coordinators/transaction/first-batch.ts'
 import type { Joiner } from '../../../../../actors/coordinators/transaction/join.ts'
 import type { Partition } from '../../../../../actors/replica/partition.ts'
+import { LinkError } from '../../../../../transport/links/link.ts'
 import type { Request } from '../../../../../transport/protocol/api.ts'
-import { type ErrorName, errorCodes } from '../../../../../transport/protocol/errors.ts'
+import {
+  type ErrorName,
+  errorCodes,
+  type KafkaError,
+} from '../../../../../transport/protocol/errors.ts'
 import type { AddPartitionsToTxn } from '../../../../../transport/schemas/24-add-partitions-to-txn.ts'
 import { fakeClock } from '../../../../support/clock.ts'
 import { batchOf } from '../../replica/rig.ts'
@@ -102,6 +111,22 @@ test('without a coordinator, producers get an error that they retry', async () =
     const asking = permissions(host, { transactionalId: 't', verifyOnly: true }, appending)
     assert.equal(await errorsOf(asking), [[0, 'NOT_ENOUGH_REPLICAS']])
   }
+})
+
+/** @returns the error of a TxnOffsetCommit */
+const errorOfOffsets = (host: Joiner, partition: Partition) =>
+  askForOne(host, { transactionalId: 't', verifyOnly: true }, { partition, producer }).then(
+    () => 'NONE',
+    ({ code }: KafkaError) => coordinatorError(code),
+  )
+
+test('if the coordinator does not answer, a producer retries at the same broker', async () => {
+  const { host } = leader(() => Promise.reject(new LinkError('timeout', 'no answer')))
+  const partition = partitionOf(0)
+  const permission = { transactionalId: 't', verifyOnly: true }
+  const asking = permissions(host, permission, [{ partition, records }])
+  assert.equal(await errorsOf(asking), [[0, 'NOT_ENOUGH_REPLICAS']])
+  assert.is(await errorOfOffsets(host, partition), 'COORDINATOR_LOAD_IN_PROGRESS')
 })
 
 test('no batch is let through if the coordinator refuses the whole request or omits its partition', async () => {
