@@ -109,6 +109,8 @@ export type Verifying = {
 export type VerificationGuard = {
   /** The log has no records of the transaction yet, so its coordinator must agree before the append. */
   readonly mustAsk: boolean
+  /** The log knows a later epoch of the producer, so it refuses the append. */
+  readonly isFenced?: boolean
 }
 
 export type FileOffset = { offset: number; timestamp: number; leaderEpoch: number }

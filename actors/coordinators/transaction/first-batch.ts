@@ -124,6 +124,9 @@ export async function askForOne(
   if (partition.role !== 'leader') throw notLed(partition)
   if (!isVerified(host, permission)) return undefined
   const guard = guardOf(partition, permission, producer, 0)
+  if (guard?.isFenced === true) {
+    refuse('INVALID_PRODUCER_EPOCH', `producer ${producer.producerId} has a later epoch`)
+  }
   if (guard?.mustAsk !== true) return guard
   const [refusal] = await joinTransaction(host, {
     ...permission,

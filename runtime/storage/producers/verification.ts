@@ -34,6 +34,12 @@ const EPOCHS_KEPT = 8
 /** It permits a batch only as long as the transaction stays open. */
 const alreadyOpen: VerificationGuard = { mustAsk: false }
 
+/** The coordinator is not asked, since it may be away, or no longer know this producer id. */
+const fenced: VerificationGuard = { mustAsk: false, isFenced: true }
+
+const hasLaterEpoch = (producers: Producers, id: number, epoch: number): boolean =>
+  epoch < (producers.get(id)?.epoch ?? epoch)
+
 /** A transaction of an older epoch is over, but its marker may not be here yet. The next one has to wait for it. */
 function isOpen(producers: Producers, id: number, epoch: number): boolean {
   const entry = producers.get(id)
@@ -46,6 +52,7 @@ const find = ({ verifications }: Verified, id: number, epoch: number) =>
 export function startVerification(log: Verified, of: Verifying, nowMs: number): VerificationGuard {
   const { producerId: id, producerEpoch: epoch, baseSequence: lowestSequence, raisesEpoch } = of
   if (isOpen(log.producers, id, epoch)) return alreadyOpen
+  if (hasLaterEpoch(log.producers, id, epoch)) return fenced
   const known = find(log, id, epoch)
   if (known !== undefined) {
     known.lowestSequence = Math.min(known.lowestSequence, lowestSequence)
@@ -63,7 +70,7 @@ export function checkGuard(log: Verified, b: Buffer, at: number, guard: Verifica
   const [id, epoch] = [producerId(b, at), producerEpoch(b, at)]
   if (isOpen(log.producers, id, epoch) || guard === find(log, id, epoch)) return
   // A fenced producer gets INVALID_PRODUCER_EPOCH from the next check.
-  if (epoch < (log.producers.get(id)?.epoch ?? epoch)) return
+  if (hasLaterEpoch(log.producers, id, epoch)) return
   refuse(
     'INVALID_TXN_STATE',
     `the transaction of producer ${id} ended before this batch was stored`,

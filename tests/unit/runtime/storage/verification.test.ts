@@ -95,6 +95,13 @@ for (const [epoch, expected] of [
   })
 }
 
+withLog('a producer that the log knows as fenced is refused without its coordinator', (log) => {
+  const { verify, append, abort } = writerAt(log, true)
+  abort(5)
+  const guard = verify(0)
+  assert.equal([guard.mustAsk, append(0, guard)], [false, 'INVALID_PRODUCER_EPOCH'])
+})
+
 withLog('an old EndTxn ends the verification of a new Produce in the same epoch', (log) => {
   const { verify, append, abort } = writerAt(log, true)
   const guard = verify(0)

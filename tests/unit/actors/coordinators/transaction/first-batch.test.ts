@@ -129,6 +129,13 @@ test('if the coordinator does not answer, a producer retries at the same broker'
   assert.is(await errorOfOffsets(host, partition), 'COORDINATOR_LOAD_IN_PROGRESS')
 })
 
+test('the offsets of a fenced producer are refused before the group looks at them', async () => {
+  const { host } = leader(() => 'INVALID_PRODUCER_ID_MAPPING')
+  const log = { startVerification: () => ({ mustAsk: false, isFenced: true }) }
+  const partition = Object.assign(partitionOf(0), { log })
+  assert.is(await errorOfOffsets(host, partition), 'INVALID_PRODUCER_EPOCH')
+})
+
 test('no batch is let through if the coordinator refuses the whole request or omits its partition', async () => {
   const cases = [
     ['CLUSTER_AUTHORIZATION_FAILED', 'INVALID_TXN_STATE'],
