@@ -187,6 +187,8 @@ const operations: readonly string[] = [
   'killTransactor',
   'denyTransactor',
   'takeProducerIds',
+  'unregisterBroker',
+  'commitAsOldProducer',
 ] satisfies Operation['do'][]
 
 export const isOperation = (action: Action): action is Operation => operations.includes(action.do)

@@ -19,6 +19,7 @@ import {
   isTransactional,
   lastOffset,
   layout,
+  maxTimestamp,
   partitionLeaderEpoch,
   producerEpoch,
   producerId,
@@ -41,6 +42,7 @@ export type Entry = {
   producerId: number
   producerEpoch: number
   sequence: number
+  timestamp: number
   isTransactional: boolean
   /** Set if the batch ends a transaction. */
   marker: Marker | undefined
@@ -473,6 +475,7 @@ function parse(content: Buffer, file: string, at: number): Entry | 'damaged' | u
     producerId: producerId(content, at),
     producerEpoch: producerEpoch(content, at),
     sequence: baseSequence(content, at),
+    timestamp: maxTimestamp(content, at),
     isTransactional: isTransactional(content, at),
     marker: markerIn(content, at),
   }

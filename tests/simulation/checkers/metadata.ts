@@ -231,9 +231,10 @@ export function checkMetadata(
     const { topicId, partition, replicas, isr, leader, leaderEpoch } = now
     const details = () => ({ before, now })
     must(
-      replicas.every((id) => brokers.has(id)),
+      // As in Kafka, a broker that is unregistered keeps its replicas.
+      replicas.every((id) => brokers.has(id) || before?.replicas.includes(id)),
       'M8',
-      'replicas are registered brokers',
+      'new replicas are registered brokers',
       details,
     )
     must(

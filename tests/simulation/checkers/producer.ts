@@ -12,7 +12,15 @@ import { METADATA } from './quorum.ts'
 import { must } from './violation.ts'
 
 type Batch = { sequence: number; base: number; last: number }
-type Kept = { epoch: number; lastSequence: number; batches: Batch[] }
+type Kept = {
+  epoch: number
+  lastSequence: number
+  batches: Batch[]
+  /** From this time on, the log may forget the producer. It never does while a transaction is open. */
+  expiresAt: number
+  /** Of the last marker. */
+  coordinatorEpoch: number
+}
 
 /** A batch as its producer sends it. */
 export type Attempt = {
@@ -51,6 +59,8 @@ export type ProducerChecker = {
 
 const batchesKept = 5
 const sequences = 2 ** 31
+/** The default of `producer.id.expiration.ms`. */
+export const expirationMs = 86_400_000
 
 export function checkProducers(
   cluster: SimCluster,
@@ -74,16 +84,22 @@ export function checkProducers(
     const { producerId, producerEpoch: epoch, sequence, base, last, marker } = entry
     const before = kept.get(producerId)
     const batches = before?.epoch === epoch ? before.batches : []
+    const isOpen = entry.isTransactional && marker === undefined
+    const expiresAt = isOpen ? Infinity : entry.timestamp + expirationMs
+    const coordinatorEpoch = (marker ?? before)?.coordinatorEpoch ?? -1
     if (marker !== undefined) {
       const lastSequence = before?.epoch === epoch ? before.lastSequence : -1
-      kept.set(producerId, { epoch, lastSequence, batches })
+      kept.set(producerId, { epoch, lastSequence, batches, expiresAt, coordinatorEpoch })
       return
     }
     const lastSequence = (sequence + last - base) % sequences
     batches.push({ sequence, base, last })
     if (batches.length > batchesKept) batches.shift()
-    kept.set(producerId, { epoch, lastSequence, batches })
+    kept.set(producerId, { epoch, lastSequence, batches, expiresAt, coordinatorEpoch })
   }
+
+  const mayBeExpired = ({ nodeId }: LogView, { expiresAt }: Kept): boolean =>
+    expiresAt <= cluster.node(nodeId).machine.now()
 
   function check(simNode: SimNode, row: Partition): void {
     const { id: node } = simNode
@@ -98,8 +114,8 @@ export function checkProducers(
     const first = view.entries[0]?.base ?? view.end
     const isWhole = first === 0 && !isCompacted(view)
     const ids = new Set(held.map(({ producerId }) => producerId))
-    for (const [id, { batches }] of kept) {
-      const isThere = (batches.at(-1)?.base ?? -1) >= first
+    for (const [id, own] of kept) {
+      const isThere = (own.batches.at(-1)?.base ?? -1) >= first && !mayBeExpired(view, own)
       must(ids.has(id) || !isThere, 'I4', 'the state of producers matches the batches', details)
     }
     for (const { producerId, epoch, lastSequence, lastOffset } of held) {
@@ -137,6 +153,12 @@ export function checkProducers(
         'a batch with an older producer epoch is refused',
         details,
       )
+      must(
+        (entry.marker?.coordinatorEpoch ?? Infinity) >= (last?.coordinatorEpoch ?? -1),
+        'T5',
+        'a leader refuses the marker of a former coordinator',
+        details,
+      )
       // Like Kafka, a leader accepts any sequence number from a producer that its log does not
       // know, since earlier batches may have been refused or deleted. This replica may still know
       // the producer.
@@ -145,7 +167,7 @@ export function checkProducers(
         (last?.batches.at(-1)?.base ?? -1) >= Math.max(view.entries[0]!.base, leaderStart)
       // A group coordinator writes the offsets of a transaction without counting them.
       const isCounted = entry.marker === undefined && !view.name.startsWith(`${OFFSETS_TOPIC}-`)
-      if (last !== undefined && isShared && isCounted) {
+      if (last !== undefined && isShared && isCounted && !mayBeExpired(view, last)) {
         const wanted = last.epoch < producerEpoch ? 0 : (last.lastSequence + 1) % sequences
         must(sequence >= wanted, 'I1', 'a batch is stored at most once', details)
         must(

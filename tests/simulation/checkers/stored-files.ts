@@ -12,6 +12,7 @@ import { readProducerSnapshot } from '../../../runtime/storage/log/producer-snap
 import { maxTimestamp, recordCount } from '../../../transport/records/batch.ts'
 import type { SimCluster, SimNode } from '../world/cluster.ts'
 import type { Entry, Logs, LogView } from './logs.ts'
+import { expirationMs } from './producer.ts'
 import { METADATA } from './quorum.ts'
 import { must } from './violation.ts'
 
@@ -141,6 +142,8 @@ function checkProducers(node: SimNode, { folder, entries, end }: LogView): void 
     end,
     offsets,
   }))
+  const mayExpire = ({ isTransactional, timestamp }: Entry) =>
+    !isTransactional && timestamp + expirationMs <= node.machine.now()
   for (const offset of offsets) {
     const wanted = new Map<number, { epoch: number; batches: Entry[] }>()
     for (const entry of entries) {
@@ -172,10 +175,13 @@ function checkProducers(node: SimNode, { folder, entries, end }: LogView): void 
     for (const [id, { epoch, batches }] of wanted) {
       const held = found.get(id)
       const kept = (held?.batches ?? []).filter(({ lastOffset }) => lastOffset >= first)
+      // The producer may have expired after an old batch, and the log has then forgotten those up to it.
+      const lost = batches.length - kept.length
+      const isExpired = lost > 0 && mayExpire(batches[lost - 1]!)
       const isSame =
-        held?.epoch === epoch &&
-        kept.length === batches.length &&
-        kept.every(({ lastOffset }, at) => lastOffset === batches[at]!.last)
+        (held === undefined ? isExpired : held.epoch === epoch) &&
+        (lost === 0 || isExpired) &&
+        kept.every(({ lastOffset }, at) => lastOffset === batches[lost + at]!.last)
       must(isSame, 'S7', text, details)
     }
     for (const [id, { batches }] of found) {

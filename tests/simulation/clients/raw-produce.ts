@@ -13,6 +13,8 @@ export type RawBatch = {
   producerEpoch?: number
   baseSequence?: number
   acks?: -1 | 1
+  /** The timestamps lie this far in the past. */
+  ageMs?: number
 }
 
 const timeoutMs = 3_000
@@ -49,6 +51,32 @@ export async function takeProducerIds(
   }
 }
 
+/** An idempotent producer whose batches are so old that a partition forgets it between them. None is repeated. */
+export async function produceAged(
+  client: Client,
+  leader: string,
+  batch: Pick<RawBatch, 'topic' | 'partition'> & { ageMs: number },
+): Promise<void> {
+  try {
+    const { errorCode, producerId } = await takeProducerId(client, leader)
+    if (errorCode !== errorCodes.NONE) return
+    // As in Kafka, a producer that has expired may go on with any sequence number.
+    for (const [index, baseSequence] of [0, client.random.pick([0, 1, 5])].entries()) {
+      const records = [{ value: `aged-${producerId}.${index}` }]
+      await produceTo(client, leader, {
+        ...batch,
+        producerId,
+        producerEpoch: 0,
+        baseSequence,
+        records,
+      })
+      await client.sleep(client.random.between(0, 1_000))
+    }
+  } catch (why) {
+    if (!(why instanceof NoAnswerError)) throw why
+  }
+}
+
 /** @returns the broker's answer for the batch */
 export async function produceTo(
   client: Client,
@@ -63,7 +91,7 @@ export async function produceTo(
     ({ key, value }): NewRecord => ({
       key: bytesOf(key),
       value: bytesOf(value),
-      timestamp: client.machine.now(),
+      timestamp: client.machine.now() - (batch.ageMs ?? 0),
     }),
   )
   const bytes = encodeBatch({

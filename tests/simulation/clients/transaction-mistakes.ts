@@ -11,9 +11,11 @@ import {
   errorName,
   isRetriable,
 } from '../../../transport/protocol/errors.ts'
+import { WriteTxnMarkers } from '../../../transport/schemas/27-write-txn-markers.ts'
 import { must } from '../checkers/violation.ts'
 import { type Client, NoAnswerError } from './client.ts'
 import type { Identity } from './group-requests.ts'
+import { findCoordinatorOf } from './locator.ts'
 import { produceTo } from './raw-produce.ts'
 import {
   drawVersions,
@@ -65,7 +67,7 @@ const timeoutMs = 5_000
 /** Sends some wrong requests, one after the other. @returns whether all were answered */
 export async function makeMistakes(standing: Standing, count: number): Promise<boolean> {
   const { client, transactionalId, self } = standing
-  const kinds = [asAnother, asAnother, malformed, outOfTurn, inGroup, inGroup]
+  const kinds = [asAnother, asAnother, malformed, outOfTurn, lateMarkers, inGroup, inGroup]
     .map((kind) => kind(standing))
     .filter(({ length }) => length > 0)
   for (let made = 0; made < count; made++) {
@@ -109,6 +111,23 @@ export function addAsImpostor(client: Client, id: string, topic: string): Promis
   ]
   const send = () => ask.addPartitions(client.anyAddress(), impostor, topic, [0])
   return make({ what: 'AddPartitionsToTxn after a denial', errors, send }, { id })
+}
+
+/** Before TxnOffsetCommit v2, a producer must not be told that a coordinator is loading (KAFKA-7296). */
+export async function commitAsOldProducer(client: Client, partition: number, topic: string) {
+  const id = ['old a', 'old b'].find((name) => partitionOf(name, 2) === partition)!
+  const versions = { ...drawVersions('classic', client.random), commit: client.random.below(2) }
+  const ask = transactionRequests(client, id, 'classic', { versions })
+  const offsets = { topic, group: id, partitions: [0], offset: far }
+  async function send(): Promise<number> {
+    const at = (await findCoordinatorOf(client, 'group', id)) ?? client.anyAddress()
+    const error = await ask.commitOffsets(at, impostor, offsets)
+    const isKnown = error !== errorCodes.COORDINATOR_LOAD_IN_PROGRESS
+    must(isKnown, 'T11', 'an old producer gets only errors that it knows', () => versions)
+    return error
+  }
+  const wrong = mistake('offsets of an old producer', 'INVALID_PRODUCER_ID_MAPPING', send)
+  for (let sent = 0; sent < 5 && (await make(wrong, { id })); sent++) await client.sleep(80)
 }
 
 const requestsOf = ({ client, protocol }: Standing, transactionalId: string) =>
@@ -254,6 +273,33 @@ function outOfTurn(standing: Standing): Mistake[] {
   }
   const send = async () => (await produceTo(client, leader, plain)).error
   return [{ what: 'a plain batch in a transaction', errors: notOpen, send }]
+}
+
+/**
+ * Two markers of the transaction before, in one request, as a coordinator's retries might arrive. With KIP-890,
+ * they have the epoch of the open transaction. Their coordinator epoch is so high that only this check refuses them.
+ */
+function lateMarkers(standing: Standing): Mistake[] {
+  const { client, protocol, self, topic, partition, leader, isOpen } = standing
+  const producerEpoch = self.producerEpoch - (protocol === 'raising' ? 0 : 1)
+  if (!isOpen || leader === undefined || producerEpoch < 0) return []
+  const marker = {
+    producerId: self.producerId,
+    producerEpoch,
+    transactionResult: client.random.chance(0.5),
+    topics: [{ name: topic.topic, partitionIndexes: [partition] }],
+    coordinatorEpoch: far,
+    transactionVersion: protocol === 'raising' ? 2 : 0,
+  }
+  async function send(at: string): Promise<number> {
+    const { markers } = await client.request(at, WriteTxnMarkers, 2, { markers: [marker, marker] })
+    const errors = markers.at(-1)!.topics.map(({ partitions }) => partitions[0]!.errorCode)
+    must(errors.length === 2, 'T11', 'the last result of a producer has all its markers', () => ({
+      markers,
+    }))
+    return errors[0]!
+  }
+  return [mistake('late markers', 'INVALID_PRODUCER_EPOCH', () => send(leader))]
 }
 
 /** Offsets of a consumer that the group does not have, or not in this generation (KIP-447). */

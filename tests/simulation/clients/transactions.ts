@@ -3,6 +3,7 @@
  * transactional id has one process at a time, or several if one replaces another that still runs.
  */
 
+import { UnregisterBroker } from '../../../transport/schemas/64-unregister-broker.ts'
 import type { PartitionOf } from '../checkers/logs.ts'
 import { roundsMax } from '../draw/transactions.ts'
 import type {
@@ -15,9 +16,9 @@ import { type Client, NoAnswerError } from './client.ts'
 import { createConsumer } from './consumer.ts'
 import { createDeniedTransactor, type DeniedTransactor } from './denied-transactor.ts'
 import { groupRequests } from './group-requests.ts'
-import { takeProducerIds } from './raw-produce.ts'
+import { produceAged, takeProducerIds } from './raw-produce.ts'
 import { startTransactionMember, type TransactionMember } from './transaction-member.ts'
-import { produceTooEarly } from './transaction-mistakes.ts'
+import { commitAsOldProducer, produceTooEarly } from './transaction-mistakes.ts'
 import {
   createTransactionalProducer,
   type PlannedTransaction,
@@ -66,6 +67,12 @@ function nextId({ name, changesId, worn, processes }: Transactor): string {
   return (processes.length % 2 === 0 ? worn.shift() : worn.pop()) ?? `${name}/${processes.length}`
 }
 
+function unregister(client: Client, brokerId: number, fail: World['fail']): void {
+  client.request(client.anyAddress(), UnregisterBroker, 0, { brokerId }).catch((why: unknown) => {
+    if (!(why instanceof NoAnswerError)) fail(why)
+  })
+}
+
 export function createTransactions(
   specs: readonly TransactorSpec[],
   topic: string,
@@ -83,6 +90,8 @@ export function createTransactions(
   let isStopped = false
   let sends = 0
   let suspect: DeniedTransactor | undefined
+  let aged: Client | undefined
+  let old: Client | undefined
 
   function guarded(check: () => void): void {
     try {
@@ -167,6 +176,15 @@ export function createTransactions(
     return { events, outcome: () => result }
   }
 
+  const firstLeader = () => cluster.newestImage()?.topicByName(topic)?.partition(0)?.leader ?? -1
+
+  function writeAged({ ageMs }: Transactor): void {
+    if (ageMs === undefined || firstLeader() < 0) return
+    aged ??= client('aged producer')
+    if (!aged.random.chance(0.1)) return
+    produceAged(aged, aged.addressOf(firstLeader()), { topic, partition: 0, ageMs }).catch(fail)
+  }
+
   /** The administrator adds a number to the names of its topics. */
   const presentName = (prefix: string): string =>
     [...(cluster.newestImage()?.topics() ?? [])].findLast(({ name }) => name.startsWith(prefix))
@@ -225,12 +243,12 @@ export function createTransactions(
       if (transactors.length === 0) return
       for (const partition of partitions) consumer.read(partition)
       const early = client('early producer')
-      const leader = cluster.newestImage()?.topicByName(topic)?.partition(0)?.leader ?? -1
+      const leader = firstLeader()
       if (leader >= 0) produceTooEarly(early, early.addressOf(leader), topic).catch(fail)
       for (const transactor of transactors) {
         const { name, changesId, isWorn, member } = transactor
         if (changesId !== true) watchOffsets(transactor).catch(fail)
-        if (isWorn === true) transactor.worn = wearIds(name, world)
+        if (isWorn === true) transactor.worn = wearIds(transactor, world)
         if (member === undefined) continue
         const group = { groupId: name, topic, partitions: partitions.length }
         transactor.consumer = startTransactionMember(
@@ -251,8 +269,15 @@ export function createTransactions(
         const given = (id: number) => checker.producers.given(id, owner)
         return void takeProducerIds(client('collector of ids'), operation, given).catch(fail)
       }
+      if (operation.do === 'unregisterBroker')
+        return unregister(client('operator of brokers'), operation.node, fail)
+      if (operation.do === 'commitAsOldProducer') {
+        old ??= client('old producer')
+        return void commitAsOldProducer(old, operation.partition, topic).catch(fail)
+      }
       const transactor = transactors.find(({ name }) => name === operation.producer)
       if (transactor === undefined) return
+      writeAged(transactor)
       if (operation.do === 'transact') transact(transactor, operation).catch(fail)
       else if (operation.do === 'replaceTransactor') start(transactor, operation.keepsId)
       else transactor.processes.at(-1)?.producer.die()

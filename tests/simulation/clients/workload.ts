@@ -262,6 +262,8 @@ export function createClients(world: World, workload: Workload): Clients {
         case 'killTransactor':
         case 'denyTransactor':
         case 'takeProducerIds':
+        case 'unregisterBroker':
+        case 'commitAsOldProducer':
           transactions.perform(operation)
           return
         default:

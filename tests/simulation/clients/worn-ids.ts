@@ -11,6 +11,7 @@ import { newTransaction, type Transaction } from '../../../machines/transaction-
 import { errorCodes } from '../../../transport/protocol/errors.ts'
 import { encodeBatch } from '../../../transport/records/records.ts'
 import { Produce } from '../../../transport/schemas/00-produce.ts'
+import type { TransactorSpec } from '../world/script.ts'
 import type { World } from '../world/world.ts'
 import { type Client, NO_TOPIC_ID, NoAnswerError } from './client.ts'
 
@@ -21,15 +22,21 @@ const idCount = 100
 const firstProducerId = 500_000_000
 /** The ids must not expire before their first use. */
 const aheadMs = 600_000
+/** Longer than the default of `transactional.id.expiration.ms`. */
+const unusedMs = 8 * 86_400_000
 
 /** No client may use such an id: a coordinator that has not loaded it would overwrite its open transaction. */
 const isAbandoned = (place: number): boolean => place % 2 === 1
 
 /** @returns the ids. The list grows when their states are stored */
-export function wearIds(prefix: string, { client, cluster, fail }: World): string[] {
+export function wearIds(
+  { name: prefix, expiredIds = 0 }: TransactorSpec,
+  { client, cluster, fail }: World,
+): string[] {
   // Brokers let only this client write to internal topics.
   const own = client('__admin_client')
   const worn: string[] = []
+  let toExpire = expiredIds
 
   /** A write without an answer may still arrive, so each attempt has ids of its own. */
   async function attempt(number: number): Promise<void> {
@@ -42,8 +49,13 @@ export function wearIds(prefix: string, { client, cluster, fail }: World): strin
     const states = serials
       .map((serial) => ({ id: `${prefix}/worn-${serial}`, producerId: firstProducerId + serial }))
       .filter(({ id }) => partitionOf(id, topic.partitionCount()) === partition)
-    if (await write(own, own.addressOf(leader), partition, states))
-      worn.push(...states.filter((_, place) => !isAbandoned(place)).map(({ id }) => id))
+    const expired = Array.from(
+      { length: toExpire * topic.partitionCount() },
+      (_, index) => `x${index}`,
+    ).filter((id) => partitionOf(id, topic.partitionCount()) === partition)
+    if (!(await write(own, own.addressOf(leader), partition, { states, expired }))) return
+    toExpire = 0
+    worn.push(...states.filter((_, place) => !isAbandoned(place)).map(({ id }) => id))
   }
 
   async function run(): Promise<void> {
@@ -63,20 +75,24 @@ async function write(
   client: Client,
   at: string,
   index: number,
-  states: { id: string; producerId: number }[],
+  { states, expired }: { states: { id: string; producerId: number }[]; expired: string[] },
 ): Promise<boolean> {
   const timestamp = client.machine.now()
   const all = states.flatMap(({ id, producerId }, place) => {
     const left = isAbandoned(place) ? 0 : client.random.pick([0, 1, 1, 1, 2, 2, 3])
     const producerEpoch = lastEpoch - left
     const empty = { ...newTransaction(producerId, timestamp + aheadMs), producerEpoch }
-    const timeoutMs = client.random.below(60_000)
+    const timeoutMs = client.random.below(client.random.pick([12_000, 60_000]))
     const open: Transaction = { ...empty, state: 'Ongoing', startMs: timestamp, timeoutMs }
     return (isAbandoned(place) ? [empty, open] : [empty]).map((state) => ({
       ...transactionRecord(id, state, noPartitions, 0),
       timestamp,
     }))
   })
+  // No client uses these ids, so they can share one producer id.
+  const unused = { ...newTransaction(firstProducerId - 1, timestamp - unusedMs), producerEpoch: 0 }
+  for (const id of expired)
+    all.push({ ...transactionRecord(id, unused, noPartitions, 0), timestamp })
   const records = encodeBatch({ baseOffset: 0, leaderEpoch: -1, records: all })
   const partitionData = [{ index, records }]
   const topicData = [{ name: TRANSACTION_TOPIC, topicId: NO_TOPIC_ID, partitionData }]

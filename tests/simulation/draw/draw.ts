@@ -198,7 +198,7 @@ export function drawScript(options: DrawOptions): Script {
         faultyMs,
         meanMs: ledger?.without.includes(name) ? undefined : meanMs[name],
         random: faults.fork(name),
-      }),
+      }).filter(({ at }) => at >= (ledger?.calmMs ?? 0)),
     ),
   ]
   const throttles = random.fork('throttles')

@@ -139,23 +139,30 @@ export function drawMoves(
     if (isMixGiven) continue
     if (topic === TRANSACTION_TOPIC) {
       actions.push(lateMarkers(place.partition, electedAt - round(random.between(200, 700)), 1_900))
+      if (random.chance(0.3)) {
+        actions.push(slowLoad(order, electedAt))
+        actions.push({ at: electedAt, do: 'commitAsOldProducer', partition: place.partition })
+      }
+      // This coordinator finds worn ids that have timed out, and has no producer ids for several rounds of its upkeep.
+      if (turn === 2 && random.chance(0.7)) {
+        const forMs = electedAt + round(random.between(2_000, 4_000))
+        actions.push({ at: 0, do: 'delay', node: order[0]!, what: 'AllocateProducerIds', forMs })
+      }
       continue
     }
-    // The new coordinator loads until this follower has the last record that its predecessor appended.
-    actions.push({
-      at: electedAt - 300,
-      do: 'delay',
-      node: order[1] ?? 1,
-      what: 'Fetch',
-      forMs: 800,
-    })
-    // That record is a marker, or an offset that its producer then sends to the new coordinator.
+    actions.push(slowLoad(order, electedAt))
+    // The last record is a marker, or an offset that its producer then sends to the new coordinator.
     const last = random.chance(0.5)
       ? upTo(2).map((partition) => lateMarkers(partition, electedAt - 900, 850))
       : tellers.map((producer) => brief(producer, electedAt - 200, [0]))
     actions.push(...last)
   }
   return actions
+}
+
+/** The new coordinator loads until this follower has the last record that its predecessor appended. */
+function slowLoad([, node = 1]: number[], electedAt: number): Timed<Action> {
+  return { at: electedAt - 300, do: 'delay', node, what: 'Fetch', forMs: 800 }
 }
 
 /** A transaction that writes to the first two partitions and commits at once. */
@@ -215,12 +222,23 @@ export function drawWrongMembers(producer: string, { faultyMs, random }: Draw): 
   return moments.map((at) => ({ ...brief(producer, at, [0]), mistakes: 4 }))
 }
 
-/** A broker uses up its producer ids. Its requests for the next block may be late, so that it has none for a while. */
-export function drawShortage({ shape, faultyMs, isMixGiven, random }: Draw): Timed<Action>[] {
+/** A broker uses up its producer ids. Its requests for the next block may be late or refused, so that it has none for a while. */
+export function drawShortage({
+  shape,
+  faultyMs,
+  isMixGiven,
+  isThin,
+  random,
+}: Draw): Timed<Action>[] {
   const [at, node] = [round(random.between(0, faultyMs)), 1 + random.below(shape.brokers)]
   // A block has 1 000 ids.
   const take: Timed<Action> = { at, do: 'takeProducerIds', node, count: 1_050 }
   if (isMixGiven || random.chance(0.2)) return [take]
+  if (!isThin && random.chance(0.6)) {
+    // The request arrives with a broker epoch that no longer counts.
+    const late: Timed<Action> = { at, do: 'delay', node, what: 'AllocateProducerIds', forMs: 1_500 }
+    return [late, take, { at: at + 1_000, do: 'unregisterBroker', node }]
+  }
   const forMs = round(random.between(5_000, 12_000))
   // The broker gets its first block before the delay begins.
   const first = { ...take, at: round(at / 2), count: 1 }

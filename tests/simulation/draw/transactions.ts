@@ -40,6 +40,8 @@ type Drawn = {
   actions: Timed<Action>[]
   /** The history must not have these faults. */
   without: readonly FaultName[]
+  /** Before this time, the history has only the faults that aim at transactions. */
+  calmMs: number
 }
 
 /** They would take records from a partition with one replica. */
@@ -96,7 +98,24 @@ export function drawTransactions(draw: Draw): Drawn {
     : {}
   if (rolls && !isThin) actions.push(...drawLostSnapshots(draw))
   const topic = { name: LEDGER, partitions: replicas.length, configs, replicas }
-  return { topic, transactors, actions, without: isThin ? losingData : [] }
+  const calmMs = drawCalm(transactors, { ...draw, random: random.fork('calm') })
+  return { topic, transactors, actions, without: isThin ? losingData : [], calmMs }
+}
+
+/** Amid all faults, worn ids are seldom stored and loaded in time for the first moves of their coordinators. */
+function drawCalm(
+  transactors: TransactorSpec[],
+  { shape, faultyMs, isMixGiven, random }: Draw,
+): number {
+  const worn = transactors.find(({ isWorn }) => isWorn)
+  if (worn === undefined || isMixGiven || random.chance(0.5)) return 0
+  if (random.chance(0.4)) {
+    // A round removes 100 ids in each turn, so the next round begins meanwhile and removes the rest.
+    worn.expiredIds = 900
+    shape.turnMs = 5
+    shape.config['transaction.remove.expired.transaction.cleanup.interval.ms'] = '30'
+  }
+  return Math.min(8_000, faultyMs / 2)
 }
 
 /** Each seed gets some of the stories that need several events at the right time. */
@@ -106,7 +125,7 @@ function drawRarer(transactors: TransactorSpec[], draw: Draw): Timed<Action>[] {
   const hasWorn = transactors.some(({ isWorn }) => isWorn)
   if (hasWorn) actions.push(...drawMoves(TRANSACTION_TOPIC, draw))
   if (random.chance(0.3)) actions.push(...drawDenials(transactors[0]!.protocol, draw))
-  if (random.chance(0.2)) actions.push(...drawShortage(draw))
+  if (random.chance(0.4)) actions.push(...drawShortage(draw))
   if (isMixGiven) return actions
   // Markers wait for one turn, in which their coordinator may be unloaded or a second retry may join them.
   if (random.chance(0.5)) shape.turnMs = random.pick([2, 5])
@@ -120,9 +139,14 @@ function drawRarer(transactors: TransactorSpec[], draw: Draw): Timed<Action>[] {
 
 function drawTraits(transactor: TransactorSpec, { shape, random }: Draw): void {
   if (transactor.changesId === true) transactor.isWorn = random.chance(0.6)
-  else if (random.chance(0.5)) transactor.member = random.pick(['classic', 'consumer'] as const)
+  else if (random.chance(0.6)) {
+    // Only a producer of the newer protocol is told that a member epoch is stale.
+    transactor.member = random.chance(transactor.protocol === 'raising' ? 0.7 : 0.3)
+      ? 'consumer'
+      : 'classic'
+  }
   if (!random.chance(0.25)) return
-  // By these timestamps, the producer has expired. Only its open transaction keeps it in the partition.
+  // By these timestamps, the producer has expired. Only an open transaction or a marker keeps it in the partition.
   transactor.ageMs = 2 * DAY_MS
   shape.config['producer.id.expiration.check.interval.ms'] = '500'
 }

@@ -102,6 +102,12 @@ export const transactionMutants: Mutant[] = [
     run: { scenario: 'marker-of-an-old-coordinator' },
   },
   {
+    name: 'a partition accepts a late marker',
+    rules: ['T11', 'T5', 'I3', 'T2'],
+    patches: [instead('runtime/storage/producers/state.ts', 'checkMarker', '() => {}')],
+    run: tellers,
+  },
+  {
     name: 'the last stable offset does not wait for the marker',
     rules: ['T3', 'T2'],
     patches: [

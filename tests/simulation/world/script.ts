@@ -173,6 +173,10 @@ export type TransactionOperation =
   | Denial
   /** A client takes this many producer ids from one broker. */
   | { do: 'takeProducerIds'; node: number; count: number }
+  /** An operator unregisters a broker that still runs, so it registers again. */
+  | { do: 'unregisterBroker'; node: number }
+  /** An old producer sends offsets for a while. Its id belongs to this partition of `__transaction_state`. */
+  | { do: 'commitAsOldProducer'; partition: number }
 /** The producer `suspect` begins a transaction, and this much later an ACL denies it one resource. */
 export type Denial = {
   do: 'denyTransactor'
@@ -247,11 +251,13 @@ export type TransactorSpec = {
   changesId?: boolean
   /** The epochs of these new ids are nearly used up. */
   isWorn?: boolean
+  /** Beside the worn ids, the coordinators find this many that have expired. */
+  expiredIds?: number
   /** The cluster has transaction.version 0, so it must refuse the newer protocol. */
   isRaisingRefused?: boolean
   /** Its group has a consumer of this protocol. */
   member?: 'classic' | 'consumer'
-  /** The timestamps of its records lie this far in the past. */
+  /** The timestamps of its records lie this far in the past. So do those of an idempotent producer beside it. */
   ageMs?: number
 }
 export type GroupSpec = {
