@@ -3,10 +3,12 @@ import { spawnSync } from 'node:child_process'
 import { chmodSync, mkdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { logLevel } from 'kafkajs'
 import * as assert from 'uvu/assert'
 import { realSuite } from '../../../real/support/real-suite.ts'
 import { eventually } from '../../../support/hang.ts'
-import { createTopic, kafkaOf, readAll } from '../embedded/cluster/support/clients.ts'
+import { Kafka } from '../../../support/patient/kafkajs.ts'
+import { createTopic, readAll } from '../embedded/cluster/support/clients.ts'
 import { lastWords, samsa, scratch, serving, toldOn, within } from './support/limited.ts'
 
 const test = realSuite('a disk that fails')
@@ -58,7 +60,10 @@ onVolumes('a full disk keeps all acknowledged records', async () => {
   const program = onVolume('size=20m', 'sh', '-c', twice, 'sh', ...samsa(data, 1))
   const bootstrap = await serving(program)
   await createTopic(bootstrap, { topic: 'full' })
-  const producer = kafkaOf(bootstrap).producer({ retry: { retries: 0 } })
+  // The option of a producer would not do: its client would ask the ended node for metadata until
+  // the hang limit.
+  const once = { brokers: [bootstrap], logLevel: logLevel.NOTHING, retry: { retries: 0 } }
+  const producer = new Kafka(once).producer()
   await producer.connect()
   const acknowledged: string[] = []
   const fill = async () => {
