@@ -34,11 +34,12 @@ export function dropProducerSnapshots(log: LogState, isUnwanted: (offset: number
 }
 
 export function loadProducers(log: LogState): Producers {
-  const { offset, producers } = newestSnapshot(log, log.endOffset)
+  const { offset, producers, isFound } = newestSnapshot(log, log.endOffset)
   log.producerChanges = []
   replay(log, producers, offset)
   // The snapshot at the end is damaged, and closing the log would not replace it.
-  if (offset < log.endOffset && producerSnapshotOffsets(log).includes(log.endOffset)) {
+  const isReadAtEnd = isFound && offset === log.endOffset
+  if (!isReadAtEnd && producerSnapshotOffsets(log).includes(log.endOffset)) {
     writeProducerSnapshot(log, log.endOffset, producers)
   }
   const { config, shared } = log
@@ -50,20 +51,21 @@ export function loadProducers(log: LogState): Producers {
 export function newestSnapshot(
   log: LogState,
   upTo: number,
-): { offset: number; producers: Producers } {
+): { offset: number; producers: Producers; isFound: boolean } {
   // Ignore snapshots from before the first segment: the log was emptied since, or the batches after
   // the snapshot are gone.
   const begin = firstSegment(log).baseOffset
   const usable = producerSnapshotOffsets(log).filter((offset) => begin <= offset && offset <= upTo)
   for (const offset of usable.reverse()) {
     try {
-      return { offset, producers: readProducerSnapshot(log.directory.disk, log.path, offset) }
+      const producers = readProducerSnapshot(log.directory.disk, log.path, offset)
+      return { offset, producers, isFound: true }
     } catch (error) {
       if (!(error instanceof MalformedFileError)) throw error
       keepUnreadable(log.directory.disk, error, log.shared.logger)
     }
   }
-  return { offset: begin, producers: new Map() }
+  return { offset: begin, producers: new Map(), isFound: false }
 }
 
 function replay(log: LogState, producers: Producers, from: number) {

@@ -3,6 +3,7 @@ import { readdirSync, readFileSync, rmSync, statSync, truncateSync, writeFileSyn
 import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
+import { encodeSnapshot } from '../../../../runtime/storage/log/producer-snapshot.ts'
 import { crashedLog, of, readAll, withStorage } from './support.ts'
 
 const small = { segmentBytes: 700, indexIntervalBytes: 100 }
@@ -38,6 +39,24 @@ test('a damaged producer snapshot at the log end is written anew (S7)', async ()
     ;(await bench.start(small)).get(of)!.producers()
     await bench.stop()
     assert.equal(readFileSync(path), intact)
+  })
+})
+
+test('a damaged producer snapshot of a log without records is written anew (S7)', async () => {
+  await withStorage(async (bench) => {
+    await crashedLog(bench, 60, small)
+    await bench.start(small)
+    await bench.stop()
+    const folder = join(bench.folder, 'orders-0')
+    const names = readdirSync(folder).filter((name) => /^\d{20}\./.test(name))
+    const path = join(folder, names.sort().findLast((name) => name.endsWith('.snapshot'))!)
+    // As retention leaves it: an empty segment, and the snapshot at its start.
+    for (const name of names) rmSync(join(folder, name))
+    writeFileSync(path.replace(/snapshot$/, 'log'), '')
+    writeFileSync(path, 'damaged')
+    ;(await bench.start(small)).get(of)!.producers()
+    await bench.stop()
+    assert.equal(readFileSync(path), encodeSnapshot(new Map()))
   })
 })
 
