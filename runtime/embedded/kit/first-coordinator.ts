@@ -14,12 +14,11 @@ import { FindCoordinator } from '../../../transport/schemas/10-find-coordinator.
 import { sleep } from '../../../transport/timers.ts'
 import { fieldsOf, groupsOf, transactionsOf } from '../../observe/common/subjects.ts'
 
-/**
- * If no broker can be the coordinator, the client learns so after about a second. Looks are counted,
- * so that the time in which a busy machine lets the process stand still does not count.
- */
-const LOOKS_MAX = 500
-const LOOK_EVERY_MS = 2
+/** If no broker can be the coordinator, the client learns so after about this time. */
+const WAIT_MS = 1_000
+const PAUSE_MS = 2
+/** The timers of Windows fire only every 15.6 ms. */
+const COARSE_PAUSE_MS = 16
 
 type Coordinators = Pick<BrokerHost, 'groups' | 'transactions'>
 
@@ -30,6 +29,19 @@ function succeeds(ask: () => unknown): boolean {
   } catch (why) {
     if (why instanceof KafkaError) return false
     throw why
+  }
+}
+
+/**
+ * The time in which a busy machine lets the process stand still must not count. So each pause counts
+ * only as much as the shortest one, which shows how exact the timers are.
+ */
+async function waitUntil(clock: Clock, isDone: () => boolean): Promise<void> {
+  let shortestMs = COARSE_PAUSE_MS
+  for (let pauses = 0; pauses * shortestMs < WAIT_MS && !isDone(); pauses++) {
+    const before = clock.monotonic()
+    await sleep(clock, PAUSE_MS)
+    shortestMs = Math.max(PAUSE_MS, Math.min(shortestMs, clock.monotonic() - before))
   }
 }
 
@@ -54,9 +66,7 @@ export function awaitingCoordinators(clock: Clock, brokers: () => readonly Coord
       ...asked,
       async handle(request) {
         await asked.handle(request) // creates the topic
-        for (let looks = 0; looks < LOOKS_MAX && !areFound(); looks++) {
-          await sleep(clock, LOOK_EVERY_MS)
-        }
+        await waitUntil(clock, areFound)
         return asked.handle(request)
       },
     }

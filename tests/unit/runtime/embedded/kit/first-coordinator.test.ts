@@ -40,6 +40,28 @@ test('the answer still waits for the coordinator after the process has stood sti
   assert.equal(await handle(request), true)
 })
 
+/** Asks for a coordinator that never comes. @param tookMs how long a pause takes, by its number */
+async function waitedWith(tookMs: (pause: number) => number) {
+  const waited = { pauses: 0, ms: 0 }
+  const clock: typeof systemClock = {
+    ...systemClock,
+    monotonic: () => waited.ms,
+    setTimeout(then) {
+      waited.ms += tookMs(waited.pauses++)
+      return systemClock.setTimeout(then, 0)
+    },
+  }
+  const request = { key: 'billing', keyType: 0, coordinatorKeys: [] }
+  const asked = { handler: { api: FindCoordinator }, request, caller: {}, handle() {} }
+  await awaitingCoordinators(clock, () => [])(asked as unknown as Intercepted).handle(request)
+  return waited
+}
+
+test('the answer waits a second with coarse timers, and longer on a busy machine', async () => {
+  assert.equal((await waitedWith(() => 15.625)).ms, 1_000)
+  assert.equal((await waitedWith((pause) => (pause % 20 === 19 ? 2 : 50))).pauses, 500)
+})
+
 test('a test chooses the coordinator before the first consumer starts', async () => {
   await withCluster({ topics }, async (cluster) => {
     for (const node of [2, 3]) {
