@@ -21,6 +21,7 @@ import { explained } from '../../system/system-errors.ts'
 import { type TemporaryFolder, temporaryFolder } from '../../system/temporary-folder.ts'
 import { UserError } from '../../system/user-error.ts'
 import { holdingProcess, isWithinTest } from '../kit/common/hold.ts'
+import { defaultWaitMs } from '../kit/common/timeout.ts'
 import { createKit, type Kit } from '../kit/kit.ts'
 import type { OwnLogin } from '../kit/own-login.ts'
 import type { RegisterSeeds } from '../kit/schemas/seeds.ts'
@@ -76,6 +77,7 @@ export async function startObservedCluster(
   keepsRequests = true,
 ): Promise<Cluster> {
   checkOptions(options)
+  defaultWaitMs() // refuses a wrong value now, and not in the middle of a test
   if (isFaked) {
     throw new UserError('timers were faked before samsa was imported; import it first')
   }

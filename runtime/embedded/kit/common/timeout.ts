@@ -21,7 +21,7 @@ const DEFAULT_MS = 10_000
 const WARN_AFTER_MS = 4_000
 
 /** A slow machine needs more time for all waits at once. @throws UserError */
-function defaultMs(): number {
+export function defaultWaitMs(): number {
   const given = process.env['SAMSA_WAIT_TIMEOUT_MS'] || String(DEFAULT_MS)
   if (/^[1-9]\d*$/.test(given) && Number(given) <= INT32_MAX) return Number(given)
   throw new UserError(
@@ -44,7 +44,7 @@ export function withTimeout<T>(
   const timers: ReturnType<typeof systemClock.setTimeout>[] = []
   const after = (ms: number, then: () => void) => timers.push(systemClock.setTimeout(then, ms))
   const late = new Promise<never>((_, reject) => {
-    const limitMs = Number(timeoutMs ?? defaultMs())
+    const limitMs = Number(timeoutMs ?? defaultWaitMs())
     const fail = (why: string) => reject(new UserError(`${why}: ${printable(expected())}`))
     after(limitMs, () => fail(`waited ${limitMs / 1_000} s`))
     closed?.then(() => fail('the cluster was closed meanwhile'))

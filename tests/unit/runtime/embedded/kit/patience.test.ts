@@ -36,6 +36,7 @@ test('the environment sets the limit of waits that have none', async () => {
     process.env['SAMSA_WAIT_TIMEOUT_MS'] = wrong
     waits.push(
       assert.rejects(withTimeout(never, String), /SAMSA_WAIT_TIMEOUT_MS.*milliseconds from 1/),
+      assert.rejects(startCluster(), /SAMSA_WAIT_TIMEOUT_MS.*milliseconds from 1/),
     )
   }
   process.env['SAMSA_WAIT_TIMEOUT_MS'] = before
