@@ -7,14 +7,15 @@ import { suite } from 'uvu'
 import { alterConfigs } from '../../../../runtime/client/configs.ts'
 import type { Cluster, ClusterOptions } from '../../../../runtime/index.ts'
 import { startCluster } from '../../../../runtime/index.ts'
-import { eventually } from '../../../support/hang.ts'
+import { NO_LEADER, TIMED_OUT } from '../../../../runtime/registry/log/failure.ts'
+import { until } from '../../../support/hang.ts'
 import { type LogLine, loggedTo } from '../../../support/logger.ts'
 import { openClient } from '../../../support/patient/client.ts'
 import { apiAt, order, record } from './support.ts'
 
 const test = suite('the stored schemas')
 let cluster: Cluster
-const { ok, refused, register, gives } = apiAt(() => cluster.schemaRegistryUrl)
+const { answerTo, ok, refused, register, gives } = apiAt(() => cluster.schemaRegistryUrl)
 test.after.each(() => cluster.close())
 
 type Pair = [key: string, value: string | null]
@@ -162,8 +163,12 @@ test('it works while any one node is dead, and answers known schemas while all a
   for (const node of cluster.nodes) {
     node.kill()
     // A busy cluster notices the death only when a session ends, and a write may time out before.
-    const write = () => register(`without-${node.id}`, order(`field${node.id}`))
-    assert.equal(await eventually('the write', write, () => true), node.id)
+    const answer = await until(async () => {
+      const route = `POST /subjects/without-${node.id}/versions`
+      const fields = JSON.parse((await answerTo(route, order(`field${node.id}`))).text)
+      return ![TIMED_OUT, NO_LEADER].includes(fields.error_code) && fields
+    }, 'a write that does not time out')
+    assert.equal(answer.id, node.id, JSON.stringify(answer))
     await node.start()
     await cluster.until.inSync()
   }
