@@ -37,6 +37,7 @@ export type Summary = {
   unknownRecords: number
   consumedRecords: number
   faults: Record<string, number>
+  races: number
   /** The number of messages that were lost, repeated or stalled at random. */
   messages: Record<MessageFault, number>
 }
@@ -122,6 +123,7 @@ export async function settle(
     unknownRecords: checker.partitions.unknownRecords(),
     consumedRecords: checker.partitions.consumedRecords(),
     faults: Object.fromEntries(world.faults.injected()),
+    races: trace.count('race'),
     messages: { ...cluster.network.struck },
   })
   const onRejection = (why: unknown) => world.fail(why)

@@ -15,12 +15,21 @@ export type Tally = {
 }
 
 export function createTally(): Tally {
-  const total = { seeds: 0, ms: 0, elections: 0, isr: 0, acked: 0, faults: 0, violations: 0 }
+  const total = {
+    seeds: 0,
+    ms: 0,
+    elections: 0,
+    isr: 0,
+    acked: 0,
+    faults: 0,
+    races: 0,
+    violations: 0,
+  }
   const hits = new Map<string, number>()
   const startedAt = performance.now()
   const cpuBefore = process.cpuUsage()
   return {
-    add({ simulatedMs, elections, isrChanges, ackedRecords, faults, messages, failure }) {
+    add({ simulatedMs, elections, isrChanges, ackedRecords, faults, races, messages, failure }) {
       for (const [name, count] of Object.entries({ ...faults, ...messages })) {
         hits.set(name, (hits.get(name) ?? 0) + count)
       }
@@ -30,6 +39,7 @@ export function createTally(): Tally {
       total.isr += isrChanges
       total.acked += ackedRecords
       total.faults += Object.values(faults).reduce((sum, count) => sum + count, 0)
+      total.races += races
       if (failure !== undefined) total.violations++
     },
     line() {
@@ -40,6 +50,7 @@ export function createTally(): Tally {
         `${(total.ms / 3_600_000).toFixed(2)} h simulated`,
         `${(total.ms / realMs).toFixed(0)}x real time (${((total.ms * 1_000) / (user + system)).toFixed(0)}x a core)`,
         `${total.faults} faults`,
+        `${total.races} races`,
         `${total.elections} elections`,
         `${total.isr} ISR changes`,
         `${total.acked} records acknowledged`,

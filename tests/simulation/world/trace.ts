@@ -34,6 +34,8 @@ export type Trace = {
   mix(...parts: (string | number)[]): void
   /** Reports details that do not affect the history. Undefined if nobody listens. */
   readonly detail: TraceListener | undefined
+  /** How often `note` got this kind of event. */
+  count(what: string): number
   recent(): TraceEvent[]
   hash(): string
 }
@@ -49,6 +51,8 @@ export function createTrace(
 ): Trace {
   const hash = createHash('sha256')
   const ring: TraceEvent[] = []
+  const counts = new Map<string, number>()
+  const count = (what: string) => counts.get(what) ?? 0
   let pending = ''
 
   function add(text: string): void {
@@ -69,12 +73,14 @@ export function createTrace(
     note(what, fields, mark) {
       const event = eventOf(what, fields)
       add(`${JSON.stringify(event)}\n`)
+      counts.set(what, count(what) + 1)
       ring.push(event)
       if (ring.length > recentMax * 2) ring.splice(0, recentMax)
       sink?.(mark === undefined ? event : { ...event, mark })
     },
     detail: sink && ((what, fields) => sink(eventOf(what, fields))),
     mix: (...parts) => add(`${now()} ${parts.join(' ')}\n`),
+    count,
     recent: () => ring.slice(-recentMax),
     hash: () => hash.copy().update(pending).digest('hex').slice(0, 16),
   }
