@@ -1,7 +1,7 @@
 /** `npm test` and `npm run test:all`. `npm test -- --help` tells how to use them. */
 
 import { randomInt } from 'node:crypto'
-import { existsSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { constants } from 'node:os'
 import { runChild } from './runner/child.ts'
 import { parseOptions } from './runner/options.ts'
@@ -53,6 +53,13 @@ async function launchOf(job: Job): Promise<{ command: string[]; env: NodeJS.Proc
 const firstRange = randomInt(PORT_RANGES)
 const freeRanges = Array.from({ length: PORT_RANGES }, (_, at) => (firstRange + at) % PORT_RANGES)
 
+/** Reads the note of `runner/named-tests.ts`. Only a bundle writes one. */
+async function whereIs(job: Job): Promise<string | undefined> {
+  if (job.kind === 'check' || !bundled.has(job.file)) return undefined
+  const note = `${await bundleOf(job.file)}.running`
+  return existsSync(note) ? readFileSync(note, 'utf8') : 'before its tests'
+}
+
 async function run(job: Job): Promise<Result> {
   const { command, env } = await launchOf(job)
   const range = freeRanges.shift()
@@ -65,7 +72,9 @@ async function run(job: Job): Promise<Result> {
     hasLowPriority: job.needs === 'spare' && !isShort,
   })
   if (range !== undefined) freeRanges.push(range)
-  const outcome = job.kind === 'check' ? checkOutcomeOf(exit) : outcomeOf({ ...exit, strict })
+  const where = exit.timedOut ? await whereIs(job) : undefined
+  const outcome =
+    job.kind === 'check' ? checkOutcomeOf(exit) : outcomeOf({ ...exit, strict, where })
   return { ...exit, ...outcome, job }
 }
 

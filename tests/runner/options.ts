@@ -1,5 +1,6 @@
 /** The command line of `npm test`. */
 import { Command, InvalidArgumentError, Option } from 'commander'
+import { fromRoot } from './plan.ts'
 
 export type Options = {
   all?: true
@@ -61,5 +62,9 @@ export function parseOptions() {
     .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : USAGE_EXIT_CODE))
     .parse()
   const refuse = (why: string): never => command.error(`error: ${why}`)
-  return { options: command.opts<Options>(), words: command.args, refuse }
+  return {
+    options: command.opts<Options>(),
+    words: command.args.map((word) => fromRoot(word)),
+    refuse,
+  }
 }

@@ -2,7 +2,14 @@
 
 export type Outcome = { passed: number; failed: number; skipped: number; why: string | undefined }
 
-export type Ended = { output: string; code: number | null; timedOut: boolean; strict: boolean }
+export type Ended = {
+  output: string
+  code: number | null
+  timedOut: boolean
+  strict: boolean
+  /** Where the suite was at its end, such as `in the test "a"`. */
+  where?: string | undefined
+}
 
 const HUNG = 'the hang limit of a suite ended it'
 
@@ -21,7 +28,7 @@ const plain = (text: string): string => text.replace(/\u001b\[[0-9;]*m/g, '')
  * A process that dies, hangs or runs no test has failed, whatever its summary says.
  * @param ended.strict count skipped tests as failed, because all peers should be installed
  */
-export function outcomeOf({ output, code, timedOut, strict }: Ended): Outcome {
+export function outcomeOf({ output, code, timedOut, strict, where }: Ended): Outcome {
   const text = plain(output)
   const total = count(text, 'Total')
   const passed = count(text, 'Passed')
@@ -29,7 +36,7 @@ export function outcomeOf({ output, code, timedOut, strict }: Ended): Outcome {
   const skipped = count(text, 'Skipped') + reasons.length
   const outcome = { passed, failed: total - passed, skipped, why: undefined }
   const broken = (why: string) => ({ ...outcome, failed: Math.max(1, outcome.failed), why })
-  if (timedOut) return broken(HUNG)
+  if (timedOut) return broken(where ? `${HUNG} ${where}` : HUNG)
   if (code !== 0 && outcome.failed === 0) return broken(`ended with code ${code}`)
   if (total === 0 && skipped === 0) {
     return /^LATER /m.test(text) ? { ...outcome, why: 'left to test:all' } : broken(NO_TESTS)

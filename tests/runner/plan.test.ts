@@ -2,7 +2,7 @@
 import { setImmediate as turn } from 'node:timers/promises'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { type Choice, plan, suiteFiles } from './plan.ts'
+import { type Choice, fromRoot, plan, root, suiteFiles } from './plan.ts'
 import { runQueue } from './queue.ts'
 import { type Need, traitsByPath } from './suites.ts'
 
@@ -26,6 +26,13 @@ test('a suite that meets sockets is repeated on Node 24, where that is installed
   const choice = { words: ['new'], repeatsOnNode24: true }
   assert.equal(namesOf([file], choice), [file, `${file} (node 24)`])
   assert.equal(namesOf([file], { ...choice, hasNode24: false }), [file])
+})
+
+test('a word may be a path, as a shell completes it', () => {
+  assert.is(fromRoot('./tests/runner/plan.test.ts', root), 'tests/runner/plan.test.ts')
+  assert.is(fromRoot(`${root}tests/real/`, root), 'tests/real/')
+  assert.is(fromRoot('../real/kill', `${root}tests/unit`), 'tests/real/kill')
+  assert.is(fromRoot('/cli/', root), '/cli/')
 })
 
 test('each entry of suites.ts belongs to a suite that exists', () => {

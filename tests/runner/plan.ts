@@ -1,6 +1,6 @@
 /** Chooses the jobs of a run, and their order. */
 import { readdirSync } from 'node:fs'
-import { join, sep } from 'node:path'
+import { join, relative, resolve, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { type Traits, traitsOf } from './suites.ts'
 
@@ -33,6 +33,17 @@ export const suiteFiles = (): string[] =>
     .filter((file) => file.endsWith('.test.ts'))
     .map((file) => join('tests', file).split(sep).join('/'))
     .sort()
+
+/**
+ * Turns a path as a shell completes it into a part of a suite's name. Other words stay.
+ *
+ * @param folder where the user is; npm has changed to the root
+ */
+export function fromRoot(word: string, folder = process.env['INIT_CWD'] ?? root): string {
+  if (!/^\.\.?[\\/]/.test(word) && !word.startsWith(root)) return word
+  const path = relative(root, resolve(folder, word)).split(sep).join('/')
+  return path !== '' && /[\\/]$/.test(word) ? `${path}/` : path
+}
 
 function jobsOf(file: string, { hasNode24, repeatsOnNode24 }: Choice): Job[] {
   const { node24, ...traits } = traitsOf(file)

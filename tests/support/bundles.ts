@@ -22,6 +22,16 @@ const sourceAddresses: Plugin = {
   },
 }
 
+const namedTests: Plugin = {
+  name: 'named tests',
+  setup(builder) {
+    const path = join(root, 'tests/runner/named-tests.ts')
+    builder.onResolve({ filter: /^uvu$/ }, ({ importer }) =>
+      importer === path ? undefined : { path },
+    )
+  },
+}
+
 let bundles: string | undefined
 
 function createFolder(): string {
@@ -54,7 +64,7 @@ async function bundleAll(files: string[], options: { splitting?: boolean } = {})
     platform: 'node',
     target: 'node20',
     packages: 'external',
-    plugins: [sourceAddresses],
+    plugins: [sourceAddresses, namedTests],
     logLevel: 'error',
   })
   return (file: string): string => join(outdir, file.replace(/\.ts$/, '.js'))
