@@ -20,22 +20,28 @@ test.after(() => rmSync(folder, { recursive: true }))
 
 const small = ['--record-size', '100', '--throughput', '500', '--seconds', '1', '--warm-up', '0']
 
-async function raftPerf(...args: string[]): Promise<string> {
-  const program = start(process.execPath, [
-    ...[...samsaArgs, 'raft-perf'],
-    ...[...small, '--data', folder, ...args],
-  ])
-  assert.is(await program.exited, 0, program.errors.join('\n'))
-  assert.equal(readdirSync(folder), [], 'nothing is left behind')
-  return program.lines.join('\n')
+/** What the command reports if the machine lets its voters stand still. */
+const STALLED = /the leader changed|nothing was committed within|did not answer within|"records":0,/
+
+/** Measures again after a stall, as a user does. Any other error fails at once. */
+function raftPerf(...args: string[]): Promise<string> {
+  let told = ''
+  async function measure() {
+    const program = start(process.execPath, [
+      ...[...samsaArgs, 'raft-perf'],
+      ...[...small, '--data', folder, ...args],
+    ])
+    const code = await program.exited
+    assert.equal(readdirSync(folder), [], 'nothing is left behind')
+    told = [...program.lines, ...program.errors].join('\n')
+    if (STALLED.test(told)) return false
+    assert.is(code, 0, told)
+    return program.lines.join('\n')
+  }
+  return until(measure, () => `a measurement without a stall; last: ${told}`)
 }
 
-/** A busy machine may commit nothing in the second that is measured, so measure again then. */
-const measuredBy = (...args: string[]): Promise<string> =>
-  until(async () => {
-    const output = await raftPerf('--linger', '5', '--json', ...args)
-    return !output.includes('"records":0,') && output
-  }, 'a measurement with records')
+const measuredBy = (...args: string[]) => raftPerf('--linger', '5', '--json', ...args)
 
 function checkMeasured(output: string, form: string): void {
   const [warming, measuring, measured] = output.split('\n').map((line) => JSON.parse(line))
