@@ -122,7 +122,12 @@ export function hostRegistrations(ports: RegistrationPorts): Registrations {
     const isHandingOver = broker.inControlledShutdown && isChanging(brokerId)
     if (change.inControlledShutdown === 1 && isHandingOver) return
     if (!start(jobOf(change, broker, row))) return
-    log.info({ brokerId, brokerEpoch: broker.epoch, ...change }, 'broker registration changed')
+    const { lastHeartbeatAt } = row
+    // Tells a session that has expired from a process that has ended.
+    const silence = change.fenced === 1 &&
+      lastHeartbeatAt !== undefined && { silentMs: Math.round(clock.monotonic() - lastHeartbeatAt) }
+    const fields = { brokerId, brokerEpoch: broker.epoch, ...change, ...silence }
+    log.info(fields, 'broker registration changed')
   }
 
   /** @returns whether the first slice was written */

@@ -7,7 +7,7 @@
  * `paused-nodes-are-replaced-in-time` bound them in simulated time.
  */
 import * as assert from 'uvu/assert'
-import { eventually, sleep } from '../support/hang.ts'
+import { eventually, HANG_MS, sleep } from '../support/hang.ts'
 import { skipUnless } from '../support/peers.ts'
 import { inSync, leaderOf, partitionsOf } from './support/cluster-state.ts'
 import { combined, type ProcessCluster, startProcesses } from './support/clusters.ts'
@@ -90,7 +90,94 @@ if (skipUnless('nats-server', 'kcat', 'java', 'kafka-jars', 'python-librdkafka')
     await inSync(cluster.bootstrap, 'outages', 3)
   })
 
+  test('an outage of NATS that is longer than the fetch timeout loses no acknowledged record', async () => {
+    await create('long-outage', 3)
+    await inSync(cluster.bootstrap, 'long-outage', 3)
+    const producer = await producing('long-outage', 3, 600)
+    await cluster.nats.kill()
+    await sleep(4_000)
+    await cluster.nats.start()
+    const then = producer.acknowledged().length
+    await eventually(
+      'writes go on',
+      async () => producer.acknowledged().length,
+      (count) => count > then + 600,
+    )
+    await inSync(cluster.bootstrap, 'long-outage', 3)
+    await finished(producer, 'long-outage', 'NATS server away for 4 s')
+  })
+
+  test('a leader that is paused for less than its session is not fenced', async () => {
+    const leader = await leaderOf(cluster.bootstrap, 'outages')
+    const before = [...watch.earlyFences()]
+    signal(leader, 'SIGSTOP')
+    await sleep(4_000)
+    signal(leader, 'SIGCONT')
+    await inSync(cluster.bootstrap, 'outages', 3)
+    await sleep(1_000)
+    assert.equal([...watch.earlyFences()], before)
+  })
+
+  test('a paused active controller is replaced, and does no harm when it returns', async () => {
+    await create('stopped-controller', 3)
+    await inSync(cluster.bootstrap, 'stopped-controller', 3)
+    const producer = await producing('stopped-controller', 3, 600)
+    const old = activeController(watch)
+    signal(old.id, 'SIGSTOP')
+    const stoppedAt = performance.now()
+    await eventually(
+      'another controller is active',
+      async () => activeController(watch),
+      ({ epoch }) => epoch > old.epoch,
+    )
+    const tookMs = Math.round(performance.now() - stoppedAt)
+    signal(old.id, 'SIGCONT')
+    console.log(`another controller is active ${tookMs} ms after SIGSTOP`)
+    await inSync(cluster.bootstrap, 'stopped-controller', 3)
+    await finished(producer, 'stopped-controller', 'controller stopped')
+  })
+
+  test('a leader that is paused for longer than its session is replaced, and does no harm when it returns', async () => {
+    await create('stopped-leader', 1)
+    await inSync(cluster.bootstrap, 'stopped-leader', 3)
+    const producer = await producing('stopped-leader', 1, 300)
+    const leader = await leaderOf(cluster.bootstrap, 'stopped-leader')
+    const wasActive = activeController(watch).id === leader
+    const before = watch.fences().get(leader) ?? 0
+    const early = [...watch.earlyFences()]
+    signal(leader, 'SIGSTOP')
+    const stoppedAt = performance.now()
+    await eventually(
+      'it is fenced',
+      async () => watch.fences().get(leader) ?? 0,
+      (count) => count > before,
+    )
+    const tookMs = Math.round(performance.now() - stoppedAt)
+    signal(leader, 'SIGCONT')
+    assert.equal([...watch.earlyFences()], early, 'it had its whole session')
+    console.log(`fenced ${tookMs} ms after SIGSTOP${wasActive ? ', the controller with it' : ''}`)
+    await inSync(cluster.bootstrap, 'stopped-leader', 3)
+    await finished(producer, 'stopped-leader', 'leader stopped')
+  })
+
+  test('if all nodes are stopped at once, each stops cleanly', async () => {
+    const toldAt = performance.now()
+    const codes = await Promise.all(cluster.nodes.map((node) => node.stop()))
+    console.log(`all stopped within ${Math.round(performance.now() - toldAt)} ms`)
+    assert.equal(codes, [0, 0, 0])
+  })
+
   test('three restarts of the NATS server under load cause no fencing and move no leader', async () => {
+    // No timeout may be the cause of a change. The scenario outages-within-a-session keeps the defaults.
+    const timeouts = [
+      'controller.quorum.fetch.timeout.ms',
+      'broker.session.timeout.ms',
+      'replica.lag.time.max.ms',
+    ]
+    const config = Object.fromEntries(timeouts.map((name) => [name, String(HANG_MS)]))
+    await cluster.close()
+    cluster = await startProcesses(combined(3), config)
+    watch = watchFences(cluster)
     await create('outage', 3)
     await inSync(cluster.bootstrap, 'outage', 3)
     const leaders = async () =>
@@ -122,82 +209,6 @@ if (skipUnless('nats-server', 'kcat', 'java', 'kafka-jars', 'python-librdkafka')
       isrChanges: watch.told('leader').length,
     }
     assert.equal(after, before)
-  })
-
-  test('an outage of NATS that is longer than the fetch timeout loses no acknowledged record', async () => {
-    await create('long-outage', 3)
-    await inSync(cluster.bootstrap, 'long-outage', 3)
-    const producer = await producing('long-outage', 3, 600)
-    await cluster.nats.kill()
-    await sleep(4_000)
-    await cluster.nats.start()
-    const then = producer.acknowledged().length
-    await eventually(
-      'writes go on',
-      async () => producer.acknowledged().length,
-      (count) => count > then + 600,
-    )
-    await inSync(cluster.bootstrap, 'long-outage', 3)
-    await finished(producer, 'long-outage', 'NATS server away for 4 s')
-  })
-
-  test('a leader that is paused for less than its session is not fenced', async () => {
-    const leader = await leaderOf(cluster.bootstrap, 'outages')
-    const before = [...watch.fences()]
-    signal(leader, 'SIGSTOP')
-    await sleep(4_000)
-    signal(leader, 'SIGCONT')
-    await inSync(cluster.bootstrap, 'outages', 3)
-    await sleep(1_000)
-    assert.equal([...watch.fences()], before)
-  })
-
-  test('a paused active controller is replaced, and does no harm when it returns', async () => {
-    await create('stopped-controller', 3)
-    await inSync(cluster.bootstrap, 'stopped-controller', 3)
-    const producer = await producing('stopped-controller', 3, 600)
-    const old = activeController(watch)
-    signal(old.id, 'SIGSTOP')
-    const stoppedAt = performance.now()
-    await eventually(
-      'another controller is active',
-      async () => activeController(watch),
-      ({ epoch }) => epoch > old.epoch,
-    )
-    const tookMs = Math.round(performance.now() - stoppedAt)
-    signal(old.id, 'SIGCONT')
-    console.log(`another controller is active ${tookMs} ms after SIGSTOP`)
-    await inSync(cluster.bootstrap, 'stopped-controller', 3)
-    await finished(producer, 'stopped-controller', 'controller stopped')
-  })
-
-  test('a leader that is paused for longer than its session is replaced, and does no harm when it returns', async () => {
-    await create('stopped-leader', 1)
-    await inSync(cluster.bootstrap, 'stopped-leader', 3)
-    const producer = await producing('stopped-leader', 1, 300)
-    const leader = await leaderOf(cluster.bootstrap, 'stopped-leader')
-    const wasActive = activeController(watch).id === leader
-    const before = watch.fences().get(leader) ?? 0
-    signal(leader, 'SIGSTOP')
-    const stoppedAt = performance.now()
-    await eventually(
-      'it is fenced',
-      async () => watch.fences().get(leader) ?? 0,
-      (count) => count > before,
-    )
-    const tookMs = Math.round(performance.now() - stoppedAt)
-    signal(leader, 'SIGCONT')
-    watch.expectFence(leader)
-    console.log(`fenced ${tookMs} ms after SIGSTOP${wasActive ? ', the controller with it' : ''}`)
-    await inSync(cluster.bootstrap, 'stopped-leader', 3)
-    await finished(producer, 'stopped-leader', 'leader stopped')
-  })
-
-  test('if all nodes are stopped at once, each stops cleanly', async () => {
-    const toldAt = performance.now()
-    const codes = await Promise.all(cluster.nodes.map((node) => node.stop()))
-    console.log(`all stopped within ${Math.round(performance.now() - toldAt)} ms`)
-    assert.equal(codes, [0, 0, 0])
   })
 }
 

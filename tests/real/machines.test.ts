@@ -10,6 +10,7 @@ import * as assert from 'uvu/assert'
 import { eventually, HANG_MS } from '../support/hang.ts'
 import { skipUnless } from '../support/peers.ts'
 import { samsaFile } from '../support/samsa.ts'
+import { isEarly } from './support/fences.ts'
 import { createHosts, type Hosts, hasHosts } from './support/hosts.ts'
 import { type Program, root, run } from './support/processes.ts'
 import { realSuite } from './support/real-suite.ts'
@@ -87,7 +88,8 @@ if (skipUnless('nats-server', 'openssl', 'kcat') && hasHosts()) {
     assert.is(moves().length, 1, moves().join('\n'))
     assert.match(moves()[0]!, /kafka2\S* does not reach node 1, but \S*kafka3\S* does/)
     const fenced = logOf(nodes).filter((line) => line.includes('"fenced":1'))
-    assert.equal(fenced, [], 'a live broker was fenced')
+    const early = fenced.map((line) => JSON.parse(line)).filter(isEarly)
+    assert.equal(early, [], 'a live broker was fenced')
   })
 }
 

@@ -1,21 +1,30 @@
 /**
  * Counts how often each broker was fenced, from the log lines of all nodes and over all restarts.
+ *
+ * A slow machine can silence a broker for a whole session, and then it is right to fence it. So only an
+ * earlier fence can be false here. Scenarios of the simulation check that heartbeats arrive in time.
  */
 import * as assert from 'uvu/assert'
 import type { ProcessCluster } from './clusters.ts'
 import type { Program } from './processes.ts'
 
+type Fields = Record<string, unknown>
+
+const CHANGED = 'broker registration changed'
+/** The default of broker.session.timeout.ms, less what a timer may fire too soon. */
+const SESSION_MS = 9_000 - 50
+
+/** @param fence the fields of its log line */
+export const isEarly = ({ silentMs = 0 }: Fields): boolean => Number(silentMs) < SESSION_MS
+
 export type Watch = {
   /** The number of fences of each broker, by id. */
   fences(): Map<number, number>
+  /** Only the fences that came before the session of their broker had expired. */
+  earlyFences(): Map<number, number>
   /** All log lines of all nodes with this message. */
-  told(message: string): Record<string, unknown>[]
-  /** Allows one fence, because this broker was paused for longer than its session. */
-  expectFence(id: number): void
-  /**
-   * Asserts that each broker was fenced at most once for each time that it was killed, stopped or
-   * paused.
-   */
+  told(message: string): Fields[]
+  /** Asserts that a broker was fenced early at most once for each time that it was killed or stopped. */
   assertNoFalseFence(): void
 }
 
@@ -43,7 +52,7 @@ export function watchFences(cluster: ProcessCluster): Watch {
     }
   }
 
-  function told(message: string): Record<string, unknown>[] {
+  function told(message: string): Fields[] {
     return [...programs].flatMap(({ lines, errors }) =>
       [...lines, ...errors]
         .filter((line) => line.startsWith('{') && line.includes(`"msg":"${message}"`))
@@ -51,27 +60,29 @@ export function watchFences(cluster: ProcessCluster): Watch {
     )
   }
 
-  function fences(): Map<number, number> {
-    const counts = new Map<number, number>()
-    const seen = new Set<string>()
-    for (const { brokerId, brokerEpoch, fenced } of told('broker registration changed')) {
-      if (fenced !== 1 || seen.has(`${brokerId} ${brokerEpoch}`)) continue
-      seen.add(`${brokerId} ${brokerEpoch}`)
-      counts.set(Number(brokerId), (counts.get(Number(brokerId)) ?? 0) + 1)
-    }
-    return counts
-  }
+  const fences = () => told(CHANGED).filter(({ fenced }) => fenced === 1)
+  const earlyFences = () => countsOf(fences().filter(isEarly))
 
   return {
-    fences,
+    fences: () => countsOf(fences()),
+    earlyFences,
     told,
-    expectFence: (id) => void ended.set(id, (ended.get(id) ?? 0) + 1),
     assertNoFalseFence() {
-      for (const [id, count] of fences()) {
+      for (const [id, count] of earlyFences()) {
         assert.ok(count <= (ended.get(id) ?? 0), `broker ${id} was fenced ${count} times`)
       }
     },
   }
+}
+
+/** Each registration counts once, even if a second controller has fenced it again. */
+function countsOf(fences: Fields[]): Map<number, number> {
+  const counts = new Map<number, number>()
+  const byEpoch = new Map(
+    fences.map(({ brokerEpoch, brokerId }) => [brokerEpoch, Number(brokerId)]),
+  )
+  for (const id of byEpoch.values()) counts.set(id, (counts.get(id) ?? 0) + 1)
+  return counts
 }
 
 /** The active controller with the newest epoch, from the log lines. */
