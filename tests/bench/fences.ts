@@ -25,8 +25,12 @@ export type Fencing = { brokerId: number; registeredAtMs: number; atMs: number }
 /** A broker's registration may be committed shortly after it was killed. */
 const slackMs = 1_000
 
-/** The same system, with a count of the fenced brokers, also in running clusters. */
-export function watched(system: System) {
+/**
+ * The same system, with a count of the fenced brokers, also in running clusters.
+ *
+ * @param config for each of its clusters
+ */
+export function watched(system: System, config: Record<string, string> = {}) {
   const counts = new Set<() => Fences>()
   let asked: Fences = { wanted: 0, false: 0 }
   const fences = () => sumOf([...counts].map((count) => count()))
@@ -41,7 +45,9 @@ export function watched(system: System) {
     system: {
       ...system,
       async create(folder: string, extra?: Record<string, string>) {
-        const { cluster, ended } = watchCluster(await system.create(folder, extra))
+        const { cluster, ended } = watchCluster(
+          await system.create(folder, { ...config, ...extra }),
+        )
         const count = () => {
           const fencings = fencingsIn(folder)
           const wanted = fencings.filter((fencing) => isWanted(fencing, ended)).length

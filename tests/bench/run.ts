@@ -36,6 +36,7 @@ type Options = {
   quick?: true
   hour?: true
   shared?: true
+  session?: number
   json?: true
   report?: string | true
   keptKafka?: true
@@ -82,6 +83,7 @@ const program = new Command('npm run bench --')
     '--shared',
     'workloads that stop nodes reuse the warm clusters of the others; for trying out',
   )
+  .option('--session <ms>', 'broker.session.timeout.ms of both sides; for trying out', positive)
   .option('--json', 'one JSON object a comparison, with every single figure')
   .option(
     '--report [folder]',
@@ -239,8 +241,11 @@ if (options.sizes ?? options.only)
 
 const picked = chosen()
 await prepare({ kafka: true, nats: forms.includes(samsaProcesses) })
-const ours = forms.map(watched)
-const theirs = watched(kafka)
+const session: Record<string, string> = options.session
+  ? { 'broker.session.timeout.ms': String(options.session) }
+  : {}
+const ours = forms.map((form) => watched(form, session))
+const theirs = watched(kafka, session)
 const plan = {
   theirs: theirs.system,
   pairs: options.quick ? Math.min(3, options.pairs) : options.pairs,

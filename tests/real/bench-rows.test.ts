@@ -9,14 +9,28 @@ import { controllersWorkload } from '../bench/scale/controllers.ts'
 import type { SizedResult } from '../bench/scale/sized.ts'
 import type { BothFences } from '../bench/table.ts'
 import { bundle } from '../support/bundles.ts'
+import { HANG_MS } from '../support/hang.ts'
 import { skipUnless } from '../support/peers.ts'
 import { quickJvms } from './support/kafka-tools.ts'
 import { root, run } from './support/processes.ts'
 
 const bench = await bundle('tests/bench/run.ts')
+const isAll = process.env['ROWS'] === 'all'
+/** A slow machine must not let a session expire. But the rows that kill a node wait for just that. */
+const session = isAll ? [] : ['--session', String(HANG_MS)]
 
 async function compared(names: string[], args: string[] = [], env: NodeJS.ProcessEnv = {}) {
-  const size = ['--heat', 'warm', '--shared', '--scale', '0.01', '--pairs', '1', '--json']
+  const size = [
+    '--heat',
+    'warm',
+    '--shared',
+    '--scale',
+    '0.01',
+    '--pairs',
+    '1',
+    '--json',
+    ...session,
+  ]
   const lines = await run(process.execPath, [bench, '--workload', ...names, ...size, ...args], {
     cwd: root,
     env,
@@ -37,7 +51,6 @@ if (skipUnless('java', 'kafka-jars', 'go', 'nats-server')) {
   const test = suite('The rows of the benchmark')
   const fast = ['throughput', 'cpu', 'p50', 'p99', 'p999', 'peak', 'clientCpu', 'clientCores']
   const paced = ['p50', 'p99', 'p999', 'cpu', 'clientCpu']
-  const isAll = process.env['ROWS'] === 'all'
   const read = ['throughput', 'cpu', 'peak', 'clientCpu', 'clientCores']
 
   const others: Record<string, string[]> = {

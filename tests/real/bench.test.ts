@@ -11,6 +11,7 @@ import { partitionsWorkload } from '../bench/scale/partitions.ts'
 import type { SizedResult } from '../bench/scale/sized.ts'
 import type { BothFences } from '../bench/table.ts'
 import { bundle } from '../support/bundles.ts'
+import { HANG_MS } from '../support/hang.ts'
 import { skipUnless } from '../support/peers.ts'
 import { quickJvms } from './support/kafka-tools.ts'
 import { run } from './support/processes.ts'
@@ -27,7 +28,9 @@ if (skipUnless('java', 'kafka-jars', 'go')) {
     const folder = mkdtempSync(join(tmpdir(), 'samsa-report-'))
     const work = ['--workload', 'produce-100', 'start-fresh', '--heat', 'cold']
     const size = ['--embedded', '--scale', '0.01', '--pairs', '1']
-    const lines = await bench(...work, ...size, '--json', '--report', folder)
+    // A slow machine must not let a session expire.
+    const session = ['--session', String(HANG_MS)]
+    const lines = await bench(...work, ...size, ...session, '--json', '--report', folder)
     const { fences } = JSON.parse(lines.pop()!) as { fences: BothFences }
     assert.equal([fences.ours.false, fences.theirs.false], [0, 0])
     const comparisons = lines.map((line) => JSON.parse(line) as Comparison)
