@@ -22,7 +22,7 @@ import { DeleteGroups } from '../../transport/schemas/42-delete-groups.ts'
 import { ListTransactions } from '../../transport/schemas/66-list-transactions.ts'
 import { ConsumerGroupHeartbeat } from '../../transport/schemas/68-consumer-group-heartbeat.ts'
 import { apisByName } from '../../transport/schemas/all.ts'
-import { eventually } from '../support/hang.ts'
+import { eventually, HANG_MS } from '../support/hang.ts'
 import {
   type Fields,
   naming,
@@ -33,9 +33,10 @@ import { handlers } from '../unit/actors/security/authorizer/trials.ts'
 import { type Peer, peerAt } from './differential/peer.ts'
 import { type Filling, flood, type List, listsOf } from './support/floods.ts'
 import { realSuite } from './support/real-suite.ts'
-import { frameOf, startWatched, type WatchedNode } from './support/watched-node.ts'
+import { frameOf, slowness, startWatched, type WatchedNode } from './support/watched-node.ts'
 
 const test = realSuite('budgets of requests')
+/** On a usual processor. A slower one gets the time for the same amount of work. */
 const WAIT_MS_MAX = 1_000
 const only = new RegExp(process.env['ONLY'] ?? '')
 const fillings = (process.env['FILLINGS'] ?? 'repeated,empty').split(',') as Filling[]
@@ -52,7 +53,7 @@ async function prepare(): Promise<void> {
   node = await startWatched()
   admin = peerAt('admin', node.ports.broker)
   const { topics } = await admin.quietly(CreateTopics, 7, {
-    timeoutMs: 30_000,
+    timeoutMs: HANG_MS,
     topics: ['orders', 'doomed', 'secret'].map((name) => ({
       name,
       numPartitions: name === 'orders' ? 200 : 1,
@@ -104,7 +105,7 @@ function fieldsFor({ name }: Api, topic = name === 'DeleteTopics' ? 'doomed' : '
   const group = /Consumer|ShareGroupOffsets|Share|Streams/.exec(name)?.[0] ?? 'classic'
   return {
     ...naming(topic, topicIds.get(topic), topic === 'orders' ? group : topic),
-    ...{ resourceName: topic, configurationKeys: null, timeoutMs: 30_000 },
+    ...{ resourceName: topic, configurationKeys: null, timeoutMs: HANG_MS },
     ...{ sessionTimeoutMs: 6_000, rebalanceTimeoutMs: 100, subscribedTopicRegex: null },
     ...{ principal: 'User:other', host: '*', principalFilter: 'User:other' },
     ...(name === 'JoinGroup' && { memberId: '' }),
@@ -128,7 +129,8 @@ async function served(what: string, port: number, bytes: Buffer, count = 1) {
     const size = answers[0] === 'closed' ? 'closed' : answers[0]?.length
     console.log(`${what}: waited ${waitedMs} of ${node.cpuMs() - before} ms, answer ${size}`)
   }
-  if (waitedMs >= WAIT_MS_MAX) tooSlow.push(`${what}: ${waitedMs} ms`)
+  if (waitedMs >= WAIT_MS_MAX && waitedMs >= WAIT_MS_MAX * slowness())
+    tooSlow.push(`${what}: ${waitedMs} ms`)
   return answers
 }
 
@@ -260,7 +262,7 @@ scenario(
       frameOf(Produce, 11, {
         transactionalId: null,
         acks,
-        timeoutMs: 30_000,
+        timeoutMs: HANG_MS,
         topicData: topicDataOf(records, count),
       })
     const frames = [produce(0, 2), produce(1, 2), ...Array(100).fill(produce(1, 1))]

@@ -1,8 +1,11 @@
 /**
  * A node in a process with a small heap, and a client that asks it all the time. The wait of that
  * client is measured in CPU time of the node's thread, so other work on the machine does not count.
+ * `slowness` tells how much longer the same work takes on this processor than on a usual one.
  */
 import { readFileSync } from 'node:fs'
+import { setImmediate as turn } from 'node:timers/promises'
+import * as assert from 'uvu/assert'
 import { STANDARD_AUTHORIZER } from '../../../runtime/config/authorizer.ts'
 import { type Api, encodeRequest, framed, type Request } from '../../../transport/protocol/api.ts'
 import { ApiVersions } from '../../../transport/schemas/18-api-versions.ts'
@@ -20,6 +23,24 @@ export const frameOf = (api: Api, version: number, request: Request<Api>): Buffe
 
 /** Linux counts CPU time in hundredths of a second. */
 const TICK_MS = 10
+
+/** The CPU time of the main thread of a process. */
+function cpuMsOf(pid: number | undefined): number {
+  const fields = readFileSync(`/proc/${pid}/task/${pid}/stat`, 'utf8').split(') ')[1]!.split(' ')
+  return (Number(fields[11]) + Number(fields[12])) * TICK_MS
+}
+
+const USUAL_MS = 200
+
+/** Does a fixed amount of work that is like a node's, but has none of its code. At least 1. */
+export function slowness(): number {
+  const before = cpuMsOf(process.pid)
+  for (let round = 0; round < 4; round++) {
+    const entries = Array.from({ length: 50_000 }, (_, index) => [`name-${index}`, { index }])
+    assert.is(new Map(JSON.parse(JSON.stringify(entries))).size, entries.length)
+  }
+  return Math.max(1, (cpuMsOf(process.pid) - before) / USUAL_MS)
+}
 
 export async function startWatched() {
   const [broker = 0, controller = 0] = await freePorts(2)
@@ -39,18 +60,28 @@ export async function startWatched() {
     ]),
   )
   await program.line(/^ready/)
-  const { pid } = program.child
-  function cpuMs(): number {
-    const fields = readFileSync(`/proc/${pid}/task/${pid}/stat`, 'utf8').split(') ')[1]!.split(' ')
-    return (Number(fields[11]) + Number(fields[12])) * TICK_MS
-  }
+  const cpuMs = () => cpuMsOf(program.child.pid)
   const other = await client(broker)
   const question = frameOf(ApiVersions, 0, requestOf(ApiVersions, 0, {}))
 
+  /**
+   * The node works on while this process stands still. So its time counts only from after the
+   * question, and only up to a look after which the socket had no answer yet.
+   */
   async function askOther(): Promise<number> {
-    const before = cpuMs()
     other.raw(question)
-    if ((await other.next()) !== 'closed') return cpuMs() - before
+    const before = cpuMs()
+    let isAnswered = false
+    const answer = other.next().finally(() => {
+      isAnswered = true
+    })
+    let waitedMs = 0
+    while (!isAnswered) {
+      const soFarMs = cpuMs() - before
+      await Promise.race([answer, sleep(TICK_MS).then(() => turn())])
+      if (!isAnswered) waitedMs = soFarMs
+    }
+    if ((await answer) !== 'closed') return waitedMs
     await program.exited
     throw new Error(`the node has ended:\n${program.errors.slice(-40).join('\n').slice(0, 4_000)}`)
   }
