@@ -5,14 +5,25 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { root } from './plan.ts'
 
-const sources = ['unit', 'real', 'charts', 'support']
-  .flatMap((folder) =>
-    readdirSync(join(root, 'tests', folder), { recursive: true, encoding: 'utf8' })
-      .filter((name) => name.endsWith('.ts'))
-      .map((name) => `tests/${folder}/${name}`),
-  )
-  .filter((file) => !/^tests\/support\/(hang|patient)/.test(file))
-  .map((file) => ({ file, text: readFileSync(join(root, file), 'utf8') }))
+const filesIn = (folders: string[], kind: RegExp) =>
+  folders
+    .flatMap((folder) =>
+      readdirSync(join(root, 'tests', folder), { recursive: true, encoding: 'utf8' })
+        .filter((name) => kind.test(name))
+        .map((name) => `tests/${folder}/${name}`),
+    )
+    .filter((file) => !/^tests\/support\/(hang|patient)/.test(file))
+    .map((file) => ({ file, text: readFileSync(join(root, file), 'utf8') }))
+
+function forbid(rule: string, breach: RegExp, files: ReturnType<typeof filesIn>): void {
+  test(rule, () => {
+    const found = files.flatMap(({ file, text }) => {
+      const match = breach.exec(text)
+      return match ? `${file}:${text.slice(0, match.index).split('\n').length}: ${match[0]}` : []
+    })
+    assert.equal(found, [])
+  })
+}
 
 const rules: Record<string, RegExp> = {
   'a child gets the code of `bundle`, and does not compile the sources':
@@ -26,14 +37,20 @@ const rules: Record<string, RegExp> = {
     /^import \{[^}]*(?<!type )\bKafka\b[^}]*\} from 'kafkajs'/m,
 }
 
-for (const [rule, breach] of Object.entries(rules)) {
-  test(rule, () => {
-    const found = sources.flatMap(({ file, text }) => {
-      const match = breach.exec(text)
-      return match ? `${file}:${text.slice(0, match.index).split('\n').length}: ${match[0]}` : []
-    })
-    assert.equal(found, [])
-  })
-}
+const sources = filesIn(['unit', 'real', 'charts', 'support'], /\.ts$/)
+for (const [rule, breach] of Object.entries(rules)) forbid(rule, breach, sources)
+
+forbid(
+  'a bound on a real pause belongs in a scenario of the simulation',
+  /assert\.ok\(\s*(\w*(pause|took|gap|elapsed)\w*|longestGap\(.*\)) <=? \d/i,
+  filesIn(['real'], /\.ts$/),
+)
+
+// Shorter limits stand in loops that try again.
+forbid(
+  'a client in another language waits as long as SAMSA_WAIT_TIMEOUT_MS says',
+  /\.(flush|result|get|\w+_transactions?)\(\d\d+\)|timeout=\d\d|(\btimeout =|(connection|request)Timeout:) \d|Timeout: +\d+ \* time\.Second/,
+  filesIn(['real/clients'], /\.(py|mjs|go|java)$/),
+)
 
 test.run()

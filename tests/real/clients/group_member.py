@@ -2,19 +2,22 @@
 
 group_member.py BOOTSTRAP GROUP TOPIC
 """
+import os
 import signal
 import sys
 
 from confluent_kafka import Consumer
 
 bootstrap, group, topic = sys.argv[1:4]
+hang_s = int(os.environ["SAMSA_WAIT_TIMEOUT_MS"]) // 1000
 consumer = Consumer(
     {
         "bootstrap.servers": bootstrap,
         "group.id": group,
         "auto.offset.reset": "earliest",
         "auto.commit.interval.ms": 200,
-        "session.timeout.ms": 6000,
+        "session.timeout.ms": hang_s * 1000,
+        "max.poll.interval.ms": hang_s * 1000,
         "heartbeat.interval.ms": 300,
     }
 )

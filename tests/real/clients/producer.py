@@ -7,6 +7,7 @@ monotonic), for each refusal {"refused","v"}, and at the end {"done": true, "unk
 """
 
 import json
+import os
 import select
 import sys
 import time
@@ -14,6 +15,7 @@ import time
 from confluent_kafka import Producer
 
 bootstrap, topic, partitions, rate = sys.argv[1], sys.argv[2], int(sys.argv[3]), float(sys.argv[4])
+hang_s = int(os.environ["SAMSA_WAIT_TIMEOUT_MS"]) // 1000
 producer = Producer(
     {
         "bootstrap.servers": bootstrap,
@@ -23,7 +25,7 @@ producer = Producer(
         "retry.backoff.ms": 50,
         "reconnect.backoff.ms": 20,
         "reconnect.backoff.max.ms": 200,
-        "message.timeout.ms": 120000,
+        "message.timeout.ms": hang_s * 1000,
     }
 )
 out = sys.stdout
@@ -62,6 +64,6 @@ while not stopping:
     out.flush()
     if select.select([sys.stdin], [], [], 0)[0] and not sys.stdin.readline():
         stopping = True
-left = producer.flush(120)
+left = producer.flush(hang_s)
 out.write(json.dumps({"done": True, "unknown": left, "sent": sent}) + "\n")
 out.flush()

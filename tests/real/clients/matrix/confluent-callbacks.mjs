@@ -3,12 +3,11 @@
  * node confluent-callbacks.mjs BOOTSTRAP
  */
 import { promisify } from 'node:util'
-import { bootstrap, peer, print, serve, textOf } from './serve.mjs'
+import { bootstrap, peer, print, serve, textOf, hangMs as timeout } from './serve.mjs'
 
 const RdKafka = peer('@confluentinc/kafka-javascript')
 
 const common = { 'bootstrap.servers': bootstrap }
-const timeout = 30_000
 const admin = RdKafka.AdminClient.create(common)
 /** Calls a method whose last argument is a callback. */
 const call = (client, method, ...args) => promisify(client[method]).call(client, ...args)

@@ -5,7 +5,7 @@ import traceback
 import confluent_kafka
 from confluent_kafka import Consumer, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic
-from serve import bootstrap, commands, encoded, record, tell, text
+from serve import bootstrap, commands, encoded, hang_s, record, tell, text
 
 common = {"bootstrap.servers": bootstrap}
 admin = AdminClient(common)
@@ -21,11 +21,11 @@ def consumer_of(group, **config):
 
 def create(topic, partitions, replicas):
     for done in admin.create_topics([NewTopic(topic, partitions, replicas)]).values():
-        done.result(30)
+        done.result(hang_s)
 
 
 def topics():
-    return {"topics": list(admin.list_topics(timeout=30).topics)}
+    return {"topics": list(admin.list_topics(timeout=hang_s).topics)}
 
 
 def produce(topic, codec, records):
@@ -44,7 +44,7 @@ def produce(topic, codec, records):
             timestamp=one.get("timestamp", 0),
             on_delivery=lambda error, _: error and refused.append(str(error)),
         )
-    if producers[codec].flush(60) > 0 or refused:
+    if producers[codec].flush(hang_s) > 0 or refused:
         raise RuntimeError(f"not all were acknowledged: {refused}")
 
 
@@ -52,10 +52,10 @@ def read(topic, partition, count, timestamp=None):
     consumer = consumer_of("readers", **{"enable.auto.commit": False})
     wanted = TopicPartition(topic, partition)
     if timestamp is None:
-        wanted.offset, _ = consumer.get_watermark_offsets(wanted, timeout=30)
+        wanted.offset, _ = consumer.get_watermark_offsets(wanted, timeout=hang_s)
     else:
         wanted.offset = timestamp
-        [wanted] = consumer.offsets_for_times([wanted], timeout=30)
+        [wanted] = consumer.offsets_for_times([wanted], timeout=hang_s)
     consumer.assign([wanted])
     found = []
     while len(found) < count:
@@ -73,16 +73,16 @@ def read(topic, partition, count, timestamp=None):
 def begin(transactional_id):
     if transactional_id not in producers:
         producers[transactional_id] = Producer({**common, "transactional.id": transactional_id})
-        producers[transactional_id].init_transactions(30)
+        producers[transactional_id].init_transactions(hang_s)
     producers[transactional_id].begin_transaction()
     return producers[transactional_id]
 
 
 def end(producer, commit):
     if commit:
-        producer.commit_transaction(30)
+        producer.commit_transaction(hang_s)
     else:
-        producer.abort_transaction(30)
+        producer.abort_transaction(hang_s)
 
 
 def transact(transactionalId, topic, records, commit):
@@ -109,7 +109,7 @@ def transform(transactionalId, group, topic, to, count, commit):
         producer.produce(to, key=message.key(), value=message.value().upper())
         seen += 1
     positions = consumer.position(consumer.assignment())
-    producer.send_offsets_to_transaction(positions, consumer.consumer_group_metadata(), 30)
+    producer.send_offsets_to_transaction(positions, consumer.consumer_group_metadata(), hang_s)
     end(producer, commit)
     consumer.close()
 
@@ -129,7 +129,7 @@ def read_as_member(member, consumer, leaving):
 
 
 def join(member, group, topic, protocol="classic"):
-    times = {"heartbeat.interval.ms": 500, "session.timeout.ms": 10000}
+    times = {"heartbeat.interval.ms": 500, "session.timeout.ms": hang_s * 1000, "max.poll.interval.ms": hang_s * 1000}
     consumer = consumer_of(group, **(times if protocol == "classic" else {"group.protocol": protocol}))
     consumer.subscribe(
         [topic],
@@ -154,9 +154,9 @@ def lag(group, topic, partitions):
         {
             "partition": one.partition,
             "committed": one.offset,
-            "end": consumer.get_watermark_offsets(one, timeout=30)[1],
+            "end": consumer.get_watermark_offsets(one, timeout=hang_s)[1],
         }
-        for one in consumer.committed(wanted, timeout=30)
+        for one in consumer.committed(wanted, timeout=hang_s)
     ]
     consumer.close()
     return {"lag": found}
@@ -164,7 +164,7 @@ def lag(group, topic, partitions):
 
 def delete_records(topic, partition, offset):
     for done in admin.delete_records([TopicPartition(topic, partition, offset)]).values():
-        done.result(30)
+        done.result(hang_s)
 
 
 known = {

@@ -5,7 +5,7 @@ import traceback
 import kafka
 from kafka import KafkaAdminClient, KafkaConsumer, KafkaProducer, OffsetAndMetadata, TopicPartition
 from kafka.consumer.subscription_state import ConsumerRebalanceListener
-from serve import bootstrap, commands, encoded, record, tell, text
+from serve import bootstrap, commands, encoded, hang_s, record, tell, text
 
 admin = KafkaAdminClient(bootstrap_servers=bootstrap)
 producers = {}
@@ -48,7 +48,7 @@ def produce(topic, codec, records):
         for one in records
     ]
     for one in sent:
-        one.get(60)
+        one.get(hang_s)
 
 
 def read(topic, partition, count, timestamp=None):

@@ -1,10 +1,9 @@
 /** KafkaJS in the client matrix: node kafkajs.mjs BOOTSTRAP */
 import { createRequire } from 'node:module'
 import { CompressionTypes, Kafka, logLevel } from 'kafkajs'
-import { bootstrap, print, serve, textOf } from './serve.mjs'
+import { bootstrap, hangMs, print, serve, textOf } from './serve.mjs'
 
 const { version } = createRequire(import.meta.url)('kafkajs/package.json')
-const hangMs = Number(process.env.SAMSA_WAIT_TIMEOUT_MS ?? 60_000)
 const kafka = new Kafka({
   clientId: 'matrix',
   brokers: bootstrap.split(','),
@@ -120,7 +119,7 @@ const commands = {
     const consumer = kafka.consumer({
       groupId: group,
       maxWaitTimeInMs: 100,
-      sessionTimeout: 10_000,
+      sessionTimeout: hangMs,
       heartbeatInterval: 500,
     })
     members.set(member, consumer)

@@ -1,5 +1,5 @@
 /** `@platformatic/kafka` in the client matrix; needs Node 22.22 or later: node platformatic.mjs BOOTSTRAP */
-import { bootstrap, peer, print, serve } from './serve.mjs'
+import { bootstrap, hangMs, peer, print, serve } from './serve.mjs'
 
 const { Admin, Consumer, Producer, stringDeserializers, stringSerializers, version } =
   peer('@platformatic/kafka')
@@ -7,7 +7,8 @@ const { Admin, Consumer, Producer, stringDeserializers, stringSerializers, versi
 const common = {
   clientId: 'matrix',
   bootstrapBrokers: bootstrap.split(','),
-  retries: 50,
+  connectTimeout: hangMs,
+  retries: hangMs / 100,
   retryDelay: 100,
 }
 const admin = new Admin(common)
@@ -29,7 +30,7 @@ const consumerOf = (groupId, groupProtocol = 'classic') =>
     groupId,
     deserializers: stringDeserializers,
     ...(groupProtocol === 'classic'
-      ? { heartbeatInterval: 500, sessionTimeout: 10_000 }
+      ? { heartbeatInterval: 500, sessionTimeout: hangMs, rebalanceTimeout: hangMs }
       : { groupProtocol }),
     maxWaitTime: 100,
   })

@@ -8,6 +8,8 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 
 export const bootstrap = process.argv[2]
+/** The hang limit of the tests, in place of each timeout. */
+export const hangMs = Number(process.env.SAMSA_WAIT_TIMEOUT_MS)
 
 /** A package that `tests/support/peers/` installed outside the project; NODE_PATH names its folder. */
 export function peer(name) {

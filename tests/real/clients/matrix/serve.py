@@ -3,10 +3,13 @@ The loop that both Python programs of the client matrix share: it reads commands
 standard input and prints answers and events as JSON lines. `../client.ts` sends the commands.
 """
 import json
+import os
 import sys
 import threading
 
 bootstrap = sys.argv[1]
+# The hang limit of the tests, in place of each timeout.
+hang_s = int(os.environ["SAMSA_WAIT_TIMEOUT_MS"]) // 1000
 writing = threading.Lock()
 
 

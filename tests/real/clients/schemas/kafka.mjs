@@ -7,11 +7,14 @@ export const job = JSON.parse(process.argv[2])
 /** A package that `clients.sh` installed outside the project. */
 export const peer = createRequire(`${process.env.PEER_FOLDER}/`)
 
+const hangMs = Number(process.env.SAMSA_WAIT_TIMEOUT_MS)
 const kafka = new Kafka({
   brokers: job.bootstrap.split(','),
   sasl: { mechanism: 'plain', username: job.username, password: job.password },
   logLevel: logLevel.NOTHING,
-  connectionTimeout: 30_000,
+  connectionTimeout: hangMs,
+  authenticationTimeout: hangMs,
+  requestTimeout: hangMs,
 })
 
 export const statusOf = (call) =>

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"errors"
+	"os"
 	"sync"
 	"time"
 
@@ -23,9 +24,13 @@ type segmentioMember struct {
 }
 
 func newSegmentio(seeds []string) (client, error) {
+	hangLimit, err := time.ParseDuration(os.Getenv("SAMSA_WAIT_TIMEOUT_MS") + "ms")
+	if err != nil {
+		return nil, err
+	}
 	return &segmentio{
 		seeds:     seeds,
-		client:    &kafka.Client{Addr: kafka.TCP(seeds...), Timeout: 30 * time.Second},
+		client:    &kafka.Client{Addr: kafka.TCP(seeds...), Timeout: hangLimit},
 		producers: map[string]*kafka.Writer{},
 		members:   map[string]*segmentioMember{},
 	}, nil

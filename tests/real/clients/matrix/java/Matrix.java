@@ -134,6 +134,10 @@ public final class Matrix {
     private Map<String, Object> config() {
         Map<String, Object> config = new HashMap<>();
         config.put("bootstrap.servers", bootstrap);
+        // The client retries its requests until the hang limit of the tests.
+        for (String limit : List.of("default.api.timeout.ms", "max.block.ms")) {
+            config.put(limit, System.getenv("SAMSA_WAIT_TIMEOUT_MS"));
+        }
         return config;
     }
 
