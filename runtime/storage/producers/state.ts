@@ -96,14 +96,16 @@ export function checkProducer(producers: Producers, b: Buffer, at: number, how: 
       `the epoch of producer ${entry.producerId} is ${epoch}, which is smaller than the last seen epoch ${entry.epoch}`,
     )
   }
+  if (isFromClient) checkSequence(entry, epoch, baseSequence(b, at))
   if (entry.currentTxnFirstOffset !== undefined && !isTransactional(b, at)) {
     refuse(
       'INVALID_TXN_STATE',
       `producer ${entry.producerId} has an open transaction, and this batch is outside of it`,
     )
   }
-  if (!isFromClient) return
-  const first = baseSequence(b, at)
+}
+
+function checkSequence(entry: ProducerEntry, epoch: number, first: number) {
   if (epoch !== entry.epoch) {
     if (first !== 0) {
       refuse(

@@ -83,6 +83,16 @@ const marker = (producerEpoch: number, producerId = 9) =>
 const mark = (log: Log, records: Buffer) =>
   log.appendAsLeader(records, { leaderEpoch: 0, nowMs: 0, origin: 'coordinator' })
 
+test('a plain batch in an open transaction is refused, first of all for a wrong sequence', async () => {
+  await withStorage(async ({ start }) => {
+    const log = (await start()).create(of, topicId, logConfig)
+    const producer = { producerId: 9, producerEpoch: 0, baseSequence: 0 }
+    append(log, batchOf(['a'], { ...producer, isTransactional: true }))
+    assert.throws(() => append(log, from(1)), refusal('INVALID_TXN_STATE'))
+    assert.throws(() => append(log, from(5)), refusal('OUT_OF_ORDER_SEQUENCE_NUMBER'))
+  })
+})
+
 test('a truncation takes back a marker, however many batches followed it', async () => {
   await withStorage(async ({ start }) => {
     const log = (await start()).create(of, topicId, logConfig)
