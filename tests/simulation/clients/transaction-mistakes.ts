@@ -60,6 +60,12 @@ const fenced: ErrorName[] = [
   'INVALID_PRODUCER_ID_MAPPING',
 ]
 const notOpen: ErrorName[] = [...fenced, 'INVALID_TXN_STATE', 'TRANSACTION_ABORTABLE']
+/** These are retriable, but the batch is stored. */
+const afterAppend: ErrorName[] = ['NOT_ENOUGH_REPLICAS_AFTER_APPEND', 'REQUEST_TIMED_OUT']
+/** EndTxn, AddPartitionsToTxn and AddOffsetsToTxn. The other requests never return this error. */
+const PRODUCER_FENCED_SINCE = 2
+/** TxnOffsetCommit: older versions return ILLEGAL_GENERATION for an unknown group or a stale member. */
+const GROUP_ERRORS_SINCE = 6
 /** No producer gets as far as this sequence number or offset. */
 const far = 1_000_000_000
 const timeoutMs = 5_000
@@ -82,7 +88,8 @@ async function make({ what, errors, send }: Mistake, sender: object): Promise<bo
   try {
     const error = errorName(await send())
     const details = () => ({ what, error, errors, ...sender })
-    must(errors.includes(error) || isRetriable(error), 'T11', 'a wrong request is refused', details)
+    const isRefused = errors.includes(error) || (isRetriable(error) && !afterAppend.includes(error))
+    must(isRefused, 'T11', 'a wrong request is refused', details)
     return true
   } catch (why) {
     if (!(why instanceof NoAnswerError)) throw why
@@ -161,8 +168,22 @@ function asAnother(standing: Standing): Mistake[] {
     // A request with the last epoch but one may be a valid retry.
     producerEpoch: wrong !== 'epoch' ? producerEpoch : isOld ? producerEpoch - 2 : 20_000,
   }
-  const ask = requestsOf(standing, `${standing.transactionalId}${wrong === 'id' ? ' unknown' : ''}`)
-  const errors: ErrorName[] = wrong === 'epoch' ? fenced : ['INVALID_PRODUCER_ID_MAPPING']
+  const id = `${standing.transactionalId}${wrong === 'id' ? ' unknown' : ''}`
+  const versions = drawVersions(standing.protocol, client.random)
+  const ask = transactionRequests(client, id, standing.protocol, { versions })
+  const { add, addGroup, end } = versions
+  const ofCoordinator = {
+    AddPartitionsToTxn: add,
+    AddOffsetsToTxn: addGroup,
+    commit: end,
+    abort: end,
+  }
+  function errorsOf(name: string): ErrorName[] {
+    if (wrong !== 'epoch') return ['INVALID_PRODUCER_ID_MAPPING']
+    const version = new Map(Object.entries(ofCoordinator)).get(name) ?? 0
+    const error = version < PRODUCER_FENCED_SINCE ? 'INVALID_PRODUCER_EPOCH' : 'PRODUCER_FENCED'
+    return [error, 'INVALID_PRODUCER_ID_MAPPING']
+  }
   const sends: Record<string, Mistake['send']> = {
     AddPartitionsToTxn: () => ask.addPartitions(coordinator, producer, topic.topic, [0]),
     AddOffsetsToTxn: () => ask.addGroup(coordinator, producer, group),
@@ -177,7 +198,11 @@ function asAnother(standing: Standing): Mistake[] {
     sends.TxnOffsetCommit = () => ask.commitOffsets(groupCoordinator, producer, offsetsOf(standing))
   }
   const mistakes = Object.entries(sends).map(
-    ([name, send]): Mistake => ({ what: `${name} with a wrong ${wrong}`, errors, send }),
+    ([name, send]): Mistake => ({
+      what: `${name} with a wrong ${wrong}`,
+      errors: errorsOf(name),
+      send,
+    }),
   )
   return wrong === 'id' ? mistakes : [...mistakes, initAs(standing, producer)]
 }
@@ -272,7 +297,8 @@ function outOfTurn(standing: Standing): Mistake[] {
     records: [{ value: 'mistake' }],
   }
   const send = async () => (await produceTo(client, leader, plain)).error
-  return [{ what: 'a plain batch in a transaction', errors: notOpen, send }]
+  const errors: ErrorName[] = [...fenced, 'OUT_OF_ORDER_SEQUENCE_NUMBER']
+  return [{ what: 'a plain batch in a transaction', errors, send }]
 }
 
 /**
@@ -314,7 +340,12 @@ function inGroup(standing: Standing): Mistake[] {
     errors: [...errors, ...notOpen],
     send: () => ask.commitOffsets(groupCoordinator, self, { ...offsetsOf(standing), ...more }),
   })
-  const unknown: ErrorName[] = ['UNKNOWN_MEMBER_ID', 'ILLEGAL_GENERATION', 'GROUP_ID_NOT_FOUND']
+  const ifNew = (error: ErrorName) => (versions.commit >= GROUP_ERRORS_SINCE ? [error] : [])
+  const unknown: ErrorName[] = [
+    'UNKNOWN_MEMBER_ID',
+    'ILLEGAL_GENERATION',
+    ...ifNew('GROUP_ID_NOT_FOUND'),
+  ]
   const stranger = { memberId: 'stranger', generationId: member?.generationId ?? 1 }
   const mistakes = [
     commit('offsets of a stranger', unknown, { member: stranger }),
@@ -327,7 +358,7 @@ function inGroup(standing: Standing): Mistake[] {
   if (member === undefined) return mistakes
   const generationId = client.random.pick([0, 20_000])
   const stale = { member: { ...member, generationId } }
-  const wrong = commit('a wrong generation', [...unknown, 'STALE_MEMBER_EPOCH'], stale)
+  const wrong = commit('a wrong generation', [...unknown, ...ifNew('STALE_MEMBER_EPOCH')], stale)
   // Few transactions have both offsets and a member.
   return client.random.chance(0.7) ? [wrong] : mistakes
 }
