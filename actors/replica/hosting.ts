@@ -67,9 +67,6 @@ export function createHosting(ports: Ports) {
         yield* applyPartitions(id, indexes, isAtRest)
       return
     }
-    for (const row of table.rows()) {
-      if (image().topicById(row.topicId) === undefined) yield loading.remove(row)
-    }
     for (const id of all) {
       yield* applyPartitions(id, range(image().topicById(id)?.partitionCount() ?? 0), isAtRest)
     }
