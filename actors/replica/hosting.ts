@@ -130,7 +130,7 @@ export function createHosting(ports: Ports) {
     const row = table.find(of)
     if (row !== undefined) return row.log?.isUnused() === true
     const isOnline = isOnlineDirectory(assigned.directoryId, logs.onlineDirectories())
-    return isOnline && store.get(assigned) === undefined
+    return isOnline && logs.hasNone(assigned)
   }
 
   return {

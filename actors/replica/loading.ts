@@ -189,13 +189,6 @@ export function createLoading(ports: LoadingPorts) {
     )
   }
 
-  /** A log with this name waits for its row, or belongs to a deleted topic and waits for its end. */
-  function assignedWithoutLog(of: TopicIdPartition): Assigned | undefined {
-    const assigned = assignedTo(nodeId, image(), of)
-    if (assigned !== undefined && store.get(assigned) !== undefined) return undefined
-    return assigned
-  }
-
   return {
     remove,
 
@@ -258,8 +251,8 @@ export function createLoading(ports: LoadingPorts) {
 
     /** Loads an unused replica. @returns undefined if this broker has no such replica */
     load(of: TopicIdPartition): Partition | undefined {
-      const assigned = assignedWithoutLog(of)
-      if (assigned === undefined) return undefined
+      const assigned = assignedTo(nodeId, image(), of)
+      if (assigned === undefined || !logs.hasNone(assigned)) return undefined
       const row = createRow(assigned)
       if (row.log === undefined) update(row, assigned)
       else resume(row, assigned)
@@ -269,8 +262,8 @@ export function createLoading(ports: LoadingPorts) {
 
     /** A row that describes an unused replica as it is now. It is not loaded, and does not change. */
     describe(of: TopicIdPartition): Partition | undefined {
-      const assigned = assignedWithoutLog(of)
-      if (assigned === undefined) return undefined
+      const assigned = assignedTo(nodeId, image(), of)
+      if (assigned === undefined || !logs.hasNone(assigned)) return undefined
       const { topic, topicId, state, directoryId } = assigned
       const settings = settingsOf(topic)
       const isOnline = isOnlineDirectory(directoryId, logs.onlineDirectories())

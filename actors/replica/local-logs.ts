@@ -75,8 +75,12 @@ export function createLocalLogs({ nodeId, store, log, settingsOf, wishes }: Port
     return wished !== undefined && onlineDirectories().includes(wished) ? wished : undefined
   }
 
+  /** A log with this name waits for its row, or belongs to a deleted topic and waits for its end. */
+  const hasNone = (assigned: Assigned): boolean => store.get(assigned) === undefined
+
   return {
     onlineDirectories,
+    hasNone,
 
     /**
      * Chooses a directory for a replica without a log, if a request has named one, or if the
