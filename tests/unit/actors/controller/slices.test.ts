@@ -258,6 +258,20 @@ test('M6: brokers that do not come back, or fall silent after they resumed, are 
   )
 })
 
+test('a broker that the controller has begun to fence does not resume', async () => {
+  const { it, epochs } = await large(inTurn, SMALL_SLICE)
+  await restartAll(it)
+  it.quorum.commits = 'when told'
+  await it.clock.advance(10_000)
+  const answer = comesBack(it, 7, { previousBrokerEpoch: epochs.get(7)! })
+  await settle()
+  it.quorum.commits = 'at once'
+  await it.quorum.commit()
+  await it.clock.advance(1)
+  assert.is((await answer).error, 'REQUEST_TIMED_OUT')
+  assert.equal([it.committed().leaderships(7), isFenced(it, 7)], [0, true])
+})
+
 for (const [why, more] of [
   ['an older clean stop', (epoch: number) => ({ previousBrokerEpoch: epoch - 1 })],
   ['other log directories', () => ({ logDirs: [incarnation('other')] })],
