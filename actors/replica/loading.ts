@@ -63,7 +63,8 @@ export function createLoading(ports: LoadingPorts) {
   const loadedMax = ports.link.carriesOwnApis
     ? ports.config.int('replica.unused.loaded.max')
     : Number.POSITIVE_INFINITY
-  const unloading = createUnloading({ ...ports, loadedMax, unload })
+  const idleMs = ports.config.int('internal.unused.idle.ms')
+  const unloading = createUnloading({ ...ports, loadedMax, idleMs, unload })
 
   let started = 0
 

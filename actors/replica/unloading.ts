@@ -16,14 +16,13 @@ type Ports = {
   clock: Clock
   image(): MetadataImage
   loadedMax: number
+  /** A row is unloaded after one or two of these periods without a request. */
+  idleMs: number
   unload(row: Partition): void
   halt(why: unknown): void
 }
 
-/** A row is unloaded after one or two of these periods without a request. */
-const IDLE_MS = 5_000
-
-export function createUnloading({ nodeId, clock, image, loadedMax, unload, halt }: Ports) {
+export function createUnloading({ nodeId, clock, image, loadedMax, idleMs, unload, halt }: Ports) {
   /** The rows that were unused when they were last looked at. */
   const unused = new Set<Partition>()
   const steps = inSlices(clock, halt)
@@ -69,7 +68,7 @@ export function createUnloading({ nodeId, clock, image, loadedMax, unload, halt 
     timer = clock.setTimeout(() => {
       steps.add(sweep())
       steps.runLater()
-    }, IDLE_MS)
+    }, idleMs)
   }
 
   return {

@@ -5,5 +5,6 @@
  */
 export const REPLICAS_TABLE = `
 internal.slice.partitions  int  internal   1000  [2,...,1000]
+internal.unused.idle.ms    int  internal   5000  [1,...]
 replica.unused.loaded.max  int  read-only  500   [0,...]
 `

@@ -34,19 +34,19 @@ type LeaderEpoch = {
   lookedAt: number
 }
 
-/** broker.session.timeout.ms, reduced since the clock of the controller may run fast. */
-const sessionMs = 9_000 * 0.85
 /**
  * The usual limit for the time from a decision to its commit, which grows if the log waits for a
  * disk. A broker that was silent at the decision may be heard again by then.
  */
 const commitMs = 30_000
-/** The session on the slowest clock, the grace period after a stalled event loop, and a commit. */
-const fencedMsMax = 9_000 / 0.9 + 4_000
 /** A working controller commits something twice a second. */
 const idleMsMax = 1_500
 
 export function checkSessions(cluster: SimCluster, nowMs: () => number): SessionChecker {
+  /** Reduced, since the clock of the controller may run fast. */
+  const sessionMs = cluster.sessionMs * 0.85
+  /** The session on the slowest clock, the grace period after a stalled event loop, and a commit. */
+  const fencedMsMax = cluster.sessionMs / 0.9 + 4_000
   /** By the leader's node id and epoch. */
   const epochs = new Map<string, LeaderEpoch>()
 

@@ -2,6 +2,7 @@
  * The requests of a race. Those for a broker go straight to it, once and on a connection of their own,
  * because a producer that first asks for its id and its leader would come too late.
  */
+import { directoryOn } from '../../../actors/metadata/directory-ids.ts'
 import { errorCodes } from '../../../transport/protocol/errors.ts'
 import { encodeBatch } from '../../../transport/records/records.ts'
 import { Produce } from '../../../transport/schemas/00-produce.ts'
@@ -13,16 +14,18 @@ import { AlterReplicaLogDirs } from '../../../transport/schemas/34-alter-replica
 import { DescribeLogDirs } from '../../../transport/schemas/35-describe-log-dirs.ts'
 import { IncrementalAlterConfigs } from '../../../transport/schemas/44-incremental-alter-configs.ts'
 import { DescribeProducers } from '../../../transport/schemas/61-describe-producers.ts'
+import { ShareFetch } from '../../../transport/schemas/78-share-fetch.ts'
 import type { PartitionOf } from '../checkers/logs.ts'
 import { must } from '../checkers/violation.ts'
 import type { SimNode } from '../world/cluster.ts'
-import type { RaceRequest } from '../world/race.ts'
+import { type RaceRequest, SHORT_IDLE_MS } from '../world/race.ts'
 import { SPARE, SPARSE } from '../world/script.ts'
 import type { World } from '../world/world.ts'
 import type { Admin } from './admin.ts'
 import { type Client, NoAnswerError } from './client.ts'
 import { fetchRequest } from './consumer.ts'
 import { moveLog } from './log-moves.ts'
+import { startAtZero } from './share-group.ts'
 import { reassign } from './single-requests.ts'
 
 export type Scene = { of: PartitionOf; leader: number; follower: number }
@@ -49,6 +52,16 @@ export function createRaceRequests(world: World, { admin, follow }: RacePorts) {
 
   const stateOf = ({ topicId, partition }: PartitionOf) =>
     cluster.newestImage()?.topicById(topicId)?.partition(partition)
+
+  const rowsAt = (id: number) => [...(cluster.node(id).parts?.broker?.host.replicas.rows() ?? [])]
+
+  /** The index of the log directory in which the controller expects this replica. */
+  function directoryOf(of: PartitionOf, id: number): number {
+    // Another race may have deleted the topic since this one began.
+    const state = stateOf(of)
+    const assigned = state && directoryOn(state, id)
+    return cluster.node(id).directories.findIndex((each) => each.id === assigned)
+  }
 
   async function write({ of: named }: Scene, client: Client, nodeId: number, acks: -1 | 1) {
     // The topic may have been created again since the race began.
@@ -135,6 +148,7 @@ export function createRaceRequests(world: World, { admin, follow }: RacePorts) {
     fetch: ({ of }, client, nodeId) =>
       client.request(client.addressOf(nodeId), Fetch, 13, fetchRequest({ ...of, offset: 0 }, -1)),
     subscribe: ({ of }) => follow(of),
+    shareFetch: ({ of }, client, nodeId) => shareFetch(of, client, nodeId),
     look: ({ of }, client, nodeId) =>
       Promise.all([
         listOffsets(of, client, nodeId),
@@ -151,6 +165,14 @@ export function createRaceRequests(world: World, { admin, follow }: RacePorts) {
       const moveOne = (other: PartitionOf) =>
         moveLog(client, cluster, { ...other, node, directory: client.random.below(6) })
       await Promise.all(others.filter(({ partition }) => partition !== of.partition).map(moveOne))
+    },
+    moveAway: ({ of }, client, node) => moveLog(client, cluster, { ...of, node, directory: 0 }),
+    moveIn({ of }, client, node) {
+      const directory = directoryOf(of, node)
+      const other = rowsAt(node).find(
+        (row) => checker.unused.holdsRecords(node, row) && directoryOf(row, node) !== directory,
+      )
+      return other && directory >= 0 && moveLog(client, cluster, { ...other, node, directory })
     },
     moveWrongly: ({ of }, client, nodeId) => moveWrongly(of, client, cluster.node(nodeId)),
     cordon: (_, client, nodeId) => cordon(client, cluster.node(nodeId)),
@@ -189,7 +211,25 @@ export function createRaceRequests(world: World, { admin, follow }: RacePorts) {
     client.closeIdle()
   }
 
-  return { perform, renewSpare, inFlight: () => inFlight }
+  return { perform, renewSpare, directoryOf, rowsAt, inFlight: () => inFlight }
+}
+
+async function shareFetch(of: PartitionOf, client: Client, nodeId: number) {
+  const spec = { id: client.name, topic: of.topic }
+  // The first request may only cause the creation of the internal topics.
+  for (let left = 3; !(await startAtZero(client, spec, of.partition)); left--) {
+    if (left === 0) return
+    await client.sleep(200)
+  }
+  const partitions = [{ partitionIndex: of.partition, acknowledgementBatches: [] }]
+  await client.request(client.addressOf(nodeId), ShareFetch, 1, {
+    ...{ groupId: spec.id, memberId: client.name, shareSessionEpoch: 0, isRenewAck: false },
+    ...{ maxWaitMs: 0, minBytes: 1, maxBytes: 1_000, maxRecords: 1, batchSize: 1 },
+    shareAcquireMode: 0,
+    topics: [{ topicId: of.topicId, partitions }],
+    forgottenTopicsData: [],
+  })
+  await client.sleep(4 * SHORT_IDLE_MS)
 }
 
 async function moveWrongly(of: PartitionOf, client: Client, { address, directory }: SimNode) {

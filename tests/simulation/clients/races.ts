@@ -1,5 +1,4 @@
 /** Plays the races of a script: chooses a partition without records, and waits for the moment. */
-import { directoryOn } from '../../../actors/metadata/directory-ids.ts'
 import { ListUnusedReplicas, StartFetching } from '../../../transport/schemas/unused-replicas.ts'
 import { answerOf, requestOf } from '../checkers/decoded.ts'
 import type { PartitionOf } from '../checkers/logs.ts'
@@ -13,12 +12,13 @@ const WAITS_MS_MAX = 12_000
 const LOOK_MS = 150
 const PAUSE_MS_MAX = 2_500
 
-type Waiting = { race: Race; scene: Scene; wasLoaded: boolean; lives: number[] }
+type Waiting = { race: Race; scene: Scene; wasLoaded: boolean; lives: number }
 
 export function createRaces(world: World, ports: RacePorts) {
   const { cluster, checker, faults, scheduler, trace } = world
   const random = world.random.fork('races')
   const requests = createRaceRequests(world, ports)
+  const { directoryOf, rowsAt } = requests
   const brokers = cluster.nodes.filter(({ isBroker }) => isBroker).map(({ id }) => id)
   const queue: Race[] = []
   const waiting = new Set<Waiting>()
@@ -36,45 +36,53 @@ export function createRaces(world: World, ports: RacePorts) {
   const spare = () => partitionsOf(ports.admin.find(SPARE)?.name)
   const both = () => [...partitionsOf(SPARSE), ...spare()]
 
-  /** The index of the log directory in which the controller expects this replica. */
-  function directoryOf(of: PartitionOf, id: number): number {
-    // Another race may have deleted the topic since this one began.
-    const state = cluster.newestImage()?.topicById(of.topicId)?.partition(of.partition)
-    const assigned = state && directoryOn(state, id)
-    return cluster.node(id).directories.findIndex((each) => each.id === assigned)
+  const has = ({ before, after }: Race, what: RaceStep['do']) =>
+    [...before, ...after].some((step) => step.do === what)
+
+  /** The partitions that the steps of a race can hit at their leaders, or at this broker. */
+  function targetsOf(race: Race, id?: number): PartitionOf[] {
+    const led = (has(race, 'recreate') ? spare() : both()).filter((of) => stateOf(of).leader >= 0)
+    // A node ends if its first directory fails.
+    return [...race.before, ...race.after].some(failsOwnDirectory)
+      ? led.filter((of) => directoryOf(of, id ?? stateOf(of).leader) > 0)
+      : led
   }
 
-  function chooseScene({ before, after }: Race): Scene | undefined {
-    const has = (what: RaceStep['do']) => [...before, ...after].some((step) => step.do === what)
-    const led = (has('recreate') ? spare() : both()).filter((of) => stateOf(of).leader >= 0)
-    // A node ends if its first directory fails.
-    const all = before.some((step) => step.do === 'diskError')
-      ? led.filter((of) => directoryOf(of, stateOf(of).leader) > 0)
-      : led
+  function chooseScene(race: Race): Scene | undefined {
+    const all = targetsOf(race)
     if (all.length === 0) return undefined
     const unused = all.filter(isUnused)
     const of = random.pick(unused.length > 0 && random.chance(0.9) ? unused : all)
     const { leader, replicas } = stateOf(of)
-    const others = (has('addFollower') ? brokers : replicas).filter((id) => id !== leader)
+    const others = (has(race, 'addFollower') ? brokers : replicas).filter((id) => id !== leader)
     if (others.length === 0) return undefined
     return { of, leader, follower: random.pick(others) }
   }
 
-  /** The scene moves to an unused partition that has lost its directory, too. */
-  function afterFailure(scene: Scene): Scene {
-    const { offline, directories } = cluster.node(scene.leader)
+  /** The scene moves to an unused partition that has lost its directory, or to a log without a row. */
+  function sceneAt({ race, scene }: Waiting): Scene {
+    const { leader } = scene
+    const { offline, directories } = cluster.node(leader)
     const isLost = (of: PartitionOf) =>
-      offline.has(directories[directoryOf(of, scene.leader)]?.path ?? '')
-    return { ...scene, of: both().filter(isUnused).find(isLost) ?? scene.of }
+      isUnused(of) && offline.has(directories[directoryOf(of, leader)]?.path ?? '')
+    const waits = (of: PartitionOf) =>
+      checker.unused.holdsRecords(leader, of) &&
+      !rowsAt(leader).some((row) => row.topic === of.topic && row.partition === of.partition)
+    if (race.moment === 'offline') return { ...scene, of: both().find(isLost) ?? scene.of }
+    if (race.moment !== 'starting') return scene
+    return { ...scene, of: targetsOf(race, leader).find(waits) ?? scene.of }
   }
 
   function perform(step: RaceStep, scene: Scene): void {
     if (faults.isHealed()) return
     const id = step.node === 'follower' ? scene.follower : scene.leader
     if (!('forMs' in step)) requests.perform(step.do, scene, id)
-    else if (step.do === 'diskError' && step.directory < 0) {
+    else if (step.do === 'diskError' && failsOwnDirectory(step)) {
       faults.perform({ ...step, node: id, directory: Math.max(0, directoryOf(scene.of, id)) })
-    } else faults.perform({ ...step, node: step.node === 'controller' ? step.node : id })
+    } else {
+      const aimed = { ...step, node: step.node === 'controller' ? step.node : id }
+      faults.perform(aimed)
+    }
   }
 
   function play(steps: readonly RaceStep[], scene: Scene): void {
@@ -101,14 +109,11 @@ export function createRaces(world: World, ports: RacePorts) {
     }
   }
 
-  const rowsAt = (id: number) => [...(cluster.node(id).parts?.broker?.host.replicas.rows() ?? [])]
-
   function isAtMoment(each: Waiting): boolean {
-    const { of, leader, follower } = each.scene
+    const { of, leader } = each.scene
     if (each.race.moment === 'offline') return cluster.node(leader).offline.size > 0
     if (each.race.moment === 'starting') {
-      const hasRestarted = (id: number) => cluster.node(id).lives !== each.lives[id - 1]
-      return [leader, follower].some((id) => hasRestarted(id) && rowsAt(id).length > 0)
+      return cluster.node(leader).lives !== each.lives && rowsAt(leader).length > 0
     }
     if (each.race.moment !== 'unloaded' || !cluster.node(leader).machine.isTouched()) return false
     const { wasLoaded } = each
@@ -116,17 +121,14 @@ export function createRaces(world: World, ports: RacePorts) {
     return wasLoaded && !each.wasLoaded
   }
   scheduler.onStep(() => {
-    for (const each of waiting) {
-      const { race, scene } = each
-      if (isAtMoment(each)) reach(each, race.moment === 'offline' ? afterFailure(scene) : scene)
-    }
+    for (const each of waiting) if (isAtMoment(each)) reach(each, sceneAt(each))
   })
 
   function begin(race: Race): void {
     if (ports.admin.inFlight() === 0 && !spare().some(isUnused)) requests.renewSpare()
     const scene = chooseScene(race)
     if (scene === undefined) return
-    const each = { race, scene, wasLoaded: false, lives: cluster.nodes.map(({ lives }) => lives) }
+    const each = { race, scene, wasLoaded: false, lives: cluster.node(scene.leader).lives }
     waiting.add(each)
     scheduler.after(WAITS_MS_MAX, () => reach(each, scene))
     play(race.before, scene)
@@ -144,6 +146,8 @@ export function createRaces(world: World, ports: RacePorts) {
 
   return { inFlight: requests.inFlight, perform: (race: Race): void => void queue.push(race) }
 }
+
+const failsOwnDirectory = (step: RaceStep) => step.do === 'diskError' && step.directory < 0
 
 /** The follower was told to fetch this partition, or has said that it has no records of it. */
 function names(api: string, request: Buffer, answer: Buffer, of: PartitionOf): boolean {

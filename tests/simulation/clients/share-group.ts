@@ -120,11 +120,12 @@ export function createShareGroup(spec: GroupSpec, world: World) {
   }
 }
 
-/** Sets the start offset of the only partition that the topic has at first. */
-async function startAtZero(client: Client, { id: groupId, topic }: GroupSpec): Promise<boolean> {
+/** Sets the start offset of one partition. */
+export async function startAtZero(client: Client, spec: GroupSpec, partitionIndex = 0) {
+  const { id: groupId, topic } = spec
   const at = await findCoordinatorOf(client, 'group', groupId)
   if (at === undefined) return false
-  const topics = [{ topicName: topic, partitions: [{ partitionIndex: 0, startOffset: 0 }] }]
+  const topics = [{ topicName: topic, partitions: [{ partitionIndex, startOffset: 0 }] }]
   const { responses } = await client.request(at, AlterShareGroupOffsets, 0, { groupId, topics })
   return responses[0]?.partitions[0]?.errorCode === errorCodes.NONE
 }

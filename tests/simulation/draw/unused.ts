@@ -4,10 +4,16 @@
  * these steps, waits for it, and then aims its requests and faults at that partition.
  */
 import type { ClusterShape } from '../world/cluster.ts'
-import type { Race, RaceRequest, RaceStep, Role } from '../world/race.ts'
+import {
+  type Race,
+  type RaceRequest,
+  type RaceStep,
+  type Role,
+  SHORT_IDLE_MS,
+} from '../world/race.ts'
 import type { SeededRandom } from '../world/random.ts'
 import { type Action, SPARSE, type Timed, type TopicSpec } from '../world/script.ts'
-import { drawWholeStops, type FaultName } from './faults.ts'
+import type { FaultName } from './faults.ts'
 import { directoriesMax } from './shape.ts'
 import { round, times } from './times.ts'
 
@@ -20,6 +26,8 @@ type Draw = {
   random: SeededRandom
 }
 
+const SHORT_SESSION_MS = 3_000
+
 /** Also changes `shape`. The first races begin `leadMs` before all other actions, at negative times. */
 export function drawUnused({ shape, faultyMs, hasFaults, without, random }: Draw) {
   const { config } = shape
@@ -29,6 +37,15 @@ export function drawUnused({ shape, faultyMs, hasFaults, without, random }: Draw
     shape.turnMs = random.pick([0.3, 2, 5])
   }
   if (random.chance(0.3)) config['replica.lag.time.max.ms'] ??= '8000'
+  if (random.chance(0.8)) config['internal.unused.idle.ms'] ??= String(SHORT_IDLE_MS)
+  // Only a broker with several directories can lose one.
+  if (random.chance(0.6)) shape.directories = Array.from({ length: shape.brokers }, () => 2)
+  const hasShortSessions = shape.turnMs !== undefined && random.chance(0.25)
+  if (hasShortSessions) {
+    config['broker.session.timeout.ms'] ??= String(SHORT_SESSION_MS)
+    config['broker.heartbeat.interval.ms'] ??= String(SHORT_SESSION_MS / 4)
+  }
+  config['share.coordinator.state.topic.num.partitions'] ??= '1'
   const topic: TopicSpec = { name: SPARSE, partitions: 8 + random.below(8), configs: {} }
   const isAllowed = (step: RaceStep) =>
     'forMs' in step ? hasFaults && !without.some((name) => name === step.do) : true
@@ -37,23 +54,23 @@ export function drawUnused({ shape, faultyMs, hasFaults, without, random }: Draw
   const early = [...times({ faultyMs: leadMs, meanMs: 500, random })].map((at) =>
     round(at - leadMs),
   )
-  const races = [...early, ...times({ faultyMs, meanMs: 4_000, random })].map((at): Timed<Race> => {
-    const { before, moment, after } = drawRace(random)
-    return {
-      at,
-      do: 'race',
-      before: before.filter(isAllowed),
-      moment,
-      after: after.filter(isAllowed),
-    }
-  })
-  // After such a stop, brokers with slices resume, and get requests before all their logs have rows.
-  const stops =
-    hasFaults && shape.turnMs !== undefined ? drawWholeStops(leadMs, random).slice(0, 1) : []
+  const races = [...early, ...times({ faultyMs, meanMs: 4_000, random })].map(
+    (at, index): Timed<Race> => {
+      const story = hasShortSessions && index === 0 ? resumesTooLate : random.pick(stories)
+      const { before, moment, after } = drawRace(story, random)
+      return {
+        at,
+        do: 'race',
+        before: before.filter(isAllowed),
+        moment,
+        after: after.filter(isAllowed),
+      }
+    },
+  )
   return {
     topic,
     leadMs,
-    actions: [...drawFirstRecords(topic, faultyMs, random), ...races, ...stops],
+    actions: [...drawFirstRecords(topic, faultyMs, random), ...races],
   }
 }
 
@@ -135,7 +152,7 @@ function drawSteps(random: SeededRandom) {
     ...(random.chance(0.03) ? [ask('recreate', soonMs())] : []),
     ...(random.chance(0.1) ? [fault()] : []),
   ]
-  return { ask, late, mixed, someMs, soonMs, fault, anyBroker }
+  return { ask, late, mixed, someMs, soonMs, fault }
 }
 
 type Story = (steps: ReturnType<typeof drawSteps>, random: SeededRandom) => Omit<Race, 'do'>
@@ -147,27 +164,77 @@ const recordMeetsProposal: Story = ({ ask, late, someMs, fault }, random) => {
     ['leader', 'AlterPartition'],
     ['leader', 'Fetch.metadata'],
   ] as const)
-  // In the long wait, the leader may unload a replica that a fetch has loaded.
-  const isLong = what !== 'ListUnusedReplicas answer' && random.chance(0.1)
-  const lateMs = isLong ? 12_000 : 50 + someMs()
-  const writesAt = round(lateMs * random.between(isLong ? 0.9 : 0, 1))
+  const lateMs = 50 + someMs()
+  const writesAt = round(random.between(0, lateMs))
   return {
     before: [ask('addFollower')],
     moment: 'ListUnusedReplicas',
     after: [
       late(node, what, lateMs),
       { ...late('follower', 'Fetch', lateMs - writesAt + 100), at: writesAt },
-      ...(isLong ? [ask('fetch', 20)] : []),
       ask('write', writesAt),
       ...(random.chance(0.2) ? [fault('follower')] : []),
     ],
   }
 }
 
+/** Its time is short, so that the next race sees the fault and waits. */
+const stopAll = { at: 100, do: 'stopAll', node: 'leader', forMs: 500 } as const
+/** Just before the nodes start again. */
+const STOPPED_AT = stopAll.at + stopAll.forMs - 1
+const slowStart = {
+  at: STOPPED_AT,
+  do: 'slowTurns',
+  node: 'leader',
+  turnMs: 300,
+  forMs: 2_100,
+} as const
+
+/**
+ * A broker resumes, and other brokers ask for logs that wait for their rows. A directory may fail
+ * meanwhile. Clients are served only after the last row.
+ */
+const resumes: Story = ({ ask }, random) => ({
+  before: [ask('write'), stopAll, slowStart],
+  moment: 'starting',
+  after: [
+    ...(random.chance(0.5) ? [failing('write', 0, 1_000), ask('moveIn', 50)] : []),
+    ask('look', 100),
+    ask('fetch', 150),
+    ask('moveLog', 200),
+  ],
+})
+
+/** A broker has stopped cleanly, but registers only when the controller has begun to fence it. */
+const resumesTooLate: Story = ({ late }) => ({
+  before: [
+    stopAll,
+    late('leader', 'BrokerRegistration', SHORT_SESSION_MS + 2_000),
+    { ...slowStart, at: SHORT_SESSION_MS, node: 'controller' },
+  ],
+  moment: 'starting',
+  after: [],
+})
+
 const stories: readonly Story[] = [
   recordMeetsProposal,
   recordMeetsProposal,
   recordMeetsProposal,
+  // A fetch loads the replica during a proposal, which takes longer than the replica stays idle.
+  ({ ask, late }) => {
+    const lateMs = 4 * SHORT_IDLE_MS
+    return {
+      before: [ask('addFollower')],
+      moment: 'ListUnusedReplicas',
+      after: [
+        late('leader', 'AlterPartition', lateMs),
+        { ...late('follower', 'ListUnusedReplicas answer', lateMs), at: 20 },
+        ask('fetch', 20),
+        { ...late('follower', 'Fetch', 300), at: lateMs - 100 },
+        ask('write', lateMs - 100),
+      ],
+    }
+  },
   // The follower does not know yet that it has a replica.
   ({ ask, late }) => ({
     before: [late('follower', 'Fetch.metadata'), ask('addFollower')],
@@ -220,36 +287,38 @@ const stories: readonly Story[] = [
     after: [],
   }),
   ({ ask }) => ({
-    before: [ask('fetch'), ask('addFollower', 4_000)],
+    before: [ask('fetch'), ask('addFollower', SHORT_IDLE_MS)],
     moment: 'unloaded',
     after: [],
   }),
-  // Requests and changes arrive while a broker gives its logs their rows.
-  ({ ask, someMs, anyBroker }, random) => {
-    const node = anyBroker()
-    const during = ['look', 'fetch', 'moveLog', 'recreate', 'recreate'] as const
-    // A deletion takes several round trips. With these pauses, each slice lasts for one of them.
-    const pauses = [0, 301, 362, 423].map(
-      (at): RaceStep => ({ at, do: 'pause', node, forMs: at === 0 ? 300 : 60 }),
-    )
-    return {
-      before: [ask('write'), { at: 200, do: 'kill', node, forMs: someMs() }],
-      moment: 'starting',
-      after: [
-        ...during.filter(() => random.chance(0.6)).map((what) => ask(what, 0, node)),
-        ...pauses,
-      ],
-    }
-  },
-  // A directory fails, and the controller learns that late. It may not know of some moves either.
-  ({ ask, late, someMs, soonMs }, random) => {
+  ({ ask }) => ({ before: [ask('shareFetch')], moment: 'unloaded', after: [] }),
+  // The topic is deleted while its log waits for a row. Only the next slice is slow, not the metadata.
+  ({ ask }) => ({
+    before: [ask('write'), { ...stopAll, do: 'kill' }, slowStart],
+    moment: 'starting',
+    after: [{ ...slowStart, at: 0, turnMs: 0 }, ask('recreate')],
+  }),
+  resumes,
+  resumes,
+  // A replica is moved in the metadata alone. Its old directory fails before the controller knows.
+  ({ ask, late }) => ({
+    before: [
+      late('leader', 'AssignReplicasToDirs', 2_500),
+      ask('moveAway'),
+      failing('write', 30, 2_500),
+      ask('moveIn', 30),
+    ],
+    moment: 'offline',
+    after: [],
+  }),
+  // A directory fails, and the controller learns that late.
+  ({ ask, late, someMs, soonMs }) => {
     const during = ['look', 'moveLog', 'fetch', 'look', 'moveOthers'] as const
-    const moves = [late('leader', 'AssignReplicasToDirs', 2_500 + someMs()), ask('moveOthers')]
     return {
       before: [
-        ...(random.chance(0.5) ? moves : [ask('cordon')]),
+        ask('cordon'),
         late('leader', 'BrokerHeartbeat'),
-        failing('write', random.pick([0, 30]), 2_000 + someMs()),
+        failing('write', 30, 2_000 + someMs()),
         ask('write', 31),
       ],
       moment: 'offline',
@@ -261,21 +330,11 @@ const stories: readonly Story[] = [
     before: [
       ask('createSingle'),
       ask('cordon'),
-      { at: 100, do: 'kill', node: 'leader', forMs: 100 },
-      failing('read', 101, 6_000 + someMs()),
+      stopAll,
+      failing('read', STOPPED_AT, 6_000 + someMs()),
     ],
     moment: 'starting',
     after: [ask('moveOthers', 300), ask('look', 300)],
-  }),
-  // The follower misses so much metadata that it may learn of a deletion from a snapshot.
-  ({ ask, late, someMs }) => ({
-    before: [ask('write')],
-    moment: 'StartFetching',
-    after: [
-      late('follower', 'Fetch.metadata', 3_500 + someMs()),
-      ask('configure'),
-      ...Array.from({ length: 20 }, () => ask('recreate', 20)),
-    ],
   }),
 ]
 
@@ -285,8 +344,8 @@ function failing(operation: 'read' | 'write', at: number, forMs: number): RaceSt
   return { at, do: 'diskError', node: 'leader', ...error, forMs }
 }
 
-function drawRace(random: SeededRandom): Omit<Race, 'do'> {
+function drawRace(story: Story, random: SeededRandom): Omit<Race, 'do'> {
   const steps = drawSteps(random)
-  const race = random.pick(stories)(steps, random)
+  const race = story(steps, random)
   return { ...race, after: [...race.after, ...steps.mixed()] }
 }

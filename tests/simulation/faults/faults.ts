@@ -220,6 +220,14 @@ export function createFaults(ports: FaultPorts): Faults {
         faults.syncMs = calmSyncMs
       })
     },
+    slowTurns({ node: target, turnMs, forMs }) {
+      const node = find(target)
+      if (node === undefined) return false
+      node.slowTurnMs = turnMs
+      return lasting(forMs, () => {
+        node.slowTurnMs = 0
+      })
+    },
     clockStep({ node: target, byMs }) {
       find(target)?.machine.stepClock(byMs)
       steppedMs += Math.abs(byMs)

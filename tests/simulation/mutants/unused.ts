@@ -47,7 +47,7 @@ export const unusedMutants: Mutant[] = [
   },
   {
     name: 'a replica is unloaded while its proposal is open',
-    rules: [...missesRecords, 'scenario'],
+    rules: missesRecords,
     patches: [
       instead(
         'actors/replica/unloading.ts',
@@ -55,7 +55,13 @@ export const unusedMutants: Mutant[] = [
         '(row, image) => original({ ...row, actor: undefined, context: { ...row.context, proposedIsr: row.context.isr } }, image)',
       ),
     ],
-    run: { scenario: 'idle-during-a-proposal' },
+    run: races,
+  },
+  {
+    name: 'a replica counts as unused while its log waits for a row',
+    rules: ['P24', 'scenario'],
+    patches: [instead('actors/replica/local-logs.ts', 'hasNone', '() => true')],
+    run: { scenario: 'asked-before-its-row' },
   },
   {
     name: 'a follower with records says that it is unused',

@@ -50,6 +50,8 @@ export type SimCluster = {
   readonly clusterId: string
   /** The nodes use the production link, over a simulated NATS server. */
   readonly isOverNats: boolean
+  /** `broker.session.timeout.ms` */
+  readonly sessionMs: number
   node(id: number): SimNode
   start(node: SimNode): void
   kill(node: SimNode): void
@@ -301,7 +303,7 @@ export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimClus
     node.end = end
     const isCurrent = () => node.end === end
     const own = {
-      clock: killableClock(withTurns(machine, shape.turnMs), life),
+      clock: killableClock(withTurns(machine, node, shape.turnMs), life),
       random: random.fork(`node ${node.id} life ${number}`),
       onEnd: life.onEnd,
     }
@@ -409,6 +411,7 @@ export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimClus
     sockets,
     clusterId,
     isOverNats: shape.nats !== undefined,
+    sessionMs: Number(shape.config['broker.session.timeout.ms'] ?? 9_000),
     node: (id) => nodes[id - 1]!,
     start,
     kill,

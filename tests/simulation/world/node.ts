@@ -51,6 +51,8 @@ export type SimNode = {
   isStopping: boolean
   /** The disk lost data, and the broker has not registered since. */
   isSuspect: boolean
+  /** How long a timer of 0 ms takes during the fault `slowTurns`. */
+  slowTurnMs?: number
   /** Settings of this node alone, from its next start on. */
   config?: Record<string, string>
   /** Runs in place of the production node. It needs the link over TCP. */

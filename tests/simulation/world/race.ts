@@ -1,6 +1,9 @@
 /** A race aims requests and faults at one moment in the life of a partition without records. */
 import type { Fault, Target, Timed } from './script.ts'
 
+/** `internal.unused.idle.ms` in most seeds, so that a race need not wait long for an unloading. */
+export const SHORT_IDLE_MS = 400
+
 /** The partition's leader when the race begins, one of its followers, or the active controller. */
 export type Role = 'leader' | 'follower' | 'controller'
 
@@ -11,11 +14,17 @@ export type RaceRequest =
   /** One Fetch, or a consumer that stays. */
   | 'fetch'
   | 'subscribe'
+  /** One ShareFetch, whose session then stays open without requests. */
+  | 'shareFetch'
   /** ListOffsets, DescribeLogDirs and DescribeProducers, which load nothing. */
   | 'look'
   | 'moveLog'
   /** Moves each other partition of the topic to some log directory. */
   | 'moveOthers'
+  /** Moves the replica to the first log directory. */
+  | 'moveAway'
+  /** Moves a replica with records to the log directory of this one. */
+  | 'moveIn'
   /** Names a path that is no log directory, or a topic whose name is too long for a move. */
   | 'moveWrongly'
   /** Cordons one of several log directories, in place of any other. */
@@ -33,7 +42,7 @@ export type RaceRequest =
   | 'recreate'
 
 /** A `diskError` in the directory -1 hits the one that has the partition. */
-type NodeFault = Extract<Fault, { node: Target; forMs: number }>
+type NodeFault = Extract<Fault, { node: Target; forMs: number } | { do: 'stopAll' }>
 export type RaceStep = Timed<(NodeFault | { do: RaceRequest }) & { node: Role }>
 
 export type Race = {
@@ -41,8 +50,8 @@ export type Race = {
   /** These steps cause the moment. */
   before: RaceStep[]
   /**
-   * A follower answers this request for the partition, the leader unloads it, a broker that has
-   * restarted loads its first log, or a log directory fails.
+   * A follower answers this request for the partition, or the leader unloads it, loads its first log
+   * after a restart, or loses a log directory.
    */
   moment: 'ListUnusedReplicas' | 'StartFetching' | 'unloaded' | 'starting' | 'offline'
   /** Their times count from the moment. */

@@ -252,7 +252,8 @@ export function createMachine(scheduler: Scheduler, tell?: TraceListener, node =
 }
 
 /** A real node reads its sockets before it runs a timer of 0 ms. */
-export const withTurns = (clock: Clock, turnMs = 0): Clock =>
-  turnMs === 0
-    ? clock
-    : { ...clock, setTimeout: (run, ms) => clock.setTimeout(run, Math.max(ms, turnMs)) }
+export const withTurns = (clock: Clock, node: { slowTurnMs?: number }, turnMs = 0): Clock => ({
+  ...clock,
+  setTimeout: (run, ms) =>
+    clock.setTimeout(run, Math.max(ms, turnMs, ms === 0 ? (node.slowTurnMs ?? 0) : 0)),
+})

@@ -54,6 +54,8 @@ export type Fault = { as?: string } & (
   /** Slows the link of the node in both directions. */
   | { do: 'slowLink'; node: Target; bytesPerS: number; forMs: number }
   | { do: 'slowSync'; node: Target; syncMs: number; forMs: number }
+  /** Work in slices takes as long as in a large cluster, and messages arrive between the slices. */
+  | { do: 'slowTurns'; node: Target; turnMs: number; forMs: number }
   | { do: 'clockStep'; node: Target; byMs: number }
   /** The clocks of the node run faster than true time by this factor. */
   | { do: 'clockDrift'; node: Target; rate: number; forMs: number }

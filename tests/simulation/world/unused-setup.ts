@@ -3,14 +3,18 @@ import type { SimNode } from './cluster.ts'
 import { type Harness, quietScript } from './harness.ts'
 import { type Script, SPARSE } from './script.ts'
 
-/** The topic `sparse` has three partitions on the brokers 1, 2 and 3. Broker 1 leads them. */
-export function unusedScript(seed: number, config: Record<string, string> = {}): Script {
+/** The topic `sparse` has its partitions on the brokers 1, 2 and 3. Broker 1 leads them. */
+export function unusedScript(
+  seed: number,
+  config: Record<string, string> = {},
+  partitions = 3,
+): Script {
   const script = quietScript(seed, {
     controllers: 1,
     config: { 'replica.unused.loaded.max': '0', 'min.insync.replicas': '1', ...config },
   })
-  const replicas = Array.from({ length: 3 }, () => [1, 2, 3])
-  script.workload.topics.push({ name: SPARSE, partitions: 3, configs: {}, replicas })
+  const replicas = Array.from({ length: partitions }, () => [1, 2, 3])
+  script.workload.topics.push({ name: SPARSE, partitions, configs: {}, replicas })
   return script
 }
 
