@@ -16,7 +16,7 @@ function assignedDirectory(cluster: SimCluster, node: SimNode, { topicId, partit
 export function checkLogMoves(cluster: SimCluster, logs: Logs) {
   /**
    * Whether a future log may be behind in the directory that the controller knows. Only one that a
-   * start has found may, since its broker stays fenced until it has corrected the controller.
+   * start has found may, until its broker has corrected the controller and serves clients.
    */
   const mayBeBehind = new WeakMap<FutureLog, boolean>()
 
@@ -24,8 +24,8 @@ export function checkLogMoves(cluster: SimCluster, logs: Logs) {
     const future = row.log?.future
     if (future === undefined || future.failure() !== undefined) return
     const isAssigned = assignedDirectory(cluster, node, row) === future.directoryId
-    const isFenced = cluster.newestImage()?.brokers().get(node.id)?.fenced !== false
-    mayBeBehind.set(future, isAssigned && isFenced && (mayBeBehind.get(future) ?? true))
+    const isStarting = node.parts?.broker?.state() !== 'running'
+    mayBeBehind.set(future, isAssigned && isStarting && (mayBeBehind.get(future) ?? true))
     must(
       !isAssigned || future.lag() === 0 || mayBeBehind.get(future) === true,
       'S19',
