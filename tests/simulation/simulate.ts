@@ -191,6 +191,7 @@ const operations: readonly string[] = [
   'takeProducerIds',
   'unregisterBroker',
   'commitAsOldProducer',
+  'transactOnce',
 ] satisfies Operation['do'][]
 
 export const isOperation = (action: Action): action is Operation => operations.includes(action.do)

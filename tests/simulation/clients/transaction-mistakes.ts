@@ -35,12 +35,16 @@ export type Standing = {
   protocol: TransactionProtocol
   /** The cluster has transaction.version 0. */
   isRaisingRefused: boolean | undefined
+  /** The cluster forgets a transactional id within seconds. */
+  mayExpire: boolean | undefined
   self: ProducerName
   /** It gave the producer its epoch. Another broker may be a former coordinator that knows only an older one. */
   coordinator: string
   topic: NamedTopic
   group: string
   partition: number
+  /** The sequence number that the partition expects next. */
+  nextSequence: number
   leader: string | undefined
   /** The partition has stored a batch of a transaction that the producer has not ended. */
   isOpen: boolean
@@ -209,7 +213,7 @@ function asAnother(standing: Standing): Mistake[] {
 
 /** As in Kafka, this aborts the open transaction of the same producer id before it is refused. */
 function initAs(standing: Standing, producer: ProducerName): Mistake {
-  const { client, transactionalId, protocol, coordinator, self } = standing
+  const { client, transactionalId, protocol, coordinator, self, mayExpire } = standing
   return {
     what: `InitProducerId as ${JSON.stringify(producer)}`,
     errors: ['PRODUCER_FENCED'],
@@ -218,7 +222,7 @@ function initAs(standing: Standing, producer: ProducerName): Mistake {
       const answer = await ask.init(coordinator, timeoutMs, producer)
       // An id that has expired begins anew, whichever producer asks.
       const isAnew = answer.producerEpoch === 0 && answer.producerId !== self.producerId
-      return isAnew ? errorCodes.PRODUCER_FENCED : answer.errorCode
+      return mayExpire && isAnew ? errorCodes.PRODUCER_FENCED : answer.errorCode
     },
   }
 }
@@ -287,18 +291,30 @@ function outOfTurn(standing: Standing): Mistake[] {
   if (ended !== undefined) {
     const ask = requestsOf(standing, transactionalId)
     const send = async () => (await ask.end(coordinator, ended.producer, !ended.isCommit)).error
-    return [{ what: 'EndTxn with the other outcome', errors: notOpen, send }]
+    const other = { what: 'EndTxn with the other outcome', errors: notOpen, send }
+    if (ended.producer.producerId === self.producerId) return [other]
+    return [other, initAs(standing, { ...ended.producer, producerEpoch: 20_000 })]
   }
   if (!isOpen || leader === undefined) return []
-  const plain = {
-    ...batchOf(standing),
-    ...self,
-    baseSequence: far,
-    records: [{ value: 'mistake' }],
+  const plain = (baseSequence: number, error: ErrorName): Mistake => {
+    const batch = { ...batchOf(standing), ...self, baseSequence, records: [{ value: 'mistake' }] }
+    const send = async () => (await produceTo(client, leader, batch)).error
+    return { what: 'a plain batch in a transaction', errors: [...fenced, error], send }
   }
-  const send = async () => (await produceTo(client, leader, plain)).error
-  const errors: ErrorName[] = [...fenced, 'OUT_OF_ORDER_SEQUENCE_NUMBER']
-  return [{ what: 'a plain batch in a transaction', errors, send }]
+  const outOfOrder = plain(far, 'OUT_OF_ORDER_SEQUENCE_NUMBER')
+  // In the classic protocol, a late plain batch with the right sequence would be right after the marker.
+  if (standing.protocol === 'classic') return [outOfOrder]
+  // The other partition of this leader may not know the producer yet.
+  const gap = {
+    ...batchOf(standing),
+    partition: standing.partition === 0 ? 1 : 0,
+    baseSequence: far,
+  }
+  const ask = requestsOf(standing, transactionalId)
+  const send = async () => (await ask.produce(leader, self, gap)).error
+  const errors: ErrorName[] = [...notOpen, 'OUT_OF_ORDER_SEQUENCE_NUMBER']
+  const afterGap = { what: 'a batch after a gap', errors, send }
+  return [outOfOrder, plain(standing.nextSequence, 'INVALID_TXN_STATE'), afterGap, afterGap]
 }
 
 /**
@@ -332,7 +348,8 @@ function lateMarkers(standing: Standing): Mistake[] {
 function inGroup(standing: Standing): Mistake[] {
   const { client, transactionalId, protocol, self, groupCoordinator, member } = standing
   if (groupCoordinator === undefined) return []
-  const versions = drawVersions(protocol, client.random)
+  // The group refuses these offsets in both protocols, even without a verification.
+  const versions = drawVersions(client.random.pick([protocol, protocol, 'classic']), client.random)
   versions.commit = Math.max(versions.commit, NAMES_MEMBER_SINCE)
   const ask = transactionRequests(client, transactionalId, protocol, { versions })
   const commit = (what: string, errors: ErrorName[], more: Partial<GroupOffsets>): Mistake => ({

@@ -89,6 +89,7 @@ export type TransactionalOptions = {
   /** The timestamps of its records lie this far in the past. */
   ageMs?: number | undefined
   isRaisingRefused?: boolean | undefined
+  mayExpire?: boolean | undefined
 }
 
 const retryMs = 50
@@ -296,6 +297,7 @@ export function createTransactionalProducer(
     const standing: Standing = {
       ...{ client, transactionalId, protocol, self, coordinator: grantedAt },
       ...{ topic, group, member, partition, leader, isRaisingRefused: options.isRaisingRefused },
+      ...{ mayExpire: options.mayExpire, nextSequence: sequences.get(partition) ?? 0 },
       ...{ isOpen: false, groupCoordinator: undefined, ended: undefined, ...known },
     }
     if (!(await makeMistakes(standing, mistakes))) running.hasStray = true

@@ -17,6 +17,7 @@ import { createConsumer } from './consumer.ts'
 import { createDeniedTransactor, type DeniedTransactor } from './denied-transactor.ts'
 import { groupRequests } from './group-requests.ts'
 import { produceAged, takeProducerIds } from './raw-produce.ts'
+import { playSingle } from './single-transactions.ts'
 import { startTransactionMember, type TransactionMember } from './transaction-member.ts'
 import { commitAsOldProducer, produceTooEarly } from './transaction-mistakes.ts'
 import {
@@ -59,7 +60,6 @@ type Transactor = TransactorSpec & {
 const transactionTimeoutMs = 5_000
 const offsetsEveryMs = 700
 const retryMs = 200
-const lossRate = 0.05
 
 function nextId({ name, changesId, worn, processes }: Transactor): string {
   if (changesId !== true) return name
@@ -119,7 +119,7 @@ export function createTransactions(
 
   /** Starts a process, which fences the others with the same transactional id. */
   function start(transactor: Transactor, keepsId = false): Process {
-    const { name, protocol, processes, ageMs, isRaisingRefused } = transactor
+    const { name, protocol, processes, ageMs, isRaisingRefused, mayExpire, isWorn } = transactor
     const id = (keepsId ? processes.at(-1)?.id : undefined) ?? nextId(transactor)
     const own = client(`${name}/${processes.length}`)
     const producer = createTransactionalProducer(own, {
@@ -127,9 +127,11 @@ export function createTransactions(
       protocol,
       transactionTimeoutMs,
       topic,
-      lossRate,
+      // The request that gets a new producer id should often be repeated.
+      lossRate: isWorn === true ? 0.3 : 0.05,
       ageMs,
       isRaisingRefused,
+      mayExpire,
     })
     const ready = producer.init().then((isReady) => {
       if (!isReady) return
@@ -244,7 +246,10 @@ export function createTransactions(
       for (const partition of partitions) consumer.read(partition)
       const early = client('early producer')
       const leader = firstLeader()
-      if (leader >= 0) produceTooEarly(early, early.addressOf(leader), topic).catch(fail)
+      // Without a classic producer, the verification may be turned off.
+      const isVerified = transactors.some(({ protocol }) => protocol === 'classic')
+      if (leader >= 0 && isVerified)
+        produceTooEarly(early, early.addressOf(leader), topic).catch(fail)
       for (const transactor of transactors) {
         const { name, changesId, isWorn, member } = transactor
         if (changesId !== true) watchOffsets(transactor).catch(fail)
@@ -275,6 +280,8 @@ export function createTransactions(
         old ??= client('old producer')
         return void commitAsOldProducer(old, operation.partition, topic).catch(fail)
       }
+      if (operation.do === 'transactOnce')
+        return void playSingle(operation, topic, world).catch(fail)
       const transactor = transactors.find(({ name }) => name === operation.producer)
       if (transactor === undefined) return
       writeAged(transactor)

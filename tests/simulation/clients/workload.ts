@@ -264,6 +264,7 @@ export function createClients(world: World, workload: Workload): Clients {
         case 'takeProducerIds':
         case 'unregisterBroker':
         case 'commitAsOldProducer':
+        case 'transactOnce':
           transactions.perform(operation)
           return
         default:

@@ -216,6 +216,26 @@ export function drawFailedWrites({ shape, faultyMs, random }: Draw): Timed<Actio
   return actions
 }
 
+/** A write fails between two batches of one Produce, or while a coordinator removes expired ids. */
+export function drawFailedAppends({ shape, faultyMs, random }: Draw): Timed<Action>[] {
+  const expires = 'transactional.id.expiration.ms' in shape.config
+  const failure = { directory: 0, operation: 'write', code: 'EIO', share: 0, forMs: 1_000 } as const
+  // Both partitions share a directory that the broker can do without.
+  shape.directories = upTo(shape.brokers).map(() => 2)
+  const move = { at: 0, do: 'moveLog', topic: LEDGER, directory: 1 } as const
+  const moves = upTo(shape.brokers, 1).flatMap((node) =>
+    upTo(2).map((partition) => ({ ...move, node, partition })),
+  )
+  const errors = [...times({ faultyMs, meanMs: 3_000, random })].flatMap((at): Timed<Action>[] => {
+    const isOfIds = expires && random.chance(0.8)
+    const log = isOfIds ? `${TRANSACTION_TOPIC}-${random.below(2)}` : `${LEDGER}-1`
+    const node = `leader of ${log}`
+    const error: Timed<Action> = { at, do: 'diskError', node, firstIn: `/${log}/`, ...failure }
+    return isOfIds ? [error] : [error, brief(random.pick(tellers), at)]
+  })
+  return [...moves, ...errors]
+}
+
 /** Amid faults, few transactions get as far as their offsets. These short ones then name their member wrongly. */
 export function drawWrongMembers(producer: string, { faultyMs, random }: Draw): Timed<Action>[] {
   const moments = [...times({ faultyMs, meanMs: 2_000, random })]

@@ -18,6 +18,7 @@ import {
   drawAimed,
   drawDelays,
   drawDenials,
+  drawFailedAppends,
   drawFailedWrites,
   drawLostSnapshots,
   drawMoves,
@@ -57,7 +58,8 @@ export function drawTransactions(draw: Draw): Drawn {
   const { shape, isMixGiven, random } = draw
   const level = random.pick([2, 2, 2, 1, 0])
   if (level < 2) shape.features = [...(shape.features ?? []), `transaction.version=${level}`]
-  if (random.chance(0.4)) {
+  const mayExpire = random.chance(0.4)
+  if (mayExpire) {
     shape.config['transactional.id.expiration.ms'] = random.pick(['1000', '3000'])
     shape.config['transaction.remove.expired.transaction.cleanup.interval.ms'] = '1000'
   }
@@ -71,7 +73,7 @@ export function drawTransactions(draw: Draw): Drawn {
     { name: tellers[1], protocol: 'classic' },
     { name: 'visitor', protocol: random.pick([newest, 'classic', 'classic']), changesId: true },
   ]
-  for (const each of transactors) each.isRaisingRefused = level === 0
+  for (const each of transactors) Object.assign(each, { isRaisingRefused: level === 0, mayExpire })
   const traits = random.fork('traits')
   for (const each of transactors) drawTraits(each, { ...draw, random: traits })
   const isThin = draw.isThin ?? (!isMixGiven && random.chance(0.25))
@@ -99,7 +101,18 @@ export function drawTransactions(draw: Draw): Drawn {
   if (rolls && !isThin) actions.push(...drawLostSnapshots(draw))
   const topic = { name: LEDGER, partitions: replicas.length, configs, replicas }
   const calmMs = drawCalm(transactors, { ...draw, random: random.fork('calm') })
-  return { topic, transactors, actions, without: isThin ? losingData : [], calmMs }
+  const isUnverified = level === 2 && !isMixGiven && random.fork('unverified').chance(0.15)
+  const played = isUnverified ? withoutVerification(transactors, actions, draw) : actions
+  return { topic, transactors, actions: played, without: isThin ? losingData : [], calmMs }
+}
+
+/** The setting must not affect the newer protocol. Nobody writes with the older one, whose transactions could hang. */
+function withoutVerification(transactors: TransactorSpec[], all: Timed<Action>[], draw: Draw) {
+  draw.shape.config['transaction.partition.verification.enable'] = 'false'
+  for (const each of transactors) each.protocol = 'raising'
+  const classic = ['commitAsOldProducer', 'denyTransactor', 'transactOnce']
+  const kept = all.filter((one) => !classic.includes(one.do))
+  return [...kept, ...drawWrongMembers(tellers[0], draw)]
 }
 
 /** Amid all faults, worn ids are seldom stored and loaded in time for the first moves of their coordinators. */
@@ -134,12 +147,21 @@ function drawRarer(transactors: TransactorSpec[], draw: Draw): Timed<Action>[] {
   if (random.chance(0.35)) actions.push(...drawMoves(OFFSETS_TOPIC, draw))
   if (hasWorn && random.chance(0.5)) actions.push(...drawRestarts(draw))
   else if (!isThin && random.chance(0.5)) actions.push(...drawFailedWrites(draw))
+  else if (!isThin) actions.push(...drawFailedAppends(draw))
+  for (const at of times({ ...draw, meanMs: 4_000 })) {
+    const story = random.pick(['guessEpoch', 'deleteOpenOffset'] as const)
+    actions.push({ at, do: 'transactOnce', id: `once/${at}`, story })
+  }
   return actions
 }
 
 function drawTraits(transactor: TransactorSpec, { shape, random }: Draw): void {
-  if (transactor.changesId === true) transactor.isWorn = random.chance(0.6)
-  else if (random.chance(0.6)) {
+  if (transactor.changesId === true) {
+    transactor.isWorn = random.chance(0.6)
+    // Only the newer protocol gives a new producer id at the end of a transaction.
+    if (transactor.isWorn && !transactor.isRaisingRefused && random.chance(0.5))
+      transactor.protocol = 'raising'
+  } else if (random.chance(0.6)) {
     // Only a producer of the newer protocol is told that a member epoch is stale.
     transactor.member = random.chance(transactor.protocol === 'raising' ? 0.7 : 0.3)
       ? 'consumer'
@@ -208,7 +230,8 @@ function drawPlan(all: number[], hasGroup: boolean, random: SeededRandom): Trans
   if (end !== 'none' && random.chance(0.5))
     plan.overtakeMs = round(random.between(-scaleMs, scaleMs / 2))
   if (random.chance(0.3)) plan.repeatMs = round(random.exponential(random.pick([2, 300])))
-  if (random.chance(0.25)) plan.mistakes = 1 + random.below(3)
+  // A new producer is the only one that partitions do not know.
+  if (random.chance(hasGroup ? 0.25 : 0.5)) plan.mistakes = 1 + random.below(3)
   if (random.chance(0.2)) plan.isOfZombie = true
   return plan
 }

@@ -216,13 +216,20 @@ export function createDiskFaults(ports: DiskFaultPorts): Pick<Performed, DiskFau
       // The fault is counted when a read returns old data.
       return false
     },
-    diskError({ node: target, directory, operation, code, share, forMs }) {
+    diskError({ node: target, directory, firstIn, operation, code, share, forMs }) {
       const node = find(target)
       if (node === undefined) return false
       const { faults } = node.disk
-      const { path: failing } = node.directories[directory % node.directories.length]!
+      let { path: failing } = node.directories[directory % node.directories.length]!
+      let awaited = firstIn
       const check: typeof faults.check = (called, path, isHeard = true) => {
-        if (called !== operation || !(path === failing || path.startsWith(`${failing}/`))) return
+        if (called !== operation) return
+        if (awaited !== undefined) {
+          if (!path.includes(awaited)) return
+          failing = node.directories.find((each) => path.startsWith(`${each.path}/`))!.path
+          awaited = undefined
+        }
+        if (!(path === failing || path.startsWith(`${failing}/`))) return
         const { end } = node
         if (isHeard && end !== undefined && !node.isStricken && !node.offline.has(failing)) {
           trace.note('disk error', { node: node.id, operation, code, path })

@@ -75,6 +75,8 @@ export type Fault = { as?: string } & (
       node: Target
       /** An index, modulo the number of the node's directories. */
       directory: number
+      /** The failure begins with a call for a path that contains this, and hits the directory of that path. */
+      firstIn?: string
       operation: 'read' | 'write' | 'sync'
       code: 'EIO' | 'ENOSPC' | 'EROFS'
       /** The share of the data that is written before the error. */
@@ -179,6 +181,13 @@ export type TransactionOperation =
   | { do: 'unregisterBroker'; node: number }
   /** An old producer sends offsets for a while. Its id belongs to this partition of `__transaction_state`. */
   | { do: 'commitAsOldProducer'; partition: number }
+  | SingleTransaction
+/** A producer goes on with the epoch that fences it, or an offset is deleted before its transaction commits. */
+export type SingleTransaction = {
+  do: 'transactOnce'
+  id: string
+  story: 'guessEpoch' | 'deleteOpenOffset'
+}
 /** The producer `suspect` begins a transaction, and this much later an ACL denies it one resource. */
 export type Denial = {
   do: 'denyTransactor'
@@ -257,6 +266,8 @@ export type TransactorSpec = {
   expiredIds?: number
   /** The cluster has transaction.version 0, so it must refuse the newer protocol. */
   isRaisingRefused?: boolean
+  /** The cluster forgets a transactional id within seconds. */
+  mayExpire?: boolean
   /** Its group has a consumer of this protocol. */
   member?: 'classic' | 'consumer'
   /** The timestamps of its records lie this far in the past. So do those of an idempotent producer beside it. */
