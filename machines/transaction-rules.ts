@@ -74,6 +74,26 @@ export const newTransaction = (producerId: number, nowMs: number): Transaction =
 export const isDecided = ({ state }: Transaction): boolean =>
   state === 'PrepareCommit' || state === 'PrepareAbort'
 
+/** The client may go on before the markers are written, as the producer that it is afterwards. */
+export const nextProducer = ({
+  producerId,
+  producerEpoch,
+  nextProducerId,
+}: Transaction): Producer =>
+  nextProducerId === NONE
+    ? { producerId, producerEpoch }
+    : { producerId: nextProducerId, producerEpoch: 0 }
+
+/**
+ * The request belongs to the next transaction, so it must wait for the markers of this one (T12).
+ * Kafka's tables say PRODUCER_FENCED here, but its check for a pending transition comes first.
+ */
+function isEarly(of: Transaction, { producerId, producerEpoch }: Producer): boolean {
+  if (!isDecided(of)) return false
+  const next = nextProducer(of)
+  return next.producerId === producerId && next.producerEpoch === producerEpoch
+}
+
 export type Initialisation = {
   /** The producer that wants its next epoch; undefined for a new producer. */
   producer: Producer | undefined
@@ -87,6 +107,7 @@ export type Initialisation = {
 const isKnown = (of: Transaction, { producerId, producerEpoch }: Producer): boolean =>
   of.producerEpoch === NONE ||
   producerId === of.producerId ||
+  isEarly(of, { producerId, producerEpoch }) ||
   (producerId === of.previousProducerId && isExhausted(producerEpoch))
 
 /** InitProducerId while no transaction is open. An open one must be fenced first. */
@@ -119,6 +140,7 @@ export function initialised(of: Transaction, request: Initialisation): Outcome {
 }
 
 function checkProducer(of: Transaction, producer: Producer): Refusal | undefined {
+  if (isEarly(of, producer)) return 'CONCURRENT_TRANSACTIONS'
   if (of.producerId !== producer.producerId) return 'INVALID_PRODUCER_ID_MAPPING'
   if (of.producerEpoch !== producer.producerEpoch) return 'PRODUCER_FENCED'
   return isDecided(of) ? 'CONCURRENT_TRANSACTIONS' : undefined
@@ -185,6 +207,7 @@ function endedWithoutEpochBump(of: Transaction, producer: Producer, end: End): O
 
 /** From version 2 on, the epoch tells whether a request is the first one or a repetition (KIP-890). */
 function endedWithEpochBump(of: Transaction, producer: Producer, end: End): Outcome | Repeated {
+  if (isEarly(of, producer)) return 'CONCURRENT_TRANSACTIONS'
   const { producerId, producerEpoch } = producer
   const isAfterRotation =
     of.previousProducerId === producerId &&

@@ -7,6 +7,7 @@ import {
   initialised,
   NONE,
   newTransaction,
+  nextProducer,
   type Outcome,
   type Producer,
   raisesEpoch,
@@ -126,9 +127,7 @@ export function endTransaction(
     if (typeof outcome === 'object' && 'repeated' in outcome) return producerOf(transaction)
     const next = granted(outcome, transactionalId)
     await stored(env, scope, isCommit ? 'committing' : 'aborting', next, partitions)
-    // The client may go on before the markers are written, as the producer that it is then.
-    if (next.nextProducerId === NONE) return producerOf(next)
-    return { producerId: next.nextProducerId, producerEpoch: 0 }
+    return nextProducer(next)
   }
   return raisesEpoch(version)
     ? withProducerId(env, transactionalId, end)

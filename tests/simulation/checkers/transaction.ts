@@ -1,10 +1,10 @@
 /**
  * Compares what transactional producers were told with what `read_committed` consumers and groups see, and at the
- * end with the logs: T1, T2, T4, T6, T8, T9, T10.
+ * end with the logs: T1, T2, T4, T6, T8, T9, T10, T12.
  */
 import { partitionOf } from '../../../actors/coordinators/base/partition.ts'
 import { OFFSETS_TOPIC } from '../../../actors/coordinators/group/types.ts'
-import { errorCodes } from '../../../transport/protocol/errors.ts'
+import { errorCodes, errorName, KafkaError } from '../../../transport/protocol/errors.ts'
 import { records } from '../../../transport/records/records.ts'
 import type { ProducerName } from '../clients/transaction-requests.ts'
 import type { TransactionEvents, TransactionOutcome } from '../clients/transactional-producer.ts'
@@ -42,6 +42,8 @@ export type TransactionChecker = {
   began(name: string, transactionalId: string, producer: ProducerName): Tracked
   /** A process got its epoch, so nothing of an older one may count any more. */
   took(transactionalId: string, producer: ProducerName): void
+  /** A producer asks the coordinator at this address. @returns a function for the error of the answer */
+  asking(transactionalId: string, at: string, producer: ProducerName): (error: number) => void
   /** A `read_committed` consumer got this record. */
   read(partition: PartitionOf, offset: number, value: string): void
   /** A client asks at this address for the offsets that this id committed. @returns a function for the answer */
@@ -74,6 +76,28 @@ function checkFlight(name: string, partition: number, errors: (number | undefine
     'no batch is stored ahead of an earlier one that its leader has refused',
     () => ({ name, partition, errors }),
   )
+}
+
+/** Clients give up after these errors. */
+const fatal: ReadonlySet<number> = new Set([
+  errorCodes.PRODUCER_FENCED,
+  errorCodes.INVALID_PRODUCER_EPOCH,
+  errorCodes.INVALID_PRODUCER_ID_MAPPING,
+])
+
+/** Whether this is the last epoch that the coordinator at this address has given out for the id. */
+function isLatest(cluster: SimCluster, id: string, at: string, producer: ProducerName): boolean {
+  const host = cluster.nodes.find(({ address }) => address === at)?.parts?.broker?.host
+  try {
+    const known = host?.transactions.describe(id)?.transaction
+    if (known === undefined || producer.producerId < 0) return false
+    const { producerId, producerEpoch, nextProducerId } = known
+    if (producer.producerId === nextProducerId) return producer.producerEpoch === 0
+    return producer.producerId === producerId && producer.producerEpoch === producerEpoch
+  } catch (why) {
+    if (why instanceof KafkaError) return false
+    throw why
+  }
 }
 
 export function checkTransactions(cluster: SimCluster, logs: Logs): TransactionChecker {
@@ -217,6 +241,16 @@ export function checkTransactions(cluster: SimCluster, logs: Logs): TransactionC
           each.outcome = 'aborted'
         }
       }
+    },
+    asking(transactionalId, at, producer) {
+      const wasLatest = isLatest(cluster, transactionalId, at, producer)
+      return (error) =>
+        must(
+          !(wasLatest && fatal.has(error) && isLatest(cluster, transactionalId, at, producer)),
+          'T12',
+          'a producer with the latest epoch is never fenced',
+          () => ({ transactionalId, at, producer, error: errorName(error) }),
+        )
     },
     read(partition, offset, value) {
       const key = keyOf(partition)

@@ -5,6 +5,7 @@
  *
  * It is less patient than those clients: it may send EndTxn while batches and offsets are in flight, and its
  * first batches while AddPartitionsToTxn is. It may miss answers of its coordinator, and repeat an old EndTxn.
+ * It may abort the next transaction or take another epoch while the markers of the last one are on their way.
  * Before and after the end of a transaction, it may send wrong requests.
  */
 import { errorCodes, errorName, isRetriable } from '../../../transport/protocol/errors.ts'
@@ -90,6 +91,8 @@ export type TransactionalOptions = {
   ageMs?: number | undefined
   isRaisingRefused?: boolean | undefined
   mayExpire?: boolean | undefined
+  /** A request goes to the coordinator at this address. @returns a function for the error of its answer */
+  asking?(at: string, producer: ProducerName): (error: number) => void
 }
 
 const retryMs = 50
@@ -157,12 +160,15 @@ export function createTransactionalProducer(
 
   /** Asks the coordinator, and looks for it again after each failure. */
   async function coordinated<A extends Answer>(
+    producer: ProducerName,
     request: (at: string) => Promise<A>,
   ): Promise<A | undefined> {
     const at = coordinator ?? (await findCoordinatorOf(client, 'transaction', transactionalId))
     coordinator = undefined
     if (at === undefined) return undefined
+    const answered = options.asking?.(at, producer)
     const answer = await request(at)
+    answered?.(answer.error)
     const isRight = !mayPass(answer) || answer.error === errorCodes.CONCURRENT_TRANSACTIONS
     if (isRight) coordinator = at
     return client.random.chance(lossRate) ? undefined : answer
@@ -171,7 +177,7 @@ export function createTransactionalProducer(
   /** @param from the producer that takes its next epoch; `unnamed` begins anew */
   async function init(from: ProducerName): Promise<boolean> {
     const { answer } = await insist(() =>
-      coordinated(async (at) => {
+      coordinated(from, async (at) => {
         const {
           errorCode: error,
           producerId,
@@ -201,7 +207,10 @@ export function createTransactionalProducer(
     const { producer, topic, group, added } = running
     const goesOn = patience(running)
     const isFine = async (request: (at: string) => Promise<number>): Promise<boolean> => {
-      const asked = insist(() => coordinated(async (at) => ({ error: await request(at) })), goesOn)
+      const asked = insist(
+        () => coordinated(producer, async (at) => ({ error: await request(at) })),
+        goesOn,
+      )
       return (await asked).answer?.error === errorCodes.NONE
     }
     const missing = round.partitions.filter((partition) => !added.has(partition))
@@ -363,7 +372,7 @@ export function createTransactionalProducer(
 
   async function end(isCommit: boolean): Promise<TransactionOutcome> {
     const { answer, tries } = await insist(() =>
-      coordinated(async (at) => ({ ...(await ask.end(at, self, isCommit)), at })),
+      coordinated(self, async (at) => ({ ...(await ask.end(at, self, isCommit)), at })),
     )
     if (answer?.error === errorCodes.NONE) {
       self = answer.producer
@@ -388,9 +397,14 @@ export function createTransactionalProducer(
         ...{ added: new Set(), hasStray: false, isEnded: false },
       }
       const isComplete = await work(running)
-      if (protocol === 'raising') sequences.clear()
+      if (isFenced) return
+      if (protocol === 'raising') {
+        sequences.clear()
+        if (running.next === 'abort') await end(false)
+        if (running.next === 'init') await init(self)
+      }
       // A request with an unknown outcome may still arrive. The new epoch makes brokers refuse it.
-      else if ((!isComplete || running.hasStray) && !isFenced) await init(self)
+      else if (!isComplete || running.hasStray) await init(self)
     },
     die() {
       isDead = true

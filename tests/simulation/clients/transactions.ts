@@ -132,6 +132,10 @@ export function createTransactions(
       ageMs,
       isRaisingRefused,
       mayExpire,
+      asking(at, self) {
+        const answered = transactions.asking(id, at, self)
+        return (error) => guarded(() => answered(error))
+      },
     })
     const ready = producer.init().then((isReady) => {
       if (!isReady) return

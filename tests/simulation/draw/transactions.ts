@@ -233,5 +233,6 @@ function drawPlan(all: number[], hasGroup: boolean, random: SeededRandom): Trans
   // A new producer is the only one that partitions do not know.
   if (random.chance(hasGroup ? 0.25 : 0.5)) plan.mistakes = 1 + random.below(3)
   if (random.chance(0.2)) plan.isOfZombie = true
+  if (random.chance(0.25)) plan.next = random.pick(['abort', 'abort', 'init'] as const)
   return plan
 }

@@ -249,6 +249,20 @@ export const transactionMutants: Mutant[] = [
     run: tellers,
   },
   {
+    name: 'an abort with the new epoch is fenced while markers are on their way',
+    rules: ['T12'],
+    patches: [
+      instead(
+        'machines/transaction-rules.ts',
+        'endedWithEpochBump',
+        `(of, producer, end) =>
+          isEarly(of, producer) ? 'PRODUCER_FENCED' : original(of, producer, end)`,
+      ),
+    ],
+    // A lost marker is repeated long after a request has stopped waiting for it.
+    run: { ...tellers, mix: { ...calm, lossRate: 0.03 } },
+  },
+  {
     name: 'no transaction times out',
     rules: ['T7'],
     patches: [instead('machines/transaction-rules.ts', 'isTimedOut', '() => false')],

@@ -159,6 +159,8 @@ export type TransactionPlan = {
   eagerMs?: number
   /** A copy of EndTxn arrives this long after the end. */
   repeatMs?: number
+  /** With KIP-890, the producer sends this with its new epoch as soon as the transaction has ended. */
+  next?: 'abort' | 'init'
   /** Before its end, the transaction also adds this topic, and an offset for it. */
   touches?: string
   /** The producer sends this many wrong requests before the end, and as many after it. */

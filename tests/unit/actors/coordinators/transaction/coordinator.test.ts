@@ -13,6 +13,7 @@ import {
   outcome,
   states,
   type World,
+  world,
 } from './support.ts'
 
 const transactionalId = id
@@ -193,6 +194,39 @@ test('requests get the same answers from a new coordinator', async () => {
   await other.hear()
   assert.equal(await outcome(on, other.endTransaction(ending(producer), 2)), next)
 })
+
+/** All that a producer, or a leader for it, may ask right after the end of a transaction. */
+const nextRequests: Record<string, (it: Coordinator, producer: Producer) => Promise<unknown>> = {
+  abort: (it, producer) => it.endTransaction(ending(producer, false), 2),
+  InitProducerId: (it, producer) => it.initProducer({ ...anew, producer }),
+  AddPartitionsToTxn: (it, producer) =>
+    it.addPartitions({ transactionalId, producer, partitions: [orders(1)] }, 2),
+}
+
+for (const [name, request] of Object.entries(nextRequests)) {
+  for (const [when, producerEpoch] of Object.entries({ epoch: 3, 'producer id': 32_766 })) {
+    test(`T12: ${name} with the next ${when} waits for late markers, also at a new coordinator`, async () => {
+      for (const isCommit of [true, false]) {
+        const on = Object.assign(world(), { verdict: undefined })
+        leave(on, left('Ongoing', { producerEpoch }))
+        const [first, second] = [coordinatorOn(on, 1), coordinatorOn(on, 2)]
+        await first.hear()
+        const end = first.endTransaction(ending({ producerId: 5, producerEpoch }, isCommit), 2)
+        const next = (await outcome(on, end)) as Producer
+        assert.is(await outcome(on, request(first, next)), 'CONCURRENT_TRANSACTIONS')
+        on.log.moveTo(2)
+        await first.hear()
+        await second.hear()
+        assert.is(await outcome(on, request(second, next)), 'CONCURRENT_TRANSACTIONS')
+        const verified = { transactionalId, producer: next, partitions: [orders(0)] }
+        assert.equal(await second.verifyPartitions(verified), ['CONCURRENT_TRANSACTIONS'])
+        const waiting = request(second, next)
+        for (const asked of on.asked) asked.answer('NONE')
+        assert.not.type(await outcome(on, waiting), 'string', 'it succeeds after the markers')
+      }
+    })
+  }
+}
 
 test('markers go to the partitions that lack them, until all have one', async () => {
   const { on, it } = await coordinated({}, { verdict: undefined })

@@ -58,8 +58,8 @@ test('EndTxn from v5 on: each end raises the epoch, so an older one means a repe
   const rows: Row[] = [
     ['Empty', FENCED, 'PrepareAbort 6', FENCED, INVALID],
     ['Ongoing', FENCED, 'PrepareAbort 6', FENCED, 'PrepareCommit 6'],
-    ['PrepareAbort', BUSY, FENCED, INVALID, FENCED],
-    ['PrepareCommit', INVALID, FENCED, BUSY, FENCED],
+    ['PrepareAbort', BUSY, BUSY, INVALID, BUSY],
+    ['PrepareCommit', INVALID, BUSY, BUSY, BUSY],
     ['CompleteAbort', 'again', 'PrepareAbort 6', INVALID, INVALID],
     ['CompleteCommit', INVALID, 'PrepareAbort 6', 'again', INVALID],
   ]
