@@ -2,11 +2,10 @@
 import { readFileSync } from 'node:fs'
 import { type ConnectionOptions, createSecureContext, type SecureContextOptions } from 'node:tls'
 import { contextOf } from '../../transport/tcp/tls.ts'
-import { decodeText } from '../config/file-text.ts'
 import { loginModuleOf } from '../config/jaas.ts'
 import { isPem, keyIn, type Store, trustedIn } from '../config/key-store.ts'
 import { protocolsAndSuites } from '../config/listener-settings.ts'
-import { refuseKeyIn, withLineBreaks } from '../config/pem.ts'
+import { pemIn, refuseKeyIn, withLineBreaks } from '../config/pem.ts'
 import { SEQUENCE } from '../config/pkcs12.ts'
 import { UserError } from '../system/user-error.ts'
 import type { ClientOptions } from './client.ts'
@@ -36,7 +35,7 @@ function fileOf(path: string, name: string): Buffer {
 /** The text of a PEM file that a property of librdkafka names. */
 function pemAt(properties: Properties, name: string): string | undefined {
   const path = setting(properties, name)
-  return path && decodeText(fileOf(path, name)).text
+  return path && pemIn(fileOf(path, name))
 }
 
 /** Without a type, the content of the file tells it. */

@@ -2,10 +2,14 @@
  * Reads a text file that was written with any editor: UTF-8 with or without a byte-order mark,
  * UTF-16 as Windows editors save it, or else the Latin-1 of Windows.
  */
+import { readFileSync } from 'node:fs'
+
 export type FileText = {
   text: string
   /** The bytes are not UTF-8, so letters beyond ASCII may be wrong. */
   isLatin1: boolean
+  /** The first line with bytes that are neither UTF-8 nor UTF-16. */
+  damagedLine?: number
 }
 
 /** Recognises UTF-16 by its zero bytes, because nearly all of the text is ASCII. */
@@ -17,13 +21,43 @@ function utf16WithoutMark(bytes: Buffer): 'utf-16le' | 'utf-16be' | undefined {
 }
 
 export function decodeText(bytes: Buffer): FileText {
-  const mark = bytes.subarray(0, 2).toString('hex')
-  const utf16 =
+  const mark = bytes.toString('hex', 0, 2)
+  const encoding =
     mark === 'fffe' ? 'utf-16le' : mark === 'feff' ? 'utf-16be' : utf16WithoutMark(bytes)
-  if (utf16 !== undefined) return { text: new TextDecoder(utf16).decode(bytes), isLatin1: false }
   try {
-    return { text: new TextDecoder('utf-8', { fatal: true }).decode(bytes), isLatin1: false }
+    return { text: new TextDecoder(encoding, { fatal: true }).decode(bytes), isLatin1: false }
   } catch {
-    return { text: new TextDecoder('windows-1252').decode(bytes), isLatin1: true }
+    const text = new TextDecoder(encoding).decode(bytes)
+    const damagedLine = text.slice(0, text.indexOf('\ufffd')).split('\n').length
+    if (encoding !== undefined) return { text, isLatin1: false, damagedLine }
+    return { text: new TextDecoder('windows-1252').decode(bytes), isLatin1: true, damagedLine }
   }
+}
+
+export const readText = (file: string): string => decodeText(readFileSync(file)).text
+
+/** For formats in which blanks around a line mean nothing. Each line ends in LF, the last one too. */
+export const trimmedLines = (text: string): string =>
+  `${text
+    .trimEnd()
+    .split(/\r\n?|\n/)
+    .map((line) => line.trim())
+    .join('\n')}\n`
+
+/** Editors end a file with line breaks, which are no part of a password. Blanks in its line are. */
+export function secretOf(text: string): string {
+  const end = text.trimEnd().length
+  const blanks = text.slice(end).search(/[\r\n]/)
+  return blanks < 0 ? text : text.slice(0, end + blanks)
+}
+
+/**
+ * For the small files of a data folder, whose fields are separated by blanks. One test lets those pass
+ * that no editor has touched, because a start may read a million of them.
+ */
+export function plainTextOf(bytes: Buffer): string {
+  const text = bytes.toString()
+  return /[^ -~\n]| [ \n]| $/.test(text)
+    ? trimmedLines(decodeText(bytes).text).replace(/[ \t]+/g, ' ')
+    : text
 }

@@ -9,7 +9,7 @@ import { misconfigured } from './config-error.ts'
 export type LoginModule = { name: string; options: ReadonlyMap<string, string> }
 
 /** Words and quoted strings have a text; numbers and signs have none. */
-type Token = { text?: string; sign?: string }
+type Token = { text?: string; sign?: string; at: number }
 
 const LETTER = 'A-Za-z_$\\u00a0-\\uffff'
 const tokenPattern = new RegExp(
@@ -40,11 +40,11 @@ const unescaped = (quoted: string): string =>
   )
 
 const tokensOf = (line: string): Token[] =>
-  [...line.matchAll(tokenPattern)].flatMap(({ groups = {} }): Token[] => {
+  [...line.matchAll(tokenPattern)].flatMap(({ groups = {}, index: at }): Token[] => {
     const { word, quoted, sign } = groups
-    if (sign !== undefined) return [{ sign }]
+    if (sign !== undefined) return [{ sign, at }]
     const text = quoted === undefined ? word : unescaped(quoted)
-    return text === undefined ? [] : [{ text }]
+    return text === undefined ? [] : [{ text, at }]
   })
 
 const flags = ['required', 'requisite', 'sufficient', 'optional']
@@ -63,17 +63,22 @@ export const loginModuleOf = (setting: string, line: string): LoginModule =>
  */
 export function loginSectionsOf(file: string, text: string): Map<string, LoginModule[]> {
   const sections = new Map<string, LoginModule[]>()
+  const placeOf = (token?: Token) => `${file}:${text.slice(0, token?.at).split(/\r\n?|\n/).length}`
   let rest = tokensOf(text)
   while (rest.length > 0) {
     const [name, brace] = rest
     const end = rest.findIndex(({ sign }) => sign === '}')
     if (name?.text === undefined || brace?.sign !== '{' || end < 0) {
-      misconfigured(`${file}: cannot read section ${sections.size + 1}; write KafkaServer { ... };`)
+      misconfigured(
+        `${placeOf(name)}: cannot read section ${sections.size + 1}; write KafkaServer { ... };`,
+      )
     }
     const modules: LoginModule[] = []
     for (let body = rest.slice(2, end); body.length > 0; ) {
       const length = body.findIndex(({ sign }) => sign === ';') + 1 || body.length
-      modules.push(moduleOf(`${file}: section ${sections.size + 1}`, body.slice(0, length)))
+      modules.push(
+        moduleOf(`${placeOf(body[0])}: section ${sections.size + 1}`, body.slice(0, length)),
+      )
       body = body.slice(length)
     }
     sections.set(name.text, modules)

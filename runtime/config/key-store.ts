@@ -2,6 +2,7 @@
 import { createPrivateKey, type KeyObject, type X509Certificate } from 'node:crypto'
 import { misconfigured } from './config-error.ts'
 import { decodeText } from './file-text.ts'
+import { pemIn } from './pem.ts'
 import { openPkcs12, type Pkcs12, SEQUENCE, UnknownAlgorithmError } from './pkcs12.ts'
 
 export type Store = {
@@ -19,7 +20,7 @@ export const isPem = (bytes: Buffer): boolean => decodeText(bytes).text.includes
 export function keyIn(store: Store, keyPassword: string | undefined) {
   const passphrase = keyPassword ?? store.password ?? ''
   if (store.type === 'PEM') {
-    const { text } = decodeText(store.bytes)
+    const text = pemIn(store.bytes)
     return { key: text, cert: text, passphrase }
   }
   const { keys, certificates } = opened(store)
@@ -47,7 +48,7 @@ export function trustedIn(store: Store, { mayBeEmpty = false } = {}): string {
   const { setting, type, path, bytes } = store
   const location = sibling(store, 'location')
   if (type === 'PEM') {
-    const { text } = decodeText(bytes)
+    const text = pemIn(bytes)
     if (text.includes('CERTIFICATE-----')) return text
     return misconfigured(`${location}: ${path} has no certificate`)
   }

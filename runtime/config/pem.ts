@@ -1,5 +1,6 @@
 /** Keys and certificates as text (RFC 7468), as people paste them into property files. */
 import { misconfigured } from './config-error.ts'
+import { decodeText, trimmedLines } from './file-text.ts'
 
 /** A property file joins continued lines, but OpenSSL needs the line breaks of PEM. */
 export const withLineBreaks = (pem: string): string =>
@@ -8,6 +9,16 @@ export const withLineBreaks = (pem: string): string =>
     (_, begin: string, body: string, end: string) =>
       ['', begin, ...(body.replace(/\s/g, '').match(/.{1,64}/g) ?? []), end].join('\n'),
   )
+
+/**
+ * The text of a PEM file for OpenSSL. Kafka also reads blocks that are indented, on one line, or joined
+ * without a line break. A block behind other text, such as `#`, stays hidden.
+ */
+export const pemIn = (bytes: Buffer): string =>
+  trimmedLines(decodeText(bytes).text)
+    .replace(/(-----END [^-]+-----)[ \t]*(?=-----BEGIN )/g, '$1\n')
+    .replace(/^-----BEGIN [^-]+-----[\w+/=\s]+-----END [^-]+-----/gm, withLineBreaks)
+    .trimEnd()
 
 /** The last block begins and does not end. */
 export const isCutPem = (text: string): boolean =>

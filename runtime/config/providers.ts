@@ -8,7 +8,7 @@
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { isAbsolute, join, normalize, sep } from 'node:path'
 import { misconfigured } from './config-error.ts'
-import { decodeText } from './file-text.ts'
+import { readText } from './file-text.ts'
 import { parseProperties } from './properties.ts'
 
 type Properties = ReadonlyMap<string, string>
@@ -65,7 +65,7 @@ function files(parameters: Parameters): Provider {
   return (path) => {
     if (path === '' || !allows(path)) return nothing
     try {
-      return parseProperties(decodeText(readFileSync(path)).text)
+      return parseProperties(readText(path))
     } catch (error) {
       return misconfigured(`${parameters.name}: cannot read ${path}: ${(error as Error).message}`)
     }
@@ -120,6 +120,10 @@ function providersOf(properties: Properties): Map<string, Provider> {
 
 const reference = /\$\{([^}:]*):(?:([^}]*?):)?([^}]*?)\}/g
 
+/** Kafka takes these characters for the password itself, and so everybody can guess it. */
+const hasVariableAsSecret = (name: string, text: string): boolean =>
+  /(password|secret|token|jaas\.config)$/.test(name) && /\$\{[a-z_][\w.]*(:[^}]*)?\}/i.test(text)
+
 /** @throws ConfigError */
 export function resolveReferences(properties: Properties): Resolved {
   const providers = properties.has('config.providers') ? providersOf(properties) : new Map()
@@ -133,7 +137,13 @@ export function resolveReferences(properties: Properties): Resolved {
     return values
   }
   const resolved = [...properties].map(([name, text]): [string, string] => {
-    if (providers.size === 0 || !text.includes('${')) return [name, text]
+    if (!text.includes('${')) return [name, text]
+    if (hasVariableAsSecret(name, providers.size === 0 ? text : text.replace(reference, ''))) {
+      warnings.push(
+        `${name}: \${...} is not replaced, and counts as the secret itself; for a variable, write \${env:NAME} and set config.providers=env and config.providers.env.class=${PREFIX}EnvVarConfigProvider`,
+      )
+    }
+    if (providers.size === 0) return [name, text]
     const value = text.replace(reference, (written, provider, path = '', key) => {
       const found = valuesAt(provider, path).get(key)
       if (found === undefined)

@@ -1,12 +1,12 @@
 /** Creates a node's link to the others: as `inter.node.link` says, or as the caller provides it. */
 
-import { readFileSync } from 'node:fs'
 import { InvariantError } from '../../actors/common/invariant.ts'
 import type { Bus } from '../../transport/links/bus.ts'
 import type { Endpoint, Link } from '../../transport/links/link.ts'
 import type { NatsOptions } from '../../transport/links/nats/servers.ts'
 import { linkOver } from '../../transport/links/rpc.ts'
 import { KafkaError } from '../../transport/protocol/errors.ts'
+import { readText, trimmedLines } from '../config/file-text.ts'
 import type { NatsSettings } from '../config/types.ts'
 import { UserError } from '../system/user-error.ts'
 import type { TcpPorts } from './tcp/link.ts'
@@ -95,7 +95,7 @@ function natsOptionsOf(settings: NatsSettings): NatsOptions {
     servers,
     isSenderInSubject: settings.isSenderInSubject,
     ...defined({ user, pass: password, token }),
-    ...(credsFile !== null && { creds: () => readFileSync(credsFile, 'utf8') }),
+    ...(credsFile !== null && { creds: () => trimmedLines(readText(credsFile)) }),
     ...((handshakeFirst || Object.keys(files).length > 0) && { tls: { ...files, handshakeFirst } }),
   }
 }

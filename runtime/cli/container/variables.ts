@@ -4,9 +4,8 @@
  *
  * Source: the images apache/kafka (KafkaDockerWrapper), confluentinc/cp-kafka and bitnami/kafka.
  */
-import { readFileSync } from 'node:fs'
 import { misconfigured } from '../../config/config-error.ts'
-import { decodeText } from '../../config/file-text.ts'
+import { readText, secretOf } from '../../config/file-text.ts'
 import { propertiesOf } from '../../config/properties.ts'
 
 export type Environment = Readonly<Record<string, string | undefined>>
@@ -102,13 +101,12 @@ export function textOf(variable: string, written: string): string {
 /** @throws ConfigError */
 export function fileText(variable: string, path: string): string {
   try {
-    return decodeText(readFileSync(path)).text
+    return readText(path)
   } catch (why) {
     const { code } = why as NodeJS.ErrnoException
     return misconfigured(`${variable}: cannot read ${path} (${code}); mount the file there`)
   }
 }
 
-/** Editors end a file with a line break, which is no part of the password. */
 export const secretIn = (variable: string, path: string): string =>
-  fileText(variable, path).replace(/[\r\n]+$/, '')
+  secretOf(fileText(variable, path))

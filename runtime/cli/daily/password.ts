@@ -1,7 +1,7 @@
 /** Reads a password without an argument, which the shell's history and `ps` would show. */
 import { createInterface } from 'node:readline'
 import { Writable } from 'node:stream'
-import { decodeText } from '../../config/file-text.ts'
+import { decodeText, secretOf } from '../../config/file-text.ts'
 import { printable } from '../../system/printable.ts'
 import { UserError } from '../../system/user-error.ts'
 
@@ -37,7 +37,7 @@ async function piped(): Promise<string> {
     bytes = Buffer.concat([bytes, chunk])
     if (bytes.length > BYTES_MAX) throw new UserError('standard input is too long for a password')
   }
-  const password = decodeText(bytes).text.replace(/[\r\n]+$/, '')
+  const password = secretOf(decodeText(bytes).text)
   if (/[\r\n]/.test(password)) {
     throw new UserError('standard input has several lines; give only the password')
   }

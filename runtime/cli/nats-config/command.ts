@@ -1,7 +1,8 @@
 /** `samsa nats-config`: writes the files of the NATS servers for the nodes of one cluster. */
 import { randomBytes } from 'node:crypto'
-import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { readText } from '../../config/file-text.ts'
 import { nodeConfigOf } from '../../config/node-file.ts'
 import type { NodeConfig } from '../../config/types.ts'
 import { readMetaProperties } from '../../storage/files/meta-properties.ts'
@@ -67,8 +68,7 @@ export function natsConfig(
   }
 }
 
-const textOf = (path: string): string | undefined =>
-  existsSync(path) ? readFileSync(path, 'utf8') : undefined
+const textOf = (path: string): string | undefined => (existsSync(path) ? readText(path) : undefined)
 
 /** A server that reloads meanwhile sees the old file or the new one. */
 function writeSecret(path: string, text: string): void {

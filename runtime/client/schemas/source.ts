@@ -54,8 +54,10 @@ export function sourceOf(given: string | object, schemaType?: SchemaType): Sourc
 
 /** @throws UserError */
 export function sourceIn(bytes: Buffer, schemaType?: SchemaType): Source {
-  const { text, isLatin1 } = decodeText(bytes)
-  if (isLatin1 || text.includes('\0')) throw new UserError('it is not UTF-8; save it as such')
+  const { text, damagedLine } = decodeText(bytes)
+  if (damagedLine !== undefined || text.includes('\0')) {
+    throw new UserError(`it is not UTF-8 in line ${damagedLine ?? 1}; save it as such`)
+  }
   // The same schema must get the same id on Windows.
   return sourceOf(text.replaceAll('\r\n', '\n'), schemaType)
 }

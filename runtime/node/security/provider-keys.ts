@@ -9,6 +9,7 @@ import { createLocalJWKSet, type JWTVerifyGetKey } from 'jose'
 import type { Clock } from '../../../actors/ports/clock.ts'
 import type { Logger } from '../../../actors/ports/logger.ts'
 import { misconfigured } from '../../config/config-error.ts'
+import { decodeText } from '../../config/file-text.ts'
 import type { KeySource } from '../../config/listener-sasl.ts'
 
 export type KeyPorts = { clock: Clock; log: Logger }
@@ -77,7 +78,7 @@ const reasonOf = ({ name, message, cause }: Error): string =>
   name === 'SyntaxError' ? 'it is not JSON' : (cause as Error | undefined)?.message || message
 
 async function textAt(url: URL): Promise<string> {
-  if (url.protocol === 'file:') return readFile(url, 'utf8')
+  if (url.protocol === 'file:') return decodeText(await readFile(url)).text
   if (url.protocol === 'data:') return decodeURIComponent(url.href.slice(url.href.indexOf(',') + 1))
   if (url.username || url.password) throw new Error('the URL must not contain a user or a password')
   const { ok, status, body } = await fetch(url, { signal: AbortSignal.timeout(ANSWER_TIMEOUT_MS) })

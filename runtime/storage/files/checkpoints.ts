@@ -5,6 +5,7 @@
  * for all logs of a directory. `leader-epoch-checkpoint` holds `epoch start-offset` for one log.
  */
 import type { TopicPartition } from '../../../actors/ports/partition-log.ts'
+import { plainTextOf } from '../../config/file-text.ts'
 import { type Disk, joinPath } from '../../system/disk/disk.ts'
 import { MalformedFileError } from './small-files.ts'
 
@@ -72,7 +73,7 @@ export const formatLines = (lines: string[]) => `${[VERSION, lines.length, ...li
 function readLines(disk: Disk, path: string, fields: number): string[][] | undefined {
   const content = disk.readFile(path)
   if (content === undefined) return undefined
-  const [version, count, ...rest] = content.toString('utf8').split('\n')
+  const [version, count, ...rest] = plainTextOf(content).split('\n')
   // Kafka creates empty checkpoint files and fills them later.
   if (version === '' && count === undefined) return []
   if (version !== VERSION)

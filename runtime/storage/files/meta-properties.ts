@@ -6,6 +6,7 @@
  * clusters have version 0, which calls the node id `broker.id`.
  */
 import { parse, stringify } from 'dot-properties'
+import { plainTextOf } from '../../config/file-text.ts'
 import { type Disk, joinPath } from '../../system/disk/disk.ts'
 import { UserError } from '../../system/user-error.ts'
 import { MalformedFileError, replaceFile } from './small-files.ts'
@@ -46,7 +47,7 @@ export function readMetaProperties(
 function parseMetaProperties(disk: Disk, path: string): MetaProperties | undefined {
   const content = disk.readFile(path)
   if (content === undefined) return undefined
-  const found = parse(content.toString('utf8')) as Record<string, string | undefined>
+  const found = parse(plainTextOf(content)) as Record<string, string | undefined>
   const version = found['version'] ?? '0'
   if (version !== '0' && version !== VERSION) {
     throw new MalformedFileError(path, `version '${version}', not 0 or ${VERSION}`)
@@ -66,7 +67,7 @@ function parseMetaProperties(disk: Disk, path: string): MetaProperties | undefin
 
 /** Keeps the other lines and the version, so that the Kafka that wrote the file still reads it. */
 export function addDirectoryId(disk: Disk, directory: string, directoryId: string) {
-  const before = disk.readFile(joinPath(directory, META_PROPERTIES))?.toString('utf8') ?? ''
+  const before = plainTextOf(disk.readFile(joinPath(directory, META_PROPERTIES)) ?? Buffer.of())
   replaceFile(
     disk,
     directory,

@@ -1,4 +1,5 @@
 /** `partition.metadata`: the topic id of the partition whose files are in this folder (KIP-516). */
+import { plainTextOf } from '../../config/file-text.ts'
 import { type Disk, joinPath } from '../../system/disk/disk.ts'
 
 export const PARTITION_METADATA = 'partition.metadata'
@@ -15,6 +16,6 @@ export function writePartitionMetadata(disk: Disk, directory: string, topicId: s
 
 /** @returns undefined if the file is missing or has another content */
 export function readTopicId(disk: Disk, directory: string): string | undefined {
-  const text = disk.readFile(joinPath(directory, PARTITION_METADATA))?.toString('utf8')
-  return text?.match(/^version: 0\r?\ntopic_id: ([\w-]{22})\r?\n?$/)?.[1]
+  const bytes = disk.readFile(joinPath(directory, PARTITION_METADATA))
+  return bytes && /^version: 0\ntopic_id: ([\w-]{22})\s*$/.exec(plainTextOf(bytes))?.[1]
 }

@@ -71,6 +71,8 @@ function firstLineOf(text: string) {
   const line = parsed(text)
   if (line?.what === 'trace' && line.version === TRACE_VERSION) return line
   if (line !== undefined) throw new Error(`another version of Samsa wrote it. ${HOW_TO}`)
+  if (text.slice(0, 4).replaceAll('\0', '').startsWith('\ufffd\ufffd{'))
+    throw new Error('it is UTF-16. Save it as UTF-8.')
   if (/^ *\d+\.\d{3} {2}\w/.test(text))
     throw new Error('it is the text of a trace. Open the file of the same name without ".txt".')
   throw new Error(`it is not the trace of a simulation. ${HOW_TO}`)

@@ -291,7 +291,7 @@ test('users come from the JAAS file of KAFKA_OPTS, and an error shows none of it
     [{ a: 'x"};y' }, { b: '2' }],
   )
   mount('jaas.conf', `KafkaServer { ${PLAIN} user_a=="a-secret"; };`)
-  assert.match(refusal(block), /jaas\.conf: section 1: cannot read option 1(?!.*secret)/)
+  assert.match(refusal(block), /jaas\.conf:1: section 1: cannot read option 1(?!.*secret)/)
   rmSync(file)
   assert.match(refusal(block), /^KAFKA_OPTS: cannot read/)
 })

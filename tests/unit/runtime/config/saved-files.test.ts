@@ -1,0 +1,113 @@
+/** Keys, passwords and the small files of a data folder, after an editor has saved them. */
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { rootCertificates } from 'node:tls'
+import { credsAuthenticator, nkeys } from 'nats'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { secretIn } from '../../../../runtime/cli/container/variables.ts'
+import { readText, trimmedLines } from '../../../../runtime/config/file-text.ts'
+import { loginSectionsOf } from '../../../../runtime/config/jaas.ts'
+import { trustedIn } from '../../../../runtime/config/key-store.ts'
+import { resolveReferences } from '../../../../runtime/config/providers.ts'
+import { readOffsets } from '../../../../runtime/storage/files/checkpoints.ts'
+import {
+  addDirectoryId,
+  readMetaProperties,
+} from '../../../../runtime/storage/files/meta-properties.ts'
+import { readTopicId } from '../../../../runtime/storage/files/partition-metadata.ts'
+import { nodeDisk } from '../../../../runtime/system/disk/node-disk.ts'
+
+const test = suite('files after an editor has saved them')
+
+const folder = mkdtempSync(join(tmpdir(), 'samsa-saved-'))
+test.after(() => rmSync(folder, { recursive: true, force: true, maxRetries: 50 }))
+
+/** Saves the text in one way after the other. */
+function* savings(name: string, text: string, { withBlanks = true } = {}) {
+  const windows = `\ufeff${text.replaceAll('\n', '\r\n')}`
+  const all = [
+    ...[text.trimEnd(), `${text}\n  \n`, text.replaceAll('\n', '\r')],
+    ...[windows, Buffer.from(windows, 'utf16le')],
+    ...(withBlanks ? [text.replaceAll('\n', ' \t\n')] : []),
+  ]
+  for (const content of all) {
+    writeFileSync(join(folder, name), content)
+    yield join(folder, name)
+  }
+}
+
+const ID = 'MkU3OEVBNTcwNTJENDM2Qg'
+
+test('meta.properties keeps its first line and its ids', () => {
+  const expected = { clusterId: 'c', nodeId: 1, directoryId: ID }
+  const rest = 'version=1\ncluster.id=c\nnode.id=1\n'
+  for (const _ of savings('meta.properties', `directory.id=${ID}\n${rest}`)) {
+    assert.equal(readMetaProperties(nodeDisk, folder), expected)
+  }
+  for (const _ of savings('meta.properties', rest)) {
+    addDirectoryId(nodeDisk, folder, ID)
+    assert.equal(readMetaProperties(nodeDisk, folder), expected)
+  }
+})
+
+test('checkpoints and topic ids are read as Kafka on Windows writes them', () => {
+  for (const _ of savings('offsets', '0\n2\na 0 5\nb\t1  7\n')) {
+    assert.equal([...(readOffsets(nodeDisk, folder, 'offsets') ?? [])].join(' '), 'a-0,5 b-1,7')
+  }
+  for (const _ of savings('partition.metadata', `version: 0\ntopic_id: ${ID}\n`)) {
+    assert.is(readTopicId(nodeDisk, folder), ID)
+  }
+})
+
+test('a password is its line, with its blanks', () => {
+  for (const file of savings('secret', ' geheim ä \n', { withBlanks: false })) {
+    const isTrimmed = readFileSync(file, 'utf8').endsWith('ä')
+    assert.is(secretIn('A', file), isTrimmed ? ' geheim ä' : ' geheim ä ')
+  }
+})
+
+test('certificates may be indented or joined, but one in a comment is not trusted', () => {
+  const [one = '', two = ''] = rootCertificates
+  const trusted = (bytes: Buffer) =>
+    trustedIn({ setting: 'type', type: 'PEM', path: 'ca.pem', bytes, password: undefined })
+      .match(/^-----BEGIN CERTIFICATE-----\n[\w+/=\n]+\n-----END CERTIFICATE-----$/gm)
+      ?.map((each) => each.replaceAll('\n', ''))
+  const expected = [one, two].map((each) => each.replaceAll('\n', ''))
+  const both = `${one}\n${two}\n`
+  for (const text of [both, one + two, both.replace(/^/gm, '  '), both.replaceAll('\n', ' ')]) {
+    for (const file of savings('ca.pem', text)) assert.equal(trusted(readFileSync(file)), expected)
+  }
+  for (const hidden of [two.replace(/^/gm, '# '), `# ${two}`]) {
+    assert.equal(trusted(Buffer.from(`${one}\n${hidden}\n`)), expected.slice(0, 1))
+  }
+})
+
+test('the credentials of NATS are found, although its library expects bare LF', () => {
+  const seed = Buffer.from(nkeys.createUser().getSeed()).toString()
+  const block = (name: string, text: string) =>
+    `-----BEGIN ${name}-----\n${text}\n------END ${name}------\n`
+  const text = block('NATS USER JWT', 'a.b.c') + block('USER NKEY SEED', seed)
+  for (const file of savings('user.creds', text)) {
+    const login = credsAuthenticator(Buffer.from(trimmedLines(readText(file))))('nonce')
+    assert.match(JSON.stringify(login), '"jwt":"a.b.c"')
+  }
+})
+
+test('a mistake in a JAAS file is told with its line', () => {
+  const text = 'A {\r\n  a required;\r\n};\r\nB {\r\n  b required;\r\n  c required d;\r\n};'
+  assert.throws(() => loginSectionsOf('jaas.conf', text), /^jaas.conf:6: /)
+  assert.throws(() => loginSectionsOf('jaas.conf', '// a\nA {\n'), /^jaas.conf:2: /)
+})
+
+test('a variable that stays in a password causes a warning that does not show it', () => {
+  for (const value of ['{SECRET}', '{env:SECRET}'].map((rest) => `$${rest}`)) {
+    const { properties, warnings } = resolveReferences(new Map([['ssl.key.password', value]]))
+    assert.is(properties.get('ssl.key.password'), value)
+    assert.match(warnings.join(), /^ssl.key.password: .*config.providers/)
+    assert.not.match(warnings.join(), 'SECRET')
+  }
+})
+
+test.run()
