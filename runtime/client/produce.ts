@@ -9,6 +9,7 @@ import type { Client } from './client.ts'
 import { bytesOf, type Content, type HeadersToSend, headersOf } from './content.ts'
 import { partitionOf } from './murmur2.ts'
 import { type Entry, leadersToWrite, sendInOrder, stateOf, type Written } from './sending.ts'
+import { zonedTimeOf } from './time.ts'
 
 export type RecordToSend = {
   key?: Content | undefined
@@ -37,7 +38,7 @@ const RECORD_OVERHEAD_BYTES = 30
 type Batch = { entries: Entry[]; bytes: number }
 
 function recordOf({ key, value, headers, timestamp }: RecordToSend, now: number): NewRecord {
-  const time = timestamp === undefined ? now : Number(timestamp)
+  const time = timestamp === undefined ? now : (zonedTimeOf(timestamp) ?? Number(timestamp))
   if (!Number.isSafeInteger(time)) throw new UserError(`timestamp: ${timestamp} is no time`)
   return { key: bytesOf(key), value: bytesOf(value), headers: headersOf(headers), timestamp: time }
 }

@@ -1,6 +1,7 @@
 /** Parses a position in a topic, as a user types it: an offset, a time, or one of its ends. */
 import type { Client } from '../../client/client.ts'
 import { type From, rangeOf } from '../../client/records.ts'
+import { timeOf } from '../../client/time.ts'
 import { parseDuration } from '../../embedded/kit/common/duration.ts'
 import { UserError } from '../../system/user-error.ts'
 import { PLACES } from './position-help.ts'
@@ -16,14 +17,6 @@ const words = new Map<string, From>([
 
 /** From 2001 to 2286, times in milliseconds have 13 digits. */
 const isLikeTime = (offset: number): boolean => String(offset).length === 13
-
-/** `Date` alone would make March 2 of February 30. */
-function timeOf(text: string): number | undefined {
-  const [day] = /^\d{4}-\d\d(-\d\d)?(?=$|[T ])/i.exec(text) ?? []
-  if (day === undefined || !new Date(day).toJSON()?.startsWith(day)) return undefined
-  const time = Date.parse(text)
-  return Number.isNaN(time) ? undefined : time
-}
 
 /**
  * @param now for durations: `2h` means two hours ago

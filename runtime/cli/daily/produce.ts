@@ -10,6 +10,7 @@ import { type ProduceOptions, produce, type RecordToSend } from '../../client/pr
 import type { Written } from '../../client/sending.ts'
 import { printable } from '../../system/printable.ts'
 import { prefixed, UserError } from '../../system/user-error.ts'
+import { withJsonOnOneLine } from '../common/indented-json.ts'
 import { pairOf } from '../common/pairs.ts'
 import type { Encoding } from './encoding.ts'
 import { unescaped } from './escapes.ts'
@@ -112,8 +113,23 @@ async function* recordsIn(
   }
 }
 
-const recordsOfStream = (stream: Readable, command: ProduceCommand, parse: Parse) =>
-  recordsIn(linesOf(stream, returnsOnly(command)), parse, isEncoded(command))
+/** As in Kafka's console producer, each line is a record, even if that is hardly meant. */
+const warningOfIndents =
+  (parse: Parse): Parse =>
+  (line, number) => {
+    if (number === 1 && /^[{[]\s*$/.test(line.toString())) {
+      warn('each line becomes a record, but this looks like indented JSON; pipe it through jq -c')
+    }
+    return parse(line, number)
+  }
+
+function recordsOfStream(stream: Readable, command: ProduceCommand, parse: Parse) {
+  const { fromJson, subject, keySeparator } = command
+  const lines = linesOf(stream, returnsOnly(command))
+  return fromJson || (subject !== undefined && keySeparator === undefined)
+    ? recordsIn(withJsonOnOneLine(lines), parse, isEncoded(command))
+    : recordsIn(lines, warningOfIndents(parse), isEncoded(command))
+}
 
 /** @throws UserError, before anything is written */
 function checkFile(path: string): void {

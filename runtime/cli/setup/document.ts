@@ -7,6 +7,7 @@ import {
   isNode,
   isPair,
   isScalar,
+  isSeq,
   LineCounter,
   parseDocument,
   visit,
@@ -17,6 +18,9 @@ import { decodeText } from '../../config/file-text.ts'
 import { UserError } from '../../system/user-error.ts'
 
 export type Path = readonly (string | number)[]
+
+/** @param isPlain JSON would write the number in the same way */
+export type IsText = (path: Path, isPlain: boolean) => boolean
 
 export type Document = {
   value: unknown
@@ -36,17 +40,30 @@ export function sizeOfFile(file: string): number {
   return found.size
 }
 
-function textOf(file: string): string {
-  if (sizeOfFile(file) > BYTES_MAX) {
-    throw new UserError(`${file} is larger than 8 MiB; put its records into a .jsonl file`)
-  }
-  const { text, isLatin1 } = decodeText(readFileSync(file))
-  if (isLatin1) {
-    const line = text.slice(0, text.search(/[^\0-\x7f]/)).split('\n').length
-    throw new UserError(`${file}:${line}: this is not UTF-8; save the file as UTF-8`)
-  }
-  return text.replace(/\r(?!\n)/g, '\n')
+/** @throws UserError, because a guess at the encoding would store other letters */
+export function textOf(file: string): string {
+  const { text, damagedLine = text.startsWith('\0') ? 1 : undefined } = decodeText(
+    readFileSync(file),
+  )
+  if (damagedLine === undefined) return text
+  throw new UserError(`${file}:${damagedLine}: this is not UTF-8; save the file as UTF-8`)
 }
+
+/** The parser's own words do not lead to these causes. */
+function slipIn(line: string): string | undefined {
+  if (line.startsWith('```')) return 'this line belongs to Markdown; remove it'
+  if (/^[ -]*\u00a0|:\u00a0/.test(line))
+    return 'this line has a no-break space; type a blank instead'
+  return /[{[,]([^"']*\s)?\$\{/.test(line)
+    ? 'inside { } or [ ], put a variable in quotes'
+    : undefined
+}
+
+/** YAML takes 007 and telephone numbers for numbers, too. */
+const losesDigits = (source: string, value: number): boolean =>
+  /^[+-]?0\d|^\+\d{7,}$/.test(source) ||
+  (/\d/.test(source) && !Number.isFinite(value)) ||
+  (/^-?[\d.]+$/.test(source) && inexactNumberIn(source) !== undefined)
 
 const causes: Partial<Record<YAMLError['code'], string>> = {
   TAB_AS_INDENT: 'YAML allows no tabs for indentation; use spaces',
@@ -61,12 +78,17 @@ function causeOf({ code, message }: YAMLError, isJson: boolean): string {
 }
 
 /**
- * @param isText tells the places where a number stands for its own digits, as in `key: 007`
+ * @param isText tells the places where a number stands for its own digits, as in `key: 007`.
+ * The path has the names above the number, and an index for each list directly around it
  * @throws UserError with the line and the cause
  */
-export function readDocument(file: string, isText: (path: Path) => boolean): Document {
+export function readDocument(file: string, isText: IsText): Document {
+  if (sizeOfFile(file) > BYTES_MAX) {
+    throw new UserError(`${file} is larger than 8 MiB; put its records into a .jsonl file`)
+  }
+  const written = textOf(file).replace(/\r(?!\n)/g, '\n')
   const isJson = /\.jsonc?$/i.test(file)
-  const text = isJson ? stripComments(textOf(file), ' ').replaceAll('\t', ' ') : textOf(file)
+  const text = isJson ? stripComments(written, ' ').replaceAll('\t', ' ') : written
   const lineCounter = new LineCounter()
   const at = (offset: number, why: string) =>
     new UserError(`${file}:${lineCounter.linePos(offset).line}: ${why}`)
@@ -75,14 +97,19 @@ export function readDocument(file: string, isText: (path: Path) => boolean): Doc
     ...(isJson ? { schema: 'json' } : { merge: true }),
   })
   const [error] = [...parsed.errors, ...parsed.warnings]
-  if (error !== undefined) throw at(error.pos[0], causeOf(error, isJson))
+  if (error !== undefined) {
+    const line = text.split('\n')[lineCounter.linePos(error.pos[0]).line - 1] ?? ''
+    throw at(error.pos[0], slipIn(line) ?? causeOf(error, isJson))
+  }
   visit(parsed, {
     Scalar(index, scalar, above) {
       const { value, source = '', range } = scalar
       if (typeof value !== 'number') return
       const names = above.flatMap((node) => (isPair(node) ? String(node.key) : []))
-      if (isText(typeof index === 'number' ? [...names, index] : names)) scalar.value = source
-      else if (/^[+-]?0\d/.test(source) || (/^-?[\d.]+$/.test(source) && inexactNumberIn(source))) {
+      const lists = above.slice(above.findLastIndex((node) => !isSeq(node)) + 1)
+      const path = [...names, ...lists.map(() => Number(index))]
+      if (isText(path, source === String(value))) scalar.value = source
+      else if (losesDigits(source, value)) {
         throw at(range?.[0] ?? 0, `${source} would be read as ${value}; put it in quotes`)
       }
     },

@@ -8,7 +8,8 @@ import { aclsOf } from '../../embedded/kit/security/acl-rules.ts'
 import { belongsInConfig } from '../../embedded/kit/topics.ts'
 import { UserError } from '../../system/user-error.ts'
 import { type Document, type Path, readDocument } from './document.ts'
-import { isRecordText, recordsInFile } from './record-files.ts'
+import { isRecordText, isValueText, recordsInFile } from './record-files.ts'
+import { type Environment, withVariables } from './variables.ts'
 
 const contents = [
   'topics',
@@ -43,7 +44,8 @@ function setupShape() {
   })
 }
 
-function isText([first, second, field, ...rest]: Path): boolean {
+function isText([first, second, field, ...rest]: Path, isPlain: boolean): boolean {
+  if (first === 'topics' && field === 'values') return isValueText(rest, isPlain)
   if (
     first === 'users' ||
     first === 'acls' ||
@@ -61,13 +63,20 @@ const isBareValue = (record: unknown): boolean =>
 const beside = (file: string, path: string): string =>
   isAbsolute(path) ? path : join(dirname(file), path.replaceAll('\\', '/'))
 
+/** A variable is always a text. */
+const asNumber = (given: unknown): unknown =>
+  typeof given === 'string' && /^-?\d+$/.test(given) ? Number(given) : given
+
 /** Turns the forms that only a file has into those of `startCluster`. */
 async function topicOf(name: string, given: unknown, { file, mistake }: Source): Promise<unknown> {
   // This is `orders:` with nothing behind it.
   if (given === null) return {}
-  if (typeof given === 'number') return { partitions: given }
+  if (typeof asNumber(given) === 'number') return { partitions: asNumber(given) }
   if (!isObject(given)) return given
   const { values, ...topic } = given
+  for (const key of ['partitions', 'replicationFactor', 'schemaVersion', 'keySchemaVersion']) {
+    if (key in topic) topic[key] = asNumber(topic[key])
+  }
   const field = values === undefined ? 'records' : 'values'
   const refusal = (why: string) =>
     mistake(['topics', name, field], `topics.${name}.${field}: ${why}`)
@@ -103,15 +112,17 @@ function withFiles(given: unknown): unknown {
 type Source = Pick<Document, 'mistake'> & { file: string }
 
 /** @throws UserError with the line and the cause */
-export async function readSetup(file: string): Promise<Setup> {
+export async function readSetup(
+  file: string,
+  environment: Environment = process.env,
+): Promise<Setup> {
   const { value, mistake } = readDocument(file, isText)
-  const setup = value ?? {}
+  const setup = withVariables({ value, mistake }, environment) ?? {}
   if (isObject(setup)) {
     for (const [key, each] of Object.entries(setup)) {
       // The cluster must not open when the last rule is removed.
       if (key === 'acls') setup[key] = each ?? []
-      // As in Compose files, names with `x-` hold the anchors that other entries repeat.
-      else if (each === null || key.startsWith('x-')) delete setup[key]
+      else if (each === null) delete setup[key]
       else if (/^(security|saslMechanism)$/.test(key)) setup[key] = String(each).toUpperCase()
     }
     const { topics, schemas } = setup

@@ -31,6 +31,7 @@ function fieldsOf(text: string): Fields {
   if (text.includes('\0')) {
     throw new UserError('it is not UTF-8; convert the input, as with iconv -f utf-16le -t utf-8')
   }
+  if (Array.isArray(parsed)) problem += " (jq '.[]' takes a list apart)"
   throw new UserError(`${problem}; write one object on each line, such as {"key":"a","value":"1"}`)
 }
 

@@ -19,6 +19,7 @@ import {
   whole,
 } from '../../config/shape.ts'
 import type { Content } from '../content.ts'
+import { zonedTimeOf } from '../time.ts'
 
 /** JSON would store these as `{}`, `null` or nothing. */
 const isLostInJson = (value: unknown): boolean =>
@@ -50,10 +51,13 @@ export const recordFields = () => ({
   headers: v.optional(named(v.optional(content()), "an object such as { source: 'test' }")),
   /** Absent: the time of the cluster, which `clock.advance` moves. */
   timestamp: v.optional(
-    either(
-      'a Date, or milliseconds since 1970',
-      numeral(whole(-1, Number.MAX_SAFE_INTEGER)),
-      date(),
+    tolerating(
+      either(
+        'a Date, a time with its zone such as 2024-01-02T03:04:05Z, or milliseconds since 1970',
+        numeral(whole(-1, Number.MAX_SAFE_INTEGER)),
+        date(),
+      ),
+      satisfying('a time', (value) => (zonedTimeOf(value) ?? -1) >= 0),
     ),
   ),
   /** Absent: the partition of the key. */

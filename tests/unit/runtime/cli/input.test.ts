@@ -1,11 +1,13 @@
 /** How the daily commands read lines, records in JSON, separators and places. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { withJsonOnOneLine } from '../../../../runtime/cli/common/indented-json.ts'
 import { unescaped } from '../../../../runtime/cli/daily/escapes.ts'
 import { fromOf } from '../../../../runtime/cli/daily/position.ts'
 import { bytesOf, headersOf } from '../../../../runtime/client/content.ts'
 import { linesOf } from '../../../../runtime/client/input/lines.ts'
 import { recordOf } from '../../../../runtime/client/input/record-lines.ts'
+import { zonedTimeOf } from '../../../../runtime/client/time.ts'
 import { UserError } from '../../../../runtime/system/user-error.ts'
 
 const test = suite('input of the commands')
@@ -44,6 +46,21 @@ test('a text has the same lines with CRLF, with a byte-order mark and in UTF-16'
   assert.equal(await linesIn(Buffer.from('a')), ['a'])
   assert.equal(await linesIn(Buffer.alloc(0)), [])
   assert.ok(isRefusal('UTF-16')(await linesIn(utf16().subarray(0, -1)).catch((why) => why)))
+})
+
+test('indented JSON is joined as soon as it ends, and all lines keep their numbers', async () => {
+  const batches = [['{', ' "a": "{ ä",'], [' "b": [1]', '}', '{"c":'], ['1', '{"d":2}'], ['[']]
+  const found: string[][] = []
+  const input = batches.map((lines) => lines.map((line) => Buffer.from(line)))
+  for await (const lines of withJsonOnOneLine(input)) found.push(lines.map(String))
+  assert.equal(found, [['{"a":"{ ä","b":[1]}', '', '', ''], ['{"c":', '1', '{"d":2}'], ['[']])
+})
+
+test('a timestamp means the same in every time zone', () => {
+  const texts = ['2024-01-02', '2024-01-02t00:00z', '2024-01-02 01:00:00.000123 +01:00']
+  for (const text of [...texts, '2024-01-01T19:00:00 -0500', '2024-01-02 00:00:00Z']) {
+    assert.is(zonedTimeOf(text), Date.UTC(2024, 0, 2), text)
+  }
 })
 
 test('only a null is a tombstone, and a blank line is no record', () => {
@@ -86,7 +103,7 @@ const wrongLines: [line: string | Buffer, words: string][] = [
   ['{"value":"x","headers":[{"key":"a","value":"1"}]}', 'is not an object such as'],
   ['{"value":"x","headers":{"id":9007199254740993}}', 'put 9007199254740993 in quotes'],
   ['{"value":"x","timestamp":null}', 'or milliseconds since 1970'],
-  ['{"value":"x","timestamp":"2026-12-23"}', 'or milliseconds since 1970'],
+  ['{"value":"x","timestamp":"2026-12-23T08:00"}', 'a time with its zone'],
   ['{"value":"x","partition":"1"}', 'partition: "1" is not a whole number'],
   ['{"value":"x","partition":1}', 'add --keep-partitions'],
   ['{"value":"x","topic":"audit"}', 'names the topic audit'],

@@ -62,6 +62,17 @@ export function addDailyScenarios(test: Test, cluster: () => { servers: string }
     assert.match(await refused(samsa(['consume', 'orders', '--json'])), 'does not exist')
   })
 
+  test('indented records are written, with their times', async () => {
+    await succeeded(
+      samsa(['topics', 'create', 'indented', '-p', '1', '--config', 'retention.ms=-1']),
+    )
+    const input = JSON.stringify({ value: { id: 1 }, timestamp: '2024-01-02T03:04:05Z' }, null, 2)
+    await succeeded(samsa(['produce', 'indented', '--from-json'], input))
+    const [line = ''] = await succeeded(samsa(['consume', 'indented', '--json']))
+    const { value, timestamp } = JSON.parse(line)
+    assert.equal([value, timestamp], ['{"id":1}', Date.UTC(2024, 0, 2, 3, 4, 5)])
+  })
+
   test('lines become records with keys, and come back in the order of their partition', async () => {
     await succeeded(samsa(['topics', 'create', 'lines', '-p', '1']))
     const input = 'a:one\nb:two\r\na:three'
