@@ -129,6 +129,8 @@ function describe(source: Source): void {
 
 const consequences: Record<Risk, string> = {
   behind: 'continue on a replica that was not in sync, and may lose their last records',
+  partial: 'continue on a replica that was still being added, and may lose most of their records',
+  offline: 'wait for a replica in a failed log directory, and lose all records if it stays away',
   gone: 'have no replica left, and lose all records',
 }
 

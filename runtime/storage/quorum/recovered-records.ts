@@ -7,47 +7,87 @@
 import { NO_LEADER } from '../../../actors/controller/choose-leader.ts'
 import { RECOVERING } from '../../../actors/controller/partition-change.ts'
 import type { MutableImage } from '../../../actors/metadata/create-image.ts'
+import {
+  directoryOn,
+  isOnlineDirectory,
+  LOST_DIRECTORY,
+  UNASSIGNED_DIRECTORY,
+} from '../../../actors/metadata/directory-ids.ts'
 import { toRecords } from '../../../actors/metadata/snapshot.ts'
 import type { MetadataRecord, RecordOf } from '../../../transport/records/metadata.ts'
 
 const PARTITION_EPOCHS_AHEAD = 100_000
 const PRODUCER_IDS_AHEAD = 1_000_000_000
 
-/** `behind`: only replicas outside the ISR are left. `gone`: no replica is left. */
-export type Risk = 'behind' | 'gone'
+/**
+ * What is left of a partition. `behind`: a replica outside the ISR. `partial`: one that a reassignment
+ * was still filling. `offline`: one in a failed directory. `gone`: nothing.
+ */
+export type Risk = 'behind' | 'partial' | 'offline' | 'gone'
 
 type Partition = RecordOf<'PartitionRecord'>
-type Brokers = { isLost(id: number): boolean; isUnfenced(id: number): boolean }
+type Brokers = {
+  isLost(id: number): boolean
+  isUnfenced(id: number): boolean
+  /** The log directories that the broker has registered and that have not failed. */
+  directoriesOf(id: number): readonly string[]
+}
+type Choice = { ids: number[]; risk?: Risk }
+
+/** The surviving replicas that probably have the most records, with the best leader first. */
+function bestSurvivors(before: Partition, brokers: Brokers): Choice | undefined {
+  const { isr, addingReplicas, removingReplicas } = before
+  const directory = (id: number) => directoryOn(before, id) ?? UNASSIGNED_DIRECTORY
+  // The lost records may have completed a reassignment, after which a removed replica is deleted.
+  const rank = (id: number) =>
+    (removingReplicas.includes(id) ? 2 : 0) + (brokers.isUnfenced(id) ? 0 : 1)
+  const left = before.replicas
+    .filter((id) => !brokers.isLost(id) && directory(id) !== LOST_DIRECTORY)
+    .sort((a, b) => rank(a) - rank(b))
+  const online = left.filter((id) => isOnlineDirectory(directory(id), brokers.directoriesOf(id)))
+  const among = (ids: readonly number[] | null) => online.filter((id) => ids?.includes(id))
+  const filled = (ids: number[]) => ids.filter((id) => !addingReplicas.includes(id))
+  const choices: Choice[] = [
+    { ids: among(isr) },
+    { ids: among(before.eligibleLeaderReplicas).slice(0, 1) },
+    { ids: among(before.lastKnownElr), risk: 'behind' },
+    { ids: filled(online), risk: 'behind' },
+    { ids: online, risk: 'partial' },
+    { ids: filled(left), risk: 'offline' },
+    { ids: left, risk: 'offline' },
+  ]
+  return choices.find(({ ids }) => ids.length > 0)
+}
 
 /**
  * Takes the lost brokers out of the ISR. Otherwise the survivors would leave it first when they
  * restart, and a lost broker would stay as its last member.
  */
-function withoutLost(before: Partition, brokers: Brokers): { after: Partition; risk?: Risk } {
+export function withoutLost(
+  before: Partition,
+  brokers: Brokers,
+): { after: Partition; risk?: Risk } {
   const { isLost, isUnfenced } = brokers
   const eligible = before.eligibleLeaderReplicas ?? []
   const trusted = [...before.isr, ...eligible, ...(before.lastKnownElr ?? [])]
   if (!trusted.some(isLost)) return { after: before }
-  const left = (ids: readonly number[]) => ids.filter((id) => !isLost(id))
-  const candidates = [
-    left(before.isr),
-    left(eligible).slice(0, 1),
-    left(before.lastKnownElr ?? []),
-    left(before.replicas).filter(isUnfenced).slice(0, 1),
-    left(before.replicas).slice(0, 1),
-  ]
-  const isr = candidates.find((ids) => ids.length > 0)
-  if (isr === undefined) {
+  const best = bestSurvivors(before, brokers)
+  if (best === undefined) {
     return { after: { ...before, isr: before.isr.slice(0, 1), leader: NO_LEADER }, risk: 'gone' }
   }
-  const leader = isr.includes(before.leader) ? before.leader : (isr.find(isUnfenced) ?? NO_LEADER)
-  const elr = left(eligible).filter((id) => !isr.includes(id))
+  const { ids, risk } = best
+  // Replicas that were not in sync may have different logs.
+  const chosen = risk === undefined ? ids : ids.slice(0, 1)
+  const able = risk === 'offline' ? [] : chosen.filter(isUnfenced)
+  const leader = able.includes(before.leader) ? before.leader : (able[0] ?? NO_LEADER)
+  const isr = before.replicas.filter((id) => chosen.includes(id))
+  const elr = risk === undefined ? eligible.filter((id) => !isLost(id) && !isr.includes(id)) : []
   const after = {
     ...before,
     ...{ isr, leader, eligibleLeaderReplicas: elr.length > 0 ? elr : null, lastKnownElr: null },
   }
-  if (left([...before.isr, ...eligible]).length > 0) return { after }
-  return { after: { ...after, leaderRecoveryState: RECOVERING }, risk: 'behind' }
+  if (risk === undefined) return { after }
+  return { after: { ...after, leaderRecoveryState: RECOVERING }, risk }
 }
 
 /**
@@ -64,6 +104,7 @@ export function* recoveredRecords(
   const brokers: Brokers = {
     isLost: (id) => lost.includes(id),
     isUnfenced: (id) => image.brokers().get(id)?.fenced === false,
+    directoriesOf: (id) => image.brokers().get(id)?.logDirs ?? [],
   }
   function recovered(record: MetadataRecord): MetadataRecord {
     if (record.type === 'RegisterBrokerRecord' && brokers.isLost(record.brokerId)) {
