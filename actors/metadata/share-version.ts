@@ -4,13 +4,6 @@ import type { MetadataImage } from './image.ts'
 
 export const SHARE_VERSION = 2
 
-/** The first metadata.version of Kafka 4.4. */
-const DEAD_LETTERS_SINCE = 31
-
-/** The level of a new cluster. */
-export const shareVersionFor = (metadataVersion: number): number =>
-  metadataVersion >= DEAD_LETTERS_SINCE ? SHARE_VERSION : 1
-
 /** The finalized level. */
 export const shareVersionOf = (image: Pick<MetadataImage, 'features'>): number =>
   image.features().get('share.version') ?? 0

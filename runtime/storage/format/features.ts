@@ -1,15 +1,12 @@
 /** The feature levels of a new cluster. */
 
-import { ELR_FEATURE, ELR_VERSION } from '../../../actors/metadata/elr-version.ts'
-import { GROUP_VERSION } from '../../../actors/metadata/group-version.ts'
+import { ELR_FEATURE } from '../../../actors/metadata/elr-version.ts'
 import {
   METADATA_VERSION,
   METADATA_VERSION_ZK_MAX,
   metadataVersionNames,
+  STORES_ELR,
 } from '../../../actors/metadata/metadata-version.ts'
-import { shareVersionFor } from '../../../actors/metadata/share-version.ts'
-import { STREAMS_VERSION } from '../../../actors/metadata/streams-version.ts'
-import { TRANSACTION_VERSION } from '../../../actors/metadata/transaction-version.ts'
 import type { MetadataRecord } from '../../../transport/records/metadata.ts'
 import { UserError } from '../../system/user-error.ts'
 
@@ -28,14 +25,14 @@ const built: Record<string, readonly number[]> = {
   'transaction.version': [0, 1, 2],
 }
 
-/** The levels that come with a metadata.version, unless others are chosen. */
-const defaults = (metadataLevel: number): Record<string, number> => ({
-  [ELR_FEATURE]: ELR_VERSION,
-  'group.version': GROUP_VERSION,
-  'share.version': shareVersionFor(metadataLevel),
-  'streams.version': STREAMS_VERSION,
-  'transaction.version': TRANSACTION_VERSION,
-})
+/** For level 1, 2 and so on of each feature, the first metadata.version that it comes with, as in Kafka. */
+const defaultSince: Record<string, readonly number[]> = {
+  [ELR_FEATURE]: [26],
+  'group.version': [22],
+  'share.version': [28, 31],
+  'streams.version': [29],
+  'transaction.version': [24, 24],
+}
 
 /**
  * @param releaseVersion for example 4.3, 4.4.0 or 4.4-IV1
@@ -65,12 +62,15 @@ export function bootstrapRecords(
     )
   }
   if (metadataLevel <= METADATA_VERSION_ZK_MAX) {
-    const chosen = Object.keys(defaults(metadataLevel)).find((name) => levels.get(name))
+    const chosen = Object.keys(defaultSince).find((name) => levels.get(name))
     if (chosen === undefined) return [featureLevel(METADATA_VERSION_FEATURE, metadataLevel)]
     throw new UserError(`--feature ${chosen}: Kafka 3 does not have this feature; leave it out`)
   }
-  const others = Object.entries(defaults(metadataLevel)).flatMap(([name, byDefault]) => {
-    const level = levels.get(name) ?? byDefault
+  if (levels.get(ELR_FEATURE) && metadataLevel < STORES_ELR) {
+    throw new UserError(`--feature ${ELR_FEATURE}: it needs --release-version 4.0-IV1 or later`)
+  }
+  const others = Object.entries(defaultSince).flatMap(([name, since]) => {
+    const level = levels.get(name) ?? since.filter((first) => first <= metadataLevel).length
     // Level 0 has no record, as in Kafka.
     return level > 0 ? [featureLevel(name, level)] : []
   })

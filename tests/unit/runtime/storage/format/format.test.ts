@@ -119,6 +119,14 @@ test('a new cluster finalizes the features that are built, at their newest level
     finalized({ releaseVersion: '4.3' }),
     records({ 'metadata.version': 30, 'share.version': 1 }),
   )
+  const of42 = { 'metadata.version': 29, 'share.version': 1 }
+  const of41 = { 'metadata.version': 27, 'share.version': 0, 'streams.version': 0 }
+  const of40 = { ...of41, 'metadata.version': 25, 'eligible.leader.replicas.version': 0 }
+  const first = { ...of40, 'metadata.version': 22, 'transaction.version': 0 }
+  assert.equal(
+    ['4.2', '4.1.1', '4.0', '4.0-IV0'].map((releaseVersion) => finalized({ releaseVersion })),
+    [of42, of41, of40, first].map(records),
+  )
   for (const level of [0, 1]) {
     assert.equal(
       finalized({ features: [`transaction.version=${level}`] }),
@@ -224,8 +232,13 @@ test('an invalid formatting is refused in one line, and nothing is written', () 
     'no such feature',
   )
   assert.match(
-    refused(() => format([node(1)], { standalone: true, releaseVersion: '4.2' })),
+    refused(() => format([node(1)], { standalone: true, releaseVersion: '4.9' })),
     '4.3-IV0',
+  )
+  const early = { releaseVersion: '4.0-IV0', features: ['eligible.leader.replicas.version=1'] }
+  assert.match(
+    refused(() => format([node(1)], { standalone: true, ...early })),
+    '4.0-IV1 or later',
   )
   assert.match(
     refused(() => format([node(1)], { initialControllers: '2@h:1:eN7WHV8qQu-3qoSlyz9aLA' })),
