@@ -4,7 +4,7 @@
  */
 
 import { type BrokerLifecycleEvent, brokerLifecycle } from '../../machines/broker-lifecycle.ts'
-import { type ErrorName, errorName } from '../../transport/protocol/errors.ts'
+import { type ErrorName, errorName, KafkaError } from '../../transport/protocol/errors.ts'
 import { BrokerRegistration } from '../../transport/schemas/62-broker-registration.ts'
 import { BrokerHeartbeat } from '../../transport/schemas/63-broker-heartbeat.ts'
 import { invariant } from '../common/invariant.ts'
@@ -149,11 +149,11 @@ export function hostLifecycle(ports: LifecyclePorts): Lifecycle {
       }
       lastRefusal = error
     } catch (error) {
-      lastFailure = 'no active controller answered'
-      log.info(
-        { nodeId, err: error },
-        'no controller answered the registration of this broker; trying again',
-      )
+      const isTooOld = error instanceof KafkaError && error.code === 'UNSUPPORTED_VERSION'
+      lastFailure = isTooOld
+        ? `the controller lacks a version that this broker needs (${error.message}); upgrade it`
+        : 'no active controller answered'
+      log.info({ nodeId, err: error }, `this broker is not registered yet: ${lastFailure}`)
     }
     sendEvent({ type: 'registrationFailed', token })
   }
@@ -190,7 +190,7 @@ export function hostLifecycle(ports: LifecyclePorts): Lifecycle {
       sendEvent({ type: 'heartbeatFailed', token, staleBrokerEpoch })
     } catch (error) {
       reports.unanswered(report)
-      log.info({ nodeId, err: error }, 'no controller answered a heartbeat of this broker')
+      log.info({ nodeId, err: error }, 'a heartbeat of this broker failed')
       sendEvent({ type: 'heartbeatFailed', token, staleBrokerEpoch: false })
     }
   }

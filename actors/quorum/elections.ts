@@ -6,7 +6,7 @@
  */
 import type { QuorumContext } from '../../machines/quorum/types.ts'
 import { isSame, keyOf } from '../../machines/quorum/votes.ts'
-import { type CallOptions, LinkError } from '../../transport/links/link.ts'
+import { type Asked, type CallOptions, LinkError } from '../../transport/links/link.ts'
 import type { Api, Request, Response } from '../../transport/protocol/api.ts'
 import { type ErrorName, errorName, KafkaError } from '../../transport/protocol/errors.ts'
 import { Vote } from '../../transport/schemas/52-vote.ts'
@@ -30,6 +30,16 @@ const VOTE_VERSION = 2
 const BEGIN_VERSION = 1
 const END_VERSION = 1
 
+/** For each replica, the last reason that it has logged of each node. */
+const oldNodes = new WeakMap<Replica, Map<number, string>>()
+
+function warnOfOldNode(replica: Replica, to: number, why: string): void {
+  const logged = oldNodes.get(replica) ?? new Map<number, string>()
+  if (logged.get(to) === why) return
+  oldNodes.set(replica, logged.set(to, why))
+  replica.logger.warn({ to, why }, `node ${to} lacks the version of a request; upgrade it`)
+}
+
 /**
  * Sends one request of the quorum. A lost answer raises no error: the caller asks again if it needs
  * to.
@@ -38,25 +48,30 @@ const END_VERSION = 1
  * @returns undefined if there is no answer, or one that cannot be decoded
  */
 export async function ask<A extends Api>(
-  { link, logger }: Replica,
+  replica: Replica,
   api: A,
   version: number,
   to: number,
-  request: Request<A>,
+  request: Asked<A>,
   timeoutMs: number,
-  more: Partial<CallOptions> & { nobodyThere?: () => void; tooOld?: () => void } = {},
+  more: Partial<CallOptions> & { nobodyThere?: () => void; tooOld?: (why: string) => void } = {},
 ): Promise<Response<A> | undefined> {
+  const { link, logger } = replica
   const { nobodyThere, tooOld, ...options } = more
   try {
     return await link.call(api, version, to, request, { timeoutMs, lane: 'control', ...options })
   } catch (error) {
     if (!(error instanceof LinkError || error instanceof KafkaError)) throw error
+    if (error instanceof KafkaError && error.code === 'UNSUPPORTED_VERSION') {
+      if (tooOld === undefined) warnOfOldNode(replica, to, error.message)
+      else tooOld(error.message)
+      return undefined
+    }
     logger.debug(
       { api: api.name, to, why: error.message },
       'a node of the metadata quorum did not answer',
     )
     if (error instanceof LinkError && error.failure === 'noResponders') nobodyThere?.()
-    if (error instanceof KafkaError && error.code === 'UNSUPPORTED_VERSION') tooOld?.()
     return undefined
   }
 }

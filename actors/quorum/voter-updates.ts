@@ -9,6 +9,7 @@
 
 import { DYNAMIC_VOTERS, isOutdated } from '../../machines/quorum/voter-changes.ts'
 import { includes } from '../../machines/quorum/votes.ts'
+import type { Agreed } from '../../transport/links/link.ts'
 import { errorCodes, errorName } from '../../transport/protocol/errors.ts'
 import { AddRaftVoter } from '../../transport/schemas/80-add-raft-voter.ts'
 import { RemoveRaftVoter } from '../../transport/schemas/81-remove-raft-voter.ts'
@@ -41,7 +42,10 @@ export function createVoterUpdates(replica: Replica): (leader: Leader) => void {
     const { min: minSupportedVersion, max: maxSupportedVersion } = own.kraftVersion
     const kRaftVersionFeature = { minSupportedVersion, maxSupportedVersion }
     const request = { ...named, currentLeaderEpoch: epoch, listeners, kRaftVersionFeature }
-    const answer = await ask(replica, UpdateRaftVoter, 0, leaderId, request, timeoutMs)
+    const tooOld = () => {
+      updatedEpoch = epoch
+    }
+    const answer = await ask(replica, UpdateRaftVoter, 0, leaderId, request, timeoutMs, { tooOld })
     const error = answer && errorName(answer.errorCode)
     // An older leader refuses the updates of static voters.
     if (error === 'NONE' || error === 'UNSUPPORTED_VERSION') updatedEpoch = epoch
@@ -50,16 +54,24 @@ export function createVoterUpdates(replica: Replica): (leader: Leader) => void {
 
   async function join({ leaderId }: Leader): Promise<number> {
     const former = voters(replica).find(({ id }) => id === self.id)
-    const options = { mayLackInbox: true }
+    let unanswered = 'the leader did not answer'
+    const tooOld = (lack: string) => {
+      unanswered = `the leader is too old for auto-join (${lack}); upgrade it`
+    }
+    const options = { mayLackInbox: true, tooOld }
     const removal = former && { ...named, voterDirectoryId: former.directoryId }
-    const addition = { ...named, timeoutMs, listeners, ackWhenCommitted: false }
+    // Version 0 answers only after the commit. That needs this node's fetches, which go on meanwhile.
+    const addition = (agreed: Agreed) => {
+      return { ...named, timeoutMs, listeners, ackWhenCommitted: agreed(AddRaftVoter) === 0 }
+    }
     // The leader may wait for one request timeout before it refuses.
     const waitMs = 2 * timeoutMs
     const answer = await (removal
       ? ask(replica, RemoveRaftVoter, 0, leaderId, removal, waitMs, options)
       : ask(replica, AddRaftVoter, 1, leaderId, addition, waitMs, options))
     if (answer?.errorCode === errorCodes.NONE) return removal ? 0 : fetchTimeoutMs
-    const why = answer?.errorMessage ?? 'the leader did not answer'
+    const why =
+      answer === undefined ? unanswered : answer.errorMessage || errorName(answer.errorCode)
     replica.logger.info({ leaderId, why }, 'this controller is not a voter yet; trying again')
     return fetchTimeoutMs
   }

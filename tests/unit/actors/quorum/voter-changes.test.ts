@@ -10,6 +10,7 @@ import { ownCaller } from '../../../../actors/requests/node-caller.ts'
 import { silentLogger } from '../../../../runtime/system/logging.ts'
 import { errorName } from '../../../../transport/protocol/errors.ts'
 import { ZERO_UUID } from '../../../../transport/protocol/schema.ts'
+import { type LogLine, loggedTo } from '../../../support/logger.ts'
 import {
   directoryOf,
   quorumWorld,
@@ -185,6 +186,26 @@ test('with auto-join, controllers add themselves, and a new disk replaces the ol
   assert.equal(votersAt(world, 1), [1, 2, 3])
   world.kill(1)
   await settled(world)
+})
+
+test('auto-join works under a leader of Kafka 4.0, and says so if a leader is too old', async () => {
+  const joining = { voters: [1], observers: [2], config: { autoJoin: true } }
+  const world = await started({ ...joining, addVoterVersionMax: 0 })
+  await world.until(() => votersAt(world, 1).length === 2)
+  await settled(world)
+  const logged: LogLine[] = []
+  const older = await started({ ...joining, addVoterVersionMax: -1, logger: loggedTo(logged) })
+  await older.until(() => logged.some(({ fields }) => /too old/.test(String(fields['why']))))
+})
+
+test('an observer has no contact while its leader is gone', async () => {
+  const world = await started({ voters: [1], observers: [2] })
+  const hasContact = () => world.node(2).quorum!.role().context.fetched
+  assert.ok(hasContact())
+  world.kill(1)
+  await world.until(() => !hasContact())
+  await world.start(1)
+  await world.until(hasContact)
 })
 
 test('a node finds the quorum after all voters that it knows were replaced', async () => {

@@ -13,6 +13,7 @@ import { draw } from '../../../../../machines/quorum/votes.ts'
 import { silentLogger } from '../../../../../runtime/system/logging.ts'
 import type { Link } from '../../../../../transport/links/link.ts'
 import { linkOver } from '../../../../../transport/links/rpc.ts'
+import { encoder } from '../../../../../transport/protocol/codec.ts'
 import { KafkaError } from '../../../../../transport/protocol/errors.ts'
 import type { MetadataRecord } from '../../../../../transport/records/metadata.ts'
 import { ApiVersions } from '../../../../../transport/schemas/18-api-versions.ts'
@@ -106,6 +107,8 @@ export type WorldOptions = {
   kraftVersionsMax?: Record<number, number>
   /** These voters cannot be asked for pre-votes, like those of Kafka 3.9. */
   withoutPreVotes?: number[]
+  /** The highest version of AddRaftVoter that all nodes know; -1 for none. */
+  addVoterVersionMax?: number
   config?: Partial<QuorumConfig>
   check?: (world: World) => void
   logger?: Logger
@@ -117,6 +120,19 @@ const withOlderVoters = (link: Link, older: number[] = []): Link => ({
     older.includes(to) && api.name === 'Vote' && JSON.stringify(request).includes('"preVote":true')
       ? Promise.reject(new KafkaError('UNSUPPORTED_VERSION', 'Vote v1 has no preVote'))
       : link.call(api, version, to, request, options),
+})
+
+/** Agrees on a version as the TCP link does. */
+const withOlderAddVoter = (link: Link, max = 1): Link => ({
+  ...link,
+  async call(api, version, to, asked, options) {
+    if (api.name !== 'AddRaftVoter') return link.call(api, version, to, asked, options)
+    if (max < 0) throw new KafkaError('UNSUPPORTED_VERSION', 'it offers nothing of AddRaftVoter')
+    const request = asked instanceof Function ? asked(() => max) : asked
+    // This throws if the version cannot carry the request.
+    encoder(api.request, max)(request)
+    return link.call(api, version, to, request, options)
+  },
 })
 
 export function quorumWorld(options: WorldOptions): World {
@@ -173,7 +189,10 @@ export function quorumWorld(options: WorldOptions): World {
         bootstrapIds: () => [...nodes.keys()],
         store: of.disk.store,
         log: of.disk.log,
-        link: withOlderVoters(linkOver(link), options.withoutPreVotes),
+        link: withOlderVoters(
+          withOlderAddVoter(linkOver(link), options.addVoterVersionMax),
+          options.withoutPreVotes,
+        ),
         clock,
         random,
         logger: options.logger ?? silentLogger,
