@@ -1,5 +1,7 @@
 /** IP addresses of clients and ranges of them, in forms that do not depend on how they are written. */
 
+type HostAndPort = { host: string; port: number }
+
 /** The bytes of an address: 4, or 16 for IPv6. */
 export function addressBytes(printed: string): Buffer {
   const host = printed.slice(printed.lastIndexOf('/') + 1).replace(/^::ffff:(?=\d+\.)/, '')
@@ -32,14 +34,23 @@ export function addressBits(printed: string): string {
  * @returns undefined if the text is neither an IP address nor `localhost`
  */
 export function ipAddressOf(text: string): string | undefined {
-  if (text === 'localhost') return '127.0.0.1'
+  if (text.toLowerCase() === 'localhost') return '127.0.0.1'
   if (/^\d{1,3}(\.\d{1,3}){3}$/.test(text)) {
     const bytes = text.split('.').map(Number)
     return bytes.every((byte) => byte < 256) ? bytes.join('.') : undefined
   }
   const [, groups] = /^\[?([\da-f:.]+)(%\w+)?\]?$/i.exec(text) ?? []
   const url = `http://[${groups}]`
-  return URL.canParse(url) ? new URL(url).hostname.slice(1, -1) : undefined
+  if (!URL.canParse(url)) return undefined
+  const address = new URL(url).hostname.slice(1, -1)
+  // Sockets, and Java, take an IPv4 address that is mapped into IPv6 for the IPv4 address.
+  return /^::ffff:\w+:\w+$/.test(address) ? addressBytes(address).subarray(12).join('.') : address
+}
+
+/** Whether two endpoints are the same, as far as that is known without a name service. */
+export function isSameAddress(a: HostAndPort, b: HostAndPort): boolean {
+  const spelled = ({ host }: HostAndPort) => ipAddressOf(host) ?? host.toLowerCase()
+  return a.port === b.port && spelled(a) === spelled(b)
 }
 
 /**

@@ -72,6 +72,7 @@ export async function openBase(options: BaseOptions) {
       random,
       openListener,
       dial,
+      resolveHost: world.resolveHost,
       directories,
     },
     ...{ self, link, messages, halt: lifecycle.halt, nodesInProcess },

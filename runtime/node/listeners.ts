@@ -23,6 +23,7 @@ import { securityOf } from '../config/listener-security.ts'
 import { type SecurityProtocol, securityProtocols } from '../config/listeners.ts'
 import type { NodeConfig } from '../config/types.ts'
 import { advertisedHost, ownName } from '../system/own-name.ts'
+import type { IpLimits } from './ip-limits.ts'
 import { type ListenerQuotas, listenerQuotas } from './listener-quotas.ts'
 import { renewedHandshakes } from './renewed-handshakes.ts'
 import { saslListener } from './security/sasl-listener.ts'
@@ -51,6 +52,7 @@ export type ListenerPorts<BrokerHost, ControllerHost> = ScramPorts & {
   node: NodeConfig
   openListener: World['openListener']
   config: LayeredConfig
+  ipLimits: IpLimits
   quotas: QuotaPorts['quotas']
   obstacles?: QuotaPorts['obstacles']
   charged?: QuotaPorts['charged']
@@ -114,6 +116,7 @@ async function bind<Host>(
     | 'halt'
     | 'transitions'
     | 'intercept'
+    | 'ipLimits'
     | 'log'
     | 'node'
     | 'openListener'
@@ -169,9 +172,7 @@ async function bind<Host>(
       limits: () => ({
         requestBytesMax: config.int('socket.request.max.bytes'),
         connectionsMax: config.int('max.connections'),
-        connectionsPerIpMax: (address) =>
-          ipOverrides(config.text('max.connections.per.ip.overrides') ?? '').get(address) ??
-          config.int('max.connections.per.ip'),
+        connectionsPerIpMax: ports.ipLimits.of,
         idleMs: config.int('connections.max.idle.ms'),
       }),
     },
@@ -214,18 +215,6 @@ function servesNodes({ config, links }: NodeConfig, name: string, isController: 
     config.text('inter.broker.listener.name') ?? config.text('security.inter.broker.protocol')
   return isController || name === interBroker?.toUpperCase()
 }
-
-/** Parses `host:connections,...`. */
-const ipOverrides = (text: string): Map<string, number> =>
-  new Map(
-    text
-      .split(',')
-      .filter((entry) => entry.includes(':'))
-      .map((entry) => {
-        const at = entry.lastIndexOf(':')
-        return [entry.slice(0, at).trim(), Number(entry.slice(at + 1))]
-      }),
-  )
 
 /** Keeps new sockets unread until the listener opens. */
 function openLater(accept: Accept): { accept: Accept; open(): void } {

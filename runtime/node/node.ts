@@ -24,6 +24,7 @@ import {
   type NodeController,
   openController,
 } from './controller.ts'
+import { createIpLimits, type IpLimits } from './ip-limits.ts'
 import { type BoundListener, openListeners } from './listeners.ts'
 import { type NodeMetadata, openMetadata } from './metadata.ts'
 
@@ -126,12 +127,14 @@ async function startParts(base: NodeBase, options: NodeOptions): Promise<Running
   }
   observe?.(parts)
   if (options.link === undefined) serveQuestions(parts)
+  const ipLimits = await followIpLimits(base, metadata)
   listeners = await openListeners({
     ...{
       node,
       clock,
       config,
       halt,
+      ipLimits,
       openListener: base.openListener,
       transitions: base.transitions,
       served: parts.served,
@@ -166,6 +169,16 @@ async function startParts(base: NodeBase, options: NodeOptions): Promise<Running
   await lifecycle.unlessHalted(link.connect())
   await lifecycle.unlessHalted(quorum.start())
   return serve(base, { metadata, controller, broker, listeners })
+}
+
+/** Host names are looked up before their clients connect. */
+async function followIpLimits(base: NodeBase, { config, loader }: NodeMetadata): Promise<IpLimits> {
+  const limits = createIpLimits({ config, log: base.log, resolveHost: base.resolveHost })
+  loader.listen((_, { fromSnapshot, changedConfigs }) => {
+    if (fromSnapshot || changedConfigs.length > 0) void limits.refresh()
+  })
+  await base.lifecycle.unlessHalted(limits.refresh())
+  return limits
 }
 
 /** A broker that is stopped during its start has not caught up, so its ACLs may be outdated (A3). */

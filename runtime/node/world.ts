@@ -11,6 +11,7 @@ import { backgroundClock, systemClock } from '../system/clock.ts'
 import type { Disk } from '../system/disk/disk.ts'
 import { nodeDisk } from '../system/disk/node-disk.ts'
 import { openFilesMax } from '../system/open-files-max.ts'
+import { resolveHost } from '../system/own-name.ts'
 import { systemRandom } from '../system/random.ts'
 import { fileErrorLine } from '../system/system-errors.ts'
 
@@ -26,6 +27,8 @@ export type World = {
   openListener(options: ListenerOptions, accept: Accept): Listener
   /** Connects to the listeners of other nodes, without TLS. */
   dial: Dial
+  /** The address of a host; undefined if it has none. If absent: only `localhost` is known. */
+  resolveHost?: ((name: string) => Promise<string | undefined>) | undefined
   /** How many nodes run in this process; absent: one. */
   nodesInProcess?: number
 }
@@ -41,6 +44,7 @@ export const systemWorld: World = {
   random: systemRandom,
   openListener: (options, accept) => tcpListener({ ...options, openFiles }, accept),
   dial: dialTcp,
+  resolveHost,
 }
 
 /** For nodes that must not keep the process alive. */

@@ -13,6 +13,13 @@ export async function ownName(): Promise<string> {
   return named?.hostname ?? found.address
 }
 
+/** Like Java, takes the first address, and prefers IPv4. */
+export async function resolveHost(name: string): Promise<string | undefined> {
+  const { lookup } = await import('node:dns/promises')
+  const found = await lookup(name, { all: true }).catch(() => [])
+  return (found.find(({ family }) => family === 4) ?? found[0])?.address
+}
+
 /** The host that is advertised for a listener. */
 export const advertisedHost = async (host: string, nameOfMachine = ownName): Promise<string> =>
   host === '' || host === '0.0.0.0' ? nameOfMachine() : host
