@@ -2,14 +2,26 @@
  * A node that is set up wrongly waits for the metadata quorum, and a controller does so for ever.
  * Its link cannot tell why, since nodes on another link look like nodes that are down.
  */
+import { isSameAddress } from '../../actors/common/addresses.ts'
 import type { Clock } from '../../actors/ports/clock.ts'
 import type { Logger } from '../../actors/ports/logger.ts'
 import { sleep } from '../../transport/timers.ts'
 import type { NodeConfig } from '../config/types.ts'
+import { addressOf } from '../node/quorum-finder.ts'
+import {
+  checkMetadataLeft,
+  hasMetadata,
+  hasServed,
+  lostLogAdvice,
+  lostLogLine,
+} from '../storage/format/lost-log.ts'
+import { UserError } from '../system/user-error.ts'
 
 const FIRST_MS = 10_000
 const AGAIN_MS = 60_000
 const POLL_MS = 50
+/** A leader calls a voter that does not fetch much sooner. */
+const CALLED_MS = 5_000
 
 type Parts = {
   node: Pick<NodeConfig, 'links' | 'staticVoters' | 'bootstrapServers'>
@@ -46,5 +58,42 @@ export function warnWithoutLeader({ node, quorum, clock }: Parts, log: Logger): 
       `still waiting for a leader of the metadata quorum; check that a majority of the controllers runs, and ${checks(node)}`,
     )
     clock.setTimeout(look, AGAIN_MS)
+  }
+}
+
+function knowsOnlyItself({
+  links,
+  bootstrapServers,
+  listeners,
+  staticVoters,
+}: NodeConfig): boolean {
+  const own = [...listeners.controller, ...listeners.advertisedController]
+  const isOwn = (server: string) => own.some((each) => isSameAddress(each, addressOf(server)))
+  return !links.nats && staticVoters.length === 0 && bootstrapServers.every(isOwn)
+}
+
+type Started = { quorum: { leaderAndEpoch(): { leaderId: number } }; clock: Clock }
+
+/**
+ * Call it before the start. Dynamic voters were named in the lost log, so the node cannot tell whether
+ * there are others. If it cannot ask any, it ends unless a leader calls it soon.
+ *
+ * @returns a function to call at the start; undefined if the node has not lost its metadata log
+ * @throws UserError if it is the only static voter
+ */
+export function watchLostLog(node: NodeConfig, log: Logger) {
+  if (!node.roles.controller || hasMetadata(node) || !hasServed(node)) return undefined
+  if (node.staticVoters.map(({ id }) => id).join() === String(node.nodeId))
+    checkMetadataLeft([node])
+  const alone = `If this is the only controller, ${lostLogAdvice(node)}, and format the node again`
+  log.warn({}, `${lostLogLine(node)}; the node waits for a copy from another controller. ${alone}`)
+  return ({ quorum, clock }: Started, fail: (why: Error) => void): void => {
+    if (!knowsOnlyItself(node)) return
+    clock.setTimeout(() => {
+      if (quorum.leaderAndEpoch().leaderId >= 0) return
+      const others =
+        'If there are other controllers, add them to controller.quorum.bootstrap.servers'
+      fail(new UserError(`${lostLogLine(node)}. ${others}. ${alone}`))
+    }, CALLED_MS)
   }
 }

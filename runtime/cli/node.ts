@@ -13,7 +13,7 @@ import { UserError } from '../system/user-error.ts'
 import { letHeapGrow } from './common/heap.ts'
 import { pairsOf } from './common/pairs.ts'
 import { type InspectArguments, inspected } from './inspect/option.ts'
-import { untilLeaderAnswers, warnWithoutLeader } from './no-leader.ts'
+import { untilLeaderAnswers, warnWithoutLeader, watchLostLog } from './no-leader.ts'
 import { untilStopped } from './until-stopped.ts'
 
 export type NodeOptions = InspectArguments & {
@@ -42,6 +42,11 @@ export async function runNode(config: NodeConfig, options: NodeOptions): Promise
   if (options.formatWith !== undefined) await formatOnce(config, options.formatWith)
   for (const warning of config.warnings) log.warn({}, warning)
   checkFormatted(config)
+  const endWithoutLog = watchLostLog(config, log)
+  let fail: (why: Error) => void = () => {}
+  const lacksLog = new Promise<Error>((resolve) => {
+    fail = resolve
+  })
   const { startNode } = await import('../node/node.ts')
   const hasConsole = config.config.list('console.listeners').length > 0
   const { openNodeConsole } = hasConsole ? await import('./node-console.ts') : {}
@@ -56,6 +61,7 @@ export async function runNode(config: NodeConfig, options: NodeOptions): Promise
       inspect?.(parts)
       started.push(parts)
       warnWithoutLeader(parts, log)
+      endWithoutLog?.(parts, fail)
       leaderHasAnswered = () => untilLeaderAnswers(parts)
       registry?.observe(parts)
       resolve(openNodeConsole?.(parts, log, () => registry?.running()) ?? [])
@@ -70,7 +76,7 @@ export async function runNode(config: NodeConfig, options: NodeOptions): Promise
       registry?.close()
       return running.stop()
     },
-    failed: Promise.race([running.failed, ...(registry ? [registry.failed] : [])]),
+    failed: Promise.race([running.failed, lacksLog, ...(registry ? [registry.failed] : [])]),
     onStopping: () => console.log(pc.dim(`stopping node ${running.nodeId}`)),
   })
   const ready = running.ready().then(async () => {

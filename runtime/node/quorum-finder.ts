@@ -120,7 +120,7 @@ async function nodesOver(link: Ports['link'], from: number, below: number) {
   return found
 }
 
-function addressOf(server: string): Address {
+export function addressOf(server: string): Address {
   const at = server.lastIndexOf(':')
   const host = server.slice(0, at).replace(/^(\w+:\/\/)?\[?|\]$/g, '')
   return { host, port: Number(server.slice(at + 1)) }

@@ -39,6 +39,7 @@ import { clusterClosed } from './first-close.ts'
 import { createFirstTopics, hasUnfinishedTopics } from './first-topics.ts'
 import { claimFolder, electSurvivors, refuseLogDirectory } from './folder.ts'
 import { growthOf, type Role } from './growth.ts'
+import { checkAnyMetadata } from './lost-folders.ts'
 import { hostMember, type Member } from './member.ts'
 import { applyChangedMinIsr } from './min-isr.ts'
 import { type ClusterOptions, configOf, layout, namesFolders, partOf } from './options.ts'
@@ -151,9 +152,19 @@ async function start(
     if (!temporary && !namesFolders(options)) refuseLogDirectory(folder)
     const { roster, knownVoters, isElectionDue } = claimFolder(folder, planned, warn, disk)
     if (roster.controllerIds.join() !== planned.controllerIds.join()) configs = configsOf(roster)
+    checkAnyMetadata(folder, configs)
     const formatting = { ignoreFormatted: true, disk, clusterId: options.clusterId, features }
     const { clusterId } = formatNodes(configs, { ...formatting, knownVoters }, systemClock.now())
-    const upkeep = createUpkeep({ clusterId, folder, isKept: !temporary, disk, roster, kit, warn })
+    const upkeep = createUpkeep({
+      clusterId,
+      folder,
+      isKept: !temporary,
+      disk,
+      roster,
+      kit,
+      warn,
+      configs: () => configsOf(roster),
+    })
     let fail: (why: Error) => void = () => {}
     const failed = new Promise<Error>((resolve) => {
       fail = resolve

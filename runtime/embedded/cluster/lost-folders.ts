@@ -6,12 +6,14 @@ import { existsSync } from 'node:fs'
 import { present } from '../../../actors/common/invariant.ts'
 import type { Voter } from '../../../actors/quorum/types.ts'
 import { isSame } from '../../../machines/quorum/votes.ts'
+import type { NodeConfig } from '../../config/types.ts'
 import { listed } from '../../console/model/words.ts'
 import {
   META_DRAFT,
   readMetaProperties,
   writeMetaProperties,
 } from '../../storage/files/meta-properties.ts'
+import { checkMetadataLeft } from '../../storage/format/lost-log.ts'
 import { metaOf } from '../../storage/format/lost-meta.ts'
 import { type Recovery, readSource } from '../../storage/quorum/recover.ts'
 import { byRecency, readStoredMetadata } from '../../storage/quorum/stored-metadata.ts'
@@ -68,6 +70,10 @@ export function checkReplaceable(
   )
 }
 
+/** @throws UserError if all controllers have lost their metadata logs */
+export const checkAnyMetadata = (folder: string, nodes: readonly NodeConfig[]): void =>
+  checkMetadataLeft(nodes, `samsa recover-quorum --data ${folder}`)
+
 /**
  * Locks the folders of a cluster that has lost its majority, and chooses its next voter.
  *
@@ -82,7 +88,9 @@ export function embeddedRecovery(folder: string): Recovery & { prepare(): void }
   const kept = ids.filter((id) => !lost.includes(id))
   for (const id of kept) lockDirectory(nodeDisk, nodeFolder(folder, id))
   const { directory: from, voters = [] } = newestMetadata(folder, kept) ?? {}
-  const left = votersLeft(folder, voters)
+  const left = votersLeft(folder, voters).filter(
+    ({ id }) => newestMetadata(folder, [id])?.voters.length,
+  )
   const first = left[0] ?? voters[0]
   if (from === undefined || first === undefined) {
     throw new UserError(`no node in ${folder} knows the voters; begin a new cluster`)

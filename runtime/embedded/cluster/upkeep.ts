@@ -5,11 +5,12 @@
 import { resolve } from 'node:path'
 import type { NodeConfig } from '../../config/types.ts'
 import { formatNodes } from '../../storage/format/format.ts'
+import { hasMetadata } from '../../storage/format/lost-log.ts'
 import { systemClock } from '../../system/clock.ts'
 import type { Disk } from '../../system/disk/disk.ts'
 import type { Kit } from '../kit/kit.ts'
 import { electSurvivors, noteLoss } from './folder.ts'
-import { checkReplaceable, isLost } from './lost-folders.ts'
+import { checkAnyMetadata, checkReplaceable, isLost } from './lost-folders.ts'
 import { nodeFolder, type Roster, writeRoster } from './roster.ts'
 
 export type Upkeep = {
@@ -21,7 +22,7 @@ export type Upkeep = {
   giveVote(id: number): Promise<void>
   /** Does that if the node has lost its vote with its folder, or was about to get one. */
   giveDueVote(id: number): Promise<void>
-  /** @throws UserError if the node has lost its folder, and the other voters are no majority */
+  /** @throws UserError if the node has lost its folder or its metadata, and the others cannot replace that */
   beforeRestart(node: NodeConfig): void
   afterRestart(id: number): Promise<void>
 }
@@ -34,6 +35,8 @@ type Ports = {
   disk: Disk
   roster: Roster
   kit: Kit
+  /** Those of all nodes. */
+  configs(): NodeConfig[]
   warn(text: string): void
 }
 
@@ -70,7 +73,10 @@ export function createUpkeep(ports: Ports): Upkeep {
     beforeRestart(node) {
       const { nodeId: id } = node
       // The configuration of a single node may name other folders.
-      if (node.metadataLogDir !== resolve(nodeFolder(folder, id)) || !isLost(folder, id)) return
+      if (node.metadataLogDir !== resolve(nodeFolder(folder, id)) || !isLost(folder, id)) {
+        if (node.roles.controller && !hasMetadata(node)) checkAnyMetadata(folder, ports.configs())
+        return
+      }
       checkReplaceable(folder, { id, voters: kit.voters.current(), isKept })
       noteLoss(folder, id, warn)
       format(node)

@@ -1,0 +1,64 @@
+/**
+ * Recognises controllers that have lost their metadata log. If no other has it, dynamic voters would wait
+ * for ever, and static ones would begin an empty cluster that takes all partitions for strays.
+ */
+import type { NodeConfig } from '../../config/types.ts'
+import { joinPath } from '../../system/disk/disk.ts'
+import { nodeDisk as disk } from '../../system/disk/node-disk.ts'
+import { UserError } from '../../system/user-error.ts'
+import { RECOVERY_POINTS } from '../files/checkpoints.ts'
+import { META_PROPERTIES } from '../files/meta-properties.ts'
+import { hasMetadataLog, METADATA_FOLDER } from '../quorum/lost-votes.ts'
+import { listSnapshots } from '../quorum/snapshots.ts'
+
+const logOf = ({ metadataLogDir }: NodeConfig): string => joinPath(metadataLogDir, METADATA_FOLDER)
+
+/** Whether the node has records or a snapshot, even if only the one that names its first voters. */
+export const hasMetadata = (node: NodeConfig): boolean =>
+  hasMetadataLog(disk, node.metadataLogDir) ||
+  (disk.stat(logOf(node)) !== undefined && listSnapshots(disk, logOf(node)).length > 0)
+
+function hasPartitions(directory: string): boolean {
+  const isOfBroker = (name: string) =>
+    name === RECOVERY_POINTS || (/-\d+$/.test(name) && name !== METADATA_FOLDER)
+  try {
+    return disk.readdir(directory).some(isOfBroker)
+  } catch {
+    // The start of the broker reports a directory that cannot be read.
+    return false
+  }
+}
+
+/** A node that was formatted to join a cluster has no metadata either, but it has never served. */
+export const hasServed = (node: NodeConfig): boolean =>
+  node.roles.broker && node.logDirs.some(hasPartitions)
+
+/** @param nodes those whose folders a new cluster would replace */
+export function lostLogAdvice(controller: NodeConfig, nodes = [controller]): string {
+  const folders = new Set(nodes.flatMap((node) => [node.metadataLogDir, ...node.logDirs]))
+  return `put ${logOf(controller)} back, or restore the data from a backup. To begin a cluster without any topics, move ${[...folders].join(', ')} away`
+}
+
+export const lostLogLine = (controller: NodeConfig): string =>
+  `the metadata log ${logOf(controller)} is missing or empty`
+
+/**
+ * @param nodes all controllers of a cluster, and any of its brokers
+ * @param recovery the command that continues with the copy of a broker
+ * @throws UserError if the cluster has run, and no controller has its metadata
+ */
+export function checkMetadataLeft(nodes: readonly NodeConfig[], recovery?: string): void {
+  const controllers = nodes.filter(({ roles }) => roles.controller)
+  const first = controllers.find((node) =>
+    disk.stat(joinPath(node.metadataLogDir, META_PROPERTIES)),
+  )
+  if (first === undefined || controllers.some(hasMetadata)) return
+  const hasCopy = nodes.some(hasMetadata)
+  // Only static voters have no metadata before their first start.
+  if (first.staticVoters.length > 0 && !hasCopy && !nodes.some(hasServed)) return
+  const advice =
+    hasCopy && recovery !== undefined && first.staticVoters.length === 0
+      ? `put it back, or run ${recovery} while the cluster is stopped, which continues with the copy of a broker`
+      : lostLogAdvice(first, [...nodes])
+  throw new UserError(`${lostLogLine(first)}, and no other controller has it; ${advice}`)
+}
