@@ -453,7 +453,7 @@ export const quorum = setup({
         },
         searching: {
           description: 'An observer whose leader is silent asks the voters for the leader.',
-          entry: 'findLeader',
+          entry: ['loseContact', 'findLeader'],
           after: {
             fetchTimeout: [
               { guard: 'mayCampaign', target: '#quorum.prospective' },

@@ -3,7 +3,10 @@ import { errorCodes, errorName, KafkaError } from '../../transport/protocol/erro
 import { Metadata } from '../../transport/schemas/03-metadata.ts'
 import { UserError } from '../system/user-error.ts'
 import type { Client } from './client.ts'
+import { describeConfigs, type Resource } from './configs.ts'
+import { registeredBrokers } from './nodes.ts'
 import { describeQuorum } from './quorum.ts'
+import { type Capacity, lateTopicNames, shortagesOf } from './shortages.ts'
 
 type Expected = { brokers?: number; topic?: string[] }
 
@@ -19,8 +22,50 @@ async function whyNoLeader(client: Client): Promise<string | undefined> {
   }
 }
 
-/** @returns undefined if the cluster is ready */
-export async function whyUnready(client: Client, expected: Expected): Promise<string | undefined> {
+/** A health check needs no rights, so what it may not read counts as sound. */
+function unlessRefused(why: unknown): undefined {
+  if (why instanceof KafkaError) return undefined
+  throw why
+}
+
+async function settingsOf(client: Client, resource: Resource) {
+  const entries = await describeConfigs(client, resource).catch(unlessRefused)
+  return new Map(entries?.map(({ name, value }) => [name, value]))
+}
+
+async function capacityOf(client: Client, named: readonly string[]): Promise<Capacity> {
+  const { brokers, topics } = await client.metadata([...new Set([...lateTopicNames, ...named])])
+  const registered = await registeredBrokers(client).catch(unlessRefused)
+  const settings = await settingsOf(client, { type: 'broker', name: String(brokers[0]?.nodeId) })
+  const found = new Map<string | null, ReturnType<Capacity['topic']>>()
+  for (const { name, errorCode, partitions: told } of topics) {
+    if (errorCode === errorCodes.UNKNOWN_TOPIC_OR_PARTITION) found.set(name, 'missing')
+    if (errorCode !== 0 || name === null) continue
+    const partitions = told.map((each) => ({
+      leader: each.leaderId,
+      isr: each.isrNodes,
+      replicas: each.replicaNodes,
+    }))
+    const isShort = partitions.some(({ isr, replicas }) => isr.length < replicas.length)
+    const own = isShort ? await settingsOf(client, { type: 'topic', name }) : undefined
+    found.set(name, { partitions, minIsr: Number(own?.get('min.insync.replicas') ?? 1) })
+  }
+  return {
+    brokers: (registered ?? brokers).length,
+    setting: (name) => settings.get(name),
+    topic: (name) => found.get(name),
+  }
+}
+
+/**
+ * @param warn hears what cannot work although the cluster may be ready, such as transactions
+ * @returns undefined if the cluster is ready
+ */
+export async function whyUnready(
+  client: Client,
+  expected: Expected,
+  warn: (text: string) => void = () => {},
+): Promise<string | undefined> {
   try {
     const { brokers, topics } = await client.metadata(expected.topic ?? [])
     const needed = expected.brokers ?? 1
@@ -37,7 +82,11 @@ export async function whyUnready(client: Client, expected: Expected): Promise<st
         () => `broker ${nodeId} does not answer at ${host}:${port}, the address that it advertises`,
       ),
     )
-    return (await Promise.all(answers)).find(Boolean) ?? (await whyNoLeader(client))
+    const reason = (await Promise.all(answers)).find(Boolean) ?? (await whyNoLeader(client))
+    if (reason !== undefined) return reason
+    const shortages = shortagesOf(await capacityOf(client, expected.topic ?? []), expected.topic)
+    for (const { text, stopsGroups } of shortages) if (!stopsGroups) warn(text)
+    return shortages.find(({ stopsGroups }) => stopsGroups)?.text
   } catch (why) {
     if (why instanceof KafkaError || why instanceof UserError) return why.message
     throw why

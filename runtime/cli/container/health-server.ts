@@ -1,5 +1,7 @@
 /** Answers `samsa health` in a container. */
 import { createServer } from 'node:net'
+import { topicInt } from '../../../actors/config/topic-config.ts'
+import { type Capacity, shortagesOf } from '../../client/shortages.ts'
 import { whyNotReady } from '../../metrics/endpoints.ts'
 import type { NodeParts } from '../../observe/common/parts.ts'
 import { healthSocket, READY } from './health-socket.ts'
@@ -11,17 +13,46 @@ function hearsLeader({ quorum }: NodeParts): boolean {
   return state === 'leader' || (state === 'follower' && context.fetched)
 }
 
-function stateOf(nodes: readonly NodeParts[]): string {
+function capacityOf({ config, loader }: NodeParts): Capacity {
+  const image = loader.image()
+  return {
+    brokers: image.brokers().size,
+    setting: (name) => config.layers(name)[0]?.value,
+    topic(name) {
+      const topic = image.topicByName(name)
+      if (topic === undefined) return 'missing'
+      const minIsr = topicInt(config, image.configs({ type: 'topic', name }), 'min.insync.replicas')
+      const all = Array.from({ length: topic.partitionCount() }, (_, at) => topic.partition(at))
+      return { minIsr, partitions: all.filter((each) => each !== undefined) }
+    },
+  }
+}
+
+/** @returns `READY` or the reason, and then the warnings */
+export function stateOf(nodes: readonly NodeParts[]): string[] {
   const running = nodes.filter((node) => !node.isOver())
-  if (running.length === 0) return 'No node runs.'
-  const reasons = running.flatMap((node) => whyNotReady(node) ?? [])
-  return reasons[0] ?? (running.some(hearsLeader) ? READY : 'The metadata quorum has no leader.')
+  if (running.length === 0) return ['No node runs.']
+  const [reason] = running.flatMap((node) => whyNotReady(node) ?? [])
+  if (reason !== undefined) return [reason]
+  if (!running.some(hearsLeader)) return ['The metadata quorum has no leader.']
+  const broker = running.find((node) => node.broker !== undefined)
+  if (broker === undefined) return [READY]
+  const shortages = shortagesOf(capacityOf(broker))
+  // One container of several must not wait for the others, since they may wait for its health.
+  const isAlone = broker.quorum
+    .voters()
+    .every(({ id }) => nodes.some(({ node }) => node.nodeId === id))
+  const grave = shortages.find(({ stopsGroups }) => stopsGroups && isAlone)
+  return [
+    grave?.text ?? READY,
+    ...shortages.filter((each) => each !== grave).map(({ text }) => text),
+  ]
 }
 
 /** Call it when the start is complete, with the topics and the registry. */
 export function serveHealth(nodes: () => readonly NodeParts[]): void {
   createServer((socket) =>
-    socket.on('error', () => {}).end(stateOf(nodes()), () => socket.destroy()),
+    socket.on('error', () => {}).end(stateOf(nodes()).join('\n'), () => socket.destroy()),
   )
     // If a second Samsa starts in the container, the first one keeps the socket.
     .on('error', () => {})

@@ -10,7 +10,7 @@ export const healthSocket = (): string => `\0samsa-health-${pidNamespace()}`
 
 export const READY = 'ready'
 
-/** @returns `READY` or the reason; undefined if no process listens */
+/** @returns `READY` or the reason, and a line for each warning; undefined if no process listens */
 export function askContainer(timeoutMs: number): Promise<string | undefined> {
   return new Promise((resolve) => {
     const socket = connect(healthSocket()).setEncoding('utf8')

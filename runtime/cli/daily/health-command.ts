@@ -20,9 +20,10 @@ export function addHealth(program: Command, { running }: Shared): void {
     .addHelpText(
       'after',
       `
-A cluster is ready if its metadata quorum has a leader, and each broker answers at the address that
-it advertises. In Samsa's image, the command asks the process of its own container instead, which
-needs no address and no login, and is ready when its topics and its registry are.
+A cluster is ready if its metadata quorum has a leader, each broker answers at the address that it
+advertises, and it has enough brokers for groups. Too few for transactions, share groups or new
+topics give a warning. In Samsa's image, the command asks the process of its own container instead,
+which needs no address and no login, and is ready when its topics and its registry are.
 
 Examples:
   $ samsa health --wait && npm test

@@ -7,7 +7,7 @@ import type { CommonOptions } from './with-client.ts'
 type HealthOptions = CommonOptions & { wait?: number | true; brokers?: number; topic?: string[] }
 
 /** @returns why the cluster is not ready; undefined if it is */
-type Look = (timeoutMs: number) => Promise<string | undefined>
+type Look = (timeoutMs: number, warn: (text: string) => void) => Promise<string | undefined>
 
 const WAIT_SECONDS = 60
 const LOOK_MS = 5_000
@@ -25,10 +25,10 @@ async function lookAtBrokers(options: HealthOptions): Promise<Look> {
   const target = await announcedTarget(options)
   const bootstrapServers = serversOf(target)
   addressesOf(bootstrapServers)
-  return async (requestTimeoutMs) => {
+  return async (requestTimeoutMs, warn) => {
     const settings = { bootstrapServers, clientId: 'samsa-cli', requestTimeoutMs, apiTimeoutMs: 0 }
     const client = openClient({ ...target.file?.security, ...settings })
-    return whyUnready(client, options).finally(client.close)
+    return whyUnready(client, options, warn).finally(client.close)
   }
 }
 
@@ -42,8 +42,9 @@ async function lookOf(options: HealthOptions): Promise<Look> {
   const isClient =
     namesCluster && !Object.keys(env).some((name) => /^KAFKA_.*LISTENERS$/.test(name))
   if (isClient) return lookAtBrokers(options)
-  return async (timeoutMs) => {
-    const answer = await askContainer(timeoutMs)
+  return async (timeoutMs, warn) => {
+    const [answer, ...warnings] = (await askContainer(timeoutMs))?.split('\n') ?? []
+    for (const warning of warnings) warn(warning)
     if (answer === READY) return undefined
     return answer ?? 'Samsa is still starting in this container, or does not run here.'
   }
@@ -53,15 +54,21 @@ async function lookOf(options: HealthOptions): Promise<Look> {
 export async function health(options: HealthOptions): Promise<void> {
   const { wait = 0, json } = options
   const deadline = performance.now() + (wait === true ? WAIT_SECONDS : wait) * 1_000
-  const look = await lookOf(options)
-  let reason = await look(LOOK_MS)
+  const lookOnce = await lookOf(options)
+  let warnings: string[] = []
+  function look() {
+    warnings = []
+    return lookOnce(LOOK_MS, (text) => warnings.push(text))
+  }
+  let reason = await look()
   if (reason !== undefined && wait !== 0 && process.stderr.isTTY) {
     console.error(`waiting: ${printable(reason)}`)
   }
   while (reason !== undefined && performance.now() < deadline) {
     await sleep(AGAIN_MS)
-    reason = await look(LOOK_MS)
+    reason = await look()
   }
+  for (const warning of warnings) console.error(`warning: ${printable(warning)}`)
   const line = reason === undefined ? 'ready' : `not ready: ${reason}`
   console.log(printable(json ? JSON.stringify({ ready: reason === undefined, reason }) : line))
   if (reason !== undefined) process.exitCode = 1

@@ -3,6 +3,7 @@
 import { X509Certificate } from 'node:crypto'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { stateOf } from '../../../../../runtime/cli/container/health-server.ts'
 import { type HostArguments, withHosts } from '../../../../../runtime/cli/container/hosts.ts'
 import type { ClientOptions } from '../../../../../runtime/client/client.ts'
 import { whyUnready } from '../../../../../runtime/client/readiness.ts'
@@ -119,6 +120,58 @@ test('health tells what is missing, and waits for it', async () => {
   } finally {
     await cluster.close()
   }
+})
+
+async function observed(options: ClusterOptions) {
+  const nodes: NodeParts[] = []
+  const cluster = await startObservedCluster(options, (parts) => nodes.push(parts))
+  /** The reason and the warnings, as a client finds them. */
+  async function asked(topic: string[] = []): Promise<string[]> {
+    const client = openClient({ bootstrapServers: cluster.bootstrapServers, apiTimeoutMs: 0 })
+    const warnings: string[] = []
+    const reason = await whyUnready(client, { topic }, (text) => warnings.push(text))
+    client.close()
+    return [reason ?? 'ready', ...warnings]
+  }
+  return { cluster, nodes, asked, [Symbol.asyncDispose]: () => cluster.close() }
+}
+
+const heads = (lines: string[]) => lines.map((line) => line.replace(/:.*/, ''))
+
+test('one broker is not ready if groups need three, and warns of the other factors', async () => {
+  const factors = [
+    'offsets.topic',
+    'transaction.state.log',
+    'share.coordinator.state.topic',
+    'default',
+  ]
+  const config = Object.fromEntries(factors.map((of) => [`${of}.replication.factor`, 3]))
+  await using one = await observed({ brokers: 1, config })
+  const lines = await one.asked()
+  assert.match(lines[0]!, 'offsets.topic.replication.factor is 3, but the cluster has 1 broker')
+  assert.equal(heads(lines), [
+    'groups cannot work',
+    'transactions cannot work',
+    'share groups cannot work',
+    'new topics need a replication factor of their own',
+  ])
+  assert.equal(stateOf(one.nodes), lines)
+})
+
+test('health notices too few replicas in sync, and a broker without a quorum', async () => {
+  const topics = { orders: {}, __consumer_offsets: { partitions: 2 } }
+  const config = { 'min.insync.replicas': 2 }
+  await using two = await observed({ brokers: 2, controllers: 1, config, topics })
+  const { cluster, nodes, asked } = two
+  const broker = nodes.filter(({ node }) => node.nodeId === 1)
+  const untilSaid = (look: () => Promise<string[]>, ...expected: string[]) =>
+    eventually(expected.join(), look, (lines) => heads(lines).join() === expected.join())
+  await untilSaid(() => asked(['orders']), 'ready')
+  await cluster.node(2).stop()
+  await untilSaid(() => asked(['orders']), 'groups cannot work', 'writes with acks=all fail')
+  await untilSaid(async () => stateOf(broker), 'ready', 'groups cannot work')
+  cluster.node(3).kill()
+  await untilSaid(async () => stateOf(broker), 'The metadata quorum has no leader.')
 })
 
 test.run()
