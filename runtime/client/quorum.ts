@@ -23,6 +23,8 @@ export type Quorum = {
   observers: QuorumReplica[]
   /** The leader's controller listeners. Samsa's controllers may have none. */
   listeners: Endpoint[]
+  /** The controller listeners of all voters. */
+  nodes: { nodeId: number; listeners: Endpoint[] }[]
 }
 
 const METADATA_TOPIC = '__cluster_metadata'
@@ -61,7 +63,7 @@ async function askLeader(client: Client): Promise<Quorum | undefined> {
   }
   const listeners = answer.nodes.find(({ nodeId }) => nodeId === leader.id)?.listeners ?? []
   const { leaderEpoch: epoch, highWatermark } = log
-  return { leader, epoch, highWatermark, voters, observers, listeners }
+  return { leader, epoch, highWatermark, voters, observers, listeners, nodes: answer.nodes }
 }
 
 /** How many records of the metadata log the replica still has to read. */

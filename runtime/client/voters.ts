@@ -2,6 +2,7 @@
  * Adds and removes the voters of the metadata quorum (KIP-853). The leader checks little of what
  * keeps a quorum alive, so these functions first watch which replicas fetch.
  */
+import { isSameAddress } from '../../actors/common/addresses.ts'
 import { errorCodes } from '../../transport/protocol/errors.ts'
 import { ZERO_UUID } from '../../transport/protocol/schema.ts'
 import { DescribeCluster } from '../../transport/schemas/60-describe-cluster.ts'
@@ -114,6 +115,29 @@ async function checkIsController(client: Client, id: number): Promise<void> {
   const configs = await describeConfigs(client, { type: 'broker', name: String(id) })
   if (configs.find(({ name }) => name === 'process.roles')?.value?.includes('controller')) return
   throw new UserError(`node ${id} is only a broker; a voter needs controller in its process.roles`)
+}
+
+/**
+ * Any node at the address would pass the leader's check. The new voter would then count for the
+ * majority, although no candidate could reach it.
+ *
+ * @throws UserError
+ */
+export async function checkOwnListeners(client: Client, { id, listeners = [] }: Newcomer) {
+  const voters = (await describeQuorum(client))?.nodes ?? []
+  const taken = [
+    ...voters
+      .filter(({ nodeId }) => nodeId !== id)
+      .flatMap((voter) => voter.listeners.map((at) => ({ at, by: `controller ${voter.nodeId}` }))),
+    ...(await client.metadata([])).brokers.map((at) => ({ at, by: `broker ${at.nodeId}` })),
+  ]
+  for (const own of listeners) {
+    const other = taken.find(({ at }) => isSameAddress(at, own))
+    if (other === undefined) continue
+    throw new UserError(
+      `${own.host}:${own.port} is the address of ${other.by}; give the controller listener of node ${id}, or only its id`,
+    )
+  }
 }
 
 /** Only controller listeners tell the registrations of controllers, each those of its own name. */

@@ -79,6 +79,8 @@ if (skipUnless('nats-server')) {
       await refused(samsaOn(`127.0.0.1:${second.port}`)(['nodes'])),
       'is the listener of a controller',
     )
+    const taken = `CONTROLLER://localhost:${await leaderListenerPort()}`
+    assert.match(await failure(`nodes add-controller 2 --listener ${taken}`), 'of controller 1')
     assert.match(await said('nodes add-controller 2 --dry-run'), 'the voters would be 1, 2')
     assert.match(await said('nodes'), /2 .* controller +observer/)
     assert.match(await said('nodes add-controller 2'), /added controller 2 .* the voters are 1, 2/)

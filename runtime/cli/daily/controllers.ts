@@ -3,6 +3,7 @@ import type { Client } from '../../client/client.ts'
 import type { Endpoint } from '../../client/quorum.ts'
 import {
   addVoter,
+  checkOwnListeners,
   type Newcomer,
   removeVoter,
   type VoterChange,
@@ -20,8 +21,11 @@ import { type CommonOptions, show, withClient } from './with-client.ts'
 
 type Options = CommonOptions & { timeout: number; dryRun?: boolean; listener?: string[] }
 
+/** Over NATS only the id counts, so the files of all machines may have the same listener. */
+type Described = Newcomer & { isOnNats?: boolean }
+
 /** Reads only the properties that it needs, so that the files of Kafka and of Samsa both work. */
-function newcomerIn(file: string, clusterId: string | null): Newcomer {
+function newcomerIn(file: string, clusterId: string | null): Described {
   const { properties } = resolveReferences(readProperties(file))
   const list = (name: string) =>
     properties
@@ -52,7 +56,11 @@ function newcomerIn(file: string, clusterId: string | null): Newcomer {
   const listeners = list('controller.listener.names').flatMap(
     (name) => all.find((listener) => listener.name === name.toUpperCase()) ?? [],
   )
-  const key = { id: meta.nodeId, directoryId: meta.directoryId }
+  const key = {
+    id: meta.nodeId,
+    directoryId: meta.directoryId,
+    isOnNats: properties.has('nats.servers'),
+  }
   // Otherwise only the controller's registration has the address that it really uses.
   return listeners.every(isReachable) ? { ...key, listeners } : key
 }
@@ -92,7 +100,7 @@ function summary(
       ]
 }
 
-const newcomerOf = async (client: Client, controller: string): Promise<Newcomer> =>
+const newcomerOf = async (client: Client, controller: string): Promise<Described> =>
   /^\d+$/.test(controller)
     ? { id: Number(controller) }
     : newcomerIn(controller, (await client.metadata([])).clusterId)
@@ -101,6 +109,7 @@ export const add = (controller: string, options: Options): Promise<void> =>
   withClient(options, async (client) => {
     const listeners = options.listener?.map(listenerOf)
     const newcomer = { ...(await newcomerOf(client, controller)), ...(listeners && { listeners }) }
+    if (listeners || !newcomer.isOnNats) await checkOwnListeners(client, newcomer)
     const added = await whileShown(options, (how) => addVoter(client, newcomer, how))
     show(options, added, () =>
       added.isChanged
