@@ -103,7 +103,12 @@ export type Broker = {
 export function hostBroker(ports: BrokerPorts): Broker {
   const { nodeId, clusterId, clock, random, config, log, link, store, image, halt } = ports
   const { transitions } = ports
-  const controller = createControllerChannel({ link, clock, leader: ports.leader })
+  const controller = createControllerChannel({
+    link,
+    clock,
+    leader: ports.leader,
+    socketTimeoutMs: config.int('controller.socket.timeout.ms'),
+  })
   const lifecycle = hostLifecycle({
     nodeId,
     clusterId,

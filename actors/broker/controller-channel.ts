@@ -38,7 +38,7 @@ import { Envelope } from '../../transport/schemas/58-envelope.ts'
 import { RemoveRaftVoter } from '../../transport/schemas/81-remove-raft-voter.ts'
 import { DefaultPrincipalData } from '../../transport/schemas/records/principal.ts'
 import { addressBytes } from '../common/addresses.ts'
-import { FORWARDED_ATTEMPT_MS, FORWARDED_MS } from '../controller/forwarded-once.ts'
+import { FORWARDED_MS } from '../controller/forwarded-once.ts'
 import type { LeaderAndEpoch } from '../metadata/committed.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { ControllerChannel } from '../requests/controller-channel.ts'
@@ -51,7 +51,13 @@ export type ControllerLeader = {
   onChange(listener: () => void): void
 }
 
-type Ports = { link: Link; clock: Clock; leader: ControllerLeader }
+type Ports = {
+  link: Link
+  clock: Clock
+  leader: ControllerLeader
+  /** controller.socket.timeout.ms: the longest attempt to forward a request. */
+  socketTimeoutMs?: number
+}
 
 /** The pause between attempts grows with the time already spent, because Kafka logs each refusal. */
 const RETRY_MS = { least: 20, most: 500, ofElapsed: 1 / 8 }
@@ -92,7 +98,8 @@ type ControllerRequest<T> = {
   outlastsLeader?: boolean
 }
 
-export function createControllerChannel({ link, clock, leader }: Ports): ControllerChannel {
+export function createControllerChannel(ports: Ports): ControllerChannel {
+  const { link, clock, leader, socketTimeoutMs = 0 } = ports
   /** Requests that wait for an answer of the current leader, or for a leader. */
   const waiting = new Set<() => void>()
   let lastRequestId = 0
@@ -223,7 +230,7 @@ export function createControllerChannel({ link, clock, leader }: Ports): Control
           ),
         isElsewhere: ({ errorCode }) => errorCode === errorCodes.NOT_CONTROLLER,
         timeoutMs: Math.min(timeoutMs, FORWARDED_MS),
-        attemptMs: FORWARDED_ATTEMPT_MS,
+        attemptMs: socketTimeoutMs > 0 ? socketTimeoutMs : FORWARDED_MS / 2,
         isAwaited: () => isAwaited,
         isOnce: isSentOnce(api, link),
         outlastsLeader: api.key === RemoveRaftVoter.key,

@@ -16,8 +16,6 @@ import type { Api, Response } from '../../transport/protocol/api.ts'
 import { errorCodes } from '../../transport/protocol/errors.ts'
 import type { Clock } from '../ports/clock.ts'
 
-/** The longest duration of one attempt of a broker, like the default of `request.timeout.ms`. */
-export const FORWARDED_ATTEMPT_MS = 30_000
 /** How long a broker repeats its attempts, however long its client would wait, as in Kafka. */
 export const FORWARDED_MS = 60_000
 /** The clocks of two nodes may run at different speeds, but never by a factor of two. */

@@ -11,6 +11,7 @@ import type { Response } from '../../transport/protocol/api.ts'
 import { type ErrorName, errorName } from '../../transport/protocol/errors.ts'
 import { AlterPartition } from '../../transport/schemas/56-alter-partition.ts'
 import { present } from '../common/invariant.ts'
+import type { Config } from '../config/config.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Logger } from '../ports/logger.ts'
@@ -22,6 +23,7 @@ import { byTopic, createPartitionMap, type TopicIdPartition, take } from './part
 type Ports = {
   nodeId: number
   clock: Pick<Clock, 'monotonic'>
+  config: Pick<Config, 'int'>
   image(): MetadataImage
   brokerEpoch(): number
   controller: ControllerChannel
@@ -55,8 +57,6 @@ type Answer = {
 const VERSION = 3
 /** The charts of these partitions get their answers in one turn. */
 const PARTITIONS_MAX = 500
-/** A request whose connection was reset is taken to be gone after Kafka's `request.timeout.ms`. */
-const COPY_LIFE_MS = 30_000
 
 /** A copy of a proposal that the controller did not answer, and would not recognise. */
 type LeftCopy = { partitionEpoch: number; goneAt: number }
@@ -129,7 +129,8 @@ export function createAlterPartitions(ports: Ports) {
   }
 
   function noteLeftCopy(proposals: readonly Proposal[]): void {
-    const goneAt = clock.monotonic() + COPY_LIFE_MS
+    // A request whose connection was reset is taken to be gone after this time.
+    const goneAt = clock.monotonic() + ports.config.int('request.timeout.ms')
     for (const { row, partitionEpoch } of proposals) leftCopies.set(row, { partitionEpoch, goneAt })
   }
 
@@ -187,7 +188,7 @@ export function createAlterPartitions(ports: Ports) {
           results.set({ topicId, partition: each.partitionIndex }, each)
       }
     } catch (cause) {
-      log.info({ err: cause }, 'the controller did not answer AlterPartition')
+      log.info({ err: cause }, 'AlterPartition failed')
     }
     return proposals.map((proposal) => {
       const answer = answerTo(proposal, results.get(proposal), missing)

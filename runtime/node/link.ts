@@ -74,6 +74,7 @@ async function natsBus(
       nats: natsOptionsOf(node.nats),
       onHandlerError,
       onOlderProcess,
+      sessionMs: node.config.int('broker.session.timeout.ms'),
       onTrouble: (what) => log.warn({}, what),
     }),
   )

@@ -13,7 +13,7 @@ import type { Endpoint } from '../link.ts'
 
 const ASK_EVERY_MS = 1_000
 /** The default of broker.session.timeout.ms. */
-const STILL_MS_MAX = 9_000
+const SESSION_MS = 9_000
 /**
  * The two ages come from two clocks, and with a delay. If they differ by less than this, the
  * incarnation ids decide.
@@ -26,6 +26,8 @@ export type AgeAnswer = { from: Endpoint; answer: Buffer }
 type Ports = {
   self: Endpoint
   clock: LinkClock
+  /** broker.session.timeout.ms */
+  sessionMs?: number | undefined
   /**
    * Asks another process with this id. Rejects if there is none, or if it does not answer in time.
    */
@@ -34,14 +36,17 @@ type Ports = {
   onOlderProcess(older: Endpoint): void
 }
 
-export function watchDuplicateId({ self, clock, ask, onOlderProcess }: Ports) {
+export function watchDuplicateId(ports: Ports) {
+  const { self, clock, ask, onOlderProcess, sessionMs = SESSION_MS } = ports
+  // The pause between two checks is no standstill, however short a session is.
+  const stillMsMax = Math.max(sessionMs, 2 * ASK_EVERY_MS)
   let startedAt = clock.monotonic()
   let checkedAt = startedAt
   let timer: Timer | undefined
 
   function ageMs(): number {
     const now = clock.monotonic()
-    if (timer !== undefined && now - checkedAt > STILL_MS_MAX) startedAt = now
+    if (timer !== undefined && now - checkedAt > stillMsMax) startedAt = now
     return now - startedAt
   }
 

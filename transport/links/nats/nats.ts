@@ -37,6 +37,8 @@ export type NatsLinkOptions = {
   onHandlerError?: (api: string, error: unknown) => void
   /** Called if an older process has the same node id. This process must end. */
   onOlderProcess?: (older: Endpoint) => void
+  /** broker.session.timeout.ms: a process that stands still for longer may have been replaced. */
+  sessionMs?: number
   /** Writes a sentence about the connection to the log. */
   onTrouble?: (what: string) => void
 }
@@ -153,7 +155,13 @@ export function natsLink(options: NatsLinkOptions): Bus {
         ? (await ask(peer, timeoutMs)) === 'alive'
         : probes.reaches(server, peer, timeoutMs),
   })
-  const duplicateId = watchDuplicateId({ self, clock, ask: askForAge, onOlderProcess })
+  const duplicateId = watchDuplicateId({
+    self,
+    clock,
+    ask: askForAge,
+    onOlderProcess,
+    sessionMs: options.sessionMs,
+  })
 
   async function askForAge(timeoutMs: number): Promise<AgeAnswer> {
     let from = self

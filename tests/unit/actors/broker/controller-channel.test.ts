@@ -140,7 +140,7 @@ test('a request ends at its deadline with REQUEST_TIMED_OUT', async () => {
 })
 
 /** A channel to one controller, at which `take` answers the forwarded requests. */
-async function forwarding(take: Parameters<typeof serveApi<typeof Envelope>>[3]) {
+async function forwarding(take: Parameters<typeof serveApi<typeof Envelope>>[3], more = {}) {
   const clock = fakeClock()
   const network = memoryNetwork({ clock })
   const linkOf = (nodeId: number) =>
@@ -151,7 +151,10 @@ async function forwarding(take: Parameters<typeof serveApi<typeof Envelope>>[3])
   const link = linkOf(1)
   await connect(clock, link)
   const leader = { current: () => ({ leaderId: 100, epoch: 1 }), onChange: () => {} }
-  return { clock, channel: createControllerChannel({ link: linkOver(link), clock, leader }) }
+  return {
+    clock,
+    channel: createControllerChannel({ link: linkOver(link), clock, leader, ...more }),
+  }
 }
 
 test('a forwarded request keeps its version, correlation id, principal and client address', async () => {
@@ -176,6 +179,19 @@ test('a forwarded request keeps its version, correlation id, principal and clien
   )
   await clock.advance(100)
   assert.is((await asking).errorMessage, 'seen')
+})
+
+test('a forwarded request is repeated after controller.socket.timeout.ms', async () => {
+  let calls = 0
+  function silent() {
+    calls++
+    return new Promise<never>(() => {})
+  }
+  const { clock, channel } = await forwarding(silent, { socketTimeoutMs: 3_000 })
+  const asking = channel.forward(DescribeQuorum, { topics: [] }, caller(2), 5_000).catch(() => {})
+  await clock.advance(6_000)
+  await asking
+  assert.is(calls, 2)
 })
 
 test('M9: all copies of a forwarded change share a request id, which no other change has', async () => {

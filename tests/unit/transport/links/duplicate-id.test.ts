@@ -7,13 +7,18 @@ import * as assert from 'uvu/assert'
 import { watchDuplicateId } from '../../../../transport/links/nats/duplicate-id.ts'
 import { fakeClock } from '../../../support/clock.ts'
 
-function processOf(incarnationId: string, other: () => ReturnType<typeof processOf> | undefined) {
+function processOf(
+  incarnationId: string,
+  other: () => ReturnType<typeof processOf> | undefined,
+  sessionMs?: number,
+) {
   const clock = fakeClock()
   const self = { nodeId: 1, incarnationId }
   const one = { clock, self, isStill: false, hasToGo: false, age: () => watch.age() }
   const watch = watchDuplicateId({
     self,
     clock,
+    sessionMs,
     async ask() {
       const asked = other()
       if (asked === undefined || asked.isStill) throw new Error('nobody answers')
@@ -27,8 +32,8 @@ function processOf(incarnationId: string, other: () => ReturnType<typeof process
   return one
 }
 
-function pair() {
-  const first = processOf('first', () => second)
+function pair(sessionMs?: number) {
+  const first = processOf('first', () => second, sessionMs)
   let second: typeof first | undefined
   return {
     first,
@@ -60,15 +65,17 @@ test('a process that was paused for longer than a session has to stop if it was 
 })
 
 test('a process that was paused for less than a session stays', async () => {
-  const { first, startSecond } = pair()
-  await first.clock.advance(60_000)
-  first.isStill = true
-  const second = startSecond()
-  await second.clock.advance(5_000)
-  first.isStill = false
-  await first.clock.stall(5_000)
-  await second.clock.advance(2_000)
-  assert.equal([first.hasToGo, second.hasToGo], [false, true])
+  for (const [pauseMs, sessionMs] of [[5_000], [20_000, 30_000]] as const) {
+    const { first, startSecond } = pair(sessionMs)
+    await first.clock.advance(60_000)
+    first.isStill = true
+    const second = startSecond()
+    await second.clock.advance(pauseMs)
+    first.isStill = false
+    await first.clock.stall(pauseMs)
+    await second.clock.advance(2_000)
+    assert.equal([first.hasToGo, second.hasToGo], [false, true])
+  }
 })
 
 test.run()
